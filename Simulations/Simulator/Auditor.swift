@@ -1,6 +1,7 @@
 internal import Primitives
 
-/// A running hash over every event and every effect: two runs of one seed must end with one value.
+/// A running hash of all events and effects. Two runs with the same seed must produce the same
+/// hash.
 struct Auditor {
   private var low: UInt64 = 0x9e37_79b9_7f4a_7c15
   private var high: UInt64 = 0xbf58_476d_1ce4_e5b9
@@ -31,12 +32,12 @@ struct Auditor {
         mix(UInt64(littleEndian: word))
         offset += 8
       }
-      var rest: UInt64 = 0
+      var tail: UInt64 = 0
       while offset < buffer.count {
-        rest = rest << 8 | UInt64(buffer[offset])
+        tail = tail << 8 | UInt64(buffer[offset])
         offset += 1
       }
-      mix(rest)
+      mix(tail)
     }
   }
 

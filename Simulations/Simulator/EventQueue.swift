@@ -1,8 +1,9 @@
 internal import Primitives
 
-/// What is to happen, in order of time; of one time in the order in which it was planned.
+/// A queue of scheduled actions, ordered by time and then by insertion.
 ///
-/// A binary heap of small keys; the actions lie aside, so that keys move without them.
+/// It is a binary heap of small keys. Actions are stored separately, so that sifting does not move
+/// them.
 struct EventQueue<Action> {
   private struct Key {
     let nanoseconds: UInt64
@@ -42,13 +43,13 @@ struct EventQueue<Action> {
     heap[hole] = key
   }
 
-  /// When that is which comes next; `nil` when nothing is planned.
+  /// The time of the next action; `nil` if the queue is empty.
   var nextAt: Instant? { heap.first.map { Instant(nanoseconds: $0.nanoseconds) } }
 
-  /// Takes what comes next; `nil` when nothing is planned.
+  /// Removes and returns the next action; `nil` if the queue is empty.
   mutating func removeFirst() -> (at: Instant, action: Action)? {
     guard let first = heap.first, let key = heap.popLast() else { return nil }
-    if !heap.isEmpty { sink(key) }
+    if !heap.isEmpty { siftDown(key) }
     freeSlots.append(first.slot)
     var action: Action?
     swap(&action, &actions[first.slot])
@@ -56,8 +57,8 @@ struct EventQueue<Action> {
     return (Instant(nanoseconds: first.nanoseconds), action)
   }
 
-  /// Puts a key in the place of the first one, and then where it belongs.
-  private mutating func sink(_ key: Key) {
+  /// Replaces the root with `key` and restores the heap order.
+  private mutating func siftDown(_ key: Key) {
     var hole = 0
     while true {
       var child = 2 * hole + 1

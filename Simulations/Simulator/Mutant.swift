@@ -1,57 +1,57 @@
-/// A bug planted on purpose in what drives the cores here, to show that the checkers find it.
+/// A bug injected into the simulator's drivers, to show that the checkers detect it.
 ///
-/// The product's code is not touched: each one breaks a promise that a driver owes the core.
+/// Production code is unchanged: each mutant violates a driver's contract with its core.
 package enum Mutant: String, CaseIterable, Sendable {
-  /// A batch is reported durable before the disk has it.
+  /// A batch is reported durable before it is synced.
   case skipFsync = "skip-fsync"
-  /// The verifier lets bundles in whose signature is not their node's.
+  /// The verifier accepts bundles that their author did not sign.
   case acceptUnsigned = "accept-unsigned"
-  /// What a lane lacks is never fetched: pulls end at once with nothing.
+  /// Gaps in lanes are never filled: pulls complete immediately without data.
   case dropGaps = "drop-gaps"
-  /// Own bundles are sent when they are made, not when they are durable.
+  /// A node pushes its bundles before they are durable.
   case pushBeforeDurable = "push-before-durable"
-  /// Steps of the control log are reported durable before the disk has them.
+  /// Raft log writes are reported durable before they are synced.
   case loseControlSync = "lose-control-sync"
   /// A node forgets whom it voted for when it starts.
   case forgetVote = "forget-vote"
   /// A node forgets the last entries of its log when it starts.
   case forgetTail = "forget-tail"
-  /// A node's steps that hold no entries, votes among them, are reported durable before they are.
+  /// Raft writes without entries, including votes, are reported durable before they are synced.
   case voteBeforePersist = "vote-before-persist"
-  /// A node gives every candidate of a term its vote.
+  /// A node votes for every candidate in a term.
   case doubleVote = "double-vote"
-  /// A question whether one would vote has the receiver begin the term that is asked about.
-  case preVoteBinds = "pre-vote-binds"
-  /// A node that believes it leads answers reads without asking anybody.
+  /// A pre-vote request advances the receiver's term.
+  case preVoteBumpsTerm = "pre-vote-binds"
+  /// A node that believes it is the leader serves reads without confirming its leadership.
   case leaseReads = "lease-reads"
-  /// Followers take everything they are sent for committed.
+  /// Followers treat every received entry as committed.
   case commitUncounted = "commit-uncounted"
-  /// Leaders count the disks that hold an entry of an earlier term.
+  /// Leaders commit entries of earlier terms by counting replicas.
   case commitOldTerms = "commit-old-terms"
-  /// Members take a change of voters for nothing.
+  /// Members treat configuration changes as no-ops.
   case skipConfigurations = "skip-configurations"
-  /// Nodes let go of history without waiting for members that are away.
+  /// Nodes prune history without waiting for members that are down.
   case pruneAbsent = "prune-absent"
-  /// A node says that its program knows rules that it does not know.
-  case overstateRules = "overstate-rules"
-  /// Events are told before the disk has them.
-  case tellBeforeDurable = "tell-before-durable"
-  /// Replicas confirm texts of memories before their store is synced.
-  case confirmUnsyncedTexts = "confirm-unsynced-texts"
-  /// Memory replication is not told what is forgotten.
-  case skipForgetting = "skip-forgetting"
-  /// Replicas answer every fetch with nothing.
-  case denyTexts = "deny-texts"
-  /// A node says `ready` as soon as it runs.
+  /// A node advertises a protocol version that it does not support.
+  case overstateVersion = "overstate-rules"
+  /// Events are published before they are durable.
+  case publishBeforeDurable = "tell-before-durable"
+  /// Replicas acknowledge memory contents before their store is synced.
+  case confirmUnsyncedContent = "confirm-unsynced-texts"
+  /// Memory replication is not notified of erasures.
+  case skipErasure = "skip-forgetting"
+  /// Replicas respond to every fetch with an empty batch.
+  case denyContent = "deny-texts"
+  /// A node reports `ready` as soon as it starts.
   case readyAtOnce = "ready-at-once"
-  /// Nodes accept connections of founders only.
+  /// Nodes accept connections only from the initial members.
   case refuseJoiners = "refuse-joiners"
-  /// Hosts confirm a change of hosts as soon as they hear of it.
+  /// Hosts confirm a host change as soon as they learn of it.
   case confirmAtOnce = "confirm-at-once"
-  /// Local writes are reported when their batch is handed to the disk.
+  /// `local` writes are acknowledged when their batch is submitted to the disk.
   case acknowledgeBeforeDurable = "acknowledge-before-durable"
 
-  /// Deadlines go by the time of blocks alone: nodes run the last version without a watermark.
+  /// Deadlines depend on block time alone: nodes run the last version without a watermark.
   case ignoreWatermark = "ignore-watermark"
   /// Nothing is relayed around a broken link.
   case ignoreBrokenLinks = "ignore-broken-links"

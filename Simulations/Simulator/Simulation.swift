@@ -5,38 +5,37 @@ package import Primitives
 /// A deterministic simulation of one scenario: a whole cluster in one process, in virtual time,
 /// from one seed.
 ///
-/// The nodes are the product's own `NodeMachine`; network, disks, clocks and clients are made up
-/// here. Everything that happens by chance is drawn from generators seeded by the run's seed and
-/// named by their purpose, so the same seed of the same scenario is the same run, to the bit.
+/// Nodes run the production `NodeMachine`; network, disks, clocks and clients are simulated. All
+/// randomness comes from per-purpose generators derived from the seed, so a scenario and seed
+/// reproduce a run bit for bit.
 ///
-/// A run has two phases. In the first, for the scenario's duration, clients write and faults happen
-/// and only safety is demanded. Then everything is healed and started, clients fall silent, and all
-/// nodes must come to hold the same within the scenario's bound.
+/// A run has two phases. In the fault phase, which lasts the scenario's duration, clients write,
+/// faults occur and only safety is required. Then all faults are healed, all nodes are started,
+/// clients stop, and the nodes must converge within the scenario's bound.
 package enum Simulation {
-  /// How a run is made, besides scenario and seed.
+  /// The settings of a run other than scenario and seed.
   package struct Options: Sendable {
-    /// A bug to plant.
+    /// The bug to inject.
     package var mutant: Mutant?
-    /// Whether the verdict is to hold every event as text.
+    /// Whether the verdict includes a text trace of every event.
     package var isTraced = false
-    /// Whether the verdict is to hold what clients of the control state did and saw.
+    /// Whether the verdict includes the control plane's client history.
     package var keepsHistory = false
-    /// Whether the verdict is to hold a picture of the run.
-    package var isDrawn = false
-    /// The scenario's file, for the command in the picture.
+    /// Whether the verdict includes a timeline.
+    package var drawsTimeline = false
+    /// The scenario's file, for the command shown in the timeline.
     package var path: String?
-    /// Whether the verdict is to say how soon writes are everywhere, and what travels for it.
-    package var measuresReach = false
+    /// Whether the verdict includes write propagation latency and traffic.
+    package var measuresPropagation = false
 
-    /// No bug, and nothing kept but the verdict.
     package init() {}
 
-    /// The same for a swarm besides `main`, which has no clients of the control state.
+    /// The options for a swarm other than `main`, which has no control plane clients.
     var withoutRecords: Options {
       var options = self
       options.keepsHistory = false
-      options.isDrawn = false
-      options.measuresReach = false
+      options.drawsTimeline = false
+      options.measuresPropagation = false
       return options
     }
   }
@@ -47,8 +46,8 @@ package enum Simulation {
   {
     var scenario = scenario
     if options.mutant == .ignoreWatermark {
-      (scenario.rules, scenario.outdated) = (
-        min(scenario.rules, Tick.protocolVersion - 1), Array(0..<scenario.nodeCount)
+      (scenario.protocolVersion, scenario.outdated) = (
+        min(scenario.protocolVersion, Tick.protocolVersion - 1), Array(0..<scenario.nodeCount)
       )
     }
     let world = World(scenario, seed: seed, options: options)
@@ -57,11 +56,10 @@ package enum Simulation {
   }
 }
 
-/// What came of a run.
+/// The result of a run.
 package struct Verdict: Sendable {
-  /// What clients saw.
+  /// Counts of lane writes by result.
   package struct Writes: Sendable, Hashable {
-    /// Writes that were submitted.
     package var submitted = 0
     /// Writes acknowledged at the level `local`.
     package var local = 0
@@ -69,77 +67,73 @@ package struct Verdict: Sendable {
     package var quorum = 0
     /// Writes acknowledged at the level `final`.
     package var final = 0
-    /// Writes whose deadline passed first.
+    /// Writes that timed out.
     package var undecided = 0
-    /// Writes that were refused.
+    /// Writes rejected because of overload.
     package var overloaded = 0
-    /// Writes whose node crashed before it answered.
-    package var cutOff = 0
+    /// Writes whose node crashed before responding.
+    package var interrupted = 0
   }
 
-  /// What clients of the control state saw.
+  /// Counts of control plane operations by result.
   package struct Commands: Sendable, Hashable {
-    /// Commands whose outcome was told.
+    /// Commands with a definite result.
     package var confirmed = 0
-    /// Reads that were answered.
+    /// Successful reads.
     package var read = 0
     /// Operations whose outcome their client does not know.
     package var unknown = 0
-    /// Operations that certainly did nothing.
+    /// Operations rejected without effect.
     package var refused = 0
-    /// The longest time in the first phase without a confirmed command.
+    /// The longest time in the fault phase without a confirmed command.
     package var longestGap = TimeSpan.zero
   }
 
-  /// How bundles came to those who did not make them.
-  package struct Spread: Sendable, Hashable {
-    /// Bundles that nodes applied of others' lanes.
+  /// Statistics on the delivery of bundles to other nodes.
+  package struct Dissemination: Sendable, Hashable {
+    /// Bundles that nodes applied from other nodes' lanes.
     package var deliveries: UInt64 = 0
-    /// Bundles that came and were held already.
+    /// Received bundles that the node already had.
     package var duplicates: UInt64 = 0
-    /// Copies that were pushed on by relays.
-    package var handedOn: UInt64 = 0
-    /// The most hops of pushes that a bundle's first copy took; counted when relays are used.
+    /// Copies that relays forwarded.
+    package var relayed: UInt64 = 0
+    /// The maximum push hops of a bundle's first copy; counted only with relays.
     package var hopsMax = 0
   }
 
   /// The scenario's name.
   package let scenario: String
-  /// The seed.
   package internal(set) var seed: UInt64
-  /// The first broken rule; `nil` when all were kept.
+  /// The first violation, if any.
   package let violation: Violation?
   /// The hash over every event and effect.
   package let audit: String
-  /// How much time passed inside.
+  /// The elapsed virtual time.
   package let simulated: TimeSpan
-  /// How many events happened.
+  /// The number of events processed.
   package let events: UInt64
-  /// How many bundles all lanes hold in the end.
+  /// The final number of bundles in all lanes.
   package let bundles: UInt64
-  /// What clients saw.
   package let writes: Writes
-  /// How long after the last fault all nodes held the same; `nil` when they never did.
+  /// The time from the last fault to convergence; `nil` if the nodes never converged.
   package let convergedAfter: TimeSpan?
-  /// How bundles came to those who did not make them.
-  package let spread: Spread
-  /// What clients of the control state saw.
+  package let dissemination: Dissemination
   package let commands: Commands
-  /// Rare things that happened.
+  /// The coverage probe counts.
   package let probes: ProbeCounts
-  /// Every event as text, when asked for.
+  /// Every event as text, if requested.
   package let trace: [String]
-  /// What clients of the control state did and saw, as JSON lines, when asked for.
+  /// The control plane's client history as JSON lines, if requested.
   package let history: [UInt8]
-  /// How long each write took that became final, ascending.
+  /// The latencies of `final` writes, ascending.
   package let finalDelays: [TimeSpan]
   package internal(set) var workload = WorkloadReport()
-  /// The run as a page to look at, when asked for.
-  package internal(set) var picture: String?
-  /// How soon writes were everywhere, when asked for.
-  package internal(set) var reach: ReachBook?
-  /// How many episodes of an `OperationsPlan` have begun.
+  /// The timeline as an HTML page, if requested.
+  package internal(set) var timeline: String?
+  /// Write propagation statistics, if requested.
+  package internal(set) var propagation: PropagationStatistics?
+  /// The number of `OperationsPlan` episodes started.
   package internal(set) var episodeCount = 0
-  /// What came of the other swarms that the nodes host.
+  /// The verdicts of the other hosted swarms.
   package internal(set) var others: [Verdict] = []
 }

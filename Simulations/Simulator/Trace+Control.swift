@@ -4,7 +4,7 @@ internal import Primitives
 internal import Records
 
 extension ControlPlaneEvent {
-  /// A number for the auditor: the kind of event and what names it.
+  /// The event's kind and identity, for the audit hash.
   var auditTag: UInt64 {
     switch self {
     case .submit(let request, _, _, _): 0x300 + request.value << 16

@@ -7,7 +7,7 @@ internal import Records
 internal import Wire
 
 extension FinalityPlaneEvent {
-  /// A number for the auditor: the kind of event and what names it.
+  /// The event's kind and identity, for the audit hash.
   var auditTag: UInt64 {
     switch self {
     case .received(let message, let peer):

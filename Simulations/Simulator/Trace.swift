@@ -7,7 +7,7 @@ internal import Records
 internal import SwarmState
 
 extension NodeEvent {
-  /// A number for the auditor: the kind of event and what names it.
+  /// The event's kind and identity, for the audit hash.
   var auditTag: UInt64 {
     switch self {
     case .connected(let peer, _): 0x100 + UInt64(peer.value) << 16
@@ -33,7 +33,7 @@ extension NodeEvent {
 }
 
 extension SwarmEvent {
-  /// A number for the auditor: the kind of event and what names it.
+  /// The event's kind and identity, for the audit hash.
   var auditTag: UInt64 {
     switch self {
     case .cluster(let view): 0x111 + view.changes << 16
@@ -56,7 +56,7 @@ extension SwarmEvent {
     case .answersLoaded(let found): 0x111 + UInt64(found.count) << 16
     case .snapshotRetained(let cut): 0x10f + UInt64(cut.count) << 16
     case .pruned(let heads): heads.reduce(0x110) { $0 &* 31 ^ $1.digest.words.0 }
-    case .phases(let courses): 0x112 + UInt64(courses.inProgress.count) << 16
+    case .phases(let questions): 0x112 + UInt64(questions.inProgress.count) << 16
     case .expired(let page): 0x113 + page.nextHeight << 16
     case .finality(let event): event.auditTag
     case .deadline: NodeEvent.deadline.auditTag
@@ -93,7 +93,7 @@ extension SwarmEvent {
     case .pruned(let heads):
       "has let go of "
         + heads.map { "\($0.lane.digest.short)/\($0.number)" }.joined(separator: " ")
-    case .phases(let courses): "hears how \(courses.inProgress.count) questions go on"
+    case .phases(let questions): "hears how \(questions.inProgress.count) questions go on"
     case .expired(let page): "follows the tombstones below height \(page.nextHeight)"
     case .finality(let event): event.traceText
     case .deadline: NodeEvent.deadline.traceText

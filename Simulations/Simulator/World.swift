@@ -3,96 +3,96 @@ internal import NodeCore
 internal import Primitives
 internal import Records
 
-/// Something that is planned.
+/// A scheduled simulation event.
 enum Action {
-  /// A node takes what is at hand in one turn of its loop.
-  case turn(node: Int, life: UInt64)
+  /// A node processes its pending events in one loop iteration.
+  case turn(node: Int, incarnation: UInt64)
   /// A deadline of a node's core is due.
-  case timer(node: Int, life: UInt64, Instant)
-  /// A message arrives, or the time comes at which it would have.
+  case timer(node: Int, incarnation: UInt64, Instant)
+  /// A message arrives, or would have arrived had it not been lost.
   case arrival(Message)
-  /// A node tries to reach another.
+  /// A node dials a peer.
   case dial(PairIndex)
   /// One end of a connection is up.
   case linkUp(from: Int, to: Int, connection: UInt64)
-  /// One end of a connection notices that the other is gone.
+  /// One end of a connection detects the disconnect.
   case linkDown(from: Int, to: Int, connection: UInt64)
-  /// A node's driver gives up a pull.
-  case pullExpired(node: Int, life: UInt64, pull: UInt64)
+  /// A pull times out in a node's driver.
+  case pullExpired(node: Int, incarnation: UInt64, pull: UInt64)
   /// A group commit ends.
-  case commitEnd(node: Int, life: UInt64)
-  /// An event comes to a node from its own threads.
-  case own(node: Int, life: UInt64, NodeEvent)
-  /// A group commit of a control log ends.
-  case controlCommitEnd(node: Int, life: UInt64)
+  case commitEnd(node: Int, incarnation: UInt64)
+  /// A node receives an event from one of its own threads.
+  case localEvent(node: Int, incarnation: UInt64, NodeEvent)
+  /// A group commit of a Raft log ends.
+  case controlCommitEnd(node: Int, incarnation: UInt64)
   /// A group commit of votes ends.
-  case voteCommitEnd(node: Int, life: UInt64)
+  case voteCommitEnd(node: Int, incarnation: UInt64)
   /// A group of blocks is executed and durable.
-  case executionEnd(node: Int, life: UInt64)
-  /// A node takes the end of a lane out of its log.
-  case withdrawal(node: Int, life: UInt64, LanePosition)
-  /// A node sets aside what it holds, to join again by a snapshot.
-  case rejoining(node: Int, life: UInt64)
-  /// A node begins anew in another lane.
-  case leavingLane(node: Int, life: UInt64)
-  /// A process comes back, whatever phase the run is in.
+  case executionEnd(node: Int, incarnation: UInt64)
+  /// A node removes a lane's suffix from its log.
+  case withdrawal(node: Int, incarnation: UInt64, LanePosition)
+  /// A node sets its data aside, to rejoin from a snapshot.
+  case rejoining(node: Int, incarnation: UInt64)
+  /// A node abandons its lane and starts a new one.
+  case leavingLane(node: Int, incarnation: UInt64)
+  /// A process restarts, in either phase of the run.
   case restart(Int)
-  /// A node takes bundles that it held before it joined again.
-  case rescue(node: Int, life: UInt64)
+  /// A node recovers bundles that it held before it rejoined.
+  case rescue(node: Int, incarnation: UInt64)
   /// A datagram of the control plane arrives.
   case datagram(from: Int, to: Int, connection: UInt64, [UInt8])
   /// The head of a consensus stream arrives.
   case consensus(from: Int, to: Int, connection: UInt64)
-  /// A client of the control state acts.
+  /// A control plane client takes its next step.
   case command(Int)
-  /// A client of the control state waits no longer.
-  case commandGivenUp(Int, ControlRequestID)
-  /// By now a crash must be known.
-  case detection(node: Int, life: UInt64)
-  /// A look at all control logs at once.
-  case logs
-  /// Something happens to a node's memory replication.
-  case memories(node: Int, life: UInt64, SimulatedMemories.Action)
+  /// A control plane client's request times out.
+  case commandTimeout(Int, ControlRequestID)
+  /// The deadline by which a crash must have been detected.
+  case detectionDeadline(node: Int, incarnation: UInt64)
+  /// A log matching check across all Raft logs.
+  case logCheck
+  /// An event in a node's memory replication.
+  case memories(node: Int, incarnation: UInt64, SimulatedMemories.Action)
   /// A client writes.
   case write
   /// A client makes a write of any `WriteKind`.
   case writeAnyKind
-  /// A step in the course of the scenario's question with this number.
-  case question(Int, QuestionBook.Step)
-  /// A look at whether finality has a reason to be slow.
+  /// A step in the lifecycle of the scenario's question with this number.
+  case question(Int, QuestionTracker.Step)
+  /// A check for an unexplained finality stall.
   case stallCheck
-  case tendRetention(UInt64)
+  case tickRetention(UInt64)
 
-  /// A client takes what comes next of the events that it follows.
-  case follow(Int)
+  /// A subscriber reads its next events.
+  case pollEvents(Int)
 
   /// The hosts of a moving swarm and its operator act.
   case placement
-  /// A planned fault.
+  /// A scheduled fault.
   case fault(Fault)
-  /// The first phase ends.
+  /// The fault phase ends.
   case healAll
-  /// A check whether all nodes hold the same.
-  case check
+  /// A check of whether all nodes have converged.
+  case convergenceCheck
 }
 
-/// A simulated cluster: holds everything that a run consists of, for one swarm.
+/// A simulated cluster: the complete state of a run, for one swarm.
 ///
-/// Other swarms than `main` have worlds of their own, with disks, clients, books and a trace; what
-/// they share are processes, and with them clocks, and who reaches whom.
+/// Each swarm other than `main` has its own world, with its own disks, clients, checkers and trace.
+/// The worlds share processes, and therefore clocks and network reachability.
 ///
-/// A class as the holder; what it holds are values. `World+….swift` are its aspects.
+/// The class is a holder of value types. Its behavior is in the `World+….swift` files.
 final class World {
   let scenario: Scenario
   let seed: UInt64
   let options: Simulation.Options
   let cluster: ClusterID
   let swarm: SwarmID
-  /// The swarm by its place at every node, and the world of `main` when it is another one.
-  let place: SwarmIndex
+  /// The swarm's index on every node and, for any other swarm, the world of `main`.
+  let swarmIndex: SwarmIndex
   unowned let main: World?
-  /// The worlds of other swarms in the same processes; each draws by chance for itself.
-  var guests: [World] = []
+  /// The worlds of other swarms in the same processes, each with its own random generators.
+  var otherWorlds: [World] = []
   /// The driver of this swarm's host changes; `nil` when all nodes host it.
   var placement: SimulatedPlacement?
 
@@ -105,8 +105,8 @@ final class World {
   var records: RecordLoad
   var late: LateLoad
   var ledger: RunLedger
-  var questions = QuestionBook()
-  /// Per node which way bundles go, when relays are used.
+  var questions = QuestionTracker()
+  /// Each node's bundle routes, when relays are used.
   var routes: [RelayRoutes] = []
   var audit = Auditor()
   var probes = ProbeCounts()
@@ -115,25 +115,25 @@ final class World {
   var violation: Violation?
   var isHealing = false
   var convergedAt: Instant?
-  var liars: [Int: UInt64] = [:]
+  var byzantine: [Int: UInt64] = [:]
   var commands: CommandClients
-  var control = ControlBook()
-  var finality = FinalityBook()
-  var followers: EventFollowers
-  /// Who waits for requests to the control plane that are in no history, and at which node.
-  var orders: [ControlRequestID: (node: Int, done: (ControlReply) -> Void)] = [:]
-  var operations = OperationsBook()
-  /// Whether clients write nothing for the time being.
+  var control = RaftCheckerState()
+  var finality = FinalityCheckerState()
+  var subscribers: EventSubscribers
+  /// Pending control plane requests outside the recorded history, with their node and completion.
+  var adminRequests: [ControlRequestID: (node: Int, done: (ControlReply) -> Void)] = [:]
+  var operations = CheckedWriteLog()
+  /// Whether client writes are paused.
   var isIdle: Bool
-  /// Where the lanes of the cluster end that this one was restored from; `nil` without one.
+  /// The frontier of the cluster that this one was restored from, if any.
   var origin: Frontier?
   /// Nodes that an operator has removed.
   var removed: [Int] = []
-  /// How soon writes are everywhere, when that is measured.
-  var reach: ReachBook?
-  /// What is drawn, when something is.
-  var picture: RunPicture?
-  // Reused by every turn, with the room they have.
+  /// The propagation latency of writes, if it is measured.
+  var propagation: PropagationStatistics?
+  /// The visualization of the run, if requested.
+  var picture: TimelineRecorder?
+  // Buffers reused across iterations to keep their capacity.
   var effects = EffectsBox()
   var spareEffects = EffectsBox()
   var spareInbox: [NodeEvent] = []
@@ -150,24 +150,24 @@ final class World {
   var memoryRandom: Xoshiro256
 
   init(
-    _ scenario: Scenario, seed ofNodes: UInt64, options: Simulation.Options,
-    place: SwarmIndex = .main, of main: World? = nil
+    _ scenario: Scenario, seed nodeSeed: UInt64, options: Simulation.Options,
+    swarmIndex: SwarmIndex = .main, of main: World? = nil
   ) {
     self.scenario = scenario
-    self.place = place
+    self.swarmIndex = swarmIndex
     self.main = main
-    // Keys and clocks are those of the nodes; everything else is drawn anew for each swarm.
-    let seed = ofNodes &+ UInt64(place.value) << 32
-    self.seed = ofNodes
+    // Keys and clocks belong to the nodes; everything else is seeded per swarm.
+    let seed = nodeSeed &+ UInt64(swarmIndex.value) << 32
+    self.seed = nodeSeed
     self.options = options
-    cluster = ClusterID(digest: Digest(words: 0x51, 0, 0, ofNodes))
-    swarm = SwarmID(named: place == .main ? "simulated" : "swarm \(place.value + 1)", in: cluster)
+    cluster = ClusterID(digest: Digest(words: 0x51, 0, 0, nodeSeed))
+    swarm = SwarmID(named: swarmIndex == .main ? "simulated" : "swarm \(swarmIndex.value + 1)", in: cluster)
     network = Network(scenario, seed: seed)
     workload = Workload(scenario, seed: seed)
     commands = CommandClients(scenario, seed: seed)
     records = RecordLoad(seed: seed)
     late = LateLoad(seed: seed)
-    followers = EventFollowers(scenario, seed: seed)
+    subscribers = EventSubscribers(scenario, seed: seed)
     ledger = RunLedger()
     turnRandom = Xoshiro256(seed: seed, purpose: "turns")
     diskRandom = Xoshiro256(seed: seed, purpose: "disks")
@@ -179,17 +179,17 @@ final class World {
     operationsRandom = Xoshiro256(seed: seed, purpose: "checked writes")
     memoryRandom = Xoshiro256(seed: seed, purpose: "memories")
     isIdle = scenario.isOperated
-    if options.measuresReach { reach = ReachBook() }
-    if options.isDrawn { picture = RunPicture(scenario.name, nodeCount: scenario.nodeCount) }
+    if options.measuresPropagation { propagation = PropagationStatistics() }
+    if options.drawsTimeline { picture = TimelineRecorder(scenario.name, nodeCount: scenario.nodeCount) }
     makeNodes()
     makeChains()
     if let main, scenario.movingHosts != nil { placement = SimulatedPlacement(self, of: main) }
     if scenario.usesRelays { makeRoutes() }
     for number in 1..<max(1, scenario.swarmCount) {
-      guests.append(
+      otherWorlds.append(
         World(
-          scenario.part(ofSwarm: number), seed: ofNodes, options: options.withoutRecords,
-          place: SwarmIndex(UInt16(number)), of: self))
+          scenario.part(ofSwarm: number), seed: nodeSeed, options: options.withoutRecords,
+          swarmIndex: SwarmIndex(UInt16(number)), of: self))
     }
   }
 
@@ -198,7 +198,7 @@ final class World {
     for index in 0..<scenario.nodeCount {
       nodes.append(
         SimulatedNode(
-          index, scenario, swarm: swarm, seed: seed, clocks: &random, place: place,
+          index, scenario, swarm: swarm, seed: seed, clocks: &random, swarmIndex: swarmIndex,
           host: main?.nodes[index]))
     }
     for node in nodes {
@@ -207,16 +207,16 @@ final class World {
   }
 
   /// The nodes of the genesis document.
-  var founders: ArraySlice<SimulatedNode> { nodes.prefix(scenario.founderCount ?? nodes.count) }
+  var initialMembers: ArraySlice<SimulatedNode> { nodes.prefix(scenario.founderCount ?? nodes.count) }
 
-  /// The nodes that have joined and are not gone for good.
+  /// The nodes that have joined and have not left permanently.
   var members: [SimulatedNode] { nodes.filter(\.isPresent) }
 
-  /// Runs both phases, or until a rule is broken.
+  /// Runs both phases, stopping at the first violation.
   func run() {
-    let worlds = [self] + guests
+    let worlds = [self] + otherWorlds
     for world in worlds {
-      world.planFaults()
+      world.scheduleFaults()
       world.begin()
       world.queue.add(.healAll, at: .origin + scenario.duration)
     }
@@ -230,13 +230,13 @@ final class World {
     if worlds.allSatisfy({ $0.violation == nil }) { checkExpectations() }
   }
 
-  /// Runs a world without guests up to an instant, or until a rule is broken.
+  /// Runs a single-swarm world up to an instant, stopping at the first violation.
   func run(until end: Instant) {
     while violation == nil, let next = queue.nextAt, next <= end { performNext() }
     if violation == nil { now = end }
   }
 
-  /// The world in which something happens next; at one time `main` comes first.
+  /// Returns the world with the earliest event; `main` wins ties.
   private static func next(of worlds: [World]) -> World? {
     var next: (world: World, at: Instant)?
     for world in worlds where world.convergedAt == nil {
@@ -246,104 +246,104 @@ final class World {
     return next?.world
   }
 
-  private func planFaults() {
-    for step in scenario.steps where place != .main || step.swarm == 0 {
+  private func scheduleFaults() {
+    for step in scenario.steps where swarmIndex != .main || step.swarm == 0 {
       queue.add(.fault(step.fault), at: step.at)
     }
-    planChaos()
+    scheduleChaos()
   }
 
   /// Starts the nodes and their clients.
   func begin() {
     for index in nodes.indices { startNode(index) }
-    for pair in network.allPairs { planDial(pair, within: .milliseconds(20)) }
+    for pair in network.allPairs { scheduleDial(pair, within: .milliseconds(20)) }
     if scenario.clients.count > 0 { queue.add(.write, at: now + .milliseconds(50)) }
     if scenario.memoriesPerSecond > 0 { queue.add(.writeAnyKind, at: now) }
-    if scenario.retentionSeconds != nil { queue.add(.tendRetention(0), at: now + .seconds(1)) }
+    if scenario.retentionSeconds != nil { queue.add(.tickRetention(0), at: now + .seconds(1)) }
     if scenario.questions != nil { beginQuestions() }
     planCommands()
     if placement != nil { queue.add(.placement, at: now) }
-    for client in followers.clients.indices {
-      queue.add(.follow(client), at: now + .milliseconds(100))
+    for client in subscribers.clients.indices {
+      queue.add(.pollEvents(client), at: now + .milliseconds(100))
     }
-    if place == .main { queue.add(.logs, at: now + .milliseconds(100)) }
+    if swarmIndex == .main { queue.add(.logCheck, at: now + .milliseconds(100)) }
   }
 
   private func performNext() {
     guard let entry = queue.removeFirst() else { return }
     precondition(entry.at >= now, "an event is planned for the past")
     now = entry.at
-    for guest in guests { guest.now = now }
+    for other in otherWorlds { other.now = now }
     eventCount += 1
     perform(entry.action)
   }
 
-  /// Checks what only the whole run shows.
+  /// Runs the checks that need the complete run.
   func finish() {
-    if place == .main { checkLogMatching() }
-    if violation == nil { checkPromises() }
-    if violation == nil { checkOrderOfApplication() }
-    if violation == nil { checkFollowers() }
+    if swarmIndex == .main { checkLogMatching() }
+    if violation == nil { checkNoLostWrites() }
+    if violation == nil { checkOrderIndependence() }
+    if violation == nil { checkSubscribers() }
     if violation == nil { checkHistory() }
     for index in nodes.indices { collectProbes(of: index) }
-    // Those who wait hold on to the world.
-    ledger.open = [:]
-    orders.removeAll()
+    // Pending completions retain the world; break the cycles.
+    ledger.pending = [:]
+    adminRequests.removeAll()
     for node in nodes { node.memories = nil }
   }
 
   private func perform(_ action: Action) {
     switch action {
-    case .turn(let node, let life): takeTurn(node, life)
-    case .timer(let node, let life, let due): ring(node, life, due)
-    case .arrival(let message): arrive(message)
+    case .turn(let node, let incarnation): runTurn(node, incarnation)
+    case .timer(let node, let incarnation, let due): fireTimer(node, incarnation, due)
+    case .arrival(let message): deliver(message)
     case .dial(let pair): dial(pair)
     case .linkUp(let from, let to, let connection): linkUp(from, to, connection)
     case .linkDown(let from, let to, let connection): linkDown(from, to, connection)
-    case .pullExpired(let node, let life, let pull): expirePull(node, life, pull)
-    case .commitEnd(let node, let life): endCommit(node, life)
-    case .own(let node, let life, let event):
-      if nodes[node].life == life, nodes[node].isAlive { give(event, to: node) }
-    case .controlCommitEnd(let node, let life): endControlCommit(node, life)
-    case .voteCommitEnd(let node, let life): endVoteCommit(node, life)
-    case .executionEnd(let node, let life): endExecution(node, life)
-    case .withdrawal(let node, let life, let place): endWithdrawal(node, life, place)
-    case .rejoining(let node, let life): joinAgain(node, life)
-    case .leavingLane(let node, let life): leaveLane(node, life)
+    case .pullExpired(let node, let incarnation, let pull): expirePull(node, incarnation, pull)
+    case .commitEnd(let node, let incarnation): endCommit(node, incarnation)
+    case .localEvent(let node, let incarnation, let event):
+      if nodes[node].incarnation == incarnation, nodes[node].isAlive { enqueue(event, to: node) }
+    case .controlCommitEnd(let node, let incarnation): endControlCommit(node, incarnation)
+    case .voteCommitEnd(let node, let incarnation): endVoteCommit(node, incarnation)
+    case .executionEnd(let node, let incarnation): endExecution(node, incarnation)
+    case .withdrawal(let node, let incarnation, let swarmIndex): truncateLane(node, incarnation, swarmIndex)
+    case .rejoining(let node, let incarnation): rejoinFromSnapshot(node, incarnation)
+    case .leavingLane(let node, let incarnation): abandonLane(node, incarnation)
     case .restart(let node): startNode(node)
-    case .rescue(let node, let life): rescue(node, life)
+    case .rescue(let node, let incarnation): rescue(node, incarnation)
     case .datagram(let from, let to, let connection, let bytes):
-      arriveDatagram(from, to, connection, bytes)
-    case .consensus(let from, let to, let connection): arriveConsensus(from, to, connection)
-    case .command(let client): command(client)
-    case .commandGivenUp(let client, let request): giveUpCommand(client, request)
-    case .detection(let node, let life): checkDetection(of: node, life)
-    case .logs:
+      deliverDatagram(from, to, connection, bytes)
+    case .consensus(let from, let to, let connection): deliverConsensus(from, to, connection)
+    case .command(let client): runCommand(client)
+    case .commandTimeout(let client, let request): abandonCommand(client, request)
+    case .detectionDeadline(let node, let incarnation): checkDetection(of: node, incarnation)
+    case .logCheck:
       checkLogMatching()
-      queue.add(.logs, at: now + .seconds(1))
-    case .memories(let node, let life, let action): perform(action, node, life)
-    case .write: writeSomething()
+      queue.add(.logCheck, at: now + .seconds(1))
+    case .memories(let node, let incarnation, let action): perform(action, node, incarnation)
+    case .write: submitNextWrite()
     case .writeAnyKind: writeAnyKind()
     case .question(let number, let step): perform(step, ofQuestion: number)
-    case .stallCheck: lookForStall()
-    case .tendRetention(let round): tendRetention(round)
-    case .follow(let client): follow(client)
-    case .fault(let fault): inflict(fault)
+    case .stallCheck: checkForStall()
+    case .tickRetention(let round): runRetention(round)
+    case .pollEvents(let client): pollFeed(client)
+    case .fault(let fault): injectFault(fault)
     case .healAll: healAll()
     case .placement: placement?.tick()
-    case .check: checkConvergence()
+    case .convergenceCheck: checkConvergence()
     }
   }
 
-  /// Notes the first broken rule; the run ends with it.
+  /// Records the first invariant violation, which ends the run.
   func report(_ checker: Checker, _ node: Int?, _ detail: @autoclosure () -> String) {
     guard violation == nil else { return }
     violation = Violation(checker: checker, at: now, node: node, detail: detail())
-    note { "VIOLATION of \(checker.rawValue): \(violation?.detail ?? "")" }
+    addToTrace { "VIOLATION of \(checker.rawValue): \(violation?.detail ?? "")" }
   }
 
-  /// Adds a line to the trace, when there is one.
-  func note(_ text: () -> String) {
+  /// Adds a line to the trace, if tracing is on.
+  func addToTrace(_ text: () -> String) {
     guard options.isTraced else { return }
     let microseconds = now.nanoseconds / 1_000
     let fraction = String(1_000_000 + microseconds % 1_000_000).dropFirst()
@@ -356,20 +356,20 @@ final class World {
     return writer.text(of: commands.history)
   }
 
-  /// What came of it.
+  /// The result of the run.
   var verdict: Verdict {
     let healedAt = Instant.origin + scenario.duration
     var verdict = Verdict(
       scenario: scenario.name, seed: seed,
-      violation: violation ?? guests.lazy.compactMap(\.violation).first, audit: audit.text,
+      violation: violation ?? otherWorlds.lazy.compactMap(\.violation).first, audit: audit.text,
       simulated: now.since(.origin), events: eventCount, bundles: ledger.bundleCount,
       writes: ledger.writes, convergedAfter: convergedAt.map { $0.since(healedAt) },
-      spread: ledger.spread, commands: control.figures, probes: probes, trace: trace,
+      dissemination: ledger.dissemination, commands: control.statistics, probes: probes, trace: trace,
       history: historyText, finalDelays: ledger.finalDelays.sorted())
     verdict.workload = workloadReport
-    verdict.picture = picture?.html(of: self, verdict)
-    verdict.reach = reach
-    verdict.others = guests.map(\.verdict)
+    verdict.timeline = picture?.html(of: self, verdict)
+    verdict.propagation = propagation
+    verdict.others = otherWorlds.map(\.verdict)
     return verdict
   }
 }

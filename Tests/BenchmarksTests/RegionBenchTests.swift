@@ -10,7 +10,7 @@ struct RegionBenchTests {
     let pairs = Set(scenario.network.distances.map { [$0.low, $0.high] })
     #expect(scenario.nodeCount == 7 && pairs.count == 21)
     #expect(scenario.network.distances.allSatisfy { $0.low < $0.high && $0.delay > .zero })
-    #expect(scenario.clients.isPatient && scenario.clients.finalMillionths == 1_000_000)
+    #expect(scenario.clients.usesLongTimeout && scenario.clients.finalMillionths == 1_000_000)
   }
 
   @Test(arguments: [

@@ -2,7 +2,7 @@ import Primitives
 import Simulator
 import Testing
 
-@Suite struct `Determinism` {
+@Suite struct DeterminismTests {
   static func scenario() throws -> Scenario {
     try Scenario(
       name: "short",
@@ -20,7 +20,7 @@ import Testing
         """)
   }
 
-  @Test(arguments: 1...3 as ClosedRange<UInt64>) func `one seed is one run`(seed: UInt64) throws {
+  @Test(arguments: 1...3 as ClosedRange<UInt64>) func `the same seed produces the same run`(seed: UInt64) throws {
     let scenario = try Self.scenario()
     let first = Simulation.run(scenario, seed: seed)
     let second = Simulation.run(scenario, seed: seed)
@@ -29,13 +29,13 @@ import Testing
     #expect(first.writes == second.writes)
   }
 
-  @Test func `other seeds are other runs`() throws {
+  @Test func `different seeds produce different runs`() throws {
     let scenario = try Self.scenario()
     let audits = Set((1...4).map { Simulation.run(scenario, seed: $0).audit })
     #expect(audits.count == 4)
   }
 
-  @Test func `a trace changes nothing`() throws {
+  @Test func `tracing does not change a run`() throws {
     var options = Simulation.Options()
     options.isTraced = true
     let traced = Simulation.run(try Self.scenario(), seed: 1, options: options)
@@ -43,10 +43,10 @@ import Testing
     #expect(traced.trace.count > 1_000)
   }
 
-  @Test func `one seed is one run in another process too`() async throws {
+  @Test func `the same seed produces the same run in another process`() async throws {
     let audit = Simulation.run(try Self.scenario(), seed: 1).audit
     await #expect(processExitsWith: .success) { [audit = audit as String] in
-      let other = Simulation.run(try Determinism.scenario(), seed: 1).audit
+      let other = Simulation.run(try DeterminismTests.scenario(), seed: 1).audit
       precondition(other == audit, "\(other) is not \(audit)")
     }
   }

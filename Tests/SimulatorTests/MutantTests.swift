@@ -1,17 +1,17 @@
 import Simulator
 import Testing
 
-@Suite struct `Planted bugs` {
-  @Test func `every one of them is tried`() {
-    #expect(Set(MutantHunt.all.map(\.mutant)) == Set(Mutant.allCases))
+@Suite struct MutantTests {
+  @Test func `every mutant has a test case`() {
+    #expect(Set(MutantCase.all.map(\.mutant)) == Set(Mutant.allCases))
   }
 
-  @Test(arguments: MutantHunt.all) func `each is found by the checker whose rule it breaks`(
-    hunt: MutantHunt
+  @Test(arguments: MutantCase.all) func `each mutant is caught by the expected checker`(
+    testCase: MutantCase
   ) throws {
     let verdict = try #require(
-      try hunt.run(Shipped.scenario), "\(hunt) was not noticed")
+      try testCase.run(Shipped.scenario), "\(testCase) was not noticed")
     let violation = try #require(verdict.violation)
-    #expect(hunt.checkers.contains(violation.checker), "\(describe(verdict))")
+    #expect(testCase.checkers.contains(violation.checker), "\(describe(verdict))")
   }
 }

@@ -7,12 +7,12 @@ import Primitives
 import Records
 import Testing
 
-/// One node that talks to nobody.
-private struct Lonely {
+/// A node without connected peers.
+private struct IsolatedNode {
   var machine: NodeMachine
   var effects = NodeEffects()
-  /// How much the host's clock is ahead.
-  var aheadMilliseconds: UInt64 = 0
+  /// The amount by which the wall clock is ahead.
+  var clockSkewMilliseconds: UInt64 = 0
 
   init(voters: Int = 1, effortPerTurn: Int = 5_000) throws {
     let keys = (0..<voters).map { SigningKey(seed: Digest(words: UInt64($0), 1, 1, 1)) }
@@ -37,7 +37,7 @@ private struct Lonely {
   mutating func handle(_ event: NodeEvent, at milliseconds: UInt64) {
     let now = Moment(
       instant: .origin + .milliseconds(milliseconds),
-      wallMilliseconds: 1_700_000_000_000 + aheadMilliseconds + milliseconds)
+      wallMilliseconds: 1_700_000_000_000 + clockSkewMilliseconds + milliseconds)
     machine.handle(event, at: now, into: &effects)
   }
 
@@ -53,7 +53,7 @@ private struct Lonely {
       at: 0)
   }
 
-  /// What writes came to, in the order in which they were reported.
+  /// The write outcomes in the order reported.
   var outcomes: [(UInt64, WriteOutcome)] {
     effects.main.notices.compactMap { notice in
       switch notice {
@@ -66,9 +66,9 @@ private struct Lonely {
   }
 }
 
-@Suite struct `The node's core` {
+@Suite struct NodeMachineTests {
   @Test func `a write is local when its batch is durable and not before`() throws {
-    var node = try Lonely()
+    var node = try IsolatedNode()
     node.submit(1, deadline: 1_000)
     node.handle(NodeEvent.turnEnded, at: 1)
     let batch = try #require(node.effects.main.batch)
@@ -78,8 +78,8 @@ private struct Lonely {
     #expect(node.outcomes.map(\.0) == [1])
   }
 
-  @Test func `writes of one turn share a bundle, and later ones wait for the disk`() throws {
-    var node = try Lonely()
+  @Test func `writes of one iteration share a bundle, and later ones wait for the disk`() throws {
+    var node = try IsolatedNode()
     node.submit(1, deadline: 1_000)
     node.submit(2, deadline: 1_000)
     node.handle(NodeEvent.turnEnded, at: 1)
@@ -96,9 +96,9 @@ private struct Lonely {
     #expect(try #require(node.effects.main.batch).sequence == 2)
   }
 
-  @Test func `a batch leaves when the tables hold all of it, however many turns that takes`() throws
+  @Test func `a batch is emitted only once fully applied, even over several iterations`() throws
   {
-    var node = try Lonely(effortPerTurn: 20)
+    var node = try IsolatedNode(effortPerTurn: 20)
     node.handle(
       .submit(
         WriteID(1), operations: Array(repeating: [1, 2, 3], count: 10), level: .local,
@@ -121,8 +121,8 @@ private struct Lonely {
     #expect(!node.machine.swarms[0].isApplying)
   }
 
-  @Test func `a write still queued at its deadline is refused and never written`() throws {
-    var node = try Lonely()
+  @Test func `a write still queued at its deadline is rejected and never written`() throws {
+    var node = try IsolatedNode()
     node.submit(1, deadline: 5_000)
     node.handle(NodeEvent.turnEnded, at: 1)
     node.effects.removeAll()
@@ -138,15 +138,15 @@ private struct Lonely {
     #expect(node.machine.brokenInvariant == nil)
   }
 
-  @Test func `writes go on when the clock was an hour ahead and is corrected`() throws {
-    var node = try Lonely()
-    node.aheadMilliseconds = 3_600_000
+  @Test func `writes continue after a clock that was an hour ahead is corrected`() throws {
+    var node = try IsolatedNode()
+    node.clockSkewMilliseconds = 3_600_000
     node.submit(1, deadline: 1_000)
     node.handle(NodeEvent.turnEnded, at: 200)
     node.handle(.durable(through: 1), at: 201)
     let before = node.outcomes
     node.effects.removeAll()
-    node.aheadMilliseconds = 0
+    node.clockSkewMilliseconds = 0
     node.submit(2, deadline: 1_000)
     node.handle(NodeEvent.turnEnded, at: 300)
     node.handle(.durable(through: 2), at: 301)
@@ -155,8 +155,8 @@ private struct Lonely {
     #expect(!outcomes.contains { $0.1 == .overloaded })
   }
 
-  @Test func `a quorum that cannot be reached is undecided at the deadline`() throws {
-    var node = try Lonely(voters: 3)
+  @Test func `a quorum write without a reachable quorum is undecided at its deadline`() throws {
+    var node = try IsolatedNode(voters: 3)
     node.submit(1, level: .quorum, deadline: 100)
     node.handle(NodeEvent.turnEnded, at: 1)
     node.handle(.durable(through: 1), at: 2)
@@ -170,14 +170,14 @@ private struct Lonely {
     #expect(operations.count == 1)
   }
 
-  @Test func `writes beyond the bound are refused at once`() throws {
-    var node = try Lonely()
+  @Test func `writes beyond the waiter limit are rejected immediately`() throws {
+    var node = try IsolatedNode()
     for write in 1...6 as ClosedRange<UInt64> { node.submit(write, deadline: 1_000) }
     #expect(node.outcomes.map(\.0) == [5, 6])
   }
 
-  @Test func `a node whose own lane is proven to fork writes no more`() throws {
-    var node = try Lonely()
+  @Test func `a node stops writing once its own lane is proven to have forked`() throws {
+    var node = try IsolatedNode()
     node.submit(1, deadline: 5_000)
     node.handle(NodeEvent.turnEnded, at: 1)
     node.handle(.durable(through: 1), at: 2)
@@ -204,9 +204,9 @@ private struct Lonely {
     #expect(node.outcomes.map(\.1) == [.overloaded])
   }
 
-  @Test func `an operation too large for any peer stops the process`() async {
+  @Test func `submitting an oversized operation traps`() async {
     await #expect(processExitsWith: .failure) {
-      var node = try Lonely()
+      var node = try IsolatedNode()
       node.handle(
         .submit(
           WriteID(1),

@@ -1,7 +1,7 @@
 import Simulator
 import Testing
 
-@Suite struct `Plans of operations` {
+@Suite struct OperationsPlanTests {
   private static let plans = (1...200).map { OperationsPlan(seed: $0, episodes: 20) }
 
   @Test func `a shorter plan is a prefix of a longer one`() {

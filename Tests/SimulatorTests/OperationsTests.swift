@@ -1,7 +1,7 @@
 import Simulator
 import Testing
 
-@Suite struct `Simulated operations` {
+@Suite struct OperationsTests {
   @Test func `the seeds of the suite run every procedure`() {
     let plans = Shipped.runs.filter { $0.scenario == OperationsPlan.name }
       .map { OperationsPlan(seed: $0.seed) }
@@ -9,7 +9,7 @@ import Testing
     #expect(Set(procedures) == Set(OperationsPlan.Procedure.allCases))
   }
 
-  @Test func `the command that repeats a failure leads to the same failure`() throws {
+  @Test func `the reproduction command for a failure leads to the same failure`() throws {
     var options = Simulation.Options()
     options.mutant = .refuseJoiners
     // Its first episodes must not depend on how many nodes join later.

@@ -2,7 +2,7 @@ import Primitives
 import Simulator
 import Testing
 
-@Suite struct `Relays among thirty nodes` {
+@Suite struct RelayTests {
   private static func scenario(_ relays: String, _ network: String = "") throws -> Scenario {
     try Scenario(
       name: "relays",
@@ -17,29 +17,29 @@ import Testing
         """)
   }
 
-  @Test func `every bundle reaches all, in three hops, with few copies too many`() throws {
+  @Test func `every bundle reaches all nodes within three hops, with few duplicates`() throws {
     let verdict = Simulation.run(try Self.scenario("relays"), seed: 1)
     #expect(verdict.violation == nil, "\(describe(verdict))")
-    let spread = verdict.spread
+    let spread = verdict.dissemination
     #expect(spread.deliveries == verdict.bundles * 29, "nobody applies a bundle twice")
     #expect(spread.deliveries > 1_000)
     #expect((1...3).contains(spread.hopsMax), "\(spread.hopsMax) hops")
     #expect(spread.duplicates * 5 < spread.deliveries, "\(spread.duplicates) duplicates")
-    #expect(spread.handedOn * 10 > spread.deliveries * 7, "four in five come by relays")
+    #expect(spread.relayed * 10 > spread.deliveries * 7, "four in five come by relays")
   }
 
-  @Test func `what relays lose is repaired`() throws {
+  @Test func `bundles lost in relaying are repaired by pulls`() throws {
     let scenario = try Self.scenario("relays", "loss 5%")
     let verdict = Simulation.run(scenario, seed: 3)
     #expect(verdict.violation == nil, "\(describe(verdict))")
-    #expect(verdict.spread.deliveries == verdict.bundles * 29)
+    #expect(verdict.dissemination.deliveries == verdict.bundles * 29)
     #expect(verdict.probes[.pullRepaired] > 0)
   }
 
-  @Test func `nobody hands anything on when nobody asks for relays`() throws {
+  @Test func `no bundle is forwarded when relays are disabled`() throws {
     let verdict = Simulation.run(try Self.scenario(""), seed: 4)
     #expect(verdict.violation == nil, "\(describe(verdict))")
-    #expect(verdict.spread.handedOn == 0)
-    #expect(verdict.spread.hopsMax == 0)
+    #expect(verdict.dissemination.relayed == 0)
+    #expect(verdict.dissemination.hopsMax == 0)
   }
 }

@@ -2,9 +2,8 @@ import Primitives
 import Simulator
 import Testing
 
-@Suite struct `Scenario files` {
-  /// Every statement there is.
-  private static let everything = """
+@Suite struct ScenarioParserTests {
+  private static let allStatements = """
     # comment
     nodes 7
     duration 20s
@@ -56,7 +55,7 @@ import Testing
     expect no false downs
     """
 
-  @Test func `every system's line ends are understood`() throws {
+  @Test func `LF, CRLF and CR line endings are accepted`() throws {
     let text = "# Two sides.\nnodes 5\nduration 6s # short\nat 2s isolate 3\n"
     let scenario = try Scenario(name: "a", parsing: text)
     for lineEnd in ["\r\n", "\r"] {
@@ -67,18 +66,18 @@ import Testing
   }
 
   @Test(arguments: ["", "\r\n", "# nodes 5"])
-  func `a text without a statement is no scenario`(text: String) {
+  func `a file without statements is rejected`(text: String) {
     #expect(throws: ScenarioError.self) { try Scenario(name: "a", parsing: text) }
   }
 
-  @Test func `every statement is understood`() throws {
-    let scenario = try Scenario(name: "all", parsing: Self.everything)
+  @Test func `every statement parses`() throws {
+    let scenario = try Scenario(name: "all", parsing: Self.allStatements)
     #expect(scenario.crashPointMillionths == 20_000)
     #expect(scenario.commands.lockers == 2 && scenario.commands.watchers == 1)
-    #expect(scenario.chaos.leaderCrashes == 2 && scenario.chaos.roles == 1)
+    #expect(scenario.chaos.leaderCrashes == 2 && scenario.chaos.roleChanges == 1)
     #expect(scenario.orderedGap == .seconds(5) && scenario.detection == .seconds(3))
     #expect(scenario.leadersMax == 2 && scenario.forbidsFalseDown)
-    #expect(scenario.steps.contains { $0.fault == .clogLeader(isFromIt: false, .seconds(1)) })
+    #expect(scenario.steps.contains { $0.fault == .clogLeader(isOutbound: false, .seconds(1)) })
     #expect(
       scenario.steps.contains { $0.fault == .changeValidators(added: [4, 5], removed: [1]) })
     #expect(scenario.nodeCount == 7)
@@ -94,7 +93,7 @@ import Testing
     #expect(scenario.convergence == .seconds(5))
   }
 
-  @Test func `a repeated fault comes as often as it is said`() throws {
+  @Test func `a repeated fault expands to the given number of steps`() throws {
     let scenario = try Scenario(
       name: "x",
       parsing: """
@@ -129,9 +128,9 @@ import Testing
     ("expect nothing", 1, "'converged within'"),
     ("duration 5s\nat 6s heal", 0, "beyond the scenario's duration"),
     ("at 1s partition 1,,2 | 3", 1, "a node"), ("disk latency 99999999999s..1s", 1, "a time"),
-  ]) func `a mistake is named with its line`(text: String, line: Int, words: String) {
+  ]) func `errors report their line`(text: String, line: Int, expectedMessage: String) {
     let error = #expect(throws: ScenarioError.self) { try Scenario(name: "bad", parsing: text) }
     #expect(error?.line == line)
-    #expect(error?.message.contains(words) == true, "\(error?.message ?? "")")
+    #expect(error?.message.contains(expectedMessage) == true, "\(error?.message ?? "")")
   }
 }

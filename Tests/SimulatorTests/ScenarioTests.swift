@@ -2,7 +2,7 @@ import Simulator
 import TestTier
 import Testing
 
-@Suite struct `Shipped scenarios` {
+@Suite struct ScenarioTests {
   /// One run of each case, shared by the tests: they take most of the time. They are tasks, so that
   /// a test that waits for one blocks no thread that could run another.
   private static let runs: [Shipped.Case: Task<Verdict?, Never>] = {
@@ -11,13 +11,14 @@ import Testing
     return runs
   }()
 
-  /// Where to look for what none of the runs made happen; the first seed is known to do it.
-  private static let rare: [Probe: (scenario: String, seeds: [UInt64])] = [
+  /// Fallback scenarios and seeds for probes that no shared run hits. The first seed is known to
+  /// hit it.
+  private static let rareProbes: [Probe: (scenario: String, seeds: [UInt64])] = [
     .versionLost: ("finality-fork-lost", [5] + Array(1...20)),
     .headerLoaded: ("fork-across-restarts", [5, 9, 11] + Array(1...20)),
   ]
 
-  @Test func `every file and every seed that once failed is known here`() throws {
+  @Test func `every scenario file and regression seed is covered`() throws {
     let names = try Shipped.names() + [OperationsPlan.name]
     #expect(names.count > 50 && Shipped.long.isSubset(of: names))
     let corpus = try Shipped.corpus()
@@ -27,14 +28,14 @@ import Testing
     #expect(Set(Shipped.sample).isSubset(of: Shipped.selected.map(\.scenario)))
   }
 
-  @Test(arguments: Shipped.selected) func `a scenario keeps every rule`(
+  @Test(arguments: Shipped.selected) func `a scenario violates no invariant`(
     entry: Shipped.Case
   ) async throws {
     // A scenario that does not parse is missing here.
     let verdict = try #require(await Self.runs[entry]?.value)
     #expect(verdict.violation == nil, "\(describe(verdict)) (once: \(entry.reason))")
     if entry.scenario == OperationsPlan.name {
-      #expect(verdict.episodeCount == OperationsPlan.usualEpisodeCount)
+      #expect(verdict.episodeCount == OperationsPlan.defaultEpisodeCount)
     } else {
       #expect(verdict.convergedAfter != nil)
     }
@@ -46,15 +47,15 @@ import Testing
   }
 
   @Test(.enabled(if: Tier.isFull, "needs FULL_TESTS=1"), arguments: Probe.allCases)
-  func `the scenarios make every rare thing happen`(
+  func `the scenarios hit every coverage probe`(
     probe: Probe
   ) async throws {
     for run in Self.runs.values {
       if let verdict = await run.value, verdict.probes[probe] > 0 { return }
     }
-    let place = try #require(Self.rare[probe], "\(probe.rawValue) never happened")
-    let scenario = try Shipped.scenario(place.scenario)
-    let found = place.seeds.first { Simulation.run(scenario, seed: $0).probes[probe] > 0 }
+    let fallback = try #require(Self.rareProbes[probe], "\(probe.rawValue) never happened")
+    let scenario = try Shipped.scenario(fallback.scenario)
+    let found = fallback.seeds.first { Simulation.run(scenario, seed: $0).probes[probe] > 0 }
     #expect(found != nil, "\(probe.rawValue) never happened")
   }
 }

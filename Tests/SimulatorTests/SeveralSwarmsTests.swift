@@ -1,7 +1,7 @@
 import Simulator
 import Testing
 
-@Suite struct `Several swarms at a node` {
+@Suite struct SeveralSwarmsTests {
   private static func run(_ fault: String = "") throws -> Verdict {
     var options = Simulation.Options()
     options.isTraced = true
@@ -21,27 +21,27 @@ import Testing
     return Simulation.run(scenario, seed: 1, options: options)
   }
 
-  /// What happened, but for what members tell each other: that says how much a node has to do, in
-  /// all of its swarms.
+  /// Returns the trace without membership gossip, which carries a node's load across all its
+  /// swarms.
   private static func events(_ verdict: Verdict) -> [String] {
     verdict.trace.filter { !$0.contains("membership(") }
   }
 
-  private static let calm = Task { try run() }
+  private static let baseline = Task { try run() }
 
   @Test(arguments: [
     "at 700ms equivocate 2 in swarm 2", "at 700ms equivocate 2 to 4 in swarm 2",
     "at 700ms wipe 3 for 300ms in swarm 2", "at 700ms forge 1 in swarm 2",
-  ]) func `a fault in one leaves no trace in another`(fault: String) async throws {
-    let calm = try await Self.calm.value
-    let hit = try Self.run(fault)
-    #expect(calm.violation == nil && hit.violation == nil, "\(describe(hit))")
-    #expect(calm.writes.final > 3 && calm.others.allSatisfy { $0.writes.final > 3 })
-    #expect(calm.others[0].trace != hit.others[0].trace)
-    // Not in an expectation, which would print both.
-    let isMainAsItWas = Self.events(calm) == Self.events(hit)
-    let isThirdAsItWas = calm.others[1].trace == hit.others[1].trace
-    #expect(isMainAsItWas && isThirdAsItWas)
-    #expect(calm.others[1].audit == hit.others[1].audit)
+  ]) func `a fault in one swarm does not affect the others`(fault: String) async throws {
+    let baseline = try await Self.baseline.value
+    let faulty = try Self.run(fault)
+    #expect(baseline.violation == nil && faulty.violation == nil, "\(describe(faulty))")
+    #expect(baseline.writes.final > 3 && baseline.others.allSatisfy { $0.writes.final > 3 })
+    #expect(baseline.others[0].trace != faulty.others[0].trace)
+    // Compared outside `#expect`, which would print both traces.
+    let isMainUnchanged = Self.events(baseline) == Self.events(faulty)
+    let isThirdUnchanged = baseline.others[1].trace == faulty.others[1].trace
+    #expect(isMainUnchanged && isThirdUnchanged)
+    #expect(baseline.others[1].audit == faulty.others[1].audit)
   }
 }

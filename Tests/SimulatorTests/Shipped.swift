@@ -5,26 +5,26 @@ import TestTier
 
 /// The scenarios and corpus of the repository.
 enum Shipped {
-  /// Those that take seconds: they are run by `simulate --nightly`, and here from seeds that once
-  /// failed.
+  /// Scenarios that take seconds. `simulate --nightly` runs them; this suite runs only their
+  /// regression seeds.
   static let long: Set<String> = [
     "finality-fork-lost", "finality-forks", "leader-crash-20", "long-partition",
     "reconfig-storm-long", "split-2-3",
   ]
 
-  /// Plans of operations that, with those of the corpus, contain every procedure.
+  /// Seeds of operations plans that, together with the corpus, cover every procedure.
   private static let operationSeeds: [UInt64] = [20, 21]
 
-  /// The cases of a full run: every seed that once failed, and one of every other scenario.
+  /// The cases of a full run: every regression seed, and one seed for every other scenario.
   static let runs: [Case] = {
-    guard let failed = try? corpus(), let all = try? names() else { return [] }
+    guard let regressions = try? corpus(), let all = try? names() else { return [] }
     let others = all.filter { name in
-      !long.contains(name) && !failed.contains { $0.scenario == name }
+      !long.contains(name) && !regressions.contains { $0.scenario == name }
     }
     let plans = operationSeeds.map {
       Case(scenario: OperationsPlan.name, seed: $0, reason: "nothing")
     }
-    return failed + others.map { Case(scenario: $0, seed: 1, reason: "nothing") } + plans
+    return regressions + others.map { Case(scenario: $0, seed: 1, reason: "nothing") } + plans
   }()
 
   /// The scenarios of a default run, which together cover every protocol.
@@ -65,7 +65,7 @@ enum Shipped {
     return (try? scenario(entry.scenario)).map { Simulation.run($0, seed: entry.seed) }
   }
 
-  /// A run, and what it once found.
+  /// A scenario and seed, with the bug that they once found.
   struct Case: Hashable, Sendable, CustomStringConvertible {
     let scenario: String
     let seed: UInt64
@@ -74,7 +74,8 @@ enum Shipped {
     var description: String { "\(scenario) \(seed)" }
   }
 
-  /// Every line of the corpus: a scenario or `operations`, a seed, and behind `#` why it is kept.
+  /// Parses the regression corpus. Each line has a scenario or `operations`, a seed, and a reason
+  /// after `#`.
   static func corpus() throws -> [Case] {
     let file = folder.appending(path: "Corpus/seeds.txt")
     let text = try String(contentsOf: file, encoding: .utf8)
@@ -89,7 +90,7 @@ enum Shipped {
   }
 }
 
-/// What a failed run says, with the command that shows it again.
+/// Describes a run's violation, with the command that reproduces it.
 func describe(_ verdict: Verdict) -> String {
   guard let violation = verdict.violation else { return "no violation" }
   return "\(violation.checker.rawValue) at \(violation.at.nanoseconds / 1_000_000) ms: "

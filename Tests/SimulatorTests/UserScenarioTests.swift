@@ -16,25 +16,25 @@ struct UserScenarioTests {
     ("at 1s partition node-1, node-2 / node-3", "at 1s partition 1,2 | 3"),
     ("at 1s pause node-3 --for 0.25s", "at 1s pause 3 for 250ms"),
     ("at 1s kill leader for 1s", "at 1s crash leader for 1s"),
-  ]) func `the command line's spellings mean the same`(text: String, released: String) throws {
+  ]) func `the CLI syntax parses to the same steps`(text: String, released: String) throws {
     let steps = try [text, released].map {
       try Scenario(name: "own", parsing: "duration 1h\n" + $0).steps
     }
     #expect(steps[0].count == 1 && "\(steps[0])" == "\(steps[1])")
   }
 
-  @Test func `a released file keeps its version, with a notice`() throws {
+  @Test func `a file in the released format keeps its protocol version, with a notice`() throws {
     let old = try Scenario(name: "own", parsing: "nodes 3")
-    #expect(old.rules == 1 && old.epochLength == nil && old.versionNotice != nil)
+    #expect(old.protocolVersion == 1 && old.epochLength == nil && old.versionNotice != nil)
     for text in ["questions every 1s deadline 1s", "clients 1 rate 5/s quorum 0% final 10%"] {
       #expect(try Scenario(name: "own", parsing: text).epochLength != nil)
     }
   }
 
-  @Test func `only the shipped scenarios about older versions start at one`() throws {
+  @Test func `only shipped scenarios that test older protocol versions start at one`() throws {
     let older = try Shipped.names().filter {
       let scenario = try Shipped.scenario($0)
-      return scenario.rules < ProtocolVersion.latest || scenario.epochLength == nil
+      return scenario.protocolVersion < ProtocolVersion.latest || scenario.epochLength == nil
     }
     #expect(older == ["edges", "finality-upgrade", "hidden-answers", "question-life"])
   }
@@ -47,7 +47,7 @@ struct UserScenarioTests {
     #expect(verdict.violation?.detail.contains("never exercised") == true, "\(describe(verdict))")
   }
 
-  @Test func `the report tells the sides of a partition apart`() throws {
+  @Test func `the report distinguishes the sides of a partition`() throws {
     let report = Simulation.run(try Shipped.scenario("questions-partition"), seed: 1).workload
     let served = report.availability.cells.filter { !$0.side.isEmpty && $0.acknowledged > 0 }
     #expect(
@@ -57,14 +57,14 @@ struct UserScenarioTests {
     #expect(report.settled == report.asked && report.timely > 20 && report.timelyRefused == 0)
   }
 
-  @Test func `an outage of all nodes is no availability, and a pause ends with the run`() throws {
+  @Test func `a total outage lowers availability, and a pause ends with the run`() throws {
     let verdict = try run("nodes 1\nduration 8s\nat 1s kill 1 for 4s\nat 7s pause 1 for 1m")
     let cells = verdict.workload.availability.cells
     #expect(verdict.violation == nil, "\(describe(verdict))")
     #expect(!cells.isEmpty && cells.allSatisfy { 3 * $0.acknowledged < 2 * $0.attempted })
   }
 
-  /// A stride of 17 meets every workload and half of the faults.
+  /// A stride of 17 covers every workload and half of the faults.
   @Test(
     arguments: Array(stride(from: 1, through: ScenarioGenerator.period, by: Tier.isFull ? 1 : 17)))
   func `a generated scenario passes`(seed: Int) {

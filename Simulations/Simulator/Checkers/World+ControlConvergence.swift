@@ -5,26 +5,26 @@ internal import Primitives
 internal import RaftCore
 internal import Records
 
-/// Whether the control planes are one, once everything is well again.
+/// Checks that the control plane converges after the faults end.
 extension World {
-  /// What a node's control plane has come to.
+  /// A summary of one node's control plane state.
   private struct ControlView {
     let isJoint: Bool
     let applied: UInt64
     let lastIndex: UInt64
     let digest: UInt64
     let leases: Int
-    /// Nodes that it does not take for alive.
+    /// The nodes that it does not consider alive.
     let missing: [Int]
     let brokenInvariant: String?
   }
 
-  /// What still keeps the control planes from being one.
+  /// Returns the first reason that the control plane has not converged.
   func findControlDifference() -> (node: Int?, text: String)? {
-    let isLed = nodes.contains { node in
+    let hasLeader = nodes.contains { node in
       node.withMachine { $0.control.raft.isTermEstablished } == true
     }
-    if !isLed { return (nil, "there is no Raft leader") }
+    if !hasLeader { return (nil, "there is no Raft leader") }
     if let edge = findVotingEdge() { return edge }
     var reference: ControlView?
     for node in members where !removed.contains(node.index) && !lacksControlLog(node) {
@@ -45,8 +45,8 @@ extension World {
       }
       reference = reference ?? view
     }
-    let open = commands.clients.count { $0.open != nil } + commands.abandoned.count
-    return open == 0 ? nil : (nil, "\(open) requests have no response")
+    let pending = commands.clients.count { $0.pending != nil } + commands.abandoned.count
+    return pending == 0 ? nil : (nil, "\(pending) requests have no response")
   }
 
   private func view(of node: SimulatedNode) -> ControlView? {

@@ -6,18 +6,18 @@ internal import RaftCore
 internal import Records
 internal import Wire
 
-/// Rules of the control log, restated over what nodes apply and what their disks hold.
+/// Raft invariants, checked independently against applied entries and disk contents.
 extension World {
-  /// Election safety: a term has one leader. Leader completeness: who leads has everything that
-  /// was committed before.
-  func noteLeader(_ index: Int, _ term: UInt64) {
+  /// Checks election safety (one leader per term) and leader completeness (the leader has all
+  /// previously committed entries).
+  func recordLeader(_ index: Int, _ term: UInt64) {
     probes[.leaderElected] += 1
     if let other = control.leaders[term], other != index {
       report(.electionSafety, index, "leads term \(term), which node \(other + 1) led")
     }
     control.leaders[term] = index
     checkVote(of: nodes[index].memberID, for: nodes[index].memberID, inTerm: term, by: index)
-    // Whoever wakes up to lead a term that is long over need not know what came later.
+    // A paused node that resumes as leader of a stale term need not have later entries.
     let lastEarlier = control.committedIn.lastIndex { $0 < term }
     let committed = control.base + UInt64(lastEarlier.map { $0 + 1 } ?? 0)
     let log = nodes[index].withMachine {
@@ -33,26 +33,26 @@ extension World {
         "leads term \(term) with a log up to \(log.last), but \(committed) is committed")
       return
     }
-    for entry in log.entries where entry != control.entries[control.place(of: entry)] {
+    for entry in log.entries where entry != control.entries[control.offset(of: entry)] {
       report(.leaderCompleteness, index, "leads term \(term) with a different entry \(entry.index)")
     }
   }
 
-  /// State machine safety: every node applies the same entry at an index. Durable commit: whatever
-  /// is applied is on the disks of a quorum.
+  /// State machine safety: every node applies the same entry at an index. Durable commit: every
+  /// applied entry is on the disks of a quorum.
   func checkApplied(_ entry: RaftEntry, at index: Int) {
     audit.mix(0xca, UInt64(index), entry.index)
-    let place = control.place(of: entry)
-    if place < control.entries.count {
-      if control.entries[place] != entry {
+    let offset = control.offset(of: entry)
+    if offset < control.entries.count {
+      if control.entries[offset] != entry {
         report(
           .stateMachineSafety, index,
           "applies a different entry \(entry.index): term \(entry.term) instead of term "
-            + "\(control.entries[place].term)")
+            + "\(control.entries[offset].term)")
       }
       return
     }
-    guard place == control.entries.count else {
+    guard offset == control.entries.count else {
       report(.stateMachineSafety, index, "applies entry \(entry.index) that no node applied before")
       return
     }
@@ -60,13 +60,13 @@ extension World {
     control.committedIn.append(
       nodes[index].withMachine { $0.control.raft.term } ?? entry.term)
     if entry.kind == .configuration {
-      noteConfiguration(entry, at: index)
+      recordConfiguration(entry, at: index)
     }
     checkDurable(entry, at: index)
     checkLease(entry, at: index)
   }
 
-  private func noteConfiguration(_ entry: RaftEntry, at index: Int) {
+  private func recordConfiguration(_ entry: RaftEntry, at index: Int) {
     do throws(WireError) {
       control.configurations.append((now, try RaftConfiguration(decoding: entry.payload)))
     } catch {
@@ -74,7 +74,7 @@ extension World {
     }
   }
 
-  /// A disk counts that had the entry and was lost since: whoever counted it could not know.
+  /// A disk that had the entry and was later wiped still counts: the leader could not know.
   private func checkDurable(_ entry: RaftEntry, at index: Int) {
     guard let configuration = nodes[index].withMachine({ $0.control.raft.configuration }) else {
       return
@@ -90,8 +90,8 @@ extension World {
     }
   }
 
-  /// Log matching, step by step: whoever takes up an entry of an index and term takes up the same
-  /// one, behind an entry of the same term. So logs that share an entry agree up to there.
+  /// Checks log matching inductively: entries with the same index and term are equal, and so are
+  /// their predecessors' terms. Logs that share an entry therefore agree up to it.
   func checkLogged(_ entries: [RaftEntry], at index: Int) {
     guard let first = entries.first else { return }
     var previous =
@@ -99,12 +99,12 @@ extension World {
       ? 0 : nodes[index].withMachine { $0.control.raft.entryTerm(at: first.index - 1) } ?? nil
     for entry in entries {
       defer { previous = entry.term }
-      // What was compacted already cannot be compared.
+      // Compacted entries cannot be compared.
       guard let previousTerm = previous else { continue }
-      let place = control.place(of: entry)
-      while control.logged.count <= place { control.logged.append([]) }
-      guard let known = control.logged[place].first(where: { $0.entry.term == entry.term }) else {
-        control.logged[place].append(.init(entry: entry, previousTerm: previousTerm))
+      let offset = control.offset(of: entry)
+      while control.logged.count <= offset { control.logged.append([]) }
+      guard let known = control.logged[offset].first(where: { $0.entry.term == entry.term }) else {
+        control.logged[offset].append(.init(entry: entry, previousTerm: previousTerm))
         continue
       }
       if known.entry != entry || known.previousTerm != previousTerm {
@@ -115,7 +115,7 @@ extension World {
     }
   }
 
-  /// Log matching over whole logs: two with an entry of one index and term agree up to there.
+  /// Checks log matching pairwise: two logs that share an index and term agree up to it.
   func checkLogMatching() {
     for (left, one) in nodes.enumerated() {
       for other in nodes.dropFirst(left + 1) {
@@ -129,12 +129,12 @@ extension World {
       let second = other.withMachine({ $0.control.raft })
     else { return }
     var index = min(first.lastIndex, second.lastIndex)
-    let least = max(first.firstIndex, second.firstIndex)
-    while index >= least, index > 0, first.entryTerm(at: index) != second.entryTerm(at: index) {
+    let lowest = max(first.firstIndex, second.firstIndex)
+    while index >= lowest, index > 0, first.entryTerm(at: index) != second.entryTerm(at: index) {
       index -= 1
     }
-    guard index >= least, index > 0 else { return }
-    let from = index > 128 + least ? index - 128 : least
+    guard index >= lowest, index > 0 else { return }
+    let from = index > 128 + lowest ? index - 128 : lowest
     if first.entries(from, through: index) != second.entries(from, through: index) {
       report(
         .logMatching, one.index,
@@ -144,42 +144,43 @@ extension World {
 
   // MARK: Commands
 
-  /// Notes the end of a client's operation: how long nothing was confirmed.
-  func noteCommandEnd(_ result: HistoryResult) {
+  /// Records a client operation's result and the gap since the last acknowledgement.
+  func recordCommandResult(_ result: HistoryResult) {
     switch result {
     case .written, .deleted, .conflict, .acquired, .held, .released, .lost:
       if let last = control.lastConfirmed, !isHealing {
         control.longestGap = max(control.longestGap, now.since(last))
       }
       control.lastConfirmed = now
-      control.figures.confirmed += 1
-    case .absent, .value: control.figures.read += 1
+      control.statistics.confirmed += 1
+    case .absent, .value: control.statistics.read += 1
     case .unknown:
-      control.figures.unknown += 1
+      control.statistics.unknown += 1
       probes[.commandUnknown] += 1
-    case .refused: control.figures.refused += 1
+    case .refused: control.statistics.refused += 1
     case .observed: break
     }
   }
 
-  /// The end of the first phase: the gap that is still open counts too.
+  /// Checks the leader and gap limits at the end of the fault phase, including the ongoing gap.
   func checkCommandGap() {
-    if let most = scenario.leadersMax, control.leaders.count > most {
+    if let limit = scenario.leadersMax, control.leaders.count > limit {
       report(
-        .leadersStay, nil, "\(control.leaders.count) terms had a leader; the limit is \(most)")
+        .leaderStability, nil, "\(control.leaders.count) terms had a leader; the limit is \(limit)")
     }
     let open = now.since(control.lastConfirmed ?? .origin)
     let longest = max(control.longestGap, open)
-    control.figures.longestGap = longest
+    control.statistics.longestGap = longest
     if let bound = scenario.orderedGap, longest > bound {
       report(
-        .commandsGoOn, nil,
+        .commandLiveness, nil,
         "nothing was acknowledged for \(longest.nanoseconds / 1_000_000) ms; "
-          + "\(control.figures.confirmed) commands in all")
+          + "\(control.statistics.confirmed) commands in all")
     }
   }
 
-  /// At the end: the clients' history is that of one register per key.
+  /// Checks the client history at the end of the run: linearizability, revisions, locks and
+  /// watches.
   func checkHistory() {
     guard !commands.clients.isEmpty else { return }
     let verdict = Linearizability.check(commands.history)
@@ -192,31 +193,31 @@ extension World {
     case .undecided:
       report(.linearizability, nil, "undecided for \(verdict.undecidedKeys.count) keys")
     }
-    if let fault = RevisionCheck.check(commands.history).kept.first {
-      report(.linearizability, nil, fault.line)
+    if let violation = RevisionCheck.check(commands.history).kept.first {
+      report(.linearizability, nil, violation.line)
     }
-    if let fault = LockCheck.check(commands.history).kept.first {
-      report(.locksExclude, nil, fault.line)
+    if let violation = LockCheck.check(commands.history).kept.first {
+      report(.mutualExclusion, nil, violation.line)
     }
-    if let fault = WatchCheck.check(commands.history).kept.first {
-      report(.watchesAreWhole, nil, fault.line)
+    if let violation = WatchCheck.check(commands.history).kept.first {
+      report(.watchCompleteness, nil, violation.line)
     }
   }
 
   // MARK: Membership
 
-  /// A node changed its mind about another.
-  func noteBelief(_ change: MembershipEffects.Change, at index: Int) {
+  /// Checks that a node does not mark a live peer as down.
+  func checkMembershipChange(_ change: MembershipEffects.Change, at index: Int) {
     guard change.new == .down, let subject = nodes.firstIndex(where: { $0.id == change.node })
     else { return }
     probes[.memberDown] += 1
     guard scenario.forbidsFalseDown, nodes[subject].isAlive, !isHealing else { return }
-    report(.nobodyIsBuriedAlive, index, "marks the live node \(subject + 1) as down")
+    report(.noFalseDown, index, "marks the live node \(subject + 1) as down")
   }
 
-  /// A crash must be known everywhere within the scenario's bound.
-  func checkDetection(of index: Int, _ life: UInt64) {
-    guard !nodes[index].isAlive, nodes[index].life == life else { return }
+  /// Checks that all nodes detected a crash within the scenario's bound.
+  func checkDetection(of index: Int, _ incarnation: UInt64) {
+    guard !nodes[index].isAlive, nodes[index].incarnation == incarnation else { return }
     ledger.detections += 1
     for node in nodes where node.isAlive && node.pausedUntil <= now {
       let subject = nodes[index].id

@@ -4,25 +4,25 @@ internal import Primitives
 internal import Records
 internal import SwarmState
 
-/// Whether all nodes hold the same, once everything is well again.
+/// Checks that all nodes converge after the faults end.
 extension World {
   func checkConvergence() {
     // A moving swarm needs the control plane until it is terminated.
-    if guests.contains(where: { $0.placement != nil && $0.convergedAt == nil }) {
-      return queue.add(.check, at: now + .milliseconds(10))
+    if otherWorlds.contains(where: { $0.placement != nil && $0.convergedAt == nil }) {
+      return queue.add(.convergenceCheck, at: now + .milliseconds(10))
     }
-    let difference = placement.map { $0.findObstacle() } ?? findDifference()
+    let difference = placement.map { $0.findBlocker() } ?? findDifference()
     let unreadable = difference == nil ? findUnreadable() : nil
     guard let found = difference ?? unreadable?.found else {
       convergedAt = now
-      note { "all nodes hold the same" }
+      addToTrace { "all nodes hold the same" }
       return
     }
     let limit = Instant.origin + scenario.duration + scenario.convergence
     if now >= limit {
       report(unreadable?.checker ?? .convergence, found.node, found.text)
     } else {
-      queue.add(.check, at: min(limit, now + .milliseconds(10)))
+      queue.add(.convergenceCheck, at: min(limit, now + .milliseconds(10)))
     }
   }
 
@@ -35,8 +35,8 @@ extension World {
         let (frontier, synced) = node.withSwarm({ ($0.gossip.frontier, $0.gossip.syncedFrontier) }
         )
       else { return (node.index, "the node is not running") }
-      let applied = withoutLiars(frontier)
-      if withoutLiars(synced) != applied {
+      let applied = honestLanes(frontier)
+      if honestLanes(synced) != applied {
         return (node.index, "some applied operations are not durable")
       }
       if let reference, reference != applied {
@@ -46,24 +46,24 @@ extension World {
       if node.withSwarm({ $0.areTablesSettled }) != true {
         return (node.index, "the tables lag behind the lanes")
       }
-      if liars.isEmpty, rowsDigest(of: members[0]) != rowsDigest(of: node) {
+      if byzantine.isEmpty, rowsDigest(of: members[0]) != rowsDigest(of: node) {
         return (node.index, "the frontiers are equal but the rows differ")
       }
-      for liar in liars.keys.sorted() where !isFrozen(nodes[liar].lane, at: node) {
-        return (node.index, "the node has no proof against node \(liar + 1)")
+      for adversary in byzantine.keys.sorted() where !isFrozen(nodes[adversary].lane, at: node) {
+        return (node.index, "the node has no proof against node \(adversary + 1)")
       }
     }
-    let count = ledger.open.values.count { liars[$0.node] == nil }
+    let count = ledger.pending.values.count { byzantine[$0.node] == nil }
     if count > 0 { return (nil, "\(count) writes have no response") }
     return findFinalityDifference()
-      ?? (place == .main ? findControlDifference() : nil) ?? findRulesBehind()
-      ?? findUnsettledQuestion() ?? findLivesApart() ?? findOutcomesApart()
-      ?? findHiddenAnswersLost()
+      ?? (swarmIndex == .main ? findControlDifference() : nil) ?? findOutdatedVersion()
+      ?? findUnsettledQuestion() ?? findLifecycleMismatch() ?? findOutcomeMismatch()
+      ?? findLostHiddenAnswers()
       ?? findMemoryDifference() ?? findRetentionDifference()
   }
 
-  /// The first acknowledged write of a `WriteKind` that a member does not show, and the rule that
-  /// it breaks if that lasts.
+  /// Returns the first acknowledged write of a `WriteKind` that a member cannot read, and the
+  /// invariant that is violated if that persists.
   func findUnreadable() -> (checker: Checker, found: (node: Int?, text: String))? {
     for node in members {
       guard let write = operations.acknowledged.first(where: { !$0.isReadable(node) }) else {
@@ -89,14 +89,14 @@ extension World {
     return true
   }
 
-  /// A frontier without the lanes of nodes that lied: no two nodes need agree on those.
-  private func withoutLiars(_ frontier: Frontier) -> Frontier {
-    var rest = Frontier()
+  /// Returns the frontier without Byzantine nodes' lanes, on which nodes need not agree.
+  private func honestLanes(_ frontier: Frontier) -> Frontier {
+    var honest = Frontier()
     for entry in frontier.entries {
-      if let author = ledger.authors[entry.lane], liars[author] != nil { continue }
-      rest[entry.lane] = entry.number
+      if let author = ledger.authors[entry.lane], byzantine[author] != nil { continue }
+      honest[entry.lane] = entry.number
     }
-    return rest
+    return honest
   }
 
   private func describe(_ frontier: Frontier, against reference: Frontier) -> String {

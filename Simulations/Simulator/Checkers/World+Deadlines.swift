@@ -15,13 +15,13 @@ extension World {
 
   /// The questions that the ledger has and whose deadline has passed.
   var questionRecords: [QuestionRecord] {
-    questions.courses.entries.filter { $0.value.record.settlement != nil || isOverdue($0.key) }.map(
+    questions.tracked.entries.filter { $0.value.record.settlement != nil || isOverdue($0.key) }.map(
       \.value.record)
   }
 
-  /// The time after its deadline by which a question settles unless finality stalls. Clocks shed a
-  /// lead at a tenth of the speed of time, and a settlement takes a few blocks.
-  func lateness(of planned: PlannedQuestion) -> TimeSpan {
+  /// The time after its deadline by which a question settles unless finality stalls. A clock that
+  /// is ahead slews back at 10%, and a settlement takes a few blocks.
+  func settlementBound(of planned: PlannedQuestion) -> TimeSpan {
     let delay =
       (scenario.network.distances.map(\.delay) + [scenario.network.delay.longest]).max() ?? .zero
     let step = delay.nanoseconds + scenario.diskLatency.longest.nanoseconds
@@ -31,68 +31,68 @@ extension World {
 
   /// Records that an answer was acknowledged at `quorum`, and whether the guarantees cover it.
   func recordQuorum(of operation: OperationID, answer: Int, to number: Int, at index: Int) {
-    guard let deadline = questions.courses[number]?.deadlineMilliseconds,
+    guard let deadline = questions.tracked[number]?.deadlineMilliseconds,
       time(at: index) ?? .max <= deadline,
-      nodes[index].disk.held(operation.bundle)?.header.lastTime.milliseconds ?? 0 <= deadline,
+      nodes[index].disk.retained(operation.bundle)?.header.lastTime.milliseconds ?? 0 <= deadline,
       let validators = nodes[index].withSwarm({ $0.finality?.engine.validators }) ?? nil
     else { return }
-    questions.courses[number]?.record.answers[answer].isTimely = true
+    questions.tracked[number]?.record.answers[answer].isTimely = true
     let witnesses = nodes.count {
-      validators.index(of: $0.id) != nil && $0.disk.held(operation.bundle) != nil
+      validators.index(of: $0.id) != nil && $0.disk.retained(operation.bundle) != nil
         && time(at: $0.index) ?? 0 <= deadline + 250
     }
     let hasWatermark = nodes[index].chain?.ledger.activeVersions.current ?? 0 >= Tick.protocolVersion
     guard witnesses > validators.faultsTolerated, hasWatermark || options.mutant == .ignoreWatermark
     else { return }
-    questions.courses[number]?.promises.append((answer, index, nodes[index].life))
+    questions.tracked[number]?.guaranteed.append((answer, index, nodes[index].incarnation))
   }
 
   /// Records and checks the questions that a node is the first to have settled.
   func recordSettlements(at index: Int) {
     guard !questions.unsettled.isEmpty, let chain = nodes[index].chain else { return }
     for number in questions.unsettled {
-      let question = QuestionBook.id(number)
-      guard let life = chain.ledger.question(question), life.isOver,
-        var course = questions.courses[number]
+      let question = QuestionTracker.id(number)
+      guard let lifecycle = chain.ledger.question(question), lifecycle.isOver,
+        var tracked = questions.tracked[number]
       else { continue }
       questions.unsettled.removeAll { $0 == number }
-      course.record.settlement = (life.outcomeText, now.nanoseconds)
-      let accepted = course.record.answers.indices.filter {
+      tracked.record.settlement = (lifecycle.outcomeText, now.nanoseconds)
+      let accepted = tracked.record.answers.indices.filter {
         chain.row(
           of: LiveTables.answerSchema,
-          key: [.bytes(question.bytes), .bytes(QuestionBook.agent($0).bytes)]) != nil
+          key: [.bytes(question.bytes), .bytes(QuestionTracker.agent($0).bytes)]) != nil
       }
-      if liars.isEmpty, let lost = course.promises.first(where: { !accepted.contains($0.answer) }) {
+      if byzantine.isEmpty, let lost = tracked.guaranteed.first(where: { !accepted.contains($0.answer) }) {
         report(
           .deadlinesHold, index,
           "answer \(lost.answer + 1) to question \(number + 1) was acknowledged "
             + "at quorum before the deadline, but the question settled without it")
       }
-      let owed = course.promises.filter { !hidesAnswers || canReveal(at: $0.node, life: $0.life) }
+      let required = tracked.guaranteed.filter { !hidesAnswers || canReveal(at: $0.node, incarnation: $0.life) }
         .map(\.answer)
       let counted = Int(chain.ledger.tables.question(question)?.answersCounted ?? 0)
-      if liars.isEmpty, counted < owed.count {
+      if byzantine.isEmpty, counted < required.count {
         report(
           hidesAnswers ? .answersStayHidden : .deadlinesHold, index,
-          "\(counted) answers to question \(number + 1) count, but \(owed.count) were timely")
+          "\(counted) answers to question \(number + 1) count, but \(required.count) were timely")
       }
-      for answer in (accepted.filter(owed.contains) + accepted.filter { !owed.contains($0) })
+      for answer in (accepted.filter(required.contains) + accepted.filter { !required.contains($0) })
         .prefix(counted)
       {
-        course.record.answers[answer].isCounted = true
+        tracked.record.answers[answer].isCounted = true
       }
-      questions.courses[number] = course
+      questions.tracked[number] = tracked
     }
   }
 
-  /// Checks that a question has settled as its answers demand, unless finality had a reason to be
-  /// slow. A hidden answer of a dead node may take the whole reveal window.
-  func checkPunctuality(_ number: Int, _ planned: PlannedQuestion) {
-    guard let record = questions.courses[number]?.record, !hidesAnswers,
+  /// Checks that a question has settled consistently with its answers, unless finality had a reason
+  /// to be slow. A hidden answer of a dead node may take the whole reveal window.
+  func checkSettledOnTime(_ number: Int, _ planned: PlannedQuestion) {
+    guard let record = questions.tracked[number]?.record, !hidesAnswers,
       questions.lastStall.map({ $0 + Self.recovery < .origin + planned.at }) ?? true
     else { return }
     guard let outcome = record.settlement?.outcome else {
-      guard isOverdue(number), latestLedger?.question(QuestionBook.id(number))?.phase == .open
+      guard isOverdue(number), latestLedger?.question(QuestionTracker.id(number))?.phase == .open
       else { return }
       return report(.deadlinesHold, nil, "question \(number + 1) is open after its deadline")
     }
@@ -103,8 +103,9 @@ extension World {
     }
   }
 
-  /// Samples whether finality has a reason to be slow. Tolerated crashes and wrong clocks are none.
-  func lookForStall() {
+  /// Samples whether finality has a reason to be slow. Tolerated crashes and clock skew do not
+  /// count.
+  func checkForStall() {
     queue.add(.stallCheck, at: now + .milliseconds(20))
     let validators = nodes.lazy.compactMap {
       $0.withSwarm { $0.finality?.engine.validators } ?? nil
@@ -113,7 +114,7 @@ extension World {
       validators?.index(of: node.id) != nil && !removed.contains(node.index)
         && node.withSwarm { $0.finality?.engine.isRecovering } == false
     }
-    if voting < validators?.quorum ?? 1 || network.isDisturbed(at: now) || !liars.isEmpty
+    if voting < validators?.quorum ?? 1 || network.isDisturbed(at: now) || !byzantine.isEmpty
       || scenario.network.lossMillionths > 20_000
       || nodes.contains(where: { max($0.pausedUntil, $0.slowUntil) > now })
     {
@@ -129,17 +130,17 @@ extension World {
     nodes.max { $0.chain?.ledger.height ?? 0 < $1.chain?.ledger.height ?? 0 }?.chain?.ledger
   }
 
-  /// A crash can lose a question before it is acknowledged, and a wrong clock can date it far
-  /// ahead.
+  /// A crash can lose a question before it is acknowledged, and clock skew can put its deadline far
+  /// in the future.
   private func isOverdue(_ number: Int) -> Bool {
-    let deadline = questions.courses[number]?.deadlineMilliseconds ?? .max
-    return latestLedger?.question(QuestionBook.id(number)) != nil
+    let deadline = questions.tracked[number]?.deadlineMilliseconds ?? .max
+    return latestLedger?.question(QuestionTracker.id(number)) != nil
       && nodes.indices.allSatisfy { time(at: $0) ?? .max > deadline }
   }
 
   /// Whether a hidden answer has an escrow, or its node has stayed up and connected.
-  private func canReveal(at index: Int, life: UInt64) -> Bool {
-    scenario.rules >= QuestionPolicy.protocolVersion
-      || nodes[index].isAlive && nodes[index].life == life && questions.lastStall == nil
+  private func canReveal(at index: Int, incarnation: UInt64) -> Bool {
+    scenario.protocolVersion >= QuestionPolicy.protocolVersion
+      || nodes[index].isAlive && nodes[index].incarnation == incarnation && questions.lastStall == nil
   }
 }

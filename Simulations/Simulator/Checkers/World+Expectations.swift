@@ -1,7 +1,7 @@
 internal import Histories
 internal import Primitives
 
-/// A run as its clients saw it, in the terms of a drill.
+/// Client-side statistics of a run, in the same form as a drill's.
 extension World {
   var attempts: [WriteAttempt] {
     ledger.attempts
@@ -16,7 +16,7 @@ extension World {
   func checkExpectations() {
     if let unmet = expectations.first(where: { !$0.isMet }) {
       report(.expectationsHold, nil, "expected that \(unmet.text); found: \(unmet.found)")
-    } else if scenario.orderedGap != nil, control.figures.confirmed == 0 {
+    } else if scenario.orderedGap != nil, control.statistics.confirmed == 0 {
       report(.expectationsHold, nil, "'expect commands' was never exercised: none was acknowledged")
     } else if scenario.detection != nil, ledger.detections == 0 {
       report(
@@ -25,7 +25,7 @@ extension World {
     }
   }
 
-  /// The figures of a picture.
+  /// Returns the summary for the timeline chart.
   func summary(of verdict: Verdict, faults: [UInt64]) -> ControlVerdict {
     var summary = ControlVerdict(
       scenario: scenario.name,

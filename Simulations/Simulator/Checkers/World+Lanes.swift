@@ -5,9 +5,10 @@ internal import Primitives
 internal import Records
 internal import SwarmState
 
-/// What nodes apply and show: chains, causes, authors, and that equal frontiers are equal.
+/// Checks of applied and published bundles: hash chains, causality, authorship, and equal state at
+/// equal frontiers.
 extension World {
-  /// Checks a batch before its node's disk gets it.
+  /// Checks a batch before it is written to the node's disk.
   func checkApplied(_ batch: StorageBatch, at index: Int) {
     var frozen = nodes[index].view.frozen
     for proof in batch.proofs { frozen.insert(proof.lane) }
@@ -15,47 +16,47 @@ extension World {
       let position = LanePosition(lane: bundle.header.lane, number: bundle.header.number)
       if bundle.header.node == nodes[index].id {
         ledger.signed.insert(bundle.digest)
-        vouch(for: bundle, of: nodes[index])
+        preverify(for: bundle, of: nodes[index])
         checkHidden(bundle, at: index)
       } else {
         if !ledger.signed.contains(bundle.digest) {
-          report(.authorship, index, "\(place(position)) was never signed by that node")
+          report(.authorship, index, "\(describe(position)) was never signed by that node")
         }
-        checkPlace(position, bundle.digest, at: index)
+        checkNoFork(position, bundle.digest, at: index)
       }
       ledger.count(position)
       checkCausality(bundle, frozen, at: index)
-      nodes[index].view.take(bundle)
+      nodes[index].view.apply(bundle)
     }
   }
 
-  /// Spares the verifier most signatures that a core has just made: of each life the first two and
-  /// one in sixteen are checked. The others too are read back from their bytes and compared.
-  private func vouch(for bundle: SignedBundle, of node: SimulatedNode) {
+  /// Lets the verifier skip most signatures that a core has just made: only the first two per
+  /// incarnation and every 16th are verified. The other bundles are still decoded and compared.
+  private func preverify(for bundle: SignedBundle, of node: SimulatedNode) {
     node.bundlesSigned += 1
     guard node.bundlesSigned > 2, !node.bundlesSigned.isMultiple(of: 16) else { return }
-    verifier.vouch(for: bundle, signedWith: node.key)
+    verifier.preverify(for: bundle, signedWith: node.key)
   }
 
-  private func checkPlace(_ position: LanePosition, _ digest: Digest, at index: Int) {
-    let known = ledger.places[position, default: digest]
-    ledger.places[position] = known
-    guard known != digest, let author = ledger.authors[position.lane], liars[author] == nil else {
+  private func checkNoFork(_ position: LanePosition, _ digest: Digest, at index: Int) {
+    let known = ledger.digests[position, default: digest]
+    ledger.digests[position] = known
+    guard known != digest, let author = ledger.authors[position.lane], byzantine[author] == nil else {
       return
     }
-    report(.lanesDoNotFork, index, "\(place(position)) differs from what another node holds")
+    report(.lanesDoNotFork, index, "\(describe(position)) differs from what another node holds")
   }
 
   private func checkCausality(_ bundle: SignedBundle, _ frozen: Set<LaneID>, at index: Int) {
     let header = bundle.header
     let view = nodes[index].view
     let lane = view.lanes[header.lane] ?? AppliedView.Lane()
-    var name: String { place(LanePosition(lane: header.lane, number: header.number)) }
+    var name: String { describe(LanePosition(lane: header.lane, number: header.number)) }
     if view.frozen.contains(header.lane) && header.lane != ownLane(of: index)
-      && header.number > view.deliveredAtFreezing[header.lane]
+      && header.number > view.deliveredAtFreeze[header.lane]
     {
-      // Only on the way to what is final, which the end of the run tells.
-      finality.appliedInSpite.append((index, header.lane, header.number))
+      // Allowed only up to a final bundle, which is checked at the end of the run.
+      finality.appliedAfterFork.append((index, header.lane, header.number))
       if scenario.epochLength == nil {
         report(.causalOrder, index, "\(name) is applied although the lane is frozen")
       }
@@ -67,15 +68,16 @@ extension World {
     }
     for cause in header.context where !frozen.contains(cause.lane) {
       guard let other = view.lanes[cause.lane], other.number >= cause.number else {
-        report(.causalOrder, index, "\(name) is applied before its cause \(place(cause))")
+        report(.causalOrder, index, "\(name) is applied before its cause \(describe(cause))")
         return
       }
-      // Who lies may say anything of its time, and others may have seen another version of it.
+      // A Byzantine author's timestamps are arbitrary, and other nodes may have seen another
+      // branch.
       let areHonest = [header.lane, cause.lane].allSatisfy { lane in
-        ledger.authors[lane].map { liars[$0] == nil } ?? false
+        ledger.authors[lane].map { byzantine[$0] == nil } ?? false
       }
       if areHonest, other.times[Int(cause.number - 1)] >= header.firstTime {
-        report(.causalOrder, index, "\(name) is not later than its cause \(place(cause))")
+        report(.causalOrder, index, "\(name) is not later than its cause \(describe(cause))")
       }
     }
   }
@@ -84,22 +86,22 @@ extension World {
     nodes[index].lane
   }
 
-  /// Restates what a node has applied from its disk, when it starts.
+  /// Rebuilds a node's applied view from its disk at startup.
   func rebuildView(of index: Int) {
     var view = AppliedView()
     for lane in nodes[index].disk.lanes.entries {
-      for bundle in lane.value.bundles { view.take(bundle) }
+      for bundle in lane.value.bundles { view.apply(bundle) }
     }
     for proof in nodes[index].disk.proofs { view.frozen.insert(proof.lane) }
     if view.lanes.entries.contains(where: { entry in
       (nodes[index].view.lanes[entry.key]?.number ?? 0) > entry.value.number
     }) {
-      probes[.appliedWentBack] += 1
+      probes[.appliedRegressed] += 1
     }
     nodes[index].view = view
   }
 
-  /// Compares a node's roots with those of whoever had the same frontier, at whatever time.
+  /// Compares a node's roots with those of any node that ever had the same frontier.
   func checkEqualFrontiers(_ index: Int) {
     let node = nodes[index]
     guard node.withSwarm({ $0.areTablesSettled }) == true,
@@ -131,14 +133,14 @@ extension World {
     }
   }
 
-  /// The leaves of heads; those of heads that have not moved are not computed again.
+  /// Returns the Merkle leaves of the heads, reusing those of unchanged heads.
   private func leaves(of heads: [LaneHead], at node: SimulatedNode) -> [Digest] {
     var leaves: [Digest] = []
     leaves.reserveCapacity(heads.count)
-    for (place, head) in heads.enumerated() {
-      precondition(place == 0 || heads[place - 1].lane < head.lane, "heads out of order")
-      let isKnown = place < node.heads.count && node.heads[place] == head
-      leaves.append(isKnown ? node.leaves[place] : LanesTree.leaf(of: head))
+    for (index, head) in heads.enumerated() {
+      precondition(index == 0 || heads[index - 1].lane < head.lane, "heads out of order")
+      let isKnown = index < node.heads.count && node.heads[index] == head
+      leaves.append(isKnown ? node.leaves[index] : LanesTree.leaf(of: head))
     }
     node.heads = heads
     node.leaves = leaves
@@ -146,48 +148,48 @@ extension World {
   }
 
   /// Checks that a message claims nothing that a crash of its sender would make untrue.
-  func checkShown(_ message: GossipMessage, by index: Int) {
+  func checkPublished(_ message: GossipMessage, by index: Int) {
     let progress: [LaneProgress]
     switch message {
     case .hello(let hello), .withVoters(_, .hello(let hello)): progress = hello.progress
-    case .progress(let news), .withVoters(_, .progress(let news)): progress = news
+    case .progress(let update), .withVoters(_, .progress(let update)): progress = update
     case .proof, .withVoters, .lazy: return
     }
-    guard liars[index] == nil else { return }
+    guard byzantine[index] == nil else { return }
     let own = ownLane(of: index)
     for entry in progress {
       let durable = nodes[index].disk.durable(entry.lane)
-      let shown = entry.lane == own ? entry.applied : entry.synced
-      if shown > durable {
+      let reported = entry.lane == own ? entry.applied : entry.synced
+      if reported > durable {
         report(
-          .shownIsDurable, index,
-          "\(place(LanePosition(lane: entry.lane, number: shown))) is reported as synced, "
+          .publishedIsDurable, index,
+          "\(describe(LanePosition(lane: entry.lane, number: reported))) is reported as synced, "
             + "but the disk holds \(durable)")
       }
     }
   }
 
-  /// Checks that a pushed bundle is on its author's disk, whoever pushes it.
-  func checkShown(_ bytes: [UInt8], by index: Int) {
-    guard liars[index] == nil else { return }
+  /// Checks that a pushed bundle is on its author's disk, even if another node relays it.
+  func checkPublished(_ bytes: [UInt8], by index: Int) {
+    guard byzantine[index] == nil else { return }
     guard let header = verifier.bundle(bytes, unsignedFrom: [])?.value.header else {
-      report(.shownIsDurable, index, "an invalid bundle is pushed")
+      report(.publishedIsDurable, index, "an invalid bundle is pushed")
       return
     }
     let author = ledger.authors[header.lane] ?? index
-    guard liars[author] == nil else { return }
+    guard byzantine[author] == nil else { return }
     let durable = nodes[author].disk.durable(header.lane)
     if header.number > durable {
       report(
-        .shownIsDurable, index,
-        "\(place(LanePosition(lane: header.lane, number: header.number))) is pushed, but the disk "
+        .publishedIsDurable, index,
+        "\(describe(LanePosition(lane: header.lane, number: header.number))) is pushed, but the disk "
           + "of its author holds \(durable)")
     }
   }
 
-  /// Checks that only who lied is proven to have lied.
+  /// Checks that an equivocation proof accuses only a Byzantine node.
   func checkBlame(_ proof: EquivocationProof, at index: Int) {
-    guard let author = ledger.authors[proof.lane], liars[author] == nil else { return }
+    guard let author = ledger.authors[proof.lane], byzantine[author] == nil else { return }
     report(
       .lanesDoNotFork, index,
       "the lane of the honest node \(author + 1) is proven to fork at \(proof.number)")

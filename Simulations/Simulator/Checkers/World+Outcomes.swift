@@ -6,11 +6,11 @@ internal import Primitives
 internal import Records
 internal import SwarmState
 
-/// Outcomes: what reads of the live tables and of the final state say of one question.
+/// Checks that the live tables and the final state agree on each question's outcome.
 extension World {
-  /// A settled question of which a default read says something else than the rows of the final
-  /// state, or a ledger that has lost or made units.
-  func findOutcomesApart() -> (node: Int?, text: String)? {
+  /// Finds a settled question whose default read differs from the final state, or a ledger that
+  /// does not conserve units.
+  func findOutcomeMismatch() -> (node: Int?, text: String)? {
     for node in nodes {
       guard let chain = node.chain, node.isAlive else { continue }
       if let broken = chain.ledger.brokenInvariant { return (node.index, broken) }
@@ -32,7 +32,7 @@ extension World {
     return nil
   }
 
-  /// Reads a settled question as the HTTP interface does without `consistency=final`.
+  /// Reads a settled question as the HTTP API does without `consistency=final`.
   private func readByDefault(
     _ question: QuestionID, at node: SimulatedNode, _ chain: SimulatedChain, isResolved: Bool
   ) -> (phase: QuestionPhase, winner: AnswerKey?)? {
@@ -45,33 +45,33 @@ extension World {
         .integer(Int64(stamp.index)),
       ]
       // The branch of a forked lane that is not final is never executed.
-      let isForked = ledger.authors[stamp.lane].map { liars[$0] != nil } ?? false
+      let isForked = ledger.authors[stamp.lane].map { byzantine[$0] != nil } ?? false
       if chain.row(of: Ledger.refusedSchema, key: key) != nil || isForked && !isResolved {
         corrected.resolution = nil
       }
     }
-    guard let life = summary.questions.lifecycle(of: corrected, at: node.wallMilliseconds(at: now))
+    guard let lifecycle = summary.questions.lifecycle(of: corrected, at: node.wallMilliseconds(at: now))
     else {
       return nil
     }
     guard summary.questions.hasDecision(on: question) else {
-      return (life.phase, summary.leader(of: corrected, computed: nil))
+      return (lifecycle.phase, summary.leader(of: corrected, computed: nil))
     }
     let part = chain.row(of: Ledger.decisionPartSchema, key: [.bytes(question.bytes), .integer(0)])
     // A decision that cannot be read has no winner, which is reported.
     let decision = part.flatMap { try? StoredDecision(Ledger.decisionPart($0)) }
-    return (life.phase, decision?.figures.winner)
+    return (lifecycle.phase, decision?.figures.winner)
   }
 
-  /// A question of which a node's live tables say something else than its final state, though both
-  /// have seen the same answers and no earlier rules had it debated.
-  func findLivesApart() -> (node: Int?, text: String)? {
+  /// Finds a question on which a node's live tables and final state differ despite equal answers.
+  /// Skips questions debated under an earlier protocol version.
+  func findLifecycleMismatch() -> (node: Int?, text: String)? {
     for node in nodes {
       guard let ledger = node.chain?.ledger, let time = time(at: node.index) else { continue }
-      for (number, _) in questions.courses.entries {
-        let question = QuestionBook.id(number)
+      for (number, _) in questions.tracked.entries {
+        let question = QuestionTracker.id(number)
         var read: [CountedAnswers] = []
-        // Answers that cannot be read break a rule of their own when an operation needs them.
+        // Unreadable answers are reported separately, when an operation needs them.
         guard let final = ledger.question(question), final.round == 0,
           let executed = ledger.tables.question(question),
           let (live, reading) = node.withSwarm({
@@ -79,11 +79,11 @@ extension World {
           }), let live, let outcome = try? reading?.decide(reading: node.disk, into: &read).outcome,
           live.answersCounted == executed.answersCounted
         else { continue }
-        let life = live.lifecycle(at: time, outcome: outcome)
-        if life.phase != final.phase || life.winner != final.winner {
+        let lifecycle = live.lifecycle(at: time, outcome: outcome)
+        if lifecycle.phase != final.phase || lifecycle.winner != final.winner {
           return (
             node.index,
-            "question \(question.low) is \(life.phase) in the live tables, and \(final.phase) in"
+            "question \(question.low) is \(lifecycle.phase) in the live tables, and \(final.phase) in"
               + " the final state"
           )
         }

@@ -3,54 +3,52 @@ internal import Histories
 internal import NodeCore
 internal import Primitives
 
-/// Programs that use the control state: each does one operation after the other, on a few keys, so
-/// that they meet. Some read and write keys, some take locks with leases, some watch.
+/// Closed-loop control plane clients that contend on a few keys. Some read and write keys, some
+/// acquire locks with leases, and some watch.
 struct CommandClients {
-  /// What a client is there for.
-  enum Purpose {
+  /// A client's workload.
+  enum Role {
     case register
     case locker
     case watcher
   }
 
-  /// One client.
   struct Client {
-    let purpose: Purpose
-    /// What it waits for.
-    var open: Open?
-    /// The node that answered it last: where it turns to first.
-    var home: Int?
+    let role: Role
+    /// The request in flight.
+    var pending: Pending?
+    /// The node that last responded.
+    var preferredNode: Int?
     /// The last version that it has seen of each key.
     var versions: [UInt64]
-    /// A locker's lease, as long as it believes in it.
+    /// A locker's lease, while it considers the lease valid.
     var lease: LeaseID?
-    /// The lock that it believes to hold, and the token.
+    /// The lock that it believes it holds, and the fencing token.
     var hold: (key: Int, token: UInt64)?
-    /// Up to which revision a watcher has seen everything.
+    /// The revision through which a watcher has seen all changes.
     var watched: UInt64 = 0
   }
 
-  /// An operation that is not answered.
-  struct Open {
+  /// A request that awaits its response.
+  struct Pending {
     let request: ControlRequestID
     let node: Int
-    let life: UInt64
+    let incarnation: UInt64
     let key: Int
-    /// Its place in the history; `nil` for what a history does not tell of.
-    let ticket: History.Handle?
+    /// The history record; `nil` for requests that the history does not track.
+    let handle: History.Handle?
     let deadline: Instant
     let calledAt: Instant
   }
 
-  /// What a client does next.
+  /// A client's next action.
   struct Step {
     let action: CommandAction
     let key: Int
-    let patience: TimeSpan
+    let timeout: TimeSpan
     let choice: UInt64
   }
 
-  /// How long a lease lasts, in milliseconds.
   static let leaseMilliseconds: UInt32 = 1_500
 
   /// The prefix of all key names.
@@ -58,8 +56,8 @@ struct CommandClients {
   let scenario: Scenario.Commands
   var clients: [Client] = []
   var history = History()
-  /// Requests whose client has gone on, and the nodes that owe it an answer.
-  var abandoned = SortedMap<ControlRequestID, Open>()
+  /// Requests that timed out at the client, to which their nodes must still respond.
+  var abandoned = SortedMap<ControlRequestID, Pending>()
   var random: Xoshiro256
   private var nextRequest: UInt64 = 1
   private var nextValue: UInt64 = 1
@@ -67,17 +65,17 @@ struct CommandClients {
   init(_ scenario: Scenario, seed: UInt64) {
     self.scenario = scenario.commands
     random = Xoshiro256(seed: seed, purpose: "command clients")
-    let purposes =
-      Array(repeating: Purpose.register, count: scenario.commands.count)
+    let roles =
+      Array(repeating: Role.register, count: scenario.commands.count)
       + Array(repeating: .locker, count: scenario.commands.lockers)
       + Array(repeating: .watcher, count: scenario.commands.watchers)
     let versions = [UInt64](repeating: 0, count: scenario.commands.keys)
-    clients = purposes.map { Client(purpose: $0, open: nil, versions: versions) }
+    clients = roles.map { Client(role: $0, pending: nil, versions: versions) }
   }
 
   /// The key or lock of a client's step.
   func name(_ client: Int, _ key: Int) -> String {
-    clients[client].purpose == .locker ? "lock-\(key)" : "\(prefix)\(key)"
+    clients[client].role == .locker ? "lock-\(key)" : "\(prefix)\(key)"
   }
 
   mutating func makeRequest() -> ControlRequestID {
@@ -85,27 +83,27 @@ struct CommandClients {
     return ControlRequestID(nextRequest)
   }
 
-  /// How long a client thinks before its next operation.
-  mutating func pause() -> TimeSpan {
+  /// Returns a random delay before a client's next operation.
+  mutating func thinkTime() -> TimeSpan {
     let mean = 1_000_000_000 * UInt64(max(1, clients.count)) / scenario.perSecond
     return TimeSpan(nanoseconds: random.next(in: 0...(2 * mean)))
   }
 
   mutating func next(_ client: Int) -> Step {
-    let patience: TimeSpan = random.chance(Ratio(1, in: 20)) ? .milliseconds(40) : .seconds(3)
-    switch clients[client].purpose {
+    let timeout: TimeSpan = random.chance(Ratio(1, in: 20)) ? .milliseconds(40) : .seconds(3)
+    switch clients[client].role {
     case .register:
       let key = random.next(below: scenario.keys)
       return Step(
-        action: .register(registerOperation(client, key)), key: key, patience: patience,
+        action: .register(registerOperation(client, key)), key: key, timeout: timeout,
         choice: random.next())
     case .locker:
       let key = clients[client].hold?.key ?? random.next(below: max(1, scenario.keys / 2))
       return Step(
-        action: lockerAction(client), key: key, patience: patience, choice: random.next())
+        action: lockerAction(client), key: key, timeout: timeout, choice: random.next())
     case .watcher:
       return Step(
-        action: .watch(after: clients[client].watched), key: 0, patience: patience,
+        action: .watch(after: clients[client].watched), key: 0, timeout: timeout,
         choice: random.next())
     }
   }
@@ -134,22 +132,22 @@ struct CommandClients {
   }
 }
 
-/// What a client asks for.
+/// A client's request.
 enum CommandAction {
-  /// A key is read or written.
+  /// Reads or writes a key.
   case register(HistoryOperation)
-  /// A lease is asked for.
+  /// Requests a lease.
   case grant
-  /// The lease's time is to start anew.
+  /// Renews the lease.
   case renew(LeaseID)
-  /// The lock is asked for; nobody queues.
+  /// Tries to acquire the lock, without waiting.
   case lock(LeaseID)
-  /// The lock is given back.
+  /// Releases the lock.
   case unlock(LeaseID, token: UInt64)
-  /// Changes of keys are read from what the node has applied.
+  /// Reads key changes from the node's applied state.
   case watch(after: UInt64)
 
-  /// What the history tells of it.
+  /// The operation to record in the history, if any.
   var operation: HistoryOperation? {
     switch self {
     case .register(let operation): operation

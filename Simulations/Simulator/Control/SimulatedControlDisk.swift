@@ -1,18 +1,18 @@
 internal import Primitives
 internal import Records
 
-/// The disk of one node's control log: steps are durable in order, a group at a time.
+/// The simulated disk of a node's Raft log. Writes become durable in order, by group commit.
 ///
-/// Like the node's control storage: of the group that a crash interrupts a prefix survives, and of
-/// the step at its end a prefix of its parts, in the order in which `ControlWrite` declares them.
+/// As in the real storage, a crash keeps a prefix of the in-flight group, and a prefix of the next
+/// write's parts, in the order in which `ControlWrite` declares them.
 struct SimulatedControlDisk {
-  /// The member of the control log whose disk it is.
+  /// The Raft member that owns the disk.
   private(set) var member: RaftMember
 
-  // Durable.
+  // The durable state.
   private(set) var recovery: ControlRecovery
 
-  // Lost in a crash.
+  // Writes that wait for the next group; lost in a crash.
   private(set) var queued: [ControlWrite] = []
   private(set) var inFlight: [ControlWrite] = []
 
@@ -38,7 +38,7 @@ struct SimulatedControlDisk {
     return self.entry(entry.index) == entry
   }
 
-  /// Takes a step; true when the disk was idle and a group is to be started.
+  /// Queues a write. Returns true if the disk is idle, so the caller must start a group.
   mutating func submit(_ write: ControlWrite) -> Bool {
     queued.append(write)
     return inFlight.isEmpty
@@ -52,7 +52,7 @@ struct SimulatedControlDisk {
     return true
   }
 
-  /// Ends the commit: the group is durable. Returns the number of its last step.
+  /// Makes the in-flight group durable, and returns its last sequence number.
   mutating func finishGroup() -> UInt64 {
     guard let last = inFlight.last else { preconditionFailure("no group is under way") }
     // Swapped out, so that the disk is not copied while it is written.
@@ -64,7 +64,7 @@ struct SimulatedControlDisk {
     return last.sequence
   }
 
-  /// Loses what was not synced; true when a step was torn.
+  /// Drops a random suffix of the unsynced data. Returns true if a write was torn.
   mutating func crash(_ random: inout Xoshiro256) -> Bool {
     let kept = random.next(below: inFlight.count + 1)
     for write in inFlight.prefix(kept) { store(write, parts: .max, entries: .max) }
@@ -81,12 +81,12 @@ struct SimulatedControlDisk {
     return isTorn
   }
 
-  /// Stores the step with which the log of a restored cluster begins.
+  /// Stores the initial write of a restored cluster's log.
   mutating func begin(with step: ControlWrite) { store(step, parts: .max, entries: .max) }
 
-  /// Loses everything and begins another life.
-  mutating func wipe(life: UInt64) {
-    self = SimulatedControlDisk(RaftMember(node: member.node, incarnation: life))
+  /// Erases the disk and starts a new incarnation.
+  mutating func wipe(incarnation: UInt64) {
+    self = SimulatedControlDisk(RaftMember(node: member.node, incarnation: incarnation))
   }
 
   private mutating func store(_ write: ControlWrite, parts: Int, entries: Int) {

@@ -4,23 +4,23 @@ internal import NodeCore
 internal import Primitives
 internal import RaftCore
 
-/// The clients of the control state.
+/// The driver of the control plane clients.
 extension World {
-  /// How long after its deadline a request may still be unanswered.
-  private static let lateness = TimeSpan.seconds(1)
-  /// How long after its deadline a client goes on without the answer.
-  private static let clientPatience = TimeSpan.milliseconds(200)
+  /// The time after a request's deadline within which the node must respond.
+  private static let responseGrace = TimeSpan.seconds(1)
+  /// The time after a request's deadline at which the client abandons it.
+  private static let clientGrace = TimeSpan.milliseconds(200)
 
   func planCommands() {
     for client in commands.clients.indices {
-      queue.add(.command(client), at: now + .milliseconds(200) + commands.pause())
+      queue.add(.command(client), at: now + .milliseconds(200) + commands.thinkTime())
     }
   }
 
-  /// A client does its next operation through a node that runs.
-  func command(_ client: Int) {
-    guard !isHealing, commands.clients[client].open == nil else { return }
-    guard !isIdle else { return queue.add(.command(client), at: now + commands.pause()) }
+  /// Sends a client's next operation to a running node.
+  func runCommand(_ client: Int) {
+    guard !isHealing, commands.clients[client].pending == nil else { return }
+    guard !isIdle else { return queue.add(.command(client), at: now + commands.thinkTime()) }
     let step = commands.next(client)
     let alive = nodes.indices.filter {
       nodes[$0].isAlive && !lacksControlLog(nodes[$0]) && !removed.contains($0)
@@ -29,29 +29,29 @@ extension World {
       queue.add(.command(client), at: now + .milliseconds(50))
       return
     }
-    let home = commands.clients[client].home
-    let isFaithful = step.choice >> 32 % 4 > 0
+    let preferred = commands.clients[client].preferredNode
+    let isSticky = step.choice >> 32 % 4 > 0
     let picked = alive[Int(step.choice % UInt64(alive.count))]
-    let node = isFaithful ? alive.first { $0 == home } ?? picked : picked
+    let node = isSticky ? alive.first { $0 == preferred } ?? picked : picked
     if case .watch(let after) = step.action {
       watch(client, after: after, at: node)
-      queue.add(.command(client), at: now + commands.pause())
+      queue.add(.command(client), at: now + commands.thinkTime())
       return
     }
-    ask(client, step, at: node)
+    sendRequest(client, step, at: node)
   }
 
-  private func ask(_ client: Int, _ step: CommandClients.Step, at node: Int) {
+  private func sendRequest(_ client: Int, _ step: CommandClients.Step, at node: Int) {
     let request = commands.makeRequest()
     let name = commands.name(client, step.key)
-    let deadline = now + step.patience
-    var ticket: History.Handle?
+    let deadline = now + step.timeout
+    var handle: History.Handle?
     if let operation = step.action.operation {
-      ticket = commands.history.begin(
+      handle = commands.history.begin(
         client: UInt64(client), key: name, operation: operation, at: now.nanoseconds)
-      // What no record explains must not be done.
-      guard ticket != nil else { return }
-      ledger.commandNodes.append(step.patience < RunLedger.hastyTimeout ? nil : node)
+      // An operation that cannot be recorded must not be sent.
+      guard handle != nil else { return }
+      ledger.commandNodes.append(step.timeout < RunLedger.shortTimeout ? nil : node)
     }
     guard let key = ControlName(name) else { preconditionFailure("'\(name)' is no name") }
     var event = step.action.event(request, key, deadline: deadline)
@@ -60,76 +60,76 @@ extension World {
     {
       event = .read(request, query, .local, deadline: deadline)
     }
-    commands.clients[client].open = CommandClients.Open(
-      request: request, node: node, life: nodes[node].life, key: step.key, ticket: ticket,
+    commands.clients[client].pending = CommandClients.Pending(
+      request: request, node: node, incarnation: nodes[node].incarnation, key: step.key, handle: handle,
       deadline: deadline, calledAt: now)
-    note { "client \(client) asks node \(node + 1): \(step.action) of \(name)" }
-    queue.add(.commandGivenUp(client, request), at: deadline + World.clientPatience)
-    give(.control(event), to: node)
+    addToTrace { "client \(client) asks node \(node + 1): \(step.action) of \(name)" }
+    queue.add(.commandTimeout(client, request), at: deadline + World.clientGrace)
+    enqueue(.control(event), to: node)
   }
 
-  /// Submits a command that no history records to a node that runs; `done` is not called when its
-  /// process ends first.
-  func order(
+  /// Submits a command to a running node without recording it in the history. `completion` is not
+  /// called if the process ends first.
+  func submitCommand(
     _ operation: ControlOperation, within timeout: TimeSpan, at node: Int,
-    done: @escaping (ControlReply) -> Void
+    completion: @escaping (ControlReply) -> Void
   ) {
     let request = commands.makeRequest()
-    orders[request] = (node, done)
-    give(.control(.submit(request, operation, idempotencyKey: nil, deadline: now + timeout)), to: node)
+    adminRequests[request] = (node, completion)
+    enqueue(.control(.submit(request, operation, idempotencyKey: nil, deadline: now + timeout)), to: node)
   }
 
-  /// A node told a client how its request ended.
-  func take(_ reply: ControlReply, of request: ControlRequestID, at index: Int) {
+  /// Handles a node's response to a request.
+  func receive(_ reply: ControlReply, of request: ControlRequestID, at index: Int) {
     audit.mix(0xe5, request.value, UInt64(index))
-    if let order = orders.removeValue(forKey: request) { return order.done(reply) }
-    if let open = commands.abandoned[request] {
+    if let submitted = adminRequests.removeValue(forKey: request) { return submitted.done(reply) }
+    if let pending = commands.abandoned[request] {
       commands.abandoned[request] = nil
-      checkAnswer(to: open, from: index)
+      checkResponse(to: pending, from: index)
       return
     }
-    let place = commands.clients.firstIndex { $0.open?.request == request }
-    guard let client = place, let open = commands.clients[client].open else {
-      report(.requestsAreAnsweredOnce, index, "request \(request.value) gets a second response")
+    let owner = commands.clients.firstIndex { $0.pending?.request == request }
+    guard let client = owner, let pending = commands.clients[client].pending else {
+      report(.exactlyOneResponse, index, "request \(request.value) gets a second response")
       return
     }
-    checkAnswer(to: open, from: index)
-    note { "node \(index + 1) answers client \(client): \(reply)" }
-    noteLease(reply, open, client)
-    end(open, of: client, World.result(of: reply))
+    checkResponse(to: pending, from: index)
+    addToTrace { "node \(index + 1) answers client \(client): \(reply)" }
+    trackLease(reply, pending, client)
+    finish(pending, of: client, World.result(of: reply))
   }
 
-  private func checkAnswer(to open: CommandClients.Open, from index: Int) {
-    if open.node != index || open.life != nodes[index].life {
+  private func checkResponse(to pending: CommandClients.Pending, from index: Int) {
+    if pending.node != index || pending.incarnation != nodes[index].incarnation {
       report(
-        .requestsAreAnsweredOnce, index, "request \(open.request.value) belongs to another node")
+        .exactlyOneResponse, index, "request \(pending.request.value) belongs to another node")
     }
-    // A process that stood still has until it can run again.
-    if now > max(open.deadline, nodes[index].pausedUntil) + World.lateness {
-      report(.requestsAreAnsweredOnce, index, "request \(open.request.value) gets a late response")
+    // A paused process cannot respond until it resumes.
+    if now > max(pending.deadline, nodes[index].pausedUntil) + World.responseGrace {
+      report(.exactlyOneResponse, index, "request \(pending.request.value) gets a late response")
     }
   }
 
-  private func end(_ open: CommandClients.Open, of client: Int, _ result: HistoryResult) {
-    let isAnswered = result != .unknown && result != .refused
-    commands.clients[client].home = isAnswered ? open.node : nil
-    remember(result, client, open.key)
-    if let ticket = open.ticket {
-      commands.history.complete(ticket, result, at: now.nanoseconds)
+  private func finish(_ pending: CommandClients.Pending, of client: Int, _ result: HistoryResult) {
+    let succeeded = result != .unknown && result != .refused
+    commands.clients[client].preferredNode = succeeded ? pending.node : nil
+    updateClient(result, client, pending.key)
+    if let handle = pending.handle {
+      commands.history.complete(handle, result, at: now.nanoseconds)
     }
-    noteCommandEnd(result)
-    commands.clients[client].open = nil
-    if !isHealing { queue.add(.command(client), at: now + commands.pause()) }
+    recordCommandResult(result)
+    commands.clients[client].pending = nil
+    if !isHealing { queue.add(.command(client), at: now + commands.thinkTime()) }
   }
 
-  /// A client has waited long enough and goes on; the node still owes the answer.
-  func giveUpCommand(_ client: Int, _ request: ControlRequestID) {
-    guard let open = commands.clients[client].open, open.request == request else { return }
-    commands.abandoned[request] = open
-    end(open, of: client, .unknown)
+  /// Times a request out at the client. The node must still respond.
+  func abandonCommand(_ client: Int, _ request: ControlRequestID) {
+    guard let pending = commands.clients[client].pending, pending.request == request else { return }
+    commands.abandoned[request] = pending
+    finish(pending, of: client, .unknown)
   }
 
-  private func remember(_ result: HistoryResult, _ client: Int, _ key: Int) {
+  private func updateClient(_ result: HistoryResult, _ client: Int, _ key: Int) {
     switch result {
     case .written(let version), .value(_, let version), .conflict(let version):
       commands.clients[client].versions[key] = version
@@ -144,8 +144,8 @@ extension World {
     switch reply {
     case .unknown: return .unknown
     case .unavailable, .overloaded, .votersMissing: return .refused
-    case .answer(let answer, _):
-      guard case .entry(let entry) = answer.content else { return .refused }
+    case .answer(let response, _):
+      guard case .entry(let entry) = response.content else { return .refused }
       guard let entry else { return .absent }
       return .value(String(decoding: entry.value, as: UTF8.self), version: entry.version)
     case .result(let result):
@@ -168,7 +168,7 @@ extension World {
     case .conditionFailed(let version): .conflict(version: version)
     case .lockTaken: .held
     case .notHolder, .staleToken: .lost
-    // An earlier copy may have been carried out.
+    // An earlier attempt may have been applied.
     case .stale, .sessionExpired: .unknown
     case .storeFull, .leaseUnknown, .leaseOutOfRange, .tooManyLeases, .leaseFull,
       .tooManyWaiters, .memberRemoved, .tooManyMembers, .lastVoter, .settingOutOfRange,
@@ -178,22 +178,21 @@ extension World {
     }
   }
 
-  /// A crash ends what its node had not answered: the outcome is not known, and the client turns to
-  /// another node.
-  func cutOffCommands(at index: Int) {
-    orders = orders.filter { $0.value.node != index }
+  /// Ends a crashed node's pending requests with an unknown result. Their clients fail over.
+  func abortCommands(at index: Int) {
+    adminRequests = adminRequests.filter { $0.value.node != index }
     for entry in commands.abandoned.entries where entry.value.node == index {
       commands.abandoned[entry.key] = nil
     }
     for client in commands.clients.indices {
-      guard let open = commands.clients[client].open, open.node == index else { continue }
-      end(open, of: client, .unknown)
+      guard let pending = commands.clients[client].pending, pending.node == index else { continue }
+      finish(pending, of: client, .unknown)
     }
   }
 }
 
 extension CommandAction {
-  /// The request that a node is given.
+  /// Returns the control plane event for this action.
   func event(_ request: ControlRequestID, _ key: ControlName, deadline: Instant)
     -> ControlPlaneEvent
   {

@@ -5,39 +5,38 @@ internal import Primitives
 internal import RaftCore
 internal import Records
 
-/// What drives a node's control plane here, as `NodeHost+Control` does in a process.
+/// The simulator's control plane driver, the counterpart of `NodeHost+Control`.
 extension World {
-  /// Does what the control plane asked for.
-  func carryOutControl(_ taken: EffectsBox, of index: Int) {
-    if let isOff = taken.value.isClockSkewed {
-      note { "node \(index + 1) finds its clock \(isOff ? "off" : "right")" }
+  func performControlEffects(_ batch: EffectsBox, of index: Int) {
+    if let isOff = batch.value.isClockSkewed {
+      addToTrace { "node \(index + 1) finds its clock \(isOff ? "off" : "right")" }
     }
-    if let write = taken.value.control.write { hand(write, of: index) }
-    for entry in taken.value.control.applied { checkApplied(entry, at: index) }
-    for send in taken.value.control.sends { self.send(send, from: index) }
-    for disconnect in taken.value.control.disconnects {
-      note { "node \(index + 1) disconnects: \(disconnect.reason)" }
+    if let write = batch.value.control.write { persist(write, of: index) }
+    for entry in batch.value.control.applied { checkApplied(entry, at: index) }
+    for send in batch.value.control.sends { self.send(send, from: index) }
+    for disconnect in batch.value.control.disconnects {
+      addToTrace { "node \(index + 1) disconnects: \(disconnect.reason)" }
       breakLink(index, nodes[index].peersByIndex[Int(disconnect.peer.value)])
     }
-    for outdated in taken.value.control.outdated {
-      note { "node \(index + 1) disconnects: rules \(outdated.rules) are not enough" }
+    for outdated in batch.value.control.outdated {
+      addToTrace { "node \(index + 1) disconnects: rules \(outdated.rules) are not enough" }
       breakLink(index, nodes[index].peersByIndex[Int(outdated.peer.value)])
     }
-    if let wanted = taken.value.control.snapshotWanted { encode(wanted, of: index) }
-    for (request, reply) in taken.value.control.replies { take(reply, of: request, at: index) }
-    for notice in taken.value.control.notices { hear(notice, at: index) }
+    if let snapshotRequest = batch.value.control.snapshotWanted { encode(snapshotRequest, of: index) }
+    for (request, reply) in batch.value.control.replies { receive(reply, of: request, at: index) }
+    for notice in batch.value.control.notices { handleNotice(notice, at: index) }
   }
 
-  private func hand(_ write: ControlWrite, of index: Int) {
+  private func persist(_ write: ControlWrite, of index: Int) {
     audit.mix(0xc5, UInt64(index), write.sequence)
     let sequence = write.sequence
     checkLogged(write.entries, at: index)
-    checkKnown(write.entries, at: index)
-    checkKept(write, by: index)
+    checkSupported(write.entries, at: index)
+    checkHardState(write, by: index)
     let isIdle = nodes[index].controlDisk.submit(write)
     if isIdle { startControlCommit(index) }
     if isReportedEarly(write, isDiskIdle: isIdle) {
-      give(.control(.persisted(through: sequence)), to: index)
+      enqueue(.control(.persisted(through: sequence)), to: index)
     }
   }
 
@@ -48,32 +47,32 @@ extension World {
     if nodes[index].slowUntil > now {
       latency = TimeSpan(nanoseconds: latency.nanoseconds + nodes[index].slowLatency.nanoseconds)
     }
-    queue.add(.controlCommitEnd(node: index, life: nodes[index].life), at: now + latency)
+    queue.add(.controlCommitEnd(node: index, incarnation: nodes[index].incarnation), at: now + latency)
   }
 
-  func endControlCommit(_ index: Int, _ life: UInt64) {
-    guard nodes[index].isAlive, nodes[index].life == life else { return }
+  func endControlCommit(_ index: Int, _ incarnation: UInt64) {
+    guard nodes[index].isAlive, nodes[index].incarnation == incarnation else { return }
     let crashPoint = pickCrashPoint()
-    if crashPoint == .before { return crash(index, for: pickReturn()) }
+    if crashPoint == .before { return crash(index, for: pickDowntime()) }
     let sequence = nodes[index].controlDisk.finishGroup()
     audit.mix(0xc6, UInt64(index), sequence)
-    note { "node \(index + 1) has control step \(sequence) on its disk" }
+    addToTrace { "node \(index + 1) has control step \(sequence) on its disk" }
     if options.mutant != .loseControlSync {
-      give(.control(.persisted(through: sequence)), to: index)
+      enqueue(.control(.persisted(through: sequence)), to: index)
     }
     startControlCommit(index)
     if crashPoint == .after {
       queue.add(
-        .fault(.crashFor(index, pickReturn())),
+        .fault(.crashFor(index, pickDowntime())),
         at: now + .microseconds(controlDiskRandom.next(in: 0...5_000)))
     }
   }
 
-  /// Where a process dies around the end of a commit.
+  /// The point at which a process crashes, relative to the end of a commit.
   private enum CrashPoint {
-    /// Nobody heard of what is durable by then, or is not.
+    /// Before the core is notified. The group may or may not be durable.
     case before
-    /// What waited for the disk may just have left.
+    /// Just after. Messages that waited for the sync may have been sent.
     case after
   }
 
@@ -85,45 +84,45 @@ extension World {
     return controlDiskRandom.chance(Ratio(1, in: 4)) ? .before : .after
   }
 
-  private func pickReturn() -> TimeSpan {
+  private func pickDowntime() -> TimeSpan {
     .microseconds(controlDiskRandom.next(in: 1_000...30_000))
   }
 
-  private func encode(_ wanted: ControlPlaneEffects.SnapshotWanted, of index: Int) {
+  private func encode(_ snapshotRequest: ControlPlaneEffects.SnapshotWanted, of index: Int) {
     probes[.snapshotTaken] += 1
     queue.add(
-      .own(
-        node: index, life: nodes[index].life,
-        .control(.snapshotEncoded(wanted.snapshot))),
+      .localEvent(
+        node: index, incarnation: nodes[index].incarnation,
+        .control(.snapshotEncoded(snapshotRequest.snapshot))),
       at: now + TimeSpan.microseconds(controlDiskRandom.next(in: 500...20_000)))
   }
 
-  private func hear(_ notice: ControlPlaneNotice, at index: Int) {
+  private func handleNotice(_ notice: ControlPlaneNotice, at index: Int) {
     switch notice {
-    case .raft(let notice): hear(notice, at: index)
+    case .raft(let notice): handleNotice(notice, at: index)
     case .linkBroken(let link): relay(link, at: index)
     case .member(let change):
-      note { "node \(index + 1) takes node \(change.node.key.short) for \(change.new)" }
-      noteBelief(change, at: index)
-    case .coordination(let notice): note { "node \(index + 1): \(notice)" }
+      addToTrace { "node \(index + 1) takes node \(change.node.key.short) for \(change.new)" }
+      checkMembershipChange(change, at: index)
+    case .coordination(let notice): addToTrace { "node \(index + 1): \(notice)" }
     case .unusable(let reason): report(.recoveryIsExact, index, reason)
     case .eventsAdded, .restored, .lockWaitEnded, .membersSet: break
     }
   }
 
-  private func hear(_ notice: RaftNotice, at index: Int) {
-    note { "node \(index + 1) control log: \(notice)" }
+  private func handleNotice(_ notice: RaftNotice, at index: Int) {
+    addToTrace { "node \(index + 1) control log: \(notice)" }
     switch notice {
     case .role(let role, let term):
-      if role == .leader { noteLeader(index, term) }
-      picture?.noteRole(index, leads: role == .leader ? term : nil, at: now)
+      if role == .leader { recordLeader(index, term) }
+      picture?.recordRole(index, leads: role == .leader ? term : nil, at: now)
     case .snapshotInstalled: probes[.snapshotInstalled] += 1
     case .leaderForgotten: probes[.leaderForgotten] += 1
     case .quorumLost: probes[.quorumLost] += 1
     case .transferred: probes[.leadershipTransferred] += 1
     case .configurationCommitted: probes[.configurationCommitted] += 1
     case .breach(let breach, let from):
-      if liars.isEmpty {
+      if byzantine.isEmpty {
         report(.coreInvariants, index, "accuses member \(from) of a protocol violation: \(breach)")
       }
     case .configuration, .leader, .snapshotOffered, .stalled, .transferAborted: break

@@ -7,17 +7,17 @@ internal import Wire
 
 /// Leases and watches, as their clients see them.
 extension World {
-  /// What a client learns of its lease, beside what the history tells.
-  func noteLease(_ reply: ControlReply, _ open: CommandClients.Open, _ client: Int) {
-    guard commands.clients[client].purpose == .locker, case .result(let result) = reply else {
+  /// Updates a client's lease, which the history does not track.
+  func trackLease(_ reply: ControlReply, _ pending: CommandClients.Pending, _ client: Int) {
+    guard commands.clients[client].role == .locker, case .result(let result) = reply else {
       return
     }
     switch result.outcome {
     case .leaseGranted(let lease, let ttl):
       commands.clients[client].lease = lease
-      promise(lease, renewals: 0, ttl, from: open.calledAt)
+      recordEarliestExpiry(lease, renewals: 0, ttl, from: pending.calledAt)
     case .leaseRenewed(let lease, let ttl, let renewals):
-      promise(lease, renewals: renewals, ttl, from: open.calledAt)
+      recordEarliestExpiry(lease, renewals: renewals, ttl, from: pending.calledAt)
     case .refused(.leaseUnknown):
       commands.clients[client].lease = nil
       commands.clients[client].hold = nil
@@ -27,15 +27,15 @@ extension World {
     }
   }
 
-  /// The lease lasts at least its time from the call on, if it is not renewed.
-  private func promise(
+  /// Records that the lease must last at least its TTL from the call.
+  private func recordEarliestExpiry(
     _ lease: LeaseID, renewals: UInt64, _ milliseconds: UInt32, from call: Instant
   ) {
-    let period = ControlBook.LeasePeriod(lease: lease, renewals: renewals)
-    control.leasesUntil[period] = call + .milliseconds(UInt64(milliseconds))
+    let period = RaftCheckerState.LeasePeriod(lease: lease, renewals: renewals)
+    control.earliestExpiries[period] = call + .milliseconds(UInt64(milliseconds))
   }
 
-  /// Leases last: one is not ended for its time before that is over.
+  /// Checks that no lease expires before its TTL has elapsed.
   func checkLease(_ entry: RaftEntry, at index: Int) {
     guard scenario.commands.lockers > 0, entry.kind == .command else { return }
     let command: ControlCommand
@@ -47,22 +47,22 @@ extension World {
     }
     guard case .expireLease(let lease, let renewals) = command.operation else { return }
     probes[.leaseExpired] += 1
-    let period = ControlBook.LeasePeriod(lease: lease, renewals: renewals)
-    if let until = control.leasesUntil[period], now < until {
+    let period = RaftCheckerState.LeasePeriod(lease: lease, renewals: renewals)
+    if let until = control.earliestExpiries[period], now < until {
       let early = until.since(now).nanoseconds / 1_000_000
-      report(.leasesLast, index, "lease \(lease) expires \(early) ms early")
+      report(.noEarlyLeaseExpiry, index, "lease \(lease) expires \(early) ms early")
     }
   }
 
-  /// A client reads what changed since it last looked, from whatever node it comes to.
+  /// Reads the changes since a client's last revision, from any node.
   func watch(_ client: Int, after: UInt64, at node: Int) {
     let filter = ControlFilter(keyPrefixes: [Array(commands.prefix.utf8)])
     guard
-      let (answer, revision) = nodes[node].withMachine({
+      let (response, revision) = nodes[node].withMachine({
         ($0.control.state.events(after: after, matching: filter), $0.control.state.revision)
       })
     else { return }
-    switch answer {
+    switch response {
     case .compacted: commands.clients[client].watched = max(after, revision)
     case .events(let events, let through):
       let record = HistoryRecord(

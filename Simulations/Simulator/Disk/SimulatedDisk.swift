@@ -6,15 +6,14 @@ internal import Records
 internal import SwarmState
 internal import Wire
 
-/// The disk of one node: a log that is synced per group, and rows that may lag behind it.
+/// A node's simulated disk: a log with group commit, and rows that may lag behind it.
 ///
-/// Like the node's two databases: lanes, heads and proofs of a group are durable when its commit
-/// ends; its rows follow, and a crash may take the last of them.
+/// As in the node's two databases, a group's lanes, heads and proofs are durable when its commit
+/// ends. Its rows are written behind, and a crash may lose the latest.
 ///
-/// What the node has let go of stays here for those who judge the run: the node itself is given
-/// only what it still holds.
+/// Pruned bundles remain for the checkers, but are hidden from the node.
 struct SimulatedDisk {
-  /// A lane as it is stored.
+  /// A stored lane.
   struct Lane {
     var head: LaneHead
     var bundles: [SignedBundle] = []
@@ -32,35 +31,36 @@ struct SimulatedDisk {
     let values: [ColumnValue]
   }
 
-  /// Steps whose rows are not yet safe.
-  private static let unsafeStepsMax = 48
-  /// Safe steps that are kept apart: most runs seldom read rows.
-  private static let safeStepsMax = 1_024
+  /// The limit on steps whose rows a crash can lose.
+  private static let unflushedStepsMax = 48
+  /// The limit on flushed steps not yet merged into `rows`. Merging is lazy, since most runs rarely
+  /// read rows.
+  private static let flushedStepsMax = 1_024
 
-  // Durable.
+  // The durable lanes.
   private(set) var lanes = SortedMap<LaneID, Lane>()
-  /// Where lanes begin that are not held from their beginning.
+  /// The last pruned head of each pruned lane.
   private(set) var bases = SortedMap<LaneID, LaneHead>()
   /// Every stored bundle in the order in which it was stored.
   private var order: [LanePosition] = []
   private(set) var proofs: [EquivocationProof] = []
-  /// Operations that the node keeps to itself.
+  /// Operations that the node has not published.
   private(set) var withheld: [WithheldOperation] = []
   /// By table.
   private var rows: [UInt16: [Row]] = [:]
-  private var rowPlaces: [RowKey: Int] = [:]
+  private var rowIndices: [RowKey: Int] = [:]
   private var applied = Frontier()
   private var rowSet: [UInt8] = []
-  /// Steps that are not yet in `rows`, oldest first, and how many of them are safe.
+  /// Steps not yet merged into `rows`, oldest first. The first `flushedCount` are durable.
   private var steps: [RowStep] = []
-  private var safeCount = 0
+  private var flushedCount = 0
 
-  // Lost in a crash.
+  // Batches that wait for the next group; lost in a crash.
   private(set) var queued: [StorageBatch] = []
   private(set) var inFlight: [StorageBatch] = []
   private(set) var questions: SimulatedQuestionStore?
 
-  /// Takes a step; true when the disk was idle and a group is to be started.
+  /// Queues a batch. Returns true if the disk is idle, so the caller must start a group.
   mutating func submit(_ batch: StorageBatch) -> Bool {
     queued.append(batch)
     return inFlight.isEmpty
@@ -74,7 +74,7 @@ struct SimulatedDisk {
     return true
   }
 
-  /// Ends the commit: the group is durable. Returns the number of its last step.
+  /// Makes the in-flight group durable, and returns its last sequence number.
   mutating func finishGroup() -> UInt64 {
     guard let last = inFlight.last else { preconditionFailure("no group is under way") }
     for batch in inFlight {
@@ -85,18 +85,18 @@ struct SimulatedDisk {
     return last.sequence
   }
 
-  /// How far `lane` is durable.
+  /// Returns the number of the lane's last durable bundle.
   func durable(_ lane: LaneID) -> UInt64 { UInt64(lanes[lane]?.bundles.count ?? 0) }
 
-  /// The number after which the node holds a lane.
+  /// Returns the number of the lane's last pruned bundle, or 0.
   func base(_ lane: LaneID) -> UInt64 { bases[lane]?.number ?? 0 }
 
-  /// The bundle at a place, if the node still holds it.
-  func held(_ position: LanePosition) -> SignedBundle? {
+  /// Returns the bundle at a position, unless it is pruned.
+  func retained(_ position: LanePosition) -> SignedBundle? {
     position.number > base(position.lane) ? bundle(position) : nil
   }
 
-  /// The durable bundle at a place, held or let go of.
+  /// Returns the durable bundle at a position, even if it is pruned.
   func bundle(_ position: LanePosition) -> SignedBundle? {
     guard let lane = lanes[position.lane], position.number > 0,
       position.number <= UInt64(lane.bundles.count)
@@ -104,14 +104,13 @@ struct SimulatedDisk {
     return lane.bundles[Int(position.number - 1)]
   }
 
-  /// Bundles that a position lacks, in the order in which they were stored; `nil` when the node has
-  /// let go of what comes next.
+  /// Returns the bundles after `seen` in storage order; `nil` if some of them are pruned.
   func bundles(after seen: SwarmPosition, countMax: Int) -> [SignedBundle]? {
     if bases.entries.contains(where: { $0.value.number > seen[$0.key] }) { return nil }
     return order.lazy.filter { $0.number > seen[$0.lane] }.prefix(countMax).compactMap(bundle)
   }
 
-  /// The wire forms of a range, as many as fit and one at least.
+  /// Returns the encoded bundles of a range: as many as fit, but at least one.
   func frames(_ lane: LaneID, _ range: ClosedRange<UInt64>, bytesMax: Int) -> [[UInt8]] {
     guard let stored = lanes[lane] else { return [] }
     var result: [[UInt8]] = []
@@ -127,10 +126,10 @@ struct SimulatedDisk {
     return result
   }
 
-  /// Lets go of lanes up to the positions given, or of a part of them, as `random` has it; returns
-  /// the ends of what is gone. The rows that follow are safe from then on.
+  /// Prunes each lane to a random point up to its position, and returns the new bases. Also flushes
+  /// all rows.
   mutating func prune(to positions: [LanePosition], _ random: inout Xoshiro256) -> [LaneHead] {
-    safeCount = steps.count
+    flushedCount = steps.count
     var heads: [LaneHead] = []
     for position in positions {
       let base = base(position.lane)
@@ -175,19 +174,19 @@ struct SimulatedDisk {
 
   private mutating func addRows(_ rows: [Row], heads: [LanePosition], rowSet: [UInt8]) {
     steps.append(RowStep(rows: rows, heads: heads, rowSet: rowSet))
-    if steps.count - safeCount > SimulatedDisk.unsafeStepsMax { safeCount += 1 }
-    if safeCount > SimulatedDisk.safeStepsMax { settleRows() }
+    if steps.count - flushedCount > SimulatedDisk.unflushedStepsMax { flushedCount += 1 }
+    if flushedCount > SimulatedDisk.flushedStepsMax { compactRows() }
   }
 
-  /// Puts the rows of safe steps in their places, so that reads scan few steps.
-  mutating func settleRows() {
-    for step in steps.prefix(safeCount) {
+  /// Merges flushed steps into `rows`, so that reads scan few steps.
+  mutating func compactRows() {
+    for step in steps.prefix(flushedCount) {
       for row in step.rows { put(row) }
       for head in step.heads { applied.advance(head.lane, to: head.number) }
       if !step.rowSet.isEmpty { rowSet = step.rowSet }
     }
-    steps.removeFirst(safeCount)
-    safeCount = 0
+    steps.removeFirst(flushedCount)
+    flushedCount = 0
   }
 
   private func keyColumnCount(of table: UInt16) -> Int {
@@ -201,19 +200,19 @@ struct SimulatedDisk {
     let key = RowKey(
       table: row.table, values: (0..<keyColumnCount(of: row.table)).map { row[$0] })
     if row.isRemoval {
-      guard let place = rowPlaces.removeValue(forKey: key) else { return }
-      guard let last = rows[row.table]?.popLast(), place < rows[row.table]?.count ?? 0 else {
+      guard let index = rowIndices.removeValue(forKey: key) else { return }
+      guard let last = rows[row.table]?.popLast(), index < rows[row.table]?.count ?? 0 else {
         return
       }
-      rows[row.table]?[place] = last
-      rowPlaces[
+      rows[row.table]?[index] = last
+      rowIndices[
         RowKey(
           table: last.table,
-          values: Array(last.values.prefix(keyColumnCount(of: last.table))))] = place
-    } else if let place = rowPlaces[key] {
-      rows[row.table]?[place] = row
+          values: Array(last.values.prefix(keyColumnCount(of: last.table))))] = index
+    } else if let index = rowIndices[key] {
+      rows[row.table]?[index] = row
     } else {
-      rowPlaces[key] = rows[row.table]?.count ?? 0
+      rowIndices[key] = rows[row.table]?.count ?? 0
       rows[row.table, default: []].append(row)
     }
   }
@@ -222,16 +221,16 @@ struct SimulatedDisk {
 // MARK: - Crash and recovery
 
 extension SimulatedDisk {
-  /// What a crash took.
+  /// The data lost in a crash.
   struct Loss {
-    /// Steps of the group under way that survived, and that did not.
+    /// The steps of the in-flight group that survived.
     var stepsKept = 0
     var stepsLost = 0
     /// Steps whose rows were lost although their bundles were not.
     var rowStepsLost = 0
   }
 
-  /// Loses what was not synced: of the group under way a prefix may survive, of the rows too.
+  /// Drops unsynced data. A prefix of the in-flight group, and of the unflushed rows, may survive.
   mutating func crash(_ random: inout Xoshiro256) -> Loss {
     var loss = Loss()
     loss.stepsKept = random.next(below: inFlight.count + 1)
@@ -239,28 +238,28 @@ extension SimulatedDisk {
     for batch in inFlight.prefix(loss.stepsKept) { store(batch) }
     inFlight.removeAll()
     queued.removeAll()
-    let unsafeCount = steps.count - safeCount
-    // Rows are written behind, so that most crashes take all that are not safe.
-    let rowStepsKept = max(0, random.next(below: 4 * unsafeCount + 1) - 3 * unsafeCount)
-    loss.rowStepsLost = unsafeCount - rowStepsKept
-    safeCount += rowStepsKept
-    steps.removeSubrange(safeCount...)
+    let unflushedCount = steps.count - flushedCount
+    // Rows are written behind, so most crashes lose all unflushed ones.
+    let rowStepsKept = max(0, random.next(below: 4 * unflushedCount + 1) - 3 * unflushedCount)
+    loss.rowStepsLost = unflushedCount - rowStepsKept
+    flushedCount += rowStepsKept
+    steps.removeSubrange(flushedCount...)
     return loss
   }
 
-  /// Takes out of a lane what comes after a place, and the rows, which are made again.
-  mutating func withdraw(after place: LanePosition) {
+  /// Truncates a lane after a position and drops all rows, which recovery rebuilds.
+  mutating func truncate(after position: LanePosition) {
     precondition(queued.isEmpty && inFlight.isEmpty, "a withdrawal from a disk in use")
-    guard let lane = lanes[place.lane], place.number < durable(place.lane) else { return }
-    let kept = lane.bundles.prefix(Int(place.number))
-    lanes[place.lane] = SimulatedDisk.lane(of: kept)
-    order.removeAll { $0.lane == place.lane && $0.number > place.number }
+    guard let lane = lanes[position.lane], position.number < durable(position.lane) else { return }
+    let kept = lane.bundles.prefix(Int(position.number))
+    lanes[position.lane] = SimulatedDisk.lane(of: kept)
+    order.removeAll { $0.lane == position.lane && $0.number > position.number }
     rows = [:]
-    rowPlaces = [:]
+    rowIndices = [:]
     applied = Frontier()
     rowSet = []
     steps = []
-    safeCount = 0
+    flushedCount = 0
   }
 
   private static func lane(of bundles: ArraySlice<SignedBundle>) -> Lane? {
@@ -281,8 +280,8 @@ extension SimulatedDisk {
       range: range)
   }
 
-  /// A disk as a node makes it that joins by a snapshot: lanes begin at the snapshot's cut, and the
-  /// rows are those at the cut. `archive` has what lies below, for those who judge the run.
+  /// Creates the disk of a node that joins from a snapshot, with lanes and rows at the snapshot's
+  /// cut. `archive` supplies the earlier bundles for the checkers.
   init(joiningAt snapshot: SimulatedChain, _ archive: SimulatedDisk) throws(RestoreError) {
     var restoring = StateRestorer(chain: snapshot.chain, withLiveTables: true)
     for row in snapshot.rows {
@@ -302,70 +301,70 @@ extension SimulatedDisk {
     }
   }
 
-  /// What recovery found.
-  struct Found {
+  /// The result of recovery.
+  struct Recovered {
     var lanes: [RestoredLane] = []
     var proofs: [EquivocationProof] = []
     var tables = LiveTables()
     var replayed = 0
   }
 
-  /// Recovers as a node does: folds the log, loads the rows, replays what they do not reflect.
-  /// Throws what `LiveTables` finds wrong with the rows; `nil` when a bundle is missing.
-  mutating func recover(unloading: Bool = false) throws -> Found? {
+  /// Recovers as a node does: reads the log, loads the rows, and replays the bundles that they do
+  /// not reflect. Throws if `LiveTables` rejects the rows; returns `nil` if a bundle is missing.
+  mutating func recover(evicting: Bool = false) throws -> Recovered? {
     precondition(queued.isEmpty && inFlight.isEmpty, "recovery of a disk that was not crashed")
-    settleRows()
-    var found = Found()
+    compactRows()
+    var recovered = Recovered()
     for entry in lanes.entries {
-      let held = entry.value.bundles.dropFirst(Int(base(entry.key)))
-      found.lanes.append(
+      let retained = entry.value.bundles.dropFirst(Int(base(entry.key)))
+      recovered.lanes.append(
         RestoredLane(
           head: entry.value.head, base: bases[entry.key],
-          outline: LaneOutline(base: base(entry.key), of: held)))
+          outline: LaneOutline(base: base(entry.key), of: retained)))
     }
-    found.proofs = proofs
-    found.tables = try LiveTables(restoring: self, rowSet: rowSet, cachedMax: unloading ? 0 : nil)
-    questions = unloading ? SimulatedQuestionStore(self) : nil
-    if let questions { found.tables.attach(questions, cachedMax: 0) }
+    recovered.proofs = proofs
+    recovered.tables = try LiveTables(restoring: self, rowSet: rowSet, cachedMax: evicting ? 0 : nil)
+    questions = evicting ? SimulatedQuestionStore(self) : nil
+    if let questions { recovered.tables.attach(questions, cachedMax: 0) }
     var batch = StorageBatch(sequence: 1)
     for position in order where position.number > applied[position.lane] {
-      guard let bundle = held(position) else { return nil }
-      try found.tables.apply(bundle, into: &batch.rows, reading: self)
-      found.replayed += 1
+      guard let bundle = retained(position) else { return nil }
+      try recovered.tables.apply(bundle, into: &batch.rows, reading: self)
+      recovered.replayed += 1
     }
-    found.tables.complete(&batch)
+    recovered.tables.complete(&batch)
     for row in batch.rows { put(row) }
     questions?.add(batch.rows, through: 0)
     for entry in lanes.entries { applied.advance(entry.key, to: entry.value.head.number) }
     if !batch.rows.isEmpty { rowSet = batch.rowSet }
-    return found
+    return recovered
   }
 }
 
 // MARK: - Reading
 
 extension SimulatedDisk: RowSource {
-  /// The newest rows of a table that have a value in a column of their key, if one is given.
+  /// Returns the latest version of each row of a table, optionally filtered by a key column.
   func newest(
     of table: TableSchema, where condition: (column: Int, value: ColumnValue)? = nil
   ) -> [Row] {
-    var places: [[ColumnValue]: Int] = [:]
+    var indexByKey: [[ColumnValue]: Int] = [:]
     var found: [Row?] = []
-    func take(_ row: Row) {
+    func merge(_ row: Row) {
       let key = (0..<table.keyColumnCount).map { row[$0] }
-      let place = places[key] ?? found.count
-      if place == found.count { found.append(nil) }
-      places[key] = place
-      found[place] = row.isRemoval ? nil : row
+      let slot = indexByKey[key] ?? found.count
+      if slot == found.count { found.append(nil) }
+      indexByKey[key] = slot
+      found[slot] = row.isRemoval ? nil : row
     }
-    // By index: most rows do not match, and are then not copied.
+    // Iterate by index to avoid copying rows, most of which do not match.
     func scan(_ rows: [Row]) {
       for index in rows.indices where rows[index].table == table.number {
         // A removal has key columns only.
         if let condition, !rows[index].isRemoval, rows[index][condition.column] != condition.value {
           continue
         }
-        take(rows[index])
+        merge(rows[index])
       }
     }
     scan(rows[table.number] ?? [])

@@ -3,7 +3,7 @@ internal import Records
 internal import Operations
 internal import SwarmState
 
-/// The rows of questions on a running node's disk, for tables that unload them.
+/// The rows of questions on a running node's disk, for tables that evict them.
 ///
 /// Safe: a simulation has one thread.
 final class SimulatedQuestionStore: QuestionStore, @unchecked Sendable {

@@ -4,10 +4,10 @@ internal import Primitives
 internal import Records
 
 extension World {
-  func inflict(_ fault: Fault) {
+  func injectFault(_ fault: Fault) {
     guard !isHealing else { return }
-    note { "fault: \(fault.label)" }
-    picture?.note(fault, at: now)
+    addToTrace { "fault: \(fault.label)" }
+    picture?.record(fault, at: now)
     switch fault {
     case .partition(let groups): partition(groups)
     case .isolate(let node): isolate(node)
@@ -15,41 +15,41 @@ extension World {
     case .isolateFollower:
       let followers = nodes.indices.filter { $0 != leader }
       if !followers.isEmpty { isolate(followers[faultRandom.next(below: followers.count)]) }
-    case .crashLeader(let span): if let leader { crash(leader, for: span) }
-    case .pauseLeader(let span):
+    case .crashLeader(let duration): if let leader { crash(leader, for: duration) }
+    case .pauseLeader(let duration):
       if let leader {
-        pause(leader, for: span)
-        picture?.note(.pause(leader, span), at: now)
+        pause(leader, for: duration)
+        picture?.record(.pause(leader, duration), at: now)
       }
-    case .wipe(let node, let span): wipe(node, for: span)
-    case .wipeLeader(let span): if let leader { wipe(leader, for: span) }
-    case .cutLeader(let isFromIt):
-      forLeaderWays(isFromIt) { from, to in change { $0.cut(from, to) } }
-      noticeCuts()
-    case .clogLeader(let isFromIt, let span):
-      forLeaderWays(isFromIt) { clog($0, $1, for: span) }
-    case .damage(let node): nodes[node].isControlDamaged = true
-    case .failSync(let node, let span): crash(node, for: span)
+    case .wipe(let node, let duration): wipe(node, for: duration)
+    case .wipeLeader(let duration): if let leader { wipe(leader, for: duration) }
+    case .cutLeader(let isOutbound):
+      forEachLeaderLink(isOutbound) { from, to in change { $0.cut(from, to) } }
+      timeOutCutLinks()
+    case .clogLeader(let isOutbound, let duration):
+      forEachLeaderLink(isOutbound) { clog($0, $1, for: duration) }
+    case .corrupt(let node): nodes[node].isControlCorrupt = true
+    case .failSync(let node, let duration): crash(node, for: duration)
     case .setRole(let node, let role): setRole(node, role)
     case .remove(let node): remove(node)
     case .changeValidators(let added, let removed): changeValidators(added, removed)
-    case .rejoin(let node, let span): rejoin(node, for: span)
+    case .rejoin(let node, let duration): rejoin(node, for: duration)
     case .transfer:
-      if let leader { give(.control(.transferLeadership(nil)), to: leader) }
+      if let leader { enqueue(.control(.transferLeadership(nil)), to: leader) }
     case .cut(let from, let to):
       change { $0.cut(from, to) }
-      noticeCuts()
-    case .clog(let from, let to, let span): clog(from, to, for: span)
+      timeOutCutLinks()
+    case .clog(let from, let to, let duration): clog(from, to, for: duration)
     case .heal: heal()
     case .crash(let node): crashNode(node)
-    case .crashFor(let node, let span): crash(node, for: span)
-    case .upgrade(let node, let span): upgrade(node, for: span)
+    case .crashFor(let node, let duration): crash(node, for: duration)
+    case .upgrade(let node, let duration): upgrade(node, for: duration)
     case .start(let node): startNode(node)
-    case .pause(let node, let span): pause(node, for: span)
-    case .slowNetwork(let delay, let span): change { $0.slowdown = (delay, now + span) }
-    case .slowDisk(let node, let latency, let span):
+    case .pause(let node, let duration): pause(node, for: duration)
+    case .slowNetwork(let delay, let duration): change { $0.slowdown = (delay, now + duration) }
+    case .slowDisk(let node, let latency, let duration):
       nodes[node].slowLatency = latency
-      nodes[node].slowUntil = now + span
+      nodes[node].slowUntil = now + duration
     case .clockJump(let node, let milliseconds):
       nodes[node].clockOffsetMilliseconds += milliseconds
     case .equivocate(let node, let only): equivocate(node, only)
@@ -57,18 +57,18 @@ extension World {
     }
   }
 
-  private func clog(_ from: Int, _ to: Int, for span: TimeSpan) {
-    change { $0.clog(from, to, until: now + span) }
+  private func clog(_ from: Int, _ to: Int, for duration: TimeSpan) {
+    change { $0.clog(from, to, until: now + duration) }
   }
 
-  /// Starts a newer program after a crash.
-  private func upgrade(_ node: Int, for span: TimeSpan) {
-    nodes[node].rules = ProtocolVersion.latest
-    crash(node, for: span)
+  /// Crashes a node and restarts it with the latest binary.
+  private func upgrade(_ node: Int, for duration: TimeSpan) {
+    nodes[node].supportedVersion = ProtocolVersion.latest
+    crash(node, for: duration)
   }
 
-  private func pause(_ node: Int, for span: TimeSpan) {
-    let end = scenario.isOperated ? now + span : min(now + span, .origin + scenario.duration)
+  private func pause(_ node: Int, for duration: TimeSpan) {
+    let end = scenario.isOperated ? now + duration : min(now + duration, .origin + scenario.duration)
     nodes[node].pausedUntil = max(nodes[node].pausedUntil, end)
     dropRoutes(of: node)
   }
@@ -80,10 +80,10 @@ extension World {
 
   private func isolate(_ node: Int) { partition([[node], nodes.indices.filter { $0 != node }]) }
 
-  private func forLeaderWays(_ isFromIt: Bool, _ body: (_ from: Int, _ to: Int) -> Void) {
+  private func forEachLeaderLink(_ isOutbound: Bool, _ body: (_ from: Int, _ to: Int) -> Void) {
     guard let leader else { return }
     for other in nodes.indices where other != leader {
-      if isFromIt { body(leader, other) } else { body(other, leader) }
+      if isOutbound { body(leader, other) } else { body(other, leader) }
     }
   }
 
@@ -96,12 +96,12 @@ extension World {
         }
       }
     }
-    noticeCuts()
+    timeOutCutLinks()
   }
 
-  /// Ends the first phase: everything is healed, started and quick again, and clients fall silent.
+  /// Ends the fault phase: heals all faults, starts all nodes and stops the clients.
   func healAll() {
-    note { "everything is healed" }
+    addToTrace { "everything is healed" }
     checkCommandGap()
     isHealing = true
     ledger.partitions.heal(at: now.nanoseconds)
@@ -111,11 +111,11 @@ extension World {
       nodes[index].pausedUntil = min(nodes[index].pausedUntil, now)
       startNode(index)
     }
-    queue.add(.check, at: now + .milliseconds(10))
+    queue.add(.convergenceCheck, at: now + .milliseconds(10))
   }
 
-  /// Places the faults that the scenario leaves to the seed, all within the middle of the run.
-  func planChaos() {
+  /// Schedules the scenario's random faults, all in the middle of the run.
+  func scheduleChaos() {
     let chaos = scenario.chaos
     for _ in 0..<chaos.crashes {
       let node = faultRandom.next(below: nodes.count)
@@ -151,14 +151,14 @@ extension World {
           .slowDisk(faultRandom.next(below: nodes.count), latency: latency, end.since(start))),
         at: start)
     }
-    planControlChaos()
+    scheduleControlChaos()
   }
 
-  /// When a fault starts and ends: up to a quarter of the run apart.
+  /// Returns random start and end times for a fault, at most a quarter of the run apart.
   func pickTimes() -> (start: Instant, end: Instant) {
     let length = scenario.duration.nanoseconds
     let start = faultRandom.next(in: length / 20...length * 3 / 4)
-    let span = faultRandom.next(in: min(50_000_000, length / 10)...length / 4)
-    return (Instant(nanoseconds: start), Instant(nanoseconds: min(start + span, length)))
+    let duration = faultRandom.next(in: min(50_000_000, length / 10)...length / 4)
+    return (Instant(nanoseconds: start), Instant(nanoseconds: min(start + duration, length)))
   }
 }

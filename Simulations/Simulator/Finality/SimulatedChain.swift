@@ -6,31 +6,31 @@ internal import NodeCore
 internal import Primitives
 internal import Records
 
-/// The disk of one node's votes, and its executed ledger.
+/// A node's simulated vote journal and executed ledger.
 ///
-/// Like the vote journal, of the group that a crash interrupts a prefix of whole steps survives;
-/// like `ledger.db`, blocks are durable at once and their rows at a later flush.
+/// As in the real journal, a crash keeps a prefix of the in-flight group's steps. As in
+/// `ledger.db`, blocks are durable immediately and their rows at a later flush.
 struct SimulatedChain {
   private static let unflushedBlocksMax = 48
 
-  // Durable.
+  // The durable journal records.
   private(set) var records: [[UInt8]] = []
-  /// Whether the key has signed; kept apart from the votes.
+  /// Whether the key has ever signed; stored outside the journal.
   private(set) var hasSigned = false
-  /// Whether the votes since then are lost.
+  /// Whether signed votes were lost.
   private(set) var isAmnesiac = false
   private(set) var ledger: Ledger
   private(set) var blocks: [FinalizedBlock] = []
   private(set) var stored = StoredChain()
-  /// The newest row of every key of the ledger, by its place in the tree over rows.
+  /// The latest version of each ledger row, by trie key.
   private var rowsByKey: [Digest: Row] = [:]
-  /// The heights of tombstones and bases, by the same places.
+  /// The heights of tombstones and bases, by trie key.
   private var expiryHeights: [Digest: UInt64] = [:]
 
-  /// What quorums said on the ends of epochs, by epoch.
-  private var endings = SortedMap<UInt64, Certificate>()
+  /// The handover certificate of each epoch.
+  private var handovers = SortedMap<UInt64, Certificate>()
 
-  /// What the node serves to others that join, oldest first: the chain as it was at some blocks.
+  /// The snapshots served to joining nodes, oldest first.
   private(set) var snapshots: [SimulatedChain] = []
 
   // Lost in a crash.
@@ -43,19 +43,19 @@ struct SimulatedChain {
 
   let chain: ChainID
   private let founders: ValidatorSet
-  /// The rules of the first epoch.
-  private let rules: UInt16
+  /// The protocol version of the first epoch.
+  private let initialVersion: UInt16
   /// The protocol version in force when the process last ended; it is lost with the ledger.
-  var rulesBeforeCrash: UInt16?
+  var versionBeforeCrash: UInt16?
 
-  init(chain: ChainID, founders: ValidatorSet, rules: UInt16) {
+  init(chain: ChainID, founders: ValidatorSet, initialVersion: UInt16) {
     self.chain = chain
     self.founders = founders
-    self.rules = rules
+    self.initialVersion = initialVersion
     var changes = LedgerChanges()
     ledger = Ledger(
-      chain: chain, epoch: 1, validators: founders, timestamp: 0, protocolVersion: rules, into: &changes)
-    keep(changes)
+      chain: chain, epoch: 1, validators: founders, timestamp: 0, protocolVersion: initialVersion, into: &changes)
+    apply(changes)
     stored.protocolVersion = ledger.activeVersions
     stored.epochs = [
       LedgerEpoch(
@@ -64,9 +64,9 @@ struct SimulatedChain {
     ]
   }
 
-  /// Begins a chain with the state of another one, as a restore does.
+  /// Creates a chain from another's state, as a restore does.
   init(chain: ChainID, founders: ValidatorSet, after old: SimulatedChain) throws {
-    self.init(chain: chain, founders: founders, rules: old.rules)
+    self.init(chain: chain, founders: founders, initialVersion: old.initialVersion)
     let rows =
       old.rows.compactMap(LedgerSuccession.row)
       + LedgerSuccession(after: old.ledger, to: founders).genesisRows
@@ -83,34 +83,32 @@ struct SimulatedChain {
     storeLedger()
   }
 
-  /// The rows of the ledger.
   var rows: [Row] { rowsByKey.sorted { $0.key < $1.key }.map(\.value) }
 
-  /// The rows of one table, in the order of their places in the tree.
+  /// Returns the rows of a table in trie key order.
   func rows(of table: TableSchema) -> [Row] {
     rowsByKey.filter { $0.value.table == table.number }.sorted { $0.key < $1.key }.map(\.value)
   }
 
-  /// The row with a key.
   func row(of table: TableSchema, key: [ColumnValue]) -> Row? {
     rowsByKey[Row(removing: key, from: table).trieKey(columnCount: key.count)]
   }
 
-  private mutating func keep(_ changes: LedgerChanges) {
+  private mutating func apply(_ changes: LedgerChanges) {
     for (edit, row) in zip(changes.edits, changes.rows) {
       rowsByKey[edit.key] = row.isRemoval ? nil : row
       if ExpiryPage.tables.contains(row.table) { expiryHeights[edit.key] = ledger.height }
     }
   }
 
-  /// The tombstones and bases that were written from a height on.
+  /// Returns the tombstones and bases written at or above a height.
   func expiry(from height: UInt64) throws -> ExpiryPage {
     try ExpiryPage(
       expiryHeights.filter { $0.value >= height }.keys.sorted().compactMap { rowsByKey[$0] },
       nextHeight: ledger.height + 1)
   }
 
-  /// Gives a ledger the stored rows that a block needs.
+  /// Loads the stored rows that a block needs into a ledger.
   private static func prepare(
     _ ledger: inout Ledger, for block: BlockToExecute, from rows: [Digest: Row]
   ) {
@@ -124,7 +122,7 @@ struct SimulatedChain {
     }
   }
 
-  /// Takes from the ledger what agreement starts with.
+  /// Copies the ledger state that consensus needs at startup into `stored`.
   private mutating func storeLedger() {
     stored.cut = ledger.laneHeads.map { LanePosition(lane: $0.lane, number: $0.number) }
     stored.nextDue = ledger.nextDue
@@ -137,8 +135,8 @@ struct SimulatedChain {
 
   // MARK: Snapshots
 
-  /// Keeps the chain as it is now for others to take, and the one before.
-  mutating func keepSnapshot() {
+  /// Snapshots the chain, retaining the last two snapshots.
+  mutating func saveSnapshot() {
     flush()
     var snapshot = self
     snapshot.snapshots = []
@@ -146,7 +144,7 @@ struct SimulatedChain {
     snapshots.append(snapshot)
   }
 
-  /// Takes another node's blocks and what they led to; the votes stay this node's own.
+  /// Adopts a snapshot's blocks and state, keeping this node's votes.
   mutating func join(_ snapshot: SimulatedChain) {
     flush()
     ledger = snapshot.ledger
@@ -154,11 +152,11 @@ struct SimulatedChain {
     expiryHeights = snapshot.expiryHeights
     blocks = snapshot.blocks
     stored = snapshot.stored
-    endings = snapshot.endings
+    handovers = snapshot.handovers
     snapshots = []
   }
 
-  /// How far every lane is below the last executed block's cut.
+  /// The cut of the last executed block.
   var cut: Frontier {
     var cut = Frontier()
     for head in ledger.laneHeads { cut[head.lane] = head.number }
@@ -167,7 +165,7 @@ struct SimulatedChain {
 
   // MARK: Votes
 
-  /// Takes a step; true when the disk was idle and a group is to be started.
+  /// Queues a step. Returns true if the disk is idle, so the caller must start a group.
   mutating func submit(_ step: VoteStep) -> Bool {
     hasSigned = true
     queuedSteps.append(step)
@@ -181,7 +179,7 @@ struct SimulatedChain {
     return true
   }
 
-  /// Ends the commit; the number of its last step.
+  /// Completes the commit and returns its last sequence number.
   mutating func finishVotes() -> UInt64 {
     guard let last = stepsInFlight.last else { preconditionFailure("no votes are under way") }
     for step in stepsInFlight { store(step) }
@@ -199,14 +197,14 @@ struct SimulatedChain {
 
   // MARK: Blocks
 
-  /// Takes blocks to be executed; true when nothing was under way.
+  /// Queues blocks for execution. Returns true if execution was idle.
   mutating func submit(_ final: [FinalizedBlock]) -> Bool {
     unexecuted += final
     defer { isExecuting = true }
     return !isExecuting
   }
 
-  /// Executes what waits, up to `count` blocks, with the bundles that `read` finds.
+  /// Executes up to `count` queued blocks, loading bundles with `read`.
   mutating func execute(
     _ count: Int, _ read: (LanePosition) -> SignedBundle?
   ) throws(ExecutionError) -> [(final: FinalizedBlock, report: ExecutionReport)] {
@@ -215,7 +213,7 @@ struct SimulatedChain {
       do throws(ExecutionError) {
         executed.append((final, try execute(final, read)))
       } catch {
-        // What came before it counts; it is met again.
+        // Return the blocks executed so far; the next call hits the error again.
         guard !executed.isEmpty else { throw error }
         break
       }
@@ -242,13 +240,13 @@ struct SimulatedChain {
     }
     unflushed.blockCount += 1
     if final.endsEpoch || unflushed.blockCount == SimulatedChain.unflushedBlocksMax { flush() }
-    keep(changes)
+    apply(changes)
     storeLedger()
     if let next = outcome.nextValidators {
       stored.epochs.append(
         LedgerEpoch(
           epoch: header.epoch + 1, parent: final.block.nextEpochParent, validators: next,
-          handover: endings[header.epoch]))
+          handover: handovers[header.epoch]))
     }
     return ExecutionReport(
       height: outcome.height, root: outcome.root, nextDue: outcome.nextDue,
@@ -295,44 +293,44 @@ struct SimulatedChain {
     return ledger.root
   }
 
-  /// Keeps a quorum's word on the end of an epoch.
-  mutating func store(_ ending: Certificate) {
-    let epoch = ending.statement.epoch
-    endings[epoch] = ending
-    if let place = stored.epochs.firstIndex(where: { $0.epoch == epoch + 1 }) {
-      stored.epochs[place].handover = ending
+  /// Stores an epoch's handover certificate.
+  mutating func store(_ handover: Certificate) {
+    let epoch = handover.statement.epoch
+    handovers[epoch] = handover
+    if let index = stored.epochs.firstIndex(where: { $0.epoch == epoch + 1 }) {
+      stored.epochs[index].handover = handover
     }
   }
 
   /// Final blocks for a peer, all of one epoch, up to one that has a certificate.
-  func range(_ wanted: BlockLoadRequest) -> BlockRange {
-    if let hash = wanted.hash {
+  func range(_ request: BlockLoadRequest) -> BlockRange {
+    if let hash = request.hash {
       let found = blocks.last { $0.block.hash == hash }?.block
       return BlockRange(
         first: found?.header.height ?? 0, blocks: found.map { [$0] } ?? [], certificate: nil)
     }
-    let first = wanted.first
+    let first = request.first
     guard let lowest = blocks.first?.block.header.height, first >= lowest else {
       return BlockRange(first: first, blocks: [], certificate: nil)
     }
     let found = blocks.dropFirst(Int(first - lowest))
-    let segment = FinalSegment(found, count: wanted.count)
+    let segment = FinalSegment(found, count: request.count)
     return BlockRange(
       first: first, blocks: segment?.blocks ?? [], certificate: segment?.certificate,
       ending: found.first.flatMap { final in
         let header = final.block.header
-        return header.parentView == 0 ? endings[header.epoch - 1] : nil
+        return header.parentView == 0 ? handovers[header.epoch - 1] : nil
       })
   }
 
-  /// The first final block of a statement's epoch that is of its view or a later one.
+  /// Returns the first final block of the statement's epoch at or after its view.
   func block(covering statement: Statement) -> Block? {
     blocks.first { $0.block.header.reaches(statement) }?.block
   }
 
   // MARK: Crashes
 
-  /// Loses what is not durable: of the votes under way a prefix of whole steps survives.
+  /// Drops volatile state. A prefix of the in-flight vote steps survives.
   mutating func crash(_ random: inout Xoshiro256) {
     for step in stepsInFlight.prefix(random.next(below: stepsInFlight.count + 1)) { store(step) }
     queuedSteps = []
@@ -341,15 +339,16 @@ struct SimulatedChain {
     isExecuting = false
   }
 
-  /// Keeps what a snapshot leads to: the state and the last block, and none before.
-  mutating func forgetPast() {
+  /// Keeps only the state and the last block, as after joining from a snapshot.
+  mutating func dropHistory() {
     guard let last = blocks.last else { return }
     blocks = [FinalizedBlock(block: last.block, certificate: nil, endsEpoch: last.endsEpoch)]
     stored.recent = blocks
     stored.roots = stored.roots.suffix(1)
   }
 
-  /// Whether the validators change when this epoch ends, and no block that is held says so.
+  /// Whether the validators change at the end of this epoch because of a block that the node does
+  /// not have.
   var hasUnseenChange: Bool {
     guard let change = stored.change, let first = blocks.first?.block.header,
       let epoch = stored.epochs.last
@@ -357,14 +356,14 @@ struct SimulatedChain {
     return change.epoch == epoch.epoch && change.height < first.height
   }
 
-  /// Loses everything but the mark beside the key.
-  mutating func lose() {
+  /// Erases everything except the signing marker.
+  mutating func wipe() {
     let signed = hasSigned
-    self = SimulatedChain(chain: chain, founders: founders, rules: rules)
+    self = SimulatedChain(chain: chain, founders: founders, initialVersion: initialVersion)
     hasSigned = signed
     isAmnesiac = signed
   }
 
-  /// Where agreement goes on.
+  /// The state from which consensus resumes.
   var recovery: FinalityRecovery { stored.recovery(votes: records, isAmnesiac: isAmnesiac) }
 }

@@ -8,23 +8,23 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// What all nodes' chains have in common.
-struct FinalityBook {
-  /// Signatures of agreement that any node has checked.
-  var memo = SignatureCache()
+/// Cluster-wide state for the finality checks.
+struct FinalityCheckerState {
+  /// Consensus signatures that any node has verified.
+  var signatureCache = SignatureCache()
   /// The block and the root of each height, from 1.
   var heights: [(block: Digest, root: Digest)] = []
-  /// How far each lane was reported as final.
-  var promised = SortedMap<LaneID, UInt64>()
-  /// Bundles that nodes applied of lanes that they knew to have forked.
-  var appliedInSpite: [(node: Int, lane: LaneID, number: UInt64)] = []
+  /// The highest bundle of each lane that was acknowledged as final.
+  var acknowledged = SortedMap<LaneID, UInt64>()
+  /// Bundles that nodes applied from lanes that they knew to be forked.
+  var appliedAfterFork: [(node: Int, lane: LaneID, number: UInt64)] = []
 }
 
-/// What drives a node's finality here, as `SwarmHost+Finality` does in a process.
+/// The simulator's finality driver, the counterpart of `SwarmHost+Finality`.
 extension World {
-  /// The first byte of a message of agreement on the consensus stream.
+  /// The first byte of a BFT message on the consensus stream.
   static let finalityTag: UInt8 = 7
-  /// Blocks that are executed at once.
+  /// The maximum number of blocks executed in one batch.
   private static let blocksPerCommit = 64
 
   /// The chain of the swarm.
@@ -32,17 +32,17 @@ extension World {
 
   /// The validators of the first epoch.
   var foundingValidators: ValidatorSet {
-    guard let set = ValidatorSet(founders.prefix(scenario.validatorsMax).map(\.id)) else {
-      preconditionFailure("\(founders.count) nodes are no set of validators")
+    guard let set = ValidatorSet(initialMembers.prefix(scenario.validatorsMax).map(\.id)) else {
+      preconditionFailure("\(initialMembers.count) nodes are no set of validators")
     }
     return set
   }
 
-  /// Begins every node's chain, when there is one.
+  /// Creates every node's chain, if the scenario has finality.
   func makeChains() {
     guard scenario.epochLength != nil else { return }
     for node in nodes {
-      node.chain = SimulatedChain(chain: chain, founders: foundingValidators, rules: scenario.rules)
+      node.chain = SimulatedChain(chain: chain, founders: foundingValidators, initialVersion: scenario.protocolVersion)
     }
   }
 
@@ -51,7 +51,7 @@ extension World {
     var engine = BFTConfiguration(chain: chain, genesis: foundingValidators, key: nodes[index].key)
     engine.epochLength = epochLength
     var configuration = FinalityPlaneConfiguration(engine: engine)
-    // Little enough that a node which was away has to let blocks go.
+    // Small enough that a node that was down has to drop blocks.
     configuration.backlogMax = 32
     return configuration
   }
@@ -67,51 +67,51 @@ extension World {
     return nodes[index].chain?.recovery
   }
 
-  // MARK: What the machine asks for
+  // MARK: Effects
 
-  func carryOutFinality(_ effects: FinalityPlaneEffects, of index: Int) {
+  func performFinalityEffects(_ effects: FinalityPlaneEffects, of index: Int) {
     if let step = effects.journal, nodes[index].chain?.submit(step) == true {
       startVoteCommit(index)
     }
     for (peer, message) in effects.sends { send(message, to: peer, from: index) }
     if !effects.execute.isEmpty, nodes[index].chain?.submit(effects.execute) == true {
-      planExecution(index)
+      scheduleExecution(index)
     }
-    for wanted in effects.blocksWanted {
-      guard let range = nodes[index].chain?.range(wanted) else { continue }
-      reply(.blocksLoaded(range, to: wanted.peer), to: index)
+    for request in effects.blocksWanted {
+      guard let range = nodes[index].chain?.range(request) else { continue }
+      reply(.blocksLoaded(range, to: request.peer), to: index)
     }
     for certificate in effects.comparisonsWanted {
       guard let block = nodes[index].chain?.block(covering: certificate.statement) else { continue }
       reply(.compared(certificate, with: block), to: index)
     }
-    for wanted in effects.outlinesWanted {
+    for request in effects.outlinesWanted {
       var outlines: [BundleOutline] = []
-      while outlines.count < wanted.count,
-        let bundle = nodes[index].disk.held(
-          LanePosition(lane: wanted.lane, number: wanted.first + UInt64(outlines.count)))
+      while outlines.count < request.count,
+        let bundle = nodes[index].disk.retained(
+          LanePosition(lane: request.lane, number: request.first + UInt64(outlines.count)))
       {
         outlines.append(BundleOutline(bundle.signedHeader))
       }
-      reply(.outlines(wanted.lane, first: wanted.first, outlines), to: index)
+      reply(.outlines(request.lane, first: request.first, outlines), to: index)
     }
-    for notice in effects.notices { hear(notice, at: index) }
-    if let place = effects.withdrawal { withdraw(place, at: index) }
+    for notice in effects.notices { handleNotice(notice, at: index) }
+    if let position = effects.withdrawal { scheduleTruncation(position, at: index) }
   }
 
-  /// Takes the end of a lane out of a node's log, as a repair does, and starts the node again.
-  private func withdraw(_ place: LanePosition, at index: Int) {
-    note { "node \(index + 1) takes out what follows \(self.place(place))" }
-    if let author = ledger.authors[place.lane], liars[author] == nil {
-      report(.lanesDoNotFork, index, "\(self.place(place)) is rolled back, but its node is honest")
+  /// Schedules a lane's truncation, as a repair does it, followed by a restart.
+  private func scheduleTruncation(_ position: LanePosition, at index: Int) {
+    addToTrace { "node \(index + 1) takes out what follows \(self.describe(position))" }
+    if let author = ledger.authors[position.lane], byzantine[author] == nil {
+      report(.lanesDoNotFork, index, "\(self.describe(position)) is rolled back, but its node is honest")
     }
-    queue.add(.withdrawal(node: index, life: nodes[index].life, place), at: now)
+    queue.add(.withdrawal(node: index, incarnation: nodes[index].incarnation, position), at: now)
   }
 
-  func endWithdrawal(_ index: Int, _ life: UInt64, _ place: LanePosition) {
-    guard nodes[index].isAlive, nodes[index].life == life else { return }
+  func truncateLane(_ index: Int, _ incarnation: UInt64, _ position: LanePosition) {
+    guard nodes[index].isAlive, nodes[index].incarnation == incarnation else { return }
     crashNode(index)
-    nodes[index].disk.withdraw(after: place)
+    nodes[index].disk.truncate(after: position)
     queue.add(
       .fault(.start(index)), at: now + .milliseconds(chainRandom.next(in: 20...2_000)))
   }
@@ -119,44 +119,44 @@ extension World {
   private func reply(_ event: FinalityPlaneEvent, to index: Int) {
     let delay = TimeSpan.microseconds(chainRandom.next(in: 50...2_000))
     queue.add(
-      .own(node: index, life: nodes[index].life, .swarm(place, .finality(event))), at: now + delay)
+      .localEvent(node: index, incarnation: nodes[index].incarnation, .swarm(swarmIndex, .finality(event))), at: now + delay)
   }
 
   private func send(_ message: FinalityMessage, to peer: PeerIndex, from index: Int) {
     let to = nodes[index].peersByIndex[Int(peer.value)]
     let connection = network.link(index, to).connection
     guard connection != 0 else { return }
-    let room = network.isFull(index, to)
-    if room.isNew {
+    let stream = network.isFull(index, to)
+    if stream.isNew {
       queue.add(
-        .own(node: index, life: nodes[index].life, .swarm(place, .finality(.pathFull(peer)))),
+        .localEvent(node: index, incarnation: nodes[index].incarnation, .swarm(swarmIndex, .finality(.pathFull(peer)))),
         at: now)
     }
-    guard !room.isFull else { return }
+    guard !stream.isFull else { return }
     if case .vote(let vote) = message { nodes[index].surplus.count(vote) }
     let bytes = [World.finalityTag] + message.encoded
     audit.mix(0xc9, UInt64(index), UInt64(to))
-    reach?.countAgreement()
+    propagation?.countConsensusMessage()
     let arrival = network.arrival(index, to, at: now)
     if network.enqueue(bytes, index, to, readyAt: arrival) {
       queue.add(.consensus(from: index, to: to, connection: connection), at: arrival)
     }
   }
 
-  /// Decodes and validates a message of agreement.
-  func takeFinality(_ bytes: [UInt8], _ from: Int, _ peer: PeerIndex, at index: Int) {
+  /// Decodes and validates a BFT message.
+  func receiveFinality(_ bytes: [UInt8], _ from: Int, _ peer: PeerIndex, at index: Int) {
     do throws(WireError) {
       guard let epochs = nodes[index].epochs, bytes.count <= FinalityMessage.bytesMax else {
         throw .overLimit
       }
       let message = try FinalityMessage(decoding: bytes)
-      checkKnown(message, at: index)
+      checkSupported(message, at: index)
       for (message, peer) in nodes[index].surplus.screen(message, from: peer, in: epochs) {
-        if let verified = Verified(checking: message, in: epochs, cache: &finality.memo) {
+        if let verified = Verified(checking: message, in: epochs, cache: &finality.signatureCache) {
           if case .vote(let vote) = message { nodes[index].surplus.count(vote) }
-          give(.finality(.received(verified, from: peer)), to: index)
+          enqueue(.finality(.received(verified, from: peer)), to: index)
         } else if let epoch = message.statedEpoch, epochs[epoch] != nil {
-          report(.agreementGoesOn, from, "its BFT message fails validation")
+          report(.noConsensusHalt, from, "its BFT message fails validation")
         }
       }
     } catch {
@@ -169,7 +169,7 @@ extension World {
   private func startVoteCommit(_ index: Int) {
     guard nodes[index].chain?.startVotes() == true else { return }
     queue.add(
-      .voteCommitEnd(node: index, life: nodes[index].life),
+      .voteCommitEnd(node: index, incarnation: nodes[index].incarnation),
       at: now + pickCommitLatency(index, &chainRandom))
   }
 
@@ -180,74 +180,74 @@ extension World {
     return TimeSpan(nanoseconds: latency.nanoseconds + nodes[index].slowLatency.nanoseconds)
   }
 
-  func endVoteCommit(_ index: Int, _ life: UInt64) {
-    guard nodes[index].isAlive, nodes[index].life == life,
+  func endVoteCommit(_ index: Int, _ incarnation: UInt64) {
+    guard nodes[index].isAlive, nodes[index].incarnation == incarnation,
       let sequence = nodes[index].chain?.finishVotes()
     else { return }
     audit.mix(0xca, UInt64(index), sequence)
-    reach?.countCommit()
-    give(.finality(.journalled(through: sequence)), to: index)
+    propagation?.countCommit()
+    enqueue(.finality(.journalled(through: sequence)), to: index)
     startVoteCommit(index)
   }
 
-  private func planExecution(_ index: Int) {
+  private func scheduleExecution(_ index: Int) {
     queue.add(
-      .executionEnd(node: index, life: nodes[index].life),
+      .executionEnd(node: index, incarnation: nodes[index].incarnation),
       at: now + pickCommitLatency(index, &chainRandom))
   }
 
-  func endExecution(_ index: Int, _ life: UInt64) {
-    guard nodes[index].isAlive, nodes[index].life == life else { return }
+  func endExecution(_ index: Int, _ incarnation: UInt64) {
+    guard nodes[index].isAlive, nodes[index].incarnation == incarnation else { return }
     let disk = nodes[index].disk
     do {
       let executed =
-        try nodes[index].chain?.execute(World.blocksPerCommit) { disk.held($0) } ?? []
-      reach?.countCommit(blocks: executed.count)
+        try nodes[index].chain?.execute(World.blocksPerCommit) { disk.retained($0) } ?? []
+      propagation?.countCommit(blocks: executed.count)
       for (final, report) in executed { check(final, report, at: index) }
       recordSettlements(at: index)
-      tellSnapshots(index)
-      give(.finality(.executed(executed.map(\.report))), to: index)
-      tellCourses(index)
-      if executed.contains(where: { $0.final.endsEpoch }) { tellUnconfirmed(index) }
+      updateSnapshots(index)
+      enqueue(.finality(.executed(executed.map(\.report))), to: index)
+      notifyQuestionPhases(index)
+      if executed.contains(where: { $0.final.endsEpoch }) { notifyUnconfirmed(index) }
     } catch ExecutionError.mismatch(let position) {
       probes[.versionLost] += 1
       let after = nodes[index].chain?.ledger.head(of: position.lane)?.number ?? 0
-      give(.finality(.contradicted(position, after: after)), to: index)
+      enqueue(.finality(.contradicted(position, after: after)), to: index)
       return
     } catch {
       report(.oneChain, index, "a final block cannot be executed: \(error)")
       return
     }
-    if nodes[index].chain?.isExecuting == true { planExecution(index) }
+    if nodes[index].chain?.isExecuting == true { scheduleExecution(index) }
   }
 
   // MARK: Faults
 
-  /// Takes a crashed node's unflushed ledger rows, which its blocks and lanes must reproduce.
+  /// Drops a crashed node's unflushed ledger rows, which its blocks and lanes must reproduce.
   func loseLedgerRows(of index: Int) {
     let disk = nodes[index].disk
     do {
-      guard let root = try nodes[index].chain?.recoverRoot({ disk.held($0) }) else { return }
+      guard let root = try nodes[index].chain?.recoverRoot({ disk.retained($0) }) else { return }
       probes[.ledgerRowsLost] += 1
       if root != nodes[index].chain?.ledger.root {
-        report(.finalIsKept, index, "executing stored blocks again leads to root \(root.short)")
+        report(.finalIsDurable, index, "executing stored blocks again leads to root \(root.short)")
       }
     } catch {
-      report(.finalIsKept, index, "stored blocks cannot be executed again: \(error)")
+      report(.finalIsDurable, index, "stored blocks cannot be executed again: \(error)")
     }
   }
 
-  /// Every operator consents; whoever is no validator is not heard.
+  /// Proposes the change on every running node; only validators' consent counts.
   func changeValidators(_ added: [Int], _ removed: [Int]) {
     let change = FinalityPlaneEvent.proposeChange(
       added: added.map { nodes[$0].id }, removed: removed.map { nodes[$0].id })
-    for node in nodes where node.isAlive { give(.finality(change), to: node.index) }
+    for node in nodes where node.isAlive { enqueue(.finality(change), to: node.index) }
   }
 
-  /// Ends a process, and plans its return with no more than a snapshot gives.
-  func rejoin(_ node: Int, for span: TimeSpan) {
-    crash(node, for: span)
-    nodes[node].chain?.forgetPast()
+  /// Crashes a node and schedules its restart with only a snapshot's data.
+  func rejoin(_ node: Int, for duration: TimeSpan) {
+    crash(node, for: duration)
+    nodes[node].chain?.dropHistory()
     if nodes[node].chain?.hasUnseenChange == true { probes[.startedBeforeChange] += 1 }
   }
 
@@ -263,12 +263,12 @@ extension World {
       probes[.forkPunished] += 1
       checkBlame(proof, at: index)
     }
-    let place = Int(report.height) - 1
-    guard place < finality.heights.count else {
+    let offset = Int(report.height) - 1
+    guard offset < finality.heights.count else {
       finality.heights.append((final.block.hash, report.root))
       return
     }
-    let known = finality.heights[place]
+    let known = finality.heights[offset]
     if known.block != final.block.hash || known.root != report.root {
       self.report(
         .oneChain, index,
@@ -277,80 +277,81 @@ extension World {
     }
   }
 
-  /// Checks a report of `final` at the moment it is given.
+  /// Checks a `final` acknowledgement when it is sent.
   func checkFinal(_ operation: OperationID, at index: Int) {
     let lane = operation.bundle.lane
     let head = nodes[index].chain?.ledger.head(of: lane)?.number ?? 0
     if head < operation.bundle.number {
       report(
-        .finalIsKept, index,
-        "\(place(operation.bundle)) is reported as final, but only \(head) is executed")
+        .finalIsDurable, index,
+        "\(describe(operation.bundle)) is reported as final, but only \(head) is executed")
     }
-    finality.promised[lane] = max(finality.promised[lane] ?? 0, operation.bundle.number)
+    finality.acknowledged[lane] = max(finality.acknowledged[lane] ?? 0, operation.bundle.number)
   }
 
-  private func hear(_ notice: BFTNotice, at index: Int) {
+  private func handleNotice(_ notice: BFTNotice, at index: Int) {
     switch notice {
     case .epochBegan(let epoch, let set): nodes[index].epochs?.learn(set, epoch: epoch)
     case .halted(let breach):
-      report(.agreementGoesOn, index, "agreement halts: \(breach.reason)")
+      report(.noConsensusHalt, index, "agreement halts: \(breach.reason)")
     case .diverged(let height, let own, let theirs):
       report(
-        .agreementGoesOn, index,
+        .noConsensusHalt, index,
         "at height \(height) the root is \(own.short), but others certify \(theirs.short)")
     case .evidence(let evidence):
-      report(.agreementGoesOn, index, "validator \(evidence.first.signer) equivocates")
+      report(.noConsensusHalt, index, "validator \(evidence.first.signer) equivocates")
     case .amnesiaOver(let view):
       probes[.amnesiaEnded] += 1
-      note { "node \(index + 1) votes again above view \(view)" }
+      addToTrace { "node \(index + 1) votes again above view \(view)" }
     case .handover(let certificate):
       probes[.epochHandedOver] += 1
       nodes[index].chain?.store(certificate)
-      tellUnconfirmed(index)
+      notifyUnconfirmed(index)
     }
   }
 
-  /// Tells a node which epoch's end no quorum has confirmed by what is on its disk.
-  private func tellUnconfirmed(_ index: Int) {
+  /// Notifies a node of the epoch whose handover certificate is missing from its disk, if any.
+  private func notifyUnconfirmed(_ index: Int) {
     let end = nodes[index].chain?.stored.unconfirmed
     if let end { nodes[index].epochs?.pin(end.validators, epoch: end.epoch) }
-    give(.finality(.unconfirmed(end)), to: index)
+    enqueue(.finality(.unconfirmed(end)), to: index)
   }
 
-  /// Whether something of a forked lane was applied that did not become final.
-  private func findStray() -> (node: Int?, text: String)? {
-    for (node, lane, number) in finality.appliedInSpite
+  /// Finds a bundle that was applied from a forked lane but did not become final.
+  private func findUnfinalizedFork() -> (node: Int?, text: String)? {
+    for (node, lane, number) in finality.appliedAfterFork
     where nodes[node].chain?.ledger.head(of: lane)?.number ?? 0 < number {
-      let name = place(LanePosition(lane: lane, number: number))
+      let name = describe(LanePosition(lane: lane, number: number))
       return (node, "\(name) is applied although its lane is frozen, and not final")
     }
     return nil
   }
 
-  /// Whether every lane is final as far as it goes, everywhere, and nothing that was final is not.
+  /// Finds a node on which a lane is not completely final, or a bundle acknowledged as final is not
+  /// executed.
   func findFinalityDifference() -> (node: Int?, text: String)? {
     guard scenario.epochLength != nil else { return nil }
-    if let stray = findStray() { return stray }
+    if let fork = findUnfinalizedFork() { return fork }
     for node in members {
       guard let ledger = node.chain?.ledger,
         let frontier = node.withSwarm({ $0.gossip.frontier })
       else { continue }
-      for (lane, number) in finality.promised.entries
+      for (lane, number) in finality.acknowledged.entries
       where ledger.head(of: lane)?.number ?? 0 < number {
         return (node.index, "bundle \(number) was reported as final but is not executed")
       }
-      for (lane, number) in frontier.entries where liars.isEmpty {
+      for (lane, number) in frontier.entries where byzantine.isEmpty {
         let head = ledger.head(of: lane)?.number ?? 0
         if head < number {
           return (
-            node.index, "\(place(LanePosition(lane: lane, number: number))) is not final: \(head)"
+            node.index, "\(describe(LanePosition(lane: lane, number: number))) is not final: \(head)"
           )
         }
       }
-      for liar in liars.keys.sorted() {
-        let entry = ledger.validator(nodes[liar].id)
+      for adversary in byzantine.keys.sorted() {
+        let entry = ledger.validator(nodes[adversary].id)
         if let entry, entry.status == .active || entry.bond > 0 {
-          return (node.index, "node \(liar + 1) forked its lane but keeps its bond")
+          return (node.index, "node \(adversary + 1) forked its lane but keeps its bond")
         }
       }
       if let end = node.chain?.stored.unconfirmed {
@@ -360,7 +361,7 @@ extension World {
       let last = node.chain?.stored.recent.last { !$0.block.body.isEmpty }?.block.header.height
       if let reached, let last, reached < last {
         // As a client would, by asking for a proof.
-        give(.finality(.wanted(.root(height: last))), to: node.index)
+        enqueue(.finality(.wanted(.root(height: last))), to: node.index)
         return (node.index, "no final block certifies height \(last) yet")
       }
     }

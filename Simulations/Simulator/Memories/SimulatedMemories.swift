@@ -5,31 +5,31 @@ internal import Records
 
 /// The volatile memory replication state of a running node; a crash loses all of it.
 ///
-/// A class as the holder, so that the core changes in place.
+/// It is a class so that the core is mutated in place.
 final class SimulatedMemories {
-  /// Something that is planned for it.
+  /// A scheduled action.
   enum Action {
-    /// The node looks at the cluster.
-    case look
+    /// The node polls the cluster state.
+    case poll
     /// The core's deadline is due.
     case timer(Instant)
     /// A sync of the store ends.
     case synced
     /// The core gets an event.
     case event(ReplicationEvent)
-    /// A member's request arrives, or its packets are sent again.
+    /// A peer's request arrives or is retransmitted.
     case request(ReplicaRequest, Call)
-    /// The same for a response.
+    /// A peer's response arrives or is retransmitted.
     case response([UInt8]?, Call)
   }
 
-  /// A request as one end of its stream knows it.
+  /// One endpoint's state of a request.
   struct Call {
-    /// The node at the other end, and the life of its process.
+    /// The node at the other end.
     let peer: Int
-    let life: UInt64
+    let incarnation: UInt64
     let connection: UInt64
-    /// The requester's number for it.
+    /// The requester's ID for the request.
     let id: UInt64
   }
 
@@ -42,10 +42,10 @@ final class SimulatedMemories {
   /// Effects that wait for the sync of the store.
   var held = ReplicationEffects()
   var isSyncing = false
-  /// Texts that were offered to the store since its last sync.
+  /// Contents offered to the store since its last sync.
   var offered: [EncryptedContent] = []
 
-  /// Own requests without a response, and those of others by their tokens.
+  /// Outgoing requests that await a response, by ID.
   var sent = SortedMap<UInt64, Call>()
   var received: [UInt64: Call] = [:]
   /// Writes that wait for replicas.
@@ -55,14 +55,14 @@ final class SimulatedMemories {
   private var lastNumber: UInt64 = 0
 
   /// The erasures in the node's durable facts, derived independently of the core.
-  var forgottenMemories: Set<MemoryID> = []
-  var forgottenSpaces: Set<SpaceID> = []
+  var erasedMemories: Set<MemoryID> = []
+  var erasedSpaces: Set<SpaceID> = []
 
   init(node: NodeID) {
     core = MemoryReplication(node: node)
   }
 
-  /// A number for a token or a write.
+  /// Returns a fresh ID for a request token or a write.
   func makeNumber() -> UInt64 {
     lastNumber += 1
     return lastNumber

@@ -11,8 +11,8 @@ internal import SwarmState
 
 /// The simulator's driver of memory replication, the counterpart of `MemoryReplicator`.
 extension World {
-  /// How often a node looks at the cluster.
-  private static let lookPeriod = TimeSpan.milliseconds(100)
+  /// The interval at which a node polls the cluster state.
+  private static let pollInterval = TimeSpan.milliseconds(100)
 
   /// Starts the core with the facts that the node's rows hold.
   func startMemories(_ index: Int) {
@@ -20,65 +20,65 @@ extension World {
     nodes[index].memories = SimulatedMemories(node: nodes[index].id)
     nodes[index].memoryStore.removeFacts()
     for table in [LiveTables.spaceFactSchema, LiveTables.memoryFactSchema] {
-      takeFacts(nodes[index].disk.newest(of: table), at: index)
+      applyFacts(nodes[index].disk.newest(of: table), at: index)
     }
-    plan(.look, for: index, at: now)
+    schedule(.poll, for: index, at: now)
   }
 
-  /// Gives the core the facts among rows that have become durable.
-  func takeFacts(_ rows: some Sequence<Row>, at index: Int) {
+  /// Passes the facts in newly durable rows to the core.
+  func applyFacts(_ rows: some Sequence<Row>, at index: Int) {
     guard let memories = nodes[index].memories else { return }
-    var hasNews = false
+    var hasChanges = false
     for row in rows where LiveTables.memoryTables.contains(row.table) {
-      // The reason does not matter: this program wrote the row, so any failure breaks the rule.
+      // The cause does not matter: this binary wrote the row, so any failure is a violation.
       guard let fact = try? StoredFact(row), let operation = fact.content else {
         return report(.recoveryIsExact, index, "a memory row cannot be read")
       }
-      if case .forget(let forgetting) = operation {
-        memories.note(forgetting)
-        if options.mutant == .skipForgetting { continue }
+      if case .forget(let deletion) = operation {
+        memories.record(deletion)
+        if options.mutant == .skipErasure { continue }
       }
       nodes[index].memoryStore.append(operation, at: fact.stamp)
       if operation.memory == nil { memories.core.apply(operation, at: fact.stamp) }
-      hasNews = true
+      hasChanges = true
     }
-    if hasNews { plan(.event(.tick), for: index, at: now) }
+    if hasChanges { schedule(.event(.tick), for: index, at: now) }
   }
 
-  /// Plans something for the present process of a node.
-  func plan(_ action: SimulatedMemories.Action, for index: Int, at instant: Instant) {
-    queue.add(.memories(node: index, life: nodes[index].life, action), at: instant)
+  /// Schedules an action for a node's current incarnation.
+  func schedule(_ action: SimulatedMemories.Action, for index: Int, at instant: Instant) {
+    queue.add(.memories(node: index, incarnation: nodes[index].incarnation, action), at: instant)
   }
 
-  func perform(_ action: SimulatedMemories.Action, _ index: Int, _ life: UInt64) {
-    guard nodes[index].life == life, let memories = nodes[index].memories else { return }
+  func perform(_ action: SimulatedMemories.Action, _ index: Int, _ incarnation: UInt64) {
+    guard nodes[index].incarnation == incarnation, let memories = nodes[index].memories else { return }
     guard nodes[index].pausedUntil <= now else {
-      return plan(action, for: index, at: nodes[index].pausedUntil)
+      return schedule(action, for: index, at: nodes[index].pausedUntil)
     }
     switch action {
-    case .look:
-      plan(.look, for: index, at: now + World.lookPeriod)
+    case .poll:
+      schedule(.poll, for: index, at: now + World.pollInterval)
       failBrokenCalls(of: index)
-      lookAtCluster(index)
+      pollCluster(index)
     case .timer(let due):
       guard memories.timerAt == due else { return }
       memories.timerAt = nil
       step(.tick, at: index)
     case .synced: endSync(index)
     case .event(let event): step(event, at: index)
-    case .request(let request, let call): arrive(request, call, at: index)
-    case .response(let body, let call): arrive(body, call, at: index)
+    case .request(let request, let call): deliver(request, call, at: index)
+    case .response(let body, let call): deliver(body, call, at: index)
     }
   }
 
-  /// Tells the core what its node knows of the cluster, if that has changed.
-  func lookAtCluster(_ index: Int) {
+  /// Sends the core the node's view of the cluster, if it has changed.
+  func pollCluster(_ index: Int) {
     let node = nodes[index]
     guard let memories = node.memories else { return }
     let view = node.withMachine { machine in
       memories.lag = memories.watch.check(at: machine, now: now)
       let heads = machine.swarms[0].gossip.heads
-      let known = Set(founders.map(\.id) + machine.swarms[0].tables.members.map(\.node) + [node.id])
+      let known = Set(initialMembers.map(\.id) + machine.swarms[0].tables.members.map(\.node) + [node.id])
       let members = known.sorted().filter { !machine.control.isRemoved($0) }.map { id in
         ReplicaMember(
           node: id, lanes: heads.filter { $0.node == id }.map(\.lane),
@@ -93,18 +93,19 @@ extension World {
         isCaughtUp: memories.watch.isCaughtUp, completeAsOf: memories.watch.completeAsOf)
     }
     guard let view else { return }
-    // That instant advances with every look, and only the deletion of orphans waits for it.
+    // `completeAsOf` advances with every poll and only orphan deletion needs it, so ignore small
+    // changes.
     var known = memories.core.view
     if let old = known.completeAsOf, now.since(old) < .seconds(2) {
       known.completeAsOf = view.completeAsOf
     }
     if view.members.map(\.node) != known.members.map(\.node) {
-      note { "node \(index + 1) places memories on \(view.members.count) members" }
+      addToTrace { "node \(index + 1) places memories on \(view.members.count) members" }
     }
     if view != known { step(.cluster(view), at: index) }
   }
 
-  /// Gives the core one event. Its effects wait for the next sync of the store.
+  /// Passes an event to the core. Its effects wait for the next sync of the store.
   func step(_ event: ReplicationEvent, at index: Int) {
     let node = nodes[index]
     guard violation == nil, let memories = node.memories else { return }
@@ -119,23 +120,23 @@ extension World {
       memories.core.view, count: memories.held.outcomes.count - memories.heldViews.count)
     if !memories.isSyncing {
       memories.isSyncing = true
-      plan(.synced, for: index, at: now + pickCommitLatency(index, &memoryRandom))
+      schedule(.synced, for: index, at: now + pickCommitLatency(index, &memoryRandom))
     }
-    if options.mutant == .confirmUnsyncedTexts { carryOutHeld(of: index) }
+    if options.mutant == .confirmUnsyncedContent { performHeldEffects(of: index) }
     let due = memories.core.nextDeadline
     guard due < memories.timerAt ?? Instant(nanoseconds: .max) else { return }
     memories.timerAt = due
-    plan(.timer(due), for: index, at: max(due, now + .microseconds(100)))
+    schedule(.timer(due), for: index, at: max(due, now + .microseconds(100)))
   }
 
   private func endSync(_ index: Int) {
     nodes[index].memories?.isSyncing = false
     nodes[index].memoryStore.sync()
-    noteSyncedTexts(at: index)
-    carryOutHeld(of: index)
+    recordSyncedContents(at: index)
+    performHeldEffects(of: index)
   }
 
-  private func carryOutHeld(of index: Int) {
+  private func performHeldEffects(of index: Int) {
     guard let memories = nodes[index].memories else { return }
     let (effects, views) = (memories.held, memories.heldViews)
     (memories.held, memories.heldViews) = (ReplicationEffects(), [])
@@ -147,21 +148,21 @@ extension World {
       }
     }
     for ((write, outcome), view) in zip(effects.outcomes, views) {
-      note { "node \(index + 1) ends the replication of write \(write): \(outcome)" }
-      guard let done = memories.writes.removeValue(forKey: write) else {
+      addToTrace { "node \(index + 1) ends the replication of write \(write): \(outcome)" }
+      guard let completion = memories.writes.removeValue(forKey: write) else {
         return report(.writesAreReportedOnce, index, "a memory write gets a second response")
       }
-      done(outcome, view)
+      completion(outcome, view)
     }
   }
 }
 
 extension SimulatedMemories {
-  fileprivate func note(_ forgetting: MemoryDeletion) {
-    if let memory = forgetting.memory {
-      forgottenMemories.insert(memory)
+  fileprivate func record(_ deletion: MemoryDeletion) {
+    if let memory = deletion.memory {
+      erasedMemories.insert(memory)
     } else {
-      forgottenSpaces.insert(forgetting.space)
+      erasedSpaces.insert(deletion.space)
     }
   }
 }

@@ -4,62 +4,62 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// The rules of memory replication, restated over what stores hold.
+/// Memory replication invariants, checked independently against the stores.
 extension World {
   // MARK: Acknowledged at quorum survives any minority
 
-  /// Notes which of the texts that a node was offered its disk now holds, with their keys.
-  func noteSyncedTexts(at index: Int) {
+  /// Records which offered contents a node has synced together with their keys.
+  func recordSyncedContents(at index: Int) {
     guard let memories = nodes[index].memories else { return }
-    for text in memories.offered where nodes[index].memoryStore.canDecrypt(text) {
-      operations.copies[text.digest, default: []].insert(nodes[index].id)
+    for content in memories.offered where nodes[index].memoryStore.canDecrypt(content) {
+      operations.copies[content.digest, default: []].insert(nodes[index].id)
     }
     memories.offered = []
   }
 
-  /// Checks a text whose write is reported as replicated, by the view in which that was decided. A
-  /// disk counts that had it and has lost it or handed it over since: the writer could not know.
-  func checkReplicated(_ text: EncryptedContent, isQuorum: Bool, in view: ReplicaView, at index: Int) {
-    guard !isForgottenAnywhere(text.space) else { return }
-    let holders = nodes.filter { node in
+  /// Checks a write reported as replicated, against the view in which that was decided. A disk that
+  /// has since lost or handed over the content still counts: the writer could not know.
+  func checkReplicated(_ content: EncryptedContent, isQuorum: Bool, in view: ReplicaView, at index: Int) {
+    guard !isErasedAnywhere(content.space) else { return }
+    let storedOn = nodes.filter { node in
       var disk = node.memoryStore
       disk.crash()
-      return disk.canDecrypt(text) || operations.copies[text.digest]?.contains(node.id) == true
+      return disk.canDecrypt(content) || operations.copies[content.digest]?.contains(node.id) == true
     }.map(\.id)
     let members = view.members.filter { !$0.isEdge }
     let replicas = Placement.replicas(
-      of: text.space, among: members.map { PlacedNode(node: $0.node, labels: []) })
-    let count = replicas.count(where: holders.contains)
-    guard isQuorum ? count <= replicas.count / 2 : holders.isEmpty else { return }
+      of: content.space, among: members.map { PlacedNode(node: $0.node, labels: []) })
+    let count = replicas.count(where: storedOn.contains)
+    guard isQuorum ? count <= replicas.count / 2 : storedOn.isEmpty else { return }
     report(
       .memoriesSurvive, index,
-      "memory \(text.memory.low) is acknowledged at \(isQuorum ? "quorum" : "local"), but "
+      "memory \(content.memory.low) is acknowledged at \(isQuorum ? "quorum" : "local"), but "
         + "\(count) of its \(replicas.count) replicas have synced it with its key")
   }
 
-  private func isForgottenAnywhere(_ space: SpaceID) -> Bool {
-    nodes.contains { $0.memories?.forgottenSpaces.contains(space) == true }
+  private func isErasedAnywhere(_ space: SpaceID) -> Bool {
+    nodes.contains { $0.memories?.erasedSpaces.contains(space) == true }
   }
 
   // MARK: Erased stays erased
 
-  /// Checks that a node stores nothing of an arriving parcel that its facts say is forgotten.
-  func checkIntake(of bytes: [UInt8]?, at index: Int, during step: () -> Void) {
-    // A receipt is no parcel, and brings nothing.
+  /// Checks that a node stores nothing from a received batch that its facts mark as erased.
+  func checkReceived(of bytes: [UInt8]?, at index: Int, during step: () -> Void) {
+    // Receipts do not decode as batches, and carry no data.
     guard let memories = nodes[index].memories, let bytes,
-      let parcel = try? ReplicaBatch(decoding: bytes)
+      let batch = try? ReplicaBatch(decoding: bytes)
     else { return step() }
-    func forgottenCount() -> Int {
+    func erasedCount() -> Int {
       let store = nodes[index].memoryStore
-      let spaces = parcel.spaces.filter(memories.forgottenSpaces.contains)
+      let spaces = batch.spaces.filter(memories.erasedSpaces.contains)
       return spaces.reduce(0) { $0 + store.secrets(of: $1).count }
-        + parcel.texts.count { memories.isForgotten($0) && store.text(of: $0.memory) != nil }
+        + batch.texts.count { memories.isErased($0) && store.text(of: $0.memory) != nil }
     }
-    if parcel.texts.contains(where: memories.isForgotten) { probes[.forgottenTextOffered] += 1 }
-    memories.offered += parcel.texts
-    let before = forgottenCount()
+    if batch.texts.contains(where: memories.isErased) { probes[.erasedContentOffered] += 1 }
+    memories.offered += batch.texts
+    let before = erasedCount()
     step()
-    if forgottenCount() > before {
+    if erasedCount() > before {
       report(.erasedStaysErased, index, "a text or key is stored after it was forgotten")
     }
   }
@@ -75,8 +75,7 @@ extension World {
 
   // MARK: Convergence
 
-  /// A node whose replication is not at rest, or that places spaces on other members than there
-  /// are.
+  /// Finds a node whose replication is unfinished or uses an outdated membership.
   func findMemoryDifference() -> (node: Int?, text: String)? {
     let ids = members.map(\.id).sorted()
     for node in members {
@@ -92,22 +91,22 @@ extension World {
 }
 
 extension SimulatedMemories {
-  fileprivate func isForgotten(_ text: EncryptedContent) -> Bool {
-    forgottenSpaces.contains(text.space) || forgottenMemories.contains(text.memory)
+  fileprivate func isErased(_ content: EncryptedContent) -> Bool {
+    erasedSpaces.contains(content.space) || erasedMemories.contains(content.memory)
   }
 }
 
 extension VolatileReplicaStore {
-  /// Whether exactly this text is stored, and its key. Until a card decides between two
+  /// Whether exactly this ciphertext and its key are stored. Until a card decides between two
   /// ciphertexts of one memory, one of them is stored under its digest.
-  func canDecrypt(_ wanted: EncryptedContent) -> Bool {
-    [wanted.memory, MemoryID(truncating: wanted.digest)].contains {
-      text(of: $0)?.bytes == wanted.bytes
+  func canDecrypt(_ expected: EncryptedContent) -> Bool {
+    [expected.memory, MemoryID(truncating: expected.digest)].contains {
+      text(of: $0)?.bytes == expected.bytes
     }
-      && secrets(of: wanted.space).contains { wanted.isEncrypted(to: $0.publicKey) }
+      && secrets(of: expected.space).contains { expected.isEncrypted(to: $0.publicKey) }
   }
 
-  /// Whether no text and no key of a space is stored.
+  /// Whether the store has no content or key of a space.
   func holdsNothing(of space: SpaceID) -> Bool {
     secrets(of: space).isEmpty && memories(of: space, limit: 1).isEmpty
   }

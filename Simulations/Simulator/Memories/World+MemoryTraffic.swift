@@ -3,63 +3,63 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// How requests between replicas travel: each has a stream of its own, so they overtake each other,
-/// and is sent again as long as its connection lives.
+/// Request delivery between replicas. Each request has its own stream, so requests may be
+/// reordered, and is retransmitted while its connection is open.
 extension World {
   private typealias Call = SimulatedMemories.Call
 
   func send(_ request: ReplicaRequest, _ id: UInt64, to member: NodeID, from index: Int) {
     guard let peer = nodes.firstIndex(where: { $0.id == member }),
       network.link(index, peer).isAnnounced
-    else { return plan(.event(.response(id, nil)), for: index, at: now) }
+    else { return schedule(.event(.response(id, nil)), for: index, at: now) }
     audit.mix(request.body)
-    note { "node \(index + 1) sends request \(id) to node \(peer + 1): \(request.kind)" }
+    addToTrace { "node \(index + 1) sends request \(id) to node \(peer + 1): \(request.kind)" }
     let connection = network.link(index, peer).connection
     nodes[index].memories?.sent[id] = Call(
-      peer: peer, life: nodes[peer].life, connection: connection, id: id)
-    let call = Call(peer: index, life: nodes[index].life, connection: connection, id: id)
-    plan(.request(request, call), for: peer, at: network.arrival(index, peer, at: now))
+      peer: peer, incarnation: nodes[peer].incarnation, connection: connection, id: id)
+    let call = Call(peer: index, incarnation: nodes[index].incarnation, connection: connection, id: id)
+    schedule(.request(request, call), for: peer, at: network.arrival(index, peer, at: now))
   }
 
   func respond(_ body: [UInt8]?, to token: UInt64, from index: Int) {
     guard let call = nodes[index].memories?.received.removeValue(forKey: token) else {
-      return report(.requestsAreAnsweredOnce, index, "a replica's request gets a second response")
+      return report(.exactlyOneResponse, index, "a replica's request gets a second response")
     }
     audit.mix(body ?? [])
-    let back = Call(peer: index, life: nodes[index].life, connection: call.connection, id: call.id)
+    let reply = Call(peer: index, incarnation: nodes[index].incarnation, connection: call.connection, id: call.id)
     queue.add(
-      .memories(node: call.peer, life: call.life, .response(body, back)),
+      .memories(node: call.peer, incarnation: call.incarnation, .response(body, reply)),
       at: network.arrival(index, call.peer, at: now))
   }
 
-  func arrive(_ request: ReplicaRequest, _ call: SimulatedMemories.Call, at index: Int) {
-    guard getsThrough(.request(request, call), call, to: index),
+  func deliver(_ request: ReplicaRequest, _ call: SimulatedMemories.Call, at index: Int) {
+    guard attemptDelivery(.request(request, call), call, to: index),
       let memories = nodes[index].memories
     else { return }
     let token = memories.makeNumber()
     memories.received[token] = call
-    if options.mutant == .denyTexts, request.kind == .fetch {
+    if options.mutant == .denyContent, request.kind == .fetch {
       return respond(ReplicaBatch().encoded, to: token, from: index)
     }
-    checkIntake(of: request.kind == .keep ? request.body : nil, at: index) {
+    checkReceived(of: request.kind == .keep ? request.body : nil, at: index) {
       step(.request(token, request, from: nodes[call.peer].id), at: index)
     }
   }
 
-  func arrive(_ body: [UInt8]?, _ call: SimulatedMemories.Call, at index: Int) {
-    guard getsThrough(.response(body, call), call, to: index) else { return }
+  func deliver(_ body: [UInt8]?, _ call: SimulatedMemories.Call, at index: Int) {
+    guard attemptDelivery(.response(body, call), call, to: index) else { return }
     nodes[index].memories?.sent[call.id] = nil
-    note { "node \(index + 1) gets \(body?.count ?? 0) bytes for request \(call.id)" }
-    checkIntake(of: body, at: index) { step(.response(call.id, body), at: index) }
+    addToTrace { "node \(index + 1) gets \(body?.count ?? 0) bytes for request \(call.id)" }
+    checkReceived(of: body, at: index) { step(.response(call.id, body), at: index) }
   }
 
-  /// Whether a frame arrives now; one that the network loses is planned again.
-  private func getsThrough(_ frame: SimulatedMemories.Action, _ call: Call, to index: Int) -> Bool {
+  /// Returns whether a frame arrives now, and schedules a retransmission if it is lost.
+  private func attemptDelivery(_ frame: SimulatedMemories.Action, _ call: Call, to index: Int) -> Bool {
     let link = network.link(index, call.peer)
     guard link.connection == call.connection else { return false }
     if link.isAnnounced, network.isOpen(call.peer, index), !network.isLost() { return true }
     if network.link(call.peer, index).connection == call.connection {
-      plan(frame, for: index, at: network.arrival(call.peer, index, at: now + World.retransmission))
+      schedule(frame, for: index, at: network.arrival(call.peer, index, at: now + World.retransmitDelay))
     }
     return false
   }

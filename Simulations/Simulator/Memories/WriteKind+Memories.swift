@@ -5,11 +5,12 @@ internal import Operations
 internal import Primitives
 internal import Records
 
-/// Remembering, forgetting a memory, and erasing a space.
+/// Writes that store a memory, delete it, or erase a space.
 extension WriteKind {
-  static let ofMemories = [memory, forgottenMemory, contestedMemory, erasedSpace]
+  static let memoryKinds = [memory, deletedMemory, contestedMemory, erasedSpace]
 
-  /// Spaces that all nodes write to: enough for every node to replicate some, and not all.
+  /// The number of spaces that all nodes write to: enough that each node replicates some but not
+  /// all.
   private static let sharedSpaceCount: UInt64 = 7
 
   private static let memory = WriteKind(name: "memory") { write in
@@ -27,13 +28,13 @@ extension WriteKind {
     }
   }
 
-  private static let forgottenMemory = WriteKind(name: "forgotten memory") { write in
+  private static let deletedMemory = WriteKind(name: "forgotten memory") { write in
     let space = sharedSpace(for: write)
     write.remember(in: space) { card in
-      guard write.number.isMultiple(of: 2), write.rules >= MemoryRestoration.protocolVersion else {
+      guard write.number.isMultiple(of: 2), write.protocolVersion >= MemoryRestoration.protocolVersion else {
         return write.forget(card)
       }
-      // As when an import stores its text again while another node deletes it.
+      // Simulates an import that restores the content while another node deletes it.
       write.remember(MemoryID(high: 0xc091, low: write.number), in: space) { copy in
         let restoration = MemoryRestoration(
           agent: writer, space: space, memory: card.memory, copy: copy.memory)
@@ -58,7 +59,7 @@ extension WriteKind {
       let removal = MemoryLink(
         removing: "causes", agent: writer, space: space, source: card.memory, target: other)
       let operations: [MemoryOperation] =
-        write.rules >= MemoryMetadata.keyVersion
+        write.protocolVersion >= MemoryMetadata.keyVersion
         ? [.remember(rival), .link(claim), .link(removal)] : [.link(claim)]
       write.submit(operations.map { .memory($0) }) {
         write.acknowledge(by: .replicasConverge) { node in
@@ -78,7 +79,7 @@ extension WriteKind {
   private static let erasedSpace = WriteKind(name: "erased space") { write in
     let space: SpaceID = write.identifier()
     write.remember(in: space) { _ in
-      // Another client writes to the space meanwhile, and is promised nothing.
+      // Another client writes to the space concurrently, without any guarantee.
       write.world.startWrite(
         WriteKind(name: "late memory", timeout: .milliseconds(500)) {
           $0.remember(in: space) { _ in }
@@ -95,14 +96,14 @@ extension WriteKind {
 }
 
 extension SimulatedNode {
-  /// What the node is to a memory, and what it stores of it.
+  /// Describes whether the node is a memory's replica, and what it stores of it.
   fileprivate func describe(_ card: MemoryMetadata) -> String {
     let hasCard = !memoryStore.facts(about: MemoryReference(card.memory, in: card.space)).isEmpty
-    let text = memoryStore.text(of: card.memory)
+    let ciphertext = memoryStore.text(of: card.memory)
     let content =
-      text == nil
+      ciphertext == nil
       ? "no text"
-      : text?.digest != card.digest
+      : ciphertext?.digest != card.digest
         ? "another text" : memoryStore.canRead(card) ? "text and key" : "text without key"
     return (memories?.core.isReplica(of: card.space) == true ? "replica" : "no replica")
       + (hasCard ? "" : ", no card") + ", \(content)"
@@ -110,17 +111,18 @@ extension SimulatedNode {
 }
 
 extension CheckedWrite {
-  /// Forgets a memory. Its copies must go too, although the operation does not name them.
+  /// Deletes a memory. Its copies must be deleted too, although the operation does not name them.
   fileprivate func forget(_ card: MemoryMetadata, with copies: [MemoryID] = []) {
-    let forgetting = MemoryDeletion(agent: WriteKind.writer, space: card.space, memory: card.memory)
-    submit([.memory(.forget(forgetting))]) {
+    let deletion = MemoryDeletion(agent: WriteKind.writer, space: card.space, memory: card.memory)
+    submit([.memory(.forget(deletion))]) {
       self.acknowledge(by: .erasedStaysErased) { node in
         ([card.memory] + copies).allSatisfy { node.memoryStore.text(of: $0) == nil }
       }
     }
   }
 
-  /// Writes a memory as `AgentService` does: the text to its replicas, then the card into the lane.
+  /// Writes a memory as `AgentService` does: the content to its replicas, then the card into the
+  /// lane.
   fileprivate func remember(
     _ memory: MemoryID? = nil, in space: SpaceID, renewingKey: Bool = false,
     then next: @escaping (MemoryMetadata) -> Void
@@ -133,13 +135,13 @@ extension CheckedWrite {
       let key = try memories.core.writeKey(
         of: space, renewing: renewingKey, store: &home.memoryStore,
         newSeed: { Digest(words: 0x75, number, 0, world.memoryRandom.next()) })
-      let text = VolatileReplicaStore.text(
+      let ciphertext = VolatileReplicaStore.text(
         memory ?? identifier(), in: space, to: key.publicKey, body: Array("Memory \(number)".utf8))
-      try replicate(text) { outcome, view in
+      try replicate(ciphertext) { outcome, view in
         switch outcome {
         case .replicated:
-          self.world.checkReplicated(text, isQuorum: self.level != .local, in: view, at: self.node)
-          self.writeCard(of: text, key, then: next)
+          self.world.checkReplicated(ciphertext, isQuorum: self.level != .local, in: view, at: self.node)
+          self.writeCard(of: ciphertext, key, then: next)
         case .needsKey where !renewingKey:
           self.world.probes[.keyRenewed] += 1
           self.remember(memory, in: space, renewingKey: true, then: next)
@@ -152,28 +154,28 @@ extension CheckedWrite {
   }
 
   private func replicate(
-    _ text: EncryptedContent, done: @escaping (ReplicaOutcome, ReplicaView) -> Void
+    _ ciphertext: EncryptedContent, completion: @escaping (ReplicaOutcome, ReplicaView) -> Void
   ) throws {
     let home = world.nodes[node]
     guard let memories = home.memories else { return }
-    let parcel = try memories.core.stage(
-      [text], in: text.space, store: &home.memoryStore, into: &memories.held)
+    let batch = try memories.core.stage(
+      [ciphertext], in: ciphertext.space, store: &home.memoryStore, into: &memories.held)
     let id = memories.makeNumber()
-    memories.offered.append(text)
-    memories.writes[id] = done
+    memories.offered.append(ciphertext)
+    memories.writes[id] = completion
     let write = ReplicaWrite(
-      id: id, batch: parcel, isQuorum: level != .local, deadline: world.now + kind.timeout)
-    world.plan(.event(.write(write)), for: node, at: world.now)
+      id: id, batch: batch, isQuorum: level != .local, deadline: world.now + kind.timeout)
+    world.schedule(.event(.write(write)), for: node, at: world.now)
   }
 
   private func writeCard(
-    of text: EncryptedContent, _ key: WriteKey, then next: @escaping (MemoryMetadata) -> Void
+    of ciphertext: EncryptedContent, _ key: WriteKey, then next: @escaping (MemoryMetadata) -> Void
   ) {
     let card = MemoryMetadata(
-      agent: WriteKind.writer, space: text.space, memory: text.memory, form: .fact,
-      digest: text.digest, byteCount: UInt32(text.bytes.count))
+      agent: WriteKind.writer, space: ciphertext.space, memory: ciphertext.memory, form: .fact,
+      digest: ciphertext.digest, byteCount: UInt32(ciphertext.bytes.count))
     let announcement = world.nodes[node].memories?.core.announcement(
-      of: key, in: text.space, by: WriteKind.writer)
+      of: key, in: ciphertext.space, by: WriteKind.writer)
     submit([announcement, .remember(card)].compactMap { $0.map(SwarmOperation.memory) }) {
       next(card)
     }

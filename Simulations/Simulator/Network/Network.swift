@@ -14,62 +14,62 @@ struct PairIndex: Hashable {
   func contains(_ node: Int) -> Bool { low == node || high == node }
 }
 
-/// Something on its way from one node to another.
+/// A message in flight between two nodes.
 struct Message {
   enum Content {
     /// A frame on the control channel.
     case control([UInt8])
-    /// The first frame of a connection, which is sent again until it arrives.
-    case greeting([UInt8])
+    /// The first frame of a connection, which is retransmitted until it arrives.
+    case hello([UInt8])
     /// A frame on the push channel.
     case push([UInt8])
-    /// A pull: its name and the request.
+    /// A pull's ID and request.
     case pull(UInt64, [UInt8])
-    /// All frames of the answer to a pull.
-    case answer(UInt64, [[UInt8]])
+    /// All frames of the response to a pull.
+    case response(UInt64, [[UInt8]])
 
-    /// Bytes of its frames.
+    /// The total size of the frames.
     var byteCount: Int {
       switch self {
-      case .control(let bytes), .greeting(let bytes), .push(let bytes), .pull(_, let bytes):
+      case .control(let bytes), .hello(let bytes), .push(let bytes), .pull(_, let bytes):
         bytes.count
-      case .answer(_, let frames): frames.reduce(0) { $0 + $1.count }
+      case .response(_, let frames): frames.reduce(0) { $0 + $1.count }
       }
     }
   }
 
   let from: Int
   let to: Int
-  /// The connection it belongs to; 0 for what a hostile peer sends, which is always let in.
+  /// The ID of the connection that carries the message.
   let connection: UInt64
   let content: Content
-  /// Whether it will not arrive.
+  /// Whether the network drops the message.
   var isLost: Bool
 }
 
-/// One direction's end of a connection, as the node at `from` sees it.
+/// One endpoint of a connection.
 struct Link {
   /// The connection; 0 when there is none.
   var connection: UInt64 = 0
-  /// Whether the node has been told of it; what arrives earlier is lost.
+  /// Whether the node has been notified of the connection. Earlier arrivals are dropped.
   var isAnnounced = false
   /// Frames on the push channel that have not arrived.
   var pushesInFlight = 0
-  /// Whether the node was told that the channel is full.
+  /// Whether the node was notified that the push channel is full.
   var isBlocked = false
-  /// What waits on the consensus stream, oldest first, and when each has arrived at the earliest.
+  /// Frames queued on the consensus stream, oldest first, with their earliest arrival times.
   var consensus: [(bytes: [UInt8], readyAt: Instant)] = []
-  /// Whether the node was told that this stream takes nothing more of agreement.
-  var isDeaf = false
+  /// Whether the node was notified that the consensus stream accepts no more BFT messages.
+  var isStreamFull = false
 
   var isUp: Bool { connection != 0 }
 }
 
-/// What happens between nodes: who reaches whom, how long it takes, what is lost.
+/// The simulated network: reachability, latency and loss.
 struct Network {
-  /// Frames on a push channel that have not arrived, beyond which it is full.
+  /// The limit on in-flight frames of a push channel.
   static let pushesMax = 24
-  /// Frames on a consensus stream that have not arrived, beyond which agreement has to wait.
+  /// The number of in-flight frames at which a consensus stream applies backpressure to BFT.
   static let consensusMax = 128
 
   let nodeCount: Int
@@ -80,10 +80,10 @@ struct Network {
   private var clogs: [Instant]
   /// The third node that carries the packets of each pair whose link is broken.
   private var relays: [PairIndex: Int] = [:]
-  /// A delay that every message has in addition, and its end.
+  /// An extra delay for every message, and when it ends.
   var slowdown = (delay: TimeSpan.zero, until: Instant.origin)
-  /// Per pair: whether a dial is planned, and how often it failed in a row.
-  private var dials: [(isPlanned: Bool, failures: UInt64)]
+  /// Per pair: whether a dial is scheduled, and the number of consecutive failures.
+  private var dials: [(isScheduled: Bool, failures: UInt64)]
   private var nextConnection: UInt64 = 1
   private var random: Xoshiro256
   let allPairs: [PairIndex]
@@ -121,7 +121,7 @@ struct Network {
     cuts.contains(true) || clogs.contains { $0 > now } || slowdown.until > now
   }
 
-  /// Whether a node has sound links to both ends of a pair, as a relay needs.
+  /// Whether a node has working links to both ends of a pair, as a relay needs.
   func canRelay(_ relay: Int, _ pair: PairIndex) -> Bool {
     [pair.low, pair.high].allSatisfy { isDirect($0, relay) && isDirect(relay, $0) }
   }
@@ -186,94 +186,95 @@ struct Network {
 
   // MARK: The push channel
 
-  /// Takes room for a frame; false when the channel is full.
-  mutating func takeRoom(_ from: Int, _ to: Int) -> Bool {
-    let place = from * nodeCount + to
-    guard links[place].pushesInFlight < Network.pushesMax else {
-      links[place].isBlocked = true
+  /// Reserves capacity for a frame. Returns false if the channel is full.
+  mutating func acquirePushSlot(_ from: Int, _ to: Int) -> Bool {
+    let index = from * nodeCount + to
+    guard links[index].pushesInFlight < Network.pushesMax else {
+      links[index].isBlocked = true
       return false
     }
-    links[place].pushesInFlight += 1
+    links[index].pushesInFlight += 1
     return true
   }
 
-  /// Gives room back; true when a full channel has become free again.
-  mutating func giveRoom(_ from: Int, _ to: Int, _ connection: UInt64) -> Bool {
-    let place = from * nodeCount + to
-    guard links[place].connection == connection, links[place].pushesInFlight > 0 else {
+  /// Releases a frame's capacity. Returns true if that unblocks the channel.
+  mutating func releasePushSlot(_ from: Int, _ to: Int, _ connection: UInt64) -> Bool {
+    let index = from * nodeCount + to
+    guard links[index].connection == connection, links[index].pushesInFlight > 0 else {
       return false
     }
-    links[place].pushesInFlight -= 1
-    guard links[place].isBlocked, links[place].pushesInFlight < Network.pushesMax / 2 else {
+    links[index].pushesInFlight -= 1
+    guard links[index].isBlocked, links[index].pushesInFlight < Network.pushesMax / 2 else {
       return false
     }
-    links[place].isBlocked = false
+    links[index].isBlocked = false
     return true
   }
 
   // MARK: The consensus stream
 
-  /// Adds a frame behind all others; true when it is the only one and must be planned.
+  /// Appends a frame. Returns true if the stream was empty, so the caller must schedule delivery.
   mutating func enqueue(_ bytes: [UInt8], _ from: Int, _ to: Int, readyAt: Instant) -> Bool {
-    let place = from * nodeCount + to
-    let last = links[place].consensus.last?.readyAt ?? .origin
-    links[place].consensus.append((bytes, max(readyAt, last)))
-    return links[place].consensus.count == 1
+    let index = from * nodeCount + to
+    let last = links[index].consensus.last?.readyAt ?? .origin
+    links[index].consensus.append((bytes, max(readyAt, last)))
+    return links[index].consensus.count == 1
   }
 
-  /// Takes the frame whose turn it is; `nil` when there is none yet.
+  /// Removes and returns the first frame; `nil` if none is due.
   mutating func dequeue(_ from: Int, _ to: Int, at now: Instant) -> [UInt8]? {
-    let place = from * nodeCount + to
-    guard let first = links[place].consensus.first, first.readyAt <= now else { return nil }
-    links[place].consensus.removeFirst()
+    let index = from * nodeCount + to
+    guard let first = links[index].consensus.first, first.readyAt <= now else { return nil }
+    links[index].consensus.removeFirst()
     return first.bytes
   }
 
-  /// Whether the stream has no room for what agreement says; true once for `isNew`.
+  /// Returns whether the stream is too full for BFT messages. `isNew` is true only on the
+  /// transition.
   mutating func isFull(_ from: Int, _ to: Int) -> (isFull: Bool, isNew: Bool) {
-    let place = from * nodeCount + to
-    let wasDeaf = links[place].isDeaf
-    if links[place].consensus.count >= Network.consensusMax { links[place].isDeaf = true }
-    return (links[place].isDeaf, links[place].isDeaf && !wasDeaf)
+    let index = from * nodeCount + to
+    let wasFull = links[index].isStreamFull
+    if links[index].consensus.count >= Network.consensusMax { links[index].isStreamFull = true }
+    return (links[index].isStreamFull, links[index].isStreamFull && !wasFull)
   }
 
-  /// Whether a stream that was full has room again; true once.
-  mutating func hasRoomAgain(_ from: Int, _ to: Int) -> Bool {
-    let place = from * nodeCount + to
-    guard links[place].isDeaf, links[place].consensus.count < Network.consensusMax / 2 else {
+  /// Returns true once when a full stream has drained below half its limit.
+  mutating func didDrain(_ from: Int, _ to: Int) -> Bool {
+    let index = from * nodeCount + to
+    guard links[index].isStreamFull, links[index].consensus.count < Network.consensusMax / 2 else {
       return false
     }
-    links[place].isDeaf = false
+    links[index].isStreamFull = false
     return true
   }
 
-  /// When the next frame arrives; `nil` when none waits.
+  /// Returns the arrival time of the next frame; `nil` if none is queued.
   func nextReady(_ from: Int, _ to: Int) -> Instant? {
     links[from * nodeCount + to].consensus.first?.readyAt
   }
 
   // MARK: Dials
 
-  /// Notes that a dial is planned; false when one was.
-  mutating func noteDial(_ pair: PairIndex) -> Bool {
-    let place = pair.low * nodeCount + pair.high
-    guard !dials[place].isPlanned else { return false }
-    dials[place].isPlanned = true
+  /// Marks a dial as scheduled. Returns false if one already was.
+  mutating func markDialScheduled(_ pair: PairIndex) -> Bool {
+    let index = pair.low * nodeCount + pair.high
+    guard !dials[index].isScheduled else { return false }
+    dials[index].isScheduled = true
     return true
   }
 
-  /// Notes how a dial went and returns the pause before the next one.
+  /// Records a dial's result and returns the backoff before the next.
   mutating func endDial(_ pair: PairIndex, succeeded: Bool) -> TimeSpan {
-    let place = pair.low * nodeCount + pair.high
-    let failures = succeeded ? 0 : dials[place].failures + 1
-    dials[place] = (false, failures)
+    let index = pair.low * nodeCount + pair.high
+    let failures = succeeded ? 0 : dials[index].failures + 1
+    dials[index] = (false, failures)
     let ceiling = TimeSpan.milliseconds(50) * (1 << min(failures, 4))
     return TimeSpan(nanoseconds: random.next(in: ceiling.nanoseconds / 2...ceiling.nanoseconds))
   }
 
-  // MARK: Chance
+  // MARK: Randomness
 
-  /// When a message sent now arrives.
+  /// Returns the arrival time of a message sent now.
   mutating func arrival(_ from: Int, _ to: Int, at now: Instant) -> Instant {
     if let relay = relay(from, to) { return arrival(relay, to, at: arrival(from, relay, at: now)) }
     let delay =
@@ -297,13 +298,13 @@ struct Network {
     random.chance(Ratio(millionths, in: 1_000_000))
   }
 
-  /// How long an end takes to notice that the other is gone.
+  /// Returns the time that an endpoint takes to detect a dead peer.
   mutating func idleTimeout() -> TimeSpan {
     TimeSpan(nanoseconds: random.next(in: 500_000_000...2_000_000_000))
   }
 
-  /// A pause of up to `longest`.
-  mutating func pause(_ longest: TimeSpan) -> TimeSpan {
+  /// Returns a random delay of up to `longest`.
+  mutating func randomDelay(_ longest: TimeSpan) -> TimeSpan {
     TimeSpan(nanoseconds: random.next(in: 0...longest.nanoseconds))
   }
 }

@@ -3,12 +3,13 @@ internal import GossipCore
 internal import Records
 internal import Wire
 
-/// What lets bytes in: decodes within limits and checks signatures, each distinct bundle once.
+/// The input verifier of all nodes: it decodes within limits and checks signatures.
 ///
-/// Five nodes check the same bundle; its bytes decide the result, so it is remembered by them.
+/// Every node checks the same bundles, and the result depends only on the bytes, so it is cached by
+/// them.
 struct SharedVerifier {
-  /// The bytes of a frame. Their hash is of a few words, since those who forge do not aim at it;
-  /// two frames are equal when all of their bytes are.
+  /// A cache key. Its hash samples only a few words, since simulated forgers do not target it;
+  /// equality compares all bytes.
   private struct Frame: Hashable {
     let bytes: [UInt8]
 
@@ -26,39 +27,39 @@ struct SharedVerifier {
     }
   }
 
-  private var judged: [Frame: Verified<SignedBundle>?] = [:]
-  /// Forgetting costs time only.
-  private static let judgedMax = 8_192
+  private var cache: [Frame: Verified<SignedBundle>?] = [:]
+  /// The cache limit. Eviction affects only speed.
+  private static let cacheMax = 8_192
 
-  /// The sound bundle that the bytes are; `nil` when they are none.
+  /// Decodes and verifies a bundle; `nil` if it is invalid.
   ///
-  /// `keys` plants a bug: with them a bundle is taken from those nodes whoever signed it.
+  /// `keys` injects a mutant: bundles from those nodes are accepted with any signature.
   mutating func bundle(_ bytes: [UInt8], unsignedFrom keys: [SigningKey]) -> Verified<SignedBundle>?
   {
     guard bytes.count <= BundleLimits.bytesMax else { return nil }
-    if let known = judged[Frame(bytes: bytes)] { return known }
-    let result = SharedVerifier.judge(bytes, unsignedFrom: keys)
-    keep(result, of: bytes)
+    if let known = cache[Frame(bytes: bytes)] { return known }
+    let result = SharedVerifier.verify(bytes, unsignedFrom: keys)
+    store(result, of: bytes)
     return result
   }
 
-  /// Remembers a bundle that `key` has just signed as sound if it reads back from its bytes and its
-  /// parts agree: then only the signature itself goes unchecked.
-  mutating func vouch(for bundle: SignedBundle, signedWith key: SigningKey) {
+  /// Caches a bundle that `key` has just signed as valid, if it round-trips and is consistent. Only
+  /// the signature goes unchecked.
+  mutating func preverify(for bundle: SignedBundle, signedWith key: SigningKey) {
     let bytes = bundle.encoded
     guard bytes.count <= BundleLimits.bytesMax, bundle.isConsistent,
-      let read = try? SignedBundle(decoding: bytes), read == bundle,
-      read.signer == key.publicKey
+      let decoded = try? SignedBundle(decoding: bytes), decoded == bundle,
+      decoded.signer == key.publicKey
     else { return }
-    keep(Verified(own: read, signedWith: key), of: bytes)
+    store(Verified(own: decoded, signedWith: key), of: bytes)
   }
 
-  private mutating func keep(_ result: Verified<SignedBundle>?, of bytes: [UInt8]) {
-    if judged.count == SharedVerifier.judgedMax { judged.removeAll(keepingCapacity: true) }
-    judged[Frame(bytes: bytes)] = .some(result)
+  private mutating func store(_ result: Verified<SignedBundle>?, of bytes: [UInt8]) {
+    if cache.count == SharedVerifier.cacheMax { cache.removeAll(keepingCapacity: true) }
+    cache[Frame(bytes: bytes)] = .some(result)
   }
 
-  private static func judge(
+  private static func verify(
     _ bytes: [UInt8], unsignedFrom keys: [SigningKey]
   ) -> Verified<SignedBundle>? {
     do throws(WireError) {
@@ -72,7 +73,7 @@ struct SharedVerifier {
     }
   }
 
-  /// The message that the bytes are; `nil` when they are none.
+  /// Decodes a message; `nil` if it is invalid.
   func message(_ bytes: [UInt8]) -> GossipMessage? {
     guard bytes.count <= GossipMessage.bytesMax else { return nil }
     do throws(WireError) {

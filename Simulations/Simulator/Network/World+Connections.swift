@@ -5,12 +5,12 @@ internal import NodeCore
 internal import Records
 internal import Primitives
 
-/// How connections come and go.
+/// Connection setup and teardown.
 extension World {
-  /// Changes who reaches whom, for every swarm.
+  /// Applies a change to every swarm's network.
   func change(_ change: (inout Network) -> Void) {
     change(&network)
-    for guest in guests { change(&guest.network) }
+    for guest in otherWorlds { change(&guest.network) }
   }
 
   /// Routes a broken link through a third node, as the transport does when the core asks it to.
@@ -22,24 +22,24 @@ extension World {
         link.relays.contains($0.id) && $0.isAlive && network.canRelay($0.index, pair)
       })
     else { return }
-    note { "node \(index + 1) reaches node \(peer + 1) through node \(relay.index + 1)" }
+    addToTrace { "node \(index + 1) reaches node \(peer + 1) through node \(relay.index + 1)" }
     probes[.linkRelayed] += 1
     change { $0.route(pair, through: relay.index) }
   }
 
-  /// Ends the routes that need a process which has stopped.
+  /// Drops the relay routes that involve a stopped process.
   func dropRoutes(of node: Int) {
-    guard place == .main, network.hasRoutes(of: node) else { return }
+    guard swarmIndex == .main, network.hasRoutes(of: node) else { return }
     change { $0.dropRoutes(of: node) }
-    noticeCuts()
+    timeOutCutLinks()
   }
 
-  func planDial(_ pair: PairIndex, within longest: TimeSpan) {
-    guard nodes[pair.low].isPresent, nodes[pair.high].isPresent, network.noteDial(pair) else {
+  func scheduleDial(_ pair: PairIndex, within longest: TimeSpan) {
+    guard nodes[pair.low].isPresent, nodes[pair.high].isPresent, network.markDialScheduled(pair) else {
       return
     }
-    let pause = network.pause(longest)
-    queue.add(.dial(pair), at: now + pause)
+    let delay = network.randomDelay(longest)
+    queue.add(.dial(pair), at: now + delay)
   }
 
   /// Tries to connect two nodes: both must run and reach each other.
@@ -48,7 +48,7 @@ extension World {
       nodes[pair.low].isAlive && nodes[pair.high].isAlive && network.isOpen(pair)
       && nodes[pair.low].pausedUntil <= now && nodes[pair.high].pausedUntil <= now
       && admits(pair.low, at: pair.high) && admits(pair.high, at: pair.low)
-    // A process that came back is let in at once; the old connection's end is dropped first.
+    // A restarted process is accepted immediately, after the stale endpoint is dropped.
     for (from, to) in [(pair.low, pair.high), (pair.high, pair.low)]
     where isReachable && network.link(from, to).isUp && !network.link(to, from).isUp {
       probes[.connectionReplaced] += 1
@@ -58,9 +58,9 @@ extension World {
       _ = network.endDial(pair, succeeded: true)
       return
     }
-    let pause = network.endDial(pair, succeeded: isReachable)
+    let delay = network.endDial(pair, succeeded: isReachable)
     guard isReachable else {
-      planRedial(pair, after: pause)
+      scheduleRedial(pair, after: delay)
       return
     }
     let connection = network.makeConnection()
@@ -72,16 +72,16 @@ extension World {
     }
   }
 
-  private func planRedial(_ pair: PairIndex, after pause: TimeSpan) {
-    // Nobody dials while a node is down; its start does.
-    guard nodes[pair.low].isAlive, nodes[pair.high].isAlive, network.noteDial(pair) else { return }
-    queue.add(.dial(pair), at: now + pause)
+  private func scheduleRedial(_ pair: PairIndex, after delay: TimeSpan) {
+    // Do not redial while a node is down: it dials when it starts.
+    guard nodes[pair.low].isAlive, nodes[pair.high].isAlive, network.markDialScheduled(pair) else { return }
+    queue.add(.dial(pair), at: now + delay)
   }
 
   func linkUp(_ from: Int, _ to: Int, _ connection: UInt64) {
     guard network.link(from, to).connection == connection, nodes[from].isAlive else { return }
     network.announce(from, to)
-    note { "connection \(connection) is up at node \(from + 1) to \(to + 1)" }
+    addToTrace { "connection \(connection) is up at node \(from + 1) to \(to + 1)" }
     let index: PeerIndex
     if let known = nodes[from].peerIndexes[to] {
       index = known
@@ -90,36 +90,36 @@ extension World {
       nodes[from].peerIndexes[to] = index
       nodes[from].peersByIndex.append(to)
     }
-    give(
-      own(.connected(index, nodes[to].id), .connected(index, nodes[to].id)), to: from)
+    enqueue(
+      scopedEvent(.connected(index, nodes[to].id), .connected(index, nodes[to].id)), to: from)
   }
 
-  /// One end notices that the other is gone, unless the network is well again and nothing was.
+  /// Times out an endpoint, unless the network has healed and the other endpoint is still up.
   func linkDown(_ from: Int, _ to: Int, _ connection: UInt64) {
     guard network.link(from, to).connection == connection else { return }
     let isOtherEndUp = network.link(to, from).connection == connection
     if isOtherEndUp && network.isOpen(PairIndex(from, to)) && nodes[to].isAlive { return }
-    dropEnd(from, to)
+    closeEndpoint(from, to)
   }
 
-  private func dropEnd(_ from: Int, _ to: Int) {
+  private func closeEndpoint(_ from: Int, _ to: Int) {
     network.setDown(from, to)
     guard nodes[from].isAlive else { return }
     if let index = nodes[from].peerIndexes[to] {
       for pull in nodes[from].pulls.entries where pull.value == to {
         endPull(pull.key, .failed, at: from)
       }
-      give(own(.disconnected(index), .disconnected(index)), to: from)
+      enqueue(scopedEvent(.disconnected(index), .disconnected(index)), to: from)
     }
     let pair = PairIndex(from, to)
-    if !network.isUpAtEitherEnd(pair) { planDial(pair, within: .milliseconds(100)) }
+    if !network.isUpAtEitherEnd(pair) { scheduleDial(pair, within: .milliseconds(100)) }
   }
 
-  /// One node ends a connection on purpose: the other end hears of it.
+  /// Closes a connection deliberately and notifies the peer.
   func breakLink(_ from: Int, _ to: Int) {
     let connection = network.link(from, to).connection
     guard connection != 0 else { return }
-    dropEnd(from, to)
+    closeEndpoint(from, to)
     if network.link(to, from).connection == connection {
       queue.add(
         .linkDown(from: to, to: from, connection: connection),
@@ -127,25 +127,25 @@ extension World {
     }
   }
 
-  /// The ends at a crashed node are gone at once; the others notice in time.
+  /// Closes a crashed node's endpoints. Its peers notice after the idle timeout.
   func dropLinks(of node: Int) {
     dropRoutes(of: node)
     for other in nodes.indices where other != node {
       network.setDown(node, other)
-      planLinkDown(other, node)
+      scheduleLinkDown(other, node)
     }
   }
 
-  /// Both ends of whatever was cut notice in time.
-  func noticeCuts() {
+  /// Schedules idle timeouts at both ends of every cut link.
+  func timeOutCutLinks() {
     for pair in network.allPairs where !network.isOpen(pair) {
-      planLinkDown(pair.low, pair.high)
-      planLinkDown(pair.high, pair.low)
+      scheduleLinkDown(pair.low, pair.high)
+      scheduleLinkDown(pair.high, pair.low)
     }
-    for guest in guests { guest.noticeCuts() }
+    for guest in otherWorlds { guest.timeOutCutLinks() }
   }
 
-  private func planLinkDown(_ from: Int, _ to: Int) {
+  private func scheduleLinkDown(_ from: Int, _ to: Int) {
     let connection = network.link(from, to).connection
     guard connection != 0 else { return }
     queue.add(

@@ -5,7 +5,7 @@ internal import Records
 
 /// Relays, when the scenario uses them.
 extension World {
-  /// Plans every node's tree over all nodes: as each would with an egress budget of nothing.
+  /// Builds every node's dissemination tree, as with an egress budget of zero.
   func makeRoutes() {
     let members = nodes.map { CoordinatorMember(node: $0.id) }.sorted { $0.node < $1.node }
     let plans = members.map {
@@ -24,13 +24,13 @@ extension World {
     }
   }
 
-  /// Notes after how many hops of pushes a bundle comes to a node for the first time.
+  /// Records the number of push hops after which a bundle first reaches a node.
   func countHop(_ bytes: [UInt8], from: Int, to: Int) {
     guard scenario.usesRelays, let bundle = verifier.bundle(bytes, unsignedFrom: []) else { return }
     var hops = ledger.hops[bundle.value.digest] ?? Array(repeating: 0, count: nodes.count)
     if hops[to] == 0, to != ledger.authors[bundle.value.header.lane] {
       hops[to] = hops[from] + 1
-      ledger.spread.hopsMax = max(ledger.spread.hopsMax, hops[to])
+      ledger.dissemination.hopsMax = max(ledger.dissemination.hopsMax, hops[to])
     }
     ledger.hops[bundle.value.digest] = hops
   }

@@ -1,6 +1,6 @@
 internal import NodeCore
 
-/// Holds effects, so that they change hands without being copied.
+/// A box that lets effects be passed around without copying.
 final class EffectsBox {
   var value = NodeEffects()
 }

@@ -11,98 +11,99 @@ internal import Records
 
 /// A node: its key, its disk, its clock and, while it runs, its core.
 ///
-/// A class as the holder: a world asks its nodes for something all the time, and would copy them.
+/// It is a class to avoid a copy on each of the world's frequent accesses.
 final class SimulatedNode {
   let index: Int
-  /// The swarm, and the node of `main` in whose process it runs when it is another one.
-  private let place: SwarmIndex
+  /// The node's swarm. Outside `main`, `host` is the node of `main` whose process runs it.
+  private let swarmIndex: SwarmIndex
   private let host: SimulatedNode?
   let key: SigningKey
   let id: NodeID
   private(set) var epoch: Identifier<LaneEpoch>
   let coreSeed: UInt64
   var disk = SimulatedDisk()
-  /// The disk of the control log.
+  /// The disk of the Raft log.
   var controlDisk: SimulatedControlDisk
   /// The votes and the executed ledger; `nil` in a swarm without finality.
   var chain: SimulatedChain?
 
-  /// The texts and keys of memories.
+  /// The contents and keys of memories.
   var memoryStore = VolatileReplicaStore()
-  /// What replicates them; `nil` while the process is not running, and without memories.
+  /// The memory replication state; `nil` while the process is down, or if the scenario has no
+  /// memories.
   var memories: SimulatedMemories?
 
   /// The core; `nil` while the process is not running. Read it by `withMachine`: it is large.
   private var machine: NodeMachine?
   private(set) var isAlive = false
-  /// Whether it has joined the cluster and is not gone for good; only then can it start.
+  /// Whether the node has joined the cluster and is not permanently gone; only then can it start.
   var isPresent: Bool
   /// The validators whose messages the running process can check.
   var epochs: EpochValidators?
   var surplus = SurplusVotes()
-  /// Counts the starts of the process: what belongs to an earlier life is void.
-  var life: UInt64 = 0
+  /// The number of process starts. Events of earlier incarnations are ignored.
+  var incarnation: UInt64 = 0
 
-  // The wall clock.
+  // The wall clock's offset.
   var clockOffsetMilliseconds: Int64
   let driftMillionths: Int64
 
-  // The loop.
-  /// Events at hand for the next turn.
+  // The event loop.
+  /// Events queued for the next iteration.
   var inbox: [NodeEvent] = []
-  var isTurnPlanned = false
-  /// Nothing happens before this instant.
+  var isTurnScheduled = false
+  /// The time until which the process is suspended.
   var pausedUntil: Instant {
-    get { max(ownPause, host?.pausedUntil ?? .origin) }
-    set { ownPause = newValue }
+    get { max(ownPausedUntil, host?.pausedUntil ?? .origin) }
+    set { ownPausedUntil = newValue }
   }
-  private var ownPause = Instant.origin
+  private var ownPausedUntil = Instant.origin
   var timerAt: Instant?
-  /// Turns taken without time passing.
-  var turnsAtOnce = 0
+  /// Consecutive iterations without time advancing.
+  var spinCount = 0
   var lastTurnAt = Instant.origin
 
-  // Peers as the core knows them, by node.
+  // The core's peer index of each node.
   var peerIndexes: [PeerIndex?]
   var peersByIndex: [Int] = []
-  /// Pulls under way: the driver's view.
+  /// The target node of each in-flight pull.
   var pulls = SortedMap<UInt64, Int>()
 
-  /// When each peer's host last said that nobody listens there.
+  /// The time of the last port-unreachable hint from each peer's host.
   var hintedAt: [Instant]
-  /// Whether the machine is gone with the process: then nobody hints.
+  /// Whether the host is down too, so that it sends no port-unreachable hints.
   var isHostDown = false
-  /// Whether the control log's disk is damaged: the next start finds that out.
-  var isControlDamaged = false
-  /// The highest rules that the program knows.
-  var rules: UInt16
-  /// The members that the file beside its key names, by index.
+  /// Whether the Raft log is corrupt, which the next start detects.
+  var isControlCorrupt = false
+  /// The highest protocol version that the binary supports.
+  var supportedVersion: UInt16
+  /// The indices of the members in the node's known-peers file.
   var knownPeers: [Int] = []
-  /// Whether the node only serves, and holds no control log.
+  /// Whether the node is a read-only edge.
   var isEdge = false
 
-  // The disk's surroundings.
+  // The end of a slow-disk fault.
   var slowUntil = Instant.origin
   var slowLatency = TimeSpan.zero
 
-  /// What the node has applied, restated from its batches.
+  /// The node's applied state, derived independently from its batches.
   var view = AppliedView()
-  /// The Raft configuration with which the current turn began.
+  /// The Raft configuration at the start of the current iteration.
   var configurationBeforeTurn: RaftConfiguration?
-  /// Bundles that came by pulls in this life.
+  /// Bundles pulled in this incarnation.
   var pulledBundles = 0
-  /// Bundles that the core signed in this life.
+  /// Bundles that the core signed in this incarnation.
   var bundlesSigned = 0
 
   /// The lane that the node writes.
   private(set) var lane: LaneID
-  /// What it held before it joined again by a snapshot, beyond that snapshot.
+  /// Bundles beyond the snapshot that the node held before it rejoined.
   var rescued: [SignedBundle] = []
   /// The heads that were last compared, with their leaves.
   var heads: [LaneHead] = []
   var leaves: [Digest] = []
 
-  /// The member of the control log that the node is in the life of its control disk.
+  /// The node's Raft ID, which changes when its Raft disk is replaced.
   var memberID: RaftID { controlDisk.member.id }
 
   /// Starts the process with a core, or ends it.
@@ -111,34 +112,34 @@ final class SimulatedNode {
     self.machine = machine
   }
 
-  /// Has the running process host another swarm than `main`.
+  /// Starts a swarm other than `main` in the running host process.
   func begin(_ swarm: SwarmMachine, number: SwarmNumber?, at now: Moment) {
-    isAlive = host?.withMachine { $0.host(swarm, as: place, number: number, at: now) } != nil
+    isAlive = host?.withMachine { $0.host(swarm, as: swarmIndex, number: number, at: now) } != nil
   }
 
-  /// Whether the process is there that hosts the swarm; `main` brings its own.
+  /// Whether the host process is running; always true for `main`.
   var isHosted: Bool { host?.isAlive ?? true }
 
-  /// Lends the core to `body`; in place, since it is large.
+  /// Calls `body` with the core, in place, since it is large.
   func withMachine<Result>(_ body: (inout NodeMachine) -> Result) -> Result? {
     guard isAlive else { return nil }
     if let host { return host.withMachine(body) }
     return machine?.lend(to: body)
   }
 
-  /// Lends the core's part of the swarm to `body`.
+  /// Calls `body` with this swarm's state machine.
   func withSwarm<Result>(_ body: (SwarmMachine) -> Result) -> Result? {
-    withMachine { $0.lend(place) { body($0) } }
+    withMachine { $0.lend(swarmIndex) { body($0) } }
   }
 
   init(
     _ index: Int, _ scenario: Scenario, swarm: SwarmID, seed: UInt64, clocks: inout Xoshiro256,
-    place: SwarmIndex, host: SimulatedNode?
+    swarmIndex: SwarmIndex, host: SimulatedNode?
   ) {
     self.index = index
-    self.place = place
+    self.swarmIndex = swarmIndex
     self.host = host
-    rules = scenario.outdated.contains(index) ? scenario.rules : ProtocolVersion.latest
+    supportedVersion = scenario.outdated.contains(index) ? scenario.protocolVersion : ProtocolVersion.latest
     var random = Xoshiro256(seed: seed, purpose: "node \(index)")
     key = SigningKey(
       seed: Digest(words: random.next(), random.next(), random.next(), random.next()))
@@ -156,23 +157,23 @@ final class SimulatedNode {
     driftMillionths = Int64(clocks.next(in: 0...(2 * drift))) - Int64(drift)
   }
 
-  /// Begins another lane, as a node does whose lanes were made again.
+  /// Starts a new lane, as a node does after its lanes are rebuilt.
   func renewLane(_ epoch: Identifier<LaneEpoch>, in swarm: SwarmID) {
     self.epoch = epoch
     lane = LaneID(node: id, epoch: epoch, swarm: swarm)
   }
 
-  /// What the node says of itself to other members.
-  func attributes(knowing rules: UInt16) -> MemberAttributes {
+  /// Returns the attributes that the node advertises to other members.
+  func attributes(supporting version: UInt16) -> MemberAttributes {
     guard
       let attributes = MemberAttributes(
         address: "node \(index)", apiAddress: "", region: "", zone: "", role: .voter,
-        protocolVersion: rules)
+        protocolVersion: version)
     else { preconditionFailure("the name of node \(index) exceeds its limit") }
     return attributes
   }
 
-  /// What the node's wall clock shows, in milliseconds since 1970.
+  /// Returns the node's wall clock time, in milliseconds since 1970.
   func wallMilliseconds(at now: Instant) -> UInt64 {
     if let host { return host.wallMilliseconds(at: now) }
     let elapsed = Int64(now.nanoseconds / 1_000_000)
@@ -181,21 +182,21 @@ final class SimulatedNode {
       start + elapsed + elapsed * driftMillionths / 1_000_000 + clockOffsetMilliseconds)
   }
 
-  /// Both clocks.
+  /// Returns the monotonic and wall clock times.
   func moment(at now: Instant) -> Moment {
     Moment(instant: now, wallMilliseconds: wallMilliseconds(at: now))
   }
 }
 
 extension NodeMachine {
-  /// Lends itself, in place: what optional chaining can do and unwrapping cannot.
+  /// Calls `body` in place. Optional chaining avoids the copy that unwrapping would make.
   fileprivate mutating func lend<Result>(to body: (inout NodeMachine) -> Result) -> Result {
     body(&self)
   }
 }
 
-/// What a node has applied, kept apart from the core and fed by its batches: numbers, digests and
-/// times per lane.
+/// A model of a node's applied bundles, built from its batches independently of the core: numbers,
+/// digests and times per lane.
 struct AppliedView {
   struct Lane {
     var lastTime = HybridTime.zero
@@ -205,7 +206,7 @@ struct AppliedView {
 
     var number: UInt64 { UInt64(times.count) }
 
-    mutating func take(_ bundle: SignedBundle) {
+    mutating func apply(_ bundle: SignedBundle) {
       lastTime = bundle.header.lastTime
       lastSequence = bundle.header.lastSequence
       digest = bundle.digest
@@ -215,10 +216,10 @@ struct AppliedView {
 
   var lanes = SortedMap<LaneID, Lane>()
   var frozen: Set<LaneID> = []
-  /// How far gossip had delivered each lane when it froze it: the tables may still be behind that.
-  var deliveredAtFreezing = Frontier()
+  /// Each lane's delivered number at the time gossip froze it. The tables may still lag behind.
+  var deliveredAtFreeze = Frontier()
 
-  mutating func take(_ bundle: SignedBundle) {
-    lanes[bundle.header.lane, default: Lane()].take(bundle)
+  mutating func apply(_ bundle: SignedBundle) {
+    lanes[bundle.header.lane, default: Lane()].apply(bundle)
   }
 }

@@ -8,16 +8,16 @@ internal import Records
 internal import SwarmState
 
 extension World {
-  /// How many turns of one node may pass without time passing: more is a loop without an end.
-  private static let turnsAtOnceMax = 1_000
+  /// The limit on a node's iterations without time advancing; more indicates a busy loop.
+  private static let spinCountMax = 1_000
 
-  /// Starts a node from what its disk holds.
+  /// Starts a node from its disk.
   func startNode(_ index: Int) {
     guard !nodes[index].isAlive, nodes[index].isPresent, nodes[index].isHosted else { return }
-    let found: SimulatedDisk.Found
+    let found: SimulatedDisk.Recovered
     do {
-      // Nodes that unload questions must agree with those that do not.
-      guard let recovered = try nodes[index].disk.recover(unloading: index % 4 < 2) else {
+      // Nodes that evict questions must agree with those that do not.
+      guard let recovered = try nodes[index].disk.recover(evicting: index % 4 < 2) else {
         report(.recoveryIsExact, index, "the stored rows lack a bundle that was pruned")
         return
       }
@@ -31,52 +31,52 @@ extension World {
     recovery.lanes = found.lanes
     recovery.proofs = found.proofs
     recovery.withheld = nodes[index].disk.withheld
-    if !recovery.withheld.isEmpty { probes[.answersFoundAgain] += 1 }
+    if !recovery.withheld.isEmpty { probes[.answersRecovered] += 1 }
     recovery.tables = found.tables
-    // Some nodes apply operations in steps that others apply at once: nobody must see a difference.
+    // Some nodes apply operations incrementally and others in one step. The results must be equal.
     if index % 2 == 1 { recovery.tables.inlineAnswersMax = 0 }
     recovery.nextBatch = found.replayed > 0 ? 2 : 1
     recovery.finality = recoverFinality(index)
     do {
-      try begin(recovery, at: index)
+      try startMachine(recovery, at: index)
     } catch {
       report(.recoveryIsExact, index, "the stored Raft log is invalid: \(error)")
       return
     }
-    nodes[index].life += 1
-    picture?.noteStart(index, at: now)
+    nodes[index].incarnation += 1
+    picture?.recordStart(index, at: now)
     resetDriver(of: index)
     rebuildView(of: index)
     beginFeed(of: index)
-    audit.mix(0x5a, UInt64(index), nodes[index].life)
-    note { "node \(index + 1) starts, life \(nodes[index].life), replays \(found.replayed)" }
+    audit.mix(0x5a, UInt64(index), nodes[index].incarnation)
+    addToTrace { "node \(index + 1) starts, life \(nodes[index].incarnation), replays \(found.replayed)" }
     checkEqualFrontiers(index)
-    checkRulesAfterStart(of: index)
+    checkVersionAfterStart(of: index)
     resumeWork(of: index)
   }
 
-  /// Gives a node that has just started what its runtime would, and has it dial its peers.
+  /// Sends a started node the initial events that its runtime would, and dials its peers.
   private func resumeWork(of index: Int) {
     if makesSnapshots {
-      tellSnapshots(index)
-      queue.add(.rescue(node: index, life: nodes[index].life), at: now + .milliseconds(20))
+      updateSnapshots(index)
+      queue.add(.rescue(node: index, incarnation: nodes[index].incarnation), at: now + .milliseconds(20))
     }
-    if scenario.usesRelays { give(.routes(routes[index]), to: index) }
-    tellCourses(index)
+    if scenario.usesRelays { enqueue(.routes(routes[index]), to: index) }
+    notifyQuestionPhases(index)
     announceSelf(index)
     startMemories(index)
-    plan(index)
+    scheduleTurn(index)
     for pair in network.allPairs where pair.contains(index) {
-      planDial(pair, within: .milliseconds(50))
+      scheduleDial(pair, within: .milliseconds(50))
     }
-    for guest in guests { guest.startNode(index) }
+    for guest in otherWorlds { guest.startNode(index) }
   }
 
-  /// Starts the process with `main`, or has it host another swarm.
-  private func begin(_ recovery: SwarmRecovery, at index: Int) throws {
+  /// Starts the process for `main`, or adds another swarm to it.
+  private func startMachine(_ recovery: SwarmRecovery, at index: Int) throws {
     let moment = nodes[index].moment(at: now)
     let swarm = try SwarmMachine(swarmConfiguration(of: index), recovery: recovery, at: moment)
-    guard place == .main else {
+    guard swarmIndex == .main else {
       return nodes[index].begin(swarm, number: placement?.number, at: moment)
     }
     let configuration = controlConfiguration(of: index)
@@ -89,11 +89,11 @@ extension World {
 
   private func controlConfiguration(of index: Int) -> ControlPlaneConfiguration {
     var control = ControlPlaneConfiguration(
-      node: nodes[index].id, cluster: cluster, founders: founders.map(\.id),
-      attributes: nodes[index].attributes(knowing: toldRules(of: index)),
-      seed: nodes[index].coreSeed &+ nodes[index].life)
+      node: nodes[index].id, cluster: cluster, founders: initialMembers.map(\.id),
+      attributes: nodes[index].attributes(supporting: advertisedVersion(of: index)),
+      seed: nodes[index].coreSeed &+ nodes[index].incarnation)
     control.emitsApplied = true
-    control.initialVersion = scenario.rules
+    control.initialVersion = scenario.protocolVersion
     control.raft.snapshotAfterEntries = 200
     control.raft.keepEntries = 50
     return control
@@ -102,10 +102,10 @@ extension World {
   private func swarmConfiguration(of index: Int) -> SwarmConfiguration {
     var configuration = SwarmConfiguration(
       key: nodes[index].key, epoch: nodes[index].epoch, cluster: cluster, swarm: swarm,
-      seed: nodes[index].coreSeed &+ nodes[index].life)
+      seed: nodes[index].coreSeed &+ nodes[index].incarnation)
     configuration.waitersMax = 64
     if index % 2 == 1 { configuration.effortPerTurn = 1 + 9 * index }
-    // Answers rest early, and at some nodes earlier than at others.
+    // Evict answers early, after a delay that varies by node.
     configuration.evictionDelayMilliseconds = 200 * UInt64(index % 3)
     configuration.finality = finalityConfiguration(of: index)
     configurePruning(&configuration)
@@ -114,7 +114,7 @@ extension World {
 
   private func resetDriver(of index: Int) {
     nodes[index].inbox.removeAll()
-    nodes[index].isTurnPlanned = false
+    nodes[index].isTurnScheduled = false
     nodes[index].timerAt = nil
     nodes[index].peerIndexes = Array(repeating: nil, count: nodes.count)
     nodes[index].peersByIndex.removeAll()
@@ -125,18 +125,18 @@ extension World {
     nodes[index].pausedUntil = .origin
   }
 
-  /// Ends a process and loses what its disk had not synced.
+  /// Crashes a process, losing its unsynced data.
   func crashNode(_ index: Int) {
     guard nodes[index].isAlive else { return }
-    for guest in guests { guest.crashNode(index) }
+    for guest in otherWorlds { guest.crashNode(index) }
     collectProbes(of: index)
-    noteRulesBeforeCrash(of: index)
+    recordVersionBeforeCrash(of: index)
     nodes[index].setMachine(nil)
-    picture?.noteCrash(index, at: now)
+    picture?.recordCrash(index, at: now)
     let loss = nodes[index].disk.crash(&diskRandom)
     audit.mix(0x5b, UInt64(loss.stepsKept), UInt64(loss.stepsLost))
     if loss.stepsKept > 0 && loss.stepsLost > 0 { probes[.groupTorn] += 1 }
-    note {
+    addToTrace {
       "node \(index + 1) crashes: steps kept \(loss.stepsKept), lost \(loss.stepsLost), "
         + "rows lost \(loss.rowStepsLost)"
     }
@@ -146,58 +146,59 @@ extension World {
     loseLedgerRows(of: index)
     nodes[index].memories = nil
     nodes[index].memoryStore.crash()
-    cutOffWrites(at: index)
-    cutOffCommands(at: index)
-    planDetection(of: index)
+    abortWrites(at: index)
+    abortCommands(at: index)
+    scheduleDetectionCheck(of: index)
     dropLinks(of: index)
   }
 
-  /// Gives a node an event: it takes part in the node's next turn.
-  func give(_ event: NodeEvent, to index: Int) {
+  /// Queues an event for a node's next iteration.
+  func enqueue(_ event: NodeEvent, to index: Int) {
     nodes[index].inbox.append(event)
-    plan(index)
+    scheduleTurn(index)
   }
 
-  /// What the control plane and `main` are told at once, every other swarm for itself.
-  func own(_ event: NodeEvent, _ other: SwarmEvent) -> NodeEvent {
-    place == .main ? event : .swarm(place, other)
+  /// Returns the node-wide event for `main`, which also reaches the control plane, and otherwise
+  /// the swarm's own.
+  func scopedEvent(_ event: NodeEvent, _ other: SwarmEvent) -> NodeEvent {
+    swarmIndex == .main ? event : .swarm(swarmIndex, other)
   }
 
-  /// Gives a node's swarm an event.
-  func give(_ event: SwarmEvent, to index: Int) { give(.swarm(place, event), to: index) }
+  /// Queues an event for a node's swarm.
+  func enqueue(_ event: SwarmEvent, to index: Int) { enqueue(.swarm(swarmIndex, event), to: index) }
 
-  /// Plans a turn soon, unless one is planned.
-  func plan(_ index: Int) {
-    guard !nodes[index].isTurnPlanned else { return }
-    nodes[index].isTurnPlanned = true
+  /// Schedules an event loop iteration, unless one is scheduled.
+  func scheduleTurn(_ index: Int) {
+    guard !nodes[index].isTurnScheduled else { return }
+    nodes[index].isTurnScheduled = true
     let delay = TimeSpan.microseconds(turnRandom.next(in: 0...300))
     queue.add(
-      .turn(node: index, life: nodes[index].life), at: max(now + delay, nodes[index].pausedUntil))
+      .turn(node: index, incarnation: nodes[index].incarnation), at: max(now + delay, nodes[index].pausedUntil))
   }
 
-  /// A deadline has come, unless another was set since.
-  func ring(_ index: Int, _ life: UInt64, _ due: Instant) {
-    guard nodes[index].isAlive, nodes[index].life == life, nodes[index].timerAt == due else {
+  /// Fires a node's timer, unless it was rearmed.
+  func fireTimer(_ index: Int, _ incarnation: UInt64, _ due: Instant) {
+    guard nodes[index].isAlive, nodes[index].incarnation == incarnation, nodes[index].timerAt == due else {
       return
     }
     if nodes[index].pausedUntil > now {
-      queue.add(.timer(node: index, life: life, due), at: nodes[index].pausedUntil)
+      queue.add(.timer(node: index, incarnation: incarnation, due), at: nodes[index].pausedUntil)
       return
     }
     nodes[index].timerAt = nil
-    nodes[index].inbox.append(own(.deadline, .deadline))
-    takeTurn(index, life)
+    nodes[index].inbox.append(scopedEvent(.deadline, .deadline))
+    runTurn(index, incarnation)
   }
 
-  /// One turn of a node's loop: all events at hand, then the end of the turn, then the effects.
-  func takeTurn(_ index: Int, _ life: UInt64) {
-    guard nodes[index].isAlive, nodes[index].life == life else { return }
+  /// Runs one event loop iteration: all queued events, then `turnEnded`, then the effects.
+  func runTurn(_ index: Int, _ incarnation: UInt64) {
+    guard nodes[index].isAlive, nodes[index].incarnation == incarnation else { return }
     if nodes[index].pausedUntil > now {
-      queue.add(.turn(node: index, life: life), at: nodes[index].pausedUntil)
+      queue.add(.turn(node: index, incarnation: incarnation), at: nodes[index].pausedUntil)
       return
     }
-    nodes[index].isTurnPlanned = false
-    guard timeMovesOn(index) else { return }
+    nodes[index].isTurnScheduled = false
+    guard checkTimeAdvances(index) else { return }
     nodes[index].configurationBeforeTurn = nodes[index].withMachine {
       $0.control.raft.configuration
     }
@@ -207,152 +208,152 @@ extension World {
     for event in events { step(index, event) }
     events.removeAll(keepingCapacity: true)
     swap(&events, &spareInbox)
-    // Doing what the core asks can make events; as in the node, the bound keeps a turn finite.
+    // Effects can produce new events. As in a real node, the bound keeps an iteration finite.
     for _ in 0..<8 {
       endTurn(index)
-      guard violation == nil, carryOut(index) else { break }
+      guard violation == nil, performEffects(index) else { break }
     }
     setTimer(of: index)
   }
 
-  private func timeMovesOn(_ index: Int) -> Bool {
-    nodes[index].turnsAtOnce =
-      now.since(nodes[index].lastTurnAt) > .microseconds(1) ? 0 : nodes[index].turnsAtOnce + 1
+  private func checkTimeAdvances(_ index: Int) -> Bool {
+    nodes[index].spinCount =
+      now.since(nodes[index].lastTurnAt) > .microseconds(1) ? 0 : nodes[index].spinCount + 1
     nodes[index].lastTurnAt = now
-    guard nodes[index].turnsAtOnce < World.turnsAtOnceMax else {
-      report(.timeMovesOn, index, "the state machine busy-loops at one instant")
+    guard nodes[index].spinCount < World.spinCountMax else {
+      report(.timeAdvances, index, "the state machine busy-loops at one instant")
       return false
     }
     return true
   }
 
   private func setTimer(of index: Int) {
-    let asked =
-      place == .main
+    let deadline =
+      swarmIndex == .main
       ? nodes[index].withMachine { $0.nextDeadline } : nodes[index].withSwarm { $0.nextDeadline }
-    guard let due = asked ?? nil,
+    guard let due = deadline ?? nil,
       nodes[index].timerAt != due
     else { return }
     nodes[index].timerAt = due
     queue.add(
-      .timer(node: index, life: nodes[index].life, due), at: max(due, now + .microseconds(1)))
+      .timer(node: index, incarnation: nodes[index].incarnation, due), at: max(due, now + .microseconds(1)))
   }
 
-  /// Gives the core one event.
+  /// Passes an event to the core.
   func step(_ index: Int, _ event: NodeEvent) {
     guard violation == nil else { return }
     audit.mix(now.nanoseconds, UInt64(index), event.auditTag)
-    note { "node \(index + 1) \(event.traceText)" }
+    addToTrace { "node \(index + 1) \(event.traceText)" }
     let moment = nodes[index].moment(at: now)
     _ = nodes[index].withMachine { $0.handle(event, at: moment, into: &effects.value) }
   }
 
-  /// Gives the core's part of the swarm one event.
-  func step(_ index: Int, _ event: SwarmEvent) { step(index, .swarm(place, event)) }
+  /// Passes an event to the swarm's state machine.
+  func step(_ index: Int, _ event: SwarmEvent) { step(index, .swarm(swarmIndex, event)) }
 
-  /// Ends the turn and checks the core's invariants.
+  /// Ends the iteration and checks the core's invariants.
   private func endTurn(_ index: Int) {
-    step(index, own(.turnEnded, .turnEnded))
+    step(index, scopedEvent(.turnEnded, .turnEnded))
     let broken = nodes[index].withMachine { $0.brokenInvariant }
     if let broken, let broken { report(.coreInvariants, index, broken) }
   }
 
-  /// Does what the core asked for; true when that gave it new events.
-  private func carryOut(_ index: Int) -> Bool {
-    let taken = effects
+  /// Performs the core's effects. Returns true if that produced new events.
+  private func performEffects(_ index: Int) -> Bool {
+    let pending = effects
     effects = spareEffects
     defer {
-      taken.value.removeAll()
-      spareEffects = taken
+      pending.value.removeAll()
+      spareEffects = pending
     }
-    let hasEvents = carryOut(taken.value.swarms[Int(place.value)], of: index) {
-      if place == .main { carryOutControl(taken, of: index) }
+    let hasEvents = performEffects(pending.value.swarms[Int(swarmIndex.value)], of: index) {
+      if swarmIndex == .main { performControlEffects(pending, of: index) }
     }
-    for (guest, asked) in zip(guests, taken.value.swarms.dropFirst()) {
-      guest.take(asked, at: index)
+    for (guest, requested) in zip(otherWorlds, pending.value.swarms.dropFirst()) {
+      guest.performGuestEffects(requested, at: index)
     }
     return hasEvents
   }
 
-  /// Does what the swarm asked for because of something that happened to its node.
-  private func take(_ asked: SwarmEffects, at index: Int) {
+  /// Performs the effects that a hosted swarm emitted for a node-wide event.
+  private func performGuestEffects(_ requested: SwarmEffects, at index: Int) {
     guard nodes[index].isAlive else { return }
-    if carryOut(asked, of: index, {}) { plan(index) }
+    if performEffects(requested, of: index, {}) { scheduleTurn(index) }
   }
 
-  private func carryOut(_ asked: SwarmEffects, of index: Int, _ carryOutControl: () -> Void) -> Bool
+  private func performEffects(_ requested: SwarmEffects, of index: Int, _ performControl: () -> Void) -> Bool
   {
     var hasEvents = false
-    if let batch = asked.batch { hand(batch, of: index) }
-    carryOutControl()
-    if scenario.epochLength != nil { carryOutFinality(asked.finality, of: index) }
-    for send in asked.sends { self.send(send, from: index) }
-    for push in asked.pushes { hasEvents = self.push(push, from: index) || hasEvents }
-    for pull in asked.pulls { hasEvents = start(pull, from: index) || hasEvents }
-    for wanted in asked.headersWanted { load(wanted, at: index) }
-    if !asked.answersWanted.isEmpty { find(asked.answersWanted, at: index) }
-    for disconnect in asked.disconnects {
-      note { "node \(index + 1) disconnects: \(disconnect.reason)" }
+    if let batch = requested.batch { persist(batch, of: index) }
+    performControl()
+    if scenario.epochLength != nil { performFinalityEffects(requested.finality, of: index) }
+    for send in requested.sends { self.send(send, from: index) }
+    for push in requested.pushes { hasEvents = self.push(push, from: index) || hasEvents }
+    for pull in requested.pulls { hasEvents = start(pull, from: index) || hasEvents }
+    for request in requested.headersWanted { loadHeader(request, at: index) }
+    if !requested.answersWanted.isEmpty { loadAnswers(requested.answersWanted, at: index) }
+    for disconnect in requested.disconnects {
+      addToTrace { "node \(index + 1) disconnects: \(disconnect.reason)" }
       breakLink(index, nodes[index].peersByIndex[Int(disconnect.peer.value)])
     }
-    if !asked.prune.isEmpty { prune(to: asked.prune, at: index) }
-    for notice in asked.notices { hear(notice, at: index) }
+    if !requested.prune.isEmpty { prune(to: requested.prune, at: index) }
+    for notice in requested.notices { handleNotice(notice, at: index) }
     return hasEvents
   }
 
-  private func load(_ wanted: GossipEffects.HeaderRequest, at index: Int) {
-    guard let stored = nodes[index].disk.held(wanted.position) else { return }
+  private func loadHeader(_ request: GossipEffects.HeaderRequest, at index: Int) {
+    guard let stored = nodes[index].disk.retained(request.position) else { return }
     probes[.headerLoaded] += 1
     let delay = TimeSpan.microseconds(diskRandom.next(in: 50...2_000))
     queue.add(
-      .own(
-        node: index, life: nodes[index].life,
-        .swarm(place, .headerLoaded(stored.signedHeader, conflicting: wanted.conflicting))),
+      .localEvent(
+        node: index, incarnation: nodes[index].incarnation,
+        .swarm(swarmIndex, .headerLoaded(stored.signedHeader, conflicting: request.conflicting))),
       at: now + delay)
   }
 
-  private func find(_ wanted: [LoadRequest], at index: Int) {
-    probes[.answersWoken] += 1
-    nodes[index].disk.settleRows()
+  private func loadAnswers(_ requests: [LoadRequest], at index: Int) {
+    probes[.answersLoaded] += 1
+    nodes[index].disk.compactRows()
     do {
-      let found = try nodes[index].disk.find(wanted)
+      let found = try nodes[index].disk.find(requests)
       let delay = TimeSpan.microseconds(answerRandom.next(in: 50...2_000))
       queue.add(
-        .own(node: index, life: nodes[index].life, .swarm(place, .answersLoaded(found))),
+        .localEvent(node: index, incarnation: nodes[index].incarnation, .swarm(swarmIndex, .answersLoaded(found))),
         at: now + delay)
     } catch {
       report(.recoveryIsExact, index, "the stored answers are invalid: \(error)")
     }
   }
 
-  private func hear(_ notice: SwarmNotice, at index: Int) {
+  private func handleNotice(_ notice: SwarmNotice, at index: Int) {
     switch notice {
     case .write(let write, let outcome):
-      take(outcome, of: write, at: index)
+      receive(outcome, of: write, at: index)
     case .membersChanged:
-      note { "node \(index + 1) hears that the members changed" }
+      addToTrace { "node \(index + 1) hears that the members changed" }
     case .laneForked(let proof):
       audit.mix(proof.lane.digest)
       probes[.equivocationProven] += 1
       if nodes[index].view.frozen.insert(proof.lane).inserted {
         let delivered = nodes[index].withSwarm { $0.gossip.frontier[proof.lane] }
-        nodes[index].view.deliveredAtFreezing[proof.lane] = delivered ?? 0
+        nodes[index].view.deliveredAtFreeze[proof.lane] = delivered ?? 0
       }
-      note { "node \(index + 1) has proof that lane \(proof.lane.digest.short) forks" }
+      addToTrace { "node \(index + 1) has proof that lane \(proof.lane.digest.short) forks" }
       checkBlame(proof, at: index)
     case .snapshotNeeded(let lanes):
-      note { "node \(index + 1) lacks what nobody holds any more of \(lanes.count) lanes" }
-      queue.add(.rejoining(node: index, life: nodes[index].life), at: now)
+      addToTrace { "node \(index + 1) lacks what nobody holds any more of \(lanes.count) lanes" }
+      queue.add(.rejoining(node: index, incarnation: nodes[index].incarnation), at: now)
     case .ownLaneInFuture(let milliseconds):
-      note { "node \(index + 1) finds its lane \(milliseconds) ms ahead" }
-      queue.add(.leavingLane(node: index, life: nodes[index].life), at: now)
+      addToTrace { "node \(index + 1) finds its lane \(milliseconds) ms ahead" }
+      queue.add(.leavingLane(node: index, incarnation: nodes[index].incarnation), at: now)
     case .answersCorrupt:
       report(.recoveryIsExact, index, "the stored answers differ from those evicted from RAM")
     case .ownLaneAhead(let position):
-      note { "node \(index + 1) hears of its own lane at \(position.number)" }
-      if liars[index] == nil {
+      addToTrace { "node \(index + 1) hears of its own lane at \(position.number)" }
+      if byzantine[index] == nil {
         report(
-          .nobodyIsTalkedDown, index,
+          .noRemoteShutdown, index,
           "the node must stop: a peer holds bundle \(position.number) of its own lane, "
             + "which it lost or never wrote")
       }

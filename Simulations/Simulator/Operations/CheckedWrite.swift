@@ -10,26 +10,26 @@ internal import Wire
 ///
 /// A class because its requests complete later, in closures.
 final class CheckedWrite {
-  /// How far the write is.
+  /// The progress of the write.
   enum State: Equatable {
     case waiting
     case acknowledged
-    /// The node said that it wrote nothing, so a client retries.
+    /// The node reported that it wrote nothing, so a client retries.
     case rejected
     case failed(String)
-    /// The protocol version in force does not have its kind.
+    /// The active protocol version does not support this kind.
     case skipped
   }
 
   unowned let world: World
   let kind: WriteKind
-  /// The index of the node that takes the write.
+  /// The index of the home node.
   let node: Int
   /// The consistency level; `nil` for `ordered`.
   let level: WriteLevel?
   /// A number that no other write of the run has, for its ids and names.
   let number: UInt64
-  private let life: UInt64
+  private let incarnation: UInt64
   private(set) var state = State.waiting
 
   /// Starts the write at a running node.
@@ -39,24 +39,24 @@ final class CheckedWrite {
     self.kind = kind
     self.node = node
     self.level = level
-    life = world.nodes[node].life
+    incarnation = world.nodes[node].incarnation
     world.operations.writeCount += 1
     number = world.operations.writeCount
-    if rules >= kind.rules { kind.write(self) } else { state = .skipped }
+    if protocolVersion >= kind.minimumVersion { kind.write(self) } else { state = .skipped }
   }
 
-  /// The write in words.
+  /// A description for reports.
   var name: String {
     "\(kind.name) \(number) at level \(level?.rawValue ?? "ordered") of node \(node + 1)"
   }
 
   /// Whether the node's process ended before it replied.
-  var isCutOff: Bool {
-    state == .waiting && (!world.nodes[node].isAlive || world.nodes[node].life != life)
+  var isInterrupted: Bool {
+    state == .waiting && (!world.nodes[node].isAlive || world.nodes[node].incarnation != incarnation)
   }
 
-  /// The protocol version in force at the node.
-  var rules: UInt16 { world.nodes[node].withSwarm { $0.protocolVersion } ?? 0 }
+  /// The node's active protocol version.
+  var protocolVersion: UInt16 { world.nodes[node].withSwarm { $0.protocolVersion } ?? 0 }
 
   /// An identifier that no other write uses.
   func identifier<Kind>() -> Identifier<Kind> { Identifier(high: 0x09e5, low: number) }
@@ -64,7 +64,7 @@ final class CheckedWrite {
   /// The node's wall clock, in milliseconds since 1970.
   var milliseconds: UInt64 { world.nodes[node].wallMilliseconds(at: world.now) }
 
-  /// Writes operations into the node's lane, and goes on when they have reached the level.
+  /// Writes operations to the node's lane, and calls `next` when they reach the level.
   func submit(_ operations: [SwarmOperation], then next: @escaping () -> Void) {
     guard let level else { preconditionFailure("\(kind.name) has no level for a lane") }
     for operation in operations {
@@ -79,9 +79,9 @@ final class CheckedWrite {
     }
   }
 
-  /// Sends a command to the Raft log, and goes on when it is applied.
-  func order(_ operation: ControlOperation, then next: @escaping (ControlOutcome) -> Void) {
-    world.order(operation, within: kind.timeout, at: node) { reply in
+  /// Submits a Raft command, and calls `next` when it is applied.
+  func command(_ operation: ControlOperation, then next: @escaping (ControlOutcome) -> Void) {
+    world.submitCommand(operation, within: kind.timeout, at: node) { reply in
       switch reply {
       case .result(let result) where !result.isRefused: next(result.outcome)
       case .overloaded: self.reject()
@@ -90,7 +90,7 @@ final class CheckedWrite {
     }
   }
 
-  /// Ends the write as acknowledged; from now on `isReadable` must come to hold on every member.
+  /// Marks the write acknowledged. `isReadable` must eventually hold on every member.
   func acknowledge(
     by checker: Checker = .nothingAcknowledgedIsLost,
     _ isReadable: @escaping (SimulatedNode) -> Bool,
@@ -98,20 +98,20 @@ final class CheckedWrite {
   ) {
     state = .acknowledged
     world.operations.acknowledged.append(
-      OperationsBook.Acknowledged(
+      CheckedWriteLog.Acknowledged(
         name: name, node: node, level: level, checker: checker, isReadable: isReadable,
         describe: describe))
   }
 
-  /// The same for what shows in the live tables.
+  /// Marks the write acknowledged, with a check of the live tables.
   func acknowledge(inTables isReadable: @escaping (LiveTables) -> Bool) {
     acknowledge { node in node.withSwarm { isReadable($0.tables) } == true }
   }
 
-  /// The same for what shows in the control state.
-  func acknowledge(_ query: ControlQuery, _ isRight: @escaping (ControlQueryResult.Content) -> Bool) {
+  /// Marks the write acknowledged, with a check of the control plane.
+  func acknowledge(_ query: ControlQuery, _ isExpected: @escaping (ControlQueryResult.Content) -> Bool) {
     acknowledge { node in
-      node.withMachine { isRight($0.control.state.evaluate(query).content) } == true
+      node.withMachine { isExpected($0.control.state.evaluate(query).content) } == true
     }
   }
 

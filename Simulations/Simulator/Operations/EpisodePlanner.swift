@@ -1,11 +1,11 @@
 internal import ExecutionCore
 internal import Primitives
 
-/// The source of a plan's episodes: it draws procedures that the manual allows for a roster.
+/// A generator of random episodes, using only procedures that the manual allows for the roster.
 struct EpisodePlanner {
   typealias Step = OperationsPlan.Step
 
-  /// Procedures by how often they are drawn. Disk replacement comes most often, since it is the one
+  /// Procedures, repeated by weight. Disk replacement is the most frequent, since it is the one
   /// that destroys state.
   private static let weighted: [OperationsPlan.Procedure] =
     OperationsPlan.Procedure.allCases + [.diskReplacement, .diskReplacement, .diskReplacement]
@@ -83,11 +83,11 @@ struct EpisodePlanner {
   }
 
   private mutating func validatorChange() -> [Step]? {
-    let most = max(1, (roster.validators.count - 1) / 3)
+    let changeMax = max(1, (roster.validators.count - 1) / 3)
     let others = shuffled(roster.members.filter { !roster.validators.contains($0) })
-    let added = others.prefix(random.next(below: most + 1)).sorted()
+    let added = others.prefix(random.next(below: changeMax + 1)).sorted()
     let spare = max(0, roster.validators.count + added.count - ExecutionLimits.validatorsMin)
-    let removed = shuffled(roster.validators).prefix(random.next(below: min(most, spare) + 1))
+    let removed = shuffled(roster.validators).prefix(random.next(below: min(changeMax, spare) + 1))
     guard !added.isEmpty || !removed.isEmpty else { return nil }
     return [.changeValidators(added: added, removed: removed.sorted())]
   }

@@ -4,7 +4,7 @@ extension OperationsPlan {
     episodes.prefix(count).enumerated().map { "\($0 + 1). \($1)" }
   }
 
-  /// The options that make a verb draw the first `count` episodes again.
+  /// Returns the command-line options that reproduce the first `count` episodes.
   package func arguments(through count: Int = .max) -> String {
     "--seed \(seed) --nodes \(founderCount) --episodes \(min(count, episodes.count))"
   }

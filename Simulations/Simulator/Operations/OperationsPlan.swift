@@ -2,9 +2,9 @@ internal import Primitives
 
 /// A random sequence of the procedures that the manual documents for operators, mixed with faults.
 ///
-/// The plan is a function of its seed and its size, and knows nothing of how it is carried out:
+/// The plan is a function of its seed and its size, and is independent of how it is executed:
 /// `simulate operations` and `drill operations` run the same plan. Every step is one that the
-/// manual allows in the state that the steps before it lead to.
+/// manual allows in the state left by the preceding steps.
 ///
 /// Nodes are counted from 0 here and from 1 in the text form. A node that joins gets the next
 /// unused number; after a restore the new cluster counts from 0 again.
@@ -21,18 +21,18 @@ package struct OperationsPlan: Hashable, Sendable {
     case changeValidators(added: [Int], removed: [Int])
     /// Makes a member a Raft voter or a learner, and waits for the reply.
     case setRole(Int, isVoter: Bool)
-    /// Loses a node's host for good, without notice.
+    /// Loses a node's host permanently and without warning.
     case loseHost(Int)
-    /// Removes a member that is no validator, waits for the reply, and stops it for good.
+    /// Removes a non-validator member, waits for the reply, and stops it permanently.
     case remove(Int)
-    /// Has the Raft leader hand over, and waits until there is a leader.
+    /// Transfers Raft leadership, and waits until there is a leader.
     case transferLeadership
     /// Backs up at a node, loses all hosts, starts a new cluster of `founders` nodes from the
     /// backup, and waits until all are ready.
     case restore(from: Int, founders: Int)
   }
 
-  /// What the steps of an episode amount to.
+  /// The kind of an episode.
   package enum Procedure: String, CaseIterable, Sendable {
     /// Every member is restarted in turn.
     case rollingRestart = "rolling restart"
@@ -42,13 +42,13 @@ package struct OperationsPlan: Hashable, Sendable {
     case addMember = "member addition"
     /// A running member leaves.
     case removeMember = "member removal"
-    /// A new node takes the place of one whose host is lost.
+    /// A new node replaces one whose host is lost.
     case replaceMember = "member replacement"
-    /// Members become validators or cease to be.
+    /// Validators are added or removed.
     case validatorChange = "validator change"
     /// A voter becomes a learner, or a learner a voter.
     case roleChange = "role change"
-    /// The Raft leader hands over.
+    /// Raft leadership is transferred.
     case leaderTransfer = "leader transfer"
     /// A new cluster is made from a backup.
     case restore = "backup and restore"
@@ -57,41 +57,40 @@ package struct OperationsPlan: Hashable, Sendable {
   /// A fault that overlaps a step and ends by itself. A later step that acts on a crashed or paused
   /// node waits for that end.
   package struct Disturbance: Hashable, Sendable {
-    /// What goes wrong.
+    /// The kind of fault.
     package enum Kind: Hashable, Sendable {
       /// The node is killed, and started again at the end.
       case crash(Int)
       /// The node is suspended, as by SIGSTOP.
       case pause(Int)
-      /// These nodes, at most half of the members, and all others cannot reach each other.
+      /// These nodes, at most half of the members, are partitioned from the rest.
       case partition([Int])
     }
 
-    /// What goes wrong; a crash or a pause never hits the node that its step acts on.
+    /// A crash or pause never hits the node that its step acts on.
     package let kind: Kind
     /// The index of the step that it overlaps.
     package let step: Int
-    /// How long before that step it begins.
+    /// The time by which it precedes that step.
     package let leadMilliseconds: UInt64
-    /// How long it lasts in all, which is longer than the lead.
+    /// The total duration, which exceeds the lead.
     package let milliseconds: UInt64
   }
 
   /// The nodes of the cluster by role, each list ascending.
   package struct Roster: Hashable, Sendable {
-    /// Members that run.
+    /// Running members.
     package internal(set) var members: [Int]
     /// Members that are asked to vote in Raft; at most `votersMax` of them do.
     package internal(set) var voters: [Int]
     /// Members that validate blocks.
     package internal(set) var validators: [Int]
-    /// How many node numbers this cluster has used.
+    /// The number of node indices that this cluster has used.
     package internal(set) var nodeCount: Int
   }
 
   /// One procedure, after which every kind of write must succeed on every member.
   package struct Episode: Hashable, Sendable {
-    /// The procedure.
     package let procedure: Procedure
     /// Its steps, in order.
     package let steps: [Step]
@@ -103,25 +102,22 @@ package struct OperationsPlan: Hashable, Sendable {
     package let roster: Roster
   }
 
-  /// What verbs and the corpus of seeds call such a run.
+  /// The name of such a run on the command line and in the seed corpus.
   package static let name = "operations"
-  /// The sizes that a cluster may begin with; it stays within them but for one node more while a
-  /// member is replaced.
+  /// The allowed cluster sizes, exceeded by one only while a member is replaced.
   package static let sizes = 3...7
-  /// The number of episodes unless another is asked for.
-  package static let usualEpisodeCount = 10
-  /// The most episodes of a plan: each may begin several lanes, of which a cluster has 512.
+  package static let defaultEpisodeCount = 10
+  /// The limit on episodes: each may start several lanes, and a cluster allows 512.
   package static let episodesMax = 50
 
-  /// The seed.
   package let seed: UInt64
-  /// How many nodes the cluster begins with; all vote and validate.
+  /// The number of initial members; all vote and validate.
   package let founderCount: Int
   /// The episodes, in order. A shorter plan of the same seed and size is a prefix of a longer one.
   package let episodes: [Episode]
 
-  /// Draws a plan; without `nodes` the size follows from the seed.
-  package init(seed: UInt64, nodes: Int? = nil, episodes count: Int = usualEpisodeCount) {
+  /// Generates a plan. Without `nodes`, the seed determines the size.
+  package init(seed: UInt64, nodes: Int? = nil, episodes count: Int = defaultEpisodeCount) {
     let sizes = OperationsPlan.sizes
     self.seed = seed
     founderCount = nodes ?? sizes.lowerBound + Int(seed % UInt64(sizes.count))
@@ -140,7 +136,7 @@ extension OperationsPlan.Roster {
     self.init(members: all, voters: all, validators: all, nodeCount: count)
   }
 
-  /// Follows a step.
+  /// Updates the roster for a step.
   package mutating func apply(_ step: OperationsPlan.Step) {
     switch step {
     case .restart, .replaceDisk, .transferLeadership: break

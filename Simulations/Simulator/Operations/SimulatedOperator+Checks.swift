@@ -1,7 +1,7 @@
 internal import NodeCore
 internal import Primitives
 
-/// What must hold after every episode.
+/// The checks after every episode.
 extension SimulatedOperator {
   /// Makes every kind of write at every member and level. A write is retried only where a client
   /// would: when the node wrote nothing, or its process ended.
@@ -9,41 +9,39 @@ extension SimulatedOperator {
     var due = roster.members.flatMap { node in
       WriteKind.all.flatMap { kind in kind.levels.map { (kind: kind, level: $0, node: node) } }
     }
-    var open: [CheckedWrite] = []
+    var pending: [CheckedWrite] = []
     try wait(.writesSucceed, for: "every kind of write") {
-      for write in open {
+      for write in pending {
         if case .failed(let reason) = write.state {
           world.report(.writesSucceed, write.node, "\(write.name) failed: \(reason)")
-        } else if write.state == .rejected || write.isCutOff {
+        } else if write.state == .rejected || write.isInterrupted {
           due.append((write.kind, write.level, write.node))
         }
       }
-      open.removeAll { $0.state != .waiting || $0.isCutOff }
+      pending.removeAll { $0.state != .waiting || $0.isInterrupted }
       for write in due where world.nodes[write.node].isAlive {
-        open.append(CheckedWrite(write.kind, level: write.level, at: write.node, in: world))
+        pending.append(CheckedWrite(write.kind, level: write.level, at: write.node, in: world))
       }
       due.removeAll { world.nodes[$0.node].isAlive }
-      return open.first.map { ($0.node, "\($0.name) is not acknowledged") }
+      return pending.first.map { ($0.node, "\($0.name) is not acknowledged") }
         ?? due.first.map { ($0.node, "the node is not running") }
     }
   }
 
-  /// Waits until all members hold the same, and then reads everything that was ever acknowledged at
-  /// each of them.
+  /// Waits for convergence, then reads every acknowledged write on every member.
   func checkReads() throws(Stopped) {
-    try settle()
-    world.checkPromises()
+    try waitForConvergence()
+    world.checkNoLostWrites()
     try wait(world.findUnreadable()?.checker ?? .convergence, for: "acknowledged writes") {
       world.findUnreadable()?.found
     }
     if world.violation != nil { throw Stopped() }
-    for place in world.operations.acknowledged.indices {
-      world.operations.acknowledged[place].node = nil
+    for index in world.operations.acknowledged.indices {
+      world.operations.acknowledged[index].node = nil
     }
   }
 
-  /// Waits until all members hold the same.
-  func settle() throws(Stopped) {
+  func waitForConvergence() throws(Stopped) {
     try wait(.convergence, for: "all members to converge") { world.findDifference() }
   }
 }

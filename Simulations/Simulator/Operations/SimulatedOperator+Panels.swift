@@ -48,8 +48,8 @@ extension SimulatedOperator {
         // The replies may or may not survive in the node's lane; all clients retry elsewhere.
         let node = roster.members[random.next(below: roster.members.count)]
         world.submit(replies, .final, within: .seconds(5), to: node) { _ in }
-        try pass(.milliseconds(random.next(in: 0...30)))
-        world.inflict(.crashFor(node, .milliseconds(random.next(in: 100...1_500))))
+        try advance(.milliseconds(random.next(in: 0...30)))
+        world.injectFault(.crashFor(node, .milliseconds(random.next(in: 100...1_500))))
         try write(ask, .final, "a retried question")
       }
       for reply in replies { try write([reply], .quorum, "a contribution") }
@@ -60,7 +60,7 @@ extension SimulatedOperator {
     try wait(for: "the crashed node") {
       roster.members.first { !world.nodes[$0].isAlive }.map { ($0, "it is down") }
     }
-    try settle()
+    try waitForConvergence()
     // Equal scores make the first draft the best, and only its author may synthesize.
     let expected: Consultation.Basis =
       dead == Self.members[0] && phase != .drafting ? .order : .synthesis
@@ -75,7 +75,7 @@ extension SimulatedOperator {
         world.report(.panelsDecideOnce, node, "with \(name), a contribution was lost or miscounted")
       }
     }
-    try pass(.zero)
+    try advance(.zero)
   }
 
   /// Whether an outcome has the steps that were seen. A stall may postpone one, but not beyond the
@@ -86,7 +86,7 @@ extension SimulatedOperator {
       && zip(final, starts.dropFirst()).allSatisfy(<)
   }
 
-  /// Waits until any node shows more than a number of steps; `nil` once one shows the outcome.
+  /// Waits until any node has more than `count` steps. Returns `nil` once one has the outcome.
   private func nextStep(of id: ConsultationID, after count: Int) throws(Stopped) -> Consultation? {
     var next: Consultation?
     try wait(.panelsDecideOnce, for: "a consultation") {
@@ -114,7 +114,7 @@ extension SimulatedOperator {
 }
 
 extension Contribution {
-  /// A first draft that no other member gives.
+  /// Creates a first draft that is unique to the member.
   init(draftOf member: AgentID, in id: ConsultationID) {
     self.init()
     (consultation, self.member, kind, text.partCount) = (id, member, .answer, 1)

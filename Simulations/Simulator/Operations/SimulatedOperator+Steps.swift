@@ -11,8 +11,8 @@ internal import Records
 
 /// The steps of procedures, as the manual describes them.
 extension SimulatedOperator {
-  /// How long a node that is told to stop tries to hand its leadership over.
-  private static let drainSpan = TimeSpan.seconds(2)
+  /// The time that a stopping node spends trying to transfer leadership.
+  private static let drainTimeout = TimeSpan.seconds(2)
 
   func perform(_ step: OperationsPlan.Step) throws(Stopped) {
     switch step {
@@ -21,33 +21,33 @@ extension SimulatedOperator {
       world.startNode(node)
       try waitUntilReady(node)
     case .replaceDisk(let node):
-      world.notePeers(of: node)
+      world.recordPeers(of: node)
       try stop(node)
       world.loseData(of: node)
       try startEmpty(node)
     case .join(let node, let asVoter):
       try write([world.announcement(of: node)], .local, "the admission of node \(node + 1)")
-      if asVoter { try order(.setMember(world.nodes[node].id, role: .voter), step) }
-      // The newest member issues the ticket: of all it is the least likely to be a founder.
+      if asVoter { try command(.setMember(world.nodes[node].id, role: .voter), step) }
+      // The newest member issues the join token, as it is the least likely to be an initial member.
       world.nodes[node].knownPeers = Array(roster.members.suffix(1))
       world.nodes[node].isPresent = true
       try startEmpty(node)
     case .changeValidators(let added, let removed): try changeValidators(added, removed, step)
     case .setRole(let node, let isVoter):
-      try order(.setMember(world.nodes[node].id, role: isVoter ? .voter : .learner), step)
+      try command(.setMember(world.nodes[node].id, role: isVoter ? .voter : .learner), step)
     case .loseHost(let node):
       world.loseHost(of: node)
       lost.append(world.nodes[node].id)
     case .remove(let node):
       try handOver(node, step)
-      try order(.removeMember(world.nodes[node].id), step)
+      try command(.removeMember(world.nodes[node].id), step)
       try stop(node)
       world.loseHost(of: node)
       lost.removeAll { $0 == world.nodes[node].id }
     case .transferLeadership:
       try waitForLeader()
-      world.inflict(.transfer)
-      try pass(.milliseconds(100))
+      world.injectFault(.transfer)
+      try advance(.milliseconds(100))
       try waitForLeader()
     case .restore(let node, let founders): try restore(from: node, founders: founders)
     }
@@ -57,13 +57,13 @@ extension SimulatedOperator {
   private func stop(_ index: Int) throws(Stopped) {
     let node = world.nodes[index]
     guard node.isAlive else { return }
-    world.give(.control(.leaving), to: index)
-    let limit = world.now + SimulatedOperator.drainSpan
+    world.enqueue(.control(.leaving), to: index)
+    let limit = world.now + SimulatedOperator.drainTimeout
     repeat {
-      try pass(.milliseconds(10))
+      try advance(.milliseconds(10))
     } while world.now < limit && node.withMachine({ $0.control.raft.isLeader }) == true
     world.crashNode(index)
-    try pass(.milliseconds(random.next(in: 10...300)))
+    try advance(.milliseconds(random.next(in: 10...300)))
   }
 
   /// Starts a node without data. A snapshot is optional unless the chain began with a state.
@@ -77,18 +77,18 @@ extension SimulatedOperator {
   }
 
   func waitUntilReady(_ node: Int) throws(Stopped) {
-    // No operator sees a node in the instant in which it starts.
-    try pass(.milliseconds(1))
-    try wait(for: "'ready'") { world.obstacleToReadiness(of: node, lost: lost).map { (node, $0) } }
-    world.note { "node \(node + 1) is ready" }
+    // An operator cannot observe a node at the instant it starts.
+    try advance(.milliseconds(1))
+    try wait(for: "'ready'") { world.readinessBlocker(of: node, lost: lost).map { (node, $0) } }
+    world.addToTrace { "node \(node + 1) is ready" }
   }
 
-  /// Has a member that runs give its memories to others, as `DELETE /v1/members` does first from
+  /// Moves a running member's memories to other replicas, as `DELETE /v1/members` does first from
   /// protocol version 7 on.
   private func handOver(_ index: Int, _ step: OperationsPlan.Step) throws(Stopped) {
     let node = world.nodes[index]
-    guard node.isPresent, node.rules >= SpaceKey.protocolVersion else { return }
-    try order(.setMember(node.id, role: .edge), step)
+    guard node.isPresent, node.supportedVersion >= SpaceKey.protocolVersion else { return }
+    try command(.setMember(node.id, role: .edge), step)
     try wait(for: "the handover of memories") {
       let status = node.memories?.core.status
       return status?.isHandedOver == true ? nil : (index, status.map { "\($0)" } ?? "not running")
@@ -99,40 +99,40 @@ extension SimulatedOperator {
     try wait(for: "a leader") { world.leader == nil ? (nil, "there is none") : nil }
   }
 
-  private func order(_ operation: ControlOperation, _ step: OperationsPlan.Step) throws(Stopped) {
-    try insist(on: "'\(step)'", avoiding: step.node) { node, done in
-      world.order(operation, within: .seconds(5), at: node) { reply in
+  private func command(_ operation: ControlOperation, _ step: OperationsPlan.Step) throws(Stopped) {
+    try retry(on: "'\(step)'", avoiding: step.node) { node, completion in
+      world.submitCommand(operation, within: .seconds(5), at: node) { reply in
         if case .result(let result) = reply, !result.isRefused {
-          done(nil)
+          completion(nil)
         } else {
-          done("\(reply)")
+          completion("\(reply)")
         }
       }
     }
   }
 
-  /// Has every validator consent that `validators change` would let, again and again, since consent
-  /// ends with its epoch.
+  /// Submits consent on every validator on which `validators change` would succeed. Repeats, since
+  /// consent expires with its epoch.
   private func changeValidators(
     _ added: [Int], _ removed: [Int], _ step: OperationsPlan.Step
   ) throws(Stopped) {
     func ids(_ nodes: [Int]) -> [NodeID] { nodes.map { world.nodes[$0].id }.sorted() }
     var next = roster
     next.apply(step)
-    let (change, wanted) = (
+    let (change, target) = (
       ValidatorChange(added: ids(added), removed: ids(removed)), ids(next.validators)
     )
     var due = world.now
     try wait(for: "'\(step)'") {
       let running = world.members.filter(\.isAlive)
-      let behind = running.filter {
-        $0.withSwarm { $0.finality?.engine.validators.members } != wanted
+      let lagging = running.filter {
+        $0.withSwarm { $0.finality?.engine.validators.members } != target
       }
-      guard let first = behind.first else { return nil }
+      guard let first = lagging.first else { return nil }
       if world.now >= due {
         due = world.now + .milliseconds(500)
-        for node in behind where node.mayConsent(to: change) {
-          world.give(
+        for node in lagging where node.mayConsent(to: change) {
+          world.enqueue(
             .finality(.proposeChange(added: change.added, removed: change.removed)), to: node.index)
         }
       }
@@ -142,7 +142,7 @@ extension SimulatedOperator {
 
   private func restore(from node: Int, founders: Int) throws(Stopped) {
     let backup = world.backUp(at: node)
-    world.finishAbruptly()
+    world.crashCluster()
     if world.violation != nil { throw Stopped() }
     world = World(
       Scenario(plan, after: episodeCount, founders: founders), restoring: backup, after: world)
@@ -152,14 +152,14 @@ extension SimulatedOperator {
 }
 
 extension SimulatedNode {
-  /// Whether the node would take its operator's consent to a change.
+  /// Whether the node would accept its operator's consent to a change.
   fileprivate func mayConsent(to change: ValidatorChange) -> Bool {
     guard let statuses = chain?.ledger.validatorStatuses else { return false }
     return withSwarm { swarm in
       guard let engine = swarm.finality?.engine, engine.consentBlocker == nil else {
         return false
       }
-      // Why the change is rejected does not matter: the operator asks again.
+      // The reason for a rejection does not matter: the operator retries.
       return (try? change.rotation(after: engine.validators, statuses)) != nil
         && change.added.allSatisfy(swarm.gossip.isConnected)
     } == true

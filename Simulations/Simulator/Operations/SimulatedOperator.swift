@@ -3,18 +3,17 @@ internal import Operations
 internal import Primitives
 internal import Records
 
-/// The operator who carries out an `OperationsPlan` on a simulated cluster.
+/// An operator that executes an `OperationsPlan` on a simulated cluster.
 ///
-/// It is straight-line code that lets the world run while it waits. A broken rule ends every wait
-/// by throwing, and with it the run.
+/// It is straight-line code that advances the world while it waits. A violation makes any wait
+/// throw, which ends the run.
 final class SimulatedOperator {
-  /// The end of a run because a rule is broken; the world has the violation.
+  /// The error that ends a run after a violation, which the world records.
   struct Stopped: Error {}
 
-  /// How long anything may take that an operator waits for.
-  static let patience = TimeSpan.seconds(60)
-  /// How often an operator looks.
-  private static let pollPeriod = TimeSpan.milliseconds(50)
+  /// The limit on every wait.
+  static let timeout = TimeSpan.seconds(60)
+  private static let pollInterval = TimeSpan.milliseconds(50)
 
   let plan: OperationsPlan
   /// The cluster; a restore replaces it.
@@ -23,9 +22,9 @@ final class SimulatedOperator {
   /// Members whose host is lost and that are not removed yet.
   var lost: [NodeID] = []
   var random: Xoshiro256
-  /// How many episodes have begun.
+  /// The number of episodes started.
   private(set) var episodeCount = 0
-  /// The fault that overlaps the present episode, and its end.
+  /// The fault that overlaps the current episode, and its end.
   private var disturbance: (kind: OperationsPlan.Disturbance.Kind, until: Instant)?
 
   init(_ plan: OperationsPlan, options: Simulation.Options) {
@@ -36,20 +35,20 @@ final class SimulatedOperator {
       Scenario(plan, after: 0, founders: plan.founderCount), seed: plan.seed, options: options)
   }
 
-  /// Runs all episodes, or until a rule is broken.
+  /// Runs all episodes, stopping at the first violation.
   func run() -> Verdict {
     do throws(Stopped) {
-      try found()
+      try bootstrap()
       for episode in plan.episodes {
         episodeCount += 1
-        world.note { "episode \(episodeCount): \(episode)" }
+        world.addToTrace { "episode \(episodeCount): \(episode)" }
         try perform(episode)
         try checkWrites()
         try checkReads()
       }
       try checkPanels()
     } catch {
-      world.note { "the run ends in episode \(episodeCount)" }
+      world.addToTrace { "the run ends in episode \(episodeCount)" }
     }
     world.finish()
     var verdict = world.verdict
@@ -58,27 +57,27 @@ final class SimulatedOperator {
     return verdict
   }
 
-  /// Starts the cluster as `cluster up` does: it waits until the protocol version has risen.
-  private func found() throws(Stopped) {
+  /// Starts the cluster as `cluster up` does: it waits until the protocol version is upgraded.
+  private func bootstrap() throws(Stopped) {
     world.begin()
-    try settle()
+    try waitForConvergence()
     try write(WriteKind.prerequisites, .final, "the first write")
-    try settle()
+    try waitForConvergence()
   }
 
   private func perform(_ episode: OperationsPlan.Episode) throws(Stopped) {
     world.isIdle = !episode.isLoaded
-    try pass(.milliseconds(300))
+    try advance(.milliseconds(300))
     for (index, step) in episode.steps.enumerated() {
       if let fault = episode.disturbance, fault.step == index { try begin(fault) }
       if let node = step.node, [.crash(node), .pause(node)].contains(disturbance?.kind) {
         try endDisturbance()
       }
-      world.note { "operator: \(step)" }
+      world.addToTrace { "operator: \(step)" }
       try perform(step)
       roster.apply(step)
-      // A script goes on at once, a person does not.
-      if random.chance(Ratio(1, in: 2)) { try pass(.milliseconds(random.next(in: 0...1_000))) }
+      // A script continues immediately; a person pauses.
+      if random.chance(Ratio(1, in: 2)) { try advance(.milliseconds(random.next(in: 0...1_000))) }
     }
     try endDisturbance()
     world.isIdle = true
@@ -87,63 +86,63 @@ final class SimulatedOperator {
   // MARK: Faults
 
   private func begin(_ fault: OperationsPlan.Disturbance) throws(Stopped) {
-    let span = TimeSpan.milliseconds(fault.milliseconds)
+    let duration = TimeSpan.milliseconds(fault.milliseconds)
     switch fault.kind {
-    case .crash(let node): world.inflict(.crashFor(node, span))
-    case .pause(let node): world.inflict(.pause(node, span))
+    case .crash(let node): world.injectFault(.crashFor(node, duration))
+    case .pause(let node): world.injectFault(.pause(node, duration))
     case .partition(let side):
-      world.inflict(.partition([side, world.nodes.indices.filter { !side.contains($0) }]))
-      world.queue.add(.fault(.heal), at: world.now + span)
+      world.injectFault(.partition([side, world.nodes.indices.filter { !side.contains($0) }]))
+      world.queue.add(.fault(.heal), at: world.now + duration)
     }
-    disturbance = (fault.kind, world.now + span)
-    try pass(.milliseconds(fault.leadMilliseconds))
+    disturbance = (fault.kind, world.now + duration)
+    try advance(.milliseconds(fault.leadMilliseconds))
   }
 
   private func endDisturbance() throws(Stopped) {
     guard let end = disturbance.take()?.until, end > world.now else { return }
-    try pass(end.since(world.now))
+    try advance(end.since(world.now))
   }
 
   // MARK: Waiting
 
-  /// Lets the world run for a time.
-  func pass(_ span: TimeSpan) throws(Stopped) {
-    world.run(until: world.now + span)
+  /// Advances the world by a duration.
+  func advance(_ duration: TimeSpan) throws(Stopped) {
+    world.run(until: world.now + duration)
     if world.violation != nil { throw Stopped() }
   }
 
-  /// Lets the world run until `obstacle` finds none; one that outlasts the operator's patience
-  /// breaks the checker's rule.
+  /// Advances the world until `blocker` returns `nil`. A timeout is reported as a violation of
+  /// `checker`.
   func wait(
     _ checker: @autoclosure () -> Checker = .proceduresComplete,
     for goal: @autoclosure () -> String,
-    _ obstacle: () -> (node: Int?, text: String)?
+    _ blocker: () -> (node: Int?, text: String)?
   ) throws(Stopped) {
-    let limit = world.now + SimulatedOperator.patience
-    while let found = obstacle() {
+    let limit = world.now + SimulatedOperator.timeout
+    while let pending = blocker() {
       if world.now >= limit {
-        world.report(checker(), found.node, "waiting for \(goal()): \(found.text)")
+        world.report(checker(), pending.node, "waiting for \(goal()): \(pending.text)")
       }
-      try pass(SimulatedOperator.pollPeriod)
+      try advance(SimulatedOperator.pollInterval)
     }
   }
 
-  /// Repeats a request through members in turn until one succeeds, as a client does. `send` is
-  /// given a node, and what to call with the reason of a failure or with `nil`.
-  func insist(
+  /// Retries a request on random members until it succeeds, as a client does. `send` receives a
+  /// node and a callback for the failure reason, or `nil` on success.
+  func retry(
     on goal: String, avoiding avoided: Int? = nil,
-    _ send: (_ node: Int, _ done: @escaping (String?) -> Void) -> Void
+    _ send: (_ node: Int, _ completion: @escaping (String?) -> Void) -> Void
   ) throws(Stopped) {
     var failure: String? = "no response"
-    var open: (node: SimulatedNode, life: UInt64)?
+    var inFlight: (node: SimulatedNode, life: UInt64)?
     try wait(for: goal) {
       guard let text = failure else { return nil }
-      if let open, open.node.isAlive, open.node.life == open.life { return (open.node.index, text) }
+      if let inFlight, inFlight.node.isAlive, inFlight.node.incarnation == inFlight.life { return (inFlight.node.index, text) }
       let running = roster.members.filter { $0 != avoided && world.nodes[$0].isAlive }
       guard !running.isEmpty else { return (nil, "no member is running") }
       let node = world.nodes[running[random.next(below: running.count)]]
-      open = (node, node.life)
-      send(node.index) { (failure, open) = ($0, nil) }
+      inFlight = (node, node.incarnation)
+      send(node.index) { (failure, inFlight) = ($0, nil) }
       return (node.index, text)
     }
   }
@@ -152,28 +151,28 @@ final class SimulatedOperator {
   func write(
     _ operations: [SwarmOperation], _ level: WriteLevel, _ goal: String
   ) throws(Stopped) {
-    try insist(on: goal) { node, done in
+    try retry(on: goal) { node, completion in
       world.submit(operations, level, within: .seconds(5), to: node) { outcome in
-        if case .reached = outcome { done(nil) } else { done(outcome.traceText) }
+        if case .reached = outcome { completion(nil) } else { completion(outcome.traceText) }
       }
     }
   }
 }
 
 extension Scenario {
-  /// The surroundings of the cluster that runs a plan's episodes behind the first `count`, up to
-  /// the next restore.
+  /// Creates the scenario for a plan's episodes after the first `count`, up to the next restore.
   init(_ plan: OperationsPlan, after count: Int, founders: Int) {
     self.init(name: OperationsPlan.name)
     let episodes = plan.episodes.dropFirst(count).prefix { $0.procedure != .restore }
     founderCount = founders
     nodeCount = episodes.last?.roster.nodeCount ?? founders
     isOperated = true
-    // A young cluster has no snapshot, and an empty node replays all; a restored one must have one.
+    // A new cluster may have no snapshot, so that an empty node replays everything. A restored one
+    // needs a snapshot.
     makesSnapshots = count > 0 || plan.seed.isMultiple(of: 2)
     // Procedures must also work in a cluster that has not finished its upgrade.
     if plan.seed.isMultiple(of: 7) {
-      (rules, outdated) = (MemoryOperation.protocolVersion, Array(0..<nodeCount))
+      (protocolVersion, outdated) = (MemoryOperation.protocolVersion, Array(0..<nodeCount))
     }
     epochLength = 10_000
     clients.writesPerSecond = 5
@@ -185,7 +184,7 @@ extension Scenario {
 }
 
 extension Simulation {
-  /// Carries out a plan of operations.
+  /// Executes an operations plan.
   package static func run(_ plan: OperationsPlan, options: Options = Options()) -> Verdict {
     SimulatedOperator(plan, options: options).run()
   }

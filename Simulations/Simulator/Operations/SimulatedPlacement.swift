@@ -4,13 +4,13 @@ internal import NodeCore
 internal import Primitives
 internal import Records
 
-/// A swarm that the control state places: it is created, moves from host to host for as long as
-/// clients write, and is terminated in the end. This drives it as `SwarmFleet` does in a process.
+/// The driver of a swarm that the control plane places, the counterpart of `SwarmFleet`. The swarm
+/// is created, moves between hosts while clients write, and is finally terminated.
 final class SimulatedPlacement {
-  private static let period = TimeSpan.milliseconds(50)
+  private static let tickInterval = TimeSpan.milliseconds(50)
 
   private struct Host {
-    let life: UInt64
+    let incarnation: UInt64
     var catchUp: CatchUpWatch
     var change = HostChangeWatch()
   }
@@ -18,11 +18,11 @@ final class SimulatedPlacement {
   private unowned let world: World
   private unowned let main: World
   private var hosts: [Int: Host] = [:]
-  /// The revision from which on each node's files are a host's.
-  private var since: [Int: UInt64] = [:]
+  /// The revision since which each node has hosted the swarm.
+  private var hostingSince: [Int: UInt64] = [:]
   /// The swarm as of the highest revision that any node has applied.
   private var latest: (revision: UInt64, swarm: SwarmRecord?) = (0, nil)
-  private var nextOrder = Instant.origin
+  private var nextCommandAt = Instant.origin
   private(set) var number: SwarmNumber?
   private(set) var isTerminating = false
 
@@ -39,18 +39,18 @@ final class SimulatedPlacement {
 
   func tick() {
     main.now = world.now
-    world.queue.add(.placement, at: world.now + SimulatedPlacement.period)
+    world.queue.add(.placement, at: world.now + SimulatedPlacement.tickInterval)
     let running = main.nodes.filter { $0.isAlive && $0.pausedUntil <= world.now }.map(\.index)
     let version = latest.swarm?.version
-    for index in running { follow(at: index) }
+    for index in running { reconcile(at: index) }
     if latest.swarm?.version != version { checkQuorumWrites() }
-    guard world.now >= nextOrder, !running.isEmpty, let operation = nextOperation() else { return }
-    nextOrder = world.now + .milliseconds(world.operationsRandom.next(in: 100...400))
-    order(operation, at: running[world.operationsRandom.next(below: running.count)])
+    guard world.now >= nextCommandAt, !running.isEmpty, let operation = nextOperation() else { return }
+    nextCommandAt = world.now + .milliseconds(world.operationsRandom.next(in: 100...400))
+    submit(operation, at: running[world.operationsRandom.next(below: running.count)])
   }
 
-  private func order(_ operation: ControlOperation, at index: Int) {
-    main.order(operation, within: .seconds(1), at: index) { _ in }
+  private func submit(_ operation: ControlOperation, at index: Int) {
+    main.submitCommand(operation, within: .seconds(1), at: index) { _ in }
   }
 
   // MARK: The operator
@@ -59,7 +59,7 @@ final class SimulatedPlacement {
     guard let number else {
       let genesis = SwarmGenesis(
         cluster: world.cluster, name: "moving", nonce: Identifier(high: 0, low: 0),
-        validators: world.founders.map(\.id))
+        validators: world.initialMembers.map(\.id))
       return .createSwarm(SwarmPlan(genesis, SwarmSettings(.development), adminDigest: .zero))
     }
     guard let swarm = latest.swarm else { return nil }
@@ -69,12 +69,12 @@ final class SimulatedPlacement {
     }
     guard !world.isHealing else { return nil }
     if let host = swarm.changingHost {
-      // Now and then the operator changes its mind.
+      // Occasionally the operator reverses the change.
       return world.operationsRandom.chance(Ratio(1, in: 12))
         ? .swarm(number, .changeHost(host.node, host.isLeaving ? .add : .remove)) : nil
     }
     let others = world.nodes.map(\.id).filter { swarm.host($0) == nil }
-    guard swarm.hosts.count <= world.founders.count, !others.isEmpty else {
+    guard swarm.hosts.count <= world.initialMembers.count, !others.isEmpty else {
       return .swarm(number, .changeHost(swarm.hosts[0].node, .remove))
     }
     return .swarm(
@@ -83,7 +83,7 @@ final class SimulatedPlacement {
 
   // MARK: The hosts
 
-  private func follow(at index: Int) {
+  private func reconcile(at index: Int) {
     let (node, swarm) = (world.nodes[index], view(at: index))
     guard
       let (revision, isCurrent) = main.nodes[index].withMachine({
@@ -93,11 +93,11 @@ final class SimulatedPlacement {
     if revision > latest.revision { latest = (revision, swarm) }
     number = number ?? swarm?.number
     guard let swarm, let replica = swarm.host(node.id) else {
-      if isCurrent, since[index] ?? .max <= revision { discard(at: index) }
+      if isCurrent, hostingSince[index] ?? .max <= revision { discard(at: index) }
       return
     }
     if isCurrent, !node.isPresent {
-      (since[index], node.isPresent) = (replica.since, true)
+      (hostingSince[index], node.isPresent) = (replica.since, true)
       world.startNode(index)
     }
     guard node.isAlive else { return }
@@ -105,11 +105,11 @@ final class SimulatedPlacement {
       world.breakLink(index, other.index)
     }
     if let event = node.withSwarm({ HostChangeWatch.consent(for: swarm, in: $0) }) ?? nil {
-      world.give(.finality(event), to: index)
+      world.enqueue(.finality(event), to: index)
     }
     var host =
-      hosts[index].flatMap { $0.life == node.life ? $0 : nil }
-      ?? Host(life: node.life, catchUp: CatchUpWatch(of: world.place))
+      hosts[index].flatMap { $0.incarnation == node.incarnation ? $0 : nil }
+      ?? Host(incarnation: node.incarnation, catchUp: CatchUpWatch(of: world.swarmIndex))
     _ = node.withMachine { host.catchUp.check(at: $0, now: world.now) }
     let wait =
       node.withSwarm {
@@ -118,43 +118,44 @@ final class SimulatedPlacement {
           isReachable: { _ in true })
       } ?? nil
     hosts[index] = host
-    let isAsked = swarm.changingHost != nil || swarm.drainingMilliseconds != nil
-    if isAsked, !replica.hasConfirmed, node.inbox.isEmpty,
+    let needsConfirmation = swarm.changingHost != nil || swarm.drainingMilliseconds != nil
+    if needsConfirmation, !replica.hasConfirmed, node.inbox.isEmpty,
       wait == nil || world.options.mutant == .confirmAtOnce
     {
-      order(.swarm(swarm.number, .confirm(node.id, version: swarm.version)), at: index)
+      submit(.swarm(swarm.number, .confirm(node.id, version: swarm.version)), at: index)
     }
   }
 
   private func discard(at index: Int) {
-    let (node, promises) = (world.nodes[index], world.ledger.promises)
-    _ = node.withMachine { $0.close(world.place, at: node.moment(at: world.now)) }
+    let (node, acknowledged) = (world.nodes[index], world.ledger.acknowledged)
+    _ = node.withMachine { $0.close(world.swarmIndex, at: node.moment(at: world.now)) }
     world.loseHost(of: index)
-    // A host that leaves in order loses nothing, not even its `local` writes.
-    world.ledger.promises = promises
-    since[index] = nil
+    // A host that leaves gracefully loses nothing, not even its `local` writes.
+    world.ledger.acknowledged = acknowledged
+    hostingSince[index] = nil
     if !isTerminating { main.probes[.hostLeft] += 1 }
   }
 
   // MARK: Checks
 
   /// Whether some nodes are a majority of the hosts, or during a change of the old or the new ones.
-  func isQuorum(_ holders: [NodeID]) -> Bool {
-    latest.swarm?.voterSets.contains { 2 * $0.count(where: holders.contains) > $0.count } ?? true
+  func isQuorum(_ replicas: [NodeID]) -> Bool {
+    latest.swarm?.voterSets.contains { 2 * $0.count(where: replicas.contains) > $0.count } ?? true
   }
 
   private func checkQuorumWrites() {
-    for promise in world.ledger.promises where promise.level == .quorum && !isTerminating {
-      let bundle = promise.operation.bundle
+    for write in world.ledger.acknowledged where write.level == .quorum && !isTerminating {
+      let bundle = write.operation.bundle
       if !isQuorum(world.nodes.filter { $0.disk.bundle(bundle) != nil }.map(\.id)) {
         return world.report(
-          .acknowledgedIsDurable, nil, "\(world.place(bundle)) is on no majority of the new hosts")
+          .acknowledgedIsDurable, nil, "\(world.describe(bundle)) is on no majority of the new hosts")
       }
     }
   }
 
-  /// Returns the obstacle to ending the run. Once the hosts converge, it terminates the swarm.
-  func findObstacle() -> (node: Int?, text: String)? {
+  /// Returns the reason that the run cannot end yet. Once the hosts converge, it terminates the
+  /// swarm.
+  func findBlocker() -> (node: Int?, text: String)? {
     if isTerminating {
       return world.members.first.map { ($0.index, "it still has the terminated swarm") }
     }
@@ -162,14 +163,14 @@ final class SimulatedPlacement {
     guard swarm.changingHost == nil, Set(swarm.activeHosts) == Set(world.members.map(\.id)) else {
       return (nil, "the hosts are \(swarm.hosts.map { "\($0.state) \($0.hasConfirmed)" })")
     }
-    if let stray = world.members.first(where: {
+    if let mismatched = world.members.first(where: {
       $0.withSwarm { $0.finality?.engine.validators.members } != swarm.activeHosts.sorted()
     }) {
-      return (stray.index, "the validators are not the hosts")
+      return (mismatched.index, "the validators are not the hosts")
     }
     if let difference = world.findDifference() { return difference }
-    world.checkPromises()
+    world.checkNoLostWrites()
     isTerminating = true
-    return findObstacle()
+    return findBlocker()
   }
 }

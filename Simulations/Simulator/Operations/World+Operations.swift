@@ -8,19 +8,19 @@ internal import Primitives
 internal import Records
 internal import SwarmState
 
-/// What operators do to nodes, and what a node does by itself in a cluster whose members change.
+/// Operator actions on nodes, and node behavior under membership changes.
 extension World {
-  /// Starts a write and plans the next one: of any kind where an operator drives the run, and else
-  /// of memories.
+  /// Starts a write and schedules the next: of any kind in an operator-driven run, otherwise of a
+  /// memory.
   func writeAnyKind() {
     guard !isHealing else { return }
-    let pause = operationsRandom.next(in: 0...2_000_000 / scenario.memoriesPerSecond)
-    queue.add(.writeAnyKind, at: now + .microseconds(pause))
-    let kinds = scenario.isOperated ? WriteKind.all : WriteKind.ofMemories
+    let delay = operationsRandom.next(in: 0...2_000_000 / scenario.memoriesPerSecond)
+    queue.add(.writeAnyKind, at: now + .microseconds(delay))
+    let kinds = scenario.isOperated ? WriteKind.all : WriteKind.memoryKinds
     if !isIdle { startWrite(kinds[operationsRandom.next(below: kinds.count)]) }
   }
 
-  /// Starts a write at any running member and any level.
+  /// Starts a write on a random running member at a random level.
   func startWrite(_ kind: WriteKind) {
     let running = nodes.filter(\.isAlive)
     let levels = kind.levels.filter { $0 != .final || scenario.epochLength != nil }
@@ -32,16 +32,16 @@ extension World {
 
   // MARK: Membership
 
-  /// The operation that tells all members of a node.
+  /// Returns the operation that announces a node to all members.
   func announcement(of index: Int) -> SwarmOperation {
     .announce(
       MemberAnnouncement(
-        node: nodes[index].id, role: index < founders.count ? .voter : .learner,
+        node: nodes[index].id, role: index < initialMembers.count ? .voter : .learner,
         transportAddress: "192.0.2.\(index + 1):4001",
         apiAddress: "http://192.0.2.\(index + 1):8001"))
   }
 
-  /// Has a node that starts announce itself unless its tables show it, as `NodeHost` does.
+  /// Announces a starting node unless its tables already list it, as `NodeHost` does.
   func announceSelf(_ index: Int) {
     let id = nodes[index].id
     guard scenario.isOperated, nodes[index].withSwarm({ $0.tables.isAnnounced(id) }) == false else {
@@ -54,17 +54,17 @@ extension World {
   func admits(_ other: Int, at index: Int) -> Bool {
     if let placement { return placement.view(at: index)?.host(nodes[other].id) != nil }
     guard scenario.isOperated else { return true }
-    if options.mutant == .refuseJoiners, other >= founders.count { return false }
+    if options.mutant == .refuseJoiners, other >= initialMembers.count { return false }
     let id = nodes[other].id
-    let isKnown = other < founders.count || nodes[index].knownPeers.contains(other)
+    let isKnown = other < initialMembers.count || nodes[index].knownPeers.contains(other)
     return nodes[index].withMachine { machine in
       !machine.control.isBanned(id)
         && (isKnown || machine.swarms[0].tables.isAnnounced(id))
     } == true
   }
 
-  /// Has a node record the members that it knows, as `KnownPeers` does.
-  func notePeers(of index: Int) {
+  /// Records the members that a node knows, as `KnownPeers` does.
+  func recordPeers(of index: Int) {
     let node = nodes[index]
     node.knownPeers = nodes.indices.filter { other in
       let id = nodes[other].id
@@ -73,9 +73,9 @@ extension World {
     }
   }
 
-  /// Why `node health` does not say a bare `ready`; `nil` when it does. Memories that only the
-  /// nodes in `lost` can have are not waited for: they count until those nodes are removed.
-  func obstacleToReadiness(of index: Int, lost: [NodeID]) -> String? {
+  /// Returns the reason that `node health` would not report a plain `ready`, or `nil`. Ignores
+  /// memories that only the `lost` nodes can have, which count as missing until those are removed.
+  func readinessBlocker(of index: Int, lost: [NodeID]) -> String? {
     guard let memories = nodes[index].memories else { return "the node is not running" }
     if options.mutant == .readyAtOnce { return nil }
     if nodes[index].withSwarm({ $0.finality?.engine.isRecovering }) == true {
@@ -83,29 +83,29 @@ extension World {
     }
     if let lag = memories.lag { return "it has not caught up: \(lag)" }
     let status = memories.core.status
-    let isExcused = status.isChecked && !lost.isEmpty && status.absent.allSatisfy(lost.contains)
-    return status.isReady || isExcused ? nil : "\(status)"
+    let isExempt = status.isChecked && !lost.isEmpty && status.absent.allSatisfy(lost.contains)
+    return status.isReady || isExempt ? nil : "\(status)"
   }
 
   // MARK: Disks
 
-  /// Empties the data directory of a node that does not run; its key and the marks beside it stay.
+  /// Empties a stopped node's data directory, keeping its key and marker files.
   func loseData(of index: Int) {
     let node = nodes[index]
     precondition(!node.isAlive, "the data of node \(index + 1) is deleted while it runs")
     probes[.nodeWiped] += 1
     ledger.lostDisks.append((node.id, node.disk, now))
-    ledger.promises.removeAll { $0.level == .local && $0.operation.bundle.lane == node.lane }
+    ledger.acknowledged.removeAll { $0.level == .local && $0.operation.bundle.lane == node.lane }
     operations.loseDisk(of: index)
     node.disk = SimulatedDisk()
     node.memoryStore = VolatileReplicaStore()
     node.rescued = []
-    node.chain?.lose()
+    node.chain?.wipe()
     loseControlDisk(of: index)
     renewLane(of: index)
   }
 
-  /// Takes a node out of the run for good.
+  /// Removes a node from the run permanently.
   func loseHost(of index: Int) {
     guard nodes[index].isPresent else { return }
     crashNode(index)
@@ -114,20 +114,20 @@ extension World {
     nodes[index].isHostDown = true
   }
 
-  /// Gives a node without data the newest snapshot of a member in its reach; false when none has
-  /// one.
+  /// Installs the newest snapshot of a reachable member on an empty node. Returns false if there is
+  /// none.
   func installSnapshot(at index: Int) -> Bool {
     let peers = nodes.filter {
       $0.index != index && $0.pausedUntil <= now && network.isOpen(PairIndex(index, $0.index))
         && admits(index, at: $0.index)
-        && ($0.index < founders.count || nodes[index].knownPeers.contains($0.index))
+        && ($0.index < initialMembers.count || nodes[index].knownPeers.contains($0.index))
     }
     guard let (source, snapshot) = newestSnapshot(among: peers) else { return false }
-    note { "node \(index + 1) takes the snapshot of height \(snapshot.ledger.height)" }
+    addToTrace { "node \(index + 1) takes the snapshot of height \(snapshot.ledger.height)" }
     probes[.joinedBySnapshot] += 1
     install(snapshot, of: source, at: index)
-    nodes[index].chain?.keepSnapshot()
-    nodes[index].chain?.forgetPast()
+    nodes[index].chain?.saveSnapshot()
+    nodes[index].chain?.dropHistory()
     return true
   }
 }

@@ -5,8 +5,8 @@ internal import NodeCore
 internal import Primitives
 internal import Records
 
-/// What a backup holds: all that is final at one node, its control state, and the texts and keys of
-/// all spaces.
+/// The contents of a backup: one node's final state and control plane state, and the contents and
+/// keys of all spaces.
 struct SimulatedBackup {
   let chain: SimulatedChain
   let control: [UInt8]
@@ -36,37 +36,36 @@ extension World {
   }
 
   /// Loses all hosts at once.
-  func finishAbruptly() {
+  func crashCluster() {
     checkLogMatching()
     for index in nodes.indices { crashNode(index) }
     checkHistory()
   }
 
-  /// Makes a cluster with new keys whose founders begin with a backup of another one. Time, trace
-  /// and counts go on.
+  /// Creates a cluster with new keys from another's backup. Time, trace and counters carry over.
   convenience init(_ scenario: Scenario, restoring backup: SimulatedBackup, after old: World) {
     self.init(scenario, seed: old.operationsRandom.next(), options: old.options)
     (now, audit, probes, trace) = (old.now, old.audit, old.probes, old.trace)
     (eventCount, isIdle, operations) = (old.eventCount, old.isIdle, old.operations)
-    (ledger.writes, control.figures) = (old.ledger.writes, old.control.figures)
-    // The history of this cluster's clients begins with keys that are absent.
+    (ledger.writes, control.statistics) = (old.ledger.writes, old.control.statistics)
+    // Use fresh keys, because the linearizability check assumes that keys are initially absent.
     commands.prefix = "key-\(now.nanoseconds)-"
     probes[.clusterRestored] += 1
     do {
-      try found(with: backup)
+      try bootstrap(with: backup)
     } catch {
       report(.recoveryIsExact, nil, "the backup cannot be restored: \(error)")
     }
   }
 
-  private func found(with backup: SimulatedBackup) throws {
+  private func bootstrap(with backup: SimulatedBackup) throws {
     let first = try SimulatedChain(chain: chain, founders: foundingValidators, after: backup.chain)
     let disk = try SimulatedDisk(joiningAt: first, backup.lanes)
     let step = try ControlSuccession.step(
-      for: founders.map(\.id), after: backup.control, webhookCursor: SwarmPosition().description)
+      for: initialMembers.map(\.id), after: backup.control, webhookCursor: SwarmPosition().description)
     origin = first.cut
     control.base = step.installedSnapshot?.metadata.index ?? 0
-    for node in founders {
+    for node in initialMembers {
       node.chain = first
       node.disk = disk
       node.memoryStore = backup.memories

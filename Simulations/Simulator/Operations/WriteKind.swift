@@ -12,21 +12,21 @@ internal import SwarmState
 /// A kind of write that must succeed on every member after every episode of an `OperationsPlan`.
 ///
 /// A feature adds its writes to `all`. Each one is then made under load and after every episode, at
-/// every node and level, and what it says is readable is checked until the run ends.
+/// every node and level, and its readability is checked until the run ends.
 struct WriteKind: Sendable {
   let name: String
   /// The levels at which it can be written; `nil` is `ordered`.
   var levels: [WriteLevel?] = [.local, .quorum, .final]
-  /// How long a node may take for one request.
+  /// The timeout of each request.
   var timeout = TimeSpan.seconds(20)
   /// The protocol version from which a node accepts it.
-  var rules: UInt16 = 0
+  var minimumVersion: UInt16 = 0
   /// Makes the requests, and ends with `acknowledge` when all have succeeded.
   let write: @Sendable (CheckedWrite) -> Void
 
   static let all =
     [agent, question, closedQuestion, hiddenAnswer, records, key, lock, webhook, setting]
-    + [replacedKey, ownedKey, consultation, exporter, readOnlyAgent] + ofMemories
+    + [replacedKey, ownedKey, consultation, exporter, readOnlyAgent] + memoryKinds
 
   /// The agent on whose behalf most kinds write.
   static let writer = AgentID(high: 0x09e5, low: 0)
@@ -34,7 +34,7 @@ struct WriteKind: Sendable {
     ("registers", .lastWriter), ("counters", .counter), ("sets", .set),
   ]
 
-  /// What the kinds rely on; it is written once, before them.
+  /// The operations that all kinds depend on, written once beforehand.
   static var prerequisites: [SwarmOperation] {
     [registration(of: writer)]
       + collections.map {
@@ -48,7 +48,7 @@ struct WriteKind: Sendable {
 extension WriteKind {
   private static let agent = WriteKind(name: "agent") { write in
     let agent: AgentID = write.identifier()
-    // In the past: a moment far ahead of the operation's stamp would be cut back.
+    // Use a past time: one far ahead of the operation's stamp would be clamped.
     let end = SessionRevocation(agent: agent, beforeMilliseconds: write.milliseconds - 60_000)
     write.submit([registration(of: agent), .revokeSessions(end)]) {
       write.acknowledge(inTables: {
@@ -58,7 +58,7 @@ extension WriteKind {
   }
 
   private static let readOnlyAgent = WriteKind(
-    name: "read-only agent", rules: Capabilities.readOnlyVersion
+    name: "read-only agent", minimumVersion: Capabilities.readOnlyVersion
   ) { write in
     let agent: AgentID = write.identifier()
     write.submit([registration(of: agent, .readOnly)]) {
@@ -66,7 +66,7 @@ extension WriteKind {
     }
   }
 
-  private static let replacedKey = WriteKind(name: "replaced key", rules: KeyReplacement.protocolVersion) {
+  private static let replacedKey = WriteKind(name: "replaced key", minimumVersion: KeyReplacement.protocolVersion) {
     write in
     let agent: AgentID = write.identifier()
     let (old, new) = (Digest(words: 0x73, 0, 0, agent.low), Digest(words: 0x77, 0, 0, agent.low))
@@ -90,7 +90,7 @@ extension WriteKind {
   }
 
   private static let closedQuestion = WriteKind(
-    name: "closed question", rules: QuestionPolicy.protocolVersion
+    name: "closed question", minimumVersion: QuestionPolicy.protocolVersion
   ) {
     write in
     let question: QuestionID = write.identifier()
@@ -113,7 +113,7 @@ extension WriteKind {
   private static let hiddenAnswer = WriteKind(name: "hidden answer") { write in
     let question: QuestionID = write.identifier()
     var terms = QuestionTerms(
-      form, policy: write.rules < QuestionPolicy.protocolVersion ? nil : QuestionPolicy())
+      form, policy: write.protocolVersion < QuestionPolicy.protocolVersion ? nil : QuestionPolicy())
     terms.mode = .bft
     let hidden = AnswerReveal(answer(to: question), salt: write.identifier())
     write.submit([ask(write, terms)]) {
@@ -124,7 +124,7 @@ extension WriteKind {
   }
 
   private static let consultation = WriteKind(
-    name: "consultation", levels: [.final], rules: PanelOperation.protocolVersion
+    name: "consultation", levels: [.final], minimumVersion: PanelOperation.protocolVersion
   ) { write in
     var (panel, request, truth) = (
       PanelDefinition(), ConsultationRequest(), ConsultationResolution()
@@ -146,7 +146,7 @@ extension WriteKind {
   }
 
   private static let exporter = WriteKind(
-    name: "exporter", levels: [.final], rules: RetentionOperation.protocolVersion
+    name: "exporter", levels: [.final], minimumVersion: RetentionOperation.protocolVersion
   ) { write in
     let chain = write.world.chain
     write.submit([.retention(.report(exporter: "writes", height: 1, milliseconds: 0))]) {
@@ -169,7 +169,7 @@ extension WriteKind {
     let request = RequestRecord(
       agent: writer, request: write.identifier(), fingerprint: write.identifier(),
       operationCount: UInt32(changes.count), result: "")
-    let isRecorded = write.rules >= RequestRecord.protocolVersion
+    let isRecorded = write.protocolVersion >= RequestRecord.protocolVersion
     write.submit(changes + (isRecorded ? [.request(request)] : [])) {
       write.acknowledge { node in
         let name = ColumnValue.bytes(request.request.bytes)
@@ -194,8 +194,8 @@ extension WriteKind {
         tokenDigest: Digest(words: 0x73, 0, 0, agent.low)))
   }
 
-  /// A question that stays open for longer than any run lasts: no deadline asks for a block while
-  /// the cluster is to be idle.
+  /// Returns a question that stays open longer than any run, so that its deadline triggers no block
+  /// while the cluster should be idle.
   private static func ask(_ write: CheckedWrite, _ terms: QuestionTerms) -> SwarmOperation {
     .ask(
       QuestionPosting(
@@ -217,9 +217,9 @@ extension WriteKind {
 extension WriteKind {
   private static let key = WriteKind(name: "key", levels: [nil]) { write in
     let (kept, deleted) = (controlName("kept", write), controlName("deleted", write))
-    write.order(.put(key: deleted, value: [1])) { _ in
-      write.order(.delete(key: deleted)) { _ in
-        write.order(.put(key: kept, value: [2], condition: .mustBeAbsent)) { _ in
+    write.command(.put(key: deleted, value: [1])) { _ in
+      write.command(.delete(key: deleted)) { _ in
+        write.command(.put(key: kept, value: [2], condition: .mustBeAbsent)) { _ in
           write.acknowledge(.get(key: deleted)) { $0 == .entry(nil) }
           write.acknowledge(.get(key: kept)) {
             if case .entry(let entry) = $0 { entry?.value == [2] } else { false }
@@ -231,10 +231,10 @@ extension WriteKind {
 
   private static let lock = WriteKind(name: "lock", levels: [nil]) { write in
     let name = controlName("lock", write)
-    write.order(.grantLease(ttlMilliseconds: 2_000)) { outcome in
+    write.command(.grantLease(ttlMilliseconds: 2_000)) { outcome in
       guard case .leaseGranted(let lease, _) = outcome else { return write.fail("\(outcome)") }
-      write.order(.acquireLock(name: name, lease: lease, wait: false)) { _ in
-        write.order(.revokeLease(lease)) { _ in
+      write.command(.acquireLock(name: name, lease: lease, wait: false)) { _ in
+        write.command(.revokeLease(lease)) { _ in
           write.acknowledge(.lock(name: name)) { $0 == .lock(nil) }
         }
       }
@@ -245,18 +245,18 @@ extension WriteKind {
     let terms = WebhookSpec(
       id: write.identifier(), owner: write.identifier(), url: "https://receiver.example/",
       topics: ["questions"], types: [], secret: Digest(words: 0x74, 0, 0, write.number))
-    write.order(.setWebhook(terms, after: SwarmPosition().description)) { _ in
+    write.command(.setWebhook(terms, after: SwarmPosition().description)) { _ in
       write.acknowledge(.webhook(terms.id)) { $0 != .webhook(nil) }
     }
   }
 
   private static let ownedKey = WriteKind(
-    name: "owned key and suspension", levels: [nil], rules: ControlOperation.accessVersion
+    name: "owned key and suspension", levels: [nil], minimumVersion: ControlOperation.accessVersion
   ) { write in
     let agent: AgentID = write.identifier()
     guard let key = ControlName("owned/\(write.number)") else { return }
-    write.order(.asAgent(agent, .put(key: key, value: [1]))) { _ in
-      write.order(.setSuspension(agent, isSuspended: true)) { _ in
+    write.command(.asAgent(agent, .put(key: key, value: [1]))) { _ in
+      write.command(.setSuspension(agent, isSuspended: true)) { _ in
         write.acknowledge { node in
           node.withMachine { machine in
             let state = machine.control.state
@@ -270,12 +270,12 @@ extension WriteKind {
     }
   }
 
-  /// Each write replaces the one before, so only the first recipient is the same ever after.
+  /// Each write replaces the previous one, so only the first recipient is stable.
   private static let setting = WriteKind(
-    name: "backup recipients", levels: [nil], rules: ControlOperation.setBackupRecipients([]).requiredVersion
+    name: "backup recipients", levels: [nil], minimumVersion: ControlOperation.setBackupRecipients([]).requiredVersion
   ) { write in
     let keys = [Digest(words: 0x76, 0, 0, 0), Digest(words: 0x76, 0, 0, write.number)]
-    write.order(.setBackupRecipients(keys)) { _ in
+    write.command(.setBackupRecipients(keys)) { _ in
       write.acknowledge(.settings) {
         if case .settings(let found) = $0 { found.backupRecipients.first == keys[0] } else { false }
       }

@@ -6,25 +6,25 @@ internal import ExecutionCore
 internal import AnswerCore
 internal import NodeCore
 
-/// Retention: the duties of `RetentionDuties`, and a load of short questions whose answers and
-/// truths also come twice, late, from cut-off nodes and after the tombstone.
+/// The counterpart of `RetentionDriver`, and a workload of short questions whose answers and ground
+/// truths also arrive twice, late, from partitioned nodes and after the tombstone.
 extension World {
   private static let agentCount: UInt64 = 4
 
-  func tendRetention(_ round: UInt64) {
+  func runRetention(_ round: UInt64) {
     guard let seconds = scenario.retentionSeconds else { return }
-    queue.add(.tendRetention(round + 1), at: now + .milliseconds(100))
+    queue.add(.tickRetention(round + 1), at: now + .milliseconds(100))
     for node in nodes where node.isAlive {
       guard let chain = node.chain, let time = time(at: node.index) else { continue }
       if let height = expiryLag(of: node), node.withSwarm({ $0.isExpiring }) == false {
-        do { give(.expired(try chain.expiry(from: height)), to: node.index) } catch {
+        do { enqueue(.expired(try chain.expiry(from: height)), to: node.index) } catch {
           report(.coreInvariants, node.index, "a tombstone is invalid: \(error)")
         }
         probes[.questionsExpired] += 1
       }
       var operations = now < .origin + scenario.duration ? load(round, at: node, time) : []
       if Int(round) % nodes.count == node.index {
-        // Also those that are too young, as a Byzantine node might propose them.
+        // Include questions that are too recent, as a Byzantine node might.
         let settled = removable(in: chain).prefix(RetentionOperation.questionsMax)
         if chain.ledger.summary.retention.votes[node.id] == nil {
           operations.append(.retention(.vote(seconds: seconds)))
@@ -68,7 +68,7 @@ extension World {
     case 2: return [.close(QuestionClosing(question: question, closer: nil)), .request(request)]
     // open set: the other draws.
     default:
-      var answer = QuestionBook.answer(question, in: form, value, by: 0, stakeMillionths: round % 3)
+      var answer = QuestionTracker.answer(question, in: form, value, by: 0, stakeMillionths: round % 3)
       answer.agent = agent
       return [.answer(answer)]
     }
@@ -92,7 +92,7 @@ extension World {
     }
   }
 
-  /// A settled question that is still there, or a row that outlives its question.
+  /// Finds a settled question that has not expired, or a row that outlives its question.
   func findRetentionDifference() -> (node: Int?, text: String)? {
     guard scenario.retentionSeconds != nil else { return nil }
     for node in members {

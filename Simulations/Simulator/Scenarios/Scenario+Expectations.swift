@@ -10,12 +10,12 @@ struct GapBound: Sendable {
 }
 
 extension Scenario {
-  /// Judges the expectations that concern the workload, for the simulator and for drills. One that
-  /// nothing has exercised is not met.
+  /// Evaluates the workload expectations, for the simulator and for drills. One that was never
+  /// exercised is not met.
   package func expectations(
     of attempts: [WriteAttempt], _ report: WorkloadReport, during run: ClosedRange<UInt64>
   ) -> [ControlVerdict.Expectation] {
-    var found = gapBounds.map { judge($0, attempts, during: run) }
+    var found = gapBounds.map { evaluate($0, attempts, during: run) }
     if clients.count > 0, clients.finalMillionths > 0 {
       let count = attempts.count { $0.tier == .final && $0.outcome == .acknowledged }
       found.append(
@@ -40,7 +40,7 @@ extension Scenario {
     ]
   }
 
-  private func judge(_ bound: GapBound, _ attempts: [WriteAttempt], during run: ClosedRange<UInt64>)
+  private func evaluate(_ bound: GapBound, _ attempts: [WriteAttempt], during run: ClosedRange<UInt64>)
     -> ControlVerdict.Expectation
   {
     let text =
@@ -48,13 +48,13 @@ extension Scenario {
       + (bound.isPerNode ? " on every node" : "")
     var worst = (pause: UInt64(0), index: "")
     for node in bound.isPerNode ? (0..<nodeCount).map(Optional.some) : [nil] {
-      let own = attempts.filter { node == nil || $0.node == node }
-      let gaps = WriteGaps(of: bound.tier, in: own, from: run.lowerBound, to: run.upperBound)
-      let place = node.map { " on node \($0 + 1)" } ?? ""
+      let matching = attempts.filter { node == nil || $0.node == node }
+      let gaps = WriteGaps(of: bound.tier, in: matching, from: run.lowerBound, to: run.upperBound)
+      let location = node.map { " on node \($0 + 1)" } ?? ""
       guard gaps.acknowledged > 0 else {
-        return .init(text, found: "never exercised: none was acknowledged" + place, isMet: false)
+        return .init(text, found: "never exercised: none was acknowledged" + location, isMet: false)
       }
-      if gaps.pauseMax > worst.pause { worst = (gaps.pauseMax, place) }
+      if gaps.pauseMax > worst.pause { worst = (gaps.pauseMax, location) }
     }
     return .init(
       text, found: Self.text(worst.pause) + worst.index,

@@ -2,41 +2,42 @@ internal import AnswerCore
 internal import Operations
 internal import Records
 
-/// The protocol version and finality of a scenario, which a file may leave to its workload.
+/// A scenario's protocol version and finality, inferred from the workload unless the file sets
+/// them.
 extension Scenario {
   /// The epoch length and the number of validators of `cluster up`.
   private static let standard: (epochLength: UInt64, validators: Int) = (10_000, 10)
 
-  /// A warning for a file that simulates an older product without being about upgrades.
+  /// A warning for a file that simulates an older version without testing upgrades.
   package var versionNotice: String? {
-    guard outdated.isEmpty, rules < ProtocolVersion.latest || epochLength == nil else { return nil }
+    guard outdated.isEmpty, protocolVersion < ProtocolVersion.latest || epochLength == nil else { return nil }
     let finality = epochLength == nil ? " without finality" : ""
-    return "\(name) starts at protocol version \(rules)\(finality); "
+    return "\(name) starts at protocol version \(protocolVersion)\(finality); "
       + "'protocol current' selects version \(ProtocolVersion.latest) with finality"
   }
 
   mutating func resolveVersion() throws(ScenarioError) {
-    guard !["protocol", "rules"].allSatisfy(stated.contains) else {
+    guard !["protocol", "rules"].allSatisfy(statements.contains) else {
       throw ScenarioError(0, "'protocol current' and 'rules' exclude each other")
     }
     let features: [(name: String, rules: UInt16, isUsed: Bool)] = [
-      ("protocol current", ProtocolVersion.latest, stated.contains("protocol")),
+      ("protocol current", ProtocolVersion.latest, statements.contains("protocol")),
       ("hidden", AnswerFormat.protocolVersion, questions?.answers == .hidden),
       ("memories", MemoryOperation.protocolVersion, memoriesPerSecond > 0),
       ("retention", RetentionOperation.protocolVersion, retentionSeconds != nil),
     ]
-    for feature in features where feature.isUsed && rules < feature.rules {
-      guard !stated.contains("rules") else {
+    for feature in features where feature.isUsed && protocolVersion < feature.rules {
+      guard !statements.contains("rules") else {
         throw ScenarioError(0, "'\(feature.name)' requires 'rules \(feature.rules)' or later")
       }
-      rules = ProtocolVersion.latest
+      protocolVersion = ProtocolVersion.latest
     }
     let implying = ["protocol", "finality", "questions", "history", "retention"]
     let isImplied =
       epochLength == nil
-      && (clients.finalMillionths > 0 || implying.contains(where: stated.contains))
+      && (clients.finalMillionths > 0 || implying.contains(where: statements.contains))
     if isImplied { epochLength = Self.standard.epochLength }
-    if isImplied || stated.contains("protocol") || nodeCount > ValidatorSet.countMax {
+    if isImplied || statements.contains("protocol") || nodeCount > ValidatorSet.countMax {
       validatorsMax = Self.standard.validators
     }
   }

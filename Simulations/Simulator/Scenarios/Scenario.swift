@@ -1,199 +1,188 @@
 package import Primitives
 internal import Records
 
-/// What a simulation is to do: a cluster, its surroundings, its clients and the faults it meets.
+/// The specification of a simulation: a cluster, its environment, its clients and its faults.
 ///
 /// Nodes are counted from 0 here and from 1 in the text form; see `docs/simulation.md`.
 package struct Scenario: Sendable {
-  /// Messages between two nodes.
+  /// Network conditions.
   package struct Network: Sendable {
-    /// The shortest and longest time that a message takes.
+    /// The range of message latency.
     package var delay = TimeRange(.milliseconds(1), .milliseconds(10))
-    /// How long a message takes at least between two nodes that the scenario names, the smaller
-    /// first; up to a tenth more. Between others it takes `delay`.
+    /// The minimum latency between specific pairs of nodes, lower index first, with up to 10%
+    /// jitter. Other pairs use `delay`.
     package var distances: [(low: Int, high: Int, delay: TimeSpan)] = []
-    /// How many messages of a million are lost.
+    /// The message loss rate.
     package var lossMillionths: UInt64 = 0
-    /// How many messages of a million arrive twice.
+    /// The message duplication rate.
     package var duplicateMillionths: UInt64 = 0
-    /// How many datagrams of a million are lost, when that is more.
+    /// The datagram loss rate, if higher than the message loss rate.
     package var datagramLossMillionths: UInt64 = 0
-    /// Whether the scenario says what the network is like; drills leave theirs alone otherwise.
-    package var isStated = false
+    /// Whether the scenario specifies network conditions. If not, drills leave their network
+    /// unchanged.
+    package var isExplicit = false
 
-    /// A network with nothing but defaults.
     package init() {}
   }
 
-  /// Programs that write.
+  /// The clients that write to lanes.
   package struct Clients: Sendable {
-    /// How many there are.
     package var count = 4
-    /// Writes per second of all of them together.
+    /// The total rate of all clients.
     package var writesPerSecond: UInt64 = 40
-    /// How many writes of a million ask for a quorum.
+    /// The share of non-`final` writes at `quorum`.
     package var quorumMillionths: UInt64 = 500_000
-    /// How many writes of a million ask for `final`.
+    /// The share of writes at `final`.
     package var finalMillionths: UInt64 = 0
-    /// Whether every client waits for its write as long as it takes.
-    package var isPatient = false
+    /// Whether all clients use a long timeout, and none gives up early.
+    package var usesLongTimeout = false
   }
 
-  /// How questions are answered that end soon.
-  package enum AnswerManner: Sendable {
-    /// All alike.
-    case alike
-    /// Some differently, some in the last moment.
+  /// The way in which agents answer short-deadline questions.
+  package enum AnswerPattern: Sendable {
+    /// All answers agree.
+    case unanimous
+    /// Some answers dissent, and some arrive just before the deadline.
     case disputed
-    /// All alike, and nobody sees how before the question ends.
+    /// All answers agree, and are hidden until the question ends (commit-reveal).
     case hidden
   }
 
-  /// Programs that use the control state.
+  /// The control plane clients.
   package struct Commands: Sendable {
-    /// How many there are.
     package var count = 0
-    /// Operations per second of all of them together.
+    /// The total operation rate of all clients.
     package var perSecond: UInt64 = 50
-    /// On how many keys.
+    /// The number of keys.
     package var keys = 5
-    /// How many other programs take locks, with leases.
+    /// The number of additional clients that acquire locks with leases.
     package var lockers = 0
-    /// How many other programs watch the keys.
+    /// The number of additional clients that watch the keys.
     package var watchers = 0
   }
 
-  /// Faults whose time and place the seed chooses.
+  /// The counts of faults whose times and targets the seed chooses.
   package struct Chaos: Equatable, Sendable {
-    /// Nodes that crash and come back.
+    /// Crashes followed by a restart.
     package var crashes = 0
     /// Partitions that heal.
     package var partitions = 0
     /// One-way cuts that heal.
     package var cuts = 0
-    /// Nodes that stop for a while.
+    /// Temporary process pauses.
     package var pauses = 0
-    /// Disks that are slow for a while.
+    /// Temporary disk slowdowns.
     package var slowDisks = 0
-    /// Crashes of whoever leads.
     package var leaderCrashes = 0
-    /// Isolations of whoever leads, that heal.
+    /// Temporary isolations of the leader.
     package var leaderIsolations = 0
-    /// Pauses of whoever leads.
     package var leaderPauses = 0
-    /// Orders to hand over.
+    /// Leadership transfers.
     package var transfers = 0
-    /// Nodes that lose everything and come back.
+    /// Disk wipes followed by a restart.
     package var wipes = 0
-    /// Control logs that are found damaged after a crash.
-    package var damages = 0
-    /// Syncs of control logs that fail.
+    /// Raft log corruptions, detected after a crash.
+    package var corruptions = 0
+    /// Failed Raft log syncs.
     package var syncFailures = 0
-    /// Voters that learn for a while.
-    package var roles = 0
+    /// Temporary demotions of a voter to learner.
+    package var roleChanges = 0
 
     package init() {}
   }
 
-  /// A fault at a time.
+  /// A scheduled fault.
   package struct Step: Sendable {
-    /// When, since the start.
+    /// The time since the start of the run.
     package var at: Instant
-    /// What.
     package var fault: Fault
-    /// In which of the swarms, when it is not `main` or everything; `main` is 0.
+    /// The target swarm; 0 for `main` or whole nodes.
     package var swarm = 0
   }
 
-  /// What the scenario is called.
   package var name: String
-  /// How many nodes there are, 1 to `nodesMax`.
+  /// The number of nodes, 1 to `nodesMax`.
   package var nodeCount = 5
-  /// How many of them found the cluster, when the others join later.
+  /// The number of initial members, if the others join later.
   var founderCount: Int?
   /// Whether an operator drives the run. Nodes then announce themselves, and connect only with
   /// members that they know of.
   var isOperated = false
   /// Whether nodes make snapshots of the final state although they keep all history.
   var makesSnapshots = false
-  /// How many swarms the nodes host, each with clients of its own.
+  /// The number of swarms that the nodes host, each with its own clients.
   package var swarmCount = 1
   /// The number of hosts of the second swarm, if it moves between nodes.
   package var movingHosts: Int?
-  /// How long clients write and faults happen.
+  /// The duration of the fault phase, in which clients write.
   package var duration = TimeSpan.seconds(10)
-  /// The network.
   package var network = Network()
-  /// How long a group commit takes.
+  /// The latency of a group commit.
   package var diskLatency = TimeRange(.milliseconds(1), .milliseconds(5))
-  /// Of how many of a million group commits of control logs the process dies around the end.
+  /// The share of Raft group commits around whose end the process crashes.
   package var crashPointMillionths: UInt64 = 0
-  /// How far a node's wall clock may be off at the start, either way.
+  /// The maximum initial wall clock offset, in either direction.
   package var clockSkew = TimeSpan.zero
-  /// How much faster or slower a node's wall clock may run, in millionths.
+  /// The maximum wall clock drift, in either direction.
   package var clockDriftMillionths: UInt64 = 0
-  /// The heights of an epoch of blocks; `nil` for a swarm without finality.
+  /// Blocks per epoch; `nil` for a swarm without finality.
   package var epochLength: UInt64?
   /// The number of founders that validate, counting from the first.
   var validatorsMax = Int.max
-  /// The statements that the file has of those whose defaults look the same.
-  package var stated: [String] = []
-  /// The rules with which the cluster begins.
-  package var rules = ProtocolVersion.initial
-  /// Nodes whose program knows no rules beyond those, until it is upgraded.
+  /// The file's statements, to distinguish explicit values from defaults.
+  package var statements: [String] = []
+  /// The cluster's initial protocol version.
+  package var protocolVersion = ProtocolVersion.initial
+  /// Nodes whose binary supports only the initial version until it is upgraded.
   package var outdated: [Int] = []
-  /// For how long history is kept, and for how much longer what a node has not got; `nil` for ever.
+  /// The history retention, and the extra retention for bundles that some node lacks; `nil`
+  /// disables pruning.
   package var pruning: (keep: TimeSpan, absence: TimeSpan)?
-  /// The period after which settled questions are removed; it brings a load of its own.
+  /// The age at which settled questions expire. Setting it adds a retention workload.
   package var retentionSeconds: UInt64?
   /// Whether every node spreads its bundles through relays.
   package var usesRelays = false
   /// The clients that write to lanes.
   package var clients = Clients()
-  /// How often a question is asked that ends soon, when it does, and how it is answered; `nil` for
-  /// never.
-  package var questions: (period: TimeSpan, deadline: TimeSpan, answers: AnswerManner)?
-  /// Whether clients also ask questions that are soon over, and answer, resolve and register late.
+  /// The interval, deadline and answer pattern of short-deadline questions; `nil` for none.
+  package var questions: (period: TimeSpan, deadline: TimeSpan, answers: AnswerPattern)?
+  /// Whether clients also ask short-deadline questions, and answer, resolve and register late.
   package var hasLateOperations = false
-  /// How many memories are written, forgotten or erased in a second; with none, nodes do not
-  /// replicate memories.
+  /// The rate of memory writes, deletions and erasures; 0 disables memory replication.
   package var memoriesPerSecond: UInt64 = 0
-  /// How many clients follow events, and change nodes now and then.
-  package var followers = 0
-  /// The clients of the control state.
+  /// The number of event subscribers, which occasionally switch nodes.
+  package var subscribers = 0
+  /// The control plane clients.
   package var commands = Commands()
-  /// How long no command may be confirmed; `nil` when that is left open.
+  /// The longest allowed time without an acknowledged command; `nil` for no bound.
   package var orderedGap: TimeSpan?
   /// Other bounds on the time between acknowledged writes.
   var gapBounds: [GapBound] = []
-  /// The longest time from a deadline to its settlement; `nil` when that is left open.
+  /// The longest allowed time from a deadline to its settlement; `nil` for no bound.
   var settleBound: TimeSpan?
-  /// How many terms may have a leader in the first phase; `nil` when that is left open.
+  /// The limit on terms with a leader in the fault phase; `nil` for no bound.
   package var leadersMax: Int?
-  /// Within what time all nodes must know of a crash; `nil` when that is left open.
+  /// The time within which all nodes must detect a crash; `nil` for no bound.
   package var detection: TimeSpan?
-  /// Whether nobody alive may be taken for down.
+  /// Whether marking a live node as down is a violation.
   package var forbidsFalseDown = false
   /// The faults, in order of time.
   package var steps: [Step] = []
-  /// Faults that the seed places.
+  /// Random faults.
   package var chaos = Chaos()
-  /// How long after the last fault is over every node must hold the same.
+  /// The time after the fault phase within which all nodes must converge.
   package var convergence = TimeSpan.seconds(10)
 
-  /// The largest number of nodes.
   package static let nodesMax = 256
-  /// The largest number of swarms.
   package static let swarmsMax = 8
-  /// The longest duration.
   package static let durationMax = TimeSpan.seconds(3_600)
 
-  /// A scenario of that name with nothing but defaults.
   package init(name: String) {
     self.name = name
   }
 
-  /// What concerns a swarm besides `main`: the same clients, and the faults that are meant for it.
+  /// Returns the scenario of a swarm other than `main`: the same clients, and the faults that
+  /// target it.
   func part(ofSwarm number: Int) -> Scenario {
     var part = self
     part.steps = steps.filter { $0.swarm == number }
@@ -211,88 +200,86 @@ package struct Scenario: Sendable {
   }
 }
 
-/// From one length of time to another, both included.
+/// A closed range of durations.
 package struct TimeRange: Hashable, Sendable {
-  /// The shortest.
   package let shortest: TimeSpan
-  /// The longest.
   package let longest: TimeSpan
 
-  /// Joins the ends, in order.
+  /// Requires `shortest <= longest`.
   package init(_ shortest: TimeSpan, _ longest: TimeSpan) {
     precondition(shortest <= longest, "a range of time that ends before it starts")
     self.shortest = shortest
     self.longest = longest
   }
 
-  /// A length within the range, each equally likely.
+  /// Returns a uniformly random duration in the range.
   func pick(_ random: inout Xoshiro256) -> TimeSpan {
     TimeSpan(nanoseconds: random.next(in: shortest.nanoseconds...longest.nanoseconds))
   }
 }
 
-/// Something that goes wrong, or ends.
+/// A fault, a recovery or an operator action.
 package enum Fault: Hashable, Sendable {
   /// Nodes of different groups cannot reach each other; nodes in no group are not affected.
   case partition([[Int]])
-  /// A node can reach nobody and nobody can reach it.
+  /// A node is partitioned from all others.
   case isolate(Int)
-  /// The leader of the control log can reach nobody and nobody can reach it.
+  /// The Raft leader is partitioned from all others.
   case isolateLeader
-  /// A node that does not lead, of the seed's choosing, can reach nobody.
+  /// A random non-leader is partitioned from all others.
   case isolateFollower
-  /// The process of the leader of the control log is gone, and comes back after the time.
+  /// The Raft leader crashes, and restarts after the duration.
   case crashLeader(TimeSpan)
-  /// The leader's process stands still.
+  /// The leader's process is suspended.
   case pauseLeader(TimeSpan)
-  /// Everything of the leader but its key is gone; it comes back after the time, in another life.
+  /// The leader is wiped, and restarts after the duration as a new incarnation.
   case wipeLeader(TimeSpan)
-  /// Messages from the leader to everybody are lost, or those from everybody to it.
-  case cutLeader(isFromIt: Bool)
-  /// Messages from the leader to everybody are held back, or those from everybody to it.
-  case clogLeader(isFromIt: Bool, TimeSpan)
-  /// The node's data is gone with its process; it comes back after the time, in another life.
+  /// The leader's outbound or inbound messages are dropped.
+  case cutLeader(isOutbound: Bool)
+  /// The leader's outbound or inbound messages are held back.
+  case clogLeader(isOutbound: Bool, TimeSpan)
+  /// The node is wiped, and restarts after the duration as a new incarnation.
   case wipe(Int, TimeSpan)
-  /// A stored record of the control log is no longer what was written: the node's next start finds
-  /// it, and it comes back in another life.
-  case damage(Int)
-  /// A sync of the control log fails: the node stops, and comes back after the time.
+  /// A Raft log record is corrupted. The node detects it at its next start, and becomes a new
+  /// incarnation.
+  case corrupt(Int)
+  /// A Raft log sync fails. The node stops, and restarts after the duration.
   case failSync(Int, TimeSpan)
-  /// An operator says what a node is to be.
+  /// An operator sets a node's role.
   case setRole(Int, String)
   /// An operator removes a node.
   case remove(Int)
-  /// An operator has the leader hand over.
+  /// An operator transfers leadership.
   case transfer
-  /// Every node's operator consents to a change of the validators of blocks.
+  /// Every node's operator consents to a validator change.
   case changeValidators(added: [Int], removed: [Int])
-  /// The process is gone, and comes back after the time as one that joined by a snapshot: with the
-  /// final state and its last block, and no block before.
+  /// The node crashes, and restarts after the duration as if it had joined from a snapshot: with
+  /// the final state and only the last block.
   case rejoin(Int, TimeSpan)
-  /// Messages one way are lost.
+  /// Messages in one direction are dropped.
   case cut(from: Int, to: Int)
-  /// Messages one way are held back until the time is over.
+  /// Messages in one direction are held back for the duration.
   case clog(from: Int, to: Int, TimeSpan)
   /// Every partition, isolation and cut ends.
   case heal
-  /// The process and what its disk had not yet synced are gone.
+  /// The node crashes and loses its unsynced data.
   case crash(Int)
-  /// The same, and it comes back after the time.
+  /// The node crashes, and restarts after the duration.
   case crashFor(Int, TimeSpan)
-  /// The process ends, and comes back after the time with a program that knows all rules.
+  /// The node crashes, and restarts after the duration with the latest binary.
   case upgrade(Int, TimeSpan)
-  /// A crashed node comes back with its disk.
+  /// A crashed node restarts from its disk.
   case start(Int)
-  /// The process stands still, as after SIGSTOP.
+  /// The process is suspended, as by SIGSTOP.
   case pause(Int, TimeSpan)
-  /// Every group commit takes that much longer, until the second time is over.
+  /// Every group commit takes `latency` longer, for the duration.
   case slowDisk(Int, latency: TimeSpan, TimeSpan)
-  /// Every message takes that much longer, until the second time is over.
+  /// Every message takes `delay` longer, for the duration.
   case slowNetwork(delay: TimeSpan, TimeSpan)
   /// The wall clock jumps.
   case clockJump(Int, milliseconds: Int64)
-  /// The node's key signs two different bundles for one place and shows them to different peers.
+  /// The node signs two different bundles for one lane position and sends them to different peers.
   case equivocate(Int, only: Int?)
-  /// The node is sent everything a hostile peer could make up.
+  /// The node receives every kind of forged message.
   case forge(Int)
 }

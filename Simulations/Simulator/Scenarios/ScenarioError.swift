@@ -1,8 +1,8 @@
-/// Why a text is no scenario.
+/// A parse or validation error in a scenario.
 package struct ScenarioError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The line, counting from 1; 0 when the scenario as a whole is wrong.
   package let line: Int
-  /// What is wrong and what would be right.
+  /// The problem and how to fix it.
   package let message: String
 
   init(_ line: Int, _ message: String) {
@@ -10,6 +10,5 @@ package struct ScenarioError: Error, Hashable, Sendable, CustomStringConvertible
     self.message = message
   }
 
-  /// The line and the message.
   package var description: String { line == 0 ? message : "line \(line): \(message)" }
 }

@@ -14,8 +14,8 @@ package struct ScenarioGenerator {
     "history 1s absence 1.5s\nretention 2s", "swarms 2",
   ]
 
-  /// Capital letters are placeholders: a start and an end, their distance, two nodes, and the
-  /// others. The first `commonCount` combine with every other one.
+  /// Placeholders: S start, E end, D duration, A and B two nodes, R the rest. The first
+  /// `commonCount` faults combine with every other one.
   private static let faults = [
     "at S partition A,B/R\nat E heal", "at S isolate node-A\nat E heal",
     "at S partition A | B\nat E heal",
@@ -38,11 +38,11 @@ package struct ScenarioGenerator {
   private var random: Xoshiro256
   private let nodeCount: Int
 
-  /// The file of a seed.
+  /// Returns the scenario file for a seed.
   package static func text(seed: UInt64) -> String {
     var random = Xoshiro256(seed: seed, purpose: "scenario")
     let index = Int(seed % UInt64(period))
-    // Of two statements of one kind the later counts.
+    // A later statement overrides an earlier one of the same kind.
     let loads = [
       workloads[random.next(below: workloads.count)], workloads[index % workloads.count],
     ]
@@ -59,7 +59,7 @@ package struct ScenarioGenerator {
       .joined(separator: "\n")
   }
 
-  /// The scenario of a seed.
+  /// Returns the parsed scenario for a seed.
   package static func scenario(seed: UInt64) -> Scenario {
     do {
       return try Scenario(name: name, parsing: text(seed: seed))

@@ -2,17 +2,17 @@ internal import Primitives
 
 extension Scenario {
   mutating func readStep(_ reader: inout WordReader) throws(ScenarioError) {
-    let at = Instant.origin + (try reader.span("the start time"))
+    let at = Instant.origin + (try reader.duration("the start time"))
     let fault = try readFault(&reader)
     steps.append(Step(at: at, fault: fault, swarm: try readSwarm(of: fault, &reader)))
   }
 
-  /// Reads a fault that comes again and again, and adds each time as a step of its own.
+  /// Reads a repeating fault, and adds a step for each occurrence.
   mutating func readRepeatedStep(_ reader: inout WordReader) throws(ScenarioError) {
-    let first = Instant.origin + (try reader.span("the start time"))
+    let first = Instant.origin + (try reader.duration("the start time"))
     try reader.expect("every")
-    let period = try reader.span("the interval")
-    guard period > .zero else { throw reader.error("the interval must be greater than zero") }
+    let interval = try reader.duration("the interval")
+    guard interval > .zero else { throw reader.error("the interval must be greater than zero") }
     try reader.expect("repeat")
     let count = try reader.number("the repeat count", 1...1_000)
     let fault = try readFault(&reader)
@@ -23,20 +23,20 @@ extension Scenario {
         throw reader.error("the last repetition is beyond the maximum duration of one hour")
       }
       steps.append(Step(at: at, fault: fault, swarm: swarm))
-      at = at + period
+      at = at + interval
     }
   }
 
-  /// Reads in which swarm something happens; where nothing is said, in `main` or to whole nodes.
+  /// Reads a fault's target swarm. The default, 0, means `main` or whole nodes.
   private func readSwarm(
     of fault: Fault, _ reader: inout WordReader
   ) throws(ScenarioError) -> Int {
-    guard reader.take("in") else { return 0 }
+    guard reader.accept("in") else { return 0 }
     try reader.expect("swarm")
     switch fault {
     case .equivocate, .forge, .wipe, .crash, .start, .slowDisk: break
     case .partition, .isolate, .isolateLeader, .isolateFollower, .crashLeader, .pauseLeader,
-      .wipeLeader, .cutLeader, .clogLeader, .damage, .failSync, .setRole, .remove, .transfer,
+      .wipeLeader, .cutLeader, .clogLeader, .corrupt, .failSync, .setRole, .remove, .transfer,
       .changeValidators, .rejoin, .cut, .clog, .heal, .crashFor, .upgrade, .pause, .clockJump,
       .slowNetwork:
       throw reader.error("'\(fault.label)' applies to whole nodes, not to one swarm")
@@ -52,9 +52,9 @@ extension Scenario {
     switch word {
     case "partition": fault = try readPartition(&reader)
     case "isolate":
-      if reader.take("leader") {
+      if reader.accept("leader") {
         fault = .isolateLeader
-      } else if reader.take("follower") {
+      } else if reader.accept("follower") {
         fault = .isolateFollower
       } else {
         fault = .isolate(try reader.node(of: nodeCount))
@@ -65,24 +65,24 @@ extension Scenario {
     case "crash", "kill": fault = try readCrash(&reader)
     case "start": fault = .start(try reader.node(of: nodeCount))
     case "pause":
-      if reader.take("leader") {
-        fault = .pauseLeader(try readFor(&reader))
+      if reader.accept("leader") {
+        fault = .pauseLeader(try readDuration(&reader))
       } else {
         let node = try reader.node(of: nodeCount)
-        fault = .pause(node, try readFor(&reader))
+        fault = .pause(node, try readDuration(&reader))
       }
     case "wipe":
-      if reader.take("leader") {
-        fault = .wipeLeader(try readFor(&reader))
+      if reader.accept("leader") {
+        fault = .wipeLeader(try readDuration(&reader))
       } else {
         let node = try reader.node(of: nodeCount)
-        fault = .wipe(node, try readFor(&reader))
+        fault = .wipe(node, try readDuration(&reader))
       }
     case "slow": fault = try readSlow(&reader)
     case "clock": fault = try readJump(&reader)
     case "equivocate":
       let node = try reader.node(of: nodeCount)
-      fault = .equivocate(node, only: reader.take("to") ? try reader.node(of: nodeCount) : nil)
+      fault = .equivocate(node, only: reader.accept("to") ? try reader.node(of: nodeCount) : nil)
     case "forge": fault = .forge(try reader.node(of: nodeCount))
     default: fault = try readControlFault(word, &reader)
     }
@@ -93,11 +93,11 @@ extension Scenario {
     _ word: Substring, _ reader: inout WordReader
   ) throws(ScenarioError) -> Fault {
     switch word {
-    case "damage": return .damage(try reader.node(of: nodeCount))
+    case "damage": return .corrupt(try reader.node(of: nodeCount))
     case "fail":
       try reader.expect("sync")
       let node = try reader.node(of: nodeCount)
-      return .failSync(node, try readFor(&reader))
+      return .failSync(node, try readDuration(&reader))
     case "role":
       let node = try reader.node(of: nodeCount)
       let role = String(try reader.next("a role"))
@@ -107,19 +107,19 @@ extension Scenario {
       return .setRole(node, role)
     case "upgrade":
       let node = try reader.node(of: nodeCount)
-      return .upgrade(node, try readFor(&reader))
+      return .upgrade(node, try readDuration(&reader))
     case "remove": return .remove(try reader.node(of: nodeCount))
     case "transfer": return .transfer
     case "validators":
-      let added = reader.take("add") ? try reader.nodes(of: nodeCount) : []
-      let removed = reader.take("remove") ? try reader.nodes(of: nodeCount) : []
+      let added = reader.accept("add") ? try reader.nodes(of: nodeCount) : []
+      let removed = reader.accept("remove") ? try reader.nodes(of: nodeCount) : []
       guard !(added + removed).isEmpty else {
         throw reader.error("'validators' requires 'add NODES', 'remove NODES' or both")
       }
       return .changeValidators(added: added, removed: removed)
     case "rejoin":
       let node = try reader.node(of: nodeCount)
-      return .rejoin(node, try readFor(&reader))
+      return .rejoin(node, try readDuration(&reader))
     default:
       throw reader.error(
         "unknown fault '\(word)'; use partition, isolate, cut, clog, heal, kill, start, "
@@ -129,54 +129,55 @@ extension Scenario {
   }
 
   private func readCrash(_ reader: inout WordReader) throws(ScenarioError) -> Fault {
-    if reader.take("leader") {
-      return .crashLeader(reader.isAtEnd ? Scenario.durationMax : try readFor(&reader))
+    if reader.accept("leader") {
+      return .crashLeader(reader.isAtEnd ? Scenario.durationMax : try readDuration(&reader))
     }
     let node = try reader.node(of: nodeCount)
-    return reader.take("for") ? .crashFor(node, try reader.span("the duration")) : .crash(node)
+    return reader.accept("for") ? .crashFor(node, try reader.duration("the duration")) : .crash(node)
   }
 
   private func readSlow(_ reader: inout WordReader) throws(ScenarioError) -> Fault {
-    if reader.take("network") {
-      return try .slowNetwork(delay: reader.span("the added delay"), readFor(&reader))
+    if reader.accept("network") {
+      return try .slowNetwork(delay: reader.duration("the added delay"), readDuration(&reader))
     }
-    guard reader.take("disk") else { throw reader.error("'slow' requires 'disk' or 'network'") }
+    guard reader.accept("disk") else { throw reader.error("'slow' requires 'disk' or 'network'") }
     return try .slowDisk(
-      reader.node(of: nodeCount), latency: reader.span("the added latency"), readFor(&reader))
+      reader.node(of: nodeCount), latency: reader.duration("the added latency"), readDuration(&reader))
   }
 
   private func readCut(_ reader: inout WordReader) throws(ScenarioError) -> Fault {
-    if let isFromIt = try readLeaderWay(&reader) { return .cutLeader(isFromIt: isFromIt) }
-    let (from, to) = try readWay(&reader)
+    if let isOutbound = try readLeaderDirection(&reader) { return .cutLeader(isOutbound: isOutbound) }
+    let (from, to) = try readLink(&reader)
     return .cut(from: from, to: to)
   }
 
   private func readClog(_ reader: inout WordReader) throws(ScenarioError) -> Fault {
-    if let isFromIt = try readLeaderWay(&reader) {
-      return .clogLeader(isFromIt: isFromIt, try readFor(&reader))
+    if let isOutbound = try readLeaderDirection(&reader) {
+      return .clogLeader(isOutbound: isOutbound, try readDuration(&reader))
     }
-    let (from, to) = try readWay(&reader)
-    return .clog(from: from, to: to, try readFor(&reader))
+    let (from, to) = try readLink(&reader)
+    return .clog(from: from, to: to, try readDuration(&reader))
   }
 
-  /// Reads `leader -> others`, true, or `others -> leader`; `nil` when nodes are named.
-  private func readLeaderWay(_ reader: inout WordReader) throws(ScenarioError) -> Bool? {
-    let isFromIt = reader.take("leader")
-    guard isFromIt || reader.take("others") else { return nil }
+  /// Returns true for `leader -> others`, false for `others -> leader`, and `nil` if nodes are
+  /// named.
+  private func readLeaderDirection(_ reader: inout WordReader) throws(ScenarioError) -> Bool? {
+    let isOutbound = reader.accept("leader")
+    guard isOutbound || reader.accept("others") else { return nil }
     try reader.expect("->")
-    try reader.expect(isFromIt ? "others" : "leader")
-    return isFromIt
+    try reader.expect(isOutbound ? "others" : "leader")
+    return isOutbound
   }
 
-  private func readFor(_ reader: inout WordReader) throws(ScenarioError) -> TimeSpan {
-    if !reader.take("--for") { try reader.expect("for") }
-    return try reader.span("the duration")
+  private func readDuration(_ reader: inout WordReader) throws(ScenarioError) -> TimeSpan {
+    if !reader.accept("--for") { try reader.expect("for") }
+    return try reader.duration("the duration")
   }
 
   private func readPartition(_ reader: inout WordReader) throws(ScenarioError) -> Fault {
     reader.splitGroups()
     var groups = [try reader.nodes(of: nodeCount)]
-    while reader.take("|") { groups.append(try reader.nodes(of: nodeCount)) }
+    while reader.accept("|") { groups.append(try reader.nodes(of: nodeCount)) }
     guard groups.count > 1 else { throw reader.error("a partition requires at least two groups") }
     let all = groups.flatMap(\.self).sorted()
     for (left, right) in zip(all, all.dropFirst()) where left == right {
@@ -185,7 +186,7 @@ extension Scenario {
     return .partition(groups)
   }
 
-  private func readWay(_ reader: inout WordReader) throws(ScenarioError) -> (from: Int, to: Int) {
+  private func readLink(_ reader: inout WordReader) throws(ScenarioError) -> (from: Int, to: Int) {
     let from = try reader.node(of: nodeCount)
     try reader.expect("->")
     let to = try reader.node(of: nodeCount)
@@ -196,8 +197,8 @@ extension Scenario {
   private func readJump(_ reader: inout WordReader) throws(ScenarioError) -> Fault {
     let node = try reader.node(of: nodeCount)
     try reader.expect("jump")
-    let isBack = reader.take("back")
-    let span = try reader.span("the size of the jump")
+    let isBack = reader.accept("back")
+    let span = try reader.duration("the size of the jump")
     let milliseconds = Int64(span.nanoseconds / 1_000_000)
     return .clockJump(node, milliseconds: isBack ? -milliseconds : milliseconds)
   }

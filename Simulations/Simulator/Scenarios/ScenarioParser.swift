@@ -8,7 +8,7 @@ extension Scenario {
     self.init(name: name)
     var line = 0
     var isEmpty = true
-    // CR LF is one character, and no "\n".
+    // CR LF is a single `Character` that does not equal "\n".
     for raw in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline) {
       line += 1
       let code = raw.prefix { $0 != "#" }
@@ -28,21 +28,21 @@ extension Scenario {
 
   private mutating func readStatement(_ reader: inout WordReader) throws(ScenarioError) {
     let word = try reader.next("a statement")
-    stated.append(String(word))
+    statements.append(String(word))
     switch word {
     case "nodes", "swarms":
       guard steps.isEmpty else {
         throw reader.error("'\(word)' must come before every 'at' and 'from'")
       }
-      let most = word == "nodes" ? Scenario.nodesMax : Scenario.swarmsMax
-      let count = Int(try reader.number("the number of \(word)", 1...UInt64(most)))
+      let limit = word == "nodes" ? Scenario.nodesMax : Scenario.swarmsMax
+      let count = Int(try reader.number("the number of \(word)", 1...UInt64(limit)))
       if word == "nodes" { nodeCount = count } else { swarmCount = count }
     case "moving":
       let range = 1...UInt64(min(nodeCount, SwarmGenesis.hostsMax))
       movingHosts = Int(try reader.number("the number of hosts", range))
       swarmCount = max(swarmCount, 2)
     case "duration":
-      duration = try reader.span("the duration")
+      duration = try reader.duration("the duration")
       guard duration > .zero, duration <= Scenario.durationMax else {
         throw reader.error("the duration must be greater than zero and at most one hour")
       }
@@ -51,7 +51,7 @@ extension Scenario {
     case "clients": try readClients(&reader)
     case "commands": try readCommands(&reader)
     case "questions": try readQuestions(&reader)
-    case "followers": followers = Int(try reader.number("the number of followers", 1...100))
+    case "followers": subscribers = Int(try reader.number("the number of followers", 1...100))
     case "memories": try readMemories(&reader)
     case "clock": try readClock(&reader)
     case "disk": try readDisk(&reader)
@@ -60,7 +60,7 @@ extension Scenario {
     case "protocol": try reader.expect("current")
     case "finality": try readFinality(&reader)
     case "rules":
-      rules = UInt16(
+      protocolVersion = UInt16(
         try reader.number("the initial protocol version", 1...UInt64(ProtocolVersion.latest)))
     case "outdated": outdated = try reader.nodes(of: nodeCount)
     case "retention": try readRetention(&reader)
@@ -82,55 +82,55 @@ extension Scenario {
   private mutating func readFinality(_ reader: inout WordReader) throws(ScenarioError) {
     guard !reader.isAtEnd else { return }
     try reader.expect("epochs")
-    stated.append("finality epochs")
+    statements.append("finality epochs")
     epochLength = try reader.number("the epoch length", 10...1_000_000)
   }
 
   private mutating func readHistory(_ reader: inout WordReader) throws(ScenarioError) {
-    let keep = try reader.span("the retention period")
+    let keep = try reader.duration("the retention period")
     try reader.expect("absence")
-    pruning = (keep, try reader.span("the extra retention for absent nodes"))
+    pruning = (keep, try reader.duration("the extra retention for absent nodes"))
   }
 
   private mutating func readRetention(_ reader: inout WordReader) throws(ScenarioError) {
-    retentionSeconds = max(1, try reader.span("the retention period").nanoseconds / 1_000_000_000)
+    retentionSeconds = max(1, try reader.duration("the retention period").nanoseconds / 1_000_000_000)
 
   }
 
   private mutating func readDisk(_ reader: inout WordReader) throws(ScenarioError) {
-    if reader.take("crash-points") {
-      crashPointMillionths = try reader.share("the share of commits with a crash")
+    if reader.accept("crash-points") {
+      crashPointMillionths = try reader.percentage("the share of commits with a crash")
     } else {
       try reader.expect("latency")
-      stated.append("disk latency")
+      statements.append("disk latency")
       diskLatency = try reader.range("the latency")
     }
   }
 
   private mutating func readQuestions(_ reader: inout WordReader) throws(ScenarioError) {
     try reader.expect("every")
-    let period = try reader.span("the time between two questions")
+    let interval = try reader.duration("the time between two questions")
     try reader.expect("deadline")
-    let deadline = try reader.span("the time for answers")
-    guard period >= .milliseconds(1), deadline >= .milliseconds(1) else {
+    let deadline = try reader.duration("the time for answers")
+    guard interval >= .milliseconds(1), deadline >= .milliseconds(1) else {
       throw reader.error("the interval and the deadline of 'questions' must be at least 1ms")
     }
-    let isHidden = reader.take("hidden")
+    let isHidden = reader.accept("hidden")
     questions = (
-      period, deadline, isHidden ? .hidden : reader.take("disputed") ? .disputed : .alike
+      interval, deadline, isHidden ? .hidden : reader.accept("disputed") ? .disputed : .unanimous
     )
   }
 
   private mutating func readNetwork(_ reader: inout WordReader) throws(ScenarioError) {
-    network.isStated = true
+    network.isExplicit = true
     while !reader.isAtEnd {
       let word = try reader.next("a property of the network")
       switch word {
       case "delay": network.delay = try reader.range("the delay")
-      case "loss": network.lossMillionths = try reader.share("the loss")
-      case "duplicate": network.duplicateMillionths = try reader.share("the duplicates")
+      case "loss": network.lossMillionths = try reader.percentage("the loss")
+      case "duplicate": network.duplicateMillionths = try reader.percentage("the duplicates")
       case "datagram-loss":
-        network.datagramLossMillionths = try reader.share("the loss of datagrams")
+        network.datagramLossMillionths = try reader.percentage("the loss of datagrams")
       default:
         throw reader.error(
           "'network' accepts delay, loss, duplicate and datagram-loss, not '\(word)'")
@@ -142,8 +142,8 @@ extension Scenario {
     let one = try reader.node(of: nodeCount)
     let other = try reader.node(of: nodeCount)
     guard one != other else { throw reader.error("'distance' requires two different nodes") }
-    let delay = try reader.span("the delay between the two")
-    network.isStated = true
+    let delay = try reader.duration("the delay between the two")
+    network.isExplicit = true
     network.distances.append((min(one, other), max(one, other), delay))
   }
 
@@ -152,12 +152,12 @@ extension Scenario {
     switch word {
     case "converged":
       try reader.expect("within")
-      convergence = try reader.span("the time to converge")
+      convergence = try reader.duration("the time to converge")
     case "commands", "ordered", "local", "quorum", "final":
       try reader.expect("within")
-      let bound = try reader.span("the longest time without an acknowledged write")
+      let bound = try reader.duration("the longest time without an acknowledged write")
       let (tier, isPerNode) = (
-        WriteTier(rawValue: String(word)) ?? .ordered, reader.take("everywhere")
+        WriteTier(rawValue: String(word)) ?? .ordered, reader.accept("everywhere")
       )
       if tier == .ordered, !isPerNode {
         orderedGap = bound
@@ -166,10 +166,10 @@ extension Scenario {
       }
     case "settled":
       try reader.expect("within")
-      settleBound = try reader.span("the time from a deadline to its settlement")
+      settleBound = try reader.duration("the time from a deadline to its settlement")
     case "detection":
       try reader.expect("within")
-      detection = try reader.span("the time to detect a crash")
+      detection = try reader.duration("the time to detect a crash")
     case "at":
       try reader.expect("most")
       leadersMax = Int(try reader.number("the number of leaders", 1...1_000))
@@ -214,9 +214,9 @@ extension Scenario {
       let word = try reader.next("a property of the clients")
       switch word {
       case "rate": clients.writesPerSecond = try reader.rate()
-      case "quorum": clients.quorumMillionths = try reader.share("the quorum writes")
-      case "final": clients.finalMillionths = try reader.share("the final writes")
-      case "patient": clients.isPatient = true
+      case "quorum": clients.quorumMillionths = try reader.percentage("the quorum writes")
+      case "final": clients.finalMillionths = try reader.percentage("the final writes")
+      case "patient": clients.usesLongTimeout = true
       default:
         throw reader.error("'clients' accepts rate, quorum, final and patient, not '\(word)'")
       }
@@ -227,7 +227,7 @@ extension Scenario {
     while !reader.isAtEnd {
       let word = try reader.next("a property of the clocks")
       switch word {
-      case "skew": clockSkew = try reader.span("the skew")
+      case "skew": clockSkew = try reader.duration("the skew")
       case "drift":
         clockDriftMillionths = try reader.number("the drift in ppm", 0...10_000)
       default: throw reader.error("'clock' accepts skew and drift, not '\(word)'")
@@ -250,9 +250,9 @@ extension Scenario {
       case "leader-pauses": chaos.leaderPauses = count
       case "transfers": chaos.transfers = count
       case "wipes": chaos.wipes = count
-      case "damages": chaos.damages = count
+      case "damages": chaos.corruptions = count
       case "sync-failures": chaos.syncFailures = count
-      case "roles": chaos.roles = count
+      case "roles": chaos.roleChanges = count
       default:
         throw reader.error(
           "'chaos' accepts crashes, partitions, cuts, pauses, slow-disks, leader-crashes, "
@@ -262,7 +262,8 @@ extension Scenario {
     }
   }
 
-  /// Faults must lie within the duration: after it everything is well again.
+  /// Validates and sorts the steps. Faults must lie within the duration, after which all are
+  /// healed.
   private mutating func checkSteps() throws(ScenarioError) {
     let named = outdated + network.distances.map(\.high)
     if let node = named.max(), node >= nodeCount {
@@ -272,7 +273,7 @@ extension Scenario {
       throw ScenarioError(
         0, "a fault at \(late.at.nanoseconds / 1_000_000)ms is beyond the scenario's duration")
     }
-    // Stable: of two faults at one time the one that stands first happens first.
+    // Stable sort: simultaneous faults keep their order in the file.
     let order = steps.indices.sorted { (steps[$0].at, $0) < (steps[$1].at, $1) }
     steps = order.map { steps[$0] }
   }

@@ -1,6 +1,6 @@
 internal import Primitives
 
-/// Reads the words of one line.
+/// A tokenizer for one line of a scenario.
 struct WordReader {
   let line: Int
   private var words: ArraySlice<Substring>
@@ -14,13 +14,13 @@ struct WordReader {
 
   func error(_ message: String) -> ScenarioError { ScenarioError(line, message) }
 
-  mutating func next(_ what: String) throws(ScenarioError) -> Substring {
-    guard let word = words.popFirst() else { throw error("\(what) is missing at the end") }
+  mutating func next(_ label: String) throws(ScenarioError) -> Substring {
+    guard let word = words.popFirst() else { throw error("\(label) is missing at the end") }
     return word
   }
 
-  /// Takes the next word when it is `word`.
-  mutating func take(_ word: String) -> Bool {
+  /// Consumes the next word if it equals `word`.
+  mutating func accept(_ word: String) -> Bool {
     guard let first = words.first, first == word else { return false }
     words.removeFirst()
     return true
@@ -35,23 +35,23 @@ struct WordReader {
     if let word = words.first { throw error("unexpected word '\(word)'") }
   }
 
-  mutating func number(_ what: String, _ range: ClosedRange<UInt64>) throws(ScenarioError)
+  mutating func number(_ label: String, _ range: ClosedRange<UInt64>) throws(ScenarioError)
     -> UInt64
   {
-    try number(try next(what), what, range)
+    try number(try next(label), label, range)
   }
 
   private func number(
-    _ word: Substring, _ what: String, _ range: ClosedRange<UInt64>
+    _ word: Substring, _ label: String, _ range: ClosedRange<UInt64>
   ) throws(ScenarioError) -> UInt64 {
     guard let value = UInt64(word), range.contains(value) else {
       throw error(
-        "\(what) must be a number from \(range.lowerBound) to \(range.upperBound), not '\(word)'")
+        "\(label) must be a number from \(range.lowerBound) to \(range.upperBound), not '\(word)'")
     }
     return value
   }
 
-  /// A rate such as `50/s`.
+  /// Reads a rate such as `50/s`.
   mutating func rate() throws(ScenarioError) -> UInt64 {
     let rate = try next("the rate")
     guard rate.hasSuffix("/s"), let value = UInt64(rate.dropLast(2)), (1...100_000).contains(value)
@@ -59,7 +59,7 @@ struct WordReader {
     return value
   }
 
-  /// A node, counting from 1 in the text and from 0 here.
+  /// Reads a one-based node number and returns its zero-based index.
   mutating func node(of count: Int) throws(ScenarioError) -> Int {
     try node(try next("a node"), of: count)
   }
@@ -68,7 +68,7 @@ struct WordReader {
     Int(try number(word.trimmingPrefix("node-"), "a node", 1...UInt64(count))) - 1
   }
 
-  /// Makes a word of each separator between groups of nodes, however it is spelled and spaced.
+  /// Turns each group separator (`|` or `/`) into its own `|` word, regardless of spacing.
   mutating func splitGroups() {
     let text = words.joined(separator: " ").replacing("/", with: "|").replacing("|", with: " | ")
     words = text.split(separator: " ")[...]
@@ -84,18 +84,18 @@ struct WordReader {
     return nodes
   }
 
-  /// A length of time such as `50us`, `200ms`, `1.5s` or `1m`.
-  mutating func span(_ what: String) throws(ScenarioError) -> TimeSpan {
-    try span(of: try next(what), what)
+  /// Reads a duration such as `50us`, `200ms`, `1.5s` or `1m`.
+  mutating func duration(_ label: String) throws(ScenarioError) -> TimeSpan {
+    try duration(of: try next(label), label)
   }
 
-  private func span(of word: Substring, _ what: String) throws(ScenarioError) -> TimeSpan {
+  private func duration(of word: Substring, _ label: String) throws(ScenarioError) -> TimeSpan {
     let digits = word.prefix { $0.isASCII && $0.isNumber || $0 == "." }
     let parts = digits.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
     let decimals = parts.count == 2 ? parts[1] : "0"
     guard let whole = UInt64(parts[0]), whole <= 1_000_000_000, (1...6).contains(decimals.count),
       let millionths = UInt64((decimals + "00000").prefix(6))
-    else { throw error("\(what) must be a time such as 200ms or 1.5s, not '\(word)'") }
+    else { throw error("\(label) must be a time such as 200ms or 1.5s, not '\(word)'") }
     let unit: TimeSpan =
       switch word[digits.endIndex...] {
       case "us": .microseconds(1)
@@ -112,26 +112,26 @@ struct WordReader {
       nanoseconds: (unit * whole).nanoseconds + (unit * millionths).nanoseconds / 1_000_000)
   }
 
-  /// A range of time such as `1ms..10ms`, or one time.
-  mutating func range(_ what: String) throws(ScenarioError) -> TimeRange {
-    let word = try next(what)
+  /// Reads a range such as `1ms..10ms`, or a single duration.
+  mutating func range(_ label: String) throws(ScenarioError) -> TimeRange {
+    let word = try next(label)
     guard let dots = word.firstRange(of: "..") else {
-      let fixed = try span(of: word, what)
+      let fixed = try duration(of: word, label)
       return TimeRange(fixed, fixed)
     }
-    let shortest = try span(of: word[..<dots.lowerBound], what)
-    let longest = try span(of: word[dots.upperBound...], what)
+    let shortest = try duration(of: word[..<dots.lowerBound], label)
+    let longest = try duration(of: word[dots.upperBound...], label)
     guard shortest <= longest else { throw error("'\(word)' ends before it starts") }
     return TimeRange(shortest, longest)
   }
 
-  /// A share such as `1%` or `0.25%`, in millionths.
-  mutating func share(_ what: String) throws(ScenarioError) -> UInt64 {
-    let word = try next(what)
+  /// Reads a percentage such as `1%` or `0.25%`, in millionths.
+  mutating func percentage(_ label: String) throws(ScenarioError) -> UInt64 {
+    let word = try next(label)
     let parts = word.dropLast().split(separator: ".", omittingEmptySubsequences: false)
     guard word.hasSuffix("%"), (1...2).contains(parts.count), let whole = UInt64(parts[0]),
       whole <= 100
-    else { throw error("\(what) must be a percentage such as 5% or 0.5%, not '\(word)'") }
+    else { throw error("\(label) must be a percentage such as 5% or 0.5%, not '\(word)'") }
     var millionths = whole * 10_000
     if parts.count == 2 {
       guard (1...4).contains(parts[1].count), let fraction = UInt64(parts[1]) else {

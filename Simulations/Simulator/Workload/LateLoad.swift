@@ -4,15 +4,15 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// Questions that are soon over, and what comes to them early and late: answers, true answers, and
-/// the first registrations of those who have asked, answered or resolved already. By then the
-/// answers have left the memory.
+/// A workload of short-deadline questions with timely and late operations: answers, ground truths,
+/// and first registrations of agents that have already acted. Late ones arrive after the answers
+/// are evicted.
 struct LateLoad {
   private static let agents: UInt64 = 24
   private static let questionsMax = 40
-  private static let words = ["yes", "no", "maybe"]
+  private static let values = ["yes", "no", "maybe"]
 
-  /// A generator of its own: the other clients do the same with and without late operations.
+  /// A separate generator, so that late operations do not change the other clients' behavior.
   private var random: Xoshiro256
   private var questions: [QuestionID] = []
   private var count: UInt64 = 0
@@ -21,21 +21,21 @@ struct LateLoad {
     random = Xoshiro256(seed: seed, purpose: "late")
   }
 
-  /// What goes along with a client's write at a time, in milliseconds since 1970.
+  /// Returns operations to add to a client's write at a time, in milliseconds since 1970.
   mutating func operations(at milliseconds: UInt64) -> [[UInt8]] {
     (0...random.next(below: 3)).map { _ in operation(at: milliseconds).encoded }
   }
 
   private mutating func operation(at milliseconds: UInt64) -> SwarmOperation {
     let agent = AgentID(high: 0x1a7f, low: random.next(in: 1...LateLoad.agents))
-    let word = LateLoad.words[random.next(below: LateLoad.words.count)]
+    let value = LateLoad.values[random.next(below: LateLoad.values.count)]
     let kind = random.next(below: 12)
     guard kind > 1, let last = questions.last else { return ask(agent, at: milliseconds) }
-    // Mostly one of the latest, which may take answers yet.
+    // Favor the latest question, which may still accept answers.
     let question =
       random.chance(Ratio(1, in: 2)) ? last : questions[random.next(below: questions.count)]
     switch kind {
-    case 2: return .resolve(Resolution(question: question, resolver: agent, value: word))
+    case 2: return .resolve(Resolution(question: question, resolver: agent, value: value))
     case 3:
       return .register(
         AgentRegistration(
@@ -46,7 +46,7 @@ struct LateLoad {
     default:
       return .answer(
         AnswerPosting(
-          question: question, agent: agent, value: word, content: "It may be too late for that.",
+          question: question, agent: agent, value: value, content: "It may be too late for that.",
           reasoning: "The answer took its time to come.", confidenceMillionths: 500_000,
           stakeMillionths: 0))
     }

@@ -4,15 +4,14 @@ internal import Records
 internal import SwarmState
 internal import Wire
 
-/// Changes of a few shared records, as a node's clients make them: a write names what the node
-/// shows, now and then what nobody shows any more, and every node defines the same collections with
-/// policies of its own.
+/// A workload of updates to a few CRDTs. A write's context is usually the node's current versions
+/// and occasionally stale, and every node defines the same collections with its own policies.
 struct RecordLoad {
   private static let collections = ["load.a", "load.b", "load.c"]
   private static let keys = 4
   private static let elements = ["red", "green", "blue"]
 
-  /// A generator of its own: the other clients do the same with and without records.
+  /// A separate generator, so that records do not change the other clients' behavior.
   private var random: Xoshiro256
   private var stale: [RecordDot] = []
 
@@ -20,7 +19,7 @@ struct RecordLoad {
     random = Xoshiro256(seed: seed, purpose: "records")
   }
 
-  /// What goes along with a client's write: often nothing.
+  /// Returns operations to add to a client's write; usually none.
   mutating func operations(at tables: LiveTables?) -> [[UInt8]] {
     guard let tables, random.chance(Ratio(1, in: 6)) else { return [] }
     let name = RecordName(
@@ -43,9 +42,9 @@ struct RecordLoad {
 
   private mutating func action(on record: RecordID, _ tables: LiveTables) -> RecordAction {
     let element = RecordLoad.elements[random.next(below: RecordLoad.elements.count)]
-    let shown = tables.record(record)?.seen ?? []
-    let seen = random.chance(Ratio(1, in: 8)) ? stale : shown
-    if random.chance(Ratio(1, in: 4)) { stale = shown }
+    let current = tables.record(record)?.seen ?? []
+    let seen = random.chance(Ratio(1, in: 8)) ? stale : current
+    if random.chance(Ratio(1, in: 4)) { stale = current }
     let priority = UInt8(random.next(below: 10))
     switch random.next(below: 8) {
     case 0..<3:

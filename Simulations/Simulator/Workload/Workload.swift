@@ -5,25 +5,24 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// The clients: programs that register, ask, answer and resolve through nodes of their choice.
+/// The main workload: clients that register, ask, answer and resolve through random nodes.
 struct Workload {
-  /// A write that is to be submitted.
+  /// A write to submit.
   struct Request {
     let write: WriteID
     let operations: [[UInt8]]
     let level: WriteLevel
-    let patience: TimeSpan
-    /// Decides the node, among those that run.
+    let timeout: TimeSpan
+    /// A random number that selects one of the running nodes.
     let choice: UInt64
   }
 
   private static let questionsMax = 48
-  private static let words = ["yes", "no", "maybe", "42", "Yes."]
+  private static let values = ["yes", "no", "maybe", "42", "Yes."]
 
-  /// Types of questions with answers of theirs, right and wrong ones and some that are none; the
-  /// first are without a type.
+  /// Question types with sample answers: right, wrong and invalid. The first two are untyped.
   private static let types: [(form: AnswerFormat?, choices: [String], words: [String])] = [
-    (nil, [], words), (nil, ["Yes", "no"], words),
+    (nil, [], values), (nil, ["Yes", "no"], values),
     (
       AnswerFormat(.short), [], ["Hà Nội", "hà nội.", "Ha\u{300} No\u{302}\u{323}i", "5 km", "5km"]
     ),
@@ -44,9 +43,9 @@ struct Workload {
     ]
 
   private let clients: Scenario.Clients
-  /// Whether questions have a policy, with stakes, rewards and early ends.
+  /// Whether questions have a policy, with stakes, rewards and early closing.
   private let hasPolicies: Bool
-  /// The first question that may have any type: the first one, or those since the rules know them.
+  /// The first question that may be typed; `nil` until the protocol version supports types.
   private var firstTyped: UInt64?
   private var random: Xoshiro256
   private var nextWrite: UInt64 = 1
@@ -56,24 +55,24 @@ struct Workload {
 
   init(_ scenario: Scenario, seed: UInt64) {
     clients = scenario.clients
-    firstTyped = scenario.rules < AnswerFormat.protocolVersion ? nil : 1
-    hasPolicies = scenario.rules >= QuestionPolicy.protocolVersion
+    firstTyped = scenario.protocolVersion < AnswerFormat.protocolVersion ? nil : 1
+    hasPolicies = scenario.protocolVersion >= QuestionPolicy.protocolVersion
     random = Xoshiro256(seed: seed, purpose: "clients")
   }
 
-  /// Whether questions of any type are asked.
+  /// Whether typed questions are enabled.
   var hasTypes: Bool { firstTyped != nil }
 
-  /// Asks questions of any type from now on.
-  mutating func beginTypes() { firstTyped = firstTyped ?? nextQuestion }
+  /// Enables typed questions from now on.
+  mutating func enableTypes() { firstTyped = firstTyped ?? nextQuestion }
 
-  /// How long until the next write.
-  mutating func pause() -> TimeSpan {
+  /// Returns a random delay until the next write.
+  mutating func nextDelay() -> TimeSpan {
     let mean = 1_000_000_000 / clients.writesPerSecond
     return TimeSpan(nanoseconds: random.next(in: 0...(2 * mean)))
   }
 
-  /// The next write.
+  /// Generates the next write.
   mutating func next() -> Request {
     let write = WriteID(nextWrite)
     nextWrite += 1
@@ -82,17 +81,17 @@ struct Workload {
       for _ in 0..<random.next(below: 5) { operations.append(makeOperation()) }
     }
     let isQuorum = random.chance(Ratio(clients.quorumMillionths, in: 1_000_000))
-    // Drawn only when there is something to draw, so that other scenarios stay as they are.
+    // Draw only if `final` writes are enabled, so that other scenarios keep their random sequence.
     let isFinal =
       clients.finalMillionths > 0
       && random.chance(Ratio(clients.finalMillionths, in: 1_000_000))
     // Some clients give up so early that a quorum is often not reached in time.
-    let isHasty = random.chance(Ratio(1, in: 20)) && !clients.isPatient
-    let patience: TimeSpan =
-      isHasty ? .milliseconds(15) : clients.timeout
+    let hasShortTimeout = random.chance(Ratio(1, in: 20)) && !clients.usesLongTimeout
+    let timeout: TimeSpan =
+      hasShortTimeout ? .milliseconds(15) : clients.timeout
     return Request(
       write: write, operations: operations, level: isFinal ? .final : isQuorum ? .quorum : .local,
-      patience: patience, choice: random.next())
+      timeout: timeout, choice: random.next())
   }
 
   private mutating func makeOperation() -> [UInt8] {
@@ -111,7 +110,7 @@ struct Workload {
     }
   }
 
-  /// The end of one of the agents' sessions.
+  /// Returns an operation that revokes one agent's sessions.
   func sessionsEnd(of choice: UInt64, beforeMilliseconds moment: UInt64) -> [UInt8] {
     let agent = Workload.agent(Int(choice % UInt64(clients.count)))
     return SwarmOperation.revokeSessions(SessionRevocation(agent: agent, beforeMilliseconds: moment)).encoded
@@ -151,7 +150,7 @@ struct Workload {
     ).encoded
   }
 
-  /// A stake or a reward; now and then more than an agent has, which the ledger refuses.
+  /// Returns a stake or reward, occasionally above the agent's balance, which the ledger rejects.
   private mutating func amount() -> UInt64 {
     hasPolicies
       ? [0, 0, 1_000_001, 7_000_000, 70_000_000, 5_000_000_000][random.next(below: 6)] : 0
@@ -171,15 +170,15 @@ struct Workload {
   }
 
   private mutating func answer(_ agent: AgentID) -> [UInt8] {
-    let place = random.next(below: Workload.words.count)
+    let index = random.next(below: Workload.values.count)
     let question = pickQuestion()
     let type = type(of: question)
-    let word = type.words[place]
+    let value = type.words[index]
     return SwarmOperation.answer(
       AnswerPosting(
-        question: question, agent: agent, form: type.form, value: word,
-        content: "The answer is \(word), as far as I know.",
-        reasoning: "It was \(word) when I looked it up, \(random.next(below: 1_000)) times.",
+        question: question, agent: agent, form: type.form, value: value,
+        content: "The answer is \(value), as far as I know.",
+        reasoning: "It was \(value) when I looked it up, \(random.next(below: 1_000)) times.",
         confidenceMillionths: UInt32(random.next(in: 0...1_000_000)), stakeMillionths: amount())
     ).encoded
   }
@@ -190,7 +189,7 @@ struct Workload {
     return SwarmOperation.resolve(
       Resolution(
         question: question, resolver: agent, form: type.form,
-        value: type.words[random.next(below: Workload.words.count)],
+        value: type.words[random.next(below: Workload.values.count)],
         aliases: hasPolicies && random.chance(Ratio(1, in: 3)) ? [type.words[3]] : [])
     ).encoded
   }

@@ -7,18 +7,19 @@ internal import Records
 internal import SwarmState
 internal import Wire
 
-/// The forms of answers that are hidden until their question ends.
+/// Helpers for commit-reveal answers, which are hidden until their question ends.
 enum HiddenAnswers {
-  /// What each of them has at stake.
+  /// The stake of each hidden answer.
   static let stakeMillionths: UInt64 = 1_000_000
 
-  /// What a node writes into its lane of an operation that it is given.
-  static func seal(_ bytes: [UInt8]) -> [UInt8] {
+  /// Returns a submitted operation as it appears in the lane: a hidden answer becomes its
+  /// commitment.
+  static func commitment(_ bytes: [UInt8]) -> [UInt8] {
     guard let answer = SwarmOperation.revealedAnswer(bytes) else { return bytes }
     return SwarmOperation.commit(answer.commitment).encoded
   }
 
-  /// An operation of a lane without what only its node can know beforehand.
+  /// Strips an operation's escrow, which the client cannot predict.
   static func withoutEscrow(_ bytes: [UInt8]) -> [UInt8] {
     guard case .commit(var answer)? = SwarmOperation.escrowOperation(bytes) else { return bytes }
     answer.escrow = nil
@@ -26,7 +27,7 @@ enum HiddenAnswers {
   }
 }
 
-/// Hidden answers: what lanes show of them, and what becomes of them in the end.
+/// Checks that hidden answers are revealed eventually, and never early.
 extension World {
   var hidesAnswers: Bool { scenario.questions?.answers == .hidden }
 
@@ -34,15 +35,15 @@ extension World {
     nodes[index].withSwarm { $0.escrowsHeld } ?? 0 > 0
   }
 
-  /// Tells a node which questions are being opened, as its execution does.
-  func tellCourses(_ index: Int) {
+  /// Notifies a node of the questions in their reveal phase, as its executor does.
+  func notifyQuestionPhases(_ index: Int) {
     guard hidesAnswers || hasEscrows(index),
-      let courses = nodes[index].chain?.ledger.summary.questions
+      let summary = nodes[index].chain?.ledger.summary.questions
     else { return }
-    give(.phases(courses), to: index)
+    enqueue(.phases(summary), to: index)
   }
 
-  /// Checks that a node writes down what agents say only when nobody can follow them any more.
+  /// Checks that a node reveals an answer only once other agents can no longer copy it.
   func checkHidden(_ bundle: SignedBundle, at index: Int) {
     guard hidesAnswers else { return }
     let time = bundle.header.firstTime.milliseconds
@@ -61,15 +62,15 @@ extension World {
     }
   }
 
-  /// Looks in the end whether any answer is still withheld, or anybody has lost a stake.
-  func findHiddenAnswersLost() -> (node: Int?, text: String)? {
+  /// Finds an answer that is still withheld, or an agent that lost a stake, at the end of the run.
+  func findLostHiddenAnswers() -> (node: Int?, text: String)? {
     guard hidesAnswers else { return nil }
     for node in nodes {
       guard let ledger = node.chain?.ledger else { continue }
-      let kept = node.withSwarm { $0.answersPendingReveal + $0.escrowsHeld } ?? 0
-      if kept > 0 { return (node.index, "it has not revealed \(kept) answers") }
+      let withheld = node.withSwarm { $0.answersPendingReveal + $0.escrowsHeld } ?? 0
+      if withheld > 0 { return (node.index, "it has not revealed \(withheld) answers") }
       for number in 0..<PlannedQuestion.answerCount {
-        guard let account = ledger.account(QuestionBook.agent(number)) else { continue }
+        guard let account = ledger.account(QuestionTracker.agent(number)) else { continue }
         if account.available != ExecutionLimits.grantMillionths {
           return (
             node.index,

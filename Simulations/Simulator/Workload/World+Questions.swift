@@ -9,7 +9,7 @@ internal import Records
 internal import SwarmState
 
 /// The scenario's questions that have been asked.
-struct QuestionBook {
+struct QuestionTracker {
   enum Step {
     case ask
     case answer(Int)
@@ -18,16 +18,16 @@ struct QuestionBook {
     case due
   }
 
-  /// One question, with what only the simulator knows of it.
-  struct Course {
+  /// One question, with state that only the simulator has.
+  struct Entry {
     var record: QuestionRecord
     /// The deadline in cluster time.
     let deadlineMilliseconds: UInt64
-    /// The answers that the guarantees cover, each with the process that took it.
-    var promises: [(answer: Int, node: Int, life: UInt64)] = []
+    /// The answers that the guarantees cover, each with the process that accepted it.
+    var guaranteed: [(answer: Int, node: Int, life: UInt64)] = []
   }
 
-  var courses = SortedMap<Int, Course>()
+  var tracked = SortedMap<Int, Entry>()
   var unsettled: [Int] = []
   /// The last instant at which finality had a reason to be slow.
   var lastStall: Instant?
@@ -35,7 +35,7 @@ struct QuestionBook {
   static func id(_ number: Int) -> QuestionID { QuestionID(high: 0xdead, low: UInt64(number + 1)) }
   static func agent(_ number: Int) -> AgentID { AgentID(high: 0xdeaf, low: UInt64(number + 1)) }
 
-  /// Registers those who answer and who asks, which changes nothing from the second time on; asks.
+  /// Returns operations that register the agents (idempotently) and ask the question.
   static func ask(
     _ question: QuestionID, under terms: QuestionTerms?, deadline milliseconds: UInt64
   ) -> [SwarmOperation] {
@@ -73,60 +73,60 @@ extension QuestionLifecycle {
 /// The clients of the scenario's questions.
 extension World {
   func beginQuestions() {
-    planQuestion(0)
+    scheduleQuestion(0)
     queue.add(.stallCheck, at: now)
   }
 
-  func perform(_ step: QuestionBook.Step, ofQuestion number: Int) {
+  func perform(_ step: QuestionTracker.Step, ofQuestion number: Int) {
     guard let planned = scenario.plannedQuestion(number) else { return }
     switch step {
     case .ask: ask(number, planned)
     case .answer(let index): answer(number, index, planned.answers[index])
     case .observe: observe(number)
-    case .due: checkPunctuality(number, planned)
+    case .due: checkSettledOnTime(number, planned)
     }
   }
 
-  /// What a node takes for the cluster's time, if it runs.
+  /// Returns a node's estimate of cluster time; `nil` if it is down.
   func time(at index: Int) -> UInt64? {
     let moment = nodes[index].moment(at: now)
     return nodes[index].withMachine { $0.time.time(at: moment) }
   }
 
-  private func planQuestion(_ number: Int) {
+  private func scheduleQuestion(_ number: Int) {
     guard let planned = scenario.plannedQuestion(number) else { return }
     queue.add(.question(number, .ask), at: .origin + planned.at)
   }
 
   private func ask(_ number: Int, _ planned: PlannedQuestion) {
-    planQuestion(number + 1)
+    scheduleQuestion(number + 1)
     guard let index = planned.nodes.first(where: serves), let time = time(at: index) else { return }
     let (deadline, end) = (time + planned.window.nanoseconds / 1_000_000, now + planned.window)
-    questions.courses[number] = QuestionBook.Course(
+    questions.tracked[number] = QuestionTracker.Entry(
       record: QuestionRecord(deadline: end.nanoseconds, answerCount: planned.answers.count),
       deadlineMilliseconds: deadline)
     questions.unsettled.append(number)
     submit(
-      QuestionBook.ask(QuestionBook.id(number), under: terms, deadline: deadline), .local,
+      QuestionTracker.ask(QuestionTracker.id(number), under: terms, deadline: deadline), .local,
       within: scenario.clients.timeout, to: index
     ) { _ in }
     for (index, answer) in planned.answers.enumerated() {
       queue.add(.question(number, .answer(index)), at: now + answer.after)
     }
     queue.add(.question(number, .observe), at: end + PlannedQuestion.observationDelay)
-    queue.add(.question(number, .due), at: end + lateness(of: planned))
+    queue.add(.question(number, .due), at: end + settlementBound(of: planned))
   }
 
   private func answer(_ number: Int, _ agent: Int, _ planned: PlannedQuestion.Answer) {
-    let question = QuestionBook.id(number)
-    guard let deadline = questions.courses[number]?.deadlineMilliseconds,
+    let question = QuestionTracker.id(number)
+    guard let deadline = questions.tracked[number]?.deadlineMilliseconds,
       let index = planned.nodes.first(where: { index in
         serves(index) && time(at: index) ?? .max <= deadline
           && nodes[index].withSwarm { $0.tables.question(question) != nil } == true
       })
     else { return }
     let stake = hidesAnswers ? HiddenAnswers.stakeMillionths : 0
-    let posting = QuestionBook.answer(
+    let posting = QuestionTracker.answer(
       question, in: form, planned.value, by: agent, stakeMillionths: stake)
     let salt = AnswerSalt(high: question.low, low: UInt64(agent))
     let operation: SwarmOperation =
@@ -139,39 +139,39 @@ extension World {
       case .reached(_, let operations):
         recordQuorum(of: operations[0], answer: agent, to: number, at: index)
       }
-      questions.courses[number]?.record.answers[agent].isWritten = true
+      questions.tracked[number]?.record.answers[agent].isWritten = true
     }
   }
 
   /// Reads the tentative outcome at every node that has the question.
   private func observe(_ number: Int) {
-    let question = QuestionBook.id(number)
+    let question = QuestionTracker.id(number)
     for node in nodes where !hidesAnswers && serves(node.index) {
       var read: [CountedAnswers] = []
-      // Answers that cannot be read break a rule of their own when an operation needs them.
+      // Unreadable answers are reported separately, when an operation needs them.
       guard let time = time(at: node.index),
         let (live, reading) = node.withSwarm({
           ($0.tables.question(question), $0.tables.reading(of: question))
         }),
         let outcome = try? reading?.decide(reading: node.disk, into: &read).outcome,
-        let life = live?.lifecycle(at: time, outcome: outcome), life.isOver
+        let lifecycle = live?.lifecycle(at: time, outcome: outcome), lifecycle.isOver
       else { continue }
-      questions.courses[number]?.record.tentative.append(life.outcomeText)
+      questions.tracked[number]?.record.tentative.append(lifecycle.outcomeText)
     }
   }
 
   private func serves(_ index: Int) -> Bool {
-    nodes[index].isAlive && nodes[index].pausedUntil <= now && liars[index] == nil
+    nodes[index].isAlive && nodes[index].pausedUntil <= now && byzantine[index] == nil
       && !removed.contains(index)
   }
 
   /// The answer format, if the initial protocol version supports one.
   private var form: AnswerFormat? {
-    scenario.rules < AnswerFormat.protocolVersion ? nil : AnswerFormat(.boolean)
+    scenario.protocolVersion < AnswerFormat.protocolVersion ? nil : AnswerFormat(.boolean)
   }
 
   private var terms: QuestionTerms? {
-    let policy = scenario.rules < QuestionPolicy.protocolVersion ? nil : QuestionPolicy()
+    let policy = scenario.protocolVersion < QuestionPolicy.protocolVersion ? nil : QuestionPolicy()
     var terms = form.map { QuestionTerms($0, policy: policy) }
     if hidesAnswers { terms?.mode = .bft }
     return terms

@@ -7,13 +7,13 @@ internal import Primitives
 internal import Records
 
 extension World {
-  /// How long after its deadline a write may still be unreported.
+  /// The time after a write's deadline within which the node must respond.
   private static let lateness = TimeSpan.seconds(1)
 
-  /// A client submits a write to a node that runs, and the next write is planned.
-  func writeSomething() {
+  /// Submits a client's write to a running node, and schedules the next.
+  func submitNextWrite() {
     guard !isHealing else { return }
-    queue.add(.write, at: now + workload.pause())
+    queue.add(.write, at: now + workload.nextDelay())
     guard !isIdle else { return }
     let alive = writableNodes()
     let request = workload.next()
@@ -27,20 +27,20 @@ extension World {
     let operations =
       request.operations + records.operations(at: nodes[index].withSwarm { $0.tables })
       + lateness(at: index) + sessionsEnd(at: index, request.choice)
-    submit(operations, as: request.write, request.level, within: request.patience, to: index)
+    submit(operations, as: request.write, request.level, within: request.timeout, to: index)
   }
 
-  /// The nodes that run. Once programs were upgraded and the first of them know types of questions,
-  /// clients use these, and go to nodes that may write them; the others hear of it as it comes.
+  /// Returns the running nodes that can accept a write. During an upgrade, clients use typed
+  /// questions as soon as any node supports them, and write only to such nodes.
   private func writableNodes() -> [Int] {
     let alive = nodes.indices.filter { nodes[$0].isAlive }
     if let placement {
       return alive.filter { placement.view(at: $0)?.host(nodes[$0].id)?.state == .active }
     }
     if scenario.outdated.isEmpty { return alive }
-    let risen = alive.filter { (nodes[$0].withSwarm { $0.protocolVersion } ?? 0) >= AnswerFormat.protocolVersion }
-    if !risen.isEmpty { workload.beginTypes() }
-    return workload.hasTypes ? risen : alive
+    let upgraded = alive.filter { (nodes[$0].withSwarm { $0.protocolVersion } ?? 0) >= AnswerFormat.protocolVersion }
+    if !upgraded.isEmpty { workload.enableTypes() }
+    return workload.hasTypes ? upgraded : alive
   }
 
   private func lateness(at index: Int) -> [[UInt8]] {
@@ -48,7 +48,7 @@ extension World {
     return late.operations(at: nodes[index].wallMilliseconds(at: now))
   }
 
-  /// Now and then an agent ends its sessions, too, at a node that may write that.
+  /// Occasionally returns a session revocation, if the node's protocol version supports it.
   private func sessionsEnd(at index: Int, _ choice: UInt64) -> [[UInt8]] {
     guard choice >> 32 % 8 == 0, nodes[index].withSwarm({ $0.protocolVersion }) ?? 0 >= SessionRevocation.protocolVersion
     else { return [] }
@@ -56,42 +56,42 @@ extension World {
     return [workload.sessionsEnd(of: choice >> 40, beforeMilliseconds: moment)]
   }
 
-  /// Submits a write to a node that runs, and takes note of it.
+  /// Submits a write to a running node and records it.
   func submit(
-    _ operations: [[UInt8]], as write: WriteID, _ level: WriteLevel, within patience: TimeSpan,
+    _ operations: [[UInt8]], as write: WriteID, _ level: WriteLevel, within timeout: TimeSpan,
     to index: Int
   ) {
-    let deadline = now + patience
+    let deadline = now + timeout
     ledger.writes.submitted += 1
-    ledger.open[write] = RunLedger.Write(
-      node: index, life: nodes[index].life, operations: operations.map(HiddenAnswers.seal),
+    ledger.pending[write] = RunLedger.Write(
+      node: index, incarnation: nodes[index].incarnation, operations: operations.map(HiddenAnswers.commitment),
       level: level,
-      submittedAt: now, deadline: deadline, isLiars: liars[index] != nil)
-    give(.submit(write, operations: operations, level: level, deadline: deadline), to: index)
+      submittedAt: now, deadline: deadline, isByzantine: byzantine[index] != nil)
+    enqueue(.submit(write, operations: operations, level: level, deadline: deadline), to: index)
   }
 
-  /// The same for a client that waits; `done` is not called when the node's process ends first.
+  /// Submits a write with a callback, which is not called if the node's process ends first.
   func submit(
     _ operations: [SwarmOperation], _ level: WriteLevel, within timeout: TimeSpan, to index: Int,
-    done: @escaping (WriteOutcome) -> Void
+    completion: @escaping (WriteOutcome) -> Void
   ) {
     ledger.lastAwaited += 1
     let write = WriteID(ledger.lastAwaited)
     submit(operations.map(\.encoded), as: write, level, within: timeout, to: index)
-    ledger.open[write]?.done = done
+    ledger.pending[write]?.completion = completion
   }
 
-  /// A node told a client how its write ended.
-  func take(_ outcome: WriteOutcome, of write: WriteID, at index: Int) {
+  /// Handles a node's response to a write.
+  func receive(_ outcome: WriteOutcome, of write: WriteID, at index: Int) {
     audit.mix(0xe0, write.value, outcome.auditTag)
-    note { "node \(index + 1) ends write \(write.value): \(outcome.traceText)" }
-    guard let record = ledger.open.removeValue(forKey: write) else {
-      // The planted bug has reported this write before its time, or a liar's clients left.
-      if options.mutant == .acknowledgeBeforeDurable || liars[index] != nil { return }
+    addToTrace { "node \(index + 1) ends write \(write.value): \(outcome.traceText)" }
+    guard let record = ledger.pending.removeValue(forKey: write) else {
+      // The mutant already acknowledged this write, or a Byzantine node's clients have left.
+      if options.mutant == .acknowledgeBeforeDurable || byzantine[index] != nil { return }
       report(.writesAreReportedOnce, index, "write \(write.value) gets a second response")
       return
     }
-    if record.node != index || record.life != nodes[index].life {
+    if record.node != index || record.incarnation != nodes[index].incarnation {
       report(.writesAreReportedOnce, index, "write \(write.value) is reported by another node")
     }
     let due = max(record.deadline, nodes[index].pausedUntil) + World.lateness
@@ -110,8 +110,8 @@ extension World {
         ledger.writes.final += 1
         ledger.finalDelays.append(now.since(record.submittedAt))
       }
-      if !record.isLiars && liars[index] == nil {
-        checkPromise(record, level, operations, at: index)
+      if !record.isByzantine && byzantine[index] == nil {
+        checkAcknowledgement(record, level, operations, at: index)
       }
     case .undecided:
       ledger.record(record, .unknown, at: now)
@@ -122,33 +122,33 @@ extension World {
       ledger.writes.overloaded += 1
       probes[.writeOverloaded] += 1
     }
-    record.done?(outcome)
+    record.completion?(outcome)
   }
 
-  /// A crash ends what its node had not answered; what became of it is not known.
-  func cutOffWrites(at index: Int) {
-    let lost = ledger.open.filter { $0.value.node == index }.map(\.key).sorted()
+  /// Ends a crashed node's pending writes with an unknown outcome.
+  func abortWrites(at index: Int) {
+    let lost = ledger.pending.filter { $0.value.node == index }.map(\.key).sorted()
     if !lost.isEmpty { probes[.writeLostInCrash] += 1 }
     for write in lost {
-      if let record = ledger.open.removeValue(forKey: write) {
+      if let record = ledger.pending.removeValue(forKey: write) {
         ledger.record(record, .unknown, at: now)
       }
-      ledger.writes.cutOff += 1
+      ledger.writes.interrupted += 1
     }
   }
 
-  /// The planted bug: every local write of a batch is reported when the batch is handed over.
-  func acknowledgeAtOnce(_ batch: StorageBatch, at index: Int) {
+  /// Implements the mutant that acknowledges a batch's `local` writes on submission to the disk.
+  func acknowledgeEarly(_ batch: StorageBatch, at index: Int) {
     for bundle in batch.bundles where bundle.header.node == nodes[index].id {
       let position = LanePosition(lane: bundle.header.lane, number: bundle.header.number)
-      for (write, record) in ledger.open.sorted(by: { $0.key < $1.key })
+      for (write, record) in ledger.pending.sorted(by: { $0.key < $1.key })
       where record.node == index && record.level == .local {
-        let places = record.operations.map { bundle.operations.firstIndex(of: $0) }
-        let identifiers = places.compactMap { place in
-          place.map { OperationID(bundle: position, index: $0) }
+        let offsets = record.operations.map { bundle.operations.firstIndex(of: $0) }
+        let identifiers = offsets.compactMap { offset in
+          offset.map { OperationID(bundle: position, index: $0) }
         }
-        guard identifiers.count == places.count else { continue }
-        take(.reached(.local, identifiers), of: write, at: index)
+        guard identifiers.count == offsets.count else { continue }
+        receive(.reached(.local, identifiers), of: write, at: index)
       }
     }
   }

@@ -84,9 +84,9 @@ struct SpreadBench: Benchmark {
     }
     let scenario = try Scenario(name: "spread", parsing: text)
     var options = Simulation.Options()
-    options.measuresReach = true
+    options.measuresPropagation = true
     let verdict = Simulation.run(scenario, seed: seed, options: options)
-    let reach = verdict.reach ?? ReachBook()
+    let reach = verdict.propagation ?? PropagationStatistics()
     let delays = reach.delays.sorted()
     func milliseconds(_ permille: Int) -> UInt64 {
       ((Statistics.percentile(permille, of: delays)?.nanoseconds ?? 0) + 999_999) / 1_000_000

@@ -70,7 +70,7 @@ struct OperationsDrill: Drill {
       },
       episodes: options.integer(
         "episodes", "number of episodes", in: 1...OperationsPlan.episodesMax,
-        default: OperationsPlan.usualEpisodeCount))
+        default: OperationsPlan.defaultEpisodeCount))
     isEncrypted = options.flag("encrypt", "encrypt the nodes, and rotate their keys")
   }
 

@@ -238,7 +238,7 @@ final class FaultInjector {
     switch fault {
     case .heal, .start, .setRole, .remove, .transfer, .changeValidators: isDisruptive = false
     case .partition, .isolate, .isolateLeader, .isolateFollower, .crashLeader, .pauseLeader,
-      .wipeLeader, .cutLeader, .clogLeader, .wipe, .damage, .failSync, .cut, .clog, .crash,
+      .wipeLeader, .cutLeader, .clogLeader, .wipe, .corrupt, .failSync, .cut, .clog, .crash,
       .crashFor, .pause, .slowDisk, .clockJump, .equivocate, .forge, .rejoin, .upgrade,
       .slowNetwork:
       isDisruptive = true

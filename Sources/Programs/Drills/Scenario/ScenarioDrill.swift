@@ -62,7 +62,7 @@ final class ScenarioDrill {
     }
   }
 
-  private var network: Scenario.Network? { scenario.network.isStated ? scenario.network : nil }
+  private var network: Scenario.Network? { scenario.network.isExplicit ? scenario.network : nil }
 
   /// Waits until every node serves the swarm under the newest protocol version.
   private func waitForVersion(_ target: DrillTarget) throws {
@@ -196,7 +196,7 @@ final class ScenarioDrill {
     case .remove(let node): try injector.remove(node, fault)
     case .changeValidators(let added, let removed):
       try injector.changeValidators(added, removed, fault)
-    case .damage, .failSync, .slowDisk, .clockJump, .equivocate, .forge, .rejoin, .upgrade:
+    case .corrupt, .failSync, .slowDisk, .clockJump, .equivocate, .forge, .rejoin, .upgrade:
       preconditionFailure("\(fault) was not refused")
     }
   }
@@ -231,7 +231,7 @@ final class ScenarioDrill {
       }
       for (from, to) in pairs { schedule(.release(from: from, to: to), after: duration) }
     case .transfer: try injector.transfer(fault)
-    case .partition, .isolate, .wipe, .damage, .failSync, .setRole, .remove, .cut, .clog, .heal,
+    case .partition, .isolate, .wipe, .corrupt, .failSync, .setRole, .remove, .cut, .clog, .heal,
       .crash, .crashFor, .start, .pause, .slowDisk, .clockJump, .equivocate, .forge,
       .changeValidators, .rejoin, .upgrade, .slowNetwork:
       preconditionFailure("\(fault) does not depend on who leads")

@@ -33,17 +33,17 @@ package enum ScenarioPlan {
     let simulated = [
       "disk latency", "finality epochs", "history", "retention", "memories", "followers", "late",
     ]
-    var names = simulated.filter(scenario.stated.contains)
+    var names = simulated.filter(scenario.statements.contains)
     if scenario.commands.lockers > 0 { names.append("lockers") }
     if scenario.commands.watchers > 0 { names.append("watchers") }
-    let isOlder = scenario.stated.contains("rules") && scenario.rules < ProtocolVersion.latest
+    let isOlder = scenario.statements.contains("rules") && scenario.protocolVersion < ProtocolVersion.latest
     return names.map { "\($0): only in the simulator" }
-      + (isOlder ? ["rules \(scenario.rules): the nodes run their own protocol version"] : [])
+      + (isOlder ? ["rules \(scenario.protocolVersion): the nodes run their own protocol version"] : [])
   }
 
   private static func refusal(of fault: Fault, isDeployed: Bool) -> String? {
     switch fault {
-    case .damage: "damage"
+    case .corrupt: "damage"
     case .failSync: "fail sync"
     case .slowDisk: "slow disk"
     case .clockJump: "clock jump"
@@ -74,7 +74,7 @@ package enum ScenarioPlan {
     case .wipe, .wipeLeader: return "wipe\(suffix)"
     case .cutLeader(let isOutbound): return "cut \(isOutbound ? "from" : "to") leader\(suffix)"
     case .clogLeader(let isOutbound, _): return "clog \(isOutbound ? "from" : "to") leader\(suffix)"
-    case .damage: return "damage\(suffix)"
+    case .corrupt: return "damage\(suffix)"
     case .failSync: return "fail sync\(suffix)"
     case .setRole(_, let role): return "role\(suffix) \(role)"
     case .remove: return "remove\(suffix)"

@@ -29,7 +29,7 @@ extension NightlyCampaign {
   private static func hunts(
     _ files: [ScenarioFile], threads: Int
   ) -> NightlyCampaign {
-    let hunts = MutantHunt.all
+    let hunts = MutantCase.all
     return NightlyCampaign(name: "\(hunts.count) planted cluster-level bugs") {
       let failures = Mutex<[Failure]>([])
       Threads.forEach(hunts.count, threads: threads) { index in
@@ -41,7 +41,7 @@ extension NightlyCampaign {
   }
 
   private static func failure(
-    of hunt: MutantHunt, _ files: [ScenarioFile]
+    of hunt: MutantCase, _ files: [ScenarioFile]
   ) -> Failure? {
     let place = files.first { $0.scenario.name == hunt.scenario }
     // A scenario that is missing is reported as a bug that is not found.

@@ -63,7 +63,7 @@ package enum SimulateVerb {
     options.mutant = arguments.value("plant").flatMap { Mutant(rawValue: $0) }
     options.isTraced = arguments.has("trace")
     options.keepsHistory = arguments.value("history") != nil
-    options.isDrawn = arguments.value("picture") != nil
+    options.drawsTimeline = arguments.value("picture") != nil
     for name in ["trace", "history", "picture"]
     where (arguments.has(name) || arguments.value(name) != nil)
       && (seeds.count > 1 || subjects.count > 1)
@@ -101,7 +101,7 @@ package enum SimulateVerb {
   /// Writes what was asked for of the one run.
   private static func keep(_ verdict: Verdict, _ arguments: ArgumentList) throws {
     if let file = arguments.value("history") { try Files.save(file, verdict.history) }
-    if let file = arguments.value("picture"), let picture = verdict.picture {
+    if let file = arguments.value("picture"), let picture = verdict.timeline {
       try Files.save(file, Array(picture.utf8))
     }
   }
@@ -156,6 +156,6 @@ package enum SimulateVerb {
     return .operations(
       nodes: arguments.has("nodes") ? nodes : nil,
       episodes: try arguments.integer(
-        "episodes", in: 1...OperationsPlan.episodesMax, default: OperationsPlan.usualEpisodeCount))
+        "episodes", in: 1...OperationsPlan.episodesMax, default: OperationsPlan.defaultEpisodeCount))
   }
 }

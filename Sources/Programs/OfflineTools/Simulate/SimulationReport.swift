@@ -71,7 +71,7 @@ struct SimulationReport: Sendable {
     sum("final", "# final, ") { $0.writes.final },
     sum("undecided", "# undecided, ") { $0.writes.undecided },
     sum("refused", "# rejected, ") { $0.writes.overloaded },
-    sum("cutOff", "# interrupted\n") { $0.writes.cutOff },
+    sum("cutOff", "# interrupted\n") { $0.writes.interrupted },
   ]
 
   private static let commands =

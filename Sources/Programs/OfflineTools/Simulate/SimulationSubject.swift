@@ -11,7 +11,7 @@ enum SimulationSubject: Sendable {
   case generated
 
   /// Plans of operations as they are unless options say otherwise.
-  static let usualOperations = operations(nodes: nil, episodes: OperationsPlan.usualEpisodeCount)
+  static let usualOperations = operations(nodes: nil, episodes: OperationsPlan.defaultEpisodeCount)
 
   var name: String {
     switch self {

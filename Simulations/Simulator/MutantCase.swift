@@ -1,12 +1,11 @@
-/// Where a planted bug shows, and who has to notice it.
-package struct MutantHunt: Sendable, CustomStringConvertible {
-  /// The bug.
+/// A mutation test: the scenario that exposes a mutant, and the checkers that must detect it.
+package struct MutantCase: Sendable, CustomStringConvertible {
   package let mutant: Mutant
-  /// The name of the scenario in which it shows, or `OperationsPlan.name`.
+  /// The name of the scenario that exposes the mutant, or `OperationsPlan.name`.
   package let scenario: String
-  /// One of these seeds shows it.
+  /// At least one of these seeds exposes the mutant.
   package let seeds: ClosedRange<UInt64>
-  /// The checkers whose rules the bug breaks: one of them has to find it.
+  /// One of these checkers must detect the mutant.
   package let checkers: Set<Checker>
 
   private init(
@@ -21,8 +20,8 @@ package struct MutantHunt: Sendable, CustomStringConvertible {
 
   package var description: String { mutant.rawValue }
 
-  /// The first run in which the bug breaks a rule; `nil` when no seed shows it. `load` finds a
-  /// scenario by its name.
+  /// Returns the first run with a violation; `nil` if the mutant survives all seeds. `load` looks
+  /// up a scenario by name.
   package func run(_ load: (String) throws -> Scenario) rethrows -> Verdict? {
     let file = scenario == OperationsPlan.name ? nil : try load(scenario)
     var options = Simulation.Options()
@@ -36,31 +35,31 @@ package struct MutantHunt: Sendable, CustomStringConvertible {
     return nil
   }
 
-  /// Every bug that can be planted.
-  package static let all: [MutantHunt] = [
-    .init(.skipFsync, in: "crash-restart", by: [.shownIsDurable, .acknowledgedIsDurable]),
+  /// One case per mutant.
+  package static let all: [MutantCase] = [
+    .init(.skipFsync, in: "crash-restart", by: [.publishedIsDurable, .acknowledgedIsDurable]),
     .init(.acceptUnsigned, in: "forged-input", by: [.authorship, .lanesDoNotFork]),
     .init(.dropGaps, in: "partition-heals", by: [.convergence]),
-    .init(.pushBeforeDurable, in: "partition-heals", by: [.shownIsDurable]),
+    .init(.pushBeforeDurable, in: "partition-heals", by: [.publishedIsDurable]),
     .init(.acknowledgeBeforeDurable, in: "partition-heals", by: [.acknowledgedIsDurable]),
-    .init(.loseControlSync, in: "torn-steps", by: [.saidIsDurable, .durableCommit]),
-    .init(.forgetVote, in: "election-storm", seeds: 1...60, by: [.votesBind]),
+    .init(.loseControlSync, in: "torn-steps", by: [.durableBeforeSend, .durableCommit]),
+    .init(.forgetVote, in: "election-storm", seeds: 1...60, by: [.oneVotePerTerm]),
     .init(.forgetTail, in: "leader-crash", by: [.recoveryIsExact]),
-    .init(.voteBeforePersist, in: "election-storm", by: [.saidIsDurable]),
+    .init(.voteBeforePersist, in: "election-storm", by: [.durableBeforeSend]),
     .init(.doubleVote, in: "election-storm", by: [.electionSafety, .logMatching]),
-    .init(.preVoteBinds, in: "returning-node", seeds: 1...20, by: [.leadersStay]),
+    .init(.preVoteBumpsTerm, in: "returning-node", seeds: 1...20, by: [.leaderStability]),
     .init(.leaseReads, in: "paused-leader", seeds: 1...20, by: [.linearizability]),
     .init(.commitUncounted, in: "leader-crash", by: [.durableCommit]),
     .init(
       .commitOldTerms, in: "three-storm", seeds: 1...200,
       by: [.linearizability, .stateMachineSafety, .leaderCompleteness]),
-    .init(.pruneAbsent, in: "finality-history", by: [.historyIsKept]),
-    .init(.overstateRules, in: "finality-upgrade", by: [.rulesAreKnown]),
-    .init(.tellBeforeDurable, in: "event-feed", seeds: 1...20, by: [.eventsComeOnce]),
+    .init(.pruneAbsent, in: "finality-history", by: [.safePruning]),
+    .init(.overstateVersion, in: "finality-upgrade", by: [.versionCompatibility]),
+    .init(.publishBeforeDurable, in: "event-feed", seeds: 1...20, by: [.exactlyOnceEvents]),
     .init(.skipConfigurations, in: "member-replace", by: [.logMatching]),
-    .init(.confirmUnsyncedTexts, in: "memories", by: [.memoriesSurvive]),
-    .init(.skipForgetting, in: "memories", by: [.erasedStaysErased]),
-    .init(.denyTexts, in: "memories", by: [.replicasConverge]),
+    .init(.confirmUnsyncedContent, in: "memories", by: [.memoriesSurvive]),
+    .init(.skipErasure, in: "memories", by: [.erasedStaysErased]),
+    .init(.denyContent, in: "memories", by: [.replicasConverge]),
     .init(
       .confirmAtOnce, in: "moving-swarm", seeds: 1...20,
       by: [.acknowledgedIsDurable, .convergence, .writesAreReportedOnce]),

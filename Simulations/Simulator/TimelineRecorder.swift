@@ -1,10 +1,9 @@
 internal import Histories
 internal import Primitives
 
-/// The timeline of a run: when nodes were down, paused or leading, and what was
-/// done to them.
-struct RunPicture {
-  private struct Span {
+/// A recorder of a run's faults and of the intervals in which nodes were down, paused or leading.
+struct TimelineRecorder {
+  private struct Interval {
     let node: Int
     let state: Timeline.NodeState
     let start: UInt64
@@ -13,8 +12,8 @@ struct RunPicture {
 
   private let name: String
   private let nodeCount: Int
-  private var spans: [Span] = []
-  /// Per node the place of its open spans: of being down, and of leading.
+  private var intervals: [Interval] = []
+  /// Per node, the index of its open interval of being down; `leading` is analogous.
   private var down: [Int?]
   private var leading: [Int?]
   private var faults: [(label: String, at: UInt64)] = []
@@ -26,33 +25,33 @@ struct RunPicture {
     leading = Array(repeating: nil, count: nodeCount)
   }
 
-  mutating func noteStart(_ node: Int, at now: Instant) {
+  mutating func recordStart(_ node: Int, at now: Instant) {
     if let open = down[node] { close(open, at: now) }
     down[node] = nil
   }
 
-  mutating func noteCrash(_ node: Int, at now: Instant) {
-    noteRole(node, leads: nil, at: now)
+  mutating func recordCrash(_ node: Int, at now: Instant) {
+    recordRole(node, leads: nil, at: now)
     down[node] = open(node, .down, at: now)
   }
 
-  mutating func noteRole(_ node: Int, leads term: UInt64?, at now: Instant) {
+  mutating func recordRole(_ node: Int, leads term: UInt64?, at now: Instant) {
     if let open = leading[node] { close(open, at: now) }
     leading[node] = nil
     if let term { leading[node] = open(node, .leader(term: term), at: now) }
   }
 
-  mutating func note(_ fault: Fault, at now: Instant) {
+  mutating func record(_ fault: Fault, at now: Instant) {
     let at = now.nanoseconds
     faults.append((fault.label, at))
     switch fault {
-    case .pause(let node, let span):
-      spans.append(Span(node: node, state: .paused, start: at, end: (now + span).nanoseconds))
-    case .slowDisk(let node, _, let span):
-      spans.append(Span(node: node, state: .slow, start: at, end: (now + span).nanoseconds))
+    case .pause(let node, let duration):
+      intervals.append(Interval(node: node, state: .paused, start: at, end: (now + duration).nanoseconds))
+    case .slowDisk(let node, _, let duration):
+      intervals.append(Interval(node: node, state: .slow, start: at, end: (now + duration).nanoseconds))
     case .partition, .isolate, .heal, .slowNetwork, .isolateLeader, .isolateFollower, .crashLeader,
       .pauseLeader, .wipeLeader, .cutLeader,
-      .clogLeader, .wipe, .damage, .failSync, .setRole, .remove, .transfer, .cut, .clog, .crash,
+      .clogLeader, .wipe, .corrupt, .failSync, .setRole, .remove, .transfer, .cut, .clog, .crash,
       .upgrade,
       .changeValidators, .rejoin,
       .crashFor, .start, .clockJump, .equivocate, .forge:
@@ -61,22 +60,22 @@ struct RunPicture {
   }
 
   private mutating func open(_ node: Int, _ state: Timeline.NodeState, at now: Instant) -> Int {
-    spans.append(Span(node: node, state: state, start: now.nanoseconds, end: .max))
-    return spans.count - 1
+    intervals.append(Interval(node: node, state: state, start: now.nanoseconds, end: .max))
+    return intervals.count - 1
   }
 
-  private mutating func close(_ place: Int, at now: Instant) {
-    spans[place].end = now.nanoseconds
+  private mutating func close(_ index: Int, at now: Instant) {
+    intervals[index].end = now.nanoseconds
   }
 
-  /// The run as one page.
+  /// Renders the run as an HTML page.
   func html(of world: World, _ verdict: Verdict) -> String {
     var timeline = Timeline(
       title: name, start: 0, end: max(1, verdict.simulated.nanoseconds))
     let outcome = verdict.violation.map { "violated \($0.checker.rawValue)" } ?? "no violations"
     timeline.subtitle = "seed \(verdict.seed), virtual time; \(outcome)"
     for node in 0..<nodeCount { _ = timeline.addNode("node \(node + 1)") }
-    for span in spans { timeline.add(span.state, node: span.node, from: span.start, to: span.end) }
+    for interval in intervals { timeline.add(interval.state, node: interval.node, from: interval.start, to: interval.end) }
     for partition in world.ledger.partitions {
       timeline.addPartition(partition.groups, from: partition.start, to: partition.end)
     }
@@ -84,7 +83,7 @@ struct RunPicture {
     timeline.addWrites(world.attempts)
     timeline.questions = world.questionRecords
     timeline.verdict = world.summary(of: verdict, faults: faults.map(\.at))
-    // A run ends when all nodes hold the same.
+    // A run ends when all nodes have converged.
     if verdict.convergedAfter != nil { timeline.setConvergence(at: verdict.simulated.nanoseconds) }
     return timeline.html
   }

@@ -2,21 +2,20 @@ internal import NodeCore
 internal import RaftCore
 internal import Records
 
-/// Planted bugs of the control log: what a member with the bug would have done is made of what a
-/// sound one is told, or of what it finds on its disk.
+/// Raft mutants, emulated by altering a correct member's incoming messages or recovered state.
 extension World {
-  /// What a member is told instead of a message.
-  func distort(_ message: RaftMessage, from: Int, at index: Int) -> [RaftMessage.Body] {
+  /// Returns the messages to deliver in place of `message`.
+  func mutate(_ message: RaftMessage, from: Int, at index: Int) -> [RaftMessage.Body] {
     switch (options.mutant, message.body) {
-    case (.preVoteBinds, .preVote):
-      // Nobody votes for an empty log, but everybody begins the term of one who asks for votes.
+    case (.preVoteBumpsTerm, .preVote):
+      // A vote request for an empty log is always denied, but advances the receiver's term.
       return [message.body, .vote(lastIndex: 0, lastTerm: 0, isTransfer: true)]
     case (.doubleVote, .voteResponse): return [.voteResponse(isGranted: true)]
     case (.commitUncounted, .append(let append)):
       return [append.with(commit: append.previousIndex + UInt64(append.entries.count))]
     case (.commitOldTerms, .append(let append)):
       let last = append.previousIndex + UInt64(append.entries.count)
-      return [append.with(commit: min(last, max(append.commit, countedIndex(at: from))))]
+      return [append.with(commit: min(last, max(append.commit, quorumIndex(at: from))))]
     case (.skipConfigurations, .append(let append)):
       let entries = append.entries.map { entry in
         entry.kind == .configuration
@@ -33,7 +32,7 @@ extension World {
   }
 
   /// The last entry of a leader's log that a quorum has on disk, whatever its term.
-  private func countedIndex(at leader: Int) -> UInt64 {
+  private func quorumIndex(at leader: Int) -> UInt64 {
     let view = nodes[leader].withMachine { machine in
       (
         machine.control.raft.configuration, machine.control.raft.lastIndex,
@@ -44,17 +43,17 @@ extension World {
     var index = last
     while index > commit {
       let term = nodes[leader].withMachine { $0.control.raft.entryTerm(at: index) } ?? nil
-      let isHeld = configuration.isQuorum { id in
+      let isOnQuorum = configuration.isQuorum { id in
         guard let node = nodes.first(where: { $0.memberID == id }) else { return false }
         return node.controlDisk.entry(index)?.term == term
       }
-      if isHeld { return index }
+      if isOnQuorum { return index }
       index -= 1
     }
     return commit
   }
 
-  /// Whether a step that was just handed to the disk is reported durable at once.
+  /// Returns whether the mutant reports a write durable as soon as it is submitted.
   func isReportedEarly(_ write: ControlWrite, isDiskIdle: Bool) -> Bool {
     switch options.mutant {
     case .loseControlSync: true
@@ -63,8 +62,8 @@ extension World {
     }
   }
 
-  /// What a member with a bug finds on its disk.
-  func distort(_ recovery: inout ControlRecovery) {
+  /// Alters the state that a mutated member recovers.
+  func mutate(_ recovery: inout ControlRecovery) {
     switch options.mutant {
     case .forgetVote: recovery.hardState.vote = nil
     case .forgetTail: recovery.entries.removeLast(min(3, recovery.entries.count))

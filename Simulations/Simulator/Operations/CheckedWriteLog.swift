@@ -1,36 +1,36 @@
 internal import Primitives
 internal import Records
 
-/// What a run remembers of the writes of `WriteKind`; it outlives a restore.
-struct OperationsBook {
-  /// A write that a client was told has succeeded.
+/// The record of a run's `WriteKind` writes. It outlives a restore.
+struct CheckedWriteLog {
+  /// An acknowledged write.
   struct Acknowledged {
     let name: String
     /// The node that acknowledged it; `nil` once every member has been seen to hold it.
     var node: Int?
     /// Its level; `nil` for `ordered`.
     let level: WriteLevel?
-    /// The rule that is broken when it is not readable.
+    /// The invariant that is violated if the write is not readable.
     let checker: Checker
-    /// Whether a client reads it at a running node.
+    /// Whether a client can read the write on a running node.
     let isReadable: (SimulatedNode) -> Bool
-    /// What a node has of it, for the report of a failure.
+    /// Describes a node's state of the write, for failure reports.
     let describe: ((SimulatedNode) -> String)?
   }
 
-  /// How many checked writes were started.
+  /// The number of checked writes started.
   var writeCount: UInt64 = 0
-  /// Those that must be readable.
+  /// The writes that must be readable.
   var acknowledged: [Acknowledged] = []
-  /// The nodes that have ever synced a text of a memory with its key, by the text's digest.
+  /// The nodes that have ever synced a memory's content and key, by content digest.
   var copies: [Digest: Set<NodeID>] = [:]
 
-  /// Gives up what a node alone vouched for: `local` does not survive the loss of its disk.
+  /// Drops a node's `local` writes, which need not survive the loss of its disk.
   mutating func loseDisk(of node: Int) {
     acknowledged.removeAll { $0.node == node && $0.level == .local }
   }
 
-  /// Keeps what a backup must contain that begins now at a node.
+  /// Keeps only the writes that a backup taken now on `node` must contain.
   mutating func keepBackedUp(at node: Int) {
     acknowledged.removeAll { write in
       write.node != nil && (write.node != node || write.level == .local || write.level == .quorum)

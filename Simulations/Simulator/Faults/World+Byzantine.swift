@@ -4,28 +4,28 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// What liars and forgers do.
+/// Byzantine faults: equivocation and forgery.
 extension World {
-  /// A node's key signs two bundles for one place; half of the others see one, half the other, or
-  /// `only` one of them the second. Nothing happens if it cannot reach somebody with each.
-  func equivocate(_ liar: Int, _ only: Int?) {
+  /// Signs two bundles for one lane position with a node's key, and sends each to half of the
+  /// peers, or the second just to `only`. Does nothing unless both can be delivered.
+  func equivocate(_ author: Int, _ only: Int?) {
     let offset = hostileRandom.next(below: 2)
-    let told = nodes.indices.filter { $0 != liar && canInject(from: liar, to: $0) }.map { other in
+    let recipients = nodes.indices.filter { $0 != author && canInject(from: author, to: $0) }.map { other in
       (node: other, version: only.map { other == $0 ? 1 : 0 } ?? (other + offset) % 2)
     }
-    guard Set(told.map(\.version)).count == 2 else { return }
-    let head = nodes[liar].disk.lanes[lane(of: liar)]?.head
-    liars[liar] = min(liars[liar] ?? .max, (head?.number ?? 0) + 1)
-    for write in ledger.open.keys.sorted() where ledger.open[write]?.node == liar {
-      ledger.open[write] = nil
-      ledger.writes.cutOff += 1
+    guard Set(recipients.map(\.version)).count == 2 else { return }
+    let head = nodes[author].disk.lanes[lane(of: author)]?.head
+    byzantine[author] = min(byzantine[author] ?? .max, (head?.number ?? 0) + 1)
+    for write in ledger.pending.keys.sorted() where ledger.pending[write]?.node == author {
+      ledger.pending[write] = nil
+      ledger.writes.interrupted += 1
     }
     let versions = (0..<2).map { version in
-      lie(of: liar, after: head, saying: "version \(version) of the truth")
+      forkBundle(of: author, after: head, payload: "version \(version) of the truth")
     }
     for bundle in versions { ledger.signed.insert(bundle.digest) }
-    note { "node \(liar + 1) signs two bundles \((head?.number ?? 0) + 1)" }
-    for (other, version) in told { inject(.push(versions[version].encoded), from: liar, to: other) }
+    addToTrace { "node \(author + 1) signs two bundles \((head?.number ?? 0) + 1)" }
+    for (other, version) in recipients { inject(.push(versions[version].encoded), from: author, to: other) }
   }
 
   private func canInject(from: Int, to: Int) -> Bool {
@@ -36,13 +36,13 @@ extension World {
     nodes[index].lane
   }
 
-  private func lie(of liar: Int, after head: LaneHead?, saying text: String) -> SignedBundle {
+  private func forkBundle(of author: Int, after head: LaneHead?, payload text: String) -> SignedBundle {
     let operations = [Array(text.utf8)]
     return signed(
       header(
-        of: nodes[liar].key, epoch: nodes[liar].epoch, after: head, operations,
-        wall: nodes[liar].wallMilliseconds(at: now)),
-      operations, by: nodes[liar].key)
+        of: nodes[author].key, epoch: nodes[author].epoch, after: head, operations,
+        wall: nodes[author].wallMilliseconds(at: now)),
+      operations, by: nodes[author].key)
   }
 
   private func header(
@@ -67,7 +67,7 @@ extension World {
       signedHeader: SignedHeader(signing: header, with: key), operations: operations)
   }
 
-  /// Brings something to a node as if a peer had sent it now.
+  /// Delivers a message as if a peer had just sent it.
   private func inject(_ content: Message.Content, from: Int, to: Int) {
     guard canInject(from: from, to: to) else { return }
     let connection = network.link(from, to).connection
@@ -77,7 +77,7 @@ extension World {
       at: network.arrival(from, to, at: now))
   }
 
-  /// Everything that a hostile member may try on `target`, one thing per peer in turn.
+  /// Sends `target` every kind of forgery, each from a random peer.
   func forge(_ target: Int) {
     let others = nodes.indices.filter { $0 != target && network.link($0, target).isUp }
     guard !others.isEmpty else { return }
@@ -85,7 +85,7 @@ extension World {
     for content in contents {
       inject(content, from: others[hostileRandom.next(below: others.count)], to: target)
     }
-    note { "node \(target + 1) is sent \(contents.count) forgeries" }
+    addToTrace { "node \(target + 1) is sent \(contents.count) forgeries" }
   }
 
   private func forgedBundles(against target: Int) -> [Message.Content] {
@@ -93,7 +93,7 @@ extension World {
     let victimHead = nodes[victim].disk.lanes[lane(of: victim)]?.head
     let wall = nodes[target].wallMilliseconds(at: now)
     let operations = [Array("never said".utf8)]
-    let stranger = SigningKey(seed: Digest(words: hostileRandom.next(), 1, 2, 3))
+    let outsider = SigningKey(seed: Digest(words: hostileRandom.next(), 1, 2, 3))
     let header = header(
       of: nodes[victim].key, epoch: nodes[victim].epoch, after: victimHead, operations, wall: wall)
     let digest = Blake2b.hash(header.encoded, .bundleHeader)
@@ -102,24 +102,24 @@ extension World {
         signedHeader: SignedHeader(header: header, signature: signature), operations: body
       ).encoded
     }
-    let byStranger = bundle(stranger.sign(digest, as: .bundle), operations)
+    let missigned = bundle(outsider.sign(digest, as: .bundle), operations)
     let replayed = victimHead.flatMap {
       nodes[victim].disk.bundle(
         LanePosition(lane: $0.lane, number: 1 + hostileRandom.next(below: $0.number)))
     }
     var frames = [
-      byStranger,
-      // The victim's own signature, given for another purpose and over other bytes.
+      missigned,
+      // The victim's real signatures, with the wrong domain and with none.
       bundle(nodes[victim].key.sign(digest, as: .joinToken), operations),
       bundle(nodes[victim].key.signRaw(digest.bytes), operations),
-      [], [0], Array(byStranger.dropLast()), byStranger + [0],
+      [], [0], Array(missigned.dropLast()), missigned + [0],
       (0..<200).map { _ in UInt8(hostileRandom.next(below: 256)) },
       [UInt8](repeating: 0, count: BundleLimits.bytesMax + 1),
-      // Sound, but of a stranger, and of another swarm.
+      // Validly signed, but by a non-member or for another swarm.
       signed(
         self.header(
-          of: stranger, epoch: Identifier(high: 1, low: 2), after: nil, operations, wall: wall),
-        operations, by: stranger
+          of: outsider, epoch: Identifier(high: 1, low: 2), after: nil, operations, wall: wall),
+        operations, by: outsider
       ).encoded,
       signed(
         self.header(
@@ -130,7 +130,7 @@ extension World {
     ]
     if let replayed {
       frames.append(replayed.encoded)
-      // A sound header around another body.
+      // A valid header with a different body.
       frames.append(
         SignedBundle(signedHeader: replayed.signedHeader, operations: operations).encoded)
     }
@@ -141,18 +141,18 @@ extension World {
   private func forgedMessages(against target: Int) -> [Message.Content] {
     let own = lane(of: target)
     let progress = [
-      // The target's own lane is said to be longer than the target made it.
+      // Claims that the target's own lane is longer than it is.
       LaneProgress(
         lane: own, applied: nodes[target].disk.durable(own) + 7, synced: 0, mark: 1)
     ]
-    let strangers = (0..<8).map { _ in
+    let unknownLanes = (0..<8).map { _ in
       LaneProgress(
         lane: LaneID(digest: Digest(words: hostileRandom.next(), 0, 0, 1)), applied: 1_000_000,
         synced: 1_000_000, mark: 2)
     }
     return [
       .control(GossipMessage.progress(progress).encoded),
-      .control(GossipMessage.progress(strangers.sorted { $0.lane < $1.lane }).encoded),
+      .control(GossipMessage.progress(unknownLanes.sorted { $0.lane < $1.lane }).encoded),
       .control([]), .control([9, 9, 9]),
       .control(Array(GossipMessage.progress(progress).encoded.dropLast())),
       .pull(1, [1, 2, 3]),
