@@ -2,9 +2,10 @@ import Benchmarks
 import LoadKit
 import Testing
 
-/// What other servers answer is cut into answers wherever reads end.
-@Suite struct `Answers of other servers` {
-  /// Feeds bytes in pieces; how each request ended, and all that was said meanwhile.
+/// Framing of server responses across arbitrary read boundaries.
+@Suite struct DialectTests {
+  /// Feeds bytes in chunks of `step`. Returns each request's status and the bytes that the client
+  /// sent back.
   private func feed(
     _ bytes: [UInt8], by step: Int, to dialect: inout some Dialect
   ) throws -> (statuses: [Int], replies: [UInt8]) {
@@ -25,7 +26,7 @@ import Testing
     [0, 0, UInt8(payload.count), kind, flags, 0, 0, 0, 1] + payload
   }
 
-  @Test(arguments: [1, 2, 7, 100]) func `of etcd`(step: Int) throws {
+  @Test(arguments: [1, 2, 7, 100]) func `etcd responses are parsed at any read size`(step: Int) throws {
     var dialect = EtcdDialect([EtcdDialect.put("key", "value")], to: "127.0.0.1:1")
     #expect(dialect.greeting.starts(with: "PRI * HTTP/2.0\r\n".utf8))
     let next = dialect.nextRequest()
@@ -33,41 +34,41 @@ import Testing
     #expect(
       Array(request.suffix(17)) == [0, 0, 0, 0, 12, 0x0A, 3] + "key".utf8 + [0x12, 5] + "value".utf8
     )
-    let answer =
+    let response =
       frame(4, 0, []) + frame(6, 0, Array(1...8)) + frame(1, 4, [0x88])
       + frame(0, 0, [0, 0, 0, 0, 0]) + frame(1, 5, [0x88])
-    let (statuses, replies) = try feed(answer, by: step, to: &dialect)
+    let (statuses, replies) = try feed(response, by: step, to: &dialect)
     #expect(statuses == [200])
     #expect(replies == [0, 0, 0, 4, 1, 0, 0, 0, 0] + [0, 0, 8, 6, 1, 0, 0, 0, 0] + Array(1...8))
-    // Without a message it was refused.
+    // Trailers without a message mean that the request failed.
     #expect(try feed(frame(1, 5, [0x88]), by: step, to: &dialect).statuses == [500])
   }
 
-  @Test(arguments: [1, 3, 50]) func `of NATS`(step: Int) throws {
+  @Test(arguments: [1, 3, 50]) func `NATS responses are parsed at any read size`(step: Int) throws {
     var dialect = NATSDialect([NATSDialect.publish("a.b", "me", [1])], inbox: "me")
     #expect(dialect.nextRequest() == Array("PUB a.b _INBOX.me 1\r\n".utf8) + [1, 13, 10])
     let stored = #"{"stream":"BENCH", "seq":1}"#
-    let refused = #"{"error":{"code":503}}"#
+    let rejected = #"{"error":{"code":503}}"#
     let greeting = "INFO {}\r\nPING\r\n"
     let (statuses, replies) = try feed(
       Array((greeting + message(stored)).utf8), by: step, to: &dialect)
     #expect(statuses == [200])
     #expect(replies == Array("PONG\r\n".utf8))
-    #expect(try feed(Array(message(refused).utf8), by: step, to: &dialect).statuses == [500])
+    #expect(try feed(Array(message(rejected).utf8), by: step, to: &dialect).statuses == [500])
   }
 
   private func message(_ text: String) -> String {
     "MSG _INBOX.me 1 \(text.utf8.count)\r\n\(text)\r\n"
   }
 
-  @Test(arguments: [1, 4, 50]) func `of Redis`(step: Int) throws {
+  @Test(arguments: [1, 4, 50]) func `Redis responses are parsed at any read size`(step: Int) throws {
     var dialect = RedisDialect([RedisDialect.command("SET", "k", "v")], replicas: 1)
     #expect(dialect.nextRequest() == Array("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n".utf8))
     #expect(try feed(Array("+OK\r\n:1\r\n".utf8), by: step, to: &dialect).statuses == [200])
     #expect(try feed(Array("+OK\r\n:0\r\n".utf8), by: step, to: &dialect).statuses == [500])
   }
 
-  @Test func `of a node end when every request was answered`() throws {
+  @Test func `a finite HTTP workload ends after its last request`() throws {
     var dialect = HTTPDialect([[1], [2]], isEndless: false)
     #expect(dialect.nextRequest() == [1])
     #expect(dialect.nextRequest() == [2])

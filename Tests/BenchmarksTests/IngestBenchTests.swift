@@ -20,38 +20,38 @@ struct IngestBenchTests {
     #expect(try connection.integer("SELECT count(*) FROM bundles") == 100)
   }
 
-  @Test func `a median is the middle`() {
+  @Test func `the median is the middle value, or the mean of the middle two`() {
     #expect(Statistics.median([]) == 0)
     #expect(Statistics.median([3]) == 3)
     #expect(Statistics.median([9, 1, 4]) == 4)
     #expect(Statistics.median([4, 1, 9, 2]) == 3)
   }
 
-  @Test func `the count of a batch is that of its summary`() throws {
+  @Test func `the accepted count is read from a batch's summary`() throws {
     let body =
       #"{"results":[{"index":0,"status":"accepted","operation":"x"}],"accepted":17,"refused":2}"#
     #expect(try IngestClient.accepted(in: Array(body.utf8)) == 17)
-    for wrong in ["", "{}", #"{"results":[]}"#, #"{"accepted":}"#] {
-      #expect(throws: (any Error).self) { try IngestClient.accepted(in: Array(wrong.utf8)) }
+    for malformed in ["", "{}", #"{"results":[]}"#, #"{"accepted":}"#] {
+      #expect(throws: (any Error).self) { try IngestClient.accepted(in: Array(malformed.utf8)) }
     }
   }
 
   @Test(arguments: ["node", "a) b (c", "(()"])
-  func `processor time is read behind any name of a command`(name: String) {
+  func `CPU time is parsed whatever the command name contains`(name: String) {
     let text = "42 (\(name)) S 1 2 3 4 5 6 7 8 9 10 250 130 0 0 20 0 9 0 777 0 0"
     #expect(ProcessUsage.ticks(inStat: text) == 380)
     #expect(ProcessUsage.ticks(inStat: "42 (\(name)) S 1") == nil)
   }
 
-  @Test func `a batch holds the answers of its places and no others`() throws {
+  @Test func `a batch holds exactly the answers in its index range`() throws {
     let questions = (10..<20).map { "question-\($0)" }
     let workload = IngestWorkload(questions: questions, bytes: 256)
-    for places in [0..<1, 3..<7, 0..<10, 9..<10] {
-      let batch = try JSONValue.parse(workload.batchBody(places))
+    for indices in [0..<1, 3..<7, 0..<10, 9..<10] {
+      let batch = try JSONValue.parse(workload.batchBody(indices))
       let answers = try #require(batch["answers"]?.array)
-      #expect(answers.map { $0["question"]?.string } == questions[places].map { $0 })
+      #expect(answers.map { $0["question"]?.string } == questions[indices].map { $0 })
       let contents = Set(answers.compactMap { $0["content"]?.string })
-      #expect(contents.count == places.count && contents.allSatisfy { Set($0).count > 24 })
+      #expect(contents.count == indices.count && contents.allSatisfy { Set($0).count > 24 })
     }
     let single = try JSONValue.parse(workload.singleBody())
     #expect(single["question"] == nil)

@@ -2,7 +2,7 @@ internal import JSONText
 internal import LoadKit
 internal import ProgramKit
 
-/// The benchmark of many agents that remember and recall in turn, a few at a time.
+/// The benchmark of many agents that take turns storing and recalling memories, a few at a time.
 struct AgentsBench: ClusterBenchmark {
   static let help = CommandHelp(
     "bench agents", summary: "Measure memory writes and searches with many agents",
@@ -34,11 +34,11 @@ struct AgentsBench: ClusterBenchmark {
 
   func measure(_ cluster: LocalCluster, sync: JSONValue, _ console: Console) throws -> JSONValue {
     console.error("registering \(agents) agents …")
-    var crowd = AgentCrowd(cluster)
-    try crowd.grow(to: agents, in: cluster)
-    // Or the first round pays for the registrations, and may be refused for their sake.
+    var pool = AgentPool(cluster)
+    try pool.grow(to: agents, in: cluster)
+    // Otherwise the first round pays for the registrations, and their backlog may cause rejections.
     try cluster.settle()
-    let target = LoadTarget(processes: cluster.processIDs) { Self.client($0, of: $1, crowd) }
+    let target = LoadTarget(processes: cluster.processIDs) { Self.client($0, of: $1, pool) }
     let results = LoadRounds(
       rounds: try (1...rounds).map { number in
         let figures = try target.measure(clients: min(clients, agents), seconds: seconds)
@@ -53,16 +53,16 @@ struct AgentsBench: ClusterBenchmark {
     return settings.appending(sync, results.json)
   }
 
-  private static func client(_ number: Int, of count: Int, _ crowd: AgentCrowd) -> LoadClient {
-    let address = crowd.addresses[number % crowd.addresses.count]
+  private static func client(_ number: Int, of count: Int, _ pool: AgentPool) -> LoadClient {
+    let address = pool.addresses[number % pool.addresses.count]
     let recall: JSONValue = ["query": "sorting letters", "limit": .number(3)]
-    let requests = stride(from: number, to: crowd.agents.count, by: count).flatMap { place in
+    let requests = stride(from: number, to: pool.agents.count, by: count).flatMap { index in
       let episode: JSONValue = [
-        "kind": "episode", "task": .string("Sort the letters of day \(place)"),
+        "kind": "episode", "task": .string("Sort the letters of day \(index)"),
         "reward": .fixedPoint(5, scale: 1),
       ]
       return [("/v1/memories", episode), ("/v1/memories/recall", recall)].map { path, body in
-        PlainRequest("POST", path, token: crowd.agents[place].token, body: body.compact)
+        PlainRequest("POST", path, token: pool.agents[index].token, body: body.compact)
           .bytes(to: address.host)
       }
     }

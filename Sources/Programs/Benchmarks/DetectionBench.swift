@@ -18,7 +18,7 @@ struct DetectionBench: ClusterBenchmark {
       """,
     examples: ["bench detection": "twenty nodes, about a minute"])
 
-  /// The time that the others have to detect a death.
+  /// The time allowed for the other nodes to detect a crash.
   private static let timeoutMilliseconds = 30_000
 
   let nodes: Int
@@ -34,31 +34,31 @@ struct DetectionBench: ClusterBenchmark {
       "loss", "packet loss in percent", in: 0...100, default: 50, placeholder: "P")
   }
 
-  /// The times at which the other nodes detected one death.
-  private struct Death {
+  /// The times at which the other nodes detected one crash.
+  private struct Detection {
     let informed: Int
     let first: Int?
     let median: Int?
-    /// `nil` when somebody did not learn of it.
+    /// The time until all had detected it; `nil` if any node did not.
     let all: Int?
   }
 
   func measure(_ cluster: LocalCluster, sync: JSONValue, _ console: Console) throws -> JSONValue {
     var cluster = cluster
     let nodes = cluster.probes(timeoutMilliseconds: 1_000)
-    let deaths = try (0..<rounds).map { _ in try kill(in: &cluster, nodes, console) }
+    let detections = try (0..<rounds).map { _ in try kill(in: &cluster, nodes, console) }
     console.error("dropping \(lossPercent) % of all packets for \(lossSeconds) s")
     let falseDowns = try countFalseDowns(nodes, cluster)
-    func median(_ read: (Death) -> Int?) -> JSONValue {
-      let known = deaths.compactMap(read)
-      guard known.count == deaths.count else { return .null }
+    func median(_ read: (Detection) -> Int?) -> JSONValue {
+      let known = detections.compactMap(read)
+      guard known.count == detections.count else { return .null }
       return .number(Int(Statistics.median(known.map(Double.init))))
     }
     let figures: JSONValue = [
       "nodes": .number(nodes.count), "rounds": .number(rounds),
-      "informed": .number(deaths.map(\.informed).min()), "firstMilliseconds": median(\.first),
+      "informed": .number(detections.map(\.informed).min()), "firstMilliseconds": median(\.first),
       "medianMilliseconds": median(\.median), "allMilliseconds": median(\.all),
-      "allMillisecondsSpread": Spread(deaths.compactMap(\.all).map(Double.init)).json,
+      "allMillisecondsSpread": Spread(detections.compactMap(\.all).map(Double.init)).json,
       "lossPercent": .number(lossPercent),
       "lossSeconds": .number(lossSeconds), "falseDowns": .number(falseDowns),
       "residentBytes": .number(try ProcessUsage.residentBytes(of: cluster.processIDs)),
@@ -66,27 +66,27 @@ struct DetectionBench: ClusterBenchmark {
     return figures.appending(sync)
   }
 
-  /// Kills a node, waits until all know, and brings it back.
+  /// Kills a node, waits until all others detect it, and restarts it.
   private func kill(
     in cluster: inout LocalCluster, _ nodes: [APIClient], _ console: Console
-  ) throws -> Death {
+  ) throws -> Detection {
     let victim = try self.victim(nodes)
     console.error("killing node \(victim + 1) of \(nodes.count)")
     let start = SystemClock.nanoseconds
     try cluster.kill(victim + 1)
-    let times = learnTimes(of: victim, cluster.file.nodes[victim].id, nodes, from: start)
+    let times = detectionTimes(of: victim, cluster.file.nodes[victim].id, nodes, from: start)
     let known = times.compactMap { $0 }.sorted()
     console.error("\(known.count) of \(nodes.count - 1) nodes detected it; restarting it")
     try cluster.start([victim + 1])
     try cluster.waitUntilReady([victim + 1])
     try cluster.waitForView()
-    return Death(
+    return Detection(
       informed: known.count, first: known.first,
       median: known.isEmpty ? nil : known[known.count / 2],
       all: known.count == nodes.count - 1 ? known.last : nil)
   }
 
-  /// A node that does not lead: the leader's death is known sooner.
+  /// Picks a node other than the leader, whose failure is detected sooner.
   private func victim(_ nodes: [APIClient]) throws -> Int {
     for (index, node) in nodes.enumerated().reversed() {
       let view = ControlView(querying: node)
@@ -95,8 +95,8 @@ struct DetectionBench: ClusterBenchmark {
     throw WorkFailure("no follower found")
   }
 
-  /// For each node, after how many milliseconds it held another for down.
-  private func learnTimes(
+  /// Returns, for each node, the milliseconds until it marked the victim down.
+  private func detectionTimes(
     of victim: Int, _ id: String, _ nodes: [APIClient], from start: UInt64
   ) -> [Int?] {
     var times = [Int?](repeating: nil, count: nodes.count)
@@ -117,7 +117,7 @@ struct DetectionBench: ClusterBenchmark {
     return times
   }
 
-  /// Counts how often a node came to hold a living one for down while packets are lost.
+  /// Counts how often a node marks a live peer down under packet loss.
   private func countFalseDowns(_ nodes: [APIClient], _ cluster: LocalCluster) throws -> Int {
     let ids = cluster.file.nodes.map(\.id)
     var scenario = Scenario(name: "loss")
@@ -128,7 +128,7 @@ struct DetectionBench: ClusterBenchmark {
       try AdminRequests.send(
         AdminRequests.faults(links.links(of: index), ids: ids, seed: UInt64(index)), to: node)
     }
-    var held = Set<[Int]>()
+    var markedDown = Set<[Int]>()
     var count = 0
     let end = SystemClock.milliseconds + lossSeconds * 1_000
     while SystemClock.milliseconds < end {
@@ -136,8 +136,8 @@ struct DetectionBench: ClusterBenchmark {
         guard let view = ControlView(querying: node) else { continue }
         for (other, id) in ids.enumerated() where other != index {
           let isDown = view.state(of: id) == "down"
-          if isDown, held.insert([index, other]).inserted { count += 1 }
-          if !isDown { held.remove([index, other]) }
+          if isDown, markedDown.insert([index, other]).inserted { count += 1 }
+          if !isDown { markedDown.remove([index, other]) }
         }
       }
       SystemClock.pause(milliseconds: 100)

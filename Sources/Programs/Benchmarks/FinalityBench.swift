@@ -4,7 +4,7 @@ internal import Configuration
 internal import LoadKit
 internal import ProgramKit
 
-/// The benchmark of how soon and how many answers become final.
+/// The benchmark of finality latency and throughput for answers.
 struct FinalityBench: Benchmark {
   static let help = CommandHelp(
     "bench finality", summary: "Measure the latency and throughput of final writes",
@@ -69,13 +69,13 @@ struct FinalityBench: Benchmark {
       context.launcher = NodeLauncher(program: program, arguments: context.launcher.arguments)
     }
     let latency = try only ?? "latency" == "latency" ? measureLatency(context) : nil
-    let life = LifeBench(settings: settings, history: history)
-    var costs = try only ?? "questions" == "questions" ? life.measureQuestions(context) : []
-    if only ?? "life" == "life" { costs += try life.measureAnswers(context) }
+    let lifecycle = LifecycleBench(settings: settings, history: history)
+    var costs = try only ?? "questions" == "questions" ? lifecycle.measureQuestions(context) : []
+    if only ?? "life" == "life" { costs += try lifecycle.measureAnswers(context) }
     context.report(
-      (latency?.json ?? [:]).appending(["costs": FigureValue.rows(LifeBench.columns, costs).json]),
+      (latency?.json ?? [:]).appending(["costs": FigureValue.rows(LifecycleBench.columns, costs).json]),
       (latency?.text(context.console) ?? "")
-        + (costs.isEmpty ? "" : LifeBench.columns.table(of: costs).text(context.console)))
+        + (costs.isEmpty ? "" : LifecycleBench.columns.table(of: costs).text(context.console)))
     return latency?.regions.violation == nil ? ExitStatus.success : ExitStatus.failure
   }
 
@@ -102,7 +102,7 @@ struct FinalityBench: Benchmark {
     }
   }
 
-  /// Measures each load as often as asked, in turns, so that all meet the same conditions.
+  /// Measures each load repeatedly, interleaved so that all run under the same conditions.
   private func measure(_ cluster: LocalCluster, _ console: Console) throws -> FinalityReport.Cluster
   {
     let endpoints = cluster.endpoints
@@ -114,21 +114,21 @@ struct FinalityBench: Benchmark {
     var report = FinalityReport.Cluster(
       nodeCount: endpoints.count,
       loads: loads.map { FinalityReport.Load(nodeCount: endpoints.count, name: $0.name) })
-    // What is done for the first time does not count.
+    // Warm-up, not measured.
     for load in loads {
       _ = try answers.run(load.pattern, seconds: LoadGenerator.warmUpSeconds, clients: load.clients)
     }
     try cluster.settle()
     for number in 1...settings.repeats {
-      for (place, load) in loads.enumerated() {
+      for (index, load) in loads.enumerated() {
         let figures = try measure(load, &answers, cluster)
-        report.loads[place].runs.append(figures)
-        let found = figures.answers
+        report.loads[index].runs.append(figures)
+        let result = figures.answers
         console.error(
           "\(load.name) \(number)/\(settings.repeats): "
-            + "\(Int(found.operationsPerSecond.rounded()))/s, "
-            + "p50 \(Int(found.medianMilliseconds.rounded())) ms, "
-            + "p99 \(Int(found.p99Milliseconds.rounded())) ms")
+            + "\(Int(result.operationsPerSecond.rounded()))/s, "
+            + "p50 \(Int(result.medianMilliseconds.rounded())) ms, "
+            + "p99 \(Int(result.p99Milliseconds.rounded())) ms")
       }
     }
     report.end = try cluster.settle().views[0]
@@ -140,19 +140,19 @@ struct FinalityBench: Benchmark {
   ) throws -> FinalityFigures {
     let endpoints = cluster.endpoints
     let inspection = NodeInspection(endpoints)
-    let held = try endpoints.indices.map(inspection.state)
+    let initialStates = try endpoints.indices.map(inspection.state)
     let before = try chain(endpoints[0])
     let outcome = try answers.run(load.pattern, seconds: settings.seconds, clients: load.clients)
     let after = try chain(endpoints[0])
     let figures = try outcome.validated()
-    // Everything acknowledged must be executed on every node, in blocks that are the same.
+    // Everything acknowledged must be executed on every node, in identical blocks.
     let settled = try cluster.settle()
-    for (place, earlier) in held.enumerated() {
-      let more = try inspection.state(place).operations - earlier.operations
-      guard more >= figures.operations else {
+    for (index, earlier) in initialStates.enumerated() {
+      let executed = try inspection.state(index).operations - earlier.operations
+      guard executed >= figures.operations else {
         throw WorkFailure(
-          "\(figures.operations) answers were acknowledged, but node \(place + 1) executed "
-            + "\(more) new operations")
+          "\(figures.operations) answers were acknowledged, but node \(index + 1) executed "
+            + "\(executed) new operations")
       }
     }
     let blocks = after.blocks - min(after.blocks, before.blocks)

@@ -5,13 +5,12 @@ internal import ProgramKit
 /// The result of one measurement of `bench finality`.
 struct FinalityFigures: Sendable {
   let answers: LoadFigures
-  /// Blocks that became final at the first node, in a second.
+  /// Blocks finalized per second at the first node.
   let blocksPerSecond: Double
-  /// Bundles in one of them.
   let bundlesPerBlock: Double
   /// Snapshots that the first node finished meanwhile.
   let snapshots: UInt64
-  /// How long after the last answer everything was executed everywhere, in milliseconds.
+  /// The time from the last answer until every node had executed everything.
   let settleMilliseconds: Int
 }
 
@@ -21,9 +20,8 @@ struct FinalityReport: Sendable {
   struct Load: Sendable {
     /// Nodes, all of them validators.
     let nodeCount: Int
-    /// What the load is called.
     let name: String
-    /// One measurement after the other.
+    /// The repetitions, in order.
     var runs: [FinalityFigures] = []
   }
 
@@ -33,10 +31,10 @@ struct FinalityReport: Sendable {
     let nodeCount: Int
     /// The figures by load.
     var loads: [Load]
-    /// What every node has executed in the end.
+    /// The state that every node has executed at the end.
     var end = FinalityView()
 
-    /// Final answers in a second as a part of those that a quorum acknowledges.
+    /// The ratio of batch throughput at level final to that at level quorum.
     var finalToQuorum: Double {
       let rates = loads.filter { $0.name.hasPrefix("batch") }.map { load in
         Statistics.median(load.runs.map(\.answers.operationsPerSecond))
@@ -47,11 +45,10 @@ struct FinalityReport: Sendable {
 
   let settings: AnswerSettings
   let pacedPerSecond: Int
-  /// What a sync of this disk costs.
+  /// The disk's fsync latency.
   let sync: DiskSync
-  /// What each cluster came to.
   let clusters: [Cluster]
-  /// What the simulated regions came to.
+  /// The results of the simulated regions.
   let regions: RegionFigures
 
   private static let medians = Measured<FinalityFigures>.medians([
@@ -101,7 +98,7 @@ struct FinalityReport: Sendable {
       ReportField("regions") { FigureValue(RegionFigures.figures.json(of: $0.regions)) },
     ]
 
-  /// The report for people.
+  /// Returns the human-readable report.
   func text(_ console: Console) -> String {
     FinalityReport.loads.table(of: clusters.flatMap(\.loads)).text(console) + "\n"
       + clusters.map { FinalityReport.clusters.prose(of: $0) }.joined()
@@ -109,6 +106,6 @@ struct FinalityReport: Sendable {
       + RegionFigures.figures.prose(of: regions)
   }
 
-  /// The report for programs.
+  /// The machine-readable report.
   var json: JSONValue { FinalityReport.figures.json(of: self) }
 }

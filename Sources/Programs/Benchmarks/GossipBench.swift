@@ -34,7 +34,7 @@ struct GossipBench: ClusterBenchmark {
   }
 
   func measure(_ cluster: LocalCluster, sync: JSONValue, _ console: Console) throws -> JSONValue {
-    var members = [try Gossipers.nodes(cluster)]
+    var members = [try GossipTarget.nodes(cluster)]
     if let peer { members.append(try .serf(PeerProcesses(peer, beside: cluster), count: nodes)) }
     let figures = try measure(members)
     for (members, figures) in zip(members, figures) {
@@ -42,12 +42,12 @@ struct GossipBench: ClusterBenchmark {
     }
     let settings: JSONValue = [
       "nodes": .number(nodes), "rounds": .number(rounds), "eventsPerSecond": .number(perSecond),
-      "meaning": .string(members[0].meaning),
+      "meaning": .string(members[0].guarantee),
     ]
     let report = settings.appending(sync, figures[0].json)
     guard members.count > 1 else { return report }
     let other: JSONValue = [
-      "name": .string(members[1].name), "meaning": .string(members[1].meaning),
+      "name": .string(members[1].name), "meaning": .string(members[1].guarantee),
     ]
     let medians = figures.map { Statistics.median($0.medians) }
     return report.appending([
@@ -56,8 +56,8 @@ struct GossipBench: ClusterBenchmark {
     ])
   }
 
-  /// Measures the kinds of members in turns.
-  private func measure(_ members: [Gossipers]) throws -> [GossipFigures] {
+  /// Measures the systems in alternating rounds.
+  private func measure(_ members: [GossipTarget]) throws -> [GossipFigures] {
     let watches = try members.map(subscribe)
     var figures = members.map { _ in GossipFigures() }
     // The warm-up.
@@ -65,35 +65,35 @@ struct GossipBench: ClusterBenchmark {
       _ = try round(members, watch, "first", count: 5)
     }
     for number in 1...rounds {
-      for place in members.indices {
-        let processes = members[place].processes
+      for index in members.indices {
+        let processes = members[index].processes
         let before = try processes.map(ProcessUsage.runningThreadsSeconds).reduce(0, +)
-        let times = try round(members[place], watches[place], "\(number)", count: events)
+        let times = try round(members[index], watches[index], "\(number)", count: events)
         let after = try processes.map(ProcessUsage.runningThreadsSeconds).reduce(0, +)
         let last = times.compactMap(\.last)
-        figures[place].last += last
-        figures[place].half += times.map { $0[$0.count / 2] }
-        figures[place].medians.append(Double(Statistics.percentile(500, of: last.sorted()) ?? 0))
-        figures[place].microsecondsPerEvent.append(max(0, after - before) * 1e6 / Double(events))
-        figures[place].residentBytes = try ProcessUsage.residentBytes(of: processes)
+        figures[index].last += last
+        figures[index].half += times.map { $0[$0.count / 2] }
+        figures[index].medians.append(Double(Statistics.percentile(500, of: last.sorted()) ?? 0))
+        figures[index].microsecondsPerEvent.append(max(0, after - before) * 1e6 / Double(events))
+        figures[index].residentBytes = try ProcessUsage.residentBytes(of: processes)
       }
     }
     return figures
   }
 
-  private func subscribe(to members: Gossipers) throws -> ArrivalWatch {
+  private func subscribe(to members: GossipTarget) throws -> ArrivalWatch {
     let watch = try ArrivalWatch(
       peer: "it", failure: "a server's event stream ended", timeoutSeconds: 30)
     try watch.connections.open(
-      members.listeners.map { ($0.address, StreamDialect(greeting: $0.greeting, log: watch.log)) })
-    // Their first responses.
+      members.subscriptions.map { ($0.address, StreamDialect(greeting: $0.greeting, log: watch.log)) })
+    // Drains the initial responses.
     try watch.connections.run(nanoseconds: 1_000_000_000)
     return watch
   }
 
-  /// Publishes events at one member after the other, and returns the delays of each.
+  /// Publishes events at rotating members, and returns the delivery latencies of each event.
   private func round(
-    _ members: Gossipers, _ watch: ArrivalWatch, _ name: String, count: Int
+    _ members: GossipTarget, _ watch: ArrivalWatch, _ name: String, count: Int
   ) throws -> [[UInt32]] {
     let start = SystemClock.nanoseconds
     return try (0..<count).map { number in
@@ -107,20 +107,20 @@ struct GossipBench: ClusterBenchmark {
   }
 }
 
-/// The results of all rounds with one kind of members.
+/// The results of all rounds for one system.
 private struct GossipFigures: Sendable {
-  /// For everything that was told the time until the last member had it, in microseconds.
+  /// For each event, the time until the last member received it, in microseconds.
   var last: [UInt32] = []
-  /// The same until half of them had it.
+  /// For each event, the time until half of the members received it, in microseconds.
   var half: [UInt32] = []
   /// The median of `last` in each round.
   var medians: [Double] = []
-  /// Processor time of all members for each thing that was told, idling included, in microseconds.
+  /// The CPU time of all members per event, including idle overhead.
   var microsecondsPerEvent: [Double] = []
-  /// Their memory at the end, in bytes.
+  /// The resident memory of all members at the end.
   var residentBytes = 0
 
-  /// The figures in a few words.
+  /// A one-line summary.
   var summary: String {
     let sorted = last.sorted()
     let milliseconds = [500, 990].map { Int(Statistics.percentile($0, of: sorted) ?? 0) / 1_000 }

@@ -3,7 +3,7 @@ internal import LoadKit
 internal import Platform
 internal import ProgramKit
 
-/// The benchmark of what idle nodes cost.
+/// The benchmark of the resource usage of idle nodes.
 struct IdleBench: ClusterBenchmark {
   static let help = CommandHelp(
     "bench idle", summary: "Measure the CPU and RAM usage of idle nodes",
@@ -25,7 +25,7 @@ struct IdleBench: ClusterBenchmark {
   }
 
   func measure(_ cluster: LocalCluster, sync: JSONValue, _ console: Console) throws -> JSONValue {
-    // What the start has left to do is not idleness.
+    // Lets startup work finish first.
     SystemClock.pause(milliseconds: 3_000)
     let shares = try (0..<rounds).map { _ in
       try Self.percentOfCore(cluster.processIDs, seconds: seconds)

@@ -2,7 +2,7 @@ internal import JSONText
 internal import LoadKit
 internal import ProgramKit
 
-/// The benchmark of how fast a cluster takes answers that a quorum must acknowledge.
+/// The benchmark of answer throughput at consistency level quorum.
 struct IngestBench: Benchmark {
   static let help = CommandHelp(
     "bench ingest", summary: "Measure answer throughput and latency",
@@ -21,14 +21,14 @@ struct IngestBench: Benchmark {
   /// The result of one measurement.
   private struct Figures: Sendable {
     let answers: LoadFigures
-    /// Bundles of all nodes in a second.
+    /// Bundles per second across all nodes.
     let bundlesPerSecond: Double
-    /// Answers in a bundle.
+    /// Answers per bundle.
     let operationsPerBundle: Double
-    /// Rows that SQLite alone commits in a second when it syncs as many at once as a bundle had.
+    /// The rows per second that plain SQLite commits, in transactions the size of a bundle.
     let rawOperationsPerSecond: Double
 
-    /// Answers in a second as a part of what SQLite alone does.
+    /// The ratio of answer throughput to the SQLite baseline.
     var ratioToRaw: Double { answers.operationsPerSecond / max(rawOperationsPerSecond, 1) }
   }
 
@@ -74,7 +74,7 @@ struct IngestBench: Benchmark {
     return ExitStatus.success
   }
 
-  /// Measures both phases as often as asked.
+  /// Measures both phases for the configured number of repetitions.
   private func report(
     _ endpoints: [String], _ processes: [Int32], _ console: Console
   ) throws -> (JSONValue, String) {
@@ -125,11 +125,11 @@ struct IngestBench: Benchmark {
     return Figures(
       answers: answers, bundlesPerSecond: Double(bundles) / answers.seconds,
       operationsPerBundle: perBundle,
-      rawOperationsPerSecond: try raw(groupSize: max(1, Int(perBundle.rounded())), console))
+      rawOperationsPerSecond: try baselineRate(groupSize: max(1, Int(perBundle.rounded())), console))
   }
 
-  /// What SQLite alone does with groups of a size, about as long as 300 syncs take.
-  private func raw(groupSize: Int, _ console: Console) throws -> Double {
+  /// Measures plain SQLite's rows per second for a group size, over about 300 fsyncs.
+  private func baselineRate(groupSize: Int, _ console: Console) throws -> Double {
     try TemporaryDirectory.with("swarmoracle-bench", console) {
       try SQLiteBaseline.rate(
         rows: min(300 * groupSize, 100_000), bytes: settings.bytes, groupSize: groupSize, in: $0)

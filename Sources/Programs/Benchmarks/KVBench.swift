@@ -3,7 +3,7 @@ internal import JSONText
 internal import LoadKit
 package import ProgramKit
 
-/// The benchmark of linearizable writes of keys: to nodes and, in turns, to another program.
+/// The benchmark of linearizable key-value writes, optionally compared with another system.
 package struct KVBench: ClusterBenchmark {
   /// The documentation of `bench kv`.
   package static let help = CommandHelp(
@@ -72,14 +72,14 @@ package struct KVBench: ClusterBenchmark {
     return report.appending(["measurements": .array(measurements)])
   }
 
-  /// Measures the targets in turns, so that all meet the same conditions.
+  /// Measures the targets in alternating rounds, so that all run under the same conditions.
   private func measure(_ targets: [LoadTarget], clients: Int, _ console: Console) throws
     -> JSONValue
   {
     let figures = try (0..<rounds).map { _ in
       try targets.map { try $0.measure(clients: clients, seconds: seconds) }
     }
-    let results = targets.indices.map { place in LoadRounds(rounds: figures.map { $0[place] }) }
+    let results = targets.indices.map { index in LoadRounds(rounds: figures.map { $0[index] }) }
     for (target, result) in zip(targets, results) {
       console.error(
         "\(target.name), \(clients) \(clients == 1 ? "client" : "clients"): \(result.summary)")
@@ -102,7 +102,7 @@ package struct KVBench: ClusterBenchmark {
     let body = Array("{\"value\":\"\(workload.value)\"}".utf8)
     return LoadTarget(durability: "synced by a majority", processes: cluster.processIDs) {
       let address = addresses[$0 % addresses.count]
-      let requests = workload.share(of: $0, among: $1).map { key in
+      let requests = workload.keys(of: $0, among: $1).map { key in
         PlainRequest("PUT", "/v1/kv/\(key)", token: token, body: body).bytes(to: address.host)
       }
       return (address, HTTPDialect(requests))

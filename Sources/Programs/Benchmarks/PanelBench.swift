@@ -3,7 +3,7 @@ internal import LoadKit
 internal import Platform
 internal import ProgramKit
 
-/// The benchmark of what a panel adds to the latency of its models.
+/// The benchmark of a panel's latency overhead on top of its models.
 struct PanelBench: Benchmark {
   static let help = CommandHelp(
     "bench panel", summary: "Measure the latency of chat completions by vote",

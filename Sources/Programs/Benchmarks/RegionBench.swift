@@ -11,14 +11,14 @@ package struct RegionFigures: Sendable {
   var writes = 0
   /// Writes whose clients gave up.
   var undecided = 0
-  /// The time that half of the writes stayed below, in milliseconds of virtual time.
+  /// The p50 write latency, in virtual time.
   package var medianMilliseconds: UInt64 = 0
-  /// The time that 99 of 100 writes stayed below, in milliseconds of virtual time.
+  /// The p99 write latency, in virtual time.
   package var p99Milliseconds: UInt64 = 0
-  /// The first broken rule of a run; `nil` when all kept them.
+  /// The first invariant violation of any run.
   package var violation: String?
 
-  /// The figures, and the sentence that they make for people.
+  /// The report fields, with their human-readable templates.
   static let figures: [ReportField<RegionFigures>] = [
     ReportField("simulated") { _ in .bool(true) },
     ReportField(
@@ -32,10 +32,10 @@ package struct RegionFigures: Sendable {
     ReportField("p50Milliseconds", "# ms (p50), ") { .number($0.medianMilliseconds) },
     ReportField("p99Milliseconds", "# ms (p99); ") { .number($0.p99Milliseconds) },
     ReportField("aimMilliseconds", "# ms\n") {
-      let aim = RegionBench.aimMilliseconds
+      let target = RegionBench.targetMilliseconds
       return FigureValue(
-        .number(aim),
-        ($0.medianMilliseconds < aim ? "below" : "NOT below") + " the target of \(aim)")
+        .number(target),
+        ($0.medianMilliseconds < target ? "below" : "NOT below") + " the target of \(target)")
     },
     ReportField("violation", "#") {
       FigureValue(.text($0.violation), $0.violation.map { "invariant violated: \($0)\n" } ?? "")
@@ -43,10 +43,10 @@ package struct RegionFigures: Sendable {
   ]
 }
 
-/// Measures in virtual time how soon writes become final when each node is in another part of the
-/// world: the nodes' own code, messages as late as light in cables makes them.
+/// The benchmark of finality latency with each node in a different region. It runs production code
+/// in virtual time, with realistic WAN delays.
 package enum RegionBench {
-  static let aimMilliseconds: UInt64 = 500
+  static let targetMilliseconds: UInt64 = 500
   static let nodeCount = 7
 
   static var shortestMilliseconds: UInt64 { Regions.milliseconds.joined().min() ?? 0 }
@@ -94,7 +94,7 @@ package enum RegionBench {
     return figures
   }
 
-  /// Rounded up.
+  /// Converts to milliseconds, rounding up.
   private static func milliseconds(_ span: TimeSpan?) -> UInt64 {
     ((span?.nanoseconds ?? 0) + 999_999) / 1_000_000
   }

@@ -1,4 +1,4 @@
-/// Parts of the world in which simulated nodes stand.
+/// The geographic regions of simulated nodes.
 enum Regions {
   /// One-way delays in milliseconds between Virginia, Oregon, Ireland, Frankfurt, Tokyo, Singapore
   /// and São Paulo: half of the usual round trips between data centres there.
@@ -15,7 +15,7 @@ enum Regions {
   /// The delay between nodes of one region.
   static let withinMilliseconds: UInt64 = 1
 
-  /// The one-way delay between two nodes when nodes take turns to stand in the regions.
+  /// Returns the one-way delay between two nodes, which are assigned to regions round-robin.
   static func delay(_ one: Int, _ other: Int) -> UInt64 {
     let high = max(one % milliseconds.count, other % milliseconds.count)
     let low = min(one % milliseconds.count, other % milliseconds.count)

@@ -5,7 +5,7 @@ internal import Platform
 internal import ProgramKit
 internal import Reactor
 
-/// The benchmark of what many WebSockets cost a node, and of how soon events reach them.
+/// The benchmark of a node's cost per WebSocket, and of event delivery latency.
 struct SocketBench: ClusterBenchmark {
   static let help = CommandHelp(
     "bench sockets", summary: "Measure event delivery to many WebSockets on one node",
@@ -20,11 +20,11 @@ struct SocketBench: ClusterBenchmark {
       "bench sockets --sockets 1000 --slow 100": "a quick run",
     ])
 
-  /// Clients of one room.
-  private static let roomCount = 100
-  /// Writes whose latency is measured each time.
+  /// Subscribers per topic.
+  private static let topicSize = 100
+  /// Writes per latency measurement.
   private static let writeCount = 200
-  /// Handshakes under way at once: a node takes only so many connections that speak HTTP.
+  /// The limit on concurrent handshakes, since a node limits its HTTP connections.
   private static let handshakesMax = 256
   private static let timeout = "timed out after a minute waiting until"
 
@@ -35,7 +35,7 @@ struct SocketBench: ClusterBenchmark {
 
   init(_ options: inout OptionReader) {
     count = options.integer(
-      "sockets", "number of sockets", in: Self.roomCount...16_384, default: 10_000)
+      "sockets", "number of sockets", in: Self.topicSize...16_384, default: 10_000)
     slowCount = options.integer(
       "slow", "sockets that stop reading in the last phase", in: 0...count - 1,
       default: min(1_000, count / 2))
@@ -57,23 +57,23 @@ struct SocketBench: ClusterBenchmark {
       _ = try APIClient(endpoints: [node.api]).register(agent)
       return agent.token
     }
-    let rooms = try (0..<max(1, count / Self.roomCount)).map {
+    let topics = try (0..<max(1, count / Self.topicSize)).map {
       try Self.ask("What is there in room \($0)?", agents[0], node.api)
     }
     console.error("writing without sockets …")
-    let without = try writes(agents[0], node.api)
+    let without = try writeLatencies(agents[0], node.api)
     console.error("opening \(count) sockets …")
     let memory = try ProcessUsage.residentBytes(of: [node.pid])
     let load = try ArrivalWatch(peer: "the node", failure: "a socket failed", timeoutSeconds: 60)
     defer { load.connections.close() }
     try open(load, to: address)
-    try join(load) { "question:\(rooms[$0 / Self.roomCount % rooms.count])" }
+    try subscribe(load) { "question:\(topics[$0 / Self.topicSize % topics.count])" }
     let perSocket = (try ProcessUsage.residentBytes(of: [node.pid]) - memory) / count
     console.error("writing with sockets …")
-    let with = try writes(agents[0], node.api)
+    let with = try writeLatencies(agents[0], node.api)
     console.error("publishing to topics …")
-    let room = try roomLatencies(load, rooms, agents.dropFirst(), node.api)
-    try join(load) { _ in "questions" }
+    let topic = try topicLatencies(load, topics, agents.dropFirst(), node.api)
+    try subscribe(load) { _ in "questions" }
     console.error("publishing to all …")
     let all = try broadcasts(load, count, agents[0], node.api, "all")
     for index in 0..<slowCount { load.connections.stall(index) }
@@ -82,7 +82,7 @@ struct SocketBench: ClusterBenchmark {
     let report: JSONValue = [
       "sockets": .number(count), "slow": .number(slowCount), "rounds": .number(rounds),
       "bytesPerSocket": .number(perSocket), "writeWithout": figures(without),
-      "writeWith": figures(with), "roomOf100": figures(room), "all": figures(all),
+      "writeWith": figures(with), "roomOf100": figures(topic), "all": figures(all),
       "othersOfSlow": figures(others),
       "residentBytes": .number(try ProcessUsage.residentBytes(of: [node.pid])),
     ]
@@ -100,13 +100,13 @@ struct SocketBench: ClusterBenchmark {
     }
   }
 
-  /// Subscribes every socket to a room, by its index.
-  private func join(_ load: ArrivalWatch, _ room: (Int) -> String) throws {
+  /// Subscribes every socket to the topic for its index.
+  private func subscribe(_ load: ArrivalWatch, _ topic: (Int) -> String) throws {
     load.log.confirmations = 0
     for start in stride(from: 0, to: count, by: 1_024) {
       let end = min(start + 1_024, count)
       for index in start..<end {
-        let frame = WebSocketDialect.frame(#"{"type":"join","room":"\#(room(index))"}"#)
+        let frame = WebSocketDialect.frame(#"{"type":"join","room":"\#(topic(index))"}"#)
         load.connections.send(frame, on: index)
       }
       try load.wait(timeout: "\(Self.timeout) all clients have subscribed") {
@@ -117,10 +117,10 @@ struct SocketBench: ClusterBenchmark {
 
   private func latencies(
     _ load: ArrivalWatch, _ count: Int, of marker: String,
-    _ cause: @escaping @Sendable () throws -> Void
+    _ trigger: @escaping @Sendable () throws -> Void
   ) throws -> [UInt32] {
     let timeout = "\(Self.timeout) \(count) clients have received the event"
-    return try load.latencies(of: marker, count: count, timeout: timeout, cause)
+    return try load.latencies(of: marker, count: count, timeout: timeout, trigger)
   }
 
   private static func ask(_ text: String, _ token: String, _ api: String) throws -> String {
@@ -129,8 +129,8 @@ struct SocketBench: ClusterBenchmark {
     ).id(of: "a question")
   }
 
-  /// How long each of some writes takes until it is on the node's disk.
-  private func writes(_ token: String, _ api: String) throws -> [UInt32] {
+  /// Returns the latencies of `local` writes, in microseconds.
+  private func writeLatencies(_ token: String, _ api: String) throws -> [UInt32] {
     let client = APIClient(endpoints: [api], token: token)
     return try (0..<Self.writeCount).map { number in
       let start = SystemClock.nanoseconds
@@ -139,19 +139,19 @@ struct SocketBench: ClusterBenchmark {
     }
   }
 
-  private func roomLatencies(
-    _ load: ArrivalWatch, _ rooms: [String], _ agents: ArraySlice<String>, _ api: String
+  private func topicLatencies(
+    _ load: ArrivalWatch, _ topics: [String], _ agents: ArraySlice<String>, _ api: String
   ) throws -> [UInt32] {
     try agents.enumerated().flatMap { number, agent in
-      let room = rooms[number % rooms.count]
+      let topic = topics[number % topics.count]
       let answer: JSONValue = [
         "value": "forty-two", "content": "There are forty-two of them.",
         "reasoning": "Measured by bench sockets.", "confidence": .fixedPoint(9, scale: 1),
       ]
-      // The answer itself: what the answers amount to is told in the same room.
-      return try latencies(load, Self.roomCount, of: "\"question\":\"\(room)\",\"agent\":") {
+      // Matches only the answer event: outcome updates go to the same topic.
+      return try latencies(load, Self.topicSize, of: "\"question\":\"\(topic)\",\"agent\":") {
         _ = try APIClient(endpoints: [api], token: agent).post(
-          "/v1/questions/\(room)/answers", answer)
+          "/v1/questions/\(topic)/answers", answer)
       }
     }
   }

@@ -3,8 +3,8 @@ internal import Primitives
 internal import ProgramKit
 internal import Simulator
 
-/// Measures in virtual time how soon a write is on the disks of very many nodes all over the world,
-/// and what they send for it: directly, and by relays.
+/// The benchmark, in virtual time, of replication latency and traffic in a large multi-region
+/// cluster, with and without relays.
 struct SpreadBench: Benchmark {
   static let help = CommandHelp(
     "bench spread", summary: "Measure how fast a write spreads in a large simulated cluster",
@@ -20,7 +20,7 @@ struct SpreadBench: Benchmark {
       "bench spread --nodes 50 -o json": "as JSON",
     ])
 
-  /// The result of one way of spreading.
+  /// The result of one dissemination strategy.
   private struct Figures: Sendable {
     let name: String
     let writes: Int
@@ -91,11 +91,11 @@ struct SpreadBench: Benchmark {
     func milliseconds(_ permille: Int) -> UInt64 {
       ((Statistics.percentile(permille, of: delays)?.nanoseconds ?? 0) + 999_999) / 1_000_000
     }
-    let shares = Double(max(1, delays.count) * count)
+    let nodeWrites = Double(max(1, delays.count) * count)
     return Figures(
       name: hasRelays ? "relays" : "direct", writes: delays.count,
       medianMilliseconds: milliseconds(500), p99Milliseconds: milliseconds(990),
-      messagesPerNode: Double(reach.messages) / shares,
-      bytesPerNode: Double(reach.bytes) / shares, violation: verdict.violation?.detail)
+      messagesPerNode: Double(reach.messages) / nodeWrites,
+      bytesPerNode: Double(reach.bytes) / nodeWrites, violation: verdict.violation?.detail)
   }
 }

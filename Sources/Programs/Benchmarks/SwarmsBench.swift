@@ -3,7 +3,7 @@ internal import Platform
 internal import ProgramKit
 internal import LoadKit
 
-/// The benchmark of what swarms cost, and of how well they are kept apart.
+/// The benchmark of per-swarm overhead and performance isolation.
 struct SwarmsBench: ClusterBenchmark {
   static let help = CommandHelp(
     "bench swarms", summary: "Measure hand-offs, isolation under load and idle swarms",
@@ -31,22 +31,22 @@ struct SwarmsBench: ClusterBenchmark {
   var relation: ProcessLaunch.Relation { .group }
 
   func measure(_ cluster: LocalCluster, sync: JSONValue, _ console: Console) throws -> JSONValue {
-    let manager = cluster.credentials.client(cluster.endpoints, retryPolicy: .faultTolerant)
+    let admin = cluster.credentials.client(cluster.endpoints, retryPolicy: .faultTolerant)
     func create(_ environment: String, as name: String? = nil) throws -> TrialSwarm {
       try TrialSwarm(
         name ?? environment,
         [
           "environment": .string(environment), "open": .bool(true), "memoryBytes": .number(1 << 40),
           "replicas": .number(nodes),
-        ], by: manager, at: cluster.endpoints)
+        ], by: admin, at: cluster.endpoints)
     }
     let (development, testing) = try (create("development"), create("testing"))
     let before = try usage(cluster)
     let idle = try (0..<Self.idleCount).map { try create("development", as: "idle-\($0)") }
     let (after, count) = (try usage(cluster), Self.idleCount * nodes)
-    for swarm in idle { _ = try manager.send("DELETE", "\(swarm.path)?force=true") }
-    _ = try manager.send("PUT", "\(development.path)/peerings/testing", ["send": ["handoff"]])
-    _ = try manager.send("PUT", "\(testing.path)/peerings/development", ["accept": ["handoff"]])
+    for swarm in idle { _ = try admin.send("DELETE", "\(swarm.path)?force=true") }
+    _ = try admin.send("PUT", "\(development.path)/peerings/testing", ["send": ["handoff"]])
+    _ = try admin.send("PUT", "\(testing.path)/peerings/development", ["accept": ["handoff"]])
     let report: JSONValue = try [
       "nodes": .number(nodes),
       "idleSwarm": [
@@ -114,7 +114,7 @@ struct SwarmsBench: ClusterBenchmark {
     let loads = try others.map {
       Monitor(try AnswerLoad(endpoints: $0.endpoints, clientCount: nodes, bytes: 120))
     }
-    var (alone, beside, operations): ([UInt64], [UInt64], Double) = ([], [], 0)
+    var (alone, underLoad, operations): ([UInt64], [UInt64], Double) = ([], [], 0)
     for _ in 0..<rounds {
       for swarm in others { try settle(swarm) }
       alone += try write(to: production)
@@ -128,11 +128,11 @@ struct SwarmsBench: ClusterBenchmark {
         if let fault = figures.fault { throw WorkFailure(fault) }
         operations += figures.operationsPerSecond
       }
-      beside += try writes.value()
+      underLoad += try writes.value()
     }
     return [
-      "alone": Self.summary(alone), "besideBulk": Self.summary(beside),
-      "p99Ratio": .rounded(Self.percentile(990, beside) / Self.percentile(990, alone), 2),
+      "alone": Self.summary(alone), "besideBulk": Self.summary(underLoad),
+      "p99Ratio": .rounded(Self.percentile(990, underLoad) / Self.percentile(990, alone), 2),
       "bulkOperationsPerSecond": .rounded(operations / Double(rounds), 0),
     ]
   }

@@ -18,7 +18,7 @@ extension Tool {
     let development: [[Subcommand]] = [
       DrillCommands.all(.thisProgram()),
       [SimulateVerb.verb, SimulateFinalityVerb.verb, EvaluateVerb.verb],
-      BenchVerbs.all(.thisProgram(), bootstrap: BootstrapBench.verb), [SpellingVerb.spell],
+      BenchCommands.all(.thisProgram(), bootstrap: BootstrapBench.verb), [SpellingVerb.spell],
     ]
     let verbs: [[Subcommand]] = [
       [DemoVerb.verb(.thisProgram())], PanelVerbs.all(.thisProgram()), cluster, SwarmVerbs.all,

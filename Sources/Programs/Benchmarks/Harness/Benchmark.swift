@@ -48,7 +48,7 @@ extension ClusterBenchmark {
 
 /// The command line, the console and the temporary clusters of a benchmark.
 struct BenchContext: Sendable {
-  /// The end of a measurement by a signal.
+  /// The error thrown when a signal interrupts a measurement.
   fileprivate struct Interrupted: Error { let signal: Int32 }
 
   static let encrypt = Option.flag("encrypt", "encrypt the nodes at rest")
@@ -62,8 +62,8 @@ struct BenchContext: Sendable {
   /// Prints a report in the format that the command line asks for.
   func report(_ json: JSONValue, _ text: String) { console.write(arguments, json, text) }
 
-  /// Starts nodes, waits until all have one view, and measures. The nodes end with the
-  /// measurement, also after Ctrl-C.
+  /// Starts nodes, waits until they agree on leader and membership, and measures. The nodes are
+  /// stopped afterwards, even after Ctrl-C.
   func withCluster<Value: Sendable>(
     of nodes: Int, _ measure: @escaping @Sendable (LocalCluster) throws -> Value
   ) throws -> Value {
@@ -75,23 +75,24 @@ struct BenchContext: Sendable {
         masterKeyFile: arguments.has("encrypt") ? LocalCluster.masterKeyFile : nil,
         launcher: launcher)
       try cluster.configure(configure)
-      let place = cluster.directory
-      defer { end(place) { try $0.stop($0.running) } }
+      let clusterDirectory = cluster.directory
+      defer { end(clusterDirectory) { try $0.stop($0.running) } }
       try cluster.start(cluster.indices)
       try cluster.waitUntilReady(cluster.indices)
       try cluster.waitForView()
       let (result, signal) = signals.during({ [cluster] in try measure(cluster) }) {
         console.error("\nstopping everything …")
         StopRequest.make()
-        // Without its nodes the measurement ends.
-        end(place) { try $0.killAll() }
+        // Killing the nodes aborts the measurement.
+        end(clusterDirectory) { try $0.killAll() }
       }
       if let signal { throw Interrupted(signal: signal) }
       return try result.get()
     }
   }
 
-  /// Ends the nodes as `cluster.json` names them: the measurement may have started some again.
+  /// Stops the nodes listed in `cluster.json`, which is reread because the measurement may have
+  /// restarted some.
   private func end(_ directory: String, _ stop: (LocalCluster) throws -> Void) {
     do {
       try stop(try LocalCluster(opening: directory, launcher: launcher))
@@ -102,7 +103,7 @@ struct BenchContext: Sendable {
 }
 
 extension LocalCluster {
-  /// Waits until all nodes name one leader and consider each other alive.
+  /// Waits until all nodes agree on a leader and consider each other alive.
   func waitForView() throws {
     let nodes = zip(file.nodes, probes(timeoutMilliseconds: 1_000))
     var backoff = Backoff(milliseconds: 60_000)
@@ -115,12 +116,12 @@ extension LocalCluster {
 }
 
 extension JSONValue {
-  /// An object with the fields of this one, and then those of others.
+  /// Returns an object with this one's fields followed by those of `others`.
   func appending(_ others: JSONValue...) -> JSONValue {
     .object(([self] + others).flatMap { $0.object ?? [] })
   }
 
-  /// A number that is rounded to so many decimals.
+  /// Returns a number rounded to `decimals` places.
   static func rounded(_ number: Double, _ decimals: Int) -> JSONValue {
     FigureValue.decimal(number, decimals).json
   }

@@ -1,8 +1,8 @@
 internal import Platform
 package import ProgramKit
 
-/// The fsync latency of the disk that a benchmark runs on: of a block that has its place already,
-/// as logs write them. Every durable write takes one at least.
+/// The fsync latency of the benchmark's disk, for a preallocated block as logs write them. Every
+/// durable write needs at least one fsync.
 package struct DiskSync: Sendable {
   private static let count = 200
   private static let blockBytes = 4_096
@@ -12,7 +12,7 @@ package struct DiskSync: Sendable {
   /// The p99 latency, in microseconds.
   let p99Microseconds: Int
 
-  /// Writes blocks of a new file once more, each with a sync; the file is removed.
+  /// Overwrites the blocks of a temporary file, syncing after each.
   init(in directory: String) throws {
     let file = try DiskFile(creating: Files.resolve("sync", in: directory))
     try Files.remove(file.path)
@@ -29,12 +29,12 @@ package struct DiskSync: Sendable {
     p99Microseconds = Statistics.percentile(990, of: times) ?? 0
   }
 
-  /// Measures the disk of `$TMPDIR`, where benchmarks have their nodes.
+  /// Measures the disk of `$TMPDIR`, where benchmarks run their nodes.
   package static func measure(_ console: Console) throws -> DiskSync {
     try TemporaryDirectory.with("swarmoracle-sync", console) { try DiskSync(in: $0) }
   }
 
-  /// The figures as reports tell them.
+  /// The report fields.
   package static let figures: [ReportField<DiskSync>] = [
     ReportField("syncMicroseconds", "fsync on this disk takes # µs") {
       .number($0.medianMicroseconds)

@@ -1,6 +1,6 @@
 internal import ProgramKit
 
-/// A number that is measured in several rounds, of which people are told the median.
+/// A metric that is measured over several rounds and reported as the median.
 struct Measured<Run: Sendable>: Sendable {
   private let key: String
   private let label: String
@@ -16,8 +16,8 @@ struct Measured<Run: Sendable>: Sendable {
     self.read = read
   }
 
-  /// The medians of these numbers, by how much the rounds of the first one lie above or below, and
-  /// behind that every round for programs.
+  /// Returns report fields for the medians, the spread of the first metric and, in JSON only, every
+  /// round.
   static func medians(_ numbers: [Measured]) -> [ReportField<[Run]>] {
     let each = numbers.map { number in
       ReportField(number.key) { .decimal(number.read($0), number.decimals) }

@@ -29,7 +29,7 @@ struct AnswerSettings: Sendable {
 
 /// The figures of an `AnswerLoad` in the units of reports.
 extension LoadFigures {
-  /// The same figures; throws when a client failed or no answer was acknowledged.
+  /// Returns `self`, or throws if a client failed or no answer was acknowledged.
   func validated() throws -> LoadFigures {
     if let fault { throw WorkFailure(fault) }
     guard operations > 0 else { throw WorkFailure("no answer was acknowledged") }

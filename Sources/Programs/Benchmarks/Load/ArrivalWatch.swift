@@ -2,13 +2,13 @@ internal import LoadKit
 internal import Platform
 internal import ProgramKit
 
-/// Subscribers to the events of servers, and the times at which one event reaches each of them.
+/// A set of event subscribers that records when one event reaches each of them.
 final class ArrivalWatch {
   /// The state that the subscribers' dialects share with the watch.
   final class Log {
     /// Bytes that identify the awaited event; empty while there is none.
     fileprivate(set) var marker: [UInt8] = []
-    /// The instants at which it arrived.
+    /// The arrival times of that event, in nanoseconds.
     var arrivals: [UInt64] = []
     /// Handshakes and subscriptions that were confirmed.
     var confirmations = 0
@@ -26,7 +26,7 @@ final class ArrivalWatch {
     self.timeoutSeconds = timeoutSeconds
   }
 
-  /// Runs the connections until `isDone` holds; `timeout` is the error when it does not in time.
+  /// Runs the connections until `isDone` holds; `timeout` is the error message on a timeout.
   func wait(timeout: @autoclosure () -> String, until isDone: () throws -> Bool) throws {
     let isInTime = try connections.run(nanoseconds: timeoutSeconds * 1_000_000_000) {
       if try isDone() { return true }
@@ -40,13 +40,13 @@ final class ArrivalWatch {
   /// `count` arrivals in microseconds, ascending.
   func latencies(
     of marker: String, count: Int, timeout: @autoclosure () -> String,
-    _ cause: @escaping @Sendable () throws -> Void
+    _ trigger: @escaping @Sendable () throws -> Void
   ) throws -> [UInt32] {
     (log.marker, log.arrivals) = (Array(marker.utf8), [])
     let start = SystemClock.nanoseconds
     let outcome = Monitor<Result<Void, any Error>>(.success(()))
     let thread = WorkerThread {
-      let result = Result(catching: cause)
+      let result = Result(catching: trigger)
       outcome.update { $0 = result }
     }
     defer { thread.join() }
@@ -65,19 +65,19 @@ final class ArrivalWatch {
 struct StreamDialect: Dialect {
   let greeting: [UInt8]
   let log: ArrivalWatch.Log
-  /// The end of what has arrived, in which a marker may begin.
-  var rest: [UInt8] = []
+  /// The last received bytes, kept because a marker may span two reads.
+  var tail: [UInt8] = []
   var found: [UInt8] = []
 
   func nextRequest() -> [UInt8]? { nil }
 
   mutating func receive(_ bytes: UnsafeRawBufferPointer, reply: inout [UInt8]) -> Int? {
-    rest += bytes
-    if !log.marker.isEmpty, found != log.marker, rest.has(log.marker) {
+    tail += bytes
+    if !log.marker.isEmpty, found != log.marker, tail.has(log.marker) {
       found = log.marker
       log.arrivals.append(SystemClock.nanoseconds)
     }
-    rest = Array(rest.suffix(256))
+    tail = Array(tail.suffix(256))
     return nil
   }
 }

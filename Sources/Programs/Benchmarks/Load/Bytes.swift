@@ -1,18 +1,18 @@
 extension [UInt8] {
-  /// Whether some text is a part of these bytes.
+  /// Whether these bytes contain `text`.
   func has(_ text: String) -> Bool { has(Array(text.utf8)) }
 
-  /// Whether some bytes are a part of these, found as quickly as can be: servers wait for their
-  /// turn on the same processors.
-  func has(_ wanted: [UInt8]) -> Bool {
+  /// Whether these bytes contain `needle`. Must be fast: the servers under test share the same
+  /// CPUs.
+  func has(_ needle: [UInt8]) -> Bool {
     withUnsafeBytes { bytes in
-      wanted.withUnsafeBytes { wanted in
-        var place = 0
-        while place + wanted.count <= bytes.count {
-          if wanted.isEmpty || bytes[place] == wanted[0], bytes[place...].starts(with: wanted) {
+      needle.withUnsafeBytes { needle in
+        var offset = 0
+        while offset + needle.count <= bytes.count {
+          if needle.isEmpty || bytes[offset] == needle[0], bytes[offset...].starts(with: needle) {
             return true
           }
-          place += 1
+          offset += 1
         }
         return false
       }

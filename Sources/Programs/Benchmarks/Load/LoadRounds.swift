@@ -2,7 +2,7 @@ internal import JSONText
 internal import LoadKit
 internal import ProgramKit
 
-/// The rounds, at least one, with one number of clients at one kind of server.
+/// One or more measurement rounds with the same client count and target.
 struct LoadRounds: Sendable {
   let rounds: [LoadFigures]
 
@@ -28,7 +28,7 @@ struct LoadRounds: Sendable {
     return figures
   }
 
-  /// The medians in a few words.
+  /// A one-line summary of the medians.
   var summary: String {
     let figures = medians
     let refused = figures.refusals.values.reduce(0, +)
@@ -38,7 +38,7 @@ struct LoadRounds: Sendable {
       + (refused > 0 ? ", \(refused) rejected" : "")
   }
 
-  /// The medians, how far the rounds lie apart, and every round.
+  /// The medians, the spread between rounds, and every round.
   var json: JSONValue {
     medians.json.appending([
       "operationsPerSecondSpread": rate.json, "rounds": .array(rounds.map(\.json)),

@@ -34,8 +34,8 @@ struct KeyWorkload: Sendable {
   /// The value of every key.
   let value: String
 
-  /// The keys of one client, which no other one writes.
-  func share(of number: Int, among count: Int) -> [String] {
+  /// Returns the keys of one client, which no other client writes.
+  func keys(of number: Int, among count: Int) -> [String] {
     stride(from: number, to: max(Self.keyCount, count), by: count).prefix(64).map { "bench/\($0)" }
   }
 }

@@ -22,7 +22,7 @@ struct WebSocketDialect: Dialect {
       """.utf8)
   }
 
-  /// The frame of a short text, masked with zeros.
+  /// Returns a text frame for a short string, masked with zeros.
   static func frame(_ text: String) -> [UInt8] {
     let count = text.utf8.count
     precondition(count < 65_536, "a short text of \(count) bytes")

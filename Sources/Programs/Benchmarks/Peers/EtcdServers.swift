@@ -4,17 +4,17 @@ internal import HTTPClient
 package import LoadKit
 
 extension LoadTarget {
-  /// Starts a cluster of etcd with its package's defaults, and waits until a server leads.
+  /// Starts an etcd cluster with its package's defaults, and waits for a leader.
   static func etcd(_ servers: PeerProcesses, count: Int, _ workload: KeyWorkload) throws -> Self {
     let addresses = try PeerProcesses.addresses(2 * count)
     let clients = addresses.prefix(count).map { "http://\($0)" }
     let peers = addresses.suffix(count).map { "http://\($0)" }
     let members = peers.enumerated().map { "n\($0)=\($1)" }.joined(separator: ",")
-    for place in 0..<count {
+    for index in 0..<count {
       try servers.start([
-        "--name", "n\(place)", "--data-dir", Files.resolve("etcd-\(place)", in: servers.directory),
-        "--listen-client-urls", clients[place], "--advertise-client-urls", clients[place],
-        "--listen-peer-urls", peers[place], "--initial-advertise-peer-urls", peers[place],
+        "--name", "n\(index)", "--data-dir", Files.resolve("etcd-\(index)", in: servers.directory),
+        "--listen-client-urls", clients[index], "--advertise-client-urls", clients[index],
+        "--listen-peer-urls", peers[index], "--initial-advertise-peer-urls", peers[index],
         "--initial-cluster", members, "--initial-cluster-state", "new",
         "--logger", "zap", "--log-level", "error",
       ])
@@ -22,15 +22,15 @@ extension LoadTarget {
     let connection = HTTPConnection(responseBytesMax: 16 << 20)
     let leader = try servers.wait(orFail: "etcd has no leader") {
       let leader = clients.first { url in
-        let answer = try? connection.send(method: "GET", url: url + "/metrics")
-        return answer?.body.has("\netcd_server_is_leader 1") ?? false
+        let response = try? connection.send(method: "GET", url: url + "/metrics")
+        return response?.body.has("\netcd_server_is_leader 1") ?? false
       }
       return leader.flatMap(PlainAddress.init)
     }
     return LoadTarget(
       name: "etcd", durability: "synced by a majority", owner: servers, processes: servers.processes
     ) { number, count in
-      let keys = workload.share(of: number, among: count)
+      let keys = workload.keys(of: number, among: count)
       return (
         leader, EtcdDialect(keys.map { EtcdDialect.put($0, workload.value) }, to: leader.host)
       )
@@ -38,8 +38,8 @@ extension LoadTarget {
   }
 }
 
-/// Puts over gRPC, one after the other: as much of HTTP/2 (RFC 9113) as that takes, so that the
-/// client costs etcd as little as ours costs a node.
+/// A gRPC client for sequential puts. It implements only the required subset of HTTP/2 (RFC 9113),
+/// so that it is as cheap as the client that loads SwarmOracle nodes.
 package struct EtcdDialect: Dialect {
   private enum Frame {
     static let data: UInt8 = 0
@@ -57,12 +57,12 @@ package struct EtcdDialect: Dialect {
   private var messages: RequestCycle
   private let header: [UInt8]
   private var stream: UInt32 = 1
-  private var arrived: [UInt8] = []
+  private var buffer: [UInt8] = []
   private var hasMessage = false
 
   package init(_ messages: [[UInt8]], to host: String) {
     self.messages = RequestCycle(messages)
-    // Fields without any table: `:method POST`, `:scheme http`, then literals (RFC 7541).
+    // No dynamic table: `:method POST`, `:scheme http`, then literals (RFC 7541).
     var header: [UInt8] = [0x83, 0x86]
     header += [0x04] + EtcdDialect.text("/etcdserverpb.KV/Put")
     header += [0x01] + EtcdDialect.text(host)
@@ -79,18 +79,19 @@ package struct EtcdDialect: Dialect {
       body.write(tag)
       body.writeText(text)
     }
-    return [0] + big(UInt32(body.bytes.count)) + body.bytes
+    return [0] + bigEndian(UInt32(body.bytes.count)) + body.bytes
   }
 
-  /// No table for header fields, no limits worth mentioning on what the server sends.
+  /// The connection preface, which disables the HPACK dynamic table and opens huge flow control
+  /// windows.
   package var greeting: [UInt8] {
-    let settings = [0, 1] + EtcdDialect.big(0) + [0, 4] + EtcdDialect.big(1 << 30)
+    let settings = [0, 1] + EtcdDialect.bigEndian(0) + [0, 4] + EtcdDialect.bigEndian(1 << 30)
     return Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8)
       + EtcdDialect.frame(Frame.settings, 0, 0, settings)
-      + EtcdDialect.frame(Frame.windowUpdate, 0, 0, EtcdDialect.big((1 << 31) - 1 - 65_535))
+      + EtcdDialect.frame(Frame.windowUpdate, 0, 0, EtcdDialect.bigEndian((1 << 31) - 1 - 65_535))
   }
 
-  /// The next request, for as long as somebody asks.
+  /// Returns the next request of an endless cycle.
   package mutating func nextRequest() -> [UInt8]? {
     defer { stream += 2 }
     hasMessage = false
@@ -98,50 +99,50 @@ package struct EtcdDialect: Dialect {
       + EtcdDialect.frame(Frame.data, Frame.endStream, stream, messages.next())
   }
 
-  /// Consumes bytes.
+  /// Parses received frames, and returns a status once a response is complete.
   package mutating func receive(
     _ bytes: UnsafeRawBufferPointer, reply: inout [UInt8]
   ) throws(ResponseReader.Malformed) -> Int? {
-    arrived.append(contentsOf: bytes)
+    buffer.append(contentsOf: bytes)
     var status: Int?
     var start = 0
-    while arrived.count >= start + 9 {
-      let count = arrived[start..<start + 3].reduce(0) { $0 << 8 | Int($1) }
+    while buffer.count >= start + 9 {
+      let count = buffer[start..<start + 3].reduce(0) { $0 << 8 | Int($1) }
       let end = start + 9 + count
-      guard arrived.count >= end else { break }
-      let kind = arrived[start + 3]
-      let flags = arrived[start + 4]
+      guard buffer.count >= end else { break }
+      let kind = buffer[start + 3]
+      let flags = buffer[start + 4]
       switch kind {
       case Frame.settings where flags & Frame.acknowledgement == 0:
         reply += EtcdDialect.frame(Frame.settings, Frame.acknowledgement, 0, [])
       case Frame.ping where flags & Frame.acknowledgement == 0:
         reply += EtcdDialect.frame(
-          Frame.ping, Frame.acknowledgement, 0, Array(arrived[start + 9..<end]))
+          Frame.ping, Frame.acknowledgement, 0, Array(buffer[start + 9..<end]))
       case Frame.data: hasMessage = hasMessage || count > 0
-      // A refusal has no message.
+      // An error response has no message.
       case Frame.headers where flags & Frame.endStream != 0: status = hasMessage ? 200 : 500
       case Frame.reset: status = 500
       case Frame.goAway: throw ResponseReader.Malformed(description: "etcd closed the connection")
-      // open set: what else HTTP/2 has changes nothing here
+      // open set: other HTTP/2 frame types are irrelevant here
       default: break
       }
       start = end
     }
-    arrived.removeFirst(start)
+    buffer.removeFirst(start)
     return status
   }
 
   private static func frame(
     _ kind: UInt8, _ flags: UInt8, _ stream: UInt32, _ payload: [UInt8]
   ) -> [UInt8] {
-    Array(big(UInt32(payload.count)).dropFirst()) + [kind, flags] + big(stream) + payload
+    Array(bigEndian(UInt32(payload.count)).dropFirst()) + [kind, flags] + bigEndian(stream) + payload
   }
 
-  private static func big(_ number: UInt32) -> [UInt8] {
+  private static func bigEndian(_ number: UInt32) -> [UInt8] {
     withUnsafeBytes(of: number.bigEndian, Array.init)
   }
 
-  /// A short text of HPACK, not compressed.
+  /// Encodes a short HPACK string literal without Huffman coding.
   private static func text(_ text: String) -> [UInt8] {
     precondition(text.utf8.count < 127, "a long header field")
     return [UInt8(text.utf8.count)] + text.utf8

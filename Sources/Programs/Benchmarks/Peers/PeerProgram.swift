@@ -4,14 +4,14 @@ internal import LoadKit
 internal import Platform
 internal import ProgramKit
 
-/// A program that others use for the same, to be measured in the same run.
+/// A comparable third-party server, measured in the same run as a baseline.
 enum PeerProgram: String, CaseIterable, Sendable {
   case etcd
   case nats
   case redis
   case serf
 
-  /// The package of Debian that has it.
+  /// The Debian package that provides it.
   var package: String {
     switch self {
     case .etcd: "etcd-server"
@@ -23,10 +23,10 @@ enum PeerProgram: String, CaseIterable, Sendable {
 
   private var executable: String { self == .serf || self == .etcd ? rawValue : package }
 
-  /// Where the program is. Servers are often in folders that a user's `PATH` leaves out.
+  /// Returns the executable's path. Servers are often in directories that a user's `PATH` omits.
   func path() throws -> String {
-    let named = (Environment.value("PATH") ?? "").split(separator: ":").map(String.init)
-    for folder in named + ["/usr/local/sbin", "/usr/sbin", "/sbin"] {
+    let searchPath = (Environment.value("PATH") ?? "").split(separator: ":").map(String.init)
+    for folder in searchPath + ["/usr/local/sbin", "/usr/sbin", "/sbin"] {
       let path = Files.resolve(executable, in: folder)
       if access(path, X_OK) == 0 { return path }
     }
@@ -56,14 +56,14 @@ extension OptionReader {
         let names = peers.map(\.rawValue).joined(separator: ", ")
         throw UsageError("--vs accepts \(names), not \(name)")
       }
-      // Before anything else is started.
+      // Fails before anything is started if the program is missing.
       _ = try peer.path()
       return peer
     }
   }
 }
 
-/// The servers of a peer program, which end with this value at the latest.
+/// The server processes of a peer program, which are killed on deinit at the latest.
 final class PeerProcesses {
   private static let timeoutMilliseconds = 60_000
 
@@ -71,10 +71,10 @@ final class PeerProcesses {
   /// The directory for their files.
   let directory: String
   private let program: String
-  /// The file of their output.
+  /// The path of their log file.
   let log: String
 
-  /// Makes their directory in that of a cluster; what they print goes to a file there.
+  /// Creates their directory inside the cluster's; their output goes to a log file there.
   init(_ peer: PeerProgram, beside cluster: LocalCluster) throws {
     program = try peer.path()
     directory = Files.resolve(peer.rawValue, in: cluster.directory)
@@ -84,7 +84,7 @@ final class PeerProcesses {
 
   deinit { stop() }
 
-  /// Starts one more of them.
+  /// Starts another server.
   func start(_ arguments: [String]) throws {
     processes.append(
       try ProcessLaunch(
@@ -93,7 +93,7 @@ final class PeerProcesses {
       ).start())
   }
 
-  /// Fails when one has ended by itself, or the measurement is to end.
+  /// Throws if a server has exited or a stop was requested.
   func check() throws {
     try StopRequest.check()
     for process in processes where waitpid(process, nil, WNOHANG) != 0 {
@@ -102,34 +102,34 @@ final class PeerProcesses {
     }
   }
 
-  /// Asks until there is an answer: before a server listens there is none. Fails when one of them
-  /// ends, or with `trouble` after a minute.
-  func wait<Answer>(orFail trouble: String, _ question: () -> Answer?) throws -> Answer {
-    let end = SystemClock.milliseconds + PeerProcesses.timeoutMilliseconds
+  /// Polls `probe` until it returns a value, since servers take time to start listening. Throws if
+  /// a server exits, or with `message` after a minute.
+  func wait<Value>(orFail message: String, _ probe: () -> Value?) throws -> Value {
+    let deadline = SystemClock.milliseconds + PeerProcesses.timeoutMilliseconds
     while true {
       try check()
-      if let answer = question() { return answer }
-      guard SystemClock.milliseconds < end else {
-        throw WorkFailure("\(trouble): \(Self.tail(of: log))")
+      if let value = probe() { return value }
+      guard SystemClock.milliseconds < deadline else {
+        throw WorkFailure("\(message): \(Self.tail(of: log))")
       }
       SystemClock.pause(milliseconds: 50)
     }
   }
 
-  /// The end of their output, for a message about their failure.
+  /// Returns the end of the log, for error messages.
   static func tail(of log: String) -> String {
     let text = (try? Files.read(log)).map { String(decoding: $0.suffix(400), as: UTF8.self) }
     return text ?? ""
   }
 
-  /// Ends all of them.
+  /// Kills all servers.
   func stop() {
     for process in processes { kill(process, SIGKILL) }
     for process in processes { waitpid(process, nil, 0) }
     processes = []
   }
 
-  /// Ports on this host that are free, as texts `127.0.0.1:PORT`.
+  /// Returns free local ports as `127.0.0.1:PORT`.
   static func addresses(_ count: Int, _ kind: PortReservation.Kind = .tcp) throws -> [String] {
     let reservation = PortReservation()
     return try (0..<count).map { _ in "127.0.0.1:\(try reservation.reserve(kind))" }

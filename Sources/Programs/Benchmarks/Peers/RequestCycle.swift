@@ -1,7 +1,7 @@
-/// Requests that are made once and sent in turn, again and again.
+/// An endless round-robin cycle of pre-encoded requests.
 struct RequestCycle: Sendable {
   private let requests: [[UInt8]]
-  private var place = 0
+  private var index = 0
 
   init(_ requests: [[UInt8]]) {
     precondition(!requests.isEmpty, "a connection without requests")
@@ -9,7 +9,7 @@ struct RequestCycle: Sendable {
   }
 
   mutating func next() -> [UInt8] {
-    defer { place = (place + 1) % requests.count }
-    return requests[place]
+    defer { index = (index + 1) % requests.count }
+    return requests[index]
   }
 }

@@ -1,13 +1,13 @@
 internal import ProgramKit
 
-/// Curves as a picture: one panel for each axis, both scales logarithmic.
+/// A log-log line chart with one panel per axis.
 struct CurveChart {
   private static let colors = ["#1f77b4", "#d62728", "#2ca02c", "#9467bd", "#ff7f0e"]
   private static let panelWidth = 460.0
   private static let panelHeight = 320.0
   private static let margin = 56.0
 
-  /// A curve: at which counts it has which values.
+  /// A named series of (count, value) points.
   typealias Curve = (name: String, slots: [(x: Double, y: Double)])
 
   /// The curves over one axis.
@@ -19,12 +19,12 @@ struct CurveChart {
   init(_ points: [ScalePoint], keys: [String]) {
     let figures = ScalePoint.figures.filter { keys.contains($0.key) }
     panels = ScaleAxis.allCases.compactMap { axis -> Panel? in
-      let places = points.filter { $0.axis == axis }
-      guard !places.isEmpty else { return nil }
+      let axisPoints = points.filter { $0.axis == axis }
+      guard !axisPoints.isEmpty else { return nil }
       let curves = figures.map { figure -> Curve in
         (
           figure.label ?? figure.key,
-          places.compactMap { point in
+          axisPoints.compactMap { point in
             Double(figure.read(point).text).map { (Double(point.count), max($0, 1)) }
           }
         )
@@ -33,7 +33,7 @@ struct CurveChart {
     }
   }
 
-  /// The picture as SVG.
+  /// The chart as SVG.
   var text: String {
     let height = CurveChart.panelHeight * Double(panels.count) + 24
     let width = CurveChart.panelWidth + 170
@@ -50,40 +50,40 @@ struct CurveChart {
   }
 
   private func draw(_ panel: Panel, top: Double) -> String {
-    let places = panel.curves.flatMap(\.slots)
-    let across = Scale(
-      places.map(\.x), from: CurveChart.margin, to: CurveChart.panelWidth - 12)
-    let up = Scale(
-      places.map(\.y), from: top + CurveChart.panelHeight - CurveChart.margin, to: top + 12)
+    let points = panel.curves.flatMap(\.slots)
+    let xScale = Scale(
+      points.map(\.x), from: CurveChart.margin, to: CurveChart.panelWidth - 12)
+    let yScale = Scale(
+      points.map(\.y), from: top + CurveChart.panelHeight - CurveChart.margin, to: top + 12)
     var text = ""
-    for mark in across.marks {
-      let x = across.place(mark)
+    for tick in xScale.ticks {
+      let x = xScale.position(tick)
       text +=
-        line(x, up.start, x, up.end, "#ddd")
-        + label(x, up.start + 16, Scale.name(mark), "middle")
+        line(x, yScale.start, x, yScale.end, "#ddd")
+        + label(x, yScale.start + 16, Scale.name(tick), "middle")
     }
-    for mark in up.marks {
-      let y = up.place(mark)
+    for tick in yScale.ticks {
+      let y = yScale.position(tick)
       text +=
-        line(across.start, y, across.end, y, "#ddd")
-        + label(across.start - 6, y + 4, Scale.name(mark), "end")
+        line(xScale.start, y, xScale.end, y, "#ddd")
+        + label(xScale.start - 6, y + 4, Scale.name(tick), "end")
     }
-    text += label((across.start + across.end) / 2, up.start + 34, panel.title, "middle")
+    text += label((xScale.start + xScale.end) / 2, yScale.start + 34, panel.title, "middle")
     for (number, curve) in panel.curves.enumerated() {
       let color = CurveChart.colors[number % CurveChart.colors.count]
-      let spots = curve.slots.map { "\(round(across.place($0.x))),\(round(up.place($0.y)))" }
+      let coordinates = curve.slots.map { "\(round(xScale.position($0.x))),\(round(yScale.position($0.y)))" }
       text +=
         "<polyline fill=\"none\" stroke=\"\(color)\" stroke-width=\"2\" "
-        + "points=\"\(spots.joined(separator: " "))\"/>\n"
-      for place in curve.slots {
+        + "points=\"\(coordinates.joined(separator: " "))\"/>\n"
+      for point in curve.slots {
         text +=
-          "<circle cx=\"\(round(across.place(place.x)))\" "
-          + "cy=\"\(round(up.place(place.y)))\" r=\"3\" fill=\"\(color)\"/>\n"
+          "<circle cx=\"\(round(xScale.position(point.x)))\" "
+          + "cy=\"\(round(yScale.position(point.y)))\" r=\"3\" fill=\"\(color)\"/>\n"
       }
       let y = top + 24 + Double(number) * 18
       text +=
-        line(across.end + 14, y - 4, across.end + 34, y - 4, color)
-        + label(across.end + 40, y, curve.name.lowercased(), "start")
+        line(xScale.end + 14, y - 4, xScale.end + 34, y - 4, color)
+        + label(xScale.end + 40, y, curve.name.lowercased(), "start")
     }
     return text
   }
@@ -102,52 +102,52 @@ struct CurveChart {
   }
 }
 
-/// A logarithmic scale with a mark for every power of ten.
+/// A logarithmic scale with a tick at every power of ten.
 private struct Scale {
   let start: Double
   let end: Double
-  let marks: [Double]
+  let ticks: [Double]
 
   init(_ numbers: [Double], from start: Double, to end: Double) {
     self.start = start
     self.end = end
-    var marks = [1.0]
-    while let last = marks.last, last < numbers.max() ?? 1 { marks.append(last * 10) }
-    while marks.count > 2, marks[1] <= numbers.min() ?? 1 { marks.removeFirst() }
-    self.marks = marks.count > 1 ? marks : [1, 10]
+    var ticks = [1.0]
+    while let last = ticks.last, last < numbers.max() ?? 1 { ticks.append(last * 10) }
+    while ticks.count > 2, ticks[1] <= numbers.min() ?? 1 { ticks.removeFirst() }
+    self.ticks = ticks.count > 1 ? ticks : [1, 10]
   }
 
-  /// Counts powers of ten, a part of one in between by its logarithm.
-  func place(_ number: Double) -> Double {
-    start + (end - start) * Scale.exponent(number / marks[0]) / Double(marks.count - 1)
+  /// Maps a value to its coordinate on the scale.
+  func position(_ number: Double) -> Double {
+    start + (end - start) * Scale.exponent(number / ticks[0]) / Double(ticks.count - 1)
   }
 
   private static func exponent(_ number: Double) -> Double {
-    var rest = max(number, 1)
+    var mantissa = max(number, 1)
     var exponent = 0.0
     var step = 1.0
-    while rest >= 10 {
-      rest /= 10
+    while mantissa >= 10 {
+      mantissa /= 10
       exponent += 1
     }
-    // The digits of the logarithm in base two, from the rest's tenth power on.
+    // Computes the binary digits of the logarithm's fraction by repeated squaring.
     for _ in 0..<12 {
       step /= 2
-      rest *= rest
-      if rest >= 10 {
-        rest /= 10
+      mantissa *= mantissa
+      if mantissa >= 10 {
+        mantissa /= 10
         exponent += step
       }
     }
     return exponent
   }
 
-  static func name(_ mark: Double) -> String {
-    switch mark {
-    case 1_000_000...: "\(Int(mark / 1_000_000))M"
-    case 1_000...: "\(Int(mark / 1_000))k"
-    // open set: what is small is written as it is
-    default: "\(Int(mark))"
+  static func name(_ tick: Double) -> String {
+    switch tick {
+    case 1_000_000...: "\(Int(tick / 1_000_000))M"
+    case 1_000...: "\(Int(tick / 1_000))k"
+    // open set: smaller numbers need no suffix
+    default: "\(Int(tick))"
     }
   }
 }

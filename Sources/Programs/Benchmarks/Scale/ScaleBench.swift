@@ -5,7 +5,7 @@ internal import JSONText
 internal import LoadKit
 internal import ProgramKit
 
-/// The benchmark of what a write and a read cost while one dimension grows.
+/// The benchmark of write and read costs as one dimension grows.
 struct ScaleBench: Benchmark {
   static let help = CommandHelp(
     "bench scale", summary: "Measure how write and read costs scale",
@@ -21,7 +21,7 @@ struct ScaleBench: Benchmark {
       "bench scale --agents 0 --answers 0 --history 0": "vary only the number of nodes",
     ])
 
-  /// Nodes where their number is not what grows.
+  /// The cluster size on all axes except `nodes`.
   private static let nodeCount = 3
 
   private let output: String
@@ -35,13 +35,13 @@ struct ScaleBench: Benchmark {
     seconds = options.seconds("seconds per round", default: 2)
     rounds = options.rounds("number of rounds; reports medians")
     for axis in ScaleAxis.allCases {
-      let usual = axis.counts.map { "\($0)" }.joined(separator: ",")
-      let option = Option.value(axis.rawValue, "N,N", "\(axis.title) (default: \(usual)); 0 skips")
-      let most = axis == .nodes ? ClusterFile.nodesMax : 1_000_000
+      let defaults = axis.defaultCounts.map { "\($0)" }.joined(separator: ",")
+      let option = Option.value(axis.rawValue, "N,N", "\(axis.title) (default: \(defaults)); 0 skips")
+      let limit = axis == .nodes ? ClusterFile.nodesMax : 1_000_000
       let given = options.value(option) {
-        try ArgumentList.integers($0, "--\(axis.rawValue)", in: 0...most)
+        try ArgumentList.integers($0, "--\(axis.rawValue)", in: 0...limit)
       }
-      let counts = (given ?? axis.counts).filter { $0 > 0 }.sorted()
+      let counts = (given ?? axis.defaultCounts).filter { $0 > 0 }.sorted()
       if !counts.isEmpty { axes.append((axis, counts)) }
     }
   }
@@ -58,7 +58,7 @@ struct ScaleBench: Benchmark {
     }
     var points: [ScalePoint] = []
     for (axis, counts) in axes {
-      // Every number of nodes takes a new cluster; all else grows within one.
+      // Each node count needs a new cluster; the other dimensions grow within one.
       for steps in axis == .nodes ? counts.map({ [$0] }) : [counts] {
         points += try context.withCluster(of: axis == .nodes ? steps[0] : Self.nodeCount) {
           try measure(axis, steps, on: $0, context.console)
@@ -91,7 +91,7 @@ struct ScaleBench: Benchmark {
     }
   }
 
-  /// Writes the table and the picture, so that what was measured stays when a later step fails.
+  /// Writes the CSV file and the chart, so that results survive the failure of a later step.
   private static func save(_ points: [ScalePoint], in directory: String) throws {
     let chart = CurveChart(points, keys: ScalePoint.curves.map(\.key))
     for (name, text) in [("scale.csv", ScalePoint.table(points)), ("scale.svg", chart.text)] {

@@ -8,7 +8,7 @@ enum ScaleAxis: String, CaseIterable, Sendable {
   case answers
   case history
 
-  /// What is counted, as people read it.
+  /// The axis label.
   var title: String {
     switch self {
     case .nodes: "nodes"
@@ -18,8 +18,7 @@ enum ScaleAxis: String, CaseIterable, Sendable {
     }
   }
 
-  /// Where it is measured unless told otherwise.
-  var counts: [Int] {
+  var defaultCounts: [Int] {
     switch self {
     case .nodes: [1, 3, 5, 10, 20, 30, 50]
     case .agents: [100, 1_000, 10_000]
@@ -40,7 +39,7 @@ struct ScalePoint: Sendable {
   var write: LoadFigures { writes.medians }
   var read: LoadFigures { reads.medians }
 
-  /// Where it is, its curves, and by how much its rounds differ.
+  /// The report fields: axis, count, plotted figures, and the spread between rounds.
   static let figures: [ReportField<ScalePoint>] =
     [
       ReportField("axis", "AXIS", .left) { .text($0.axis.rawValue) },
@@ -53,16 +52,16 @@ struct ScalePoint: Sendable {
   /// The figures that are drawn.
   static let curves: [ReportField<ScalePoint>] = [
     ReportField("writeP50Microseconds", "WRITE P50 µS") { .number($0.write.medianMicroseconds) },
-    ReportField("writeCPUMicroseconds", "WRITE CPU µS") { .number($0.write.processorMicroseconds) },
+    ReportField("writeCPUMicroseconds", "WRITE CPU µS") { .number($0.write.cpuMicroseconds) },
     ReportField("readP50Microseconds", "READ P50 µS") { .number($0.read.medianMicroseconds) },
-    ReportField("readCPUMicroseconds", "READ CPU µS") { .number($0.read.processorMicroseconds) },
+    ReportField("readCPUMicroseconds", "READ CPU µS") { .number($0.read.cpuMicroseconds) },
     ReportField("megabytesPerNode", "MB/NODE") {
       .number(
         $0.read.residentBytes / max($0.read.nodeMicrosecondsPerOperation.count, 1) / 1_000_000)
     },
   ]
 
-  /// All points as comma-separated values (RFC 4180), with the names of the columns first.
+  /// Returns all points as CSV (RFC 4180) with a header row.
   static func table(_ points: [ScalePoint]) -> String {
     let names = figures.map(\.key).joined(separator: ",")
     let rows = points.map { point in
@@ -73,6 +72,6 @@ struct ScalePoint: Sendable {
 }
 
 extension LoadFigures {
-  /// Processor time of all nodes for one request, in microseconds.
-  var processorMicroseconds: Int { Int(nodeMicroseconds ?? 0) }
+  /// The CPU time of all nodes per request.
+  var cpuMicroseconds: Int { Int(nodeMicroseconds ?? 0) }
 }

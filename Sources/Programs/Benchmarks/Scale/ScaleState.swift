@@ -3,13 +3,13 @@ internal import JSONText
 internal import LoadKit
 internal import ProgramKit
 
-/// A cluster in which something has grown.
+/// A cluster whose data grows along one axis.
 struct ScaleState: Sendable {
-  /// Operations in a batch of those that make the history.
+  /// Operations per batch when writing the history.
   private static let batchCount = 500
 
   private let cluster: LocalCluster
-  private var crowd: AgentCrowd
+  private var pool: AgentPool
   private let asker: AgentRegistration
   /// The question that is read.
   private let question: String
@@ -19,7 +19,7 @@ struct ScaleState: Sendable {
   /// Asks the question.
   init(_ cluster: LocalCluster) throws {
     self.cluster = cluster
-    crowd = AgentCrowd(cluster)
+    pool = AgentPool(cluster)
     asker = AgentRegistration("bench scale", "Asks questions to be answered", "ask")
     let endpoints = cluster.endpoints
     _ = try APIClient(endpoints: endpoints, retryPolicy: .faultTolerant).register(asker)
@@ -33,15 +33,15 @@ struct ScaleState: Sendable {
     _ = try NodeInspection(endpoints).states()
   }
 
-  /// Lets one thing grow.
+  /// Grows one dimension to `count`.
   mutating func grow(_ axis: ScaleAxis, to count: Int) throws {
     switch axis {
     case .nodes: break
-    case .agents: try crowd.grow(to: count, in: cluster)
+    case .agents: try pool.grow(to: count, in: cluster)
     case .answers:
-      try crowd.grow(to: count, in: cluster)
-      try crowd.send(
-        crowd.agents[answers..<max(count, answers)].enumerated().map { number, agent in
+      try pool.grow(to: count, in: cluster)
+      try pool.send(
+        pool.agents[answers..<max(count, answers)].enumerated().map { number, agent in
           answer(question, number % 10, agent)
         }, "answers")
       answers = max(count, answers)
@@ -61,27 +61,28 @@ struct ScaleState: Sendable {
       "POST", "/v1/questions/\(question)/answers", token: agent.token, body: body.compact)
   }
 
-  /// Remembers things in batches, which nobody reads.
+  /// Writes batches of memories that are never read.
   private mutating func writeHistory(_ batches: Int) throws {
-    try crowd.grow(to: batches, in: cluster)
-    // A new cluster takes memories a little later than answers: once every node knows the rules.
+    try pool.grow(to: batches, in: cluster)
+    // A new cluster accepts memories slightly later than answers: once the required protocol
+    // version is active on every node.
     let endpoints = cluster.endpoints
-    if let agent = crowd.agents.first {
+    if let agent = pool.agents.first {
       _ = try APIClient(endpoints: endpoints, token: agent.token, retryPolicy: .faultTolerant)
         .post("/v1/memories", ["text": "It began."])
     }
     let facts = JSONValue.array(
       (0..<ScaleState.batchCount).map { ["text": .string("Number \($0) was there.")] })
     let body = JSONValue.object([JSONMember(key: "memories", value: facts)]).compact
-    try crowd.send(
-      crowd.agents.suffix(batches).map {
+    try pool.send(
+      pool.agents.suffix(batches).map {
         PlainRequest("POST", "/v1/memories/batch?timeout=30000", token: $0.token, body: body)
       }, "batches", connections: cluster.file.nodes.count)
   }
 
-  /// One client that asks questions, or reads what the answers to the first one amount to.
+  /// Returns the load of one client that asks questions, or reads the outcome of the first one.
   func load(isWriting: Bool) -> LoadTarget {
-    let address = crowd.addresses[0]
+    let address = pool.addresses[0]
     let body = Array(#"{"text":"What is there to be measured?","minimumAnswers":1}"#.utf8)
     let request =
       isWriting

@@ -5,9 +5,9 @@ internal import JSONText
 internal import LoadKit
 internal import ProgramKit
 
-/// A load that takes questions through their whole life: asked, answered at `final` by every agent,
-/// closed, and one in ten resolved.
-struct LifeLoad: Sendable {
+/// A load that takes questions through their full lifecycle: asked, answered at `final` by every
+/// agent, closed, and one in ten resolved.
+struct LifecycleLoad: Sendable {
   /// The agents, each of which answers every question.
   static let agentCount = 100
   /// The connections over which one node's share of the load is sent.
@@ -27,14 +27,14 @@ struct LifeLoad: Sendable {
     let token = try OperatorToken(contentsOf: cluster.file.operatorTokenFile).text
     let client = APIClient(endpoints: endpoints, token: token, retryPolicy: .faultTolerant)
     _ = try client.register(asker)
-    agents = try (0..<LifeLoad.agentCount).map { _ in
+    agents = try (0..<LifecycleLoad.agentCount).map { _ in
       let agent = AgentRegistration("bench agent", "Answers to be measured")
       return (try client.register(agent), agent.token)
     }
     try cluster.settle()
   }
 
-  /// Runs rounds of one batch of questions per node, until there are so many answers.
+  /// Runs rounds of one batch of questions per node, until there are `target` answers.
   mutating func run(until target: Int) throws {
     while answerCount < target {
       let open = try Threads.map(Array(endpoints.indices)) { [self] in try runRound(at: $0) }
@@ -94,7 +94,7 @@ struct LifeLoad: Sendable {
     _ body: @autoclosure @escaping @Sendable () -> [UInt8], at node: Int,
     read: @escaping @Sendable ([UInt8]) throws -> Value
   ) throws -> [Value] {
-    let count = min(requests.count, LifeLoad.connectionsPerNode)
+    let count = min(requests.count, LifecycleLoad.connectionsPerNode)
     return try Threads.map(Array(0..<count)) { first in
       let connection = HTTPConnection(responseBytesMax: 1 << 20)
       return try stride(from: first, to: requests.count, by: count).map { index in

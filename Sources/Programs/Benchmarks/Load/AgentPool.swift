@@ -2,37 +2,36 @@ internal import JSONText
 internal import LoadKit
 internal import ProgramKit
 
-/// Many registered agents.
-struct AgentCrowd: Sendable {
-  /// Connections for small requests.
+/// A growing set of registered agents.
+struct AgentPool: Sendable {
+  /// The connection limit for small requests.
   static let connectionsMax = 48
 
-  /// Where the nodes serve agents.
+  /// The API addresses of the nodes.
   let addresses: [PlainAddress]
-  /// Who was registered so far.
   private(set) var agents: [AgentRegistration] = []
 
   init(_ cluster: LocalCluster) {
     addresses = cluster.endpoints.compactMap(PlainAddress.init)
   }
 
-  /// Registers agents until there are so many, and waits until every node knows them.
+  /// Registers agents until there are `count`, and waits until every node has them.
   mutating func grow(to count: Int, in cluster: LocalCluster) throws {
-    let more = (agents.count..<max(count, agents.count)).map {
+    let newAgents = (agents.count..<max(count, agents.count)).map {
       AgentRegistration("Agent \($0)", "Answers, remembers and recalls.")
     }
     try send(
-      more.map { PlainRequest("POST", "/v1/agents/register", body: $0.body.compact) },
+      newAgents.map { PlainRequest("POST", "/v1/agents/register", body: $0.body.compact) },
       "registrations")
-    agents += more
+    agents += newAgents
     _ = try NodeInspection(cluster.endpoints).states()
   }
 
-  /// Sends requests over some connections to all nodes, each once; every one must go well.
+  /// Sends each request once, spread over connections to all nodes. Throws unless all succeed.
   func send(
-    _ requests: [PlainRequest], _ what: String, connections most: Int = connectionsMax
+    _ requests: [PlainRequest], _ label: String, connections limit: Int = connectionsMax
   ) throws {
-    let connections = min(requests.count, most)
+    let connections = min(requests.count, limit)
     guard connections > 0 else { return }
     let clients = (0..<connections).map { number -> LoadClient in
       let address = addresses[number % addresses.count]
@@ -44,7 +43,7 @@ struct AgentCrowd: Sendable {
     let counts = try LoadGenerator.sendAll(clients, timeoutSeconds: 600)
     guard counts.operations == requests.count else {
       throw WorkFailure(
-        "\(counts.operations) of \(requests.count) \(what) succeeded: \(counts.refusals) "
+        "\(counts.operations) of \(requests.count) \(label) succeeded: \(counts.refusals) "
           + (counts.fault ?? ""))
     }
   }

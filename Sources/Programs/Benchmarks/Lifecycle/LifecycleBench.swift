@@ -9,7 +9,7 @@ internal import ProgramKit
 internal import Records
 
 /// The part of `bench finality` that counts all the work that a write causes, also after its reply.
-struct LifeBench: Sendable {
+struct LifecycleBench: Sendable {
   /// The cost of one load.
   struct Cost: Sendable {
     let name: String
@@ -48,17 +48,17 @@ struct LifeBench: Sendable {
   ]
 
   private static let nodeCount = 4
-  /// Large blocks are few, so that the default interval would leave snapshots out of a run.
+  /// Large blocks are infrequent, so with the default interval a run would include no snapshot.
   private static let snapshotBlocks = 128
 
   let settings: AnswerSettings
   /// The answers that the ledger holds before the measurement.
   let history: Int
 
-  /// Measures single questions: lone ones on four nodes, and 24 at a time on three.
+  /// Measures single questions: isolated ones on four nodes, and 24 at a time on three.
   func measureQuestions(_ context: BenchContext) throws -> [Cost] {
-    let lone = try context.withCluster(of: LifeBench.nodeCount) { cluster in
-      let load = try LifeLoad(cluster, settings)
+    let isolated = try context.withCluster(of: LifecycleBench.nodeCount) { cluster in
+      let load = try LifecycleLoad(cluster, settings)
       return try measure("lone final question", cluster, context.console) {
         for _ in 0..<10 * settings.seconds {
           try load.ask(1, level: "final", at: 0)
@@ -67,10 +67,10 @@ struct LifeBench: Sendable {
         return 10 * settings.seconds
       }
     }
-    return try [lone]
+    return try [isolated]
       + ["local", "final"].map { level in
         try context.withCluster(of: 3) { cluster in
-          let load = try LifeLoad(cluster, settings)
+          let load = try LifecycleLoad(cluster, settings)
           return try measure(
             "\(level) question, 3 nodes", cluster, context.console, until: .flushed
           ) {
@@ -82,14 +82,15 @@ struct LifeBench: Sendable {
       }
   }
 
-  /// Fills a ledger and measures a third as many answers again. It goes on to ten times the answers
-  /// of the first phase, to compare the heaps, and then measures the truths of the history.
+  /// Fills a ledger, then measures adding another third. Continues to ten times the answers of the
+  /// first phase, to compare heap sizes, and finally measures resolving the questions of the
+  /// history.
   func measureAnswers(_ context: BenchContext) throws -> [Cost] {
     var context = context
-    context.configure = { $0.limits.snapshotBlocks = LifeBench.snapshotBlocks }
-    let costs = try context.withCluster(of: LifeBench.nodeCount) {
+    context.configure = { $0.limits.snapshotBlocks = LifecycleBench.snapshotBlocks }
+    let costs = try context.withCluster(of: LifecycleBench.nodeCount) {
       [console = context.console] cluster in
-      var load = try LifeLoad(cluster, settings)
+      var load = try LifecycleLoad(cluster, settings)
       func fill(_ name: String, to target: Int) throws -> Cost {
         try measure(name, cluster, console, until: .quiescent) {
           let before = load.answerCount
@@ -102,7 +103,7 @@ struct LifeBench: Sendable {
         fill("answer, whole life", to: history + history / 3),
         fill("history, doubled", to: 2 * history),
       ]
-      let questions = load.unresolved.prefix(history / LifeLoad.agentCount)
+      let questions = load.unresolved.prefix(history / LifecycleLoad.agentCount)
       return try answers + [
         measure("truth over 100 answers", cluster, console) {
           try load.resolve(questions)
@@ -118,7 +119,7 @@ struct LifeBench: Sendable {
     _ load: () throws -> Int
   ) throws -> Cost {
     let snapshots = try cluster.settle().views[0].snapshots
-    var cost = try LifeBench.cost(name, of: cluster.processIDs) {
+    var cost = try LifecycleBench.cost(name, of: cluster.processIDs) {
       let count = try load()
       try cluster.settle()
       return count
@@ -173,10 +174,10 @@ struct LifeBench: Sendable {
   /// Commits the same answer rows to one plain database per node, each holding the same history.
   private func baseline(count: Int, _ console: Console) throws -> Cost {
     try TemporaryDirectory.with("swarmoracle-bench", console) { directory in
-      let paths = (0..<LifeBench.nodeCount).map { "\(directory)/\($0).db" }
+      let paths = (0..<LifecycleBench.nodeCount).map { "\(directory)/\($0).db" }
       try insert(0..<history, into: paths[0])
       for path in paths.dropFirst() { try Files.copyTree(paths[0], to: path) }
-      return try LifeBench.cost("plain SQLite row", of: [getpid()], copies: paths.count) {
+      return try LifecycleBench.cost("plain SQLite row", of: [getpid()], copies: paths.count) {
         _ = try Threads.map(paths) { try insert(history..<history + count, into: $0) }
         return count
       }
@@ -189,20 +190,20 @@ struct LifeBench: Sendable {
       "CREATE TABLE IF NOT EXISTS answer (question, agent, answer_key, content, confidence, time, "
         + "lane, PRIMARY KEY (question, agent))")
     let content = ColumnValue.text(String(repeating: "x", count: settings.bytes))
-    func name(_ number: Int, count: Int = 16) -> ColumnValue {
+    func randomID(_ number: Int, count: Int = 16) -> ColumnValue {
       var random = Xoshiro256(seed: UInt64(number))
       return .bytes((0..<count).map { _ in UInt8(truncatingIfNeeded: random.next()) })
     }
     // As in the load, the open questions are answered agent by agent, a block's worth at a time.
-    let (open, key, lane) = (LifeBench.nodeCount * settings.batchCount, name(0), name(0, count: 32))
+    let (open, key, lane) = (LifecycleBench.nodeCount * settings.batchCount, randomID(0), randomID(0, count: 32))
     for start in stride(from: numbers.lowerBound, to: numbers.upperBound, by: 4 * open) {
       try database.transaction { () throws(SQLiteError) in
         for number in numbers[start...].prefix(4 * open) {
-          let (round, agent) = (number / open).quotientAndRemainder(dividingBy: LifeLoad.agentCount)
+          let (round, agent) = (number / open).quotientAndRemainder(dividingBy: LifecycleLoad.agentCount)
           try database.run(
             "INSERT INTO answer VALUES (?, ?, ?, ?, 500000, ?, ?)",
             [
-              name(round * open + number % open), name(agent), key, content,
+              randomID(round * open + number % open), randomID(agent), key, content,
               .integer(Int64(number)), lane,
             ])
         }

@@ -2,28 +2,28 @@ internal import JSONText
 internal import LoadKit
 internal import ProgramKit
 
-/// Members of a cluster that spread what one of them is sent.
-struct Gossipers {
+/// A cluster under test whose members gossip the events published at any one of them.
+struct GossipTarget {
   /// The name in reports.
   let name: String
   /// The state that an event has reached when a member reports it.
-  let meaning: String
+  let guarantee: String
   /// Keeps the members of a peer program running.
   var owner: PeerProcesses?
   let processes: [Int32]
   /// Each member's address, and the request that subscribes to its events.
-  let listeners: [(address: PlainAddress, greeting: [UInt8])]
-  /// Sends a new text to one member.
+  let subscriptions: [(address: PlainAddress, greeting: [UInt8])]
+  /// Publishes a new event at one member.
   let publish: @Sendable (_ text: String, _ member: Int) throws -> Void
 
-  /// The nodes of a cluster, which are asked questions.
-  static func nodes(_ cluster: LocalCluster) throws -> Gossipers {
+  /// Returns the target for a SwarmOracle cluster, whose events are new questions.
+  static func nodes(_ cluster: LocalCluster) throws -> GossipTarget {
     let endpoints = cluster.endpoints
     let agent = AgentRegistration("bench gossip", "Asks so that all hear of it", "ask")
     _ = try APIClient(endpoints: endpoints, retryPolicy: .faultTolerant).register(agent, level: "final")
-    return Gossipers(
-      name: "SwarmOracle", meaning: "the operation is on its disk", processes: cluster.processIDs,
-      listeners: endpoints.compactMap(PlainAddress.init).map { address in
+    return GossipTarget(
+      name: "SwarmOracle", guarantee: "the operation is on its disk", processes: cluster.processIDs,
+      subscriptions: endpoints.compactMap(PlainAddress.init).map { address in
         (address, PlainRequest("GET", "/v1/events?rooms=questions").bytes(to: address.host))
       }
     ) { text, member in
@@ -35,16 +35,16 @@ struct Gossipers {
 }
 
 /// Serf with its package's defaults, which gossips user events and keeps none on a disk.
-extension Gossipers {
-  /// Starts `count` agents, and waits until each knows all.
-  static func serf(_ agents: PeerProcesses, count: Int) throws -> Gossipers {
+extension GossipTarget {
+  /// Starts `count` agents, and waits until they have all discovered each other.
+  static func serf(_ agents: PeerProcesses, count: Int) throws -> GossipTarget {
     let addresses = try PeerProcesses.addresses(2 * count)
-    for place in 0..<count {
+    for index in 0..<count {
       try agents.start(
         [
-          "agent", "-node=n\(place)", "-bind=\(addresses[place])",
-          "-rpc-addr=\(addresses[count + place])", "-log-level=err",
-        ] + (place > 0 ? ["-retry-join=\(addresses[0])", "-retry-interval=1s"] : []))
+          "agent", "-node=n\(index)", "-bind=\(addresses[index])",
+          "-rpc-addr=\(addresses[count + index])", "-log-level=err",
+        ] + (index > 0 ? ["-retry-join=\(addresses[0])", "-retry-interval=1s"] : []))
     }
     let servers = addresses.suffix(count).compactMap { PlainAddress("http://\($0)") }
     for server in servers {
@@ -55,9 +55,9 @@ extension Gossipers {
       }
     }
     let subscription = handshake + call("stream", 1, [("Type", .text("user"))])
-    return Gossipers(
-      name: "serf", meaning: "the event is in its memory", owner: agents,
-      processes: agents.processes, listeners: servers.map { ($0, subscription) }
+    return GossipTarget(
+      name: "serf", guarantee: "the event is in its memory", owner: agents,
+      processes: agents.processes, subscriptions: servers.map { ($0, subscription) }
     ) { [log = agents.log] text, member in
       let event = call(
         "event", 1, [("Name", .text("bench")), ("Payload", .text(text)), ("Coalesce", .no)])
@@ -76,7 +76,7 @@ extension Gossipers {
       .count - 1
   }
 
-  // MARK: MessagePack, as much as a call takes
+  // MARK: Minimal MessagePack for RPCs
 
   private enum Value {
     case text(String)
@@ -96,15 +96,15 @@ extension Gossipers {
 
   private static var handshake: [UInt8] { call("handshake", 0, [("Version", .number(1))]) }
 
-  /// The head of a call, and behind it what it takes.
+  /// Encodes an RPC header followed by its arguments.
   private static func call(
     _ command: String, _ number: UInt8, _ body: [(String, Value)]
   ) -> [UInt8] {
-    let head = map([("Command", .text(command)), ("Seq", .number(number))])
-    return body.isEmpty ? head : head + map(body)
+    let header = map([("Command", .text(command)), ("Seq", .number(number))])
+    return body.isEmpty ? header : header + map(body)
   }
 
-  private static func map(_ members: [(String, Value)]) -> [UInt8] {
-    [0x80 | UInt8(members.count)] + members.flatMap { Value.text($0).bytes + $1.bytes }
+  private static func map(_ fields: [(String, Value)]) -> [UInt8] {
+    [0x80 | UInt8(fields.count)] + fields.flatMap { Value.text($0).bytes + $1.bytes }
   }
 }

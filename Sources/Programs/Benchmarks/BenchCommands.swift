@@ -1,9 +1,9 @@
 package import ProgramKit
 
 /// The `bench` commands, which measure clusters of real processes or the simulator.
-package enum BenchVerbs {
-  /// All of them. `bootstrap` runs parts of a node in this process, so the caller brings it: this
-  /// module then builds without waiting for the runtime.
+package enum BenchCommands {
+  /// Returns all subcommands. `bootstrap` runs parts of a node in this process, so the caller
+  /// supplies it: this module then builds without waiting for the runtime.
   package static func all(_ launcher: NodeLauncher, bootstrap: Subcommand) -> [Subcommand] {
     [
       IngestBench.subcommand(launcher, adding: [.output, BenchContext.encrypt]),
