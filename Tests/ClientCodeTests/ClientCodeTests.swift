@@ -3,41 +3,41 @@ import Foundation
 import JSONText
 import Testing
 
-/// The parts of the clients that are written from the description, beside those that are kept.
+/// The client code that is generated from the OpenAPI document.
 struct ClientCodeTests {
   private static let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
     .appending(path: "../..").standardizedFileURL
 
-  private static let places: [(ClientLanguage, String)] = [
+  private static let generatedFiles: [(ClientLanguage, String)] = [
     (.python, "Sources/Clients/Python/src/swarmoracle/_generated.py"),
     (.javascript, "Sources/Clients/JavaScript/swarmoracle.js"),
     (.typescript, "Sources/Clients/JavaScript/swarmoracle.d.ts"),
   ]
 
-  /// What stands in the reference is what the interface gives; a test of the interface sees to it.
-  private static func description() throws -> JSONValue {
+  /// Returns the checked-in OpenAPI document. An API test verifies that it matches the served one.
+  private static func openAPIDocument() throws -> JSONValue {
     let bytes = try Data(contentsOf: root.appending(path: "docs/reference/openapi.json"))
     return try JSONValue.parse([UInt8](bytes), limits: .document)
   }
 
-  @Test(arguments: places) func `clients are level with the description`(
+  @Test(arguments: generatedFiles) func `the generated clients are up to date with the OpenAPI document`(
     language: ClientLanguage, path: String
   ) throws {
-    let code = language.code(for: try Self.description())
+    let code = language.code(for: try Self.openAPIDocument())
     let file = Self.root.appending(path: path)
-    // What is written by hand stands before it.
+    // Code that is not generated precedes the first generated line.
     let first = try #require(code.split(separator: "\n").first)
     var stored = try String(contentsOf: file, encoding: .utf8)
     let start = try #require(stored.firstRange(of: first), "\(path) lacks the line \(first)")
-    let own = stored[..<start.lowerBound]
+    let preamble = stored[..<start.lowerBound]
     if ProcessInfo.processInfo.environment["UPDATE_GOLDEN"] == "1" {
-      stored = own + code
+      stored = preamble + code
       try stored.write(to: file, atomically: true, encoding: .utf8)
     }
-    #expect(stored == own + code, "run the tests with UPDATE_GOLDEN=1 to regenerate it")
+    #expect(stored == preamble + code, "run the tests with UPDATE_GOLDEN=1 to regenerate it")
   }
 
-  private static let small = """
+  private static let smallDocument = """
     {"paths": {"/v1/things": {
       "get": {"operationId": "listThings", "summary": "Lists.", "parameters": [
         {"name": "limit", "in": "query", "schema": {"type": "integer", "maximum": 50}},
@@ -64,20 +64,20 @@ struct ClientCodeTests {
     """
 
   @Test(arguments: [
-    // Members are called as Python calls them, objects in objects have names of both.
+    // Fields get Python names, and a nested object's type is named after its parent and its field.
     "    from_: str\n    last_part: ThingLastPart | None\n",
     "_shapes = {\"lastPart\": \"ThingLastPart\"}",
     "class GoneBy(SwarmOracleError, kind=\"gone-by\"):\n    \"\"\"Gone by.\"\"\"",
-    // A list goes on behind its last row when the page does not say where.
+    // Without a cursor in the page, a list continues after its last row.
     "(\"things\", \"after\", 50, \"from\"),",
     "    def list(\n        self,\n        *,\n        timeout: float | None = None,\n"
       + "    ) -> Iterator[Thing]:",
-    // What is required is sent, whatever it is; `list` is taken.
+    // A required field is always sent, even if null. The name `list` is already in use.
     "body={\"value\": value, **given({\"madeAt\": made_at})},",
     "async def list_more(", "async def list_more_final(",
   ])
-  func `the description decides what Python offers`(text: String) throws {
-    let code = ClientLanguage.python.code(for: try JSONValue.parse(Array(Self.small.utf8)))
+  func `the Python API is derived from the OpenAPI document`(text: String) throws {
+    let code = ClientLanguage.python.code(for: try JSONValue.parse(Array(Self.smallDocument.utf8)))
     #expect(code.contains(text), "\(code)")
   }
 
@@ -119,14 +119,14 @@ struct ClientCodeTests {
 
   /// Clients retry these on any node without a key, so a write among them could happen twice.
   @Test func `operations without an idempotency key write nothing`() throws {
-    let lines = ClientLanguage.javascript.code(for: try Self.description()).split(separator: "\n")
+    let lines = ClientLanguage.javascript.code(for: try Self.openAPIDocument()).split(separator: "\n")
     let paths = lines.filter { $0.contains("read: true") }.map { $0.split(separator: "\"")[3] }
     #expect(paths == ["/v1/sessions", "/v1/memories/recall", "/v1/control/faults"])
   }
 
   @Test func `every event of the reference has a type`() throws {
     let reference = try Self.text("docs/reference/events.md")
-    let code = ClientLanguage.typescript.code(for: try Self.description())
+    let code = ClientLanguage.typescript.code(for: try Self.openAPIDocument())
     let types = reference.matches(of: /`([a-z]+:[a-z]+)`/).map(\.1)
     #expect(types.count > 20)
     for type in types { #expect(code.contains("{ type: \"\(type)\""), "\(type)") }
@@ -146,14 +146,14 @@ struct ClientCodeTests {
     try String(contentsOf: root.appending(path: path), encoding: .utf8)
   }
 
-  @Test func `operations of one resource have names of their own`() throws {
-    let code = ClientLanguage.python.code(for: try Self.description())
+  @Test func `method names are unique within a resource`() throws {
+    let code = ClientLanguage.python.code(for: try Self.openAPIDocument())
     var names: Set<String> = []
     var resource = ""
     for line in code.split(separator: "\n") {
       if line.hasPrefix("class ") { resource = String(line) }
-      guard let place = line.firstRange(of: " def ") else { continue }
-      let name = line[place.upperBound...].prefix { $0 != "(" }
+      guard let keyword = line.firstRange(of: " def ") else { continue }
+      let name = line[keyword.upperBound...].prefix { $0 != "(" }
       #expect(names.insert("\(resource) \(name)").inserted || name == "__init__", "\(name)")
     }
     #expect(names.count > 120)

@@ -5,40 +5,40 @@ struct ClientEvent: Sendable {
   let type: String
   /// The name of the generated type.
   let name: String
-  /// The members besides `type`.
-  let members: [ClientMember]
+  /// The fields besides `type`.
+  let fields: [ClientField]
 
-  /// Member names that end in `?` are absent from some events.
-  private init(_ type: String, name: String? = nil, _ members: [Members]) {
+  /// Fields whose names end in `?` are absent from some events.
+  private init(_ type: String, name: String? = nil, _ fields: [Fields]) {
     let words = type.split { !$0.isLetter }.map { String($0).capitalizedFirst }
     self.type = type
     self.name = (name ?? words.joined()) + "Event"
-    self.members = members.joined().map { key, type in
-      ClientMember(
-        name: key.filter { $0 != "?" }, type: type, isRequired: !key.hasSuffix("?"), note: "")
+    self.fields = fields.joined().map { key, type in
+      ClientField(
+        name: key.filter { $0 != "?" }, type: type, isRequired: !key.hasSuffix("?"), summary: "")
     }
   }
 
-  private typealias Members = KeyValuePairs<String, ClientType>
+  private typealias Fields = KeyValuePairs<String, ClientType>
 
   private static let object = ClientType.map(.anything)
-  private static let state: Members = ["tier": .words(["local", "final"]), "at": .text]
-  private static let fact: Members = [
-    "id": .text, "tier": .words(["local", "final"]), "at": .text,
+  private static let state: Fields = ["tier": .enumeration(["local", "final"]), "at": .text]
+  private static let fact: Fields = [
+    "id": .text, "tier": .enumeration(["local", "final"]), "at": .text,
   ]
-  private static let question: Members = ["question": .text]
-  private static let answer: Members = ["value?": .text, "content?": .text, "confidence": .number]
-  private static let debate: Members = ["question": .text, "agent": .text, "round": .integer]
-  private static let memory: Members = ["space": .text, "agent": .text, "memory": .text]
-  private static let link: Members = ["to": .text, "relation": .text]
-  private static let tally: Members = [
+  private static let question: Fields = ["question": .text]
+  private static let answer: Fields = ["value?": .text, "content?": .text, "confidence": .number]
+  private static let debate: Fields = ["question": .text, "agent": .text, "round": .integer]
+  private static let memory: Fields = ["space": .text, "agent": .text, "memory": .text]
+  private static let link: Fields = ["to": .text, "relation": .text]
+  private static let tally: Fields = [
     "share": .number, "margin": .number, "answersCounted": .integer,
   ]
-  private static let lock: Members = ["lock": .text, "lease": .integer, "token": .integer]
-  private static let revision: Members = ["revision": .integer]
+  private static let lock: Fields = ["lock": .text, "lease": .integer, "token": .integer]
+  private static let revision: Fields = ["revision": .integer]
 
   /// The events of `GET /v1/events`.
-  static let rooms: [ClientEvent] = [
+  static let topics: [ClientEvent] = [
     ClientEvent("question:new", [fact, question, ["posted": object]]),
     ClientEvent(
       "question:resolved",
@@ -51,12 +51,12 @@ struct ClientEvent: Sendable {
     ClientEvent("vote:submitted", [fact, debate, ["answerOf": .text, "reasoning": .text]]),
     ClientEvent("debate:opened", [fact, question, ["round": .integer, "endsAt": .text]]),
     ClientEvent(
-      "consensus:reached", [fact, question, tally, ["winner": .text, "carried": .flag]]),
+      "consensus:reached", [fact, question, tally, ["winner": .text, "carried": .boolean]]),
     ClientEvent("consensus:tentative", [state, question, tally, tentative]),
     ClientEvent("reputation:updated", [fact, question, reputation]),
     ClientEvent("memory:stored", [fact, memory, ["kind": .text, "replaces?": .list(.text)]]),
     ClientEvent("memory:forgotten", [fact, memory]),
-    ClientEvent("memory:used", [fact, memory, ["success": .flag]]),
+    ClientEvent("memory:used", [fact, memory, ["success": .boolean]]),
     ClientEvent("memory:linked", [fact, memory, link]),
     ClientEvent("memory:unlinked", [fact, memory, link]),
     ClientEvent("space:erased", [fact, ["space": .text, "agent": .text]]),
@@ -65,7 +65,7 @@ struct ClientEvent: Sendable {
       "block:final", [fact, ["height": .integer, "executedRoot": .text, "operations": .integer]]),
     ClientEvent("member:changed", [fact, ["node": .text, "role": .optional(.text)]]),
     ClientEvent("cluster:updated", [state, cluster]),
-    ClientEvent("reset", [["room": .text, "reason": .words(["expired", "behind", "forked"])]]),
+    ClientEvent("reset", [["room": .text, "reason": .enumeration(["expired", "behind", "forked"])]]),
   ]
 
   /// The events of `GET /v1/watch`. Clients consume `bookmark` and raise `compacted`.
@@ -73,24 +73,24 @@ struct ClientEvent: Sendable {
     ClientEvent("put", name: "KeyPut", [entry, revision]),
     ClientEvent(
       "delete", name: "KeyDelete", [["key": .text, "formerVersion": .integer], revision]),
-    ClientEvent("lease-gone", [["lease": .integer, "expired": .flag], revision]),
+    ClientEvent("lease-gone", [["lease": .integer, "expired": .boolean], revision]),
     ClientEvent("lock-granted", [lock, revision]),
     ClientEvent("lock-released", [lock, revision]),
   ]
 
-  private static let tentative: Members = [
+  private static let tentative: Fields = [
     "status": .text, "state": .text, "phase": .text, "round": .integer, "endsAt": .text,
-    "settled": .flag, "winner": .optional(.text), "minimumAnswers": .integer, "numeric?": object,
-    "refusedBecause?": .text, "reestimated?": .flag, "capChangedWinner?": .flag,
+    "settled": .boolean, "winner": .optional(.text), "minimumAnswers": .integer, "numeric?": object,
+    "refusedBecause?": .text, "reestimated?": .boolean, "capChangedWinner?": .boolean,
   ]
-  private static let reputation: Members = [
-    "agent": .text, "right": .flag, "correct": .integer, "resolvedAnswers": .integer,
+  private static let reputation: Fields = [
+    "agent": .text, "right": .boolean, "correct": .integer, "resolvedAnswers": .integer,
   ]
-  private static let cluster: Members = [
+  private static let cluster: Fields = [
     "members": .list(object), "leader": .optional(.text), "troubles": .list(object),
     "finalHeight?": .integer,
   ]
-  private static let entry: Members = [
+  private static let entry: Fields = [
     "key": .text, "value?": .text, "valueBase64?": .text, "version": .integer,
     "created": .integer, "lease": .optional(.integer),
   ]

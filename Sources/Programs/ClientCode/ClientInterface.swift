@@ -1,22 +1,23 @@
 internal import JSONText
 
-/// The operations about one thing.
+/// A named group of related operations.
 struct ClientResource: Sendable {
   let name: String
   var operations: [ClientOperation]
 }
 
-/// A kind of refusal.
+/// An error type of the API.
 struct ClientProblem: Sendable {
   /// The last part of its type, such as `already-answered`.
   let kind: String
   let title: String
   let status: String
 
-  /// The name of the error that stands for it.
+  /// The name of the generated error class.
   var errorName: String { kind.split(separator: "-").map { String($0).capitalizedFirst }.joined() }
 
-  /// The problems of an operation: its responses list titles, each with its type in brackets.
+  /// Parses an operation's problems from its response descriptions, which list titles, each with
+  /// its type in parentheses.
   static func all(of operation: JSONValue) -> [ClientProblem] {
     (operation["responses"]?.object ?? []).flatMap { response in
       (response.value["description"]?.string ?? "").split(separator: ";").compactMap { part in
@@ -32,9 +33,9 @@ struct ClientProblem: Sendable {
 /// The language-neutral model of an OpenAPI document, from which `ClientCode` generates the SDKs
 /// and the HTTP reference.
 struct ClientInterface: Sendable {
-  /// What nodes give, and what it consists of.
+  /// Response schemas, including nested ones.
   let results: [ClientSchema]
-  /// Objects that are parts of what nodes take.
+  /// Schemas nested in request bodies.
   let inputs: [ClientSchema]
   let problems: [ClientProblem]
   let resources: [ClientResource]
@@ -42,7 +43,7 @@ struct ClientInterface: Sendable {
   /// The values of an error's `kind`: those of the nodes, and those that clients raise themselves.
   var errorKinds: ClientType {
     let kinds = Set(problems.map(\.kind)).union(ClientNames.otherErrorKinds)
-    return .words(kinds.sorted())
+    return .enumeration(kinds.sorted())
   }
 
   /// Reads an OpenAPI 3.0 document.
@@ -64,35 +65,35 @@ struct ClientInterface: Sendable {
           problems.append(problem)
         }
         if let body = ClientInterface.bodyName(of: operation.value) { bodies.insert(body) }
-        let place = ClientNames.place(of: operation.value, at: path.key, in: resources)
-        let forms = ClientOperation.read(
-          operation.value, method: operation.key, template: path.key, name: place.name,
+        let sdkName = ClientNames.sdkName(of: operation.value, at: path.key, in: resources)
+        let variants = ClientOperation.read(
+          operation.value, method: operation.key, template: path.key, name: sdkName.name,
           schemas: schemas)
-        if let index = resources.firstIndex(where: { $0.name == place.resource }) {
-          resources[index].operations += forms
-        } else if !forms.isEmpty {
-          resources.append(ClientResource(name: place.resource, operations: forms))
+        if let index = resources.firstIndex(where: { $0.name == sdkName.resource }) {
+          resources[index].operations += variants
+        } else if !variants.isEmpty {
+          resources.append(ClientResource(name: sdkName.resource, operations: variants))
         }
       }
     }
-    let parts = ClientInterface.parts(of: bodies, in: schemas)
-    results = reader.schemas.filter { !bodies.contains($0.name) && !parts.contains($0.name) }
-    inputs = reader.schemas.filter { parts.contains($0.name) }
+    let nested = ClientInterface.nested(of: bodies, in: schemas)
+    results = reader.schemas.filter { !bodies.contains($0.name) && !nested.contains($0.name) }
+    inputs = reader.schemas.filter { nested.contains($0.name) }
     self.problems = problems.sorted { $0.kind < $1.kind }
     self.resources = resources
   }
 
   /// The schemas nested in request bodies, at any depth.
-  private static func parts(of bodies: Set<String>, in schemas: [String: ClientSchema]) -> Set<
+  private static func nested(of bodies: Set<String>, in schemas: [String: ClientSchema]) -> Set<
     String
   > {
-    var parts: Set<String> = []
+    var nested: Set<String> = []
     var pending = Array(bodies)
     while let name = pending.popLast() {
-      let inner = schemas[name]?.members.compactMap(\.type.name) ?? []
-      pending += inner.filter { parts.insert($0).inserted }
+      let inner = schemas[name]?.fields.compactMap(\.type.name) ?? []
+      pending += inner.filter { nested.insert($0).inserted }
     }
-    return parts
+    return nested
   }
 
   private static func bodyName(of operation: JSONValue) -> String? {

@@ -1,16 +1,16 @@
 package import JSONText
 
-/// A language for which the part of a client is written that follows from the interface's
-/// description: types, errors, and a method for each operation.
+/// A target language for SDK code generated from the OpenAPI document: types, errors, and a method
+/// for each operation.
 package enum ClientLanguage: String, CaseIterable, Sendable {
   /// A module of the Python client.
   case python
-  /// The end of the JavaScript client.
+  /// The generated tail of the JavaScript client.
   case javascript
   /// The types of the JavaScript client.
   case typescript
 
-  /// What the code is, in a few words.
+  /// A short description of the generated code.
   package var summary: String {
     switch self {
     case .python: "the types, errors and methods of the Python SDK"
@@ -19,7 +19,7 @@ package enum ClientLanguage: String, CaseIterable, Sendable {
     }
   }
 
-  /// The code for an OpenAPI 3.0 description; the same description gives the same code.
+  /// Generates the code for an OpenAPI 3.0 document, deterministically.
   package func code(for description: JSONValue) -> String {
     let interface = ClientInterface(description)
     return switch self {

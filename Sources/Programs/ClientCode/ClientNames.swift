@@ -2,7 +2,7 @@ internal import JSONText
 
 /// The names and descriptions of the SDKs' resources. Names that were released stay.
 enum ClientNames {
-  /// What each resource is for: the docstring of its group of methods.
+  /// The docstring of each resource's group of methods.
   private static let summaries = [
     "agents": "Register agents, manage their API keys and read their track records.",
     "questions": "Ask, close and resolve questions, and read their outcomes.",
@@ -33,7 +33,7 @@ enum ClientNames {
     "status": "Node",
   ]
 
-  /// Optional members that may also be passed by position, after the required ones. Those of
+  /// Optional fields that may also be passed by position, after the required ones. Those of
   /// `registerAgent` were released as required positional arguments.
   static let positional: [String: [String]] = [
     "registerAgent": ["description", "platform"], "remember": ["text"], "consult": ["text"],
@@ -44,13 +44,13 @@ enum ClientNames {
     "", "about:blank", "closed", "compacted", "lock-lost", "method-not-allowed", "unreachable",
   ]
 
-  /// Operations whose key only the same node knows again, so that clients must not retry them on
-  /// another one. They are sent without a key.
+  /// Operations whose idempotency key only the same node recognizes, so clients must not retry them
+  /// on another one. They are sent without a key.
   static let keyedPerNode: Set<String> = ["createTicket", "transferLeadership"]
 
   /// Returns an operation's resource and method, from its `x-sdk-name`. Without one they are the
   /// first word of its path and of its own name, or all of that name when the word is taken.
-  static func place(
+  static func sdkName(
     of operation: JSONValue, at template: String, in resources: [ClientResource]
   ) -> (resource: String, name: String) {
     if let parts = operation["x-sdk-name"]?.string?.split(separator: "."), parts.count == 2 {
@@ -75,8 +75,8 @@ enum ClientNames {
     titles[resource] ?? resource.capitalizedFirst
   }
 
-  /// Whether a parameter of a path is several parts of it, slashes and all.
-  static func takesSeveralParts(_ template: String, _ parameter: String) -> Bool {
+  /// Whether a path parameter spans several segments, including their slashes.
+  static func spansSegments(_ template: String, _ parameter: String) -> Bool {
     template == "/v1/proofs/row/{table}/{key}" && parameter == "key"
   }
 }

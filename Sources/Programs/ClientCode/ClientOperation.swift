@@ -1,18 +1,18 @@
 internal import JSONText
 
-/// An operation of the interface, as clients offer it.
+/// An API operation as the SDKs expose it.
 struct ClientOperation: Sendable {
-  /// How a list goes on: rows are given one by one, pages are fetched behind the scenes.
-  struct Pages: Sendable {
-    /// The member that has the rows.
+  /// The pagination of a list. Clients yield rows one by one and fetch pages transparently.
+  struct Pagination: Sendable {
+    /// The response field that holds the rows.
     let rows: String
-    /// The query parameter that says where to go on.
+    /// The query parameter that carries the cursor.
     let parameter: String
-    /// The member of the last row that says it; `nil` when the page itself does.
-    let mark: String?
-    /// The most rows that a page may have.
+    /// The field of the last row that serves as the cursor; `nil` if the page has a `next` field.
+    let cursorField: String?
+    /// The maximum page size.
     let size: Int64
-    /// What a row is.
+    /// The type of a row.
     let row: ClientType
   }
 
@@ -22,41 +22,41 @@ struct ClientOperation: Sendable {
   let method: String
   /// The path, with parameters in braces.
   let template: String
-  /// What the path names.
-  let path: [ClientMember]
-  /// What the query may have besides what the client sees to.
-  let query: [ClientMember]
-  /// What the body has; `nil` without one.
-  let body: [ClientMember]?
-  /// Whether a key makes repeating it safe.
-  let takesKey: Bool
+  /// The path parameters.
+  let path: [ClientField]
+  /// The query parameters, except those that the SDK sets itself.
+  let query: [ClientField]
+  /// The fields of the request body; `nil` without one.
+  let body: [ClientField]?
+  /// Whether an idempotency key makes retries safe.
+  let usesIdempotencyKey: Bool
   /// Whether it writes nothing, whatever its method, and so can be retried on any node.
   let isRead: Bool
-  /// The names of optional members that may be passed by position.
+  /// The names of optional fields that may be passed by position.
   private let positionalNames: [String]
-  /// The member that is a secret which the client makes, and tells with the result.
+  /// The field with a secret that the client generates and adds to the result.
   let secret: String?
-  /// What it gives; `nil` for plain text.
+  /// The response type; `nil` for plain text.
   let result: ClientType?
-  let pages: Pages?
-  /// Query parameters that this form of the operation fixes.
+  let pages: Pagination?
+  /// Query parameters that this variant of the operation fixes.
   let fixed: [(name: String, value: String)]
 
-  /// What a caller must give: what the path names, then what is required elsewhere.
-  var required: [ClientMember] {
+  /// The required arguments: path parameters, then required query and body fields.
+  var required: [ClientField] {
     path + (query + (body ?? [])).filter(\.isRequired)
   }
 
-  /// What a caller may give besides.
-  var optional: [ClientMember] { (query + (body ?? [])).filter { !$0.isRequired } }
+  /// The optional arguments.
+  var optional: [ClientField] { (query + (body ?? [])).filter { !$0.isRequired } }
 
-  /// The optional members that may follow the required ones by position.
-  var positional: [ClientMember] {
+  /// The optional arguments that may follow the required ones by position.
+  var positional: [ClientField] {
     positionalNames.compactMap { name in optional.first { $0.name == name } }
   }
 
-  /// Reads an operation. One that gives either of two shapes is two: the second asks for what is
-  /// final.
+  /// Parses an operation. One with two response shapes yields two variants, of which the second
+  /// reads at consistency level `final`.
   static func read(
     _ operation: JSONValue, method: String, template: String, name: String,
     schemas: [String: ClientSchema]
@@ -67,13 +67,13 @@ struct ClientOperation: Sendable {
     }
     let schema = content.value["schema"] ?? .null
     let shapes = schema["anyOf"]?.array ?? [schema]
-    return shapes.enumerated().map { place, shape in
+    return shapes.enumerated().map { index, shape in
       let result =
         content.key == "application/json" ? reader.type(of: shape, named: "Result") : nil
       return ClientOperation(
-        operation, method: method, template: template, name: place == 0 ? name : name + "Final",
+        operation, method: method, template: template, name: index == 0 ? name : name + "Final",
         result: result, schemas: schemas,
-        fixed: place == 0 ? [] : [("consistency", "final")], isOneOfTwo: shapes.count > 1)
+        fixed: index == 0 ? [] : [("consistency", "final")], hasVariants: shapes.count > 1)
     }
   }
 
@@ -84,7 +84,7 @@ struct ClientOperation: Sendable {
 
   private init(
     _ operation: JSONValue, method: String, template: String, name: String, result: ClientType?,
-    schemas: [String: ClientSchema], fixed: [(name: String, value: String)], isOneOfTwo: Bool
+    schemas: [String: ClientSchema], fixed: [(name: String, value: String)], hasVariants: Bool
   ) {
     self.name = name
     self.method = method.uppercased()
@@ -99,58 +99,58 @@ struct ClientOperation: Sendable {
     let id = operation["operationId"]?.string ?? ""
     // Every route that changes something honours the header.
     isRead = !header.contains { $0.name == "Idempotency-Key" }
-    takesKey = !isRead && !ClientNames.keyedPerNode.contains(id)
+    usesIdempotencyKey = !isRead && !ClientNames.keyedPerNode.contains(id)
     positionalNames = ClientNames.positional[id] ?? []
     let bodyName = operation["requestBody"]?["content"]?["application/json"]?["schema"]?["$ref"]?
       .string?.split(separator: "/").last
-    body = bodyName.flatMap { schemas[String($0)]?.members }
-    let members = result?.name.flatMap { schemas[$0]?.members } ?? []
+    body = bodyName.flatMap { schemas[String($0)]?.fields }
+    let fields = result?.name.flatMap { schemas[$0]?.fields } ?? []
     secret = ["apiKey", "adminToken"].first { [body] name in
-      [body ?? [], members].allSatisfy { $0.contains { $0.name == name } }
+      [body ?? [], fields].allSatisfy { $0.contains { $0.name == name } }
     }
     let size = parameters.first { $0["name"]?.string == "limit" }?["schema"]?["maximum"]?.integer
     let pages = size.flatMap {
-      ClientOperation.pages(of: members, size: $0, query: query, schemas: schemas)
+      ClientOperation.pages(of: fields, size: $0, query: query, schemas: schemas)
     }
     self.pages = pages
-    // Who reads page by page says at most where to begin.
-    let own = pages.map { $0.parameter == "from" ? ["limit"] : ["limit", $0.parameter] } ?? []
+    // The caller of a paginated method may set only the starting point.
+    let pagingNames = pages.map { $0.parameter == "from" ? ["limit"] : ["limit", $0.parameter] } ?? []
     self.query = query.filter { parameter in
-      !(parameter.name == "timeout" || isOneOfTwo && parameter.name == "consistency")
-        && !own.contains(parameter.name)
+      !(parameter.name == "timeout" || hasVariants && parameter.name == "consistency")
+        && !pagingNames.contains(parameter.name)
     }
   }
 
-  private static func parameters(_ parameters: [JSONValue], in place: String) -> [ClientMember] {
+  private static func parameters(_ parameters: [JSONValue], in location: String) -> [ClientField] {
     var reader = SchemaReader()
-    return parameters.filter { $0["in"]?.string == place }.compactMap { parameter in
+    return parameters.filter { $0["in"]?.string == location }.compactMap { parameter in
       guard let name = parameter["name"]?.string, let schema = parameter["schema"] else {
         return nil
       }
-      return ClientMember(
+      return ClientField(
         name: name, type: reader.type(of: schema, named: name),
         isRequired: parameter["required"]?.bool == true,
-        note: parameter["description"]?.string ?? "")
+        summary: parameter["description"]?.string ?? "")
     }
   }
 
-  /// How an answer with these members goes on, if it is a list: its rows are its only array, and it
-  /// says what comes next, or that more does.
+  /// Returns the pagination of a response with these fields, if it is a list: the rows are its only
+  /// array, and the cursor is its `next` field or the first field of a row.
   private static func pages(
-    of members: [ClientMember], size: Int64, query: [ClientMember],
+    of fields: [ClientField], size: Int64, query: [ClientField],
     schemas: [String: ClientSchema]
-  ) -> Pages? {
-    let lists = members.compactMap { member -> (name: String, row: ClientType)? in
-      if case .list(let row) = member.type { (member.name, row) } else { nil }
+  ) -> Pagination? {
+    let lists = fields.compactMap { field -> (name: String, row: ClientType)? in
+      if case .list(let row) = field.type { (field.name, row) } else { nil }
     }
     let parameter = query.first { ["cursor", "after", "from"].contains($0.name) }
     guard lists.count == 1, let parameter else { return nil }
     // A long poll has no last page, and its caller keeps the cursor.
     guard !query.contains(where: { $0.name == "waitSeconds" }) else { return nil }
-    let mark = lists[0].row.name.flatMap { schemas[$0]?.members.first?.name }
-    guard members.contains(where: { $0.name == "next" }) || mark != nil else { return nil }
-    return Pages(
+    let cursorField = lists[0].row.name.flatMap { schemas[$0]?.fields.first?.name }
+    guard fields.contains(where: { $0.name == "next" }) || cursorField != nil else { return nil }
+    return Pagination(
       rows: lists[0].name, parameter: parameter.name,
-      mark: members.contains { $0.name == "next" } ? nil : mark, size: size, row: lists[0].row)
+      cursorField: fields.contains { $0.name == "next" } ? nil : cursorField, size: size, row: lists[0].row)
   }
 }

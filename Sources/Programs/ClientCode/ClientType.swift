@@ -1,83 +1,83 @@
 internal import JSONText
 
-/// A type of the interface, as far as clients tell types apart.
+/// An API type, with only the distinctions that clients need.
 indirect enum ClientType: Equatable, Sendable {
-  case text, integer, number, flag, anything
+  case text, integer, number, boolean, anything
   /// An RFC 3339 timestamp: a string in results, a string or a native date in arguments.
   case time
   /// A union of scalar types.
   case either([ClientType])
-  /// One of some words.
-  case words([String])
-  /// A schema with a name.
+  /// One of a fixed set of strings.
+  case enumeration([String])
+  /// A reference to a named schema.
   case named(String)
   case list(ClientType)
-  /// Values by names that are not known beforehand.
+  /// An object with arbitrary keys.
   case map(ClientType)
   /// The type, or `null`.
   case optional(ClientType)
 
-  /// The name of the schema that is in it, if there is one.
+  /// The name of the schema that this type refers to, if any.
   var name: String? {
     switch self {
     case .named(let name): name
     case .list(let inner), .map(let inner), .optional(let inner): inner.name
-    case .text, .integer, .number, .flag, .anything, .words, .time, .either: nil
+    case .text, .integer, .number, .boolean, .anything, .enumeration, .time, .either: nil
     }
   }
 
   /// Whether values are plain JSON strings, numbers or booleans.
   var isScalar: Bool {
     switch self {
-    case .text, .integer, .number, .flag, .words, .time, .either: true
+    case .text, .integer, .number, .boolean, .enumeration, .time, .either: true
     case .anything, .named, .list, .map, .optional: false
     }
   }
 }
 
-/// A member of an object, or a parameter of an operation.
-struct ClientMember: Sendable {
+/// A field of an object, or a parameter of an operation.
+struct ClientField: Sendable {
   let name: String
   let type: ClientType
   let isRequired: Bool
   /// One sentence; empty when the description has none.
-  let note: String
+  let summary: String
 }
 
-/// A schema with a name: an object, or another type when it has no members.
+/// A named schema: an object, or a type alias if it has no fields.
 struct ClientSchema: Sendable {
   let name: String
-  let members: [ClientMember]
+  let fields: [ClientField]
   let alias: ClientType?
 }
 
-/// Reads the schemas of a description. Objects inside of others get names made of both.
+/// A parser of OpenAPI schemas. A nested object is named after its parent and its field.
 struct SchemaReader {
   private(set) var schemas: [ClientSchema] = []
 
-  /// Reads a schema that has a name.
+  /// Parses a named schema.
   mutating func read(_ schema: JSONValue, named name: String) {
     guard schema["properties"] != nil else {
       let alias = type(of: schema, named: name)
-      schemas.append(ClientSchema(name: name, members: [], alias: alias))
+      schemas.append(ClientSchema(name: name, fields: [], alias: alias))
       return
     }
-    let members = members(of: schema, named: name)
-    schemas.append(ClientSchema(name: name, members: members, alias: nil))
+    let fields = fields(of: schema, named: name)
+    schemas.append(ClientSchema(name: name, fields: fields, alias: nil))
   }
 
-  private mutating func members(of schema: JSONValue, named name: String) -> [ClientMember] {
+  private mutating func fields(of schema: JSONValue, named name: String) -> [ClientField] {
     let required = schema["required"]?.array?.compactMap(\.string) ?? []
-    return (schema["properties"]?.object ?? []).map { member in
-      ClientMember(
-        name: member.key,
-        type: type(of: member.value, named: name + member.key.capitalizedFirst),
-        isRequired: required.contains(member.key),
-        note: member.value["description"]?.string ?? "")
+    return (schema["properties"]?.object ?? []).map { field in
+      ClientField(
+        name: field.key,
+        type: type(of: field.value, named: name + field.key.capitalizedFirst),
+        isRequired: required.contains(field.key),
+        summary: field.value["description"]?.string ?? "")
     }
   }
 
-  /// The type that a schema stands for; an object that has no name yet gets this one.
+  /// Returns the type of a schema; an anonymous object is registered under `name`.
   mutating func type(of schema: JSONValue, named name: String) -> ClientType {
     let type = plainType(of: schema, named: name)
     if case .optional = type { return type }
@@ -86,13 +86,13 @@ struct SchemaReader {
 
   /// The union of an `anyOf` or `oneOf`; `nil` unless every alternative is a scalar or null.
   private static func union(of alternatives: [JSONValue]) -> ClientType? {
-    // Objects among the alternatives are not to become schemas of the interface.
+    // A scratch reader keeps objects among the alternatives from being registered as schemas.
     var reader = SchemaReader()
     var types: [ClientType] = []
     var isNullable = false
     for alternative in alternatives {
       let type = reader.plainType(of: alternative, named: "")
-      let isNull = alternative["type"]?.string == "null" || type == .words([])
+      let isNull = alternative["type"]?.string == "null" || type == .enumeration([])
       isNullable = isNullable || isNull || alternative["nullable"]?.bool == true
       if !isNull && !types.contains(type) { types.append(type) }
     }
@@ -108,14 +108,14 @@ struct SchemaReader {
     if let parts = schema["allOf"]?.array, parts.count == 1 {
       return type(of: parts[0], named: name)
     }
-    if let words = schema["enum"]?.array { return .words(words.compactMap(\.string)) }
+    if let cases = schema["enum"]?.array { return .enumeration(cases.compactMap(\.string)) }
     let alternatives = (schema["anyOf"] ?? schema["oneOf"])?.array
     if let union = alternatives.flatMap(SchemaReader.union) { return union }
     switch schema["type"]?.string {
     case "string": return schema["format"]?.string == "date-time" ? .time : .text
     case "integer": return .integer
     case "number": return .number
-    case "boolean": return .flag
+    case "boolean": return .boolean
     case "array": return .list(schema["items"].map { type(of: $0, named: name) } ?? .anything)
     case "object" where schema["properties"] != nil:
       read(schema, named: name)
@@ -129,10 +129,10 @@ struct SchemaReader {
 }
 
 extension String {
-  /// The text with its first letter in capitals.
+  /// The string with its first letter uppercased.
   var capitalizedFirst: String { prefix(1).uppercased() + dropFirst() }
 
-  /// `apiKey` as `api_key`, what Python reserves with a line behind it.
+  /// The name in snake case (`api_key`), with a trailing underscore for Python keywords.
   var inSnakeCase: String {
     let text = reduce(into: "") { text, letter in
       text += letter.isUppercase ? "_" + letter.lowercased() : String(letter)

@@ -48,7 +48,7 @@ struct FieldGroup {
         return names.compactMap { name in rest.first { $0.name == name } }
       }.filter { $0.count == names.count }
       let counts = forms.map { form in forms.count { $0 == form } }
-      if let most = counts.max(), most > 1, let index = counts.firstIndex(of: most) {
+      if let maximum = counts.max(), maximum > 1, let index = counts.firstIndex(of: maximum) {
         groups.append(FieldGroup(title: title, fields: forms[index]))
       }
     }

@@ -91,8 +91,8 @@ package struct HTTPReference {
   private mutating func writeResources() {
     var sections: [(title: String, endpoints: [Endpoint])] = []
     for endpoint in endpoints {
-      let place = ClientNames.place(of: endpoint.operation, at: endpoint.path, in: [])
-      let title = ClientNames.title(of: place.resource)
+      let sdkName = ClientNames.sdkName(of: endpoint.operation, at: endpoint.path, in: [])
+      let title = ClientNames.title(of: sdkName.resource)
       if let index = sections.firstIndex(where: { $0.title == title }) {
         sections[index].endpoints.append(endpoint)
       } else {

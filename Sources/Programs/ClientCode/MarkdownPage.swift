@@ -1,6 +1,6 @@
 /// Builds a Markdown document whose lines, outside tables, fit 120 columns.
 struct MarkdownPage {
-  /// An item of a list, with the list below it.
+  /// A list item with its nested list.
   struct Item {
     var text: String
     var children: [Item] = []
@@ -17,7 +17,7 @@ struct MarkdownPage {
     return "[\(text ?? heading)](#\(anchor.replacing(" ", with: "-")))"
   }
 
-  /// Plain text with code spans, without what Markdown would read as a tag or as emphasis.
+  /// Escapes characters outside code spans that Markdown would read as a tag or as emphasis.
   static func escaped(_ text: String) -> String {
     text.split(separator: "`", omittingEmptySubsequences: false).enumerated().map { index, part in
       let isCode = !index.isMultiple(of: 2)

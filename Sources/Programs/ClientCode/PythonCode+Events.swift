@@ -3,14 +3,14 @@ extension PythonCode {
   mutating func writeEvents() {
     line("\n\nclass _RoomEvent(TypedEvent):")
     line("    \"\"\"Lets code that does not narrow by `type` read any field of any event.\"\"\"\n")
-    let names = Set(ClientEvent.rooms.flatMap(\.members).map(\.name.inSnakeCase))
+    let names = Set(ClientEvent.topics.flatMap(\.fields).map(\.name.inSnakeCase))
     line("    if TYPE_CHECKING:")
     for name in names.subtracting(["id"]).sorted() { line("        \(name): Any") }
-    // Room events were released raising AttributeError for an absent member, and callers test
+    // In the released SDK, topic events raise AttributeError for an absent field, and callers test
     // for that with `hasattr`.
-    for event in ClientEvent.rooms { write(event, base: "_RoomEvent", absentIsNone: false) }
+    for event in ClientEvent.topics { write(event, base: "_RoomEvent", absentIsNone: false) }
     for event in ClientEvent.watches { write(event, base: "TypedEvent", absentIsNone: true) }
-    line("\n\nRoomEvent = \(ClientEvent.rooms.map(\.name).joined(separator: " | "))")
+    line("\n\nRoomEvent = \(ClientEvent.topics.map(\.name).joined(separator: " | "))")
     line("WatchEvent = \(ClientEvent.watches.map(\.name).joined(separator: " | "))")
   }
 
@@ -18,11 +18,11 @@ extension PythonCode {
     let option = absentIsNone ? ", absent_is_none=True" : ""
     line("\n\nclass \(event.name)(\(base), tag=\"\(event.type)\"\(option)):")
     line("    type: Literal[\"\(event.type)\"]")
-    for member in event.members {
-      let type = PythonCode.result(member.type)
-      let name = member.name.inSnakeCase
-      line("    \(name): \(type)\(!member.isRequired && absentIsNone ? " | None" : "")")
-      if !member.isRequired && !absentIsNone {
+    for field in event.fields {
+      let type = PythonCode.result(field.type)
+      let name = field.name.inSnakeCase
+      line("    \(name): \(type)\(!field.isRequired && absentIsNone ? " | None" : "")")
+      if !field.isRequired && !absentIsNone {
         line("    \"\"\"May be absent: use `getattr(event, '\(name)', None)`.\"\"\"")
       }
     }

@@ -1,4 +1,4 @@
-/// Writes the part of the Python client that follows from the description.
+/// The generator of the Python client's types, errors and methods.
 struct PythonCode {
   private(set) var text = ""
 
@@ -36,11 +36,11 @@ struct PythonCode {
 
   mutating func line(_ line: String = "") { text += line + "\n" }
 
-  /// What users of the package see: not what is imported here.
+  /// Writes `__all__`, so that the module's imports are not re-exported.
   private mutating func writeExports(of interface: ClientInterface) {
     let names =
       interface.problems.map(\.errorName) + (interface.inputs + interface.results).map(\.name)
-      + (ClientEvent.rooms + ClientEvent.watches).map(\.name)
+      + (ClientEvent.topics + ClientEvent.watches).map(\.name)
       + ["ErrorKind", "RoomEvent", "WatchEvent"]
     line("\n\n__all__ = [")
     for name in names.sorted() { line("    \"\(name)\",") }
@@ -60,69 +60,69 @@ struct PythonCode {
   }
 
   /// The keys of an input object. One with two spellings cannot be required in either.
-  private static func keys(of schema: ClientSchema) -> [ClientMember] {
-    schema.members.flatMap { member -> [ClientMember] in
-      guard member.name.contains(where: \.isUppercase) else { return [member] }
-      return [member.name.inSnakeCase, member.name].map {
-        ClientMember(name: $0, type: member.type, isRequired: false, note: member.note)
+  private static func keys(of schema: ClientSchema) -> [ClientField] {
+    schema.fields.flatMap { field -> [ClientField] in
+      guard field.name.contains(where: \.isUppercase) else { return [field] }
+      return [field.name.inSnakeCase, field.name].map {
+        ClientField(name: $0, type: field.type, isRequired: false, summary: field.summary)
       }
     }
   }
 
   private mutating func writeInput(_ schema: ClientSchema) {
     // A reserved word such as `from` can be a key only in the functional syntax.
-    if schema.members.contains(where: { $0.name.inSnakeCase == $0.name + "_" }) {
+    if schema.fields.contains(where: { $0.name.inSnakeCase == $0.name + "_" }) {
       line("\n\n\(schema.name) = TypedDict(\"\(schema.name)\", {")
-      for member in PythonCode.keys(of: schema) {
-        let type = "\"\(PythonCode.input(member.type).replacing("\"", with: "'"))\""
-        line("    \"\(member.name)\": \(member.isRequired ? "Required[\(type)]" : type),")
+      for field in PythonCode.keys(of: schema) {
+        let type = "\"\(PythonCode.input(field.type).replacing("\"", with: "'"))\""
+        line("    \"\(field.name)\": \(field.isRequired ? "Required[\(type)]" : type),")
       }
       return line("}, total=False)")
     }
     line("\n\nclass \(schema.name)(TypedDict, total=False):")
     line("    \"\"\"Keys may be in snake_case or camelCase.\"\"\"\n")
-    for member in PythonCode.keys(of: schema) {
-      let type = PythonCode.input(member.type)
-      line("    \(member.name): \(member.isRequired ? "Required[\(type)]" : type)")
+    for field in PythonCode.keys(of: schema) {
+      let type = PythonCode.input(field.type)
+      line("    \(field.name): \(field.isRequired ? "Required[\(type)]" : type)")
     }
   }
 
   private mutating func write(_ schema: ClientSchema, _ objects: Set<String>) {
     line("\n\nclass \(schema.name)(Model):")
     var shapes: [String] = []
-    for member in schema.members {
-      let type = PythonCode.result(member.type)
-      let isOptional = !member.isRequired && !type.hasSuffix(" | None") && type != "Any"
-      line("    \(member.name.inSnakeCase): \(type)\(isOptional ? " | None" : "")")
-      if !member.note.isEmpty { line("    \"\"\"\(PythonCode.prose(member.note))\"\"\"") }
-      if let name = member.type.name, objects.contains(name) {
-        shapes.append("\"\(member.name)\": \"\(name)\"")
+    for field in schema.fields {
+      let type = PythonCode.result(field.type)
+      let isOptional = !field.isRequired && !type.hasSuffix(" | None") && type != "Any"
+      line("    \(field.name.inSnakeCase): \(type)\(isOptional ? " | None" : "")")
+      if !field.summary.isEmpty { line("    \"\"\"\(PythonCode.escaped(field.summary))\"\"\"") }
+      if let name = field.type.name, objects.contains(name) {
+        shapes.append("\"\(field.name)\": \"\(name)\"")
       }
     }
     if !shapes.isEmpty { line("\n    _shapes = {\(shapes.joined(separator: ", "))}") }
   }
 
-  /// A type of what nodes give.
+  /// Returns the annotation of a response type.
   static func result(_ type: ClientType) -> String {
     switch type {
     case .list(let element): "list[\(result(element))]"
     case .map(let value): "dict[str, \(result(value))]"
     case .optional(let inner): "\(result(inner)) | None"
     case .either(let types): types.map(result).joined(separator: " | ")
-    case .text, .time, .integer, .number, .flag, .anything, .words, .named: plain(type)
+    case .text, .time, .integer, .number, .boolean, .anything, .enumeration, .named: plain(type)
     }
   }
 
-  /// A type of what nodes take: any list and any mapping will do.
+  /// Returns the annotation of an argument type, which accepts any sequence or mapping.
   private static func input(_ type: ClientType) -> String {
     switch type {
     case .list(let element): "Sequence[\(input(element))]"
     case .map(let value): "Mapping[str, \(input(value))]"
-    // What is left out is not sent.
+    // Omitted arguments are not sent.
     case .optional(let inner): input(inner)
     case .either(let types): types.map(input).joined(separator: " | ")
     case .time: "Timestamp"
-    case .text, .integer, .number, .flag, .anything, .words, .named: plain(type)
+    case .text, .integer, .number, .boolean, .anything, .enumeration, .named: plain(type)
     }
   }
 
@@ -131,14 +131,14 @@ struct PythonCode {
     case .text, .time: "str"
     case .integer: "int"
     case .number: "float"
-    case .flag: "bool"
-    case .words(let words): "Literal[\(words.map { "\"\($0)\"" }.joined(separator: ", "))]"
+    case .boolean: "bool"
+    case .enumeration(let values): "Literal[\(values.map { "\"\($0)\"" }.joined(separator: ", "))]"
     case .named(let name): name
     case .anything, .list, .map, .optional, .either: "Any"
     }
   }
 
-  private static func prose(_ text: String) -> String {
+  private static func escaped(_ text: String) -> String {
     text.replacing("\\", with: "\\\\").replacing("\"\"\"", with: "'''")
   }
 
@@ -156,81 +156,82 @@ struct PythonCode {
     let isList = operation.pages != nil
     line("\n    \(isAsync && !isList ? "async " : "")def \(operation.name.inSnakeCase)(")
     line("        self,")
-    for member in operation.required {
-      line("        \(member.name.inSnakeCase): \(PythonCode.input(member.type)),")
+    for field in operation.required {
+      line("        \(field.name.inSnakeCase): \(PythonCode.input(field.type)),")
     }
-    let optional = { (member: ClientMember) in
-      "        \(member.name.inSnakeCase): \(PythonCode.input(member.type)) | None = None,"
+    let optional = { (field: ClientField) in
+      "        \(field.name.inSnakeCase): \(PythonCode.input(field.type)) | None = None,"
     }
     let positional = operation.positional
-    for member in positional { line(optional(member)) }
+    for field in positional { line(optional(field)) }
     line("        *,")
-    for member in operation.optional where !positional.contains(where: { $0.name == member.name }) {
-      line(optional(member))
+    for field in operation.optional where !positional.contains(where: { $0.name == field.name }) {
+      line(optional(field))
     }
-    if operation.takesKey { line("        idempotency_key: str | None = None,") }
+    if operation.usesIdempotencyKey { line("        idempotency_key: str | None = None,") }
     line("        timeout: float | None = None,")
     let row = operation.pages.map { PythonCode.result($0.row) }
     let result = operation.result.map(PythonCode.result) ?? "str"
     let iterator = isAsync ? "AsyncIterator" : "Iterator"
     line("    ) -> \(row.map { "\(iterator)[\($0)]" } ?? result):")
-    writeNotes(of: operation)
+    writeDocstring(of: operation)
     writeCall(of: operation, isAsync: isAsync, result: row ?? result)
   }
 
-  private mutating func writeNotes(of operation: ClientOperation) {
-    let members = (operation.required + operation.optional).filter { !$0.note.isEmpty }
-    guard !members.isEmpty else {
-      return line("        \"\"\"\(PythonCode.prose(operation.summary))\"\"\"")
+  private mutating func writeDocstring(of operation: ClientOperation) {
+    let fields = (operation.required + operation.optional).filter { !$0.summary.isEmpty }
+    guard !fields.isEmpty else {
+      return line("        \"\"\"\(PythonCode.escaped(operation.summary))\"\"\"")
     }
-    line("        \"\"\"\(PythonCode.prose(operation.summary))\n")
-    for member in members {
-      line("        \(member.name.inSnakeCase): \(PythonCode.prose(member.note))")
+    line("        \"\"\"\(PythonCode.escaped(operation.summary))\n")
+    for field in fields {
+      line("        \(field.name.inSnakeCase): \(PythonCode.escaped(field.summary))")
     }
     line("        \"\"\"")
   }
 
   private mutating func writeCall(of operation: ClientOperation, isAsync: Bool, result: String) {
     var path = operation.template
-    for member in operation.path {
-      let isWhole = ClientNames.takesSeveralParts(operation.template, member.name)
-      let value = member.name.inSnakeCase + (isWhole ? ", whole=True" : "")
-      path = path.replacing("{\(member.name)}", with: "{part(\(value))}")
+    for field in operation.path {
+      let spansSegments = ClientNames.spansSegments(operation.template, field.name)
+      let value = field.name.inSnakeCase + (spansSegments ? ", whole=True" : "")
+      path = path.replacing("{\(field.name)}", with: "{part(\(value))}")
     }
     let model = result.hasPrefix("dict[") ? "dict" : result
-    let verb = operation.pages == nil ? "call" : "pages"
-    line("        return \(isAsync && operation.pages == nil ? "await " : "")self._client.\(verb)(")
+    let method = operation.pages == nil ? "call" : "pages"
+    line("        return \(isAsync && operation.pages == nil ? "await " : "")self._client.\(method)(")
     line("            \(model),")
     if operation.pages == nil { line("            \"\(operation.method)\",") }
     line("            \(operation.path.isEmpty ? "" : "f")\"\(path)\",")
     if let pages = operation.pages {
-      let mark = pages.mark.map { ", \"\($0)\"" } ?? ""
-      line("            (\"\(pages.rows)\", \"\(pages.parameter)\", \(pages.size)\(mark)),")
+      let cursorField = pages.cursorField.map { ", \"\($0)\"" } ?? ""
+      line("            (\"\(pages.rows)\", \"\(pages.parameter)\", \(pages.size)\(cursorField)),")
     }
     let fixed = operation.fixed.map { "\"\($0.name)\": \"\($0.value)\"" }
-    if let query = PythonCode.members(operation.query, fixed) {
+    if let query = PythonCode.fields(operation.query, fixed) {
       line("            query=\(query),")
     }
     if let body = operation.body {
-      line("            body=\(PythonCode.members(body) ?? "{}"),")
+      line("            body=\(PythonCode.fields(body) ?? "{}"),")
     }
-    if operation.takesKey { line("            key=named(idempotency_key),") }
+    if operation.usesIdempotencyKey { line("            key=named(idempotency_key),") }
     if operation.isRead && operation.method != "GET" { line("            read=True,") }
     if let secret = operation.secret { line("            secret=\"\(secret)\",") }
     line("            timeout=timeout,")
     line("        )")
   }
 
-  /// A dictionary of what was given, with what is required even if it is `None`.
-  private static func members(_ members: [ClientMember], _ fixed: [String] = []) -> String? {
-    func entries(_ members: [ClientMember]) -> [String] {
-      members.map { member in
-        let value = member.name.inSnakeCase
-        return "\"\(member.name)\": \(member.type.name == nil ? value : "camel_case(\(value))")"
+  /// Returns a dictionary expression of the passed arguments; required ones are included even if
+  /// `None`.
+  private static func fields(_ fields: [ClientField], _ fixed: [String] = []) -> String? {
+    func entries(_ fields: [ClientField]) -> [String] {
+      fields.map { field in
+        let value = field.name.inSnakeCase
+        return "\"\(field.name)\": \(field.type.name == nil ? value : "camel_case(\(value))")"
       }
     }
-    let optional = entries(members.filter { !$0.isRequired }).joined(separator: ", ")
-    let required = entries(members.filter(\.isRequired)) + fixed
+    let optional = entries(fields.filter { !$0.isRequired }).joined(separator: ", ")
+    let required = entries(fields.filter(\.isRequired)) + fixed
     if required.isEmpty { return optional.isEmpty ? nil : "given({\(optional)})" }
     let rest = optional.isEmpty ? [] : ["**given({\(optional)})"]
     return "{\((required + rest).joined(separator: ", "))}"
