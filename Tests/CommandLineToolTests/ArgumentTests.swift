@@ -4,28 +4,28 @@ import ProgramKit
 import ProgramTestKit
 import Testing
 
-@Suite struct `Arguments of the verbs that disturb` {
+@Suite struct ArgumentTests {
   @Test func `groups are numbers with commas and slashes`() throws {
-    #expect(try ClusterFaultVerbs.groups("1,2/3,4,5", count: 5) == [[0, 1], [2, 3, 4]])
-    #expect(try ClusterFaultVerbs.groups("5/1/2", count: 5) == [[4], [0], [1]])
+    #expect(try ClusterFaultCommands.groups("1,2/3,4,5", count: 5) == [[0, 1], [2, 3, 4]])
+    #expect(try ClusterFaultCommands.groups("5/1/2", count: 5) == [[4], [0], [1]])
     for text in ["", "1,2", "1/", "1,,2/3", "0/1", "1/6", "1,2/2", "a/b"] {
       #expect(throws: UsageError.self, "\(text)") {
-        try ClusterFaultVerbs.groups(text, count: 5)
+        try ClusterFaultCommands.groups(text, count: 5)
       }
     }
   }
 
-  @Test func `times and shares have units`() throws {
-    #expect(try ClusterFaultVerbs.span("50ms", "--delay") == .milliseconds(50))
-    #expect(try ClusterFaultVerbs.span("5s", "--for") == .seconds(5))
-    #expect(try ClusterFaultVerbs.span("200us", "--delay") == .microseconds(200))
+  @Test func `durations and percentages require units`() throws {
+    #expect(try ClusterFaultCommands.duration("50ms", "--delay") == .milliseconds(50))
+    #expect(try ClusterFaultCommands.duration("5s", "--for") == .seconds(5))
+    #expect(try ClusterFaultCommands.duration("200us", "--delay") == .microseconds(200))
     for text in ["", "5", "ms", "-1s", "1h", "3601s", "99999999999999999999s", "1.5s"] {
-      #expect(throws: UsageError.self, "\(text)") { try ClusterFaultVerbs.span(text, "--for") }
+      #expect(throws: UsageError.self, "\(text)") { try ClusterFaultCommands.duration(text, "--for") }
     }
-    #expect(try ClusterFaultVerbs.share("5%", "--loss") == 50_000)
-    #expect(try ClusterFaultVerbs.share("100%", "--loss") == 1_000_000)
+    #expect(try ClusterFaultCommands.fraction("5%", "--loss") == 50_000)
+    #expect(try ClusterFaultCommands.fraction("100%", "--loss") == 1_000_000)
     for text in ["", "5", "101%", "-1%", "x%", "%"] {
-      #expect(throws: UsageError.self, "\(text)") { try ClusterFaultVerbs.share(text, "--loss") }
+      #expect(throws: UsageError.self, "\(text)") { try ClusterFaultCommands.fraction(text, "--loss") }
     }
   }
 
@@ -34,8 +34,8 @@ import Testing
     ["cluster", "slow", "2", "--all", "--delay", "5ms"], ["cluster", "partition"],
     ["cluster", "pause", "0"],
     ["cluster", "pause", "1", "--for", "x"], ["drill"], ["bench", "kv", "--clients", "x"],
-  ]) func `are refused as a wrong command line`(words: [String]) {
+  ]) func `invalid arguments are a usage error`(arguments: [String]) {
     let transcript = Transcript()
-    #expect(Tool.standard { _ in 0 }.run(words, console: transcript.console()) == 64)
+    #expect(Tool.standard { _ in 0 }.run(arguments, console: transcript.console()) == 64)
   }
 }

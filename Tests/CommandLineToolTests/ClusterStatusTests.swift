@@ -5,10 +5,10 @@ import ProgramKit
 import ProgramTestKit
 import Testing
 
-@Suite struct `The status of a cluster` {
-  @Test func `reports what its nodes say`() throws {
+@Suite struct ClusterStatusTests {
+  @Test func `reports the status of each node`() throws {
     let directory = try TestDirectory()
-    // Nodes that are shells and wait for a signal.
+    // Stub node processes that only wait for a signal.
     let launcher = NodeLauncher(program: "/bin/sh") { ["-c", "exec sleep 1000", $0] }
     var cluster = try LocalCluster(creating: directory.path, count: 2, launcher: launcher)
     let status =
@@ -16,12 +16,12 @@ import Testing
       + #" "operations": 9, "peers": [{"connected": true}, {"connected": false}]"#
     try cluster.start(cluster.indices)
     defer { _ = try? cluster.stop(1...2) }
-    let doors = try cluster.file.nodes.map { node in
+    let servers = try cluster.file.nodes.map { node in
       let port = try #require(node.api.split(separator: ":").last.flatMap { UInt16($0) })
-      let answer = "{\"node\": \"\(node.id)\", \"cluster\": \"cafe0123456789\"\(status)}"
-      return try FakeServer(port: port) { _ in (200, answer) }
+      let response = "{\"node\": \"\(node.id)\", \"cluster\": \"cafe0123456789\"\(status)}"
+      return try FakeServer(port: port) { _ in (200, response) }
     }
-    defer { for door in doors { door.stop() } }
+    defer { for server in servers { server.stop() } }
     let tool = Tool.standard { _ in 0 }
     let table = tool.transcript("cluster", "status", "--dir", directory.path)
     #expect(table.status == 0)
@@ -57,7 +57,7 @@ import Testing
     #expect(table.contains(" LAG ") && table.contains("\nwest ") && !table.contains("view of"))
   }
 
-  @Test func `has what nodes say of the control plane`() throws {
+  @Test func `includes each node's view of the control plane`() throws {
     func entry(_ index: Int, _ id: String, _ control: String?) throws -> ClusterReport.Node {
       ClusterReport.Node(
         node: ClusterFile.Node(
@@ -70,32 +70,32 @@ import Testing
       {"node":"b","votes":true},{"node":"c","votes":false}],
       "view":[{"node":"b","state":"down"},{"node":"c","state":"alive"}]}
       """
-    let cut = """
+    let partitioned = """
       {"role":"follower","term":6,"coordination":"partitioned","members":[{"node":"b",
       "votes":true}],"view":[{"node":"a","state":"suspect"},{"node":"c","state":"down"}]}
       """
     let report = ClusterReport(
       cluster: "x",
-      nodes: [try entry(1, "a", leader), try entry(2, "b", cut), try entry(3, "c", nil)])
+      nodes: [try entry(1, "a", leader), try entry(2, "b", partitioned), try entry(3, "c", nil)])
     #expect(report.nodes.map(\.role) == ["leader", "voter", "-"])
     #expect(report.nodes.map(\.term) == [7, 6, nil])
     #expect(report.nodes.map(\.isPartitioned) == [false, true, false])
     #expect(report.nodes.map { report.memberState(of: $0) } == ["suspect", "down", "alive"])
-    #expect(report.nodes.map { report.witness(of: $0)?.node.index } == [2, 1, 1])
+    #expect(report.nodes.map { report.observer(of: $0)?.node.index } == [2, 1, 1])
   }
 
-  @Test func `has of a leader the view of one whom it leads, not of one who is cut off`() throws {
+  @Test func `takes the leader's liveness from a follower, not from a partitioned node`() throws {
     func entry(_ index: Int, _ id: String, _ control: String) throws -> ClusterReport.Node {
       ClusterReport.Node(
         node: ClusterFile.Node(
           index: index, id: id, pid: 1, startTicks: 1, api: "a", quic: "q", dir: "/d"),
         isAlive: true, status: nil, control: try JSONValue.parse(Array(control.utf8)))
     }
-    let cut = #"{"role":"follower","term":9,"coordination":"partitioned","#
+    let partitioned = #"{"role":"follower","term":9,"coordination":"partitioned","#
     let report = ClusterReport(
       cluster: "x",
       nodes: [
-        try entry(1, "a", cut + #""view":[{"node":"b","state":"down"}]}"#),
+        try entry(1, "a", partitioned + #""view":[{"node":"b","state":"down"}]}"#),
         try entry(
           2, "b", #"{"role":"leader","term":7,"coordination":"led","view":[]}"#),
         try entry(
@@ -105,10 +105,10 @@ import Testing
         ),
       ])
     #expect(report.memberState(of: report.nodes[1]) == "alive")
-    #expect(report.witness(of: report.nodes[1])?.node.index == 3)
+    #expect(report.observer(of: report.nodes[1])?.node.index == 3)
   }
 
-  @Test func `has the troubles of the nodes, each once`() throws {
+  @Test func `lists the nodes' health conditions without duplicates`() throws {
     func entry(_ index: Int, _ status: String?, isAlive: Bool = true) throws -> ClusterReport.Node {
       ClusterReport.Node(
         node: ClusterFile.Node(
@@ -116,7 +116,7 @@ import Testing
           dir: "/d/node-\(index)"),
         isAlive: isAlive, status: try status.map { try JSONValue.parse(Array($0.utf8)) })
     }
-    let alone = """
+    let noQuorum = """
       {"warnings":["few; start them"],"troubles":[
       {"name":"no-quorum","reason":"few","remedy":"start them","since":"2030-01-01T00:00:00.000Z"}]}
       """
@@ -125,11 +125,11 @@ import Testing
     let report = ClusterReport(
       cluster: "x",
       nodes: [
-        try entry(1, alone), try entry(2, full), try entry(3, alone), try entry(4, older),
+        try entry(1, noQuorum), try entry(2, full), try entry(3, noQuorum), try entry(4, older),
         try entry(5, nil), try entry(6, nil, isAlive: false),
       ])
     #expect(
-      report.troubles == [
+      report.conditions == [
         "node-1, node-3: no-quorum: few; start them", "node-2: disk-full: it is full; make room",
         "node-4: the disk is full", "node-4: set the clock",
         "node-5: is running but does not respond; see the end of /d/node-5/node.log",

@@ -6,10 +6,10 @@ import ProgramKit
 import ProgramTestKit
 import Testing
 
-@Suite struct `The doctor` {
+@Suite struct DoctorTests {
   private let tool = Tool.standard { _ in 0 }
 
-  /// The directory of a node that has never run.
+  /// Creates the directory of a node that has never run.
   private func makeNode(in directory: TestDirectory) throws -> (index: String, api: UInt16) {
     let launcher = NodeLauncher(program: "/bin/false") { _ in [] }
     let cluster = try LocalCluster(
@@ -18,19 +18,19 @@ import Testing
     return (node.dir, try #require(node.api.split(separator: ":").last.flatMap { UInt16($0) }))
   }
 
-  /// What was found in one respect.
-  private func findings(_ name: String, in place: String) throws -> [String] {
-    let answer = try JSONValue.parse(
-      Array(tool.transcript("doctor", place, "-o", "json").output.utf8))
-    let checks = answer["nodes"]?.array?.first?["checks"]?.array ?? []
+  /// Returns the findings of the named check.
+  private func findings(_ name: String, in path: String) throws -> [String] {
+    let report = try JSONValue.parse(
+      Array(tool.transcript("doctor", path, "-o", "json").output.utf8))
+    let checks = report["nodes"]?.array?.first?["checks"]?.array ?? []
     let check = try #require(checks.first { $0["name"]?.string == name })
     return check["findings"]?.array?.compactMap(\.string) ?? []
   }
 
   @Test func `finds nothing wrong with a node that has not run yet`() throws {
     let directory = try TestDirectory()
-    let (place, _) = try makeNode(in: directory)
-    let report = tool.transcript("doctor", place)
+    let (path, _) = try makeNode(in: directory)
+    let report = tool.transcript("doctor", path)
     #expect(report.status == 0, "\(report.output)")
     #expect(report.output.hasSuffix("the files are valid, but node-1 is down\n"))
     // Other tests write to the same disk between the two reports.
@@ -41,53 +41,53 @@ import Testing
     #expect(tool.transcript("doctor", directory.path).errors.contains("not a node directory"))
   }
 
-  @Test func `finds open secrets, broken settings and taken ports`() throws {
+  @Test func `finds world-readable secrets, invalid settings and ports in use`() throws {
     let directory = try TestDirectory()
-    let (place, port) = try makeNode(in: directory)
+    let (path, port) = try makeNode(in: directory)
     let other = try FakeServer(port: port) { _ in (200, "{}") }
-    #expect(try findings("ports", in: place).first?.contains("uses TCP 127.0.0.1:\(port)") == true)
+    #expect(try findings("ports", in: path).first?.contains("uses TCP 127.0.0.1:\(port)") == true)
     other.stop()
-    let key = "\(place)/node.key"
+    let key = "\(path)/node.key"
     let secret = try Files.read(key)
     try Files.remove(key)
     try Files.create(key, secret, mode: 0o644)
-    #expect(try findings("configuration", in: place).first?.contains("chmod 600") == true)
-    try Files.replace("\(place)/node.json", with: Array("{".utf8))
-    #expect(try findings("configuration", in: place).count == 1)
-    #expect(tool.transcript("doctor", place).status == 1)
+    #expect(try findings("configuration", in: path).first?.contains("chmod 600") == true)
+    try Files.replace("\(path)/node.json", with: Array("{".utf8))
+    #expect(try findings("configuration", in: path).count == 1)
+    #expect(tool.transcript("doctor", path).status == 1)
   }
 
-  @Test func `reads until when the certificate holds`() throws {
+  @Test func `reports when the certificate expires`() throws {
     let directory = try TestDirectory()
-    let (place, _) = try makeNode(in: directory)
-    var settings = try NodeSettings(contentsOf: "\(place)/node.json")
+    let (path, _) = try makeNode(in: directory)
+    var settings = try NodeSettings(contentsOf: "\(path)/node.json")
     settings.apiTLS = NodeSettings.TLSFiles(certificate: "api.pem", privateKey: "api.key")
-    try Files.replace("\(place)/node.json", with: settings.json)
-    try Files.create("\(place)/api.key", Array("secret".utf8), mode: 0o600)
-    try Files.create("\(place)/api.pem", Array("no certificate".utf8))
-    #expect(try findings("certificate", in: place) == ["not a valid PEM certificate"])
-    try Files.replace("\(place)/api.pem", with: Array(Self.certificate.utf8))
-    let report = tool.transcript("doctor", place)
+    try Files.replace("\(path)/node.json", with: settings.json)
+    try Files.create("\(path)/api.key", Array("secret".utf8), mode: 0o600)
+    try Files.create("\(path)/api.pem", Array("no certificate".utf8))
+    #expect(try findings("certificate", in: path) == ["not a valid PEM certificate"])
+    try Files.replace("\(path)/api.pem", with: Array(Self.certificate.utf8))
+    let report = tool.transcript("doctor", path)
     #expect(report.output.contains("valid until 2120-01-01T00:00:00.000Z"), "\(report.output)")
-    #expect(try findings("certificate", in: place) == ["api.key does not match the certificate"])
+    #expect(try findings("certificate", in: path) == ["api.key does not match the certificate"])
   }
 
   @Test func `writes a report without secrets`() throws {
     let directory = try TestDirectory()
-    let (place, _) = try makeNode(in: directory)
-    var settings = try NodeSettings(contentsOf: "\(place)/node.json")
+    let (path, _) = try makeNode(in: directory)
+    var settings = try NodeSettings(contentsOf: "\(path)/node.json")
     settings.genesisFile = String(repeating: "g", count: 120)
-    try Files.create("\(place)/\(settings.genesisFile)", try Files.read("\(place)/genesis.json"))
-    try Files.replace("\(place)/node.json", with: settings.json)
+    try Files.create("\(path)/\(settings.genesisFile)", try Files.read("\(path)/genesis.json"))
+    try Files.replace("\(path)/node.json", with: settings.json)
     let secrets = [
-      try SecretFile.read("\(place)/node.key"), try SecretFile.read("\(place)/operator.token"),
+      try SecretFile.read("\(path)/node.key"), try SecretFile.read("\(path)/operator.token"),
       "so_0123456789abcdef", "sot1_abcdefghijkl", "eyJhbGciOiJFZERTQSJ9.e30.c2ln",
       "whsec_Mf/KQ9r+GKYqrTwjU==",
     ]
     let log = secrets.map { "2030-01-01T00:00:00.000Z ERROR it happened word=\($0) id=\"\($0)\"" }
-    try Files.create("\(place)/node.log", Array(log.joined(separator: "\n").utf8))
+    try Files.create("\(path)/node.log", Array(log.joined(separator: "\n").utf8))
     let file = directory.file("report.tar")
-    let report = tool.transcript("doctor", place, "--bundle", file)
+    let report = tool.transcript("doctor", path, "--bundle", file)
     #expect(report.status == 0, "\(report.output)")
     let bytes = try Files.read(file)
     #expect(bytes.count.isMultiple(of: 512))
@@ -100,7 +100,7 @@ import Testing
     }
   }
 
-  /// Holds from 2020 to 2120.
+  /// Valid from 2020 to 2120.
   private static let certificate = """
     -----BEGIN CERTIFICATE-----
     MIIBZjCCAQ2gAwIBAgIBATAKBggqhkjOPQQDAjAUMRIwEAYDVQQDDAlsb2NhbGhv

@@ -6,7 +6,7 @@ import Primitives
 import ProgramTestKit
 import Testing
 
-@Suite struct `evaluate` {
+@Suite struct EvaluateTests {
   private let tool = Tool.standard { _ in 0 }
   private let directory: TestDirectory
 
@@ -18,7 +18,7 @@ import Testing
     return directory.file(name)
   }
 
-  /// What each rule reaches, by its name.
+  /// Runs `evaluate` and returns the scores of each aggregation rule, by name.
   private func rules(_ arguments: String...) throws -> [String: JSONValue] {
     let transcript = Transcript()
     let status = tool.run(["evaluate", "-o", "json"] + arguments, console: transcript.console())
@@ -29,7 +29,8 @@ import Testing
     return rules
   }
 
-  /// Two agree on the first question, all on the second, two err in the third; one abstains.
+  /// Two agents agree on the first question and all on the second; two are wrong on the third; one
+  /// abstains on the fourth.
   private static let answers = """
     question,agent,answer
     1,Ada,x
@@ -52,17 +53,17 @@ import Testing
     let rules = try rules(
       "--labels", file("l.csv", Self.answers), "--truth", file("t.csv", Self.truths))
     let votes = try #require(rules["equal votes"])
-    // One right, one right, one wrong, one of two.
+    // Correct, correct, wrong, and a two-way tie.
     #expect(votes["accuracy"]?.fixedPoint(scale: 4) == 6_250)
     // (2/9 + 0 + 8/9 + 1/2) / 4
     #expect(votes["brier"]?.fixedPoint(scale: 4) == 4_028)
-    // Only the second is more certain than the wrong one.
+    // Only the second outcome has a higher confidence than the wrong one.
     #expect(votes["coverage"]?.fixedPoint(scale: 4) == 2_500)
     #expect(rules.count == 5)
     #expect(rules.filter { $1["use"] == "as nodes decide" }.map(\.key) == ["fused, one by one"])
   }
 
-  @Test func `reads tables as people save them`() throws {
+  @Test func `reads tables with various delimiters, headers and column orders`() throws {
     let truth = try file("t.csv", Self.truths)
     let expected = tool.transcript(
       "evaluate", "--labels", try file("l.csv", Self.answers), "--truth", truth)
@@ -83,8 +84,8 @@ import Testing
           return "\(fields[1]),\(fields[0]),\(fields[2]).,z"
         }.joined(separator: "\n"),
     ]
-    for (place, text) in saved.enumerated() {
-      let path = try file("\(place).csv", text)
+    for (index, text) in saved.enumerated() {
+      let path = try file("\(index).csv", text)
       let result = tool.transcript("evaluate", "--labels", path, "--truth", truth)
       #expect(result.output == expected.output, "\(text)\n\(result.errors)")
     }
@@ -100,14 +101,14 @@ import Testing
     {"question":4,"answers":{"Ada":"x","Bob":"y","Cy":"I don't know"}}
     """,
   ])
-  func `reads one agent a column, JSON Lines and missing values`(text: String) throws {
+  func `reads one column per agent, JSON Lines and missing values`(text: String) throws {
     let truth = try file("t.csv", Self.truths)
     #expect(
       try rules("--labels", file("wide", text), "--truth", truth)
         == rules("--labels", file("l.csv", Self.answers), "--truth", truth))
   }
 
-  @Test func `writes the outcomes of questions without truths`() throws {
+  @Test func `writes the outcomes of questions without ground truth`() throws {
     let labels = try file(
       "l.csv", "question,a,b,c,d\n=1+1,2,$2,2.0,3\n\"a, b\",7,8,NaN,many\nlast,NA,,,\n")
     let path = directory.file("outcomes.csv")
@@ -124,7 +125,7 @@ import Testing
     #expect(tool.transcript("evaluate", "--labels", labels, "--outcomes", labels).status == 64)
   }
 
-  @Test func `takes the truths from the table of answers, and the last answer of an agent`() throws
+  @Test func `reads ground truth from the labels file, and keeps an agent's last answer`() throws
   {
     let path = try file(
       "l.csv", "item,worker,label,truth\n1,a,x,y\n1,a,y,y\n1,b,x,\n2,a,y,y\n2,b,y,y\n")
@@ -135,7 +136,7 @@ import Testing
     #expect(result.errors == "answers superseded by a later answer from the same agent: 1\n")
   }
 
-  @Test func `tells of names that may be one`() throws {
+  @Test func `warns about agent names that differ only in case`() throws {
     let path = try file("l.csv", "item,worker,label,truth\n1,Ada,x,x\n1,Bob,x,\n2,ada,y,y\n")
     let result = tool.transcript("evaluate", "--labels", path)
     #expect(result.status == 0)
@@ -143,7 +144,7 @@ import Testing
     #expect(result.errors == "counted as two agents: 'Ada' and 'ada'\n")
   }
 
-  @Test func `takes several answers of one program to open questions`() throws {
+  @Test func `accepts several samples of one model for open-ended questions`() throws {
     let text =
       "dataset,question,truth,s0,s1,s2\n"
       + (0..<12).map { "a,\($0),\($0).0,\($0),\($0 + 1),\($0).00\n" }.joined()
@@ -153,7 +154,8 @@ import Testing
     #expect(rules["Dawid-Skene"]?["accuracy"]?.isNull == true)
   }
 
-  /// Twelve agents who are right in three of four answers.
+  /// Writes labels and ground truth for twelve agents that each know three of four answers and
+  /// guess the rest.
   private func crowd() throws -> (labels: String, truth: String) {
     var random = Xoshiro256(seed: 1)
     var (labels, truths) = ("question,agent,answer\n", "question,truth\n")
@@ -161,14 +163,14 @@ import Testing
       let truth = random.next(below: 4)
       truths += "\(question),\(truth)\n"
       for agent in 0..<12 {
-        let said = random.next(below: 4) > 0 ? truth : random.next(below: 4)
-        labels += "\(question),\(agent),\(said)\n"
+        let label = random.next(below: 4) > 0 ? truth : random.next(below: 4)
+        labels += "\(question),\(agent),\(label)\n"
       }
     }
     return (try file("l.csv", labels), try file("t.csv", truths))
   }
 
-  @Test func `tells truths and lets a gang in by its seed`() throws {
+  @Test func `reveals ground truth and adds colluders deterministically by seed`() throws {
     let (labels, truth) = try crowd()
     func run(_ seed: String) -> String {
       tool.transcript(
@@ -187,7 +189,8 @@ import Testing
     func underAttack(_ rule: String) -> Int64 {
       rules[rule]?["accuracyUnderAttack"]?.fixedPoint(scale: 4) ?? -1
     }
-    // Who is right elsewhere looks like an expert, unless those who err together are noticed.
+    // Colluders that are correct elsewhere look like experts, unless correlated errors are
+    // detected.
     #expect(underAttack("Dawid-Skene") < 5_000)
     #expect(underAttack("fused, all at once") > underAttack("Dawid-Skene"))
   }
@@ -228,7 +231,7 @@ import Testing
       "t.csv: line 3: question '1' has conflicting ground truth: 'x' earlier, 'y' here"
     ),
   ])
-  func `says which file, which line and why`(labels: String, truths: String, message: String) throws
+  func `reports the file, line and cause of an input error`(labels: String, truths: String, message: String) throws
   {
     let path = try file("l.csv", labels)
     let truth = truths.isEmpty ? [] : ["--truth", try file("t.csv", truths)]
@@ -247,7 +250,7 @@ import Testing
       "--golden is '0.1': expected a whole percentage from 0% to 90%"
     ),
   ])
-  func `refuses a wrong command line`(arguments: [String], message: String) {
+  func `rejects an invalid command line`(arguments: [String], message: String) {
     let transcript = Transcript()
     #expect(tool.run(arguments, console: transcript.console()) == 64)
     #expect(transcript.errors.contains(message), "\(transcript.errors)")

@@ -5,34 +5,34 @@ import ProgramKit
 import ProgramTestKit
 import Testing
 
-/// What passes between a program that speaks through lines and the nodes.
-@Suite struct `The bridge for MCP` {
+/// Tests of the bridge between a line-delimited stdio client and the nodes.
+@Suite struct MCPBridgeTests {
   private static let modern =
     #""_meta":{"io.modelcontextprotocol/protocolVersion":"2026-07-28","#
     + #""io.modelcontextprotocol/clientCapabilities":{}}"#
 
-  /// Sends lines over a bridge and gives the lines that come back, in any order.
+  /// Sends lines through a bridge and returns the response lines, unordered.
   private func lines(_ sent: [String], _ endpoints: [String]) -> Set<String> {
     let transcript = Transcript()
-    var rest = sent[...]
-    MCPBridge(endpoints, token: "so_secret", transcript.console()).run(patienceMilliseconds: 60_000)
+    var remaining = sent[...]
+    MCPBridge(endpoints, token: "so_secret", transcript.console()).run(drainMilliseconds: 60_000)
     {
-      rest.popFirst().map { Array($0.utf8) }
+      remaining.popFirst().map { Array($0.utf8) }
     }
     #expect(transcript.errors.isEmpty)
     return Set(transcript.output.split(separator: "\n").map(String.init))
   }
 
-  private static func answer(_ request: FakeServer.Request) -> String {
+  private static func response(_ request: FakeServer.Request) -> String {
     let message = (try? JSONValue.parse(Array(request.body.utf8))) ?? .null
-    let answer: JSONValue = [
+    let response: JSONValue = [
       "jsonrpc": "2.0", "id": message["id"] ?? .null, "result": ["of": message["method"] ?? .null],
     ]
-    return String(decoding: answer.compact, as: UTF8.self)
+    return String(decoding: response.compact, as: UTF8.self)
   }
 
-  @Test func `makes header fields of what a message says`() throws {
-    let server = try FakeServer { (200, Self.answer($0)) }
+  @Test func `derives HTTP headers from the message`() throws {
+    let server = try FakeServer { (200, Self.response($0)) }
     defer { server.stop() }
     let received = lines(
       [
@@ -52,9 +52,9 @@ import Testing
     }
   }
 
-  @Test func `asks another node when one is gone or cannot serve`() throws {
-    let gone = try FakeServer { _ in (200, "") }
-    gone.stop()
+  @Test func `fails over when a node is down or unavailable`() throws {
+    let stopped = try FakeServer { _ in (200, "") }
+    stopped.stop()
     let busy = try FakeServer { _ in
       (
         200,
@@ -64,19 +64,19 @@ import Testing
     defer { busy.stop() }
     let refusing = try FakeServer { _ in (503, #"{"status":503,"detail":"too many"}"#) }
     defer { refusing.stop() }
-    let server = try FakeServer { (200, Self.answer($0)) }
+    let server = try FakeServer { (200, Self.response($0)) }
     defer { server.stop() }
     let ping = #"{"jsonrpc":"2.0","id":1,"method":"ping"}"#
-    let nodes = [gone.url, busy.url, refusing.url]
+    let nodes = [stopped.url, busy.url, refusing.url]
     #expect(
       lines([ping], nodes + [server.url]) == [#"{"jsonrpc":"2.0","id":1,"result":{"of":"ping"}}"#])
-    // The last word of a node that answered goes before any word about the others.
+    // A node's JSON-RPC response takes precedence over the other nodes' failures.
     #expect(lines([ping], nodes).first?.contains(#""status":503"#) == true)
-    let nobody = try #require(lines([ping], [refusing.url]).first)
-    #expect(nobody.contains("no node is reachable") && nobody.contains("too many"))
+    let failure = try #require(lines([ping], [refusing.url]).first)
+    #expect(failure.contains("no node is reachable") && failure.contains("too many"))
   }
 
-  @Test func `makes lines of the events of a stream`() throws {
+  @Test func `converts server-sent events to lines`() throws {
     let progress = #"{"jsonrpc":"2.0","method":"notifications/progress","params":{}}"#
     let result = #"{"jsonrpc":"2.0","id":1,"result":{}}"#
     let body = ": ping\n\ndata: \(progress)\n\ndata: \(result)\n\n"
@@ -89,18 +89,18 @@ import Testing
     #expect(lines([call], [server.url]) == [progress, result])
   }
 
-  @Test func `says nothing about what was cancelled`() throws {
+  @Test func `sends no response to a cancelled request`() throws {
     let stage = Monitor(0)
     let server = try FakeServer { request in
-      // The answer is ready only when the client wants it no more.
+      // Respond only after the client has cancelled.
       stage.update { $0 = 1 }
       _ = stage.wait { $0 == 2 ? true : nil }
-      return (200, Self.answer(request))
+      return (200, Self.response(request))
     }
     defer { server.stop() }
     let transcript = Transcript()
     var count = 0
-    MCPBridge([server.url], token: nil, transcript.console()).run(patienceMilliseconds: 60_000) {
+    MCPBridge([server.url], token: nil, transcript.console()).run(drainMilliseconds: 60_000) {
       count += 1
       switch count {
       case 1: return Array(#"{"jsonrpc":"2.0","id":7,"method":"tools/call"}"#.utf8)
@@ -116,14 +116,14 @@ import Testing
     #expect(transcript.output.isEmpty)
   }
 
-  @Test func `refuses what is no JSON by itself`() {
+  @Test func `rejects invalid JSON locally`() {
     let received = lines(["{"], ["http://127.0.0.1:1"])
     #expect(received.first?.contains("-32700") == true)
   }
 
-  @Test func `reads lines from pieces that end anywhere`() {
-    var pieces: [String] = ["{\"a\":", "1}\n\n  \n{\"b\":2}\r\n{", "}"]
-    var lines = MCPLines { pieces.isEmpty ? [] : Array(pieces.removeFirst().utf8) }
+  @Test func `reassembles lines from arbitrarily split chunks`() {
+    var chunks: [String] = ["{\"a\":", "1}\n\n  \n{\"b\":2}\r\n{", "}"]
+    var lines = MCPLines { chunks.isEmpty ? [] : Array(chunks.removeFirst().utf8) }
     var read: [String] = []
     while let line = lines.next() { read.append(String(decoding: line, as: UTF8.self)) }
     #expect(read == ["{\"a\":1}", "{\"b\":2}\r", "{}"])

@@ -2,7 +2,7 @@ import CommandLineTool
 import ProgramKit
 import Testing
 
-/// SplitMix64: the tests' own source of numbers, one sequence per seed.
+/// A seeded SplitMix64 generator.
 private struct SplitMix: RandomNumberGenerator {
   var state: UInt64
 
@@ -13,7 +13,7 @@ private struct SplitMix: RandomNumberGenerator {
     return word ^ word >> 31
   }
 
-  /// Words of letters and of whatever has a meaning for some formatter or shell.
+  /// Returns random words of letters and formatter or shell metacharacters.
   mutating func words(_ range: ClosedRange<Int>) -> String {
     let characters = Array("abcXYZ019\\\\\\...'''\"\"`--^~$%&*()[]{}<>|#@!?:;,/+=_…‘’é→")
     let words = (0..<Int.random(in: range, using: &self)).map { _ in
@@ -26,11 +26,11 @@ private struct SplitMix: RandomNumberGenerator {
   }
 }
 
-@Suite struct `The manual page` {
-  /// What a terminal of 80 columns shows, or what the formatter complains about.
-  private func formatted(_ source: String, complaints: Bool = false) throws -> String {
+@Suite struct ManualPageTests {
+  /// Returns groff's output for an 80-column terminal, or its warnings.
+  private func formatted(_ source: String, warnings: Bool = false) throws -> String {
     let format = "groff -man -ww -Tutf8 -P-cbou -rLL=78n"
-    let program = ["sh", "-c", complaints ? "\(format) 2>&1 >/dev/null" : format]
+    let program = ["sh", "-c", warnings ? "\(format) 2>&1 >/dev/null" : format]
     var limits = ProgramLimits()
     limits.outputBytesMax = 4_000_000
     var result = Result<[UInt8], ProgramFault>.failure(.malformed("no result"))
@@ -39,12 +39,12 @@ private struct SplitMix: RandomNumberGenerator {
     return String(decoding: try result.get(), as: UTF8.self)
   }
 
-  /// The text with one blank between words, and ellipses as terminals of all locales have them.
+  /// Collapses whitespace and replaces ellipses with their ASCII form.
   private func words(_ text: some StringProtocol) -> String {
     text.split(whereSeparator: \.isWhitespace).joined(separator: " ").replacing("…", with: "...")
   }
 
-  private func verb(
+  private func command(
     _ name: String, usage: String = "", details: String, options: [Option] = [],
     example: Subcommand.Example
   ) -> Subcommand {
@@ -54,23 +54,23 @@ private struct SplitMix: RandomNumberGenerator {
     ) { _, _ in 0 }
   }
 
-  @Test func `tells of every command, and formatters have nothing to say`() throws {
+  @Test func `documents every command and formats without warnings`() throws {
     let tool = Tool.standard { _ in 0 }
     let source = tool.transcript("manual").output
-    #expect(try formatted(source, complaints: true) == "")
+    #expect(try formatted(source, warnings: true) == "")
     let page = words(try formatted(source))
-    for verb in tool.verbs {
-      #expect(page.contains(" \(verb.name) "), "\(verb.name)")
-      #expect(page.contains(words(verb.details)), "\(verb.name)")
-      for option in verb.options {
+    for command in tool.commands {
+      #expect(page.contains(" \(command.name) "), "\(command.name)")
+      #expect(page.contains(words(command.details)), "\(command.name)")
+      for option in command.options {
         #expect(page.contains(words("\(option.label) \(option.summary)")), "\(option.label)")
       }
-      for example in verb.examples { #expect(page.contains("# \(words(example.note)) ")) }
+      for example in command.examples { #expect(page.contains("# \(words(example.note)) ")) }
     }
   }
 
-  @Test func `looks like a page`() throws {
-    let weigh = verb(
+  @Test func `has the expected layout`() throws {
+    let weigh = command(
       "weigh", usage: "[THING]",
       details: """
         A backslash is \\n, and a path may be
@@ -85,7 +85,7 @@ private struct SplitMix: RandomNumberGenerator {
       example: Subcommand.Example(
         "weigh 'a ton of feathers' --on /var/lib/scales/of/the/town --dry-run --no-color",
         "all of it"))
-    let page = try formatted(Tool(verbs: [weigh]).transcript("manual").output)
+    let page = try formatted(Tool(commands: [weigh]).transcript("manual").output)
     let start = try #require(page.firstRange(of: "DIAGNOSTICS AND VERIFICATION"))
     let end = try #require(page.firstRange(of: "REFERENCE"))
     #expect(
@@ -114,24 +114,24 @@ private struct SplitMix: RandomNumberGenerator {
   }
 
   @Test(arguments: 1...5 as ClosedRange<UInt64>)
-  func `shows text as it was written`(seed: UInt64) throws {
+  func `renders special characters verbatim`(seed: UInt64) throws {
     var random = SplitMix(state: seed)
-    let verbs = (0..<50).map { place in
+    let commands = (0..<50).map { index in
       let lines = (0..<4).map { _ in random.words(1...9) }
-      return verb(
-        "verb\(place)", usage: random.words(1...3), details: lines.joined(separator: "\n"),
+      return command(
+        "verb\(index)", usage: random.words(1...3), details: lines.joined(separator: "\n"),
         options: [.value("name", "VALUE", random.words(1...9))],
         example: Subcommand.Example(random.words(1...3), random.words(1...5)))
     }
-    let source = Tool(verbs: verbs).transcript("manual").output
-    #expect(try formatted(source, complaints: true) == "")
+    let source = Tool(commands: commands).transcript("manual").output
+    #expect(try formatted(source, warnings: true) == "")
     let page = words(try formatted(source))
-    for verb in verbs {
-      let example = verb.examples[0]
+    for command in commands {
+      let example = command.examples[0]
       let expected =
-        "\(verb.name) \(verb.usage) [OPTIONS] Try it. \(verb.details) --name VALUE "
-        + "\(verb.options[0].summary) # \(example.note) swarmoracle \(example.arguments)"
-      #expect(page.contains(words(expected)), "\(verb.name)")
+        "\(command.name) \(command.usage) [OPTIONS] Try it. \(command.details) --name VALUE "
+        + "\(command.options[0].summary) # \(example.note) swarmoracle \(example.arguments)"
+      #expect(page.contains(words(expected)), "\(command.name)")
     }
   }
 }

@@ -9,14 +9,14 @@ import ProgramTestKit
 import Synchronization
 import Testing
 
-/// `agent run` with language models, from the command line to the swarm.
-@Suite struct `Language models as agents` {
+/// End-to-end tests of `agent run` with LLMs.
+@Suite struct ModelRunTests {
   private let tool = Tool.standard { _ in 0 }
   private let directory: TestDirectory
 
   init() throws { directory = try TestDirectory() }
 
-  /// A node that knows whoever has registered, and has one question open for each.
+  /// Starts a fake node that tracks registered agents and has one open question for each.
   private static func node() throws -> FakeServer {
     let known = Mutex<[String: String]>([:])
     return try FakeServer { request in
@@ -35,7 +35,7 @@ import Testing
     }
   }
 
-  /// A server whose models answer with their names.
+  /// Starts a fake LLM server whose models answer with their own names.
   private static func models() throws -> FakeServer {
     try FakeServer { request in
       let model = (try? JSONValue.parse(Array(request.body.utf8)))?["model"]?.string ?? ""
@@ -45,7 +45,7 @@ import Testing
     }
   }
 
-  @Test func `are a panel whose agents keep their tokens`() throws {
+  @Test func `form a panel whose agents reuse their tokens`() throws {
     let (node, server) = (try Self.node(), try Self.models())
     defer { for stop in [node.stop, server.stop] { stop() } }
     let tokens = directory.file("tokens")
@@ -70,7 +70,7 @@ import Testing
     #expect(try Files.status(of: "\(tokens)/small.token").mode == 0o600)
   }
 
-  @Test func `are described by a file`() throws {
+  @Test func `are configured by a panel file`() throws {
     let (node, server) = (try Self.node(), try Self.models())
     defer { for stop in [node.stop, server.stop] { stop() } }
     let (panel, key) = (directory.file("panel.json"), directory.file("key"))
@@ -98,7 +98,7 @@ import Testing
     #expect(requests.map { $0.headers.contains("Bearer sk-secret") } == [false, true])
   }
 
-  @Test func `send a key to no server but the one that it was named with`() throws {
+  @Test func `send an API key only to the server that it is configured for`() throws {
     let (node, server, other) = (try Self.node(), try Self.models(), try Self.models())
     defer { for stop in [node.stop, server.stop, other.stop] { stop() } }
     let key = directory.file("key")
@@ -108,15 +108,15 @@ import Testing
       (#"\#(url) "keyFile": "key","#, []), (url, ["--key-file", key]),
       ("", ["--openai-url", server.url, "--key-file", key]),
     ]
-    for (number, (members, options)) in cases.enumerated() {
+    for (number, (fields, options)) in cases.enumerated() {
       let panel = directory.file("panel-\(number).json")
       try SecretText.write(
-        #"{\#(members) "agents": [{"model": "one"}, {"model": "two", "url": "\#(other.url)"}]}"#,
+        #"{\#(fields) "agents": [{"model": "one"}, {"model": "two", "url": "\#(other.url)"}]}"#,
         to: panel)
       let transcript = Transcript()
-      let words = ["agent", "run", "--api", node.url, "--panel", panel, "--once", "--tokens"]
+      let arguments = ["agent", "run", "--api", node.url, "--panel", panel, "--once", "--tokens"]
       let status = tool.run(
-        words + [directory.file("tokens")] + options, console: transcript.console())
+        arguments + [directory.file("tokens")] + options, console: transcript.console())
       #expect(status == 0, "\(transcript.errors)")
     }
     #expect(server.requests.map { $0.headers.contains("Bearer sk-secret") } == [true, true, true])
@@ -145,7 +145,7 @@ import Testing
       ["--model", "m", "--model", "n", "--count", "33"], "too many: 66 agents with 1 requests each"
     ),
     ([], "pass --exec PROGRAM, or --openai-url URL with --model NAME"),
-  ]) func `are refused when the command line is wrong`(options: [String], reason: String) {
+  ]) func `reject an invalid command line`(options: [String], reason: String) {
     let transcript = Transcript()
     let status = tool.run(["agent", "run"] + options, console: transcript.console())
     #expect(status == 64)
@@ -166,16 +166,16 @@ import Testing
     (#"{"agents": [{"name": "ab"}]}"#, "agents[0].name is \"ab\": expected 3 to 50 characters"),
     (#"{"agents": [{"options": {"stream": true}}]}"#, "stream is not allowed in options"),
     (#"{"agents": [{"keyFile": "a", "keyVariable": "b"}]}"#, "cannot be combined with keyVariable"),
-  ]) func `are refused when their file is wrong`(text: String, reason: String) throws {
+  ]) func `reject an invalid panel file`(text: String, reason: String) throws {
     let panel = directory.file("panel.json")
     try SecretText.write(text, to: panel)
     let run = tool.transcript("agent", "run", "--panel", panel)
     #expect(run.status == 1)
     #expect(run.errors.contains("\(panel): ") && run.errors.contains(reason), "\(run.errors)")
   }
-  @Test func `have one line for each trouble and one for its end`() throws {
+  @Test func `log one line per outage and one per recovery`() throws {
     let transcript = Transcript()
-    let report = AgentRunLog(transcript.console(), isPatient: true)
+    let report = AgentRunLog(transcript.console(), retriesForever: true)
     let address = try #require(ChatAddress("127.0.0.1:8080"))
     let agents = ["one", "two", "two 2"].map { name in
       let source = ChatModel.Source(address: address, model: String(name.prefix(3)))
@@ -183,17 +183,17 @@ import Testing
         name: name, desk: .init(endpoints: ["here"], token: "secret"), model: ChatModel(source),
         gate: ModelGate())
     }
-    let gone = ModelFault.unreached(.cannotConnect, message: "nobody is there")
+    let unreachable = ModelFault.unreached(.cannotConnect, message: "nobody is there")
     let unknown = ModelFault.refused(status: 404, message: "no model", retryMilliseconds: nil)
-    for agent in agents.prefix(2) { report.tell(.modelGone(gone), of: agent) }
-    report.tell(.modelBack, of: agents[0])
-    report.tell(.modelGone(unknown), of: agents[1])
-    // Who finds out that a model is back need not be who missed it.
-    report.tell(.modelBack, of: agents[2])
+    for agent in agents.prefix(2) { report.log(.modelGone(unreachable), of: agent) }
+    report.log(.modelBack, of: agents[0])
+    report.log(.modelGone(unknown), of: agents[1])
+    // The agent that sees the recovery need not be the one that saw the outage.
+    report.log(.modelBack, of: agents[2])
     for event in [ModelAgent.Event.nodesGone("no node"), .nodesBack] {
-      for agent in agents { report.tell(event, of: agent) }
+      for agent in agents { report.log(event, of: agent) }
     }
-    #expect(report.conclude())
+    #expect(report.summarize())
     #expect(
       transcript.errors == """
         \(address): nobody is there; retrying

@@ -8,7 +8,7 @@ import Testing
 private let first = "aaaa1111-0000-7000-8000-000000000001"
 private let second = "aaaa2222-0000-7000-8000-000000000002"
 
-@Suite struct `Prefixes of ids` {
+@Suite struct NamingTests {
   private let node: ScriptedNode
 
   init() throws {
@@ -18,12 +18,12 @@ private let second = "aaaa2222-0000-7000-8000-000000000002"
     }
   }
 
-  @Test func `cost no request when they are complete`() {
+  @Test func `need no lookup when they are complete`() {
     #expect(node.run("agent close \(first.uppercased())").status == 0)
     #expect(node.calls == ["POST /v1/questions/\(first)/close"])
   }
 
-  @Test func `name a question and an agent`() {
+  @Test func `resolve to a question and an agent`() {
     #expect(node.run("agent vote aaaa1 AAAA2222-0").status == 0)
     #expect(node.calls.first == "GET /v1/questions?idPrefix=aaaa1&limit=100")
     #expect(node.calls.last == "POST /v1/questions/\(first)/votes")
@@ -40,13 +40,13 @@ private let second = "aaaa2222-0000-7000-8000-000000000002"
     ("memory forget aaaa1 aaaa", 1, "is ambiguous"), ("memory forget", 64, "either ids or"),
     ("memory forget --tag a --tag b", 64, "cannot be repeated"),
   ])
-  func `change nothing unless they are unique`(line: String, status: Int, words: String) {
+  func `change nothing unless they are unique`(line: String, status: Int, message: String) {
     let result = node.run(line)
-    #expect(result.status == status && result.errors.contains(words), "\(result)")
+    #expect(result.status == status && result.errors.contains(message), "\(result)")
     #expect(node.calls.allSatisfy { $0.hasPrefix("GET") })
   }
 
-  @Test func `name the memories that are listed`() {
+  @Test func `resolve to listed memories`() {
     let listed = node.run("memory list --tag a&b --limit 1")
     #expect(listed.output.contains(first) && !listed.output.contains(second))
     #expect(node.calls == ["GET /v1/memories?space=own&tag=a%26b&limit=100"])
@@ -57,7 +57,7 @@ private let second = "aaaa2222-0000-7000-8000-000000000002"
   }
 }
 
-@Suite struct `Names of nodes` {
+@Suite struct NodeNameTests {
   private static let members = """
     {"members":[{"node":"2bcd0000aa","name":"node-10","role":"learner","state":"down"},
     {"node":"ffff0000bb","name":"node-2","role":"voter","leader":true,"state":"alive"}]}
@@ -106,7 +106,7 @@ private let second = "aaaa2222-0000-7000-8000-000000000002"
     }
   }
 
-  @Test func `a log is followed by whole lines, also into a new file`() throws {
+  @Test func `tailing a log returns complete lines and survives rotation`() throws {
     let directory = try TestDirectory()
     var tail = LogTail(directory.file("log"))
     #expect(try tail.next().isEmpty)
@@ -119,7 +119,7 @@ private let second = "aaaa2222-0000-7000-8000-000000000002"
   }
 }
 
-@Suite struct `An outcome as text` {
+@Suite struct OutcomeTextTests {
   private let node: ScriptedNode
 
   init() throws {

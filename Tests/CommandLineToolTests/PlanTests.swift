@@ -8,75 +8,75 @@ import Records
 import Synchronization
 import Testing
 
-@Suite struct `A plan for several hosts` {
+@Suite struct PlanTests {
   private let tool = Tool.standard { _ in 0 }
   private let directory: TestDirectory
-  private var place: String { directory.file("plan") }
+  private var planDirectory: String { directory.file("plan") }
 
   init() throws { directory = try TestDirectory() }
 
   private func plan(_ arguments: String...) -> (status: Int32, output: String, errors: String) {
     let transcript = Transcript()
     let status = tool.run(
-      ["cluster", "plan", "--dir", place] + arguments, console: transcript.console())
+      ["cluster", "plan", "--dir", planDirectory] + arguments, console: transcript.console())
     return (status, transcript.output, transcript.errors)
   }
 
-  private func founders(_ count: Int) throws -> [NodeConfiguration] {
-    try (1...count).map { try NodeConfiguration(loading: "\(place)/node-\($0)") }
+  private func members(_ count: Int) throws -> [NodeConfiguration] {
+    try (1...count).map { try NodeConfiguration(loading: "\(planDirectory)/node-\($0)") }
   }
 
-  @Test func `makes directories that load and belong together`() throws {
+  @Test func `creates loadable node directories of one cluster`() throws {
     let hosts = ["192.0.2.1", "192.0.2.2:4100", "192.0.2.3", "192.0.2.4"]
     let (status, output, errors) = plan(hosts[0], hosts[1], hosts[2], hosts[3], "--api-port", "80")
     #expect(status == 0 && errors.contains("plan with --secure"), "\(errors)")
-    let founders = try founders(4)
-    #expect(Set(founders.map(\.cluster)).count == 1 && Set(founders.map(\.node)).count == 4)
-    #expect(Set(founders.map(\.operatorTokenDigest)).count == 1)
-    let token = try OperatorToken(contentsOf: "\(place)/operator.token")
-    #expect(founders[0].operatorTokenDigest == token.digest)
-    #expect(founders[0].genesis.voters.count == 4 && founders[0].genesis.validators.count == 4)
-    let second = founders[1].settings
+    let members = try members(4)
+    #expect(Set(members.map(\.cluster)).count == 1 && Set(members.map(\.node)).count == 4)
+    #expect(Set(members.map(\.operatorTokenDigest)).count == 1)
+    let token = try OperatorToken(contentsOf: "\(planDirectory)/operator.token")
+    #expect(members[0].operatorTokenDigest == token.digest)
+    #expect(members[0].genesis.voters.count == 4 && members[0].genesis.validators.count == 4)
+    let second = members[1].settings
     #expect(second.transportListen.map(\.description) == ["192.0.2.2:4100"])
     #expect(second.apiURL == "http://192.0.2.2:80")
     #expect(second.transportSeeds.map(\.description).contains("192.0.2.1:4001"))
-    #expect(founders[1].genesis.voter(founders[1].node)?.transport == second.transportAdvertise)
-    for founder in founders {
-      #expect(try Files.status(of: founder.directory).mode == 0o700)
+    #expect(members[1].genesis.voter(members[1].node)?.transport == second.transportAdvertise)
+    for member in members {
+      #expect(try Files.status(of: member.directory).mode == 0o700)
       for secret in ["node.key", "operator.token"] {
-        #expect(try Files.status(of: "\(founder.directory)/\(secret)").mode == 0o600)
+        #expect(try Files.status(of: "\(member.directory)/\(secret)").mode == 0o600)
       }
     }
-    let file = try ClusterFile(in: place)
-    #expect(file.cluster == founders[0].cluster.digest.hexadecimal)
-    #expect(file.nodes.map(\.id) == founders.map { $0.node.key.hexadecimal })
-    #expect(output.contains("tar -C \(place) -c node-2 | ssh root@192.0.2.2 '"), "\(output)")
+    let file = try ClusterFile(in: planDirectory)
+    #expect(file.cluster == members[0].cluster.digest.hexadecimal)
+    #expect(file.nodes.map(\.id) == members.map { $0.node.key.hexadecimal })
+    #expect(output.contains("tar -C \(planDirectory) -c node-2 | ssh root@192.0.2.2 '"), "\(output)")
     #expect(plan("192.0.2.1").errors.contains("already holds a cluster"))
   }
 
-  @Test func `listens everywhere behind addresses that hosts do not have themselves`() throws {
+  @Test func `can listen on all interfaces and advertise another address`() throws {
     #expect(plan("[2001:db8::1]", "2001:db8::2", "--listen", "::").status == 0)
-    let settings = try founders(2)[1].settings
+    let settings = try members(2)[1].settings
     #expect(settings.transportListen.map(\.description) == ["[::]:4001"])
     #expect(settings.transportAdvertise.description == "[2001:db8::2]:4001")
     #expect(settings.apiListen.description == "[::]:8001")
     #expect(settings.apiURL == "http://[2001:db8::2]:8001")
   }
 
-  @Test func `lets founders be found by their names`() throws {
+  @Test func `lets initial members be discovered by host name`() throws {
     #expect(plan("swarm-0.peers", "swarm-1.peers:5000", "--by-name").status == 0)
-    let founders = try founders(2)
-    #expect(founders[0].genesis.voters.allSatisfy { $0.isDiscoveredBySeed })
-    let seeds = founders[0].settings.transportSeeds.map(\.description)
+    let members = try members(2)
+    #expect(members[0].genesis.voters.allSatisfy { $0.isDiscoveredBySeed })
+    let seeds = members[0].settings.transportSeeds.map(\.description)
     #expect(seeds == ["swarm-0.peers:4001", "swarm-1.peers:5000"])
-    #expect(try ClusterFile(in: place).nodes[1].api == "http://swarm-1.peers:8001")
+    #expect(try ClusterFile(in: planDirectory).nodes[1].api == "http://swarm-1.peers:8001")
     let started = Mutex<[String]>([])
     let starter = Tool.standard { node in
       let settings = node.settings
       started.withLock { $0 = [settings.transportAdvertise.description, settings.apiURL] }
       return 0
     }
-    let start = ["node", "start", "--dir", founders[1].directory]
+    let start = ["node", "start", "--dir", members[1].directory]
     let refusal = Transcript()
     #expect(starter.run(start, console: refusal.console()) == 1)
     #expect(refusal.errors.contains("start the node with --advertise HOST"), "\(refusal.errors)")
@@ -85,21 +85,21 @@ import Testing
     let early = started.withLock { $0 }
     #expect(early.isEmpty)
     #expect(starter.run(start + ["--advertise", "10.0.0.7"], console: refusal.console()) == 0)
-    let places = started.withLock { $0 }
-    #expect(places == ["10.0.0.7:5000", "http://10.0.0.7:8001"])
+    let addresses = started.withLock { $0 }
+    #expect(addresses == ["10.0.0.7:5000", "http://10.0.0.7:8001"])
   }
 
-  @Test func `packs founders that tar unpacks as they were`() throws {
+  @Test func `packs node directories that tar extracts unchanged`() throws {
     let (status, output, _) = plan("192.0.2.1", "192.0.2.2", "--archives")
-    #expect(status == 0 && output.contains("swarmoracle@node-2' <\(place)/node-2.tar"))
-    #expect(try Files.status(of: "\(place)/node-1.tar").mode == 0o600)
-    #expect(!Files.exists("\(place)/node-1"))
+    #expect(status == 0 && output.contains("swarmoracle@node-2' <\(planDirectory)/node-2.tar"))
+    #expect(try Files.status(of: "\(planDirectory)/node-1.tar").mode == 0o600)
+    #expect(!Files.exists("\(planDirectory)/node-1"))
     let script = """
       cd "$1" && tar -tf node-2.tar && tar -xf node-1.tar 2>&1 && tar -xf node-2.tar 2>&1
       """
     let listed = Mutex<String?>(nil)
     let pool = ProgramPool(
-      program: ["sh", "-c", script, "sh", place], limits: .init(), concurrency: 1)
+      program: ["sh", "-c", script, "sh", planDirectory], limits: .init(), concurrency: 1)
     pool.run([[]]) { _, result in
       let output = try? result.get()
       listed.withLock { $0 = output.map { String(decoding: $0, as: UTF8.self) } }
@@ -107,21 +107,21 @@ import Testing
     let names = listed.withLock { $0 }?.split(separator: "\n").map(String.init)
     let files = ["", "genesis.json", "node.key", "operator.token", "node.json"]
     #expect(names == files.map { "node-2/\($0)" })
-    let founders = try founders(2)
-    #expect(founders[0].cluster == founders[1].cluster)
-    #expect(try Files.status(of: founders[0].directory).mode == 0o700)
+    let members = try members(2)
+    #expect(members[0].cluster == members[1].cluster)
+    #expect(try Files.status(of: members[0].directory).mode == 0o700)
   }
 
-  @Test func `gives all founders the certificate for agents`() throws {
+  @Test func `copies the API certificate to every initial member`() throws {
     let (certificate, key) = (directory.file("c.pem"), directory.file("k.pem"))
     try Files.create(certificate, Array("-----BEGIN CERTIFICATE-----\n".utf8))
     try Files.create(key, Array("-----BEGIN PRIVATE KEY-----\n".utf8))
     let swapped = plan("192.0.2.1", "--certificate", key, "--private-key", certificate)
     #expect(swapped.status == 1 && swapped.errors.contains("contains no CERTIFICATE"))
     #expect(plan("192.0.2.1", "--certificate", certificate, "--private-key", key).status == 0)
-    let founder = try #require(try founders(1).first)
-    #expect(founder.settings.apiURL == "https://192.0.2.1:8001")
-    let copy = try #require(founder.apiPrivateKeyFile)
+    let member = try #require(try members(1).first)
+    #expect(member.settings.apiURL == "https://192.0.2.1:8001")
+    let copy = try #require(member.apiPrivateKeyFile)
     #expect(try Files.read(copy) == Files.read(key))
     #expect(try Files.status(of: copy).mode == 0o600)
   }
@@ -146,12 +146,12 @@ import Testing
     (["192.0.2.1", "--port", "0"], "--port is '0': expected a whole number from 1 to 65535"),
     ((1...65).map { "192.0.2.\($0)" }, "65 hosts: a cluster has at most 64 initial members"),
   ])
-  func `is refused when it cannot work`(arguments: [String], words: String) {
+  func `rejects invalid hosts and options`(arguments: [String], message: String) {
     let transcript = Transcript()
-    let all = ["cluster", "plan", "--dir", place] + arguments
+    let all = ["cluster", "plan", "--dir", planDirectory] + arguments
     #expect(tool.run(all, console: transcript.console()) == 64)
-    #expect(transcript.errors.contains(words), "\(transcript.errors)")
-    #expect(!Files.exists(place))
+    #expect(transcript.errors.contains(message), "\(transcript.errors)")
+    #expect(!Files.exists(planDirectory))
   }
 
   @Test(arguments: [
@@ -159,47 +159,47 @@ import Testing
     (3, "requires all three"),
     (4, ""),
   ])
-  func `warns of too few founders`(count: Int, words: String) {
+  func `warns about too few initial members`(count: Int, message: String) {
     let hosts = (1...count).map { "192.0.2.\($0)" }
     let transcript = Transcript()
     let status = tool.run(
-      ["cluster", "plan", "--secure", "--dir", place] + hosts, console: transcript.console())
+      ["cluster", "plan", "--secure", "--dir", planDirectory] + hosts, console: transcript.console())
     #expect(status == 0)
-    #expect(words.isEmpty ? transcript.errors.isEmpty : transcript.errors.contains(words))
+    #expect(message.isEmpty ? transcript.errors.isEmpty : transcript.errors.contains(message))
   }
 
-  @Test func `goes on where an interrupted command stopped`() throws {
+  @Test func `resumes an interrupted command`() throws {
     #expect(plan("192.0.2.1").status == 0)
-    let cluster = try founders(1)[0].cluster
+    let cluster = try members(1)[0].cluster
     func interrupt() throws {
-      let staged = "\(place)/\(StagedFiles.name)"
+      let staged = "\(planDirectory)/\(StagedFiles.name)"
       try Files.makeDirectory(staged)
       for name in ["node-1", ClusterFile.fileName] {
-        try Files.move("\(place)/\(name)", to: "\(staged)/\(name)")
+        try Files.move("\(planDirectory)/\(name)", to: "\(staged)/\(name)")
       }
     }
     try interrupt()
     #expect(plan("192.0.2.1").status == 0)
-    #expect(try founders(1)[0].cluster == cluster)
+    #expect(try members(1)[0].cluster == cluster)
     try interrupt()
     #expect(plan("192.0.2.2").errors.contains("already holds a cluster"))
-    #expect(try founders(1)[0].cluster == cluster)
+    #expect(try members(1)[0].cluster == cluster)
   }
 
-  @Test func `shows the nodes of other hosts`() throws {
+  @Test func `shows the status of remote nodes`() throws {
     let ids = Mutex("")
-    let door = try FakeServer { _ in
+    let server = try FakeServer { _ in
       (200, #"{"node": "\#(ids.withLock { $0 })", "lanesRoot": "01", "rowsDigest": "02"}"#)
     }
-    defer { door.stop() }
-    #expect(plan("localhost", "--api-port", "\(door.port)").status == 0)
-    let seeds = try founders(1)[0].settings.transportSeeds.map(\.description)
+    defer { server.stop() }
+    #expect(plan("localhost", "--api-port", "\(server.port)").status == 0)
+    let seeds = try members(1)[0].settings.transportSeeds.map(\.description)
     #expect(seeds == ["localhost:4001"])
-    let id = try ClusterFile(in: place).nodes[0].id
-    let silent = tool.transcript("cluster", "status", "--dir", place)
-    #expect(silent.status == 1 && silent.output.contains("down"), "\(silent.output)")
+    let id = try ClusterFile(in: planDirectory).nodes[0].id
+    let unreachable = tool.transcript("cluster", "status", "--dir", planDirectory)
+    #expect(unreachable.status == 1 && unreachable.output.contains("down"), "\(unreachable.output)")
     ids.withLock { $0 = id }
-    let (status, output, _) = tool.transcript("cluster", "status", "--dir", place)
+    let (status, output, _) = tool.transcript("cluster", "status", "--dir", planDirectory)
     #expect(status == 0 && output.contains("all 1 nodes: roots equal"), "\(output)")
   }
 }

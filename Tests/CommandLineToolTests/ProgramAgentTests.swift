@@ -7,8 +7,8 @@ import ProgramTestKit
 import Synchronization
 import Testing
 
-@Suite struct `A program as an agent` {
-  /// Two pages of questions and a door for answers.
+@Suite struct ProgramAgentTests {
+  /// Starts a fake node with two pages of questions and an endpoint for answers.
   private static func server(
     refusing refusals: [String: (Int, String)] = [:]
   ) throws -> FakeServer {
@@ -45,7 +45,7 @@ import Testing
     var answered: [String] = []
     var settings = Self.settings(server, script)
     settings.concurrency = 2
-    settings.desk.consistency = "quorum"
+    settings.client.consistency = "quorum"
     var agent = ProgramAgent(settings) { event in
       if case .answered(let question, let value) = event { answered.append("\(question)=\(value)") }
     }
@@ -61,7 +61,7 @@ import Testing
     #expect(posts.contains { $0.body.contains(#""value":"two""#) })
   }
 
-  @Test func `goes on after runs that give no answer`() throws {
+  @Test func `continues after runs that produce no answer`() throws {
     let server = try Self.server()
     defer { server.stop() }
     let script = """
@@ -79,7 +79,7 @@ import Testing
       faults.contains { $0.hasPrefix("q2 wrote no valid answer: the key `value` must be quoted") })
   }
 
-  @Test func `goes on after questions that take no answer`() throws {
+  @Test func `continues after an answer is rejected`() throws {
     let server = try Self.server(refusing: [
       "q1": (409, #"{"type": "/problems/question-closed", "detail": "it is closed"}"#)
     ])
@@ -95,7 +95,7 @@ import Testing
     #expect(try agent.runOnce() == 0)
   }
 
-  @Test func `ends when its token is not accepted`() throws {
+  @Test func `exits when its token is rejected`() throws {
     let server = try Self.server(refusing: ["q1": (401, #"{"detail": "unknown token"}"#)])
     defer { server.stop() }
     var agent = ProgramAgent(Self.settings(server, #"echo '{"value":"x"}'"#)) { _ in }
@@ -104,7 +104,7 @@ import Testing
     }
   }
 
-  @Test func `asks again for what failed on the node's side`() throws {
+  @Test func `retries after a server error`() throws {
     let attempts = Mutex(0)
     let server = try FakeServer { request in
       if request.method == "GET" { return (200, #"{"questions": [{"id": "q1"}]}"#) }
@@ -121,38 +121,38 @@ import Testing
       switch event {
       case .unreachable(let reason): events.append(reason)
       case .answered(let question, _): events.append(question)
-      case .refused, .failed, .passedOver: events.append("unexpected")
+      case .refused, .failed, .ignored: events.append("unexpected")
       }
     }
     try agent.run { events.contains("q1") }
     #expect(events == ["the node returned 503: busy", "q1"])
   }
 
-  @Test func `turns to another node when one is gone`() throws {
-    let gone = try FakeServer { _ in (200, "{}") }
-    gone.stop()
+  @Test func `fails over when a node is down`() throws {
+    let stopped = try FakeServer { _ in (200, "{}") }
+    stopped.stop()
     let server = try Self.server()
     defer { server.stop() }
     var settings = Self.settings(server, #"echo '{"value":"x"}'"#)
-    settings.desk.endpoints = ["http://127.0.0.1:1", server.url]
+    settings.client.endpoints = ["http://127.0.0.1:1", server.url]
     var agent = ProgramAgent(settings) { _ in }
     #expect(try agent.runOnce() == 3)
   }
 
-  @Test func `asks for what it has not answered, and tells of unknown members once`() throws {
+  @Test func `fetches only unanswered questions, and reports unknown fields once`() throws {
     let server = try Self.server()
     defer { server.stop() }
-    var members: [String] = []
+    var fields: [String] = []
     var agent = ProgramAgent(Self.settings(server, #"echo '{"value":"x","model":"m"}'"#)) { event in
-      if case .passedOver(let member) = event { members.append(member) }
+      if case .ignored(let field) = event { fields.append(field) }
     }
     #expect(try agent.runOnce() == 3)
-    #expect(members == ["model"])
+    #expect(fields == ["model"])
     let gets = server.requests.filter { $0.method == "GET" }
     #expect(gets.allSatisfy { $0.path.contains("phase=OPEN&unansweredBy=me") })
   }
 
-  @Test func `ends at once when its program cannot be started`() throws {
+  @Test func `exits immediately when its program cannot be started`() throws {
     let server = try Self.server()
     defer { server.stop() }
     let directory = try TestDirectory()
@@ -180,7 +180,7 @@ import Testing
     #expect(throws: ProgramFault.self) { try agent.run { false } }
   }
 
-  @Test func `is a verb`() throws {
+  @Test func `runs from the command line`() throws {
     let server = try Self.server()
     defer { server.stop() }
     let directory = try TestDirectory()

@@ -4,7 +4,7 @@ import JSONText
 import ProgramTestKit
 import Testing
 
-@Suite struct `The settings of a cluster` {
+@Suite struct SettingsTests {
   private let tool = Tool.standard { _ in 0 }
 
   @Test func `are listed, and changed one at a time`() throws {
@@ -33,18 +33,18 @@ import Testing
   }
 
   @Test(arguments: [("registration", "operator"), ("reads", "token"), ("keys", "owned")])
-  func `have words for values`(name: String, word: String) throws {
+  func `accept named values`(name: String, value: String) throws {
     let directory = try TestDirectory()
     let token = directory.file("operator.token")
     try SecretText.write("so_operator\n", to: token)
-    let server = try FakeServer { _ in (200, #"{"setting":"\#(name)","value":"\#(word)"}"#) }
+    let server = try FakeServer { _ in (200, #"{"setting":"\#(name)","value":"\#(value)"}"#) }
     defer { server.stop() }
-    let result = tool.transcript("settings", name, word, "--api", server.url, "--token-file", token)
-    #expect(result.status == 0 && result.output.hasSuffix(" \(word)\n"), "\(result)")
-    #expect(server.requests.last?.body == #"{"value":"\#(word)"}"#)
+    let result = tool.transcript("settings", name, value, "--api", server.url, "--token-file", token)
+    #expect(result.status == 0 && result.output.hasSuffix(" \(value)\n"), "\(result)")
+    #expect(server.requests.last?.body == #"{"value":"\#(value)"}"#)
   }
 
-  @Test func `take recipients in the forms that people type, and never send a secret`() throws {
+  @Test func `accept recipients in several list formats, and never send a secret`() throws {
     let directory = try TestDirectory()
     let token = directory.file("operator.token")
     try SecretText.write("so_operator\n", to: token)
@@ -77,10 +77,10 @@ import Testing
     (["reads", "1"], "VALUE is '1': expected open or token"),
     (["a/b", "1"], "unknown setting 'a/b'"),
   ])
-  func `are not asked for when the command line is wrong`(arguments: [String], words: String) {
+  func `reject an invalid command line before any request`(arguments: [String], message: String) {
     let transcript = Transcript()
     let all = ["settings"] + arguments + ["--api", "127.0.0.1:1"]
     #expect(tool.run(all, console: transcript.console()) == 64)
-    #expect(transcript.errors.contains(words), "\(transcript.errors)")
+    #expect(transcript.errors.contains(message), "\(transcript.errors)")
   }
 }

@@ -7,10 +7,10 @@ import ProgramKit
 import ProgramTestKit
 import Testing
 
-@Suite struct `The tool` {
+@Suite struct ToolTests {
   private let tool = Tool.standard { _ in 0 }
 
-  @Test func `explains itself without arguments`() throws {
+  @Test func `prints an overview without arguments`() throws {
     let (status, output, errors) = tool.transcript()
     #expect(status == 0)
     #expect(errors.isEmpty)
@@ -19,47 +19,47 @@ import Testing
     #expect(tool.transcript("help").output == output)
   }
 
-  @Test func `refuses text that was not in UTF-8 rather than using another one`() {
+  @Test func `rejects an argument that is not valid UTF-8`() {
     let refusal = tool.transcript("verify", "f\u{FFFD}r")
     #expect(refusal.status == 64)
     #expect(refusal.errors.hasPrefix("swarmoracle: 'f\u{FFFD}r' is not valid UTF-8"))
   }
 
-  @Test func `explains every command`() throws {
+  @Test func `has help for every command`() throws {
     var pages = ""
-    for verb in tool.verbs {
-      let words = verb.name.split(separator: " ").map(String.init)
+    for command in tool.commands {
+      let words = command.name.split(separator: " ").map(String.init)
       let transcript = Transcript()
       #expect(tool.run(words + ["--help"], console: transcript.console()) == 0)
       pages += "\(String(repeating: "=", count: 78))\n\(transcript.output)"
       let short = Transcript()
       #expect(tool.run(words + ["-h"], console: short.console()) == 0)
       #expect(short.output == transcript.output)
-      #expect(!verb.examples.isEmpty, "\(verb.name) has no example")
+      #expect(!command.examples.isEmpty, "\(command.name) has no example")
       let prose = transcript.output.split(separator: "\n").filter { !$0.hasPrefix("  swarmoracle") }
-      #expect(prose.allSatisfy { $0.count <= 110 }, "\(verb.name) has long lines")
+      #expect(prose.allSatisfy { $0.count <= 110 }, "\(command.name) has long lines")
     }
     try expectGolden(pages, "commands.txt")
   }
 
-  @Test func `has examples that its own parser takes`() throws {
-    for verb in tool.verbs {
-      for example in verb.examples {
+  @Test func `has examples that its own parser accepts`() throws {
+    for command in tool.commands {
+      for example in command.examples {
         let words = example.arguments.prefix { $0 != ">" && $0 != "|" && $0 != "<" }
         var arguments = Self.words(String(words))
-        let name = verb.name.split(separator: " ").map(String.init)
+        let name = command.name.split(separator: " ").map(String.init)
         #expect(Array(arguments.prefix(name.count)) == name, "\(example.arguments)")
         arguments.removeFirst(name.count)
         #expect(throws: Never.self, "\(example.arguments)") {
           try ArgumentList(
-            arguments, options: verb.options, positionalMax: verb.positionalMax,
-            remainder: verb.remainder)
+            arguments, options: command.options, positionalMax: command.positionalMax,
+            remainder: command.remainder)
         }
       }
     }
   }
 
-  /// Splits a line as a shell does, as far as single quotes go.
+  /// Splits a line like a shell, supporting only single quotes.
   private static func words(_ line: String) -> [String] {
     var words: [String] = []
     for (index, part) in line.split(separator: "'", omittingEmptySubsequences: false).enumerated() {
@@ -89,7 +89,7 @@ import Testing
       "--listen is 'here': expected"
     ),
   ])
-  func `refuses what it does not understand with status 64`(
+  func `exits with status 64 on a usage error`(
     arguments: [String], expected: String
   ) {
     let transcript = Transcript()
@@ -106,14 +106,14 @@ import Testing
       ("cluster dwon", nil), ("down", nil), ("kill", nil), ("cluster kil", nil), ("remove", nil),
       ("kv delte", nil), ("memory forgt", nil), ("recovr", nil), ("member delete", nil),
     ] as [(String, String?)])
-  func `suggests commands of any group, but no destructive one`(line: String, meant: String?) {
+  func `suggests commands of any group, but no destructive one`(line: String, expected: String?) {
     let transcript = Transcript()
     #expect(tool.run(Self.words(line), console: transcript.console()) == 64)
-    let suggestion = meant.map { " (did you mean \($0)?)" } ?? ""
+    let suggestion = expected.map { " (did you mean \($0)?)" } ?? ""
     #expect(transcript.errors.contains("'\(line)'\(suggestion)\n"), "\(transcript.errors)")
   }
 
-  @Test func `lists the commands of a family`() {
+  @Test func `lists the commands of a group`() {
     let output = tool.transcript("cluster").output
     #expect(output.contains("cluster up") && !output.contains("node start"))
     #expect(tool.transcript("cluster", "--help").output == output)
@@ -129,13 +129,13 @@ import Testing
   @Test(arguments: ["bash", "zsh", "fish"])
   func `completes every command in every shell`(shell: String) {
     let script = tool.transcript("completion", shell).output
-    for verb in tool.verbs {
-      for word in verb.name.split(separator: " ") { #expect(script.contains(word)) }
-      for option in verb.options { #expect(script.contains(option.name)) }
+    for command in tool.commands {
+      for word in command.name.split(separator: " ") { #expect(script.contains(word)) }
+      for option in command.options { #expect(script.contains(option.name)) }
     }
   }
 
-  @Test func `has a bash script that completes`() throws {
+  @Test func `has a working bash completion script`() throws {
     let directory = try TestDirectory()
     let path = directory.file("completion")
     try Files.create(path, Array(tool.transcript("completion", "bash").output.utf8))

@@ -4,12 +4,12 @@ import ProgramKit
 import ProgramTestKit
 import Testing
 
-@Suite struct `The live view of a cluster` {
-  private static func status(_ node: String, troubles: String = "") -> String {
+@Suite struct TopTests {
+  private static func status(_ node: String, conditions: String = "") -> String {
     """
     {"node":"\(node)","startedAt":"2030-01-01T00:00:00.000Z","now":"2030-01-01T12:00:05.000Z",
     "ready":true,"voters":3,"votersReachable":2,"control":{"leader":"aa","term":4},
-    "troubles":[\(troubles)],"peers":[{"node":"bb","behindBundles":7}]}
+    "troubles":[\(conditions)],"peers":[{"node":"bb","behindBundles":7}]}
     """
   }
 
@@ -22,7 +22,7 @@ import Testing
     {"node":"cc","role":null,"apiAddress":"http://c:3","state":"removed"}]}
     """
 
-  /// Metrics after so many rounds of 50 requests, 20 writes and 2 blocks.
+  /// Returns the metrics after `rounds` rounds of 50 requests, 20 writes and 2 blocks.
   private static func metrics(_ rounds: Int) -> String {
     let requests = "swarmoracle_http_request_duration_seconds_bucket{route=\"postQuestion\",le="
     let delays = "swarmoracle_finality_delay_seconds_bucket{le="
@@ -44,23 +44,23 @@ import Testing
       """
   }
 
-  private static func look(
-    _ rounds: Int, troubles: String = "", metrics: String? = nil
-  ) throws -> ClusterLook {
+  private static func sample(
+    _ rounds: Int, conditions: String = "", metrics: String? = nil
+  ) throws -> ClusterSample {
     let node = try #require(
-      NodeLook(
+      NodeSample(
         endpoint: "http://a:1", nanoseconds: UInt64(rounds) * 1_000_000_000,
-        status: try JSONValue.parse(Array(status("aa", troubles: troubles).utf8)),
+        status: try JSONValue.parse(Array(status("aa", conditions: conditions).utf8)),
         metrics: metrics ?? Self.metrics(rounds)))
-    return ClusterLook(
+    return ClusterSample(
       view: node, nodes: [node],
       members: try JSONValue.parse(Array(members.utf8))["members"]?.array ?? [],
       questions: ["questions": .strings(["a", "b", "c"]), "next": "more"])
   }
 
-  @Test func `tells what has happened since the first look`() throws {
-    let trouble = #"{"name":"disk-low","reason":"li\u001bttle","remedy":"make room"}"#
-    let report = TopReport([try Self.look(1), try Self.look(3, troubles: trouble)])
+  @Test func `reports rates since the first sample`() throws {
+    let condition = #"{"name":"disk-low","reason":"li\u001bttle","remedy":"make room"}"#
+    let report = TopReport([try Self.sample(1), try Self.sample(3, conditions: condition)])
     let lines = report.lines(Transcript().console(), columns: 80, rows: 24)
     #expect(
       lines == [
@@ -82,34 +82,34 @@ import Testing
 
   @Test func `shows configured names`() throws {
     let status: JSONValue = ["node": "aa"]
-    let look = try #require(NodeLook(endpoint: "a", nanoseconds: 0, status: status, metrics: ""))
+    let sample = try #require(NodeSample(endpoint: "a", nanoseconds: 0, status: status, metrics: ""))
     let member: JSONValue = ["node": "aa", "name": "node-1", "role": "voter", "apiAddress": "a:1"]
-    let report = TopReport([ClusterLook(view: look, nodes: [look], members: [member])])
+    let report = TopReport([ClusterSample(view: sample, nodes: [sample], members: [member])])
     #expect(report.lines(Transcript().console()).last?.hasPrefix("node-1 ") == true)
   }
 
   @Test(arguments: ["NaN", "+Inf", "1e300"])
-  func `leaves out what a node cannot have counted`(value: String) throws {
+  func `omits non-finite and out-of-range metrics`(value: String) throws {
     let names = [
       "swarmoracle_finality_height", "active_agents_total", "swarmoracle_operations_written_total",
     ]
     let metrics = names.map { "\($0) \(value)" }.joined(separator: "\n")
-    let report = TopReport([try Self.look(1), try Self.look(2, metrics: metrics)])
+    let report = TopReport([try Self.sample(1), try Self.sample(2, metrics: metrics)])
     for key in ["finalHeight", "activeAgents"] { #expect(report.json[key]?.isNull == true) }
     let node = try #require(report.json["nodes"]?.array?.first)
     #expect(node["finalHeight"]?.isNull == true)
     #expect(report.lines(Transcript().console()).contains { $0.hasPrefix("final height -") })
   }
 
-  @Test func `leaves out nodes that are well when there is no room`() throws {
-    let lines = TopReport([try Self.look(1)])
+  @Test func `omits healthy nodes when the terminal is too small`() throws {
+    let lines = TopReport([try Self.sample(1)])
       .lines(Transcript().console(), columns: 80, rows: 10)
     #expect(lines.count <= 10)
     #expect(lines.contains { $0.hasPrefix("b:2") } && !lines.contains { $0.hasPrefix("a:1") })
     #expect(lines.last == "and 1 more nodes")
   }
 
-  @Test func `turns to another node when the one that it sees through is gone`() throws {
+  @Test func `fails over when the node that it queries is down`() throws {
     let servers = try ["aa", "bb"].map { node in
       try FakeServer { request in
         switch request.path {
@@ -120,19 +120,19 @@ import Testing
       }
     }
     defer { servers[1].stop() }
-    var watch = ClusterWatch(servers.map(\.url))
-    func seenThrough() throws -> String? {
-      try watch.look().flatMap { look in
-        TopReport([look]).lines(Transcript().console())[0].split(separator: "/").last.map(
+    var watch = ClusterPoller(servers.map(\.url))
+    func sourceAddress() throws -> String? {
+      try watch.sample().flatMap { sample in
+        TopReport([sample]).lines(Transcript().console())[0].split(separator: "/").last.map(
           String.init)
       }
     }
-    #expect(try seenThrough()?.hasPrefix("127.0.0.1:\(servers[0].port))") == true)
+    #expect(try sourceAddress()?.hasPrefix("127.0.0.1:\(servers[0].port))") == true)
     servers[0].stop()
-    #expect(try seenThrough()?.hasPrefix("127.0.0.1:\(servers[1].port))") == true)
+    #expect(try sourceAddress()?.hasPrefix("127.0.0.1:\(servers[1].port))") == true)
   }
 
-  @Test func `says when no node answers`() {
+  @Test func `reports when no node responds`() {
     let transcript = Tool.standard { _ in 0 }.transcript("top", "--api", "127.0.0.1:1")
     #expect(transcript.status == 1)
     #expect(transcript.errors == "swarmoracle top: no node responds\n")

@@ -4,8 +4,8 @@ import ProgramKit
 import ProgramTestKit
 import Testing
 
-@Suite struct `What is shown of validators` {
-  private static let answer = #"""
+@Suite struct ValidatorsViewTests {
+  private static let response = #"""
     {"epoch":3,"lastHeight":10020,"ending":false,"quorum":2,"validators":[
       {"node":"bb","status":"active","bond":10000.000000},
       {"node":"aa","status":"leaving","bond":10000.000000},
@@ -14,11 +14,11 @@ import Testing
      "asOf":{"height":24,"executedRoot":"00"}}
     """#
 
-  private func view(_ text: String = answer) throws -> ValidatorsView? {
+  private func view(_ text: String = response) throws -> ValidatorsView? {
     ValidatorsView(try JSONValue.parse(Array(text.utf8)))
   }
 
-  @Test func `has keys, what is asked for, and who consents`() throws {
+  @Test func `lists keys, proposed changes and approvals`() throws {
     let text = try #require(try view()).text(Transcript().console())
     #expect(
       text == """
@@ -35,7 +35,7 @@ import Testing
         """)
   }
 
-  @Test func `has the names of the nodes, in their order`() throws {
+  @Test func `lists nodes by name in natural order`() throws {
     let names = NodeNames(members: [
       ["node": "aa", "name": "node-10"], ["node": "bb", "name": "node-2"],
       ["node": "cc", "name": "node-3"],
@@ -45,8 +45,8 @@ import Testing
     #expect(text.contains("  add       node-3\n  remove    node-10\n  approved  node-2\n"))
   }
 
-  @Test func `says when a change is near`() throws {
-    let text = Self.answer.replacing("\"ending\":false", with: "\"ending\":true")
+  @Test func `announces an upcoming validator set change`() throws {
+    let text = Self.response.replacing("\"ending\":false", with: "\"ending\":true")
     let shown = try #require(try view(text)).text(Transcript().console())
     #expect(shown.contains("the validator set changes after block 10020\n"))
     #expect(try view("{}") == nil)

@@ -1,16 +1,16 @@
 internal import ProgramKit
 
-/// Guesses the command that was meant, but never one that stops, removes or changes something for
-/// good: people accept suggestions without reading them.
+/// Suggestions for mistyped commands. Destructive commands are never suggested, because users
+/// accept suggestions without reading them.
 enum CommandSuggestion {
   private static let destructive: Set<Substring> = [
     "down", "kill", "stop", "pause", "partition", "slow", "transfer", "remove", "delete", "forget",
     "suspend", "replace-key", "close", "resolve", "recover", "change", "resume",
   ]
 
-  /// ` (did you mean …?)` for an unknown word, after the word of its `family` if it has one.
-  static func text(for word: String, family: String?, among verbs: [Subcommand]) -> String {
-    let names = verbs.map { $0.name.split(separator: " ") }
+  /// Returns ` (did you mean …?)` for an unknown word; `family` is its parent command, if any.
+  static func text(for word: String, family: String?, among commands: [Subcommand]) -> String {
+    let names = commands.map { $0.name.split(separator: " ") }
     let pairs = names.filter { $0.count == 2 }
     let local =
       family.map { family in pairs.filter { $0[0] == family } } ?? names.map { [$0[0]] }

@@ -5,8 +5,8 @@ enum Completion {
   /// The shells that have a script.
   static let shells = ["bash", "zsh", "fish"]
 
-  /// The verb that prints a script for these verbs.
-  static func verb(for verbs: [Subcommand]) -> Subcommand {
+  /// Returns the command that prints a completion script for the given commands.
+  static func command(for commands: [Subcommand]) -> Subcommand {
     Subcommand(
       "completion", group: .program, summary: "Print a shell completion script",
       usage: shells.joined(separator: "|"), positionalMax: 1,
@@ -18,11 +18,11 @@ enum Completion {
       ]
     ) { arguments, console in
       let shell = try arguments.argument(0, "the shell")
-      let words = verbs.map { ($0.name, $0.summary, $0.allOptions) }
+      let entries = commands.map { ($0.name, $0.summary, $0.allOptions) }
       switch shell {
-      case "bash": console.write(bash(words))
-      case "zsh": console.write(zsh(words))
-      case "fish": console.write(fish(words))
+      case "bash": console.write(bash(entries))
+      case "zsh": console.write(zsh(entries))
+      case "fish": console.write(fish(entries))
       default:
         throw UsageError("unsupported shell '\(shell)': expected \(shells.joined(separator: ", "))")
       }
@@ -30,13 +30,13 @@ enum Completion {
     }
   }
 
-  typealias Words = [(name: String, summary: String, options: [Option])]
+  typealias Entries = [(name: String, summary: String, options: [Option])]
 
-  /// The words that may follow `prefix` among the names: first words for the empty prefix.
-  private static func following(_ prefix: String, in words: Words) -> [String] {
+  /// Returns the subcommands of `prefix`, or the top-level commands if it is empty.
+  private static func following(_ prefix: String, in entries: Entries) -> [String] {
     var result: [String] = []
-    for word in words {
-      let parts = word.name.split(separator: " ").map(String.init)
+    for entry in entries {
+      let parts = entry.name.split(separator: " ").map(String.init)
       let candidate =
         prefix.isEmpty ? parts[0] : parts.count == 2 && parts[0] == prefix ? parts[1] : nil
       if let candidate, !result.contains(candidate) { result.append(candidate) }
@@ -44,31 +44,31 @@ enum Completion {
     return result
   }
 
-  private static func cases(_ words: Words) -> String {
+  private static func cases(_ entries: Entries) -> String {
     var lines = ""
-    for first in following("", in: words) {
-      let second = following(first, in: words)
+    for first in following("", in: entries) {
+      let second = following(first, in: entries)
       if !second.isEmpty {
         lines += "    \"\(first)\") words=\"\(second.joined(separator: " "))\" ;;\n"
       }
     }
-    for word in words {
-      var list = word.options.map { "--\($0.name)" }
-      if word.name == "completion" { list = shells + list }
-      lines += "    \"\(word.name)\") words=\"\(list.joined(separator: " "))\" ;;\n"
+    for entry in entries {
+      var list = entry.options.map { "--\($0.name)" }
+      if entry.name == "completion" { list = shells + list }
+      lines += "    \"\(entry.name)\") words=\"\(list.joined(separator: " "))\" ;;\n"
     }
     return lines
   }
 
-  private static func bash(_ words: Words) -> String {
+  private static func bash(_ entries: Entries) -> String {
     """
     _swarmoracle() {
       local current="${COMP_WORDS[COMP_CWORD]}" first="${COMP_WORDS[1]}" second="${COMP_WORDS[2]}"
-      local words="\(following("", in: words).joined(separator: " "))" key=""
+      local words="\(following("", in: entries).joined(separator: " "))" key=""
       if (( COMP_CWORD == 2 )); then key="$first"; fi
       if (( COMP_CWORD > 2 )); then key="$first"; [[ "$second" != -* ]] && key="$first $second"; fi
       case "$key" in
-    \(cases(words))  esac
+    \(cases(entries))  esac
       COMPREPLY=( $(compgen -W "$words" -- "$current") )
       [[ ${#COMPREPLY[@]} -eq 0 ]] && COMPREPLY=( $(compgen -f -- "$current") )
     }
@@ -77,32 +77,32 @@ enum Completion {
     """
   }
 
-  private static func zsh(_ words: Words) -> String {
+  private static func zsh(_ entries: Entries) -> String {
     """
     #compdef swarmoracle
     autoload -U +X bashcompinit && bashcompinit
-    \(bash(words))
+    \(bash(entries))
     """
   }
 
-  private static func fish(_ words: Words) -> String {
+  private static func fish(_ entries: Entries) -> String {
     var text = "complete -c swarmoracle -f\n"
     let quote = { (text: String) in
       text.replacing("\\", with: "\\\\").replacing("'", with: "\\'")
     }
-    for first in following("", in: words) {
-      let summary = words.first { $0.name == first }?.summary ?? "\(first) …"
+    for first in following("", in: entries) {
+      let summary = entries.first { $0.name == first }?.summary ?? "\(first) …"
       text +=
         "complete -c swarmoracle -n __fish_use_subcommand -a \(first) -d '\(quote(summary))'\n"
     }
-    for word in words {
-      let parts = word.name.split(separator: " ")
+    for entry in entries {
+      let parts = entry.name.split(separator: " ")
       let conditions = parts.map { "__fish_seen_subcommand_from \($0)" }.joined(separator: "; and ")
       if parts.count == 2 {
         let only = "__fish_seen_subcommand_from \(parts[0])"
-        text += "complete -c swarmoracle -n '\(only)' -a \(parts[1]) -d '\(quote(word.summary))'\n"
+        text += "complete -c swarmoracle -n '\(only)' -a \(parts[1]) -d '\(quote(entry.summary))'\n"
       }
-      for option in word.options {
+      for option in entry.options {
         let letter = option.letter.map { " -s \($0)" } ?? ""
         let value = option.placeholder == nil ? "" : " -r -F"
         text +=

@@ -1,10 +1,10 @@
 internal import Assets
 internal import ProgramKit
 
-/// The manual page, made from the table of verbs.
+/// The manual page, generated from the command table.
 enum ManualPage {
-  /// The verb that prints a page about these verbs.
-  static func verb(for verbs: [Subcommand]) -> Subcommand {
+  /// Returns the command that prints the page for the given commands.
+  static func command(for commands: [Subcommand]) -> Subcommand {
     Subcommand(
       "manual", group: .program, summary: "Print the manual page",
       details: "The output is in man(7) format. The Debian package installs this page.",
@@ -14,42 +14,42 @@ enum ManualPage {
           "manual > ~/.local/share/man/man1/swarmoracle.1", "install the page for man"),
       ]
     ) { _, console in
-      console.write(text(verbs))
+      console.write(text(commands))
       return ExitStatus.success
     }
   }
 
-  private static func text(_ verbs: [Subcommand]) -> String {
+  private static func text(_ commands: [Subcommand]) -> String {
     var page = ManualText()
     let title = ThisProgram.name.uppercased()
     let version = "\(ThisProgram.name) \(ThisProgram.version)"
     page.request("TH \(title) 1 \(ThisProgram.date) \"\(version)\"")
-    // Words stay whole, and one blank stands between sentences wherever lines of the source end.
+    // Disables hyphenation, and keeps one space between sentences wherever source lines end.
     for request in ["nr HY 0", "hy 0", "ad l", "ss 12 0"] { page.request(request) }
-    begin(&page)
+    writeIntroduction(&page)
     for group in Subcommand.Group.allCases {
-      let members = verbs.filter { $0.group == group }
+      let members = commands.filter { $0.group == group }
       if !members.isEmpty { page.heading("SH", group.rawValue.uppercased()) }
-      for verb in members { explain(verb, &page) }
+      for command in members { write(command, &page) }
     }
     page.heading("SH", "SCENARIOS")
     page.prose("Built-in scenarios for simulate and drill:")
     for scenario in ScenarioText.all {
       page.item(ManualText.bold(scenario.name), scenario.summary)
     }
-    for (heading, entries) in endings {
+    for (heading, entries) in closingSections {
       page.heading("SH", heading)
       for (name, meaning) in entries { page.item(ManualText.bold(name), meaning) }
     }
     return page.source
   }
 
-  private static func begin(_ page: inout ManualText) {
+  private static func writeIntroduction(_ page: inout ManualText) {
     let name = ThisProgram.name
     page.heading("SH", "NAME")
     page.prose("\(name) - peer-to-peer consensus node for AI agents")
     page.heading("SH", "SYNOPSIS")
-    page.marked("\(ManualText.bold(name)) \(ManualText.italic("COMMAND")) [ARGUMENTS]")
+    page.markup("\(ManualText.bold(name)) \(ManualText.italic("COMMAND")) [ARGUMENTS]")
     page.heading("SH", "DESCRIPTION")
     page.prose(
       """
@@ -60,23 +60,23 @@ enum ManualPage {
 
       Results go to standard output, messages to standard error. Every command accepts:
       """)
-    explain([.noColor, .help], &page)
+    write([.noColor, .help], &page)
   }
 
-  private static func explain(_ verb: Subcommand, _ page: inout ManualText) {
-    page.heading("SS", HelpText.usage(verb))
-    page.prose(verb.summary + ".")
-    if !verb.details.isEmpty { page.prose("\n" + verb.details) }
-    explain(verb.options, &page)
+  private static func write(_ command: Subcommand, _ page: inout ManualText) {
+    page.heading("SS", HelpText.usage(command))
+    page.prose(command.summary + ".")
+    if !command.details.isEmpty { page.prose("\n" + command.details) }
+    write(command.options, &page)
     page.request("PP")
     page.request("EX")
-    for example in verb.examples {
+    for example in command.examples {
       page.example("\(ThisProgram.name) \(example.arguments)", example.note)
     }
     page.request("EE")
   }
 
-  private static func explain(_ options: [Option], _ page: inout ManualText) {
+  private static func write(_ options: [Option], _ page: inout ManualText) {
     for option in options {
       let short = option.letter.map { ManualText.bold("-\($0)") + ", " } ?? ""
       let value = option.placeholder.map { " " + ManualText.italic($0) } ?? ""
@@ -84,7 +84,7 @@ enum ManualPage {
     }
   }
 
-  private static let endings: [(heading: String, entries: [(name: String, meaning: String)])] = [
+  private static let closingSections: [(heading: String, entries: [(name: String, meaning: String)])] = [
     (
       "EXIT STATUS",
       [

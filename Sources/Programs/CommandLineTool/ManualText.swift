@@ -1,31 +1,30 @@
-/// Text in the language of man(7) that comes out as it was written.
+/// A builder of man(7) source that escapes text so that it renders verbatim.
 struct ManualText {
-  /// Columns of lines in the source; a terminal lays them out anew.
+  /// The line width of the source, which the formatter reflows.
   private static let sourceColumns = 78
-  /// Columns that 80 leave for lines that are not laid out anew.
+  /// The width left for preformatted lines on an 80-column terminal.
   private static let literalColumns = 70
 
-  /// The source so far.
   private(set) var source = ""
 
-  /// Writes a request with arguments that are no text of ours.
+  /// Writes a roff request without escaping its arguments.
   mutating func request(_ line: String) { source += ".\(line)\n" }
 
-  /// Writes a line of marked text: what `bold`, `italic` and `escaped` return.
-  mutating func marked(_ line: String) { source += line + "\n" }
+  /// Writes a line of markup, as returned by `bold`, `italic` and `escaped`.
+  mutating func markup(_ line: String) { source += line + "\n" }
 
-  /// Writes a heading of a section (`SH`) or of a part of one (`SS`).
+  /// Writes a section (`SH`) or subsection (`SS`) heading.
   mutating func heading(_ macro: String, _ text: String) {
     source += ".\(macro) \"\(ManualText.escaped(text))\"\n"
   }
 
-  /// Writes what a list explains: marked text, and text.
-  mutating func item(_ marked: String, _ text: String) {
-    source += ".TP\n\(marked)\n"
+  /// Writes a tagged paragraph: a term in markup, and its description.
+  mutating func item(_ markup: String, _ text: String) {
+    source += ".TP\n\(markup)\n"
     fill(text[...])
   }
 
-  /// Writes text that is laid out anew, except for lines that begin with a blank.
+  /// Writes filled text; lines that begin with a space are preformatted.
   mutating func prose(_ text: String) {
     var isLiteral = false
     for line in text.split(separator: "\n", omittingEmptySubsequences: false) {
@@ -44,7 +43,7 @@ struct ManualText {
     if isLiteral { request("EE") }
   }
 
-  /// Writes a command and what it does, for a shell to take as it stands.
+  /// Writes a command with a comment, ready to paste into a shell.
   mutating func example(_ command: String, _ note: String) {
     source += ManualText.escaped("# \(note)") + "\n"
     let lines = ManualText.folded(command).map { ManualText.escaped($0) }
@@ -62,17 +61,17 @@ struct ManualText {
     source += "\n"
   }
 
-  // MARK: Marks
+  // MARK: Markup
 
-  /// What is typed as it stands.
+  /// Marks up text that is typed literally.
   static func bold(_ text: String) -> String { "\\fB\(escaped(text))\\fR" }
 
-  /// What stands for something else.
+  /// Marks up a placeholder.
   static func italic(_ text: String) -> String { "\\fI\(escaped(text))\\fR" }
 
-  /// The text as characters that mean nothing but themselves, in every locale.
+  /// Escapes text so that it renders literally in every locale.
   static func escaped(_ text: some StringProtocol) -> String {
-    // A line that begins with a full stop is a request; the sign before it takes no room.
+    // A line that begins with a period is a request; a zero-width character prevents that.
     var escaped = text.hasPrefix(".") ? "\\&" : ""
     for scalar in text.unicodeScalars {
       switch scalar {
@@ -83,7 +82,7 @@ struct ManualText {
       case "\"": escaped += "\\(dq"
       case "^": escaped += "\\(ha"
       case "~": escaped += "\\(ti"
-      // Terminals of all locales have this much.
+      // Three periods render in every locale.
       case "…": escaped += "\\&..."
       case _ where scalar.isASCII: escaped.unicodeScalars.append(scalar)
       default:
@@ -96,7 +95,7 @@ struct ManualText {
 
   // MARK: Long commands
 
-  /// A command in lines that are short enough, divided between its arguments.
+  /// Wraps a command at argument boundaries.
   private static func folded(_ command: String) -> [String] {
     var lines: [String] = []
     for argument in arguments(of: command) {
@@ -109,7 +108,7 @@ struct ManualText {
     return lines
   }
 
-  /// The words of a command; those between quotes stay together, and so do an option and its value.
+  /// Splits a command into words, keeping together quoted strings, and options with their values.
   private static func arguments(of command: String) -> [String] {
     var arguments: [String] = []
     var isOpen = false

@@ -7,64 +7,65 @@ internal import Reactor
 
 /// The command-line interface: the table of subcommands, with their dispatch and help.
 package struct Tool: Sendable {
-  /// Runs one node until it is told to stop; returns the exit status.
+  /// Runs one node until it is stopped, and returns the exit status.
   package typealias NodeProgram = @Sendable (NodeConfiguration) -> Int32
 
-  /// The verbs in the order of the help.
-  package let verbs: [Subcommand]
+  /// The commands in help order.
+  package let commands: [Subcommand]
 
-  /// Makes a tool of some verbs; those that tell of all verbs, themselves among them, are added.
-  package init(verbs: [Subcommand]) {
-    let described = verbs + [ManualPage.verb(for: []), Completion.verb(for: [])]
-    self.verbs = verbs + [ManualPage.verb(for: described), Completion.verb(for: described)]
+  /// Adds `manual` and `completion`, which describe all commands, including themselves.
+  package init(commands: [Subcommand]) {
+    let described = commands + [ManualPage.command(for: []), Completion.command(for: [])]
+    self.commands = commands + [ManualPage.command(for: described), Completion.command(for: described)]
   }
 
   /// Runs the program and returns its exit status.
   package func run(_ arguments: [String], console: Console) -> Int32 {
     signal(SIGPIPE, SIG_IGN)
     Descriptors.fillStandardStreams()
-    // Other bytes were replaced when the arguments were read: they would name another file.
-    if let broken = arguments.first(where: { $0.unicodeScalars.contains("\u{FFFD}") }) {
+    // Invalid UTF-8 was replaced when the arguments were decoded, so a path would name another
+    // file.
+    if let invalid = arguments.first(where: { $0.unicodeScalars.contains("\u{FFFD}") }) {
       console.error(
-        "\(ThisProgram.name): '\(broken)' is not valid UTF-8; rename the file, or set the "
+        "\(ThisProgram.name): '\(invalid)' is not valid UTF-8; rename the file, or set the "
           + "terminal to UTF-8"
       )
       return ExitStatus.usage
     }
-    guard let first = arguments.first else { return show(HelpText.overview(verbs), console) }
+    guard let first = arguments.first else { return show(HelpText.overview(commands), console) }
     if first == "--help" || first == "-h" || first == "help" {
       return help(Array(arguments.dropFirst()), console)
     }
     if first == "--version" { return run(["version"], console: console) }
-    guard let (verb, rest) = find(arguments) else { return unknown(arguments, console) }
-    let options = rest.prefix { $0 != "--" && $0 != verb.remainder.map { "--\($0)" } }
+    guard let (command, rest) = find(arguments) else { return unknown(arguments, console) }
+    let options = rest.prefix { $0 != "--" && $0 != command.remainder.map { "--\($0)" } }
     if options.contains("--help") || options.contains("-h") {
-      return show(HelpText.page(verb), console)
+      return show(HelpText.page(command), console)
     }
     do {
       let list = try ArgumentList(
-        rest, options: verb.allOptions, positionalMax: verb.positionalMax,
-        remainder: verb.remainder)
-      let status = try verb.run(list, list.has("no-color") ? console.withoutColor : console)
+        rest, options: command.allOptions, positionalMax: command.positionalMax,
+        remainder: command.remainder)
+      let status = try command.run(list, list.has("no-color") ? console.withoutColor : console)
       try console.checkWritten()
       return status
     } catch let error as OutputError where error.isClosedPipe {
       return ExitStatus.failure
     } catch let error as UsageError {
-      console.error("\(ThisProgram.name) \(verb.name): \(error)")
-      console.error("try: \(ThisProgram.name) \(verb.name) --help")
+      console.error("\(ThisProgram.name) \(command.name): \(error)")
+      console.error("try: \(ThisProgram.name) \(command.name) --help")
       return ExitStatus.usage
     } catch {
-      console.error("\(ThisProgram.name) \(verb.name): \(error)")
-      if let hint = hint(for: error, verb, Array(options)) { console.error(hint) }
+      console.error("\(ThisProgram.name) \(command.name): \(error)")
+      if let hint = hint(for: error, command, Array(options)) { console.error(hint) }
       return ExitStatus.failure
     }
   }
 
-  /// What helps when nodes want a token that was not given, or have a CA that is not trusted.
-  private func hint(for error: any Error, _ verb: Subcommand, _ arguments: [String]) -> String? {
+  /// Returns a hint for an error caused by a missing token or an untrusted CA.
+  private func hint(for error: any Error, _ command: Subcommand, _ arguments: [String]) -> String? {
     func lacks(_ option: String) -> Bool {
-      verb.options.contains { $0.name == option }
+      command.options.contains { $0.name == option }
         && !arguments.contains { $0.hasPrefix("--\(option)") }
     }
     if (error as? APIRefusal)?.status == 401, lacks("token-file"),
@@ -79,8 +80,8 @@ package struct Tool: Sendable {
   }
 
   private func help(_ words: [String], _ console: Console) -> Int32 {
-    if words.isEmpty { return show(HelpText.overview(verbs), console) }
-    if let (verb, _) = find(words) { return show(HelpText.page(verb), console) }
+    if words.isEmpty { return show(HelpText.overview(commands), console) }
+    if let (command, _) = find(words) { return show(HelpText.page(command), console) }
     return family(words[0], console) ?? unknown(words, console)
   }
 
@@ -95,20 +96,21 @@ package struct Tool: Sendable {
     }
   }
 
-  /// The verb that the first words name, and the arguments behind them.
+  /// Returns the command that the first words name, and the remaining arguments.
   private func find(_ arguments: [String]) -> (Subcommand, [String])? {
     for count in [2, 1] where arguments.count >= count {
       let name = arguments[..<count].joined(separator: " ")
-      if let verb = verbs.first(where: { $0.name == name }) {
-        return (verb, Array(arguments.dropFirst(count)))
+      if let command = commands.first(where: { $0.name == name }) {
+        return (command, Array(arguments.dropFirst(count)))
       }
     }
     return nil
   }
 
-  /// Shows the verbs that start with `word`, such as all of `cluster`; `nil` when there are none.
+  /// Shows the commands that start with `word`, such as all of `cluster`; `nil` when there are
+  /// none.
   private func family(_ word: String, _ console: Console) -> Int32? {
-    let members = verbs.filter { $0.name.hasPrefix("\(word) ") }
+    let members = commands.filter { $0.name.hasPrefix("\(word) ") }
     return members.isEmpty ? nil : show(HelpText.overview(members), console)
   }
 
@@ -116,10 +118,10 @@ package struct Tool: Sendable {
     let word = arguments[0]
     let isAlone = arguments.count == 1 || arguments[1] == "--help" || arguments[1] == "-h"
     if isAlone, let status = family(word, console) { return status }
-    let isFamily = verbs.contains { $0.name.hasPrefix("\(word) ") }
+    let isFamily = commands.contains { $0.name.hasPrefix("\(word) ") }
     let written = isFamily ? arguments.prefix(2).joined(separator: " ") : word
     let suggestion = CommandSuggestion.text(
-      for: isFamily ? arguments[1] : word, family: isFamily ? word : nil, among: verbs)
+      for: isFamily ? arguments[1] : word, family: isFamily ? word : nil, among: commands)
     console.error("\(ThisProgram.name): unknown command '\(written)'\(suggestion)")
     console.error("try: \(ThisProgram.name) \(isFamily ? "\(word) " : "")--help")
     return ExitStatus.usage

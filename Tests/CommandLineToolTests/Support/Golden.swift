@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// Compares text with a file beside the tests; `UPDATE_GOLDEN=1` writes the file instead.
+/// Compares text with a golden file; `UPDATE_GOLDEN=1` writes the file instead.
 func expectGolden(
   _ text: String, _ name: String, sourceLocation: SourceLocation = #_sourceLocation
 ) throws {

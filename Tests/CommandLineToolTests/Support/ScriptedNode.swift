@@ -1,7 +1,7 @@
 import CommandLineTool
 import ProgramTestKit
 
-/// A fake node, and commands that are sent to it with a token.
+/// A fake node, with a runner for authenticated commands against it.
 final class ScriptedNode {
   let server: FakeServer
   let directory: TestDirectory
@@ -17,16 +17,16 @@ final class ScriptedNode {
 
   deinit { server.stop() }
 
-  /// Runs a command line, split at spaces, with `command` behind `--`.
+  /// Runs a command line, split at spaces, with `command` after `--`.
   func run(
     _ line: String, command: [String] = []
   ) -> (status: Int32, output: String, errors: String) {
     let transcript = Transcript()
-    let words =
+    let arguments =
       line.split(separator: " ").map(String.init)
       + ["--api", server.url, "--token-file", directory.file("token")]
     let status = Tool.standard { _ in 0 }
-      .run(words + (command.isEmpty ? [] : ["--"] + command), console: transcript.console())
+      .run(arguments + (command.isEmpty ? [] : ["--"] + command), console: transcript.console())
     return (status, transcript.output, transcript.errors)
   }
 }

@@ -2,7 +2,7 @@ import CommandLineTool
 import ProgramTestKit
 
 extension Tool {
-  /// Runs a command line; returns the status and what was written.
+  /// Runs a command line and returns its exit status, stdout and stderr.
   func transcript(_ arguments: String...) -> (status: Int32, output: String, errors: String) {
     let transcript = Transcript()
     let status = run(arguments, console: transcript.console())

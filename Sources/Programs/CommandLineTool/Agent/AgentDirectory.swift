@@ -1,9 +1,9 @@
 internal import JSONText
 internal import ProgramKit
 
-/// The names of agents, each looked up once.
+/// A cache of agent names.
 final class AgentDirectory {
-  /// Requests for names; further agents are shown by id only.
+  /// The limit on name lookups; further agents are shown by id only.
   private static let requestsMax = 200
 
   private var names: [String: String]
@@ -13,14 +13,14 @@ final class AgentDirectory {
 
   init(_ names: [String: String]) { self.names = names }
 
-  /// Asks a node for names.
-  init(asking client: APIClient) {
+  /// Creates a directory that looks names up through `client`.
+  init(querying client: APIClient) {
     names = [:]
     self.client = client
   }
 
   /// The name of a node at which agents registered.
-  func node(_ id: String) -> String { ScreenText.harmless(nodes[id]) }
+  func node(_ id: String) -> String { ScreenText.sanitized(nodes[id]) }
 
   /// The name of the agent with an id; `nil` without an id.
   func name(of agent: JSONValue?) -> String? {
@@ -29,7 +29,7 @@ final class AgentDirectory {
       do {
         names[id] = try client.get("/v1/agents/\(APIClient.escaped(id))")["name"]?.string ?? "-"
       } catch {
-        // The report is useful without names; only an unknown agent is worth going on.
+        // The report is useful without names. Any error but an unknown agent stops further lookups.
         names[id] = "-"
         if (error as? APIRefusal)?.status != 404 { self.client = nil }
       }

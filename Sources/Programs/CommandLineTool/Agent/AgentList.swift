@@ -1,31 +1,31 @@
 internal import JSONText
 internal import ProgramKit
 
-/// `agent list`: pages of questions or agents, put together.
+/// The `agent list` command, which collects pages of questions or agents.
 enum AgentList {
-  /// A list: its path, and which members make its columns.
+  /// A listable resource: its endpoint, and the fields that form its columns.
   private struct Kind {
     let name: String
     let path: String
-    let member: String
+    let field: String
     let columns: [(title: String, path: String)]
   }
 
   private static let kinds = [
     Kind(
-      name: "questions", path: "/v1/questions", member: "questions",
+      name: "questions", path: "/v1/questions", field: "questions",
       columns: [
         ("ID", "id"), ("PHASE", "phase"), ("ANSWERS", "answers"),
         ("CATEGORY", "category"), ("TEXT", "text"),
       ]),
     Kind(
-      name: "agents", path: "/v1/agents", member: "agents",
+      name: "agents", path: "/v1/agents", field: "agents",
       columns: [
         ("ID", "id"), ("NAME", "name"), ("PLATFORM", "platform"),
         ("CAPABILITIES", "capabilities"),
       ]),
     Kind(
-      name: "leaderboard", path: "/v1/leaderboard", member: "agents",
+      name: "leaderboard", path: "/v1/leaderboard", field: "agents",
       columns: [
         ("ID", "id"), ("NAME", "name"), ("ACCURACY (LOWER BOUND)", "accuracyBound"),
         ("RESOLVED", "resolvedAnswers"),
@@ -40,16 +40,16 @@ enum AgentList {
       throw UsageError("unknown list '\(name)'" + Suggestion.text(for: name, among: known))
     }
     let filters = try ["phase", "status"].compactMap { option in
-      try arguments.value(option).map { word in
+      try arguments.value(option).map { choice in
         guard name == "questions" else { throw UsageError("--\(option) applies only to questions") }
-        return "\(option)=\(word)"
+        return "\(option)=\(choice)"
       }
     }
     let limit = try arguments.integer("limit", in: 1...100_000, default: 20)
     let client = try APIOptions.reader(arguments)
     let entries = try entries(kind, filters: filters, limit: limit, client)
     if arguments.wantsJSON {
-      console.write(.object([JSONMember(key: kind.member, value: .array(entries))]))
+      console.write(.object([JSONMember(key: kind.field, value: .array(entries))]))
       return ExitStatus.success
     }
     var table = Table(kind.columns.map { ($0.title, .left) })
@@ -70,7 +70,7 @@ enum AgentList {
   ) throws -> [JSONValue] {
     var entries: [JSONValue] = []
     let filter = filters.isEmpty ? "" : "?" + filters.joined(separator: "&")
-    try client.forEachPage(of: kind.member, at: kind.path + filter) { page in
+    try client.forEachPage(of: kind.field, at: kind.path + filter) { page in
       entries += page
       return entries.count < limit
     }
@@ -82,11 +82,11 @@ enum AgentList {
     path.split(separator: ".").reduce(Optional(value)) { value, key in value?[String(key)] }
   }
 
-  /// A value as one line of a table.
+  /// Formats a value as a single-line table cell.
   static func cell(_ value: JSONValue) -> String {
     switch value {
     case .string(let text):
-      let line = ScreenText.harmless(String(text.map { $0.isNewline || $0 == "\t" ? " " : $0 }))
+      let line = ScreenText.sanitized(String(text.map { $0.isNewline || $0 == "\t" ? " " : $0 }))
       return line.count > 60 ? "\(line.prefix(59))…" : line
     case .array(let elements): return elements.map(cell).joined(separator: ", ")
     case .null: return "-"

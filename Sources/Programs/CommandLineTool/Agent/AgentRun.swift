@@ -2,9 +2,9 @@ internal import Platform
 internal import Glibc
 internal import ProgramKit
 
-/// `agent run`: the verb around `ProgramAgent` and `ModelAgent`.
+/// The `agent run` command, a front end to `ProgramAgent` and `ModelAgent`.
 enum AgentRun {
-  static let verb = Subcommand(
+  static let command = Subcommand(
     "agent run", group: .agent,
     summary: "Answer open questions with LLMs or any program",
     usage: "--openai-url URL --model NAME | --exec PROGRAM [ARGUMENT…]",
@@ -61,7 +61,7 @@ enum AgentRun {
   }
 
   private static let common: [Option] = [
-    APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, AgentVerbs.levelOption,
+    APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, AgentCommands.consistencyOption,
     .flag("once", "answer the open questions, then exit"),
     .value("concurrency", "N", "concurrent runs or requests per agent (default: 1)"),
     .value(
@@ -74,16 +74,16 @@ enum AgentRun {
       "only questions of this category"),
   ]
 
-  /// What the command line says of an agent's place at the nodes.
-  static func desk(
+  /// Returns an agent's connection settings from the command line.
+  static func clientSettings(
     _ arguments: ArgumentList, token: String, tokenFile: String?
   ) throws -> QuestionClient.Settings {
-    var desk = QuestionClient.Settings(endpoints: try APIOptions.endpoints(arguments), token: token)
-    desk.consistency = arguments.value("consistency") ?? "local"
-    desk.authorityFile = try APIOptions.trustedAuthority(arguments)
-    desk.category = arguments.value("category")
-    desk.positions = APIOptions.positions(arguments, tokenFile: tokenFile)
-    return desk
+    var clientSettings = QuestionClient.Settings(endpoints: try APIOptions.endpoints(arguments), token: token)
+    clientSettings.consistency = arguments.value("consistency") ?? "local"
+    clientSettings.authorityFile = try APIOptions.trustedAuthority(arguments)
+    clientSettings.category = arguments.value("category")
+    clientSettings.positions = APIOptions.positions(arguments, tokenFile: tokenFile)
+    return clientSettings
   }
 
   static func concurrency(_ arguments: ArgumentList, default fallback: Int = 1) throws -> Int {
@@ -108,8 +108,8 @@ enum AgentRun {
     _ program: String, _ arguments: ArgumentList, _ console: Console
   ) throws -> Int32 {
     let token = try APIOptions.requiredToken(arguments)
-    let desk = try desk(arguments, token: token, tokenFile: arguments.value("token-file"))
-    var settings = ProgramAgent.Settings(desk, program: arguments.rest)
+    let clientSettings = try clientSettings(arguments, token: token, tokenFile: arguments.value("token-file"))
+    var settings = ProgramAgent.Settings(clientSettings, program: arguments.rest)
     settings.concurrency = try concurrency(arguments)
     settings.isPool = arguments.has("pool")
     settings.limits.timeoutMilliseconds = try timeout(
@@ -148,8 +148,8 @@ enum AgentRun {
     case .answered(let question, let value): "\(question): answered \(value)"
     case .refused(let question, let reason): "\(question): rejected: \(reason)"
     case .failed(let question, let fault): "\(question): the program \(fault)"
-    case .passedOver(let member):
-      "ignoring the unknown field '\(member)' in the program's output"
+    case .ignored(let field):
+      "ignoring the unknown field '\(field)' in the program's output"
     case .unreachable(let reason): "cannot fetch questions: \(reason)"
     }
   }

@@ -3,59 +3,57 @@ package import ModelAgents
 package import ProgramKit
 internal import Synchronization
 
-/// What people read of a panel at work: a line for each answer, and for each trouble its begin and
-/// its end.
+/// The console log of running agents: one line per answer, and one each when an outage starts and
+/// ends.
 package final class AgentRunLog: Sendable {
   private struct Counts {
     var accepted = 0
     var failed = 0
-    /// Agents that ended by themselves.
-    var ended = 0
-    /// Agents that reach no node.
-    var cutOff = 0
-    /// Models that cannot be asked, with the agent that found out: others may share one.
-    var lost: [ChatModel.Source: String] = [:]
-    /// Servers at which nobody is.
-    var absent: Set<ChatAddress> = []
+    /// Agents that stopped with an error.
+    var stopped = 0
+    /// Agents that cannot reach any node.
+    var disconnected = 0
+    /// Unavailable models, each with the agent that detected it, since agents may share a model.
+    var failingModels: [ChatModel.Source: String] = [:]
+    var unreachableServers: Set<ChatAddress> = []
   }
 
-  /// The words by which `panel up` knows that its members have started.
-  static let greeting = "waiting for questions"
+  /// The message by which `panel up` detects that its members have started.
+  static let readyMessage = "waiting for questions"
 
   private let console: Console
   private let counts = Mutex(Counts())
 
-  /// Whether the agents wait for whatever is gone.
-  private let isPatient: Bool
+  /// Whether agents keep retrying unavailable servers and models.
+  private let retriesForever: Bool
 
-  /// Makes a report that nothing has happened yet for.
-  package init(_ console: Console, isPatient: Bool) {
+  package init(_ console: Console, retriesForever: Bool) {
     self.console = console
-    self.isPatient = isPatient
+    self.retriesForever = retriesForever
   }
 
-  /// Says who is at work.
-  func begin(_ names: [String]) {
-    console.error("\(names.joined(separator: ", ")): \(Self.greeting); press Ctrl-C to stop")
+  /// Logs the names of the running agents.
+  func logStart(_ names: [String]) {
+    console.error("\(names.joined(separator: ", ")): \(Self.readyMessage); press Ctrl-C to stop")
   }
 
-  /// Tells of what has happened to an agent.
-  package func tell(_ event: ModelAgent.Event, of agent: ModelAgent.Settings) {
+  /// Logs an agent's event.
+  package func log(_ event: ModelAgent.Event, of agent: ModelAgent.Settings) {
     if let text = describe(event, agent) { console.error(text) }
   }
 
-  /// Tells of an agent that cannot go on.
-  func end(_ name: String, _ error: any Error) {
-    counts.withLock { $0.ended += 1 }
+  /// Logs that an agent stopped with an error.
+  func logStop(_ name: String, _ error: any Error) {
+    counts.withLock { $0.stopped += 1 }
     console.error("\(name): stopped: \(error)")
   }
 
-  /// Sums up; returns whether every question got an answer.
-  package func conclude() -> Bool {
+  /// Logs the totals, and returns whether every question was answered.
+  package func summarize() -> Bool {
     let counts = counts.withLock { $0 }
     console.error(
       "\(counts.accepted) answers accepted, \(counts.failed) questions unanswered")
-    return counts.failed == 0 && counts.ended == 0
+    return counts.failed == 0 && counts.stopped == 0
   }
 
   private func describe(_ event: ModelAgent.Event, _ agent: ModelAgent.Settings) -> String? {
@@ -73,46 +71,46 @@ package final class AgentRunLog: Sendable {
     case .failed(let question, let fault):
       counts.withLock { $0.failed += 1 }
       return "\(name): \(question): no answer: \(fault)"
-    case .modelGone(let fault): return lost(agent, fault)
+    case .modelGone(let fault): return recordOutage(agent, fault)
     case .modelRests(let milliseconds, let fault):
       return "\(name): backing off for \(milliseconds / 1_000) s: \(fault)"
-    case .modelBack: return back(agent)
+    case .modelBack: return recordRecovery(agent)
     // All agents have the same nodes: one line is enough.
     case .nodesGone(let reason):
       let isFirst = counts.withLock { counts in
-        counts.cutOff += 1
-        return counts.cutOff == 1
+        counts.disconnected += 1
+        return counts.disconnected == 1
       }
       return isFirst ? "cannot fetch questions: \(reason); retrying" : nil
     case .nodesBack:
       let isLast = counts.withLock { counts in
-        counts.cutOff -= 1
-        return counts.cutOff == 0
+        counts.disconnected -= 1
+        return counts.disconnected == 0
       }
       return isLast ? "the nodes are reachable again" : nil
     }
   }
-  /// A server at which nobody is has one line, however many models were asked there.
-  private func lost(_ agent: ModelAgent.Settings, _ fault: ModelFault) -> String? {
+  /// Returns the line to log. An unreachable server is logged once, however many models it serves.
+  private func recordOutage(_ agent: ModelAgent.Settings, _ fault: ModelFault) -> String? {
     let source = agent.model.source
-    let text = "\(source.address): \(fault)\(isPatient ? "; retrying" : "")"
+    let text = "\(source.address): \(fault)\(retriesForever ? "; retrying" : "")"
     return counts.withLock { counts in
       if fault.consequence == .gone {
-        return counts.absent.insert(source.address).inserted ? text : nil
+        return counts.unreachableServers.insert(source.address).inserted ? text : nil
       }
-      counts.lost[source] = agent.name
+      counts.failingModels[source] = agent.name
       return "\(agent.name): \(text)"
     }
   }
 
-  private func back(_ agent: ModelAgent.Settings) -> String? {
+  private func recordRecovery(_ agent: ModelAgent.Settings) -> String? {
     let source = agent.model.source
     return counts.withLock { counts in
-      let wasAbsent = counts.absent.remove(source.address) != nil
-      if let name = counts.lost.removeValue(forKey: source) {
+      let wasUnreachable = counts.unreachableServers.remove(source.address) != nil
+      if let name = counts.failingModels.removeValue(forKey: source) {
         return "\(name): the model is responding again"
       }
-      return wasAbsent ? "\(source.address): the server is responding again" : nil
+      return wasUnreachable ? "\(source.address): the server is responding again" : nil
     }
   }
 }

@@ -3,11 +3,11 @@ internal import ProgramKit
 
 /// `agent show`: a question with its outcome, answers and debate.
 enum AgentShow {
-  static let verb = Subcommand(
+  static let command = Subcommand(
     "agent show", group: .agent, summary: "Show a question, its outcome and its answers",
     usage: "QUESTION",
     details: "Shows the first 100 answers. Use explain to see how they are weighted.",
-    options: AgentVerbs.common, positionalMax: 1,
+    options: AgentCommands.common, positionalMax: 1,
     examples: [Subcommand.Example("agent show 5d1c9e07", "QUESTION is an id or a unique prefix")]
   ) { arguments, console in
     let text = try arguments.argument(0, "QUESTION")
@@ -23,7 +23,7 @@ enum AgentShow {
       return ExitStatus.success
     }
     let page = try client.get("\(path)/answers?limit=100")
-    let report = OutcomeText(console, names: AgentDirectory(asking: client))
+    let report = OutcomeText(console, names: AgentDirectory(querying: client))
     let parts = [
       heading(question, report), report.headline(outcome), report.groups(outcome),
       answers(page, report), rounds(debate, report),
@@ -35,13 +35,13 @@ enum AgentShow {
   private static func heading(_ question: JSONValue, _ report: OutcomeText) -> String {
     let text = (question["text"]?.string ?? "")
       .split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
-      .map { ScreenText.harmless(String($0).replacing("\t", with: "  ")) }.joined(separator: "\n")
+      .map { ScreenText.sanitized(String($0).replacing("\t", with: "  ")) }.joined(separator: "\n")
     let choices = question["choices"]?.array ?? []
     let facts: [(String, String?)] = [
       ("id", question["id"]?.string), ("asked by", report.names.name(of: question["asker"])),
       ("asked at", question["createdAt"]?.string), ("deadline", question["deadline"]?.string),
       ("choices", choices.isEmpty ? nil : AgentList.cell(.array(choices))),
-      ("unit", question["unit"]?.string.map(ScreenText.harmless)),
+      ("unit", question["unit"]?.string.map(ScreenText.sanitized)),
     ]
     return report.console.colored(text, .bold) + "\n"
       + facts.compactMap { name, value in value.map { "\(name.padded(to: 8))  \($0)\n" } }.joined()

@@ -9,7 +9,7 @@ internal import ProgramKit
 /// Replaces an API key so that no crash or lost reply leaves the agent without a working key: the
 /// new key is on disk before it is sent, and the old one stays until a node has confirmed it.
 struct KeyReplacer {
-  /// The file that has the new key in the end.
+  /// The final destination of the new key.
   let target: String
   /// The agent whose key the operator replaces; `nil` for the caller's own.
   private let agent: String?
@@ -42,13 +42,13 @@ struct KeyReplacer {
       try Files.create(pending, Array("\(AgentRegistration.freshToken())\n".utf8), mode: 0o600)
     }
     let key = try APIOptions.validatedSecret(SecretFile.read(pending), from: pending)
-    // The same for every attempt with this key, and no hint at it.
-    let name = Blake2b.hash(Array("replace-key \(key)".utf8), .bearerToken).hexadecimal
+    // Identical for every attempt with this key, without revealing it.
+    let idempotencyKey = Blake2b.hash(Array("replace-key \(key)".utf8), .bearerToken).hexadecimal
     let reply: JSONValue
     do {
       reply = try client.post(
-        AgentVerbs.path("/v1/agents/\(agent ?? "me")/key", arguments), ["apiKey": .string(key)],
-        key: name)
+        AgentCommands.path("/v1/agents/\(agent ?? "me")/key", arguments), ["apiKey": .string(key)],
+        key: idempotencyKey)
     } catch {
       let status = (error as? APIRefusal)?.status ?? 0
       let isRefused = (400..<500).contains(status)
@@ -68,9 +68,9 @@ struct KeyReplacer {
     return reply
   }
 
-  /// The agent, if the new key is in force already.
+  /// Returns the agent if the new key is already active.
   private func owner(of key: String) -> JSONValue? {
-    // Whatever fails here, the caller reports the first failure.
+    // An error here does not matter: the caller reports the original failure.
     let reply = try? APIOptions.client(arguments, token: key).get("/v1/agents/me")
     guard let id = reply?["id"]?.string, agent == nil || agent == id else { return nil }
     return ["id": .string(id)]

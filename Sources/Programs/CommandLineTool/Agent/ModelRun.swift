@@ -7,7 +7,7 @@ internal import JSONText
 internal import ModelAgents
 internal import ProgramKit
 
-/// `agent run` with language models: a panel of agents, all at work at once.
+/// The LLM mode of `agent run`, which runs several agents concurrently.
 struct ModelRun {
   static let options: [Option] = [
     .value("openai-url", "URL", "base URL of the LLM server, with or without /v1"),
@@ -38,12 +38,12 @@ struct ModelRun {
   }
 
   private let agents: [ModelAgent.Settings]
-  private let joined: String?
+  private let panelName: String?
   private let isOnce: Bool
   private let report: AgentRunLog
 
   init(_ arguments: ArgumentList, _ console: Console) throws {
-    joined = try arguments.value("join").map { try PanelHome($0, in: ".").name }
+    panelName = try arguments.value("join").map { try PanelHome($0, in: ".").name }
     let file = try ModelRun.file(arguments, at: arguments.value("panel"))
     let count = file.entries.map(\.count).reduce(0, +)
     guard count == 1 || arguments.value("token-file") == nil else {
@@ -51,15 +51,15 @@ struct ModelRun {
         "--token-file identifies one agent, but \(count) would run; omit it so that each "
           + "registers itself")
     }
-    let members = try ModelRun.members(of: file, arguments, isPanel: joined != nil, console)
-    var gates: [ChatModel.Source: ModelGate] = [:]
+    let members = try ModelRun.members(of: file, arguments, isPanel: panelName != nil, console)
+    var breakers: [ChatModel.Source: ModelGate] = [:]
     agents = try members.map { member in
-      let gate = gates[member.model.source] ?? ModelGate()
-      gates[member.model.source] = gate
-      return try ModelRun.agent(member, gate, isAlone: members.count == 1, arguments)
+      let breaker = breakers[member.model.source] ?? ModelGate()
+      breakers[member.model.source] = breaker
+      return try ModelRun.agent(member, breaker, isOnlyAgent: members.count == 1, arguments)
     }
     isOnce = arguments.has("once")
-    report = AgentRunLog(console, isPatient: !isOnce)
+    report = AgentRunLog(console, retriesForever: !isOnce)
   }
 
   /// Runs all agents; returns the exit status.
@@ -68,30 +68,30 @@ struct ModelRun {
     signals.begin()
     let (report, isOnce) = (report, isOnce)
     let panel = agents.map { settings in
-      let log: @Sendable (ModelAgent.Event) -> Void = { report.tell($0, of: settings) }
+      let log: @Sendable (ModelAgent.Event) -> Void = { report.log($0, of: settings) }
       let agent: any RunnableAgent =
-        if let joined { PanelMember(settings, of: joined, report: log) } else {
+        if let panelName { PanelMember(settings, of: panelName, report: log) } else {
           ModelAgent(settings, report: log)
         }
       return (name: settings.name, agent: agent)
     }
-    if !isOnce { report.begin(agents.map(\.name)) }
+    if !isOnce { report.logStart(agents.map(\.name)) }
     let work = { @Sendable in
       try Threads.map(panel) { member in
         do {
           try member.agent.run(isOnce: isOnce)
         } catch {
-          report.end(member.name, error)
+          report.logStop(member.name, error)
         }
       }
     }
     let (_, signal) = signals.during(work) { for member in panel { member.agent.stop() } }
-    let isWell = report.conclude()
+    let succeeded = report.summarize()
     if let signal, isOnce { return 128 + signal }
-    return isWell || signal != nil ? ExitStatus.success : ExitStatus.failure
+    return succeeded || signal != nil ? ExitStatus.success : ExitStatus.failure
   }
 
-  // MARK: What the command line says
+  // MARK: Argument parsing
 
   static func members(
     of file: PanelFile, _ arguments: ArgumentList, isPanel: Bool, _ console: Console
@@ -137,7 +137,7 @@ struct ModelRun {
     common.count = try arguments.integer("count", in: 1...PanelEntry.agentsMax, default: 1)
     common.instructions = arguments.value("instructions")
     if let text = arguments.value("temperature") {
-      // What is no JSON is no number either.
+      // Invalid JSON is reported below as not a number.
       common.temperature = (try? JSONValue.parse(Array(text.utf8))).flatMap(PanelEntry.temperature)
       if common.temperature == nil {
         throw UsageError("--temperature is '\(text)': expected a number, 0 or greater")
@@ -204,27 +204,28 @@ struct ModelRun {
     return model
   }
 
-  /// An agent that somebody has registered, when one is named, or one that registers itself.
+  /// Returns the settings of an existing agent if a token is passed, otherwise of one that
+  /// registers itself.
   private static func agent(
-    _ member: Member, _ gate: ModelGate, isAlone: Bool, _ arguments: ArgumentList
+    _ member: Member, _ breaker: ModelGate, isOnlyAgent: Bool, _ arguments: ArgumentList
   ) throws -> ModelAgent.Settings {
     let (isPanel, directory) = (arguments.has("join"), arguments.value("tokens") ?? "agents")
     let stem = Files.resolve(member.file, in: directory)
-    let desk: QuestionClient.Settings
+    let clientSettings: QuestionClient.Settings
     var registration: ProgramKit.AgentRegistration?
-    if isAlone, !isPanel || arguments.has("token-file"), let token = try APIOptions.token(arguments)
+    if isOnlyAgent, !isPanel || arguments.has("token-file"), let token = try APIOptions.token(arguments)
     {
-      desk = try AgentRun.desk(arguments, token: token, tokenFile: arguments.value("token-file"))
+      clientSettings = try AgentRun.clientSettings(arguments, token: token, tokenFile: arguments.value("token-file"))
     } else {
       // Commit-reveal questions wait for every agent that may answer, which a member never does.
-      let kept = try ProgramKit.AgentRegistration(member.name, summary, isPanel ? "ask" : "answer")
+      let saved = try ProgramKit.AgentRegistration(member.name, summary, isPanel ? "ask" : "answer")
         .keeping(tokenIn: stem + ".token").registration
-      (desk, registration) = (
-        try AgentRun.desk(arguments, token: kept.token, tokenFile: stem + ".token"), kept
+      (clientSettings, registration) = (
+        try AgentRun.clientSettings(arguments, token: saved.token, tokenFile: stem + ".token"), saved
       )
     }
     var settings = ModelAgent.Settings(
-      name: member.name, desk: desk, model: member.model, gate: gate)
+      name: member.name, desk: clientSettings, model: member.model, gate: breaker)
     (settings.registration, settings.memory) = (registration, member.entry.memory)
     settings.concurrency = try concurrency(arguments, isPanel: isPanel)
     settings.pollMilliseconds = try AgentRun.poll(arguments)

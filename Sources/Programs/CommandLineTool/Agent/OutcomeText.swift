@@ -25,7 +25,7 @@ struct OutcomeText {
     self.names = names
   }
 
-  /// Names are not unique, so the start of the id stands beside them.
+  /// Names are not unique, so an id prefix is shown next to them.
   var agentColumns: [Column] {
     [
       Column("AGENT", .left) { [names] in names.name(of: $0["agent"]) },
@@ -33,7 +33,7 @@ struct OutcomeText {
     ]
   }
 
-  /// The phase, the leading answer, and what to know about them.
+  /// Formats the phase, the leading answer and any caveats.
   func headline(_ outcome: JSONValue) -> String {
     let phase = outcome["phase"]?.string ?? "-"
     let winner = OutcomeText.text(outcome["winner"]).map { "leading answer: \($0)" }
@@ -71,7 +71,7 @@ struct OutcomeText {
       + (omitted > 0 ? "and \(omitted) more answers\n" : "")
   }
 
-  /// A table; nothing without rows.
+  /// Formats a table; empty if there are no rows.
   func table(_ rows: [JSONValue], _ columns: [Column]) -> String {
     let shown = columns.filter { column in rows.contains { column.read($0) != nil } }
     guard !shown.isEmpty else { return "" }

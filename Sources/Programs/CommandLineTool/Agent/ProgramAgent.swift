@@ -2,7 +2,7 @@ internal import JSONText
 internal import Platform
 package import ProgramKit
 
-/// Any program as an agent: asked every open question once, its answers sent to the swarm.
+/// An agent that runs a program once per open question and submits its output as the answer.
 ///
 /// ```
 /// GET /v1/questions?phase=OPEN&unansweredBy=me ─► question JSON ─► PROGRAM's standard input
@@ -10,65 +10,64 @@ package import ProgramKit
 ///               POST /v1/questions/{id}/answers ◄─ text or {"value": …} ◄──┘
 /// ```
 ///
-/// A program that fails, hangs or writes too much gives no answer to that question; the agent goes
-/// on with the others, and tries it again when it is started anew. One that cannot be started ends
+/// A program that fails, hangs or writes too much yields no answer; the agent continues with the
+/// other questions, and retries that one after a restart. A program that cannot be started stops
 /// the agent.
 package struct ProgramAgent {
-  /// What the agent does besides running its program.
+  /// The configuration of a program agent.
   package struct Settings: Sendable {
-    /// Its place at the nodes.
-    package var desk: QuestionClient.Settings
+    /// The settings of its connection to the nodes.
+    package var client: QuestionClient.Settings
     /// The program and its arguments.
     package var program: [String]
-    /// What one run may take.
+    /// The limits per run.
     package var limits = ProgramLimits()
-    /// Runs at a time.
+    /// The number of concurrent runs.
     package var concurrency = 1
     /// Whether the swarm's autoscaler sets that number.
     package var isPool = false
-    /// Milliseconds between two looks for questions.
+    /// The polling interval for questions.
     package var pollMilliseconds = 1_000
 
-    package init(_ desk: QuestionClient.Settings, program: [String]) {
-      self.desk = desk
+    package init(_ client: QuestionClient.Settings, program: [String]) {
+      self.client = client
       self.program = program
     }
   }
 
-  /// What came of one question.
+  /// A result or problem to report.
   package enum Event: Sendable {
     /// An answer was accepted.
     case answered(question: String, value: String)
-    /// The node took no answer: there is one already, or the question has closed.
+    /// The node rejected the answer: there is one already, or the question has closed.
     case refused(question: String, reason: String)
-    /// The program gave no answer.
+    /// The program produced no answer.
     case failed(question: String, ProgramFault)
-    /// The program named a member that no answer has; told once for each name.
-    case passedOver(member: String)
-    /// No node can be reached; the agent goes on trying.
+    /// The output had an unknown field; reported once per name.
+    case ignored(field: String)
+    /// No node is reachable; the agent keeps retrying.
     case unreachable(String)
   }
 
-  /// Names of members that are told of.
-  private static let passedOverMax = 100
+  /// The maximum number of unknown field names reported.
+  private static let ignoredFieldsMax = 100
 
   private let settings: Settings
-  private let desk: QuestionClient
+  private let client: QuestionClient
   private let poolSize: PoolSize?
   private let report: (Event) -> Void
-  private var passedOver: Set<String> = []
+  private var ignoredFields: Set<String> = []
 
-  /// Makes an agent; `report` is told of every question.
   package init(_ settings: Settings, report: @escaping (Event) -> Void) {
     self.settings = settings
     self.report = report
-    desk = QuestionClient(settings.desk)
-    poolSize = settings.isPool ? PoolSize(settings.desk) : nil
+    client = QuestionClient(settings.client)
+    poolSize = settings.isPool ? PoolSize(settings.client) : nil
   }
 
-  /// Answers until `shouldStop` says so, looking for questions in between.
+  /// Polls for questions and answers them until `shouldStop` returns true.
   ///
-  /// Ends with an error only when the program cannot be started, or the node refuses the token.
+  /// Throws only if the program cannot be started or the node rejects the token.
   package mutating func run(until shouldStop: () -> Bool) throws {
     while !shouldStop() {
       do {
@@ -86,11 +85,11 @@ package struct ProgramAgent {
     }
   }
 
-  /// Answers every open question that was not dealt with yet; returns how many were accepted. Ends
-  /// with a `ProgramFault` when the program cannot be started.
+  /// Answers every open question not yet handled, and returns the number of accepted answers.
+  /// Throws a `ProgramFault` if the program cannot be started.
   package mutating func runOnce(until shouldStop: () -> Bool = { false }) throws -> Int {
     var accepted = 0
-    try desk.forEachPage { page in
+    try client.forEachPage { page in
       accepted += try answer(page)
       return !shouldStop()
     }
@@ -107,8 +106,8 @@ package struct ProgramAgent {
       let question = identifiers[index]
       do {
         let output = try ProgramOutput(try result.get())
-        tell(of: output.unknownFields)
-        if let reason = try desk.submit(output.answer.body, to: question) {
+        reportIgnored(fields: output.unknownFields)
+        if let reason = try client.submit(output.answer.body, to: question) {
           report(.refused(question: question, reason: reason))
         } else {
           accepted += 1
@@ -118,14 +117,14 @@ package struct ProgramAgent {
         if case .notStarted = fault { throw fault }
         report(.failed(question: question, fault))
       }
-      desk.markHandled(question)
+      client.markHandled(question)
     }
     return accepted
   }
 
-  private mutating func tell(of members: [String]) {
-    for member in members where passedOver.count < ProgramAgent.passedOverMax {
-      if passedOver.insert(member).inserted { report(.passedOver(member: member)) }
+  private mutating func reportIgnored(fields: [String]) {
+    for field in fields where ignoredFields.count < ProgramAgent.ignoredFieldsMax {
+      if ignoredFields.insert(field).inserted { report(.ignored(field: field)) }
     }
   }
 }

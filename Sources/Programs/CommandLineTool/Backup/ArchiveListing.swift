@@ -3,14 +3,15 @@ internal import JSONText
 internal import Primitives
 internal import ProgramKit
 
-/// Archives that were found, what each of them follows, and how far they lead together.
+/// The result of `backup list`: the archives, their predecessors, and the height that the chain
+/// reaches.
 struct ArchiveListing {
   private struct Entry {
-    let mark: ArchiveSummary
+    let archive: ArchiveSummary
     let previous: ArchiveSummary?
 
-    var follows: FigureValue {
-      guard let link = mark.header.previous else { return .text(nil) }
+    var predecessor: FigureValue {
+      guard let link = archive.header.previous else { return .text(nil) }
       if let previous { return .text(previous.path) }
       return FigureValue(.null, "missing, up to height \(link.height)", .red)
     }
@@ -18,29 +19,29 @@ struct ArchiveListing {
 
   private static let figures: [ReportField<Entry>] = [
     ReportField("madeAt", "CREATED", .left) {
-      .text(CalendarTime.text(milliseconds: $0.mark.createdMilliseconds))
+      .text(CalendarTime.text(milliseconds: $0.archive.createdMilliseconds))
     },
-    ReportField("cluster", "CLUSTER", .left) { .text($0.mark.header.name) },
-    ReportField("kind", "KIND", .left) { .text($0.mark.isFull ? "full" : "increment") },
-    ReportField("firstHeight") { .number($0.mark.header.previous.map { $0.height + 1 }) },
-    ReportField("height", "UP TO HEIGHT") { .number($0.mark.link.height) },
+    ReportField("cluster", "CLUSTER", .left) { .text($0.archive.header.name) },
+    ReportField("kind", "KIND", .left) { .text($0.archive.isFull ? "full" : "increment") },
+    ReportField("firstHeight") { .number($0.archive.header.previous.map { $0.height + 1 }) },
+    ReportField("height", "UP TO HEIGHT") { .number($0.archive.link.height) },
     ReportField("bytes", "MB") {
-      let tenths = ($0.mark.bytes + 50_000) / 100_000
-      return FigureValue(.number($0.mark.bytes), "\(tenths / 10).\(tenths % 10)")
+      let tenths = ($0.archive.bytes + 50_000) / 100_000
+      return FigureValue(.number($0.archive.bytes), "\(tenths / 10).\(tenths % 10)")
     },
     ReportField("isSealed", "ENCRYPTED", .left) {
-      FigureValue(.bool($0.mark.isEncrypted), $0.mark.isEncrypted ? "yes" : "-")
+      FigureValue(.bool($0.archive.isEncrypted), $0.archive.isEncrypted ? "yes" : "-")
     },
-    ReportField("texts", "TEXTS") { .number($0.mark.inventory?.texts) },
-    ReportField("keys", "KEYS") { .number($0.mark.inventory?.keys) },
-    ReportField("lostTexts") { .number($0.mark.inventory?.lostTexts) },
-    ReportField("lostKeys") { .number($0.mark.inventory?.lostKeys) },
+    ReportField("texts", "TEXTS") { .number($0.archive.inventory?.texts) },
+    ReportField("keys", "KEYS") { .number($0.archive.inventory?.keys) },
+    ReportField("lostTexts") { .number($0.archive.inventory?.lostTexts) },
+    ReportField("lostKeys") { .number($0.archive.inventory?.lostKeys) },
     ReportField("missingSpaceCount", "MISSING SPACES") {
-      .number($0.mark.inventory?.incompleteSpaces)
+      .number($0.archive.inventory?.incompleteSpaces)
     },
-    ReportField("digest") { .text($0.mark.link.digest.hexadecimal) },
-    ReportField("path", "FILE", .left) { .text($0.mark.path) },
-    ReportField("follows", "FOLLOWS", .left) { $0.follows },
+    ReportField("digest") { .text($0.archive.link.digest.hexadecimal) },
+    ReportField("path", "FILE", .left) { .text($0.archive.path) },
+    ReportField("follows", "FOLLOWS", .left) { $0.predecessor },
   ]
 
   private let entries: [Entry]
@@ -48,12 +49,12 @@ struct ArchiveListing {
   private let usable: ArchiveSet?
   /// The spaces that the newest chain could not include, ascending.
   private let missingSpaces: [String]
-  /// Why they cannot be used as they are, or are incomplete; `nil` when all is well.
+  /// The reason that the archives are unusable or incomplete, if any.
   let finding: String?
 
   init(_ catalog: ArchiveCatalog, _ paths: [String]) {
     entries = catalog.archives.indices.map {
-      Entry(mark: catalog.archives[$0], previous: catalog.archive(predecessors: $0))
+      Entry(archive: catalog.archives[$0], previous: catalog.archive(predecessors: $0))
     }
     unfinished = catalog.unfinished
     do {
@@ -76,8 +77,8 @@ struct ArchiveListing {
     if let finding { lines.append(console.colored(finding, .red)) }
     if let usable {
       let others = usable.chain.count - 1
-      let lead = others == 0 ? "reaches" : "and \(others) after it reach"
-      lines.append("\(usable.chain[0].path) \(lead) height \(usable.height)")
+      let phrase = others == 0 ? "reaches" : "and \(others) after it reach"
+      lines.append("\(usable.chain[0].path) \(phrase) height \(usable.height)")
       if usable.chain.allSatisfy({ $0.inventory == nil }) {
         lines.append(
           "no memory content or space keys: not encrypted, or created before version 0.8.0")

@@ -1,13 +1,13 @@
 internal import Archives
 
-/// What `backup verify` and a restore say about memories that archives do not bring back.
+/// The warnings of `backup verify` and restore about memories that the archives cannot recover.
 struct MemoryFindings {
-  /// The greatest number of spaces that a line names.
-  private static let namedMax = 20
+  /// The maximum number of spaces listed per line.
+  private static let listedMax = 20
 
   /// One sentence for each cause.
   private(set) var lines: [String] = []
-  /// Whether the backup lacks something that it was meant to have, or the secret is not enough.
+  /// Whether the backup lacks data that it should contain, or the secret cannot decrypt all keys.
   let isFailure: Bool
 
   init(_ report: MemoryReport) {
@@ -31,9 +31,9 @@ struct MemoryFindings {
           + "encrypted, or was created before version 0.8.0")
   }
 
-  /// Names the first of some spaces, and counts the rest.
+  /// Lists the first spaces, and counts the rest.
   static func list(_ spaces: [String]) -> String {
-    let rest = spaces.count > namedMax ? " and \(spaces.count - namedMax) more" : ""
-    return spaces.prefix(namedMax).joined(separator: ", ") + rest
+    let rest = spaces.count > listedMax ? " and \(spaces.count - listedMax) more" : ""
+    return spaces.prefix(listedMax).joined(separator: ", ") + rest
   }
 }

@@ -55,9 +55,9 @@ struct VerifiedBackup {
     let findings = MemoryFindings(memories)
     let verdict =
       findings.isFailure ? console.colored("incomplete", .red) : console.colored("valid", .green)
-    let doubt =
+    let caveat =
       isTrusted
       ? "" : ", but only against its own genesis: compare the cluster digest, or pass --genesis"
-    return (lines + findings.lines + [verdict + doubt]).map { $0 + "\n" }.joined()
+    return (lines + findings.lines + [verdict + caveat]).map { $0 + "\n" }.joined()
   }
 }

@@ -4,9 +4,9 @@ internal import Platform
 internal import ProgramKit
 internal import SwarmRuntime
 
-/// The verb that compares the two ways in which a fresh node comes to what others have.
+/// The `bench bootstrap` command, which compares catching up by snapshot and by replay.
 enum BootstrapBench {
-  static let verb = Subcommand(
+  static let command = Subcommand(
     "bench bootstrap", group: .check,
     summary: "Measure how fast a new node catches up",
     details: """
@@ -38,17 +38,17 @@ enum BootstrapBench {
         }.run { console.error($0) }
       }
     }
-    // The round in the middle stands for all: its times belong together.
+    // Reports the median round as a whole, so that its phase times are consistent.
     let result = results.sorted { $0.snapshotNanoseconds < $1.snapshotNanoseconds }[rounds / 2]
-    let members = (replayed(operations) + fetched + times + outcome).members(of: result)
+    let fields = (replayed(operations) + fetched + times + outcome).members(of: result)
     let snapshots = Benchmarks.Spread(results.map { Double($0.snapshotNanoseconds) / 1_000_000 })
     let replays = Benchmarks.Spread(results.map { Double($0.replayNanoseconds) / 1_000_000 })
-    let more: JSONValue = [
+    let spreads: JSONValue = [
       "rounds": .number(rounds), "snapshotMillisecondsSpread": snapshots.json,
       "replayMillisecondsSpread": replays.json,
     ]
     console.write(
-      arguments, .object(members + (more.object ?? []) + DiskSync.figures.members(of: sync)),
+      arguments, .object(fields + (spreads.object ?? []) + DiskSync.figures.members(of: sync)),
       text(result, operations, console)
         + "Median of \(rounds) rounds, ±\(snapshots.percent / 2) % and ±\(replays.percent / 2) %; "
         + DiskSync.figures.prose(of: sync))
@@ -61,7 +61,7 @@ enum BootstrapBench {
 
   private typealias Figures = [ReportField<BootstrapBenchmark.Result>]
 
-  /// What the node that replays gets.
+  /// The figures of the data received by the replaying node.
   private static func replayed(_ operations: Int) -> Figures {
     [
       ReportField("operations", "# operations, ") { _ in .number(operations) },
@@ -69,7 +69,7 @@ enum BootstrapBench {
     ]
   }
 
-  /// What the node gets that joins by a snapshot.
+  /// The figures of the data received by the node that joins from a snapshot.
   private static let fetched: Figures = [
     ReportField("parts", "# parts, ") { .number($0.parts) },
     ReportField("rows", "# rows, ") { .number($0.rows) },

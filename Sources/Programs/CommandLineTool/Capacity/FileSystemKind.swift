@@ -2,13 +2,13 @@ internal import Platform
 internal import Configuration
 internal import Glibc
 
-/// What holds the files of a directory.
+/// The type of the file system that holds a directory.
 struct FileSystemKind: Sendable {
-  /// Its name in `mount`; `nil` when the system does not tell.
+  /// Its name in `mount`; `nil` if unknown.
   let name: String?
 
-  /// Why a node should not have its data there; `nil` where it may.
-  var objection: String? {
+  /// The reason that it is unsuitable for a node's data, if any.
+  var warning: String? {
     switch name {
     case "tmpfs", "ramfs": "its data is lost when the host restarts: use a disk"
     case "overlay": "its data is deleted with the container: mount a volume"
@@ -18,18 +18,18 @@ struct FileSystemKind: Sendable {
     }
   }
 
-  /// Looks for the file system of a path among those that are mounted.
+  /// Looks up the file system of a path in the mount table.
   init(of path: String) {
     var status = stat()
-    // Without /proc nothing is known.
+    // Without /proc the type is unknown.
     let mounts = stat(path, &status) == 0 ? try? Files.read("/proc/self/mountinfo") : nil
     name = mounts.flatMap {
       FileSystemKind.name(of: UInt64(status.st_dev), in: String(decoding: $0, as: UTF8.self))
     }
   }
 
-  /// Finds the type of a device in the form of `/proc/PID/mountinfo` (proc(5)): the third field has
-  /// the device's numbers, the first one behind a lone dash the type.
+  /// Finds a device's file system type in the text of `/proc/PID/mountinfo` (proc(5)): the third
+  /// field has the device numbers, and the first one after a lone dash has the type.
   static func name(of device: UInt64, in mounts: String) -> String? {
     let major = (device >> 8 & 0xFFF) | (device >> 32 & ~0xFFF)
     let minor = (device & 0xFF) | (device >> 12 & ~0xFF)

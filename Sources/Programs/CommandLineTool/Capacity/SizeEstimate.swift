@@ -5,54 +5,54 @@ internal import ProgramKit
 /// The resource requirements of one replica of a swarm after some days of use; bytes unless
 /// stated otherwise.
 struct SizeEstimate: Sendable {
-  /// In `log.db`: what was said, as long as history is kept.
+  /// In `log.db`: the retained operation history.
   let lanes: Double
   /// In `state.db`.
   let rows: Double
   /// In `ledger.db`.
   let ledger: Double
-  /// The file of the tree over the ledger's rows.
+  /// The file of the ledger's Merkle tree.
   let tree: Double
   /// One snapshot of the ledger.
   let snapshot: Double
   let memory: Double
-  /// What is sent to other nodes in a day because somebody writes.
+  /// Daily traffic sent to peers because of writes.
   let sentPerDay: Double
-  /// What is sent to other nodes in a day in any case.
+  /// Daily traffic sent to peers even when idle.
   let idlePerDay: Double
   let startSeconds: Double
 
-  /// What stays on the disk.
-  var forever: Double { rows + ledger + tree + SizeModel.snapshots * snapshot }
-  var disk: Double { forever + lanes + SizeModel.workingBytes }
+  /// Disk usage that does not expire with the history.
+  var permanent: Double { rows + ledger + tree + SizeModel.snapshots * snapshot }
+  var disk: Double { permanent + lanes + SizeModel.workingBytes }
 
   init(_ load: Workload, days: Double) {
     let answer = RecordSize.answer(characters: Double(load.characters), batch: load.batch)
     let agents = load.shardAgents
-    let held =
+    let retainedDays =
       load.retentionDays == 0
       ? days : min(days, Double(load.retentionDays) + Double(load.openHours) / 24)
-    let tombstones = (days - held) * load.questions
-    /// What all records take of one thing.
+    let tombstones = (days - retainedDays) * load.questions
+    /// Sums one size component over all records.
     func sum(_ size: (RecordSize) -> Double, days: Double) -> Double {
       agents * size(.agent) + tombstones * size(.tombstone) + days
         * (load.answers * size(answer) + load.questions * (size(.question) + size(.truth)))
     }
-    let kept = min(days, Double(load.historyDays))
+    let historyDays = min(days, Double(load.historyDays))
     let leaves =
-      SizeModel.leavesPerRecord * (agents + held * 2 * load.questions) + held * load.answers
+      SizeModel.leavesPerRecord * (agents + retainedDays * 2 * load.questions) + retainedDays * load.answers
       + tombstones
-    lanes = sum(\.lanes, days: kept) + kept * load.bundles * SizeModel.bundleLaneBytes
-    rows = sum(\.rows, days: held)
+    lanes = sum(\.lanes, days: historyDays) + historyDays * load.bundles * SizeModel.bundleLaneBytes
+    rows = sum(\.rows, days: retainedDays)
     ledger =
-      sum(\.ledger, days: held)
+      sum(\.ledger, days: retainedDays)
       + days
       * (load.bundles * SizeModel.bundleLedgerBytes
         + load.blocks * SizeModel.blockLedgerBytes(quorum: load.quorum))
     tree = leaves * SizeModel.treeBytesPerLeaf
-    snapshot = sum(\.snapshot, days: held)
+    snapshot = sum(\.snapshot, days: retainedDays)
 
-    let questions = held * load.questions + tombstones / SizeModel.tombstonesPerQuestionStart
+    let questions = retainedDays * load.questions + tombstones / SizeModel.tombstonesPerQuestionStart
     let open = load.answers * min(days, Double(load.openHours) / 24)
     let data = lanes + rows + ledger
     memory =
@@ -65,21 +65,20 @@ struct SizeEstimate: Sendable {
       + open * SizeModel.openAnswerStart
       + SizeModel.treeStartMax * min(1, leaves / SizeModel.treeChangesMax)
 
-    // Each node is the first to have its share of the writes, and sends that to the others.
+    // Each node accepts an equal share of the writes, and sends it to the others.
     let others = Double(load.hosts - 1)
-    let said =
+    let writtenBytes =
       load.bundles * SizeModel.bundleSentBytes
       + (load.answers + 2 * load.questions) * SizeModel.recordSentBytes
       + load.answers * Double(load.characters) * SizeModel.characterSentBytes
     sentPerDay =
       others
-      * (said / Double(load.hosts)
+      * (writtenBytes / Double(load.hosts)
         + load.blocks * SizeModel.blockSentBytes(quorum: load.quorum))
     idlePerDay = others > 0 ? SizeModel.idleBytesPerSecond * Workload.secondsPerDay : 0
   }
 
-  /// The first day on which something holds that goes on holding; `nil` when that is later than
-  /// `last`.
+  /// Returns the first day on which a monotonic condition holds; `nil` if that is after `last`.
   static func firstDay(
     _ load: Workload, last: Int, _ condition: (SizeEstimate) -> Bool
   ) -> Int? {
@@ -88,15 +87,15 @@ struct SizeEstimate: Sendable {
   }
 }
 
-/// What is told of some nodes: one of them, or all together.
+/// One column of the size report: per node, or for all nodes.
 struct SizeColumn: Sendable {
   let estimate: SizeEstimate
-  /// What one more day adds for ever.
+  /// Permanent disk growth per day.
   let growth: Double
   let count: Double
 
-  func bytes(_ one: Double) -> FigureValue {
-    let sum = one * count
+  func bytes(_ perReplica: Double) -> FigureValue {
+    let sum = perReplica * count
     return FigureValue(.number(Int64(exactly: sum.rounded())), SizeText.bytes(sum))
   }
 
@@ -104,7 +103,7 @@ struct SizeColumn: Sendable {
     [
       ReportField("memoryBytes", "memory") { $0.bytes($0.estimate.memory) },
       ReportField("diskBytes", "disk") { $0.bytes($0.estimate.disk) },
-      ReportField("foreverBytes", "  permanent") { $0.bytes($0.estimate.forever) },
+      ReportField("foreverBytes", "  permanent") { $0.bytes($0.estimate.permanent) },
       ReportField("historyBytes", "  operations of \(SizeText.duration(days: historyDays))") {
         $0.bytes($0.estimate.lanes)
       },
@@ -125,27 +124,27 @@ struct SizeColumn: Sendable {
   }
 }
 
-/// Sizes and times for people.
+/// Human-readable sizes and durations.
 enum SizeText {
-  /// Bytes in the largest unit that leaves a number, with a decimal where there is one digit.
+  /// Formats bytes in the largest fitting unit, with one decimal below 10.
   static func bytes(_ count: Double) -> String {
     var (number, units) = (count, ["B", "kB", "MB", "GB", "TB", "PB"][...])
     while number >= 999.5, units.count > 1 {
       number /= 1_000
       units.removeFirst()
     }
-    let isWhole = number >= 9.95 || units.first == "B"
-    return "\(FigureValue.decimal(number, isWhole ? 0 : 1).text) \(units.first ?? "")"
+    let omitsDecimal = number >= 9.95 || units.first == "B"
+    return "\(FigureValue.decimal(number, omitsDecimal ? 0 : 1).text) \(units.first ?? "")"
   }
 
-  /// Seconds, or minutes when there are many.
+  /// Formats seconds, or minutes from two minutes on.
   static func time(seconds: Double) -> String {
     let isLong = seconds >= 120
     let number = isLong ? seconds / 60 : seconds
     return "\(FigureValue.decimal(number, number < 10 ? 1 : 0).text) \(isLong ? "min" : "s")"
   }
 
-  /// Days, or years when there are many.
+  /// Formats days, or years for long durations.
   static func duration(days: Int) -> String {
     if days < 2 * Workload.daysPerYear, days != Workload.daysPerYear {
       return days == 1 ? "1 day" : "\(days) days"

@@ -1,20 +1,18 @@
 internal import JSONText
 
-/// Something that a cluster comes to the end of when it is used for long, or at once.
+/// A capacity limit that a workload reaches eventually or immediately.
 struct SizeLimit: Sendable {
-  /// Further ahead nobody plans.
+  /// The planning horizon.
   static let daysMax = 100 * Workload.daysPerYear
 
-  /// Its name for programs.
+  /// The identifier in JSON output.
   let name: String
-  /// What is reached.
-  let what: String
-  /// What follows from it.
+  let condition: String
   let consequence: String
-  /// After how many days; `nil` when not within a hundred years.
+  /// The days until it is reached; `nil` if not within a hundred years.
   let days: Int?
 
-  /// What a node of some gigabytes comes to, and what the product does not do beyond.
+  /// Returns the limits of a node with the given RAM and disk, and the built-in limits.
   static func all(_ load: Workload, memoryGB: Int, diskGB: Int) -> [SizeLimit] {
     let disk = SizeEstimate.firstDay(load, last: daysMax) {
       $0.disk * load.replicas.perNode > 1e9 * Double(diskGB)
@@ -32,18 +30,18 @@ struct SizeLimit: Sendable {
       ?? .max
     return [
       SizeLimit(
-        name: "disk", what: "the disk reaches \(diskGB) GB",
+        name: "disk", condition: "the disk reaches \(diskGB) GB",
         consequence: "the node rejects new writes until you free up disk space", days: disk),
       SizeLimit(
-        name: "memory", what: "the in-memory index and caches reach \(memoryGB) GB",
+        name: "memory", condition: "the in-memory index and caches reach \(memoryGB) GB",
         consequence: "agents and open questions stay in memory: use shards, or more RAM",
         days: memory),
       SizeLimit(
-        name: "snapshot", what: "the final state exceeds the snapshot limit (\(snapshotText))",
+        name: "snapshot", condition: "the final state exceeds the snapshot limit (\(snapshotText))",
         consequence: "new nodes can no longer join from a snapshot: retain less, or add shards",
         days: snapshot),
       SizeLimit(
-        name: "writes", what: "the workload needs \(rate) writes/s",
+        name: "writes", condition: "the workload needs \(rate) writes/s",
         consequence:
           "three nodes on two CPUs sustained \(Int(SizeModel.writesPerSecond)): send batches, "
           + "and see 'bench ingest'",
@@ -55,16 +53,16 @@ struct SizeLimit: Sendable {
 
   var json: JSONValue {
     [
-      "name": .string(name), "what": .string(what), "consequence": .string(consequence),
+      "name": .string(name), "what": .string(condition), "consequence": .string(consequence),
       "days": .number(days),
     ]
   }
 
-  /// Two lines for people; `nil` when it is too far away.
+  /// A two-line description; `nil` beyond the planning horizon.
   var text: String? {
     days.map { days in
       let moment = days == 0 ? "from the first day" : "after \(SizeText.duration(days: days))"
-      return "\(moment): \(what)\n  \(consequence)"
+      return "\(moment): \(condition)\n  \(consequence)"
     }
   }
 }

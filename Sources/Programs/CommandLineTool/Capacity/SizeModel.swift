@@ -1,8 +1,8 @@
-/// What one record of a swarm takes on the disk of a node, in bytes.
+/// The disk usage of one record on a node, in bytes.
 ///
-/// Every constant of this file was measured with nodes that took 20,000 and 60,000 answers of 120
-/// and of 1,500 characters: the slopes are differences between such runs, after a stop has moved
-/// the write-ahead logs. `SizeModelTests` load nodes anew and compare.
+/// Every constant in this file was measured on nodes loaded with 20,000 and 60,000 answers of 120
+/// and 1,500 characters. The slopes are differences between such runs, after a shutdown has
+/// checkpointed the WALs. `SizeModelTests` compares them with freshly loaded nodes.
 struct RecordSize: Sendable {
   /// In `log.db`, until history is deleted.
   let lanes: Double
@@ -13,18 +13,17 @@ struct RecordSize: Sendable {
   /// In each snapshot of the ledger.
   let snapshot: Double
 
-  /// An agent.
   static let agent = RecordSize(lanes: 90, rows: 295, ledger: 760, snapshot: 360)
   /// A question whose text has 100 characters.
   static let question = RecordSize(lanes: 160, rows: 305, ledger: 930, snapshot: 405)
-  /// The true answer to a question, with what it changes.
+  /// The ground truth of a question, including the rows that it changes.
   static let truth = RecordSize(lanes: 40, rows: 180, ledger: 730, snapshot: 400)
 
   /// The remains of a question that retention has removed.
   static let tombstone = RecordSize(lanes: 0, rows: 80, ledger: 250, snapshot: 105)
 
-  /// An answer whose texts have some characters of one byte. Databases take more than the
-  /// characters, since a page holds whole rows only. `ledger` is fitted to `SizeModelTests`.
+  /// Returns the size of an answer with this many single-byte characters. Databases use more than
+  /// that, since a page holds only whole rows. `ledger` is fitted to `SizeModelTests`.
   static func answer(characters: Double, batch: Int) -> RecordSize {
     // Large bundles are compressed; this is the ratio for random letters.
     let compression = Double(batch) * (45 + characters) < 8_192 ? 1 : 0.6
@@ -34,81 +33,81 @@ struct RecordSize: Sendable {
   }
 }
 
-/// What nodes need besides the bytes of records.
+/// A node's resource costs besides record sizes.
 enum SizeModel {
   // MARK: Disk
 
-  /// Rows of the final state that an agent, a question or a truth has; an answer has one.
+  /// Final-state rows per agent, question or ground truth; an answer has one.
   static let leavesPerRecord = 2.0
-  /// The file of the tree over these rows: so much for each, and twice while the next is written.
+  /// Merkle tree file bytes per row, doubled while the next file is written.
   static let treeBytesPerLeaf = 2 * 71.0
   /// Snapshots of the ledger that a node keeps.
   static let snapshots = 2.0
   /// A bundle in `log.db`: header, signature, index.
   static let bundleLaneBytes = 366.0
-  /// A bundle in `ledger.db`: what became of it, and which block took it.
+  /// A bundle in `ledger.db`: its result, and the block that finalized it.
   static let bundleLedgerBytes = 160.0
-  /// Control log, votes, the reserve, and three write-ahead logs of 64 MiB before they are moved.
+  /// The Raft log, votes, the reserve, and three WALs of 64 MiB before checkpointing.
   static let workingBytes = 230e6
 
-  /// A block in `ledger.db`, certified by so many signatures.
+  /// Returns the size in `ledger.db` of a block certified by `quorum` signatures.
   static func blockLedgerBytes(quorum: Double) -> Double { 650 + 75 * quorum }
 
   // MARK: Writes and blocks
 
-  /// Blocks that a write leads to which comes alone: another follows only for a proof.
+  /// Blocks per isolated write; a second one follows only for a proof.
   static let blocksPerWrite = 1.0
-  /// Blocks in a second when writes come without a pause.
+  /// The block rate under continuous writes.
   static let blocksPerSecondMax = 20.0
-  /// Bundles in a second when writes come without a pause: nodes put into one what comes at once.
+  /// The bundle rate under continuous writes, since nodes batch concurrent writes.
   static let bundlesPerSecondMax = 200.0
-  /// Writes in a second that three nodes on two processors together have confirmed.
+  /// The measured throughput of three nodes that share two CPUs.
   static let writesPerSecond = 1_500.0
 
   // MARK: Memory
 
-  /// The program and an empty swarm.
+  /// The process with an empty swarm.
   static let programMemory = 55e6
-  /// Page caches and what is under way, at most: as far as there is data, that is twice its size.
+  /// The cap on page caches and in-flight data, which otherwise use twice the data size.
   static let busyMemoryMax = 160e6
-  /// An agent with its record in a few kinds of questions.
+  /// An agent with its track record in a few question categories.
   static let agentMemory = 4_000.0
-  /// A question that is not over.
+  /// An open question.
   static let questionMemory = 3_500.0
-  /// An answer to a question that is not over.
+  /// An answer to an open question.
   static let openAnswerMemory = 2_000.0
-  /// A row of the final state, in the tree over them.
+  /// A final-state row in the Merkle tree.
   static let leafMemory = 4.0
 
   // MARK: Network
 
-  /// Bytes that a node sends in a second while nobody writes, however many nodes there are.
+  /// The traffic that an idle node sends, independent of the cluster size.
   static let idleBytesPerSecond = 4_500.0
   /// A bundle sent to another node, with its acknowledgement.
   static let bundleSentBytes = 430.0
   /// An operation without its text, sent to another node.
   static let recordSentBytes = 80.0
-  /// A character sent to another node, packets included.
+  /// A character sent to another node, including packet overhead.
   static let characterSentBytes = 1.05
 
-  /// What a node says to another one until a block is final.
+  /// Returns the bytes that a node sends to each peer to finalize a block.
   static func blockSentBytes(quorum: Double) -> Double { 650 + 100 * quorum }
 
-  // MARK: Start
+  // MARK: Startup
 
-  /// A start of a node that holds little, in seconds.
+  /// The startup time of a nearly empty node, in seconds.
   static let emptyStart = 0.15
-  /// Reading what changed in the tree over the rows since its file was written, at most.
+  /// The maximum time to replay Merkle tree changes since its file was written.
   static let treeStartMax = 1.5
   /// Rows that may have changed since then.
   static let treeChangesMax = 262_144.0
-  /// Reading an agent.
+  /// The time to load an agent.
   static let agentStart = 45e-6
-  /// Reading a question.
+  /// The time to load a question.
   static let questionStart = 40e-6
-  /// Tombstones that are read in that time: a question has as many rows.
+  /// Tombstones loaded in the same time, since a question has that many rows.
   static let tombstonesPerQuestionStart = 7.0
-  /// Reading an answer to a question that is not over, and weighing it.
+  /// The time to load and weight an answer to an open question.
   static let openAnswerStart = 50e-6
 
   // MARK: Limits

@@ -1,22 +1,22 @@
 internal import ControlCore
 internal import ProgramKit
 
-/// What a cluster is to be used for.
+/// The expected load and topology of a cluster.
 struct Workload: Sendable {
   static let secondsPerDay = 86_400.0
   static let daysPerYear = 365
-  /// Characters of an answer that the API takes: value, content and reasoning.
+  /// The API's limit on the characters of an answer: value, content and reasoning.
   private static let charactersMax = 3_200
 
   var agents = 100
-  /// Answers of each agent in a day.
+  /// Answers per agent per day.
   var answersPerDay = 10
   var characters = 600
-  /// Answers to each question; as many as there are agents at most.
+  /// At most the number of agents.
   var answersPerQuestion = 10
   /// Answers that an agent sends in one request.
   var batch = 1
-  /// For how many hours questions take answers.
+  /// The time for which a question accepts answers.
   var openHours = 1
   var nodes = 3
   var historyDays = 30
@@ -71,17 +71,17 @@ struct Workload: Sendable {
     return (all, (all / Double(nodes)).rounded(.up))
   }
 
-  /// Answers of all agents in a day.
+  /// Answers of all agents per day.
   var answers: Double { shardAgents * Double(answersPerDay) }
-  /// Questions in a day.
+  /// Questions per day.
   var questions: Double { answers / Double(answersPerQuestion) }
-  /// Requests that write, in a day: answers, questions and their true answers.
+  /// Write requests per day: answers, questions and ground truths.
   var writes: Double { answers / Double(batch) + 2 * questions }
-  /// Signed bundles in a day.
+  /// Signed bundles per day.
   var bundles: Double {
     min(writes, SizeModel.bundlesPerSecondMax * Workload.secondsPerDay)
   }
-  /// Final blocks in a day.
+  /// Final blocks per day.
   var blocks: Double {
     min(
       SizeModel.blocksPerWrite * writes, SizeModel.blocksPerSecondMax * Workload.secondsPerDay)

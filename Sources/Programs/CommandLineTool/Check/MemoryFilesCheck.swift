@@ -16,7 +16,7 @@ struct MemoryFilesCheck {
     checks = MemoryFile.allCases.map { MemoryCheck($0, in: directory) }
   }
 
-  /// What is wrong, each line with the name of its file.
+  /// The problems found, each prefixed with its file name.
   var findings: [String] {
     checks.flatMap { check in check.findings.map { "\(check.file.rawValue): \($0)" } }
   }

@@ -8,46 +8,46 @@ internal import Primitives
 internal import ProgramKit
 internal import Records
 
-/// Gives a stopped node the only vote in the control log, when a majority of the voters is gone for
-/// good.
+/// A repair that makes a stopped node the only Raft voter after a majority of the voters is
+/// permanently lost.
 struct SoleVoterRepair {
   private let configuration: NodeConfiguration
-  private let place: String
+  private let logDirectory: String
   private let report: ControlStorageReport
 
-  /// Looks at the node's control log.
+  /// Inspects the node's Raft log.
   init(_ directory: String) throws {
     configuration = try NodeConfiguration(loading: directory)
-    place = Files.resolve(ControlLogCheck.name, in: configuration.dataDirectory)
-    guard Files.isDirectory(place) else {
+    logDirectory = Files.resolve(ControlLogCheck.name, in: configuration.dataDirectory)
+    guard Files.isDirectory(logDirectory) else {
       throw ConfigurationError(source: directory, reason: "the node has no Raft log yet")
     }
-    report = try ControlStorage.inspect(place)
-    if let damage = report.corruptions.first, report.entries == nil, report.snapshot == nil {
+    report = try ControlStorage.inspect(logDirectory)
+    if let corruption = report.corruptions.first, report.entries == nil, report.snapshot == nil {
       throw ConfigurationError(
-        source: place, reason: "\(damage): choose a node with a valid Raft log")
+        source: logDirectory, reason: "\(corruption): choose a node with a valid Raft log")
     }
   }
 
-  /// The nodes that vote as the log has it, but for this one.
-  private var others: [NodeID] {
-    guard let known = report.configuration else {
+  /// The other voters according to the log.
+  private var otherVoters: [NodeID] {
+    guard let membership = report.configuration else {
       return configuration.genesis.voters.map(\.node).filter { $0 != configuration.node }.sorted()
     }
-    return known.members.filter { known.isVoter($0.id) && $0.node != configuration.node }
+    return membership.members.filter { membership.isVoter($0.id) && $0.node != configuration.node }
       .map(\.node).sorted()
   }
 
-  /// Says what would be done, and what it costs.
+  /// Prints the planned repair and its consequences.
   func explain(to console: Console) {
-    console.line(console.colored(place, .bold))
+    console.line(console.colored(logDirectory, .bold))
     let last = max(report.entries?.upperBound ?? 0, report.snapshot?.index ?? 0)
     console.line("  entries up to \(last) of term \(report.hardState.term)")
-    if let damage = report.corruptions.first {
+    if let corruption = report.corruptions.first {
       console.line(
-        console.colored("  later entries are lost, so prefer another node: \(damage)", .red))
+        console.colored("  later entries are lost, so prefer another node: \(corruption)", .red))
     }
-    let names = others.map(\.key.short)
+    let names = otherVoters.map(\.key.short)
     console.line("  other voters: \(names.isEmpty ? "none" : names.joined(separator: ", "))")
     console.line("  repair: make this node the only voter, keeping its whole log")
     let warning = """
@@ -61,22 +61,22 @@ struct SoleVoterRepair {
     for line in warning.split(separator: "\n") { console.line(console.colored("  \(line)", .red)) }
   }
 
-  /// Does it; the node must not run.
+  /// Applies the repair; the node must be stopped.
   func apply() throws {
-    if let damage = report.corruptions.first,
+    if let corruption = report.corruptions.first,
       try ControlRepair(node: configuration.directory, data: configuration.dataDirectory).truncate()
         == nil
     {
       throw ConfigurationError(
-        source: place, reason: "\(damage): choose a node with a valid Raft log")
+        source: logDirectory, reason: "\(corruption): choose a node with a valid Raft log")
     }
     let opened = try ControlStorage.open(
-      directory: place, newRaftIncarnation: 0, onDurable: { _ in }, onFailure: { _ in })
+      directory: logDirectory, newRaftIncarnation: 0, onDurable: { _ in }, onFailure: { _ in })
     let step = try SoleVoter.step(
       for: configuration.node, founders: configuration.genesis.voters.map(\.node),
       replacing: opened.recovery)
     guard opened.storage.submit(step) == .accepted else {
-      throw ConfigurationError(source: place, reason: "cannot write to the Raft log")
+      throw ConfigurationError(source: logDirectory, reason: "cannot write to the Raft log")
     }
     try opened.storage.close()
   }

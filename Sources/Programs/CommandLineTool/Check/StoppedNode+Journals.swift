@@ -54,8 +54,8 @@ extension StoppedNode {
       + ledgerFileParts(in: "\(data)/finality/ledger")
   }
 
-  /// The same beside a node that may be running: its writes can overtake one read, but not two at
-  /// the same place.
+  /// Runs the same checks while the node may be running, and returns the findings of two reads in a
+  /// row: a write can race with one read, but not with both at the same offset.
   static func journalFindings(in data: String) throws -> [String] {
     let read = {
       try journalParts(in: data).flatMap { part in part.findings.map { "\(part.path): \($0)" } }
@@ -65,7 +65,8 @@ extension StoppedNode {
     return first.isEmpty ? [] : try read().filter(first.contains)
   }
 
-  /// The unreadable records of repairs. What they were about is found again.
+  /// Returns the unreadable repair records. Removing them is safe: the corruption is detected
+  /// again.
   private static func progressParts(in data: String) -> [Part] {
     var paths = Rejoin.unreadableFile(data: data).map { [$0] } ?? []
     let log = RepairLog(directory: "\(data)/main")

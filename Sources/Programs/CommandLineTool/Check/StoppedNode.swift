@@ -9,23 +9,22 @@ internal import Platform
 internal import SwarmRuntime
 internal import SwarmState
 
-/// What a node that does not run has stored, part by part, with the way to repair each.
+/// The stored data of a stopped node, as parts that each have a check and a repair.
 struct StoppedNode {
-  /// One part of what a node stores.
+  /// A checked file or directory, with its repair.
   struct Part {
-    /// The file or directory.
     let path: String
-    /// What it holds.
+    /// A summary of its contents.
     var facts: [String] = []
-    /// What is wrong; empty when it is sound.
+    /// The problems found; empty if it is valid.
     var findings: [String] = []
-    /// What a repair does.
+    /// A description of the repair.
     let repair: String
-    /// Repairs it; what was done.
+    /// Performs the repair, and returns lines that describe the result.
     let apply: () throws -> [String]
   }
 
-  /// Findings that are shown of one part.
+  /// The maximum number of findings shown per part.
   private static let findingsMax = 10
   private static let newLaneFinding =
     "a new lane was requested; if other nodes kept running after this copy was made, remove "
@@ -35,7 +34,7 @@ struct StoppedNode {
   private let data: String
   private let databases: String
 
-  /// Finds the data of a node's directory and makes sure that the node does not run.
+  /// Locates the data of a node directory, and checks that the node is stopped.
   init(_ directory: String) throws {
     self.directory = directory
     let node = try NodeEncryption(directory)
@@ -47,8 +46,8 @@ struct StoppedNode {
       throw ConfigurationError(source: directory, reason: "the node has no data yet")
     }
     // The Raft log first: a node that is repairing holds only that lock, and needs the other.
-    for place in [control, databases] where Files.isDirectory(place) {
-      try DirectoryRepair.checkIsUnlocked(place)
+    for path in [control, databases] where Files.isDirectory(path) {
+      try DirectoryRepair.checkIsUnlocked(path)
     }
   }
 
@@ -65,13 +64,12 @@ struct StoppedNode {
 
   private var control: String { Files.resolve(ControlLogCheck.name, in: data) }
 
-  /// Checks everything.
   func parts(wantsNewLane: Bool) throws -> [Part] {
     // Blocks are restored first, while their files are in place.
     var parts = try StoppedNode.journalParts(in: data) + databaseParts(wantsNewLane: wantsNewLane)
     parts += MemoryFilesCheck(swarm: databases)?.parts ?? []
     if Files.isDirectory(control) { parts.append(try controlPart()) }
-    for (path, keyring) in try StoppedNode.damagedKeyFiles(in: data) {
+    for (path, keyring) in try StoppedNode.corruptKeyFiles(in: data) {
       parts.append(
         Part(
           path: path, findings: [StoppedNode.keyFinding], repair: "rewrite it from the other copy"
@@ -96,40 +94,39 @@ struct StoppedNode {
   static let keyFinding = "one of its two copies of the data keys is corrupt"
 
   /// The key files of a swarm and of the Raft log beside it that have one bad copy.
-  static func damagedKeyFiles(in data: String) throws -> [(path: String, keyring: Keyring)] {
+  static func corruptKeyFiles(in data: String) throws -> [(path: String, keyring: Keyring)] {
     try [data, "\(data)/control"].filter { try KeyFile.exists(in: $0) }.map {
       ("\($0)/\(KeyFile.name)", try Keyring.open($0))
     }.filter { !$0.1.isIntact }
   }
 
-  /// Forgets what the node itself has noted about damage: everything was looked at here. What only
-  /// a snapshot mends is left to the node's next start.
-  func settle() throws {
-    for swarm in swarms { try swarm.settle() }
-    let books = RepairLog(directory: databases)
-    let marker = needsSnapshot ? try books.marker() : nil
-    try books.clear()
-    if let marker { try books.record(marker.corruption, atMilliseconds: SystemClock.wallMilliseconds) }
+  /// Clears the node's own corruption markers, since all data was checked here. A repair that needs
+  /// a snapshot is left to the node's next start.
+  func clearRepairMarkers() throws {
+    for swarm in swarms { try swarm.clearRepairMarkers() }
+    let repairLog = RepairLog(directory: databases)
+    let marker = needsSnapshot ? try repairLog.marker() : nil
+    try repairLog.clear()
+    if let marker { try repairLog.record(marker.corruption, atMilliseconds: SystemClock.wallMilliseconds) }
   }
 
-  /// Whether lanes are not held from their beginning: neither lanes nor rows can be made again from
-  /// what is here.
+  /// Whether lanes lack their first bundles, so that neither lanes nor rows can be rebuilt locally.
   private var needsSnapshot: Bool { Rejoin.hasBases(data: data) }
 
   // MARK: Lanes and rows
 
   private func databaseParts(wantsNewLane: Bool) throws -> [Part] {
-    let joinsAgain = needsSnapshot ? "rejoin from a snapshot at the next start" : nil
+    let rejoinPlan = needsSnapshot ? "rejoin from a snapshot at the next start" : nil
     var log = Part(
       path: Files.resolve(DatabaseFile.log.name, in: databases),
-      repair: joinsAgain ?? """
+      repair: rejoinPlan ?? """
         keep every valid bundle, set the file aside and start a new lane; peers supply the rest, \
         and the rows are rebuilt
         """
     ) { try repair(.log) }
     var state = Part(
       path: Files.resolve(DatabaseFile.state.name, in: databases),
-      repair: joinsAgain
+      repair: rejoinPlan
         ?? "set the file aside; the rows are rebuilt from the lanes at the next start"
     ) { try repair(.state) }
     if Files.exists(log.path) {
@@ -141,9 +138,9 @@ struct StoppedNode {
             + "\(reports.log.operations) operations"
         ]
         state.facts = ["\(reports.state.rows) rows"]
-        log.findings = StoppedNode.shown(reports.log)
-        state.findings = StoppedNode.shown(reports.state)
-        // Rows that reflect more than the lanes hold: the lanes have lost their end.
+        log.findings = StoppedNode.findingLines(reports.log)
+        state.findings = StoppedNode.findingLines(reports.state)
+        // The rows are ahead of the lanes, so the lanes have lost their tail.
         if reports.state.findings.contains(where: { $0.kind == .applied }) {
           log.findings += state.findings
         }
@@ -157,7 +154,8 @@ struct StoppedNode {
       log.findings = ["the lanes are missing"]
     }
     if wantsNewLane { log.findings.append(StoppedNode.newLaneFinding) }
-    // Lanes that cannot be read, or an interrupted repair of them, come first; it makes the rows.
+    // Unreadable lanes, or an interrupted lane repair, take precedence: that repair also rebuilds
+    // the rows.
     if let marker = try? RepairLog(directory: databases).marker() {
       let found = marker.corruption.findings.map { "the node found: \($0)" }
       switch marker.corruption.file {
@@ -168,7 +166,7 @@ struct StoppedNode {
     return log.findings.isEmpty ? [log, state] : [log]
   }
 
-  private static func shown(_ report: VerificationReport) -> [String] {
+  private static func findingLines(_ report: VerificationReport) -> [String] {
     var lines = report.findings.prefix(findingsMax).map(\.description)
     if report.findingCount > lines.count {
       lines.append("and \(report.findingCount - lines.count) more")
@@ -177,13 +175,13 @@ struct StoppedNode {
   }
 
   private func repair(_ file: DatabaseFile) throws -> [String] {
-    let books = RepairLog(directory: databases)
-    // A repair that was interrupted is carried on under its own names; a marker that cannot be
-    // read, or asks for less, gives way.
-    let known = try? books.marker()
-    if known?.corruption.file != file {
-      try books.clear()
-      try books.record(
+    let repairLog = RepairLog(directory: databases)
+    // An interrupted repair resumes with its original file names; a marker that is unreadable, or
+    // for another file, is replaced.
+    let marker = try? repairLog.marker()
+    if marker?.corruption.file != file {
+      try repairLog.clear()
+      try repairLog.record(
         StorageCorruption(file, ["found by recover"]), atMilliseconds: SystemClock.wallMilliseconds)
     }
     if needsSnapshot { return ["the node rejoins from a snapshot at the next start"] }
@@ -204,7 +202,7 @@ struct StoppedNode {
     return lines + report.setAside.map { "set aside as \($0)" }
   }
 
-  // MARK: The control log
+  // MARK: Raft log
 
   private func controlPart() throws -> Part {
     let repair = try ControlRepair(node: directory, data: data)

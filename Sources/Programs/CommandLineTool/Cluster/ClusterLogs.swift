@@ -6,7 +6,7 @@ internal import ProgramKit
 enum ClusterLogs {
   private static let pollMilliseconds = 200
 
-  static func verb(_ launcher: NodeLauncher) -> Subcommand {
+  static func command(_ launcher: NodeLauncher) -> Subcommand {
     Subcommand(
       "cluster logs", group: .cluster, summary: "Print the log of one node or of all nodes",
       usage: "[NODE]",
@@ -15,7 +15,7 @@ enum ClusterLogs {
         prefixes each line with the node's name. For a systemd service, use journalctl.
         """,
       options: [
-        ClusterVerbs.directoryOption, .flag("follow", letter: "f", "print new lines until Ctrl-C"),
+        ClusterCommands.directoryOption, .flag("follow", letter: "f", "print new lines until Ctrl-C"),
         .value("lines", letter: "n", "N", "print the last N lines (default: 50)"),
       ], positionalMax: 1,
       examples: [
@@ -24,7 +24,7 @@ enum ClusterLogs {
       ]
     ) { arguments, console in
       let count = try arguments.integer("lines", in: 0...1_000_000, default: 50)
-      let cluster = try ClusterFaultVerbs.open(arguments, launcher)
+      let cluster = try ClusterFaultCommands.open(arguments, launcher)
       let chosen = try arguments.positional.first.map { try cluster.node(named: $0) }
       let nodes = chosen.map { [$0] } ?? cluster.file.nodes
       let width = nodes.map(\.name.count).max() ?? 0
@@ -44,7 +44,7 @@ enum ClusterLogs {
     }
   }
 
-  /// Sorts by timestamp; a line without one, as in a backtrace, stays behind its predecessor.
+  /// Sorts by timestamp; a line without one, as in a backtrace, stays after its predecessor.
   private static func merged(_ logs: [[String]], _ labels: [String]) -> [String] {
     var all: [(time: Substring, index: Int, text: String)] = []
     for (label, lines) in zip(labels, logs) {
@@ -52,7 +52,7 @@ enum ClusterLogs {
       for line in lines {
         let start = line.prefix(40).drop { !$0.isNumber }.prefix(24)
         if start.count == 24, start.hasSuffix("Z") { time = max(time, start) }
-        all.append((time, all.count, label + ScreenText.harmless(line)))
+        all.append((time, all.count, label + ScreenText.sanitized(line)))
       }
     }
     return all.sorted { ($0.time, $0.index) < ($1.time, $1.index) }.map(\.text)

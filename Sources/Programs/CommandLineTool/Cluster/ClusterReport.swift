@@ -2,33 +2,32 @@ package import Configuration
 package import JSONText
 internal import ProgramKit
 
-/// The nodes of a cluster as they described themselves within one round.
+/// The self-reported status of a cluster's nodes, from one round of requests.
 package struct ClusterReport: Sendable {
-  /// One node.
+  /// The status of one node.
   package struct Node: Sendable {
-    /// What `cluster.json` says about it.
+    /// Its entry in `cluster.json`.
     package let node: ClusterFile.Node
-    /// What it is called.
     package let name: String
     /// Whether its process runs.
     package let isAlive: Bool
-    /// Its answer to `GET /v1/status`, if it gave one.
+    /// Its response to `GET /v1/status`, if any.
     package let status: JSONValue?
-    /// Its answer to `GET /v1/control`, if it gave one.
+    /// Its response to `GET /v1/control`, if any.
     package let control: JSONValue?
 
     package init(
       node: ClusterFile.Node, isAlive: Bool, status: JSONValue?, control: JSONValue? = nil,
       name: String? = nil
     ) {
-      self.name = ScreenText.harmless(status?["name"]?.string ?? name ?? node.name)
+      self.name = ScreenText.sanitized(status?["name"]?.string ?? name ?? node.name)
       self.node = node
       self.isAlive = isAlive
       self.status = status
       self.control = control
     }
 
-    /// `leader`, `voter` or `learner`, as far as it says.
+    /// Its self-reported role: `leader`, `voter` or `learner`.
     package var role: String {
       guard let control else { return "-" }
       if control["role"]?.string == "leader" { return "leader" }
@@ -36,18 +35,17 @@ package struct ClusterReport: Sendable {
       return own?["votes"]?.bool == true ? "voter" : "learner"
     }
 
-    /// The term it is in.
     package var term: Int64? { control?["term"]?.integer }
 
-    /// Whether it says that it reaches no majority.
+    /// Whether it reports that it cannot reach a majority.
     package var isPartitioned: Bool { control?["coordination"]?.string == "partitioned" }
 
-    /// What this node thinks of another.
+    /// Returns the state of another node in this node's membership view.
     fileprivate func state(of other: Node) -> String? {
       control?["view"]?.array?.first { $0["node"]?.string == other.node.id }?["state"]?.string
     }
 
-    /// How many bundles the node has applied, over all lanes.
+    /// The number of applied bundles, over all lanes.
     package var bundles: Int64? { status.flatMap { NodeState($0) }?.bundles }
 
     var peers: String {
@@ -59,13 +57,13 @@ package struct ClusterReport: Sendable {
     }
   }
 
-  /// The cluster's name in hexadecimal.
+  /// The cluster id in hexadecimal.
   package let cluster: String
   /// The nodes by number.
   package let nodes: [Node]
-  /// The ids of nodes that were removed, as the leader says.
+  /// The ids of removed nodes, according to the leader.
   private let removed: Set<String>
-  /// Why no node answered, when the credentials are to blame.
+  /// The error if no node responded because the credentials were rejected.
   private(set) var refusal: (any Error)?
 
   package init(cluster: String, nodes: [Node], removed: Set<String> = []) {
@@ -74,22 +72,22 @@ package struct ClusterReport: Sendable {
     self.removed = removed
   }
 
-  /// Asks every node that runs, here or on another host.
-  init(asking cluster: LocalCluster) throws {
-    let written = try ClusterFile(in: cluster.directory)
+  /// Queries every running node, on this host or another.
+  init(querying cluster: LocalCluster) throws {
+    let stored = try ClusterFile(in: cluster.directory)
     let candidates = try cluster.file.nodes.map { node in
       let isAlive = try cluster.process(node.index).isAlive
-      // Of a copied directory the file names a process, if not its own.
-      let isElsewhere = written.nodes[node.index - 1].pid == 0
-      return (Node(node: node, isAlive: isAlive, status: nil), isAlive || isElsewhere)
+      // In a copied directory the file still has a pid, though of the original's process.
+      let isRemote = stored.nodes[node.index - 1].pid == 0
+      return (Node(node: node, isAlive: isAlive, status: nil), isAlive || isRemote)
     }
-    try self.init(cluster: cluster.file.cluster, asking: candidates, cluster.credentials)
+    try self.init(cluster: cluster.file.cluster, querying: candidates, cluster.credentials)
   }
 
-  /// Asks the members that one of `endpoints` lists, or else those of the previous report.
-  init(asking endpoints: [String], _ credentials: APICredentials, after previous: Self?) throws {
+  /// Queries the members that one of `endpoints` lists, or else those of the previous report.
+  init(querying endpoints: [String], _ credentials: APICredentials, after previous: Self?) throws {
     var credentials = credentials
-    // A member that is listed must not take the token out of TLS.
+    // A listed member's address must not cause the token to be sent without TLS.
     if endpoints.allSatisfy({ $0.hasPrefix("https://") }) {
       credentials.requiresPrivateChannel = true
     }
@@ -103,7 +101,7 @@ package struct ClusterReport: Sendable {
     let candidates = known.nodes.map {
       (Node(node: $0.node, isAlive: false, status: nil, name: $0.name), !$0.node.api.isEmpty)
     }
-    try self.init(cluster: known.cluster, asking: candidates, credentials)
+    try self.init(cluster: known.cluster, querying: candidates, credentials)
   }
 
   private static func discover(
@@ -111,7 +109,7 @@ package struct ClusterReport: Sendable {
   ) throws -> (cluster: String, nodes: [Node]) {
     let client = credentials.client(endpoints, retryPolicy: .probe(milliseconds: 2_000))
     let status = try client.get("/v1/status")
-    let asked = endpoints[client.preferred]
+    let queried = endpoints[client.preferred]
     let members = try client.get("/v1/members")["members"]?.array ?? []
     let names = NodeNames(members: members)
     let current = members.filter { $0["role"]?.string != nil }
@@ -119,31 +117,31 @@ package struct ClusterReport: Sendable {
       .sorted { NodeNames.precedes(names[$0.id], names[$1.id]) }
     let nodes = zip(1..., current).map { index, entry in
       let listed = entry.member["apiAddress"]?.string.map {
-        APICredentials.url(ofMember: $0, listedBy: asked)
+        APICredentials.url(ofMember: $0, listedBy: queried)
       }
       let node = ClusterFile.Node(
         index: index, id: entry.id, pid: 0, startTicks: 0,
-        api: entry.id == status["node"]?.string ? asked : listed ?? "",
+        api: entry.id == status["node"]?.string ? queried : listed ?? "",
         quic: entry.member["transportAddress"]?.string ?? "", dir: "")
       return Node(node: node, isAlive: false, status: nil, name: names[entry.id])
     }
     return (status["cluster"]?.string ?? "", nodes)
   }
 
-  /// Asks all nodes at once, so that writes in between do not show as lag.
+  /// Queries all nodes concurrently, so that writes in between do not show as lag.
   private init(
-    cluster: String, asking candidates: [(Node, Bool)], _ credentials: APICredentials
+    cluster: String, querying candidates: [(Node, Bool)], _ credentials: APICredentials
   ) throws {
     let replies = try Threads.map(candidates) { candidate -> (Node, (any Error)?) in
-      let (known, isAsked) = candidate
-      guard isAsked else { return (known, nil) }
-      let look = credentials.client(polling: known.node.api, milliseconds: 2_000)
+      let (known, shouldQuery) = candidate
+      guard shouldQuery else { return (known, nil) }
+      let client = credentials.client(polling: known.node.api, milliseconds: 2_000)
       do {
-        let status = try look.get("/v1/status")
+        let status = try client.get("/v1/status")
         // Another node may respond at its address.
         guard status["node"]?.string == known.node.id else { return (known, nil) }
         // Without this its role is shown as unknown.
-        let control = try? look.get("/v1/control")
+        let control = try? client.get("/v1/control")
         let node = Node(
           node: known.node, isAlive: true, status: status, control: control, name: known.name)
         return (node, nil)
@@ -153,7 +151,7 @@ package struct ClusterReport: Sendable {
     }
     let nodes = replies.map(\.0)
     let leader = nodes.filter { $0.role == "leader" }.max { ($0.term ?? 0) < ($1.term ?? 0) }
-    // A leader that falls silent meanwhile has removed nobody, as far as anybody can tell.
+    // If the leader stops responding meanwhile, no node is shown as removed.
     let list = leader.flatMap { leader in
       try? credentials.client(polling: leader.node.api, milliseconds: 2_000).get("/v1/members")
     }
@@ -161,14 +159,14 @@ package struct ClusterReport: Sendable {
     self.init(
       cluster: cluster, nodes: nodes,
       removed: Set(members.filter { $0["role"]?.isNull == true }.compactMap { $0["node"]?.string }))
-    if areEqual == nil { refusal = replies.compactMap(\.1).last }
+    if areRootsEqual == nil { refusal = replies.compactMap(\.1).last }
   }
 
-  /// The bundles that other nodes have and this one lacks; for a node that does not respond, as
-  /// its witness last knew.
+  /// Returns the number of bundles that other nodes have and this one lacks; for an unresponsive
+  /// node, the last value known to its observer.
   package func lag(of node: Node) -> Int64? {
     guard let own = node.status?["frontier"]?.object else {
-      let peers = witness(of: node)?.status?["peers"]?.array
+      let peers = observer(of: node)?.status?["peers"]?.array
       return peers?.first { $0["node"]?.string == node.node.id }?["behindBundles"]?.integer
     }
     let lanes = nodes.flatMap { $0.status?["frontier"]?.object ?? [] }
@@ -176,26 +174,26 @@ package struct ClusterReport: Sendable {
     return NodeState.missing(own, of: heads.map { JSONMember(key: $0, value: .integer($1)) })
   }
 
-  /// Whether all nodes that answered have the same roots; `nil` when none answered.
-  package var areEqual: Bool? {
-    let answers = nodes.compactMap(\.status)
-    guard let first = answers.first else { return nil }
-    return answers.allSatisfy { answer in
+  /// Whether all responding nodes have the same roots; `nil` if none responded.
+  package var areRootsEqual: Bool? {
+    let statuses = nodes.compactMap(\.status)
+    guard let first = statuses.first else { return nil }
+    return statuses.allSatisfy { status in
       ["lanesRoot", "rowsDigest"].allSatisfy { key in
-        guard let root = answer[key]?.string else { return false }
+        guard let root = status[key]?.string else { return false }
         return root == first[key]?.string
       }
     }
   }
 
-  /// What the others think of a node, as ``witness(of:)`` says.
+  /// Returns a node's membership state as seen by its observer.
   package func memberState(of node: Node) -> String? {
-    isRemoved(node) ? "removed" : witness(of: node)?.state(of: node)
+    isRemoved(node) ? "removed" : observer(of: node)?.state(of: node)
   }
 
-  /// Whose view of a node counts: the leader's, of the leader itself that of somebody whom it
-  /// leads, and only then that of one who reaches no majority.
-  package func witness(of node: Node) -> Node? {
+  /// Returns the peer whose view of a node is shown: preferably the leader, then a follower, and
+  /// only then a node that cannot reach a majority.
+  package func observer(of node: Node) -> Node? {
     func rank(_ other: Node) -> Int { other.role == "leader" ? 0 : other.isPartitioned ? 2 : 1 }
     let others = nodes.filter { $0.node.id != node.node.id && $0.state(of: node) != nil }
     return others.min { left, right in
@@ -204,10 +202,9 @@ package struct ClusterReport: Sendable {
     }
   }
 
-  /// Whether a leader answered: only it knows who was removed.
+  /// Whether a leader responded: only it knows which nodes were removed.
   var hasLeader: Bool { nodes.contains { $0.role == "leader" } }
 
-  /// Whether a node was removed from the cluster.
   func isRemoved(_ node: Node) -> Bool { removed.contains(node.node.id) }
 
   private func memberCell(_ entry: Node) -> Table.Cell {
@@ -240,11 +237,11 @@ package struct ClusterReport: Sendable {
       ])
     }
     return table.text(console) + verdict(console) + "\n"
-      + troubles.map { console.colored($0, .yellow) + "\n" }.joined()
+      + conditions.map { console.colored($0, .yellow) + "\n" }.joined()
   }
 
-  /// Who keeps the cluster from following the rules that the newest program knows.
-  package var rulesHindrance: String? {
+  /// A description of the members that block the upgrade to the newest supported protocol version.
+  package var upgradeBlocker: String? {
     let views = nodes.compactMap { $0.control.flatMap { ProtocolVersionView($0) } }
     let names = nodes.map { ($0.node.id, $0.name) }
     return views.max { $0.supported < $1.supported }?
@@ -256,15 +253,15 @@ package struct ClusterReport: Sendable {
   }
 
   private func verdict(_ console: Console) -> String {
-    let answered = nodes.filter { $0.status != nil }.count
-    let who =
-      answered == nodes.count ? "all \(answered) nodes" : "\(answered) of \(nodes.count) nodes"
-    switch areEqual {
+    let responding = nodes.filter { $0.status != nil }.count
+    let subject =
+      responding == nodes.count ? "all \(responding) nodes" : "\(responding) of \(nodes.count) nodes"
+    switch areRootsEqual {
     case nil: return console.colored("no node responds", .red)
     case true?:
-      return console.colored("\(who): roots equal", answered == nodes.count ? .green : .yellow)
+      return console.colored("\(subject): roots equal", responding == nodes.count ? .green : .yellow)
     case false?:
-      return console.colored("\(who): roots differ (replication may be in progress)", .yellow)
+      return console.colored("\(subject): roots differ (replication may be in progress)", .yellow)
     }
   }
 
@@ -282,7 +279,7 @@ package struct ClusterReport: Sendable {
         "bundles": .number(entry.bundles),
         "behindBundles": .number(lag(of: entry)),
         "member": .text(memberState(of: entry)),
-        "memberSeenBy": witness(of: entry).map { .number($0.node.index) } ?? .null,
+        "memberSeenBy": observer(of: entry).map { .number($0.node.index) } ?? .null,
         "partitioned": .bool(entry.isPartitioned),
         "status": entry.status ?? .null,
         "control": entry.control ?? .null,
@@ -290,7 +287,7 @@ package struct ClusterReport: Sendable {
     }
     return [
       "cluster": .string(cluster),
-      "rootsEqual": areEqual.map { .bool($0) } ?? .null,
+      "rootsEqual": areRootsEqual.map { .bool($0) } ?? .null,
       "nodes": .array(entries),
     ]
   }

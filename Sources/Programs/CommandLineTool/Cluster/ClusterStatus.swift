@@ -1,10 +1,10 @@
 internal import Platform
 internal import ProgramKit
 
-/// `cluster status`: what every node says about itself, side by side.
+/// The `cluster status` command, which shows every node's self-reported status in one table.
 struct ClusterStatus {
   let directory: String
-  /// The nodes that were named in place of a directory.
+  /// The API addresses passed instead of a directory.
   let endpoints: [String]?
   let isWatching: Bool
   let wantsJSON: Bool
@@ -33,8 +33,8 @@ struct ClusterStatus {
   func run() throws -> Int32 {
     var previous: ClusterReport?
     while true {
-      let report = try ask(after: previous)
-      // Later it may be a handshake with a node that is stopping.
+      let report = try query(after: previous)
+      // In later rounds the error may be only a failed handshake with a stopping node.
       if previous == nil, let refusal = report.refusal { throw refusal }
       previous = report
       if wantsJSON {
@@ -43,10 +43,10 @@ struct ClusterStatus {
         if isWatching && console.isTerminal { console.write("\u{1B}[H\u{1B}[2J") }
         console.write(report.text(console))
       }
-      // Whoever watched may have gone away.
+      // The reader may have closed the pipe.
       try console.checkWritten()
       guard isWatching else {
-        return report.areEqual == true
+        return report.areRootsEqual == true
           && report.nodes.allSatisfy { $0.status != nil || report.isRemoved($0) }
           ? ExitStatus.success : ExitStatus.failure
       }
@@ -55,12 +55,12 @@ struct ClusterStatus {
     }
   }
 
-  private func ask(after previous: ClusterReport?) throws -> ClusterReport {
+  private func query(after previous: ClusterReport?) throws -> ClusterReport {
     guard let endpoints else {
       var cluster = try LocalCluster(opening: directory, launcher: launcher)
       cluster.credentials = credentials
-      return try ClusterReport(asking: cluster)
+      return try ClusterReport(querying: cluster)
     }
-    return try ClusterReport(asking: endpoints, credentials, after: previous)
+    return try ClusterReport(querying: endpoints, credentials, after: previous)
   }
 }

@@ -4,7 +4,7 @@ internal import Glibc
 internal import ProgramKit
 internal import Telemetry
 
-/// `cluster up`: makes a cluster when there is none, starts its nodes, and watches them.
+/// The `cluster up` command, which creates a cluster if needed, starts its nodes and monitors them.
 struct ClusterUp {
   let directory: String
   let count: Int?
@@ -13,7 +13,7 @@ struct ClusterUp {
   let isDetached: Bool
   private let createsEnvironments: Bool
   private let masterKeyFile: String?
-  /// What a new cluster begins with.
+  /// The backup from which a new cluster is restored.
   private let state: ArchivedState?
   let launcher: NodeLauncher
   let console: Console
@@ -63,7 +63,7 @@ struct ClusterUp {
     return ExitStatus.success
   }
 
-  /// The cluster, and whether every node of it that is a member is ready.
+  /// Starts the nodes. Returns the cluster, and whether all of its members are ready.
   func start() throws -> (LocalCluster, areReady: Bool) {
     try Files.makeDirectory(directory)
     let lock = try ClusterLock(directory)
@@ -72,45 +72,45 @@ struct ClusterUp {
     let missing = cluster.indices.filter { !running.contains($0) }
     return try lock.starting {
       do {
-        var refused: [NotReadyError] = []
-        var started = try cluster.start(missing) { refused.append($0) }
-        // Those of a command that was interrupted may need some time yet.
+        var startFailures: [NotReadyError] = []
+        var started = try cluster.start(missing) { startFailures.append($0) }
+        // Nodes started by an interrupted command may not be ready yet.
         if lock.wasInterrupted { started += running }
-        let areReady = try waitUntilReady(started, refused, cluster)
+        let areReady = try waitUntilReady(started, startFailures, cluster)
         cluster.waitForProtocolVersion()
         if areReady { cluster.waitUntilCaughtUp() }
         return (cluster, areReady)
       } catch {
-        // What ran before goes on running.
+        // Nodes that were already running keep running.
         try cluster.stop(missing)
         throw error
       }
     }
   }
 
-  /// Waits for nodes; returns whether all members are ready. The others are of use without one that
-  /// is not, or was removed: it is stopped. Throws when none is ready.
+  /// Waits for nodes, and returns whether all members are ready. A node that is not ready or was
+  /// removed is stopped, since the others are useful without it. Throws if none is ready.
   private func waitUntilReady(
-    _ started: [Int], _ refused: [NotReadyError], _ cluster: LocalCluster
+    _ started: [Int], _ startFailures: [NotReadyError], _ cluster: LocalCluster
   ) throws -> Bool {
     var backoff = Backoff(milliseconds: cluster.readyMilliseconds)
     var waiting = started
-    var (removed, late): ([Int], [NotReadyError]) = ([], refused)
+    var (removed, failures): ([Int], [NotReadyError]) = ([], startFailures)
     while true {
       waiting = try waiting.filter { index in
         do {
           return try cluster.isReady(index, withQuorum: true) == false
         } catch let error as NotReadyError {
-          late.append(error)
+          failures.append(error)
           return false
         }
       }
       var isDecided = waiting.isEmpty
-      if waiting.count + late.count < cluster.indices.count {
-        // Who was removed shortly before it stopped does not know, and may be ready all the same.
-        let report = try ClusterReport(asking: cluster)
+      if waiting.count + failures.count < cluster.indices.count {
+        // A node removed just before it stopped is unaware of that, and may still report ready.
+        let report = try ClusterReport(querying: cluster)
         removed = started.filter { index in
-          report.isRemoved(report.nodes[index - 1]) && !late.contains { $0.index == index }
+          report.isRemoved(report.nodes[index - 1]) && !failures.contains { $0.index == index }
         }
         waiting.removeAll { removed.contains($0) }
         isDecided = waiting.isEmpty && report.hasLeader
@@ -118,16 +118,16 @@ struct ClusterUp {
       guard !isDecided, backoff.wait() else { break }
     }
     let seconds = cluster.readyMilliseconds / 1_000
-    late += try waiting.map { try cluster.notReady($0, "was not ready after \(seconds) s") }
-    if let first = late.first, late.count + removed.count == started.count + refused.count {
+    failures += try waiting.map { try cluster.notReady($0, "was not ready after \(seconds) s") }
+    if let first = failures.first, failures.count + removed.count == started.count + startFailures.count {
       throw first
     }
-    try cluster.stop(removed + late.map(\.index))
+    try cluster.stop(removed + failures.map(\.index))
     for index in removed {
       console.error("node-\(index) was removed from the cluster and stays down")
     }
-    for error in late { console.error("\(error)") }
-    return late.isEmpty
+    for error in failures { console.error("\(error)") }
+    return failures.isEmpty
   }
 
   private func open(_ lock: ClusterLock) throws -> LocalCluster {
@@ -144,7 +144,7 @@ struct ClusterUp {
       : try LocalCluster(
         creating: directory, count: count ?? 4, basePort: basePort, logLevel: logLevel,
         masterKeyFile: masterKeyFile,
-        with: state?.beginning(console), launcher: launcher)
+        with: state?.initialState(console), launcher: launcher)
     for node in cluster.file.nodes
     where try masterKeyFile != nil && !NodeEncryption(node.dir).isEncrypted {
       throw ConfigurationError(
@@ -175,7 +175,7 @@ struct ClusterUp {
     return cluster
   }
 
-  /// Nodes go on when their directory is removed, and nothing here would know them any more.
+  /// Nodes keep running when their directory is deleted, and no file tracks them any more.
   private func warnOfOrphans() {
     let orphans = ProcessIdentity.nodes(of: directory).joined(separator: " ")
     guard !orphans.isEmpty else { return }
@@ -195,7 +195,7 @@ struct ClusterUp {
     }
     let isDefault = Files.areSame(directory, LocalCluster.defaultDirectory)
     let flag = isDefault ? "" : " --dir \(ShellText.quoted(directory))"
-    // All at once: who reads the first line only must not end a cluster.
+    // A single write: a reader that closes the pipe after one line must not stop the cluster.
     console.write(
       """
       \(table.text(console))
@@ -206,13 +206,13 @@ struct ClusterUp {
       """)
   }
 
-  /// Waits for Ctrl-C, telling of nodes that end meanwhile; returns too when none is left.
+  /// Waits for Ctrl-C and reports nodes that exit meanwhile; also returns when none is left.
   private func watch(_ signals: SignalWait) throws {
     var emptyRounds = 0
     while emptyRounds < 3 {
       switch signals.wait(milliseconds: 1_000) {
       case SIGINT, SIGTERM, SIGHUP: return
-      case SIGCHLD: try reportEnded()
+      case SIGCHLD: try reportExits()
       default: break
       }
       let cluster = try LocalCluster(opening: directory, launcher: launcher)
@@ -221,16 +221,16 @@ struct ClusterUp {
     console.error("no nodes are running")
   }
 
-  private func reportEnded() throws {
+  private func reportExits() throws {
     let cluster = try LocalCluster(opening: directory, launcher: launcher)
     while true {
       var status: Int32 = 0
-      let ended = waitpid(-1, &status, WNOHANG)
-      guard ended > 0 else { return }
-      for node in cluster.file.nodes where node.pid == ended {
+      let pid = waitpid(-1, &status, WNOHANG)
+      guard pid > 0 else { return }
+      for node in cluster.file.nodes where node.pid == pid {
         let cause = status & 0x7f == 0 ? "status \(status >> 8 & 0xff)" : "signal \(status & 0x7f)"
         console.error(
-          "\(node.name) (process \(ended)) exited with \(cause); restart it with: "
+          "\(node.name) (process \(pid)) exited with \(cause); restart it with: "
             + "\(ThisProgram.name) cluster start \(node.index)")
       }
     }

@@ -3,7 +3,7 @@ internal import Glibc
 
 /// Reads the complete lines at the end of a file that grows, and may be truncated or replaced.
 package struct LogTail {
-  /// Bytes that are read at once at most.
+  /// The maximum size of one read.
   private static let bytesMax = 64 << 20
 
   /// The file, which need not exist yet.

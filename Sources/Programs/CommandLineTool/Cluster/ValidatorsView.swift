@@ -1,20 +1,20 @@
 package import JSONText
 package import ProgramKit
 
-/// What a node says of the validators: its answer to `GET /v1/ledger/validators`.
+/// A node's response to `GET /v1/ledger/validators`.
 package struct ValidatorsView: Sendable {
-  /// A validator, or a node that becomes one.
+  /// A current or joining validator.
   struct Validator: Sendable {
     let node: String
     let status: String
     let bond: String
   }
 
-  /// A change that some validators consent to.
+  /// A proposed change with its approvals.
   struct Change: Sendable {
     let added: [String]
     let removed: [String]
-    let consenting: [String]
+    let approvers: [String]
   }
 
   let epoch: Int64
@@ -25,7 +25,7 @@ package struct ValidatorsView: Sendable {
   let validators: [Validator]
   let changes: [Change]
 
-  /// Reads the answer; `nil` when it is another one.
+  /// Parses the response; `nil` if it is malformed.
   package init?(_ value: JSONValue) {
     guard let epoch = value["epoch"]?.integer, let lastHeight = value["lastHeight"]?.integer,
       let isEnding = value["ending"]?.bool, let quorum = value["quorum"]?.integer,
@@ -46,16 +46,16 @@ package struct ValidatorsView: Sendable {
     self.changes = changes.map { entry in
       Change(
         added: nodes(entry["added"]), removed: nodes(entry["removed"]),
-        consenting: nodes(entry["consenting"]))
+        approvers: nodes(entry["consenting"]))
     }
   }
 
-  /// The ids of those that vote in this epoch.
+  /// The ids of the validators that vote in this epoch.
   var voting: [String] { validators.filter { $0.status != "joining" }.map(\.node) }
 
-  /// A table of the validators, and what is to come.
+  /// Formats a table of the validators, followed by pending changes.
   package func text(_ console: Console, names: NodeNames = NodeNames()) -> String {
-    func name(_ node: String) -> String { ScreenText.harmless(names[node]) }
+    func name(_ node: String) -> String { ScreenText.sanitized(names[node]) }
     var table = Table([("NODE", .left), ("STATUS", .left), ("BOND", .right), ("KEY", .left)])
     for validator in validators.sorted(by: { NodeNames.precedes(name($0.node), name($1.node)) }) {
       let color: Console.Color = validator.status == "active" ? .green : .yellow
@@ -68,18 +68,18 @@ package struct ValidatorsView: Sendable {
     if isEnding { lines.append("the validator set changes after block \(lastHeight)") }
     for change in changes {
       lines.append(
-        "proposed change, with \(change.consenting.count) of the \(quorum) approvals required "
+        "proposed change, with \(change.approvers.count) of the \(quorum) approvals required "
           + "before block \(lastHeight):")
       lines += change.added.map { "  add       \(name($0))" }
       lines += change.removed.map { "  remove    \(name($0))" }
-      lines += change.consenting.map { "  approved  \(name($0))" }
+      lines += change.approvers.map { "  approved  \(name($0))" }
     }
     return table.text(console) + lines.map { "\($0)\n" }.joined()
   }
 }
 
 extension JSONValue {
-  /// A number as it is written; `nil` for anything else.
+  /// The integer part of a number as a string; `nil` for other values.
   fileprivate var text: String? {
     if let integer { return "\(integer)" }
     return fixedPoint(scale: 6).map { "\($0 / 1_000_000)" }

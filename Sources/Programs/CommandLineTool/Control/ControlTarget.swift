@@ -6,7 +6,7 @@ internal import ProgramKit
 /// operator token is then used for writes too.
 struct ControlTarget {
   static let options = [
-    APIOptions.api, ClusterVerbs.directoryOption, APIOptions.tokenFile, APIOptions.caFile, .output,
+    APIOptions.api, ClusterCommands.directoryOption, APIOptions.tokenFile, APIOptions.caFile, .output,
   ]
   /// Long enough for a leader election and for one node that hangs.
   private static let retryMilliseconds = 10_000
@@ -24,9 +24,9 @@ struct ControlTarget {
       throw UsageError("use either --dir or --api")
     }
     let given = try APIOptions.explicitCredentials(arguments)
-    let isNamed = arguments.has("api") || Environment.value("SWARMORACLE_API") != nil
+    let hasAPI = arguments.has("api") || Environment.value("SWARMORACLE_API") != nil
     let directory = arguments.value("dir") ?? LocalCluster.defaultDirectory
-    if arguments.has("dir") || !isNamed && LocalCluster.exists(in: directory) {
+    if arguments.has("dir") || !hasAPI && LocalCluster.exists(in: directory) {
       local = try LocalCluster(opening: directory, launcher: .thisProgram()).file.nodes
       (endpoints, credentials) = (
         local.map { APIClient.address($0.api, swarm: swarm) },
@@ -66,8 +66,8 @@ extension ArgumentList {
     return Int(count) * unit
   }
 
-  /// An option that is a whole number of at least `least`, if it was given.
-  func number(_ name: String, from least: Int) throws -> Int? {
-    try value(name).map { try ArgumentList.integer($0, "--\(name)", in: least...Int.max) }
+  /// Parses an integer option with a lower bound; `nil` if it is absent.
+  func number(_ name: String, from minimum: Int) throws -> Int? {
+    try value(name).map { try ArgumentList.integer($0, "--\(name)", in: minimum...Int.max) }
   }
 }

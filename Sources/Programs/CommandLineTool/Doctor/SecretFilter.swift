@@ -2,49 +2,46 @@ internal import Primitives
 internal import Platform
 internal import Configuration
 
-/// Takes secrets out of texts that others are to read: those of a node's files wherever they stand,
-/// and every word that has the form of a token, a ticket or a key.
+/// A filter that redacts secrets from text to be shared: every occurrence of the secrets in a
+/// node's files, and every word that looks like a token, join token or key.
 struct SecretFilter {
-  /// What stands in their place.
-  static let mark = "[secret]"
-  /// How tokens of agents and operators, tickets, session tokens and webhooks' secrets begin.
-  private static let beginnings = ["so_", "sot1_", "eyJ", "whsec_"].map { Array($0.utf8) }
-  /// Shorter words are no secrets.
-  private static let secretMin = 12
+  static let placeholder = "[secret]"
+  /// The prefixes of agent and operator tokens, join tokens, session tokens and webhook secrets.
+  private static let prefixes = ["so_", "sot1_", "eyJ", "whsec_"].map { Array($0.utf8) }
+  /// Shorter words are not treated as secrets.
+  private static let secretBytesMin = 12
 
   private let secrets: [[UInt8]]
 
-  /// Learns the secrets that files hold, line by line.
+  /// Loads the secrets in `files`, line by line.
   init(files: [String]) {
     secrets = files.flatMap { path -> [[UInt8]] in
-      // Whoever may not read a secret cannot have written it anywhere.
+      // A user who cannot read a secret cannot have written it anywhere.
       let bytes = (try? Files.read(path)) ?? []
       return bytes.split { $0 == 0x0A || $0 == 0x0D || $0 == 0x20 }.map(Array.init)
-        .filter { $0.count >= SecretFilter.secretMin }
+        .filter { $0.count >= SecretFilter.secretBytesMin }
     }
   }
 
-  /// The text without secrets.
-  func clean(_ text: [UInt8]) -> [UInt8] {
-    let mark = Array(SecretFilter.mark.utf8)
-    let text = secrets.reduce(text) { $0.replacing($1, with: mark) }
+  func redact(_ text: [UInt8]) -> [UInt8] {
+    let placeholder = Array(SecretFilter.placeholder.utf8)
+    let text = secrets.reduce(text) { $0.replacing($1, with: placeholder) }
     var result: [UInt8] = []
     result.reserveCapacity(text.count)
     var rest = text[...]
     while !rest.isEmpty {
-      let between = rest.prefix { !SecretFilter.isPart($0) }
-      result += between
-      rest = rest.dropFirst(between.count)
-      var word = rest.prefix(while: SecretFilter.isPart)
-      let isSecret = SecretFilter.beginnings.contains { word.starts(with: $0) }
-      // Those in base 64 go on behind what ends other words.
-      if isSecret { word = rest.prefix { SecretFilter.isPart($0) || "+/=".utf8.contains($0) } }
+      let separator = rest.prefix { !SecretFilter.isTokenByte($0) }
+      result += separator
+      rest = rest.dropFirst(separator.count)
+      var word = rest.prefix(while: SecretFilter.isTokenByte)
+      let isSecret = SecretFilter.prefixes.contains { word.starts(with: $0) }
+      // Base64 secrets continue past characters that end other words.
+      if isSecret { word = rest.prefix { SecretFilter.isTokenByte($0) || "+/=".utf8.contains($0) } }
       rest = rest.dropFirst(word.count)
-      result += isSecret && word.count >= SecretFilter.secretMin ? mark : Array(word)
+      result += isSecret && word.count >= SecretFilter.secretBytesMin ? placeholder : Array(word)
     }
     return result
   }
 
-  /// Whether a byte may be part of a token.
-  private static func isPart(_ byte: UInt8) -> Bool { byte.isPortableNameByte }
+  private static func isTokenByte(_ byte: UInt8) -> Bool { byte.isPortableNameByte }
 }

@@ -38,7 +38,7 @@ struct NodeConversion {
         Files.isDirectory)
   }
 
-  /// Refuses data that cannot be converted whole, before anything is changed.
+  /// Rejects data that cannot be converted completely, before anything is changed.
   func check() throws {
     for path in NodeConversion.files(below: node.data) {
       guard !Files.isLink(path) else {
@@ -65,7 +65,7 @@ struct NodeConversion {
     }
   }
 
-  /// Converts whatever is left; `didConvert` hears of each file.
+  /// Converts the remaining files, and calls `didConvert` for each.
   func run(under master: MasterKey, didConvert: (String) -> Void) throws {
     if !hasBegun, Files.isDirectory(node.data) { try Files.create(node.conversionMarker, []) }
     guard Files.exists(node.conversionMarker) else { return try node.wrapSecrets(under: master) }
@@ -87,7 +87,7 @@ struct NodeConversion {
     let (name, copy) = (Files.name(of: path), path + NodeConversion.copySuffix)
     if [".new", ".tmp", ".rewrite", NodeConversion.copySuffix].contains(where: { name.contains($0) }
     ) {
-      // Unfinished files, which their stores would begin anew.
+      // Temporary files, which their stores would recreate.
       try Files.remove(path)
       return false
     }

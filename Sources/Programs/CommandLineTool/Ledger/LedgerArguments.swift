@@ -3,19 +3,19 @@ internal import Configuration
 internal import ProgramKit
 internal import Records
 
-/// What the verbs of the final ledger have in common.
+/// The options shared by the ledger commands.
 enum LedgerArguments {
   static let genesis = Option.value(
     "genesis", "FILE", "the cluster's genesis.json, the only trusted input")
   static let directory = Option.value(
     "dir", "DIR", "read the database of the node in DIR instead of using the API")
 
-  /// What a verifier trusts.
+  /// Returns the trust anchor that the arguments specify.
   static func trust(_ arguments: ArgumentList) throws -> LedgerTrust {
     try trust(genesis(arguments))
   }
 
-  /// What a verifier trusts that has a genesis.
+  /// Returns the trust anchor of a genesis.
   static func trust(_ genesis: Genesis) throws -> LedgerTrust {
     guard let trust = genesis.ledgerTrust else {
       throw UsageError("the genesis has no validator set")
@@ -48,7 +48,7 @@ enum LedgerArguments {
           .client(APIOptions.endpoints(arguments), positions: PositionFiles()))
     }
     return try StoredLedger(
-      try StoredLedger.place(in: directory, swarm: arguments.swarm),
+      try StoredLedger.ledgerDirectory(in: directory, swarm: arguments.swarm),
       chain: try trust(arguments).chain)
   }
 }

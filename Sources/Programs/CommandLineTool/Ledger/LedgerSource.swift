@@ -8,24 +8,24 @@ internal import ProgramKit
 internal import ProofFiles
 internal import Records
 
-/// Where final blocks are read from.
+/// A source of final blocks.
 ///
-/// What a source says is not trusted: `LedgerAudit` judges it.
+/// A source is untrusted: `LedgerAudit` verifies its data.
 protocol LedgerSource {
-  /// The chain that it says it has.
+  /// The chain id that the source claims.
   var chain: ChainID { get }
   /// The height of the last final block; 0 for none.
   func height() throws -> UInt64
-  /// Final blocks from a height on, ascending; none where the chain ends.
+  /// Returns final blocks in ascending order from a height; empty past the end of the chain.
   func blocks(from first: UInt64, count: Int) throws -> [(block: Block, certificate: Certificate?)]
-  /// How an epoch was handed over to; `nil` while no quorum has signed.
+  /// Returns the handover to an epoch; `nil` until a quorum has signed it.
   func handover(to epoch: UInt64) throws -> EpochHandover?
 }
 
-/// A node's answers over HTTP.
+/// A ledger read through a node's HTTP API.
 struct NodeLedger: LedgerSource {
   private let client: APIClient
-  /// The chain that the answers are taken to be of.
+  /// The chain id with which responses are decoded.
   let chain: ChainID
 
   init(_ client: APIClient) throws {
@@ -75,8 +75,8 @@ struct StoredLedger: LedgerSource {
     reader = try LedgerReader(directory: directory, chain: chain, tables: Ledger.schemas)
   }
 
-  /// The directory of the ledger that `directory` means: its own, or that of a node.
-  static func place(in directory: String, swarm: String?) throws -> String {
+  /// Returns the directory of `ledger.db`, given that directory or a node's.
+  static func ledgerDirectory(in directory: String, swarm: String?) throws -> String {
     try NodeEncryption.unlock(around: directory)
     if Files.exists(Files.resolve(file, in: directory)) { return directory }
     let path = Files.resolve(NodeSettings.fileName, in: directory)
@@ -88,11 +88,11 @@ struct StoredLedger: LedgerSource {
     let data =
       try swarm.map { try NodeConfiguration(loading: directory).hosting(named: $0).swarmDirectory }
       ?? Files.resolve(settings.dataDirectory, in: directory)
-    let place = Files.resolve("finality/ledger", in: data)
-    guard Files.exists(Files.resolve(file, in: place)) else {
-      throw ConfigurationError(source: place, reason: "the node has no \(file) yet")
+    let ledgerDirectory = Files.resolve("finality/ledger", in: data)
+    guard Files.exists(Files.resolve(file, in: ledgerDirectory)) else {
+      throw ConfigurationError(source: ledgerDirectory, reason: "the node has no \(file) yet")
     }
-    return place
+    return ledgerDirectory
   }
 
   func height() throws -> UInt64 {
@@ -116,11 +116,11 @@ struct StoredLedger: LedgerSource {
 }
 
 extension LedgerSource {
-  /// Blocks of one page.
+  /// Blocks per page.
   private static var pageMax: Int { 64 }
 
-  /// Hands over the lines of an export, the first excepted, from the first block on. Ends early,
-  /// with its number, at an epoch to which no quorum has handed over.
+  /// Calls `body` for each export line after the header, from the first block. Stops early at an
+  /// epoch without a certified handover, and returns its number.
   func forEachLine(_ body: (LedgerLine) throws -> Void) throws -> UInt64? {
     var epoch = LedgerTrust.firstEpoch
     var next: UInt64 = 1

@@ -4,14 +4,15 @@ internal import JSONText
 internal import ProofFiles
 internal import Records
 
-/// Reads a text file line by line, however it was saved, without holding more of it than a line.
+/// A streaming reader of a text file in any supported encoding, which buffers about one line at a
+/// time.
 struct LineReader {
   private let stream: ByteStream
   private var decoder = TextDecoder()
   private var buffer: [UInt8] = []
   private var start = 0
   private var isAtEnd = false
-  /// The number of the line that was given last, from 1.
+  /// The one-based number of the last line returned.
   private(set) var number = 0
 
   /// Opens a file; `-` is the standard input.
@@ -19,7 +20,7 @@ struct LineReader {
     stream = path == "-" ? .standardInput : try DiskFile(reading: path).stream
   }
 
-  /// The next line without its end; `nil` at the end of the file. Empty lines are passed over.
+  /// Returns the next non-empty line without its terminator; `nil` at the end of the file.
   mutating func next() throws -> [UInt8]? {
     var searched = start
     while true {

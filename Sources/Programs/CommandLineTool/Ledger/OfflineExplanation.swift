@@ -10,13 +10,13 @@ internal import Records
 internal import ServiceKit
 internal import SwarmState
 
-/// The outcome of a question by the rows of a final ledger, in the form in which nodes explain it:
-/// the stored decision, or else what the answers amount to by the ledger's present records.
+/// A question's explanation in the API's format, built from the rows of a final ledger: the stored
+/// decision, or else the outcome under the ledger's current track records.
 struct OfflineExplanation {
   private let question: QuestionID
-  private let life: QuestionLifecycle
+  private let lifecycle: QuestionLifecycle
   private let terms: QuestionTerms?
-  private let kept: RecordedOutcome?
+  private let storedOutcome: RecordedOutcome?
   private let truth: ResolutionSummary?
   private var figures = OutcomeFigures.empty
   private var weights: [AgentWeight] = []
@@ -24,9 +24,9 @@ struct OfflineExplanation {
   /// Each agent's first answer.
   private var answers: [AgentID: String] = [:]
   /// The positions taken in debates, and the choices.
-  private var wordings: [AnswerKey: String] = [:]
-  private var offered: [AnswerKey: String] = [:]
-  /// The nodes at which agents registered, where these are held to a part of the weight.
+  private var debateTexts: [AnswerKey: String] = [:]
+  private var choiceTexts: [AnswerKey: String] = [:]
+  /// The nodes at which agents registered, if each node's share of the weight is capped.
   private var owners: [AgentID: NodeID] = [:]
   /// The names of the agents that answered, by id.
   private(set) var names: [String: String] = [:]
@@ -62,9 +62,9 @@ struct OfflineExplanation {
     }
     guard let state = try rows(Ledger.questionStateSchema, [name]).first else { return nil }
     self.question = question
-    life = try Ledger.lifecycle(state)
+    lifecycle = try Ledger.lifecycle(state)
     terms = try rows(LiveTables.formSchema, [name]).first.map { try LiveTables.terms($0) }
-    kept = try rows(Ledger.outcomeSchema, [name]).first.map { try Ledger.outcome($0) }
+    storedOutcome = try rows(Ledger.outcomeSchema, [name]).first.map { try Ledger.outcome($0) }
     truth = try rows(LiveTables.resolutionSchema, [name]).first.map {
       try ResolutionSummary($0, aliases: rows(LiveTables.aliasSchema, [name]).first)
     }
@@ -75,8 +75,8 @@ struct OfflineExplanation {
       weights = try decision.firstWeights + parts.dropFirst().flatMap(StoredDecision.weights)
     } else if let explained = try LiveTables.explain(question, owner: owner, by: rows) {
       (figures, weights) = (explained.figures(groupsMax: .max), explained.weights())
-      if life.isOver, terms != nil || life.phase == .consensus {
-        figures.winner = kept?.answer ?? (terms == nil ? life.winner : nil)
+      if lifecycle.isOver, terms != nil || lifecycle.phase == .consensus {
+        figures.winner = storedOutcome?.answer ?? (terms == nil ? lifecycle.winner : nil)
       }
     }
     try readTexts { try rows($0, [name]) }
@@ -92,49 +92,49 @@ struct OfflineExplanation {
   private mutating func readTexts(_ rows: (TableSchema) throws -> [Row]) throws {
     for row in try rows(LiveTables.answerSchema) {
       let agent = AgentID(row.bytes("agent", LiveTables.answerSchema))
-      if let agent { answers[agent] = row.said(LiveTables.answerSchema) }
+      if let agent { answers[agent] = row.answerText(LiveTables.answerSchema) }
     }
     for row in try rows(LiveTables.debateSchema) {
-      let said = row.said(LiveTables.debateSchema)
-      guard !said.isEmpty, let key = AnswerKey(row.bytes("answer_key", LiveTables.debateSchema))
+      let content = row.answerText(LiveTables.debateSchema)
+      guard !content.isEmpty, let key = AnswerKey(row.bytes("answer_key", LiveTables.debateSchema))
       else { continue }
-      wordings[key] = wordings[key] ?? said
+      debateTexts[key] = debateTexts[key] ?? content
     }
     let choices = try rows(LiveTables.questionSchema).first?.text(
       "choices", LiveTables.questionSchema)
     for choice in (choices ?? "").split(separator: "\n").map({ String($0.trimmed) }) {
-      offered[terms?.form.key(of: choice) ?? CanonicalAnswer.key(of: choice)] = choice
+      choiceTexts[terms?.form.key(of: choice) ?? CanonicalAnswer.key(of: choice)] = choice
     }
   }
 
   private func text(of group: OutcomeFigures.Group) -> String? {
-    offered[group.key] ?? (group.count > 0 ? answers[group.representative] : wordings[group.key])
+    choiceTexts[group.key] ?? (group.count > 0 ? answers[group.representative] : debateTexts[group.key])
   }
 
   /// The explanation as one object.
   func json() -> JSONValue {
     let winner = figures.groups.first { $0.key == figures.winner }.flatMap(text)
-    let lastWords = weights.compactMap { weight in
+    let finalPositions = weights.compactMap { weight in
       weight.finalVote.map { object([("agent", .string("\(weight.agent)"))] + reasons($0)) }
     }
     return object([
       ("question", .string("\(question)")), ("mode", terms.map { .string($0.mode.name) }),
-      ("phase", .string(life.phase.name)), ("settled", .bool(life.isOver)),
-      ("winner", .text(winner)), ("reestimated", life.isOver && !isStored ? .bool(true) : nil),
+      ("phase", .string(lifecycle.phase.name)), ("settled", .bool(lifecycle.isOver)),
+      ("winner", .text(winner)), ("reestimated", lifecycle.isOver && !isStored ? .bool(true) : nil),
       ("resolution", truth.map(json) ?? .null),
       ("capChangedWinner", figures.capChangedWinner.map { .bool($0) }),
       ("numeric", figures.estimate.map(numeric)), ("groups", .array(figures.groups.map(json))),
       ("groupsOmitted", .number(figures.groupCount - figures.groups.count)),
       ("answers", .array(weights.compactMap(answer))),
-      ("lastWords", lastWords.isEmpty ? nil : .array(lastWords)),
-      ("decidedHeight", kept.map { .number($0.height) }),
+      ("lastWords", finalPositions.isEmpty ? nil : .array(finalPositions)),
+      ("decidedHeight", storedOutcome.map { .number($0.height) }),
     ])
   }
 
-  private typealias Members = [(key: String, value: JSONValue?)]
+  private typealias Fields = [(key: String, value: JSONValue?)]
 
-  private func object(_ members: Members) -> JSONValue {
-    .object(members.compactMap { key, value in value.map { JSONMember(key: key, value: $0) } })
+  private func object(_ fields: Fields) -> JSONValue {
+    .object(fields.compactMap { key, value in value.map { JSONMember(key: key, value: $0) } })
   }
 
   private func numeric(_ estimate: NumericEstimate) -> JSONValue {
@@ -145,7 +145,7 @@ struct OfflineExplanation {
 
   private func json(of truth: ResolutionSummary) -> JSONValue {
     object([
-      ("value", .string(offered[truth.key] ?? truth.value)),
+      ("value", .string(choiceTexts[truth.key] ?? truth.value)),
       ("resolver", .string("\(truth.resolver)")),
       ("aliases", truth.aliases.isEmpty ? nil : .strings(truth.aliases)),
     ])
@@ -161,17 +161,17 @@ struct OfflineExplanation {
   }
 
   private func answer(_ weight: AgentWeight) -> JSONValue? {
-    weight.answer.map { said in
+    weight.answer.map { entry in
       object(
         [("agent", .string("\(weight.agent)")), ("value", .text(answers[weight.agent]))]
-          + reasons(said) + [("owner", owners[weight.agent].map { .string($0.key.hexadecimal) })])
+          + reasons(entry) + [("owner", owners[weight.agent].map { .string($0.key.hexadecimal) })])
     }
   }
 
-  private func reasons(_ said: AgentWeight.Vote) -> Members {
-    let reasons = said.reasons
+  private func reasons(_ entry: AgentWeight.Vote) -> Fields {
+    let reasons = entry.reasons
     return [
-      ("group", .number(said.group)), ("weight", fraction(reasons.weight.raw, of: 65_536)),
+      ("group", .number(entry.group)), ("weight", fraction(reasons.weight.raw, of: 65_536)),
       ("resolvedAnswers", .number(reasons.resolvedAnswers)), ("correct", .number(reasons.correct)),
       ("independence", fraction(Int64(reasons.independence), of: 256)),
       ("part", reasons.share.map { fraction($0, of: 65_536) }),
@@ -198,7 +198,7 @@ extension Row {
   }
 
   /// The compared part of an answer: its value, or else its content.
-  fileprivate func said(_ schema: TableSchema) -> String {
+  fileprivate func answerText(_ schema: TableSchema) -> String {
     let value = text("value", schema)
     return value.isEmpty ? String(text("content", schema).trimmed) : value
   }

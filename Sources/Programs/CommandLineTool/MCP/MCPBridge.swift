@@ -4,32 +4,31 @@ internal import Platform
 internal import Primitives
 package import ProgramKit
 
-/// Carries messages of the Model Context Protocol between a program that writes and reads lines and
-/// the nodes of a cluster.
+/// A Model Context Protocol proxy between a stdio client and the nodes of a cluster.
 ///
-/// A request becomes a POST with the header fields that belong to it, on a thread of its own, and
-/// what comes back becomes lines. The next node is asked when one is gone or cannot serve: requests
-/// need nothing of earlier ones, and writes have a key by which nodes know a repetition.
-/// Notifications stay here: no node remembers whom they would concern.
+/// Each request becomes a POST with the matching headers, on its own thread, and the response is
+/// written back as lines. If a node is down or cannot serve, the request fails over to the next:
+/// requests are stateless, and writes carry an idempotency key. Notifications are not forwarded,
+/// because nodes keep no sessions.
 package final class MCPBridge: Sendable {
   private struct State: Sendable {
     var requests: [MCPRequest] = []
-    /// What was agreed on with a client that opened with a handshake.
+    /// The protocol version negotiated with a client that sent `initialize`.
     var version: String?
-    /// The last position that a node gave: what the client wrote before it is to be seen.
+    /// The last position that a node returned, for read-your-writes.
     var position: String?
-    /// The node that answered last.
+    /// The node that responded last.
     var preferred = 0
   }
 
-  /// What a node made of a request.
-  private enum End {
-    case answer(JSONValue, [UInt8])
-    /// No answer, and why; whether other messages came before.
-    case silence(String, hasBegun: Bool)
+  /// The result of sending a request to one node.
+  private enum Attempt {
+    case response(JSONValue, [UInt8])
+    /// No response, with the reason and whether other messages arrived first.
+    case failure(String, hasBegun: Bool)
   }
 
-  /// Requests under way at once; more are refused.
+  /// The limit on requests in flight; more are rejected.
   static let requestsMax = 64
   private let endpoints: [String]
   private let token: String?
@@ -37,7 +36,7 @@ package final class MCPBridge: Sendable {
   private let console: Console
   private let state = Monitor(State())
 
-  /// Makes a bridge to some nodes, which writes nothing but messages to the console's output.
+  /// Creates a bridge that writes only protocol messages to standard output.
   package init(
     _ endpoints: [String], token: String?, authorityFile: String? = nil, _ console: Console
   ) {
@@ -48,17 +47,17 @@ package final class MCPBridge: Sendable {
     self.console = console
   }
 
-  /// Carries messages until there is no next line. What is under way then may still take some time;
-  /// clients kill a program that they have left after 2 s.
-  package func run(patienceMilliseconds: UInt64 = 1_500, _ nextLine: () -> [UInt8]?) {
+  /// Forwards messages until the input ends, then waits briefly for requests in flight: clients
+  /// kill the server 2 s after closing its input.
+  package func run(drainMilliseconds: UInt64 = 1_500, _ nextLine: () -> [UInt8]?) {
     var workers: [(request: MCPRequest, thread: WorkerThread)] = []
     while let line = nextLine() {
       workers.removeAll { worker in
-        guard worker.request.isOver else { return false }
+        guard worker.request.isFinished else { return false }
         worker.thread.join()
         return true
       }
-      guard let (request, message) = take(line) else { continue }
+      guard let (request, message) = handle(line) else { continue }
       let thread = WorkerThread { [self] in
         serve(request, message, line)
         state.update { $0.requests.removeAll { $0 === request } }
@@ -66,20 +65,20 @@ package final class MCPBridge: Sendable {
       }
       workers.append((request, thread))
     }
-    _ = state.wait(nanoseconds: patienceMilliseconds * 1_000_000) {
+    _ = state.wait(nanoseconds: drainMilliseconds * 1_000_000) {
       $0.requests.isEmpty ? true : nil
     }
   }
 
-  // MARK: From the client
+  // MARK: Client input
 
-  /// Reads a line; `nil` when no node is to be asked.
-  private func take(_ line: [UInt8]) -> (MCPRequest, JSONValue)? {
+  /// Parses a line; returns `nil` if there is nothing to forward.
+  private func handle(_ line: [UInt8]) -> (MCPRequest, JSONValue)? {
     let message: JSONValue
     do throws(JSONError) {
       message = try JSONValue.parse(line)
     } catch {
-      refuse(.null, code: -32_700, "\(error)")
+      writeError(.null, code: -32_700, "\(error)")
       return nil
     }
     if message.object != nil {
@@ -89,23 +88,23 @@ package final class MCPBridge: Sendable {
         }
         return nil
       }
-      // Nobody here has asked the client anything.
+      // Ignores responses: the bridge sends no requests to the client.
       guard message["method"] != nil else { return nil }
       return begin(id).map { ($0, message) }
     }
-    // A node says what is wrong with it.
+    // A node reports why the message is invalid.
     return begin(.null).map { ($0, message) }
   }
 
   private func begin(_ id: JSONValue) -> MCPRequest? {
     let request = MCPRequest(id: id)
-    let hasRoom = state.update { state in
+    let hasCapacity = state.update { state in
       guard state.requests.count < MCPBridge.requestsMax else { return false }
       state.requests.append(request)
       return true
     }
-    if hasRoom { return request }
-    refuse(
+    if hasCapacity { return request }
+    writeError(
       id, code: -32_603,
       "too many requests: \(MCPBridge.requestsMax) are in flight; wait for some to finish")
     return nil
@@ -117,7 +116,7 @@ package final class MCPBridge: Sendable {
     }
   }
 
-  // MARK: To the nodes and back
+  // MARK: Forwarding
 
   private func serve(_ request: MCPRequest, _ message: JSONValue, _ line: [UInt8]) {
     let (version, position, preferred) = state.update {
@@ -125,71 +124,71 @@ package final class MCPBridge: Sendable {
     }
     let method = message["method"]?.string ?? ""
     let fields = headers(of: message, method, version)
-    var places = endpoints.indices.map { (preferred + $0) % endpoints.count }
-    // A node that is cut off from what was written elsewhere serves what it holds.
-    if position != nil { places.append(preferred) }
-    var unserved: [UInt8]?
+    var nodes = endpoints.indices.map { (preferred + $0) % endpoints.count }
+    // The last attempt omits the position, so that a partitioned node serves possibly stale data.
+    if position != nil { nodes.append(preferred) }
+    var unavailable: [UInt8]?
     var reason = ""
-    for (index, place) in places.enumerated() {
-      let shown = index < endpoints.count ? position : nil
-      let seen = shown.map { [HTTPField("X-Position", $0)] } ?? []
-      request.hear()
-      let end = ask(endpoints[place], request, fields + seen, line)
+    for (index, node) in nodes.enumerated() {
+      let sentPosition = index < endpoints.count ? position : nil
+      let positionFields = sentPosition.map { [HTTPField("X-Position", $0)] } ?? []
+      request.recordActivity()
+      let attempt = forward(endpoints[node], request, fields + positionFields, line)
       if request.isCancelled { return }
-      switch end {
-      case .answer(let answer, let text):
-        if MCPBridge.isUnserved(answer) {
-          unserved = text
+      switch attempt {
+      case .response(let response, let text):
+        if MCPBridge.isUnavailable(response) {
+          unavailable = text
           continue
         }
-        remember(answer, of: method, from: place, isLost: position != nil && shown == nil)
+        updateState(response, of: method, from: node, droppedPosition: position != nil && sentPosition == nil)
         return write(text)
-      case .silence(let words, let hasBegun):
-        reason = words
-        // Who listens must look anew: another node does not know what was told.
+      case .failure(let detail, let hasBegun):
+        reason = detail
+        // The client must resubscribe: another node does not know which events were delivered.
         if hasBegun && method == "subscriptions/listen" {
-          return refuse(request.id, code: -32_000, reason)
+          return writeError(request.id, code: -32_000, reason)
         }
       }
     }
-    if let unserved { return write(unserved) }
-    refuse(request.id, code: -32_603, "no node is reachable: \(reason)")
+    if let unavailable { return write(unavailable) }
+    writeError(request.id, code: -32_603, "no node is reachable: \(reason)")
   }
 
-  /// Whether a node could do nothing at present, or is read-only: another one may.
-  private static func isUnserved(_ answer: JSONValue) -> Bool {
-    answer["result"]?["isError"]?.bool == true
-      && [421, 503].contains(answer["result"]?["structuredContent"]?["status"]?.integer)
+  /// Whether a node is temporarily unavailable or read-only, so another one may succeed.
+  private static func isUnavailable(_ response: JSONValue) -> Bool {
+    response["result"]?["isError"]?.bool == true
+      && [421, 503].contains(response["result"]?["structuredContent"]?["status"]?.integer)
   }
 
-  private func remember(
-    _ answer: JSONValue, of method: String, from place: Int, isLost: Bool
+  private func updateState(
+    _ response: JSONValue, of method: String, from node: Int, droppedPosition: Bool
   ) {
-    let position = answer["result"]?["structuredContent"]?["position"]?.string
-    let version = method == "initialize" ? answer["result"]?["protocolVersion"]?.string : nil
+    let position = response["result"]?["structuredContent"]?["position"]?.string
+    let version = method == "initialize" ? response["result"]?["protocolVersion"]?.string : nil
     state.update { state in
-      state.preferred = place
+      state.preferred = node
       if let version { state.version = version }
-      if isLost || position != nil { state.position = position }
+      if droppedPosition || position != nil { state.position = position }
     }
   }
 
-  /// Asks one node. Whatever comes before the answer is handed on at once.
-  private func ask(
+  /// Sends a request to one node. Messages that precede the response are relayed at once.
+  private func forward(
     _ endpoint: String, _ request: MCPRequest, _ headers: [HTTPField], _ line: [UInt8]
-  ) -> End {
-    var body = MCPAnswer()
-    var answer: (JSONValue, [UInt8])?
+  ) -> Attempt {
+    var body = MCPResponseParser()
+    var reply: (JSONValue, [UInt8])?
     var detail = "not a JSON-RPC message"
     var hasBegun = false
-    /// Whether more may follow.
-    func take(_ text: [UInt8]) -> Bool {
+    /// Returns whether more messages may follow.
+    func handle(_ text: [UInt8]) -> Bool {
       guard let message = MCPBridge.read(text), message["jsonrpc"] != nil else {
         detail = MCPBridge.read(text)?["detail"]?.string ?? detail
         return true
       }
       if message["method"] == nil {
-        answer = (message, text)
+        reply = (message, text)
         return false
       }
       hasBegun = true
@@ -198,18 +197,18 @@ package final class MCPBridge: Sendable {
     }
     do throws(HTTPClientError) {
       let connection = HTTPConnection(
-        certificateAuthorityPath: authorityFile, isCancelled: { request.isGivenUp })
+        certificateAuthorityPath: authorityFile, isCancelled: { request.shouldAbort })
       let response = try connection.stream(
         method: "POST", url: endpoint + "/mcp", headers: headers, body: line
-      ) { piece in
-        request.hear()
-        return body.take(piece).allSatisfy(take)
+      ) { chunk in
+        request.recordActivity()
+        return body.parse(chunk).allSatisfy(handle)
       }
-      if answer == nil, let last = body.end() { _ = take(last) }
-      if let answer { return .answer(answer.0, answer.1) }
-      return .silence("\(endpoint) returned \(response.status): \(detail)", hasBegun: hasBegun)
+      if reply == nil, let last = body.finish() { _ = handle(last) }
+      if let reply { return .response(reply.0, reply.1) }
+      return .failure("\(endpoint) returned \(response.status): \(detail)", hasBegun: hasBegun)
     } catch {
-      return .silence("\(error)", hasBegun: hasBegun)
+      return .failure("\(error)", hasBegun: hasBegun)
     }
   }
 
@@ -218,11 +217,11 @@ package final class MCPBridge: Sendable {
     limits.bytesMax = 64 << 20
     limits.membersMax = 4 << 20
     limits.stringBytesMax = 64 << 20
-    // What is no JSON is no message, and said to be none.
+    // The caller reports invalid JSON as not being a message.
     return try? JSONValue.parse(text, limits: limits)
   }
 
-  /// The header fields of a request, which say what its body says.
+  /// Returns the HTTP headers of a request, which mirror its body.
   private func headers(
     of message: JSONValue, _ method: String, _ version: String?
   ) -> [HTTPField] {
@@ -246,7 +245,7 @@ package final class MCPBridge: Sendable {
     return fields
   }
 
-  /// A text as a header field can carry it.
+  /// Encodes a string as a header value.
   private static func encoded(_ text: String) -> String {
     let isPlain =
       !text.isEmpty && text.utf8.allSatisfy { (0x20...0x7E).contains($0) }
@@ -254,13 +253,13 @@ package final class MCPBridge: Sendable {
     return isPlain ? text : "=?base64?\(Base64.text(Array(text.utf8)))?="
   }
 
-  // MARK: To the client
+  // MARK: Client output
 
-  private func refuse(_ id: JSONValue, code: Int, _ reason: String) {
-    let answer: JSONValue = [
+  private func writeError(_ id: JSONValue, code: Int, _ reason: String) {
+    let response: JSONValue = [
       "jsonrpc": "2.0", "id": id, "error": ["code": .number(code), "message": .string(reason)],
     ]
-    write(answer.compact)
+    write(response.compact)
   }
 
   private func write(_ message: [UInt8]) {

@@ -1,6 +1,6 @@
-/// The lines of a stream that arrives in pieces.
+/// A reader that splits a chunked stream into lines.
 package struct MCPLines {
-  /// More than a node takes; of a longer line the rest is passed over.
+  /// The length at which lines are truncated; more than a node accepts.
   static let bytesMax = 2 << 20
 
   private let read: () -> [UInt8]
@@ -8,7 +8,7 @@ package struct MCPLines {
 
   package init(_ read: @escaping () -> [UInt8]) { self.read = read }
 
-  /// The next line that is not empty, without its end; `nil` behind the last.
+  /// Returns the next non-blank line without its terminator; `nil` at the end of the stream.
   package mutating func next() -> [UInt8]? {
     var line: [UInt8] = []
     while true {

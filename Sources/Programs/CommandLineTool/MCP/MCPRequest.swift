@@ -2,32 +2,30 @@ internal import JSONText
 internal import Platform
 internal import Synchronization
 
-/// A request that a node is to answer.
+/// The state of a request in flight.
 final class MCPRequest: Sendable {
-  /// Milliseconds without a sign of life after which a node counts as gone. Streams show one every
-  /// 15 s, and nothing else takes much longer.
-  private static let silenceMax = 60_000
+  /// The time without data after which a node is considered down. Streams send a keep-alive every
+  /// 15 s, and no other request takes much longer.
+  private static let idleTimeoutMilliseconds = 60_000
 
-  /// The client's name for it.
+  /// The client's JSON-RPC id.
   let id: JSONValue
   private let cancelled = Atomic(false)
-  private let over = Atomic(false)
-  private let heard = Atomic(SystemClock.milliseconds)
+  private let finished = Atomic(false)
+  private let lastActivity = Atomic(SystemClock.milliseconds)
 
   init(id: JSONValue) { self.id = id }
 
-  /// Whether the client wants no answer any more.
   var isCancelled: Bool { cancelled.load(ordering: .relaxed) }
-  /// Whether nothing more is done for it.
-  var isOver: Bool { over.load(ordering: .acquiring) }
-  /// Whether it is of no use to wait longer for the node that was asked.
-  var isGivenUp: Bool {
+  var isFinished: Bool { finished.load(ordering: .acquiring) }
+  /// Whether the client cancelled the request or the current node timed out.
+  var shouldAbort: Bool {
     isCancelled
-      || SystemClock.milliseconds - heard.load(ordering: .relaxed) > MCPRequest.silenceMax
+      || SystemClock.milliseconds - lastActivity.load(ordering: .relaxed) > MCPRequest.idleTimeoutMilliseconds
   }
 
   func cancel() { cancelled.store(true, ordering: .relaxed) }
-  func finish() { over.store(true, ordering: .releasing) }
-  /// Notes a sign of life, or that another node is asked.
-  func hear() { heard.store(SystemClock.milliseconds, ordering: .relaxed) }
+  func finish() { finished.store(true, ordering: .releasing) }
+  /// Restarts the idle timeout, when data arrives or another node is tried.
+  func recordActivity() { lastActivity.store(SystemClock.milliseconds, ordering: .relaxed) }
 }

@@ -3,8 +3,9 @@ internal import Configuration
 internal import JSONText
 internal import ProgramKit
 
-/// Links and observations that wait until all memories of a file are imported, since they can
-/// refer to later lines. What exceeds a few megabytes waits in temporary files; it has no texts.
+/// Links and observations deferred until all memories of a file are imported, since they can refer
+/// to later lines. Beyond a few megabytes they spill to temporary files, which hold no memory
+/// content.
 struct DeferredRecords {
   private static let bufferBytesMax = 4 << 20
 

@@ -13,7 +13,7 @@ struct ImportRecord {
   let list: List
   let value: JSONValue
 
-  /// Fields of an exported memory that describe it where it was, and are not imported.
+  /// Derived fields of an exported memory, which apply only to its source and are not imported.
   private static let derived = Set(
     [
       "space", "agent", "score", "cut", "replacedBy", "formedAt", "historyContinues", "uses",
@@ -22,24 +22,24 @@ struct ImportRecord {
 
   /// Splits a line of an export into records, each after those that it refers to within the line.
   static func split(
-    _ memory: JSONValue, line: Int, into take: (ImportRecord) throws -> Void
+    _ memory: JSONValue, line: Int, into emit: (ImportRecord) throws -> Void
   ) throws {
     guard memory.object != nil else { throw LineFault("it is not a JSON object") }
     guard memory["memories"]?.array == nil else {
       throw LineFault("this is a page of memories; convert it with: jq -c '.memories[]'")
     }
-    let isWhole = memory["historyContinues"]?.bool != true
-    for version in try items("history", of: memory) + (isWhole ? [memory] : []) {
-      try take(ImportRecord(line: line, list: .memories, value: importable(version)))
+    let isComplete = memory["historyContinues"]?.bool != true
+    for version in try items("history", of: memory) + (isComplete ? [memory] : []) {
+      try emit(ImportRecord(line: line, list: .memories, value: importable(version)))
     }
     for (name, list) in [("useLog", List.uses), ("links", .links), ("observations", .observations)]
     {
       for item in try items(name, of: memory) {
-        try take(ImportRecord(line: line, list: list, value: item))
+        try emit(ImportRecord(line: line, list: list, value: item))
       }
     }
-    guard isWhole, memory["useLog"] == nil else { return }
-    try usesOfTotals(memory) { try take(ImportRecord(line: line, list: .uses, value: $0)) }
+    guard isComplete, memory["useLog"] == nil else { return }
+    try usesOfTotals(memory) { try emit(ImportRecord(line: line, list: .uses, value: $0)) }
   }
 
   private static func items(_ name: String, of memory: JSONValue) throws -> [JSONValue] {
@@ -50,7 +50,7 @@ struct ImportRecord {
 
   private static func importable(_ memory: JSONValue) -> JSONValue {
     guard let fields = memory.object else { return memory }
-    // An id of another system says nothing here: the node then names the memory by its content.
+    // An id from another system is dropped; the node then derives one from the content.
     let kept = fields.filter { $0.key == "id" ? isID($0.value) : !derived.contains($0.key) }
     return .object(kept)
   }
@@ -59,13 +59,13 @@ struct ImportRecord {
     value.string.flatMap { MemoryID(text: $0) } != nil
   }
 
-  /// Makes uses that add up to the totals, which are all that versions before 0.8.0 export.
-  private static func usesOfTotals(_ memory: JSONValue, _ take: (JSONValue) throws -> Void) throws {
+  /// Synthesizes uses that add up to the totals, since versions before 0.8.0 export only totals.
+  private static func usesOfTotals(_ memory: JSONValue, _ emit: (JSONValue) throws -> Void) throws {
     guard let id = memory["id"], isID(id), let count = memory["uses"]?.integer, count > 0 else {
       return
     }
     for ordinal in 1...count {
-      try take([
+      try emit([
         "memory": id, "ordinal": .integer(ordinal),
         "success": .bool(ordinal <= memory["successes"]?.integer ?? 0),
         "reward": memory["meanReward"] ?? .null, "latencyMs": memory["meanLatencyMs"] ?? .null,
@@ -75,7 +75,7 @@ struct ImportRecord {
   }
 }
 
-/// What is wrong with a line of an import file.
+/// An error in a line of an import file.
 struct LineFault: Error, CustomStringConvertible {
   let description: String
 

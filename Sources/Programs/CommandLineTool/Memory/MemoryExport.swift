@@ -5,14 +5,14 @@ internal import ProgramKit
 /// The export of a space as JSON Lines: one line for each current memory, with its history, uses,
 /// links and observations in lists. It holds one page and one line at a time.
 struct MemoryExport {
-  /// The fields of a line that grow with what was done with a memory.
+  /// The fields of a line that grow with a memory's activity.
   static let lists = ["history", "useLog", "links", "observations"]
-  /// The size at which these lists go on in another line for the same memory.
+  /// The size at which these lists continue on another line for the same memory.
   private static let lineBytesMax = 8 << 20
 
   private let client: APIClient
   private let console: Console
-  /// The line that the next page may continue, and about how long it is.
+  /// The line that the next page may continue, and its approximate size.
   private var line: [JSONMember] = []
   private var lineByteCount = 0
 
@@ -21,7 +21,7 @@ struct MemoryExport {
     self.console = console
   }
 
-  /// Prints a space. Throws, after all else is printed, if texts could not be read.
+  /// Prints a space. If some content is unreadable, prints the rest and then throws.
   mutating func print(_ space: String) throws {
     let path = "/v1/spaces/\(space)/export"
     var missing: (count: Int, last: String?) = (0, nil)
@@ -29,7 +29,7 @@ struct MemoryExport {
     while let cursor = query {
       let page: JSONValue
       do {
-        page = try client.patiently { try client.get(path + cursor) }
+        page = try client.withRetries { try client.get(path + cursor) }
       } catch let refusal as APIRefusal where refusal.isUnknownRoute && cursor.isEmpty {
         return try printList(of: space)
       }
@@ -63,8 +63,8 @@ struct MemoryExport {
   }
 
   private mutating func endLine() {
-    // The totals can count uses that are on another line or newer than the export. An import makes
-    // uses of the totals of a line without this list, and would count those twice.
+    // The totals can count uses that are on another line or newer than the export. An import
+    // synthesizes uses from the totals of a line without this list, and would count those twice.
     let names = line.map(\.key)
     if names.contains("uses"), !names.contains("useLog") {
       line.append(JSONMember(key: "useLog", value: .array([])))
@@ -77,7 +77,7 @@ struct MemoryExport {
     console.line(String(decoding: memory.compact, as: UTF8.self))
   }
 
-  /// Prints what a node without the export endpoint can list.
+  /// Prints the plain list of memories, for a node without the export endpoint.
   private func printList(of space: String) throws {
     console.error(
       "the node runs a version before 0.8.0: history, links and observations are not exported")
@@ -90,7 +90,7 @@ struct MemoryExport {
 }
 
 extension APIRefusal {
-  /// Whether the node does not have the endpoint, as opposed to what the request names.
+  /// Whether the endpoint itself is unknown to the node, as opposed to the requested resource.
   var isUnknownRoute: Bool {
     // Older nodes use the second wording.
     let wordings = ["is not an endpoint of this API", "is no path of this interface"]
@@ -99,28 +99,28 @@ extension APIRefusal {
 }
 
 extension APIClient {
-  /// For how long a busy node is asked again; longer than the minute over which writes are limited.
-  private static let patienceMilliseconds = 90_000
+  /// The time for which a busy node is retried; longer than the one-minute rate limit window.
+  private static let busyTimeoutMilliseconds = 90_000
 
-  /// Repeats a request while nodes are loading a space, overloaded or without a quorum, and with
-  /// `retriesRateLimit` while the agent has written too much.
-  func patiently(
-    waitsForAllowance: Bool = false, _ request: () throws -> JSONValue
+  /// Retries a request while nodes are loading a space, overloaded or without a quorum, and with
+  /// `retriesRateLimit` while the agent is rate limited.
+  func withRetries(
+    retriesRateLimit: Bool = false, _ request: () throws -> JSONValue
   ) throws -> JSONValue {
-    let end = SystemClock.milliseconds + APIClient.patienceMilliseconds
-    var pause = 50
+    let deadline = SystemClock.milliseconds + APIClient.busyTimeoutMilliseconds
+    var delay = 50
     while true {
       do {
         return try request()
       } catch let refusal as APIRefusal {
-        let passes =
+        let isTransient =
           [503, 504].contains(refusal.status) && refusal.kind != "no-finality"
-          || waitsForAllowance && refusal.status == 429
-        guard passes, SystemClock.milliseconds < end else { throw refusal }
+          || retriesRateLimit && refusal.status == 429
+        guard isTransient, SystemClock.milliseconds < deadline else { throw refusal }
       }
       failOver()
-      SystemClock.pause(milliseconds: pause)
-      pause = min(2 * pause, 2_000)
+      SystemClock.pause(milliseconds: delay)
+      delay = min(2 * delay, 2_000)
     }
   }
 }

@@ -9,17 +9,17 @@ internal import Records
 /// space lacks, so running it again completes it.
 final class MemoryImport {
   /// The counts of a response, which are added up.
-  static let counted = [
+  static let counterNames = [
     "imported", "renamed", "restored", "existing", "uses", "links", "observations", "skipped",
   ]
-  /// What one line may cost.
+  /// The parser limits for one line.
   static let lineLimits = {
     var limits = JSONLimits.request
     limits.bytesMax = 64 << 20
     limits.membersMax = 4 << 20
     return limits
   }()
-  /// What one request holds: half of the bytes and JSON values that a node accepts.
+  /// The limits per request: half of the bytes and JSON values that a node accepts.
   private static let recordsMax = 1_000
   private static let bytesMax = JSONLimits().bytesMax / 2
   private static let valuesMax = JSONLimits().membersMax / 2
@@ -32,7 +32,7 @@ final class MemoryImport {
 
   private let client: APIClient
   private let path: String
-  private var totals = [Int64](repeating: 0, count: counted.count)
+  private var totals = [Int64](repeating: 0, count: counterNames.count)
   private var batch: [ImportRecord] = []
   private var (byteCount, valueCount) = (0, 0)
   /// The space that the memories of the batch were exported from.
@@ -51,7 +51,7 @@ final class MemoryImport {
     defer { deferred.remove(console) }
     do {
       try read(file, deferring: &deferred)
-      // What a failed export leaves.
+      // A failed export leaves an empty file.
       if batch.isEmpty, totals.allSatisfy({ $0 == 0 }) { console.error("\(name) has no memories") }
       try deferred.forEach(add)
       try flush()
@@ -60,7 +60,7 @@ final class MemoryImport {
         "\(name): line \(stop.line): \(stop.reason); memories"
           + " imported: \(totals[0]); running the import again adds only the rest")
     }
-    return .object(zip(Self.counted, totals).map { JSONMember(key: $0, value: .integer($1)) })
+    return .object(zip(Self.counterNames, totals).map { JSONMember(key: $0, value: .integer($1)) })
   }
 
   private func read(_ file: String, deferring deferred: inout DeferredRecords) throws {
@@ -72,7 +72,8 @@ final class MemoryImport {
         number = lines.number
         guard text.contains(where: { $0 != 0x20 && $0 != 0x09 }) else { continue }
         let memory = try parse(text, line: number)
-        // A line without a space of ours has no exported ids that another import could have.
+        // A line without a valid space id has no exported ids that could collide with another
+        // import.
         if let space = memory["space"]?.string.flatMap({ SpaceID(text: $0) }), space != source {
           try flush()
           source = space
@@ -123,8 +124,8 @@ final class MemoryImport {
     if !records.isEmpty { try send(records[...]) }
   }
 
-  /// Sends records. If the node refuses them for what they are or for their number, sends them in
-  /// halves: that imports all before the one at fault, and finds its line.
+  /// Sends records. If the node rejects their content or number, bisects the batch: that imports
+  /// all records before the invalid one, and finds its line.
   private func send(_ records: ArraySlice<ImportRecord>) throws {
     var body = ImportRecord.List.allCases.map { list in
       JSONMember(key: list.rawValue, value: .array(records.filter { $0.list == list }.map(\.value)))
@@ -132,10 +133,10 @@ final class MemoryImport {
     if let source { body.append(JSONMember(key: "source", value: .string(source.description))) }
     let key = APIClient.freshKey()
     do {
-      let reply = try client.patiently(waitsForAllowance: records.count == 1) {
+      let reply = try client.withRetries(retriesRateLimit: records.count == 1) {
         try client.post(path, .object(body), key: key)
       }
-      for (place, name) in Self.counted.enumerated() { totals[place] += reply[name]?.integer ?? 0 }
+      for (index, name) in Self.counterNames.enumerated() { totals[index] += reply[name]?.integer ?? 0 }
     } catch let refusal as APIRefusal
       where records.count > 1 && [400, 413, 422, 429, 507].contains(refusal.status)
     {
@@ -151,7 +152,7 @@ final class MemoryImport {
     guard let refusal = error as? APIRefusal else { return "\(error)" }
     if refusal.isUnknownRoute { return "the node runs a version before 0.8.0; use an upgraded one" }
     guard refusal.kind == "invalid" else { return "\(refusal)" }
-    // The place in the request means nothing to the reader of the file.
+    // The index within the request is meaningless to the user, who sees only the file.
     let name = list == .memories ? "" : "\(list.rawValue): "
     return name + refusal.detail.split(separator: "\(list.rawValue)[0].").joined()
   }

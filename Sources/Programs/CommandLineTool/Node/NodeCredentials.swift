@@ -2,11 +2,11 @@ internal import Platform
 internal import Configuration
 internal import ProgramKit
 
-/// What `node init --credentials DIR` copies into a node's directory.
+/// The files that `node init --credentials DIR` copies into a node's directory.
 struct NodeCredentials {
   private var files: ClusterBootstrap.ExtraFiles = []
 
-  /// Reads those of the files of `cluster credentials` that the directory has.
+  /// Reads the files from `cluster credentials` that exist in the directory.
   init(_ directory: String?) throws {
     guard let directory else { return }
     let tls = PrivateAuthority.tlsFiles
@@ -28,7 +28,7 @@ struct NodeCredentials {
   /// Whether the node accepts the cluster's operator token, and needs none of its own.
   var hasTokenHash: Bool { has(OperatorToken.hashFileName) }
 
-  /// Names the files in the node's settings.
+  /// Points the node's settings at the files.
   func apply(to settings: inout NodeSettings) {
     if has(PrivateAuthority.tlsFiles.certificate) { settings.apiTLS = PrivateAuthority.tlsFiles }
     if hasTokenHash { settings.operatorTokenFile = OperatorToken.hashFileName }

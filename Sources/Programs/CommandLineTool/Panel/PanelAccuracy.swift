@@ -3,7 +3,7 @@ internal import ProgramKit
 
 /// `panel report`: a panel's accuracy beside that of its members, on resolved questions.
 struct PanelAccuracy {
-  static let verb = Subcommand(
+  static let command = Subcommand(
     "panel report", group: .panel,
     summary: "Compare a panel with each member on resolved questions",
     details: """
@@ -54,7 +54,7 @@ struct PanelAccuracy {
   private static func columns(_ title: String) -> [ReportField<Tally>] {
     [
       ReportField("name", title, .left) {
-        FigureValue(.string($0.name), ScreenText.harmless($0.name))
+        FigureValue(.string($0.name), ScreenText.sanitized($0.name))
       },
       ReportField("questions", "QUESTIONS") { .number($0.questions) },
       ReportField("correct", "CORRECT") { .number($0.correct) },

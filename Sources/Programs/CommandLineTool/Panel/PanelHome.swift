@@ -65,8 +65,8 @@ struct PanelHome {
   var keyFile: String { path + "/api.key" }
   var ownerFile: String { path + "/owner.token" }
   var logFile: String { path + "/panel.log" }
-  /// The mark that `panel up` has started the nodes, with the start time of the first.
-  var clusterMark: String { root + "/panels/.cluster" }
+  /// The marker file showing that `panel up` started the nodes, with their pids and start times.
+  var clusterMarker: String { root + "/panels/.cluster" }
 
   var state: JSONValue? {
     Files.contents(of: path + "/panel.json").flatMap {
@@ -103,7 +103,8 @@ struct PanelHome {
 
   // MARK: Nodes
 
-  /// The nodes of the option, of this panel, of the environment, or of the cluster.
+  /// Returns the nodes from `--api`, the panel's state, the environment or the cluster, in that
+  /// order.
   func endpoints(_ arguments: ArgumentList) throws -> [String] {
     if arguments.value("api") == nil,
       let saved = state?["nodes"]?.array?.compactMap(\.string),
@@ -111,16 +112,17 @@ struct PanelHome {
     {
       return saved
     }
-    if Self.namesNodes(arguments) { return try APIOptions.endpoints(arguments) }
+    if Self.hasExplicitNodes(arguments) { return try APIOptions.endpoints(arguments) }
     guard LocalCluster.exists(in: root) else { throw missing }
     return try ClusterFile(in: root).nodes.map { APIClient.address($0.api, swarm: swarm) }
   }
 
-  static func namesNodes(_ arguments: ArgumentList) -> Bool {
+  static func hasExplicitNodes(_ arguments: ArgumentList) -> Bool {
     arguments.value("api") ?? Environment.value("SWARMORACLE_API") != nil
   }
 
-  /// A client with the given token, or with one of the panel's own if its nodes are asked.
+  /// Returns a client with the given token, or with one of the panel's own if it addresses the
+  /// panel's nodes.
   func client(_ arguments: ArgumentList, asOwner: Bool = false, needsToken: Bool = true) throws
     -> APIClient
   {

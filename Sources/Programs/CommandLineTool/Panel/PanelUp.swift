@@ -8,7 +8,8 @@ internal import Operations
 internal import Platform
 internal import ProgramKit
 
-/// `panel up`: probes the models, then starts whatever is missing between them and a base URL.
+/// The `panel up` command, which probes the models, then starts the nodes and members needed to
+/// serve them at one base URL.
 struct PanelUp {
   /// The options that the members' process needs too.
   private static let memberOptions =
@@ -17,7 +18,7 @@ struct PanelUp {
       .value("timeout", "MILLISECONDS", "limit per request (default: the step's time limit)"),
     ]
 
-  static func verb(_ launcher: NodeLauncher) -> Subcommand {
+  static func command(_ launcher: NodeLauncher) -> Subcommand {
     Subcommand(
       "panel up", group: .panel, summary: "Serve several LLMs as one OpenAI-compatible model",
       usage: "[FILE]",
@@ -28,7 +29,7 @@ struct PanelUp {
         in JSON. A model server gets only the key that is named for it, and OPENAI_API_KEY
         goes only to api.openai.com.
         """,
-      options: memberOptions + PanelVerbs.procedureOptions + [
+      options: memberOptions + PanelCommands.procedureOptions + [
         .value("name", "NAME", "the model name for clients (default: swarm)"),
         .value("minimum", "N", "drafts that a result needs (default: a majority)"),
         .value("member", "ID", "also list an agent that runs elsewhere; may be repeated"),
@@ -86,7 +87,7 @@ struct PanelUp {
     let minimum = try arguments.value("minimum").map {
       try ArgumentList.integer($0, "--minimum", in: 1...count)
     }
-    procedure = try PanelVerbs.procedure(arguments, defaults: file.procedure)
+    procedure = try PanelCommands.procedure(arguments, defaults: file.procedure)
       .merging(["minimumAnswers": minimum.map { .number($0) } ?? file.procedure["minimumAnswers"]])
   }
 
@@ -100,21 +101,21 @@ struct PanelUp {
     guard arguments.has("foreground") else { return ExitStatus.success }
     while process.isAlive {
       guard let signal = signals.wait(milliseconds: 1_000), signal != SIGCHLD else { continue }
-      try PanelVerbs.down(
+      try PanelCommands.down(
         home, try ArgumentList([], options: [], positionalMax: 0), console, launcher)
       return ExitStatus.success
     }
     throw WorkFailure("the members of panel \(home.name) have stopped")
   }
 
-  private static func base(_ node: String) -> String { APIClient.url(of: "/v1", at: node) }
+  private static func baseURL(_ node: String) -> String { APIClient.url(of: "/v1", at: node) }
 
   private func start() throws -> ProcessIdentity {
     let lock = try Directory(home.root + "/panels").lock()
     defer { extendLifetime(lock) }
     var credentials = try APIOptions.explicitCredentials(arguments)
     let nodes: [String]
-    if PanelHome.namesNodes(arguments) {
+    if PanelHome.hasExplicitNodes(arguments) {
       nodes = try APIOptions.endpoints(arguments).map(APIClient.address)
 
     } else {
@@ -128,7 +129,7 @@ struct PanelUp {
       show(nodes)
       return process
     } catch {
-      try PanelVerbs.stopIdleCluster(home, console, launcher)
+      try PanelCommands.stopIdleCluster(home, console, launcher)
       throw error
     }
   }
@@ -168,7 +169,7 @@ struct PanelUp {
     if try isNew || open().running.isEmpty {
       let size = arguments.value("nodes") ?? (isNew ? "1" : nil)
       let cluster = try ClusterUp(arguments, console, launcher, size: size).start().0
-      try Files.replace(home.clusterMark, with: PanelVerbs.mark(of: cluster))
+      try Files.replace(home.clusterMarker, with: PanelCommands.marker(of: cluster))
     }
     let cluster = try open()
     if let size = arguments.value("nodes"), Int(size) != cluster.indices.count {
@@ -185,10 +186,10 @@ struct PanelUp {
 
   private func define(at nodes: [String], _ credentials: APICredentials) throws {
     let short = home.name.prefix(40)
-    let owner = try enrol("\(short) owner", "Defines a panel.", home.ownerFile, nodes, credentials)
-    let asker = try enrol("\(short) asker", "Asks a panel.", home.keyFile, nodes, credentials)
+    let owner = try ensureAgent("\(short) owner", "Defines a panel.", home.ownerFile, nodes, credentials)
+    let asker = try ensureAgent("\(short) asker", "Asks a panel.", home.keyFile, nodes, credentials)
     let ids = try members.map {
-      try enrol(
+      try ensureAgent(
         $0.name, ModelRun.summary, "\(home.path)/members/\($0.file).token", nodes, credentials
       ).id
     }
@@ -200,7 +201,7 @@ struct PanelUp {
   }
 
   /// Returns the agent whose key is in a file, and registers it if necessary.
-  private func enrol(
+  private func ensureAgent(
     _ name: String, _ summary: String, _ path: String, _ nodes: [String],
     _ credentials: APICredentials
   ) throws -> (id: String, client: APIClient) {
@@ -233,27 +234,27 @@ struct PanelUp {
   private func startMembers(at nodes: [String], _ credentials: APICredentials) throws
     -> ProcessIdentity
   {
-    var words = [
+    var childArguments = [
       "agent", "run", "--join=\(home.name)", "--tokens=\(home.path)/members",
       "--api=\(nodes.joined(separator: ","))",
     ]
-    words += Self.memberOptions.flatMap { option in
+    childArguments += Self.memberOptions.flatMap { option in
       arguments.values(option.name).map { "--\(option.name)=\($0)" }
     }
-    words +=
+    childArguments +=
       arguments.positional.map { "--panel=\($0)" }
       + (credentials.authorityFile.map { ["--ca-file=\($0)"] } ?? [])
     try Files.replace(home.logFile, with: [], mode: 0o600)
     let isDetached = !arguments.has("foreground")
-    let number = try ProcessLaunch(
-      program: launcher.program, arguments: words, input: .nothing, output: .nothing,
+    let pid = try ProcessLaunch(
+      program: launcher.program, arguments: childArguments, input: .nothing, output: .nothing,
       errorOutput: isDetached ? .appending(home.logFile) : .inherited, relation: .session
     ).start()
-    let process = ProcessIdentity(current: number) ?? ProcessIdentity(pid: number, startTicks: 0)
+    let process = ProcessIdentity(current: pid) ?? ProcessIdentity(pid: pid, startTicks: 0)
     try home.save(process, nodes: nodes, authorityFile: credentials.authorityFile)
     var backoff = Backoff(milliseconds: 30_000)
     let log = { String(decoding: Files.contents(of: home.logFile) ?? [], as: UTF8.self) }
-    while isDetached, !log().contains(AgentRunLog.greeting) {
+    while isDetached, !log().contains(AgentRunLog.readyMessage) {
       guard process.isAlive, backoff.wait() else {
         try home.stopMembers()
         throw WorkFailure("the members did not start: \(log().trimmed)")
@@ -264,14 +265,14 @@ struct PanelUp {
 
   private func show(_ nodes: [String]) {
     let names = members.map(\.name) + arguments.values("member")
-    let others = nodes.dropFirst().map { "\n  # or, on another node: \(Self.base($0))" }.joined()
+    let others = nodes.dropFirst().map { "\n  # or, on another node: \(Self.baseURL($0))" }.joined()
     let json: JSONValue = [
-      "baseUrl": .string(Self.base(nodes[0])), "keyFile": .string(home.keyFile),
+      "baseUrl": .string(Self.baseURL(nodes[0])), "keyFile": .string(home.keyFile),
       "model": .string(home.name),
       "members": .strings(names), "nodes": .strings(nodes),
       "logFile": .string(home.logFile),
     ]
-    let place =
+    let directoryFlag =
       Files.areSame(home.root, LocalCluster.defaultDirectory)
       ? "" : " --dir \(ShellText.quoted(home.root))"
     let name = home.name == PanelDefinition.defaultName ? "" : " --name \(home.name)"
@@ -281,10 +282,10 @@ struct PanelUp {
       panel \(home.name) is up: \(names.joined(separator: ", "))
 
       use the model "\(home.name)" in any OpenAI client:
-        export OPENAI_BASE_URL=\(Self.base(nodes[0]))\(others)
+        export OPENAI_BASE_URL=\(Self.baseURL(nodes[0]))\(others)
         export OPENAI_API_KEY="$(cat \(ShellText.quoted(home.keyFile)))"
       or ask here, and watch in the web UI (sign in with that key):
-        \(ThisProgram.name) ask\(place)\(name) 'Which is the capital of Australia?'
+        \(ThisProgram.name) ask\(directoryFlag)\(name) 'Which is the capital of Australia?'
         \(APIClient.page(at: nodes[0]))#panels/\(home.name)
 
       """)

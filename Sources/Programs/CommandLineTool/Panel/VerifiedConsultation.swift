@@ -33,11 +33,11 @@ struct VerifiedConsultation {
     var prompt: PrivateText?
     for (index, item) in given.enumerated() {
       guard let salt = item["salt"]?.string.flatMap({ KeyedHash(text: $0) }),
-        let words = item["text"]?.string,
-        item.object?.count == 2, case let text = PrivateText(Array(words.utf8), salt: salt),
+        let content = item["text"]?.string,
+        item.object?.count == 2, case let text = PrivateText(Array(content.utf8), salt: salt),
         replayed.texts.contains(text.reference)
       else { throw .receipt("texts[\(index)] matches no digest in the record") }
-      texts[text.reference] = JSONValue(parsing: words) ?? .null
+      texts[text.reference] = JSONValue(parsing: content) ?? .null
       if text.reference == replayed.request.prompt { prompt = text }
     }
     for draft in replayed.contributions where draft.kind.isDraft {

@@ -5,13 +5,13 @@ internal import ProgramKit
 internal import SwarmRuntime
 internal import Telemetry
 
-/// The state of a lost cluster with which a new one begins, as the command line names it.
+/// The backups of a lost cluster from which a new one is restored, as given on the command line.
 struct ArchivedState {
   static let options: [Option] = [
     .value(
       "from", "PATH",
       "restore from the backups of a lost cluster; may be repeated"),
-    BackupVerbs.secret,
+    BackupCommands.secret,
     .value("genesis", "FILE", "the lost cluster's genesis.json, the only trusted input"),
   ]
 
@@ -27,13 +27,13 @@ struct ArchivedState {
       }
       return nil
     }
-    let secret = try BackupVerbs.secret(arguments)
+    let secret = try BackupCommands.secret(arguments)
     archives = try ArchiveSet(paths, secret: secret)
     trust = try arguments.value("genesis").map { try Genesis(contentsOf: $0) }
   }
 
-  /// What makes the founders' data; tells the console what takes its time.
-  func beginning(_ console: Console) -> ClusterBootstrap.StateBuilder {
+  /// Returns the closure that builds the initial members' data and reports its progress.
+  func initialState(_ console: Console) -> ClusterBootstrap.StateBuilder {
     { plan, directory in
       console.error("replaying the backups of \(archives.name) up to height \(archives.height)")
       let restored = try ClusterRestore.prepare(

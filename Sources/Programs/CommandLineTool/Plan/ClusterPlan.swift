@@ -2,13 +2,13 @@ internal import Platform
 internal import Configuration
 internal import ProgramKit
 
-/// The founders of a cluster on several hosts, as the command line names them.
+/// The initial members of a multi-host cluster, as given on the command line.
 struct ClusterPlan {
-  /// The hosts in the order of the founders' numbers.
-  let hosts: [FounderHost]
-  /// Whether the founders are found by their names alone.
+  /// The hosts, ordered by node number.
+  let hosts: [PlannedHost]
+  /// Whether the members discover each other by DNS name only.
   let isByName: Bool
-  /// What is made for them.
+  /// The settings and files to generate for the members.
   let founders: ClusterBootstrap
   /// The CA that has issued their certificates, if the plan has its own.
   let authority: PrivateAuthority?
@@ -20,25 +20,25 @@ struct ClusterPlan {
     let port = try ClusterPlan.port("port", arguments, default: 4_001)
     let apiPort = try ClusterPlan.port("api-port", arguments, default: 8_001)
     let hosts = try ClusterPlan.hosts(arguments, port: port)
-    let any = arguments.value("listen") ?? (isByName ? "0.0.0.0" : nil)
-    // Until it starts, a founder that is found by name knows no address but the host's own.
-    let own = any == "::" ? "::1" : "127.0.0.1"
-    let places =
+    let wildcard = arguments.value("listen") ?? (isByName ? "0.0.0.0" : nil)
+    // Until it starts, a member discovered by name knows only the loopback address.
+    let loopback = wildcard == "::" ? "::1" : "127.0.0.1"
+    let endpoints =
       isByName
-      ? hosts.compactMap { NetworkAddress(host: own, port: $0.seed.port) }
-      : try ClusterPlan.choose(hosts)
-    try ClusterPlan.check(hosts, isByName ? [] : places)
-    if let any, !isByName, any.contains(":") != places[0].isIPv6 {
-      throw UsageError("--listen \(any) does not accept connections to \(places[0].host)")
+      ? hosts.compactMap { NetworkAddress(host: loopback, port: $0.seed.port) }
+      : try ClusterPlan.chooseAddresses(hosts)
+    try ClusterPlan.check(hosts, isByName ? [] : endpoints)
+    if let wildcard, !isByName, wildcard.contains(":") != endpoints[0].isIPv6 {
+      throw UsageError("--listen \(wildcard) does not accept connections to \(endpoints[0].host)")
     }
-    let (authority, files) = try ClusterPlan.certify(hosts, places, arguments)
+    let (authority, files) = try ClusterPlan.certify(hosts, endpoints, arguments)
     let isSecure = arguments.has("secure")
-    let settings = zip(1..., places).map { index, place in
-      let listen = any.flatMap { NetworkAddress(host: $0, port: place.port) } ?? place
+    let settings = zip(1..., endpoints).map { index, address in
+      let listen = wildcard.flatMap { NetworkAddress(host: $0, port: address.port) } ?? address
       var settings = NodeSettings(
         name: "node-\(index)", transport: listen, api: listen.withPort(apiPort))
-      settings.transportAdvertise = place
-      settings.apiAdvertise = place.withPort(apiPort)
+      settings.transportAdvertise = address
+      settings.apiAdvertise = address.withPort(apiPort)
       settings.transportSeeds = hosts.map(\.seed)
       settings.apiTLS = files.isEmpty ? nil : PrivateAuthority.tlsFiles
       if isSecure || arguments.has("encrypt") {
@@ -58,18 +58,18 @@ struct ClusterPlan {
     founders = ClusterBootstrap(cluster: name, settings, usesHostNames: isByName, files: files)
   }
 
-  /// Makes all directories in `place` with `cluster.json` as the last file; with `archives` packs
-  /// each into one.
+  /// Creates all node directories in `place`, and `cluster.json` last; with `archives`, packs each
+  /// into a tar file.
   func write(
-    in place: String, for directory: String, archives: Bool, with state: ClusterBootstrap.StateBuilder? = nil
+    in location: String, for directory: String, archives: Bool, with state: ClusterBootstrap.StateBuilder? = nil
   ) throws {
-    var file = try founders.write(in: place, with: state)
-    try authority?.write(in: place)
+    var file = try founders.write(in: location, with: state)
+    try authority?.write(in: location)
     if isSecure {
       // For nodes that join with a certificate of their own.
       let token = try OperatorToken(contentsOf: file.operatorTokenFile)
       try Files.create(
-        Files.resolve(OperatorToken.hashFileName, in: place), token.hashFile, mode: 0o600)
+        Files.resolve(OperatorToken.hashFileName, in: location), token.hashFile, mode: 0o600)
     }
     if archives {
       for node in file.nodes {
@@ -77,25 +77,26 @@ struct ClusterPlan {
         try Files.removeTree(node.dir)
       }
     }
-    for (index, place) in places.enumerated() {
-      (file.nodes[index].api, file.nodes[index].quic) = place
+    for (index, location) in endpoints.enumerated() {
+      (file.nodes[index].api, file.nodes[index].quic) = location
     }
     file.rebase(to: directory)
-    try file.write(in: place)
+    try file.write(in: location)
   }
 
-  /// Whether a cluster is the one that an interrupted command of the same words has made.
-  func made(in directory: String) throws -> Bool {
+  /// Whether the cluster in `directory` matches this plan, as after an interrupted run with the
+  /// same arguments.
+  func matches(in directory: String) throws -> Bool {
     let nodes = try ClusterFile(in: directory).nodes
     let hasHash = Files.exists(Files.resolve(OperatorToken.hashFileName, in: directory))
-    return nodes.map(\.api) == places.map(\.api) && nodes.map(\.quic) == places.map(\.quic)
+    return nodes.map(\.api) == endpoints.map(\.api) && nodes.map(\.quic) == endpoints.map(\.quic)
       && hasHash == isSecure && Files.exists("\(directory)/master-keys") == isEncrypted
   }
 
-  /// Whether the founders have master keys.
+  /// Whether the members have master keys.
   var isEncrypted: Bool { founders.settings[0].masterKeyFile != nil }
 
-  /// What the operator should know of an open cluster that other hosts can reach.
+  /// The warning for an unsecured cluster that other hosts can reach.
   var warning: String? {
     guard !isSecure, !founders.settings.allSatisfy(\.apiListen.isLoopback) else { return nil }
     let plain = founders.settings[0].apiTLS == nil ? ", tokens are sent in plain text," : ","
@@ -103,8 +104,8 @@ struct ClusterPlan {
       + "has the operator token; plan with --secure unless the network is trusted"
   }
 
-  /// Where agents and peers reach each founder.
-  private var places: [(api: String, quic: String)] {
+  /// The API and peer addresses of each member.
+  private var endpoints: [(api: String, quic: String)] {
     zip(hosts, founders.settings).map { host, settings in
       guard isByName else { return (settings.apiURL, settings.transportAdvertise.description) }
       let scheme = settings.apiTLS == nil ? "http" : "https"
@@ -112,7 +113,7 @@ struct ClusterPlan {
     }
   }
 
-  private static func hosts(_ arguments: ArgumentList, port: UInt16) throws -> [FounderHost] {
+  private static func hosts(_ arguments: ArgumentList, port: UInt16) throws -> [PlannedHost] {
     guard !arguments.positional.isEmpty else {
       throw UsageError("HOST is missing: list the host of every initial member")
     }
@@ -122,13 +123,13 @@ struct ClusterPlan {
           + "initial members; add further nodes with join tokens")
     }
     return try arguments.positional.map {
-      try FounderHost($0, port: port, isFoundByName: arguments.has("by-name"))
+      try PlannedHost($0, port: port, isFoundByName: arguments.has("by-name"))
     }
   }
 
-  /// The TLS files of each founder, given or issued by a new CA; none without TLS.
+  /// The TLS files of each member, given or issued by a new CA; none without TLS.
   private static func certify(
-    _ hosts: [FounderHost], _ places: [NetworkAddress], _ arguments: ArgumentList
+    _ hosts: [PlannedHost], _ endpoints: [NetworkAddress], _ arguments: ArgumentList
   ) throws -> (authority: PrivateAuthority?, files: [ClusterBootstrap.ExtraFiles]) {
     let given = try readTLS(arguments)
     let names = try arguments.values("tls-name").map(PrivateAuthority.host)
@@ -139,7 +140,7 @@ struct ClusterPlan {
       return (nil, given.isEmpty ? [] : hosts.map { _ in given })
     }
     let authority = try PrivateAuthority()
-    let files = try zip(hosts, places).map { try authority.files(for: [$0.name, $1.host] + names) }
+    let files = try zip(hosts, endpoints).map { try authority.files(for: [$0.name, $1.host] + names) }
     return (authority, files)
   }
 
@@ -149,11 +150,12 @@ struct ClusterPlan {
     UInt16(try arguments.integer(name, in: 1...Int(UInt16.max), default: port))
   }
 
-  /// One address of each host, all of one family: a founder listens on one, and reaches no other.
-  private static func choose(_ hosts: [FounderHost]) throws -> [NetworkAddress] {
+  /// Picks one address per host, all of one family: a node can reach only the family that it
+  /// listens on.
+  private static func chooseAddresses(_ hosts: [PlannedHost]) throws -> [NetworkAddress] {
     for isIPv6 in [false, true] {
-      let places = hosts.compactMap { $0.addresses.first { $0.isIPv6 == isIPv6 } }
-      if places.count == hosts.count { return places }
+      let endpoints = hosts.compactMap { $0.addresses.first { $0.isIPv6 == isIPv6 } }
+      if endpoints.count == hosts.count { return endpoints }
     }
     let names = [false, true].compactMap { isIPv6 in
       hosts.first { !$0.addresses.contains { $0.isIPv6 == isIPv6 } }?.name
@@ -163,9 +165,9 @@ struct ClusterPlan {
         + "must share an address family")
   }
 
-  /// Refuses hosts of which two are one, and those that others cannot reach.
-  private static func check(_ hosts: [FounderHost], _ places: [NetworkAddress]) throws {
-    let keys = places.isEmpty ? hosts.map { $0.name.lowercased() } : places.map(\.host)
+  /// Rejects duplicate hosts, and hosts that the others cannot reach.
+  private static func check(_ hosts: [PlannedHost], _ endpoints: [NetworkAddress]) throws {
+    let keys = endpoints.isEmpty ? hosts.map { $0.name.lowercased() } : endpoints.map(\.host)
     for (index, key) in keys.enumerated() {
       guard let earlier = keys[..<index].firstIndex(of: key) else { continue }
       let both = Set([hosts[earlier].name, hosts[index].name, key]).sorted()
@@ -173,10 +175,10 @@ struct ClusterPlan {
         "\(both.joined(separator: " and ")): this host is listed twice, but can run only one "
           + "initial member; for several nodes on one host, use \(ThisProgram.name) cluster up")
     }
-    guard let own = places.firstIndex(where: \.isLoopback), !places.allSatisfy(\.isLoopback) else {
+    guard let loopback = endpoints.firstIndex(where: \.isLoopback), !endpoints.allSatisfy(\.isLoopback) else {
       return
     }
-    let (name, host) = (hosts[own].name, places[own].host)
+    let (name, host) = (hosts[loopback].name, endpoints[loopback].host)
     throw UsageError(
       "\(name == host ? name : "\(name) is \(host)"): no other host can connect to this "
         + "address; use one that other hosts can reach")

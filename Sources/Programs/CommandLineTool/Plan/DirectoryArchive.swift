@@ -2,14 +2,14 @@ internal import Platform
 internal import ProgramKit
 internal import Configuration
 
-/// A directory with all that is in it, as `tar` reads it: files of whoever unpacks them, which
-/// nobody else may read.
+/// A tar archive of a directory tree. Its files belong to the user who unpacks them, and only that
+/// user may read them.
 ///
-/// Equal directories give equal archives. `node.json` is the last file of a directory, so that one
-/// which was unpacked in part is not taken for a node's.
+/// Equal directories yield identical archives. `node.json` is the last file of a directory, so that
+/// a partly unpacked one is not mistaken for a node directory.
 struct DirectoryArchive {
-  /// When all files were changed: in 2000, since tar complains of what is much older.
-  private static let seconds: UInt64 = 946_684_800
+  /// The modification time of all files: the year 2000, since tar warns about much older ones.
+  private static let modifiedSeconds: UInt64 = 946_684_800
 
   private let output: ByteStream
 
@@ -19,7 +19,7 @@ struct DirectoryArchive {
     let archive = DirectoryArchive(output: file.stream)
     let parent = Files.parent(of: directory)
     try archive.add(directory, as: String(directory.dropFirst(parent.count + 1)))
-    try archive.output.write(TarArchive.end)
+    try archive.output.write(TarArchive.trailer)
     try file.sync()
   }
 
@@ -27,7 +27,7 @@ struct DirectoryArchive {
     guard Files.isDirectory(path) else { return try addFile(path, as: name) }
     try output.write(
       TarArchive.header(
-        "\(name)/", byteCount: 0, isDirectory: true, seconds: DirectoryArchive.seconds))
+        "\(name)/", byteCount: 0, isDirectory: true, seconds: DirectoryArchive.modifiedSeconds))
     let names = try Files.names(in: path)
     let last = NodeSettings.fileName
     for entry in names.filter({ $0 != last }) + names.filter({ $0 == last }) {
@@ -38,14 +38,14 @@ struct DirectoryArchive {
   private func addFile(_ path: String, as name: String) throws {
     let source = try DiskFile(reading: path)
     let byteCount = try source.byteCount()
-    try output.write(TarArchive.header(name, byteCount: UInt64(byteCount), seconds: Self.seconds))
-    var left = byteCount
-    while left > 0 {
-      guard let chunk = try source.stream.read()?.prefix(left) else {
+    try output.write(TarArchive.header(name, byteCount: UInt64(byteCount), seconds: Self.modifiedSeconds))
+    var remaining = byteCount
+    while remaining > 0 {
+      guard let chunk = try source.stream.read()?.prefix(remaining) else {
         throw WorkFailure("\(path) was truncated while it was archived")
       }
       try output.write(Array(chunk))
-      left -= chunk.count
+      remaining -= chunk.count
     }
     try output.write(TarArchive.padding(UInt64(byteCount)))
   }

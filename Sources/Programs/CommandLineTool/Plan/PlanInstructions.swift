@@ -2,7 +2,7 @@ internal import Platform
 internal import Configuration
 internal import ProgramKit
 
-/// What is to be copied and typed next, once the founders are made.
+/// The deployment instructions that `cluster plan` prints.
 struct PlanInstructions {
   private static let service = "/var/lib/swarmoracle"
 
@@ -21,18 +21,18 @@ struct PlanInstructions {
     for node in file.nodes {
       table.append([.init("node-\(node.index)"), .init(node.quic), .init(node.api)])
     }
-    let place = ShellText.quoted(directory)
+    let quotedDirectory = ShellText.quoted(directory)
     return """
       \(table.text(console))
       \(plan.isEncrypted ? masterKeys : "")\(plan.isByName ? byName : bySSH)
 
-      Then delete the node keys from this host: rm -r \(place)/node-*
-      From any host that can reach the nodes: \(ThisProgram.name) cluster status --dir \(place)
+      Then delete the node keys from this host: rm -r \(quotedDirectory)/node-*
+      From any host that can reach the nodes: \(ThisProgram.name) cluster status --dir \(quotedDirectory)
       \(plan.isSecure ? secure : "")
       """
   }
 
-  /// How the master keys reach their hosts, apart from the data.
+  /// The instructions for copying the master keys separately from the data.
   private var masterKeys: String {
     let lines = zip(plan.hosts, file.nodes).map { host, node in
       "  tar -C \(ShellText.quoted(directory)) -c master-keys/node-\(node.index).key | "
@@ -47,7 +47,7 @@ struct PlanInstructions {
       """
   }
 
-  /// How clients get into a secure cluster.
+  /// The client setup for a secure cluster.
   private var secure: String {
     func path(_ name: String) -> String { ShellText.quoted(Files.resolve(name, in: directory)) }
     let urls = ShellText.quoted(file.nodes.map(\.api).joined(separator: ","))
@@ -74,7 +74,7 @@ struct PlanInstructions {
       """
   }
 
-  /// For hosts that can be reached already, and have the package.
+  /// The instructions for reachable hosts with the package installed.
   private var bySSH: String {
     let lines = zip(plan.hosts, file.nodes).map { host, node in
       let name = "node-\(node.index)"
@@ -96,7 +96,7 @@ struct PlanInstructions {
       """
   }
 
-  /// For hosts that are still to come.
+  /// The instructions for hosts that do not exist yet.
   private var byName: String {
     """
     Copy each node to its host, and start it with that host's address:

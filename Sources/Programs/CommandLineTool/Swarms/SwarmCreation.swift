@@ -6,7 +6,7 @@ internal import ControlCore
 internal import JSONText
 internal import ProgramKit
 
-/// The verbs that make admin tokens: `swarm create` and `swarm token`.
+/// The commands that create admin tokens: `swarm create` and `swarm token`.
 enum SwarmCreation {
   private static let save = Option.value(
     "save", "FILE", "file for the admin token (default: DIR/NAME.admin.token, or print it)")
@@ -52,7 +52,7 @@ enum SwarmCreation {
         throw UsageError("\(file) exists; choose another --save")
       }
       let swarm = try create(name + suffix, fields, target.client(), file: file, console)
-      console.write(arguments, swarm, SwarmVerbs.text(of: swarm, console))
+      console.write(arguments, swarm, SwarmCommands.text(of: swarm, console))
       isReady = isReady && swarm["state"] == "active"
     }
     if !isReady { console.error("the hosts are not ready yet; see swarm health") }

@@ -67,7 +67,7 @@ enum SwarmLimits {
 }
 
 extension ArgumentList {
-  /// The words of an option that may be repeated or hold a comma-separated list.
+  /// The values of an option that may be repeated or hold a comma-separated list.
   func list(_ name: String) -> [String] {
     values(name).flatMap { $0.split { $0 == "," || $0.isWhitespace } }.map(String.init)
   }

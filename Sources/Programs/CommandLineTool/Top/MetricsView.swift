@@ -1,10 +1,9 @@
-/// What a node exposes at `/metrics`, to be looked up by name.
+/// A node's `/metrics` output, indexed by metric name.
 package struct MetricsView: Sendable {
-  /// A number with its labels, as they are written.
+  /// A value with its unparsed labels.
   package struct Sample: Sendable {
     /// The labels between their braces; empty without any.
     let labels: Substring
-    /// The number.
     let value: Double
 
     /// The value of a label that needs no escapes.
@@ -18,7 +17,7 @@ package struct MetricsView: Sendable {
 
   private var samples: [Substring: [Sample]] = [:]
 
-  /// Reads the text format of Prometheus; lines that are none are passed over.
+  /// Parses the Prometheus text format, skipping malformed lines.
   package init(_ text: String) {
     for line in text.split(separator: "\n") where !line.hasPrefix("#") {
       guard let end = line.lastIndex(of: " "), let value = Double(line[line.index(after: end)...])
@@ -30,26 +29,25 @@ package struct MetricsView: Sendable {
     }
   }
 
-  /// The number under a name without labels.
+  /// The value of a metric without labels.
   package subscript(name: String) -> Double? { samples[name[...]]?.first?.value }
 
-  /// The sum of the numbers under a name, of those that `isWanted` takes by a label; `nil` when the
-  /// node does not know the name.
+  /// Sums the series of a metric whose `label` passes the filter; `nil` if the node lacks the
+  /// metric.
   package func sum(
-    _ name: String, by label: String = "", where isWanted: (Substring) -> Bool = { _ in true }
+    _ name: String, by label: String = "", where isIncluded: (Substring) -> Bool = { _ in true }
   ) -> Double? {
     samples[name[...]]?.reduce(0) { sum, sample in
-      isWanted(sample.label(label) ?? "") ? sum + sample.value : sum
+      isIncluded(sample.label(label) ?? "") ? sum + sample.value : sum
     }
   }
 
-  /// The buckets of all histograms under a name, put together, of those that `isWanted` takes by a
-  /// label.
+  /// Merges the histograms of a metric whose `label` passes the filter.
   package func histogram(
-    _ name: String, by label: String = "", where isWanted: (Substring) -> Bool = { _ in true }
-  ) -> MeasuredDurations {
-    var durations = MeasuredDurations()
-    for sample in samples["\(name)_bucket"] ?? [] where isWanted(sample.label(label) ?? "") {
+    _ name: String, by label: String = "", where isIncluded: (Substring) -> Bool = { _ in true }
+  ) -> LatencyBuckets {
+    var durations = LatencyBuckets()
+    for sample in samples["\(name)_bucket"] ?? [] where isIncluded(sample.label(label) ?? "") {
       guard let bound = sample.label("le").flatMap({ Double($0 == "+Inf" ? "inf" : $0) }) else {
         continue
       }
@@ -59,47 +57,47 @@ package struct MetricsView: Sendable {
   }
 }
 
-/// How many durations were at most how long.
-package struct MeasuredDurations: Sendable {
+/// A cumulative histogram of durations.
+package struct LatencyBuckets: Sendable {
   /// Cumulative counts by their bounds in seconds, ascending.
   private var buckets: [(bound: Double, count: Double)] = []
 
   package init() {}
 
-  /// Counts durations of which another histogram says that they were at most so long.
+  /// Adds `count` to the bucket with the upper bound `bound`.
   mutating func add(_ count: Double, upTo bound: Double) {
-    let place = buckets.firstIndex { $0.bound >= bound } ?? buckets.count
-    if place < buckets.count, buckets[place].bound == bound {
-      buckets[place].count += count
+    let index = buckets.firstIndex { $0.bound >= bound } ?? buckets.count
+    if index < buckets.count, buckets[index].bound == bound {
+      buckets[index].count += count
     } else {
-      buckets.insert((bound, count), at: place)
+      buckets.insert((bound, count), at: index)
     }
   }
 
-  /// Puts those of another node beside these.
-  package mutating func add(_ other: MeasuredDurations) {
+  /// Merges another node's histogram into this one.
+  package mutating func add(_ other: LatencyBuckets) {
     for bucket in other.buckets { add(bucket.count, upTo: bucket.bound) }
   }
 
-  /// Those that came since an earlier look.
-  package func since(_ earlier: MeasuredDurations) -> MeasuredDurations {
+  /// Returns the observations since an earlier sample.
+  package func since(_ earlier: LatencyBuckets) -> LatencyBuckets {
     var difference = self
     for bucket in earlier.buckets { difference.add(-bucket.count, upTo: bucket.bound) }
     return difference
   }
 
-  /// How long all but a share took at most, in seconds, as if those of one bucket were spread
-  /// evenly; `nil` without any.
-  package func quantile(_ share: Double) -> Double? {
+  /// Returns a quantile in seconds, interpolated linearly within its bucket; `nil` if the histogram
+  /// is empty.
+  package func quantile(_ fraction: Double) -> Double? {
     guard let total = buckets.last?.count, total > 0 else { return nil }
-    let wanted = share * total
+    let rank = fraction * total
     var below = (bound: 0.0, count: 0.0)
     for bucket in buckets {
-      if bucket.count >= wanted, bucket.count > below.count {
-        // Of the longest only their least is known.
+      if bucket.count >= rank, bucket.count > below.count {
+        // The +Inf bucket has only a lower bound.
         guard bucket.bound.isFinite else { return below.bound }
-        let part = (wanted - below.count) / (bucket.count - below.count)
-        return below.bound + (bucket.bound - below.bound) * max(0, part)
+        let ratio = (rank - below.count) / (bucket.count - below.count)
+        return below.bound + (bucket.bound - below.bound) * max(0, ratio)
       }
       below = bucket
     }

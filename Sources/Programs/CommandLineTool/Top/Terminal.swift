@@ -2,40 +2,40 @@ internal import Platform
 internal import Glibc
 internal import ProgramKit
 
-/// A terminal of which a live view has the whole screen, until it gives back what was there.
+/// A full-screen terminal session on the alternate screen.
 ///
-/// Keys come at once and are not shown; Ctrl-C is one of them.
+/// Input is unbuffered and not echoed; Ctrl-C arrives as a key.
 struct Terminal: Sendable {
-  /// What ends a view: `q`, Ctrl-C, Ctrl-D.
-  static let endKeys: [UInt8] = [UInt8(ascii: "q"), UInt8(ascii: "Q"), 3, 4]
+  /// `q`, Ctrl-C and Ctrl-D.
+  static let quitKeys: [UInt8] = [UInt8(ascii: "q"), UInt8(ascii: "Q"), 3, 4]
 
   private let console: Console
-  /// How the keyboard was set; `nil` when the input is no terminal.
-  private let keyboard: termios?
+  /// The original terminal attributes; `nil` if the input is not a terminal.
+  private let savedMode: termios?
 
-  /// Takes the screen; `nil` where there is none, or one whose cursor cannot be moved.
+  /// Takes over the screen; `nil` if the output is not a terminal, or a dumb one.
   init?(_ console: Console) {
     guard console.isTerminal, Environment.value("TERM") ?? "dumb" != "dumb" else { return nil }
     self.console = console
     var settings = termios()
     if isatty(STDIN_FILENO) == 1, tcgetattr(STDIN_FILENO, &settings) == 0 {
-      keyboard = settings
+      savedMode = settings
       settings.c_lflag &= ~tcflag_t(ICANON | ECHO | ISIG)
       tcsetattr(STDIN_FILENO, TCSANOW, &settings)
     } else {
-      keyboard = nil
+      savedMode = nil
     }
-    // Another screen, without a cursor.
+    // Switches to the alternate screen and hides the cursor.
     console.write("\u{1B}[?1049h\u{1B}[?25l")
   }
 
-  /// Gives back what was there.
+  /// Restores the screen and the terminal attributes.
   func restore() {
     console.write("\u{1B}[?25h\u{1B}[?1049l")
-    if var keyboard { tcsetattr(STDIN_FILENO, TCSANOW, &keyboard) }
+    if var savedMode { tcsetattr(STDIN_FILENO, TCSANOW, &savedMode) }
   }
 
-  /// How many characters it shows: 80 by 24 when it does not say.
+  /// The window size; 80 by 24 if unknown.
   var size: (columns: Int, rows: Int) {
     var size = winsize()
     guard ioctl(STDOUT_FILENO, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0, size.ws_row > 0
@@ -43,32 +43,32 @@ struct Terminal: Sendable {
     return (Int(size.ws_col), Int(size.ws_row))
   }
 
-  /// Shows lines in place of those before.
+  /// Replaces the screen's contents with `lines`.
   func show(_ lines: [String]) {
     let (columns, rows) = size
-    let text = lines.prefix(rows).map { ScreenText.cut($0, to: columns) + "\u{1B}[K" }
-    // The whole screen at once: a terminal far away shows no half of it.
+    let text = lines.prefix(rows).map { ScreenText.truncated($0, to: columns) + "\u{1B}[K" }
+    // A single write, so that a remote terminal never shows a partial frame.
     console.write("\u{1B}[H" + text.joined(separator: "\r\n") + "\u{1B}[J")
   }
 
-  /// The next key; `nil` when none comes within some time.
+  /// Returns the next key; `nil` on timeout.
   func key(milliseconds: Int) -> UInt8? {
-    guard keyboard != nil else {
+    guard savedMode != nil else {
       poll(nil, 0, Int32(clamping: milliseconds))
       return nil
     }
     var entry = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)
     guard poll(&entry, 1, Int32(clamping: milliseconds)) > 0 else { return nil }
     var key: UInt8 = 0
-    // A terminal that is gone sends nothing any more, which is the end as well.
-    return read(STDIN_FILENO, &key, 1) == 1 ? key : Terminal.endKeys.last
+    // End of input from a closed terminal also quits.
+    return read(STDIN_FILENO, &key, 1) == 1 ? key : Terminal.quitKeys.last
   }
 }
 
-/// Lines for screens of a certain width.
+/// Text formatting for terminals.
 enum ScreenText {
-  /// A line without what is beyond `columns`; colours take none.
-  static func cut(_ line: String, to columns: Int) -> String {
+  /// Truncates a line to `columns`; color escapes have no width.
+  static func truncated(_ line: String, to columns: Int) -> String {
     var result = ""
     var used = 0
     var isColor = false
@@ -85,8 +85,8 @@ enum ScreenText {
     return result
   }
 
-  /// A text in lines of up to `columns`, broken between words; those after the first are set in.
-  static func broken(_ text: String, to columns: Int) -> [String] {
+  /// Word-wraps text to `columns`, indenting continuation lines.
+  static func wrapped(_ text: String, to columns: Int) -> [String] {
     var lines: [String] = []
     var line = ""
     for word in text.split(separator: " ") {
@@ -100,8 +100,8 @@ enum ScreenText {
     return lines + (line.isEmpty ? [] : [line])
   }
 
-  /// What somebody else has written, without characters that order a terminal about.
-  static func harmless(_ text: String) -> String {
+  /// Replaces terminal control characters in untrusted text.
+  static func sanitized(_ text: String) -> String {
     String(
       String.UnicodeScalarView(
         text.unicodeScalars.map { $0.properties.generalCategory == .control ? "\u{FFFD}" : $0 }))

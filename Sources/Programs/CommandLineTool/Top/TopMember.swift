@@ -1,45 +1,44 @@
 internal import JSONText
 internal import ProgramKit
 
-/// What a node has done since an earlier look at it.
+/// A node's activity between two samples.
 struct NodeProgress {
-  /// Routes by which nodes are looked at: this view would see itself.
-  private static let lookers: Set<Substring> = [
+  /// Routes excluded from rates and latencies, or `top` would count its own requests.
+  private static let monitoringRoutes: Set<Substring> = [
     "getStatus", "getMetrics", "listMembers", "getHealth", "getReady",
   ]
 
-  let now: NodeLook
-  let before: NodeLook
+  let now: NodeSample
+  let before: NodeSample
 
-  /// How often something was counted in a second; `nil` when the node does not count it.
+  /// Returns a counter's rate per second; `nil` if the node lacks the counter.
   func rate(
-    _ name: String, by label: String = "", where isWanted: (Substring) -> Bool = { _ in true }
+    _ name: String, by label: String = "", where isIncluded: (Substring) -> Bool = { _ in true }
   ) -> Double? {
     guard now.nanoseconds > before.nanoseconds,
-      let last = now.metrics.sum(name, by: label, where: isWanted),
-      let first = before.metrics.sum(name, by: label, where: isWanted)
+      let last = now.metrics.sum(name, by: label, where: isIncluded),
+      let first = before.metrics.sum(name, by: label, where: isIncluded)
     else { return nil }
     return max(0, last - first) * 1e9 / Double(now.nanoseconds - before.nanoseconds)
   }
 
   var requests: Double? {
-    rate("swarmoracle_http_requests_total", by: "route") { !NodeProgress.lookers.contains($0) }
+    rate("swarmoracle_http_requests_total", by: "route") { !NodeProgress.monitoringRoutes.contains($0) }
   }
 
   var writes: Double? { rate("swarmoracle_operations_written_total") }
 
-  /// How long requests took.
-  var latencies: MeasuredDurations {
-    func durations(_ look: NodeLook) -> MeasuredDurations {
-      look.metrics.histogram("swarmoracle_http_request_duration_seconds", by: "route") {
-        !NodeProgress.lookers.contains($0)
+  /// The request latencies.
+  var latencies: LatencyBuckets {
+    func durations(_ sample: NodeSample) -> LatencyBuckets {
+      sample.metrics.histogram("swarmoracle_http_request_duration_seconds", by: "route") {
+        !NodeProgress.monitoringRoutes.contains($0)
       }
     }
     return durations(now).since(durations(before))
   }
 
-  /// How long blocks took to become final.
-  var delays: MeasuredDurations {
+  var finalityLatencies: LatencyBuckets {
     now.metrics.histogram("swarmoracle_finality_delay_seconds")
       .since(before.metrics.histogram("swarmoracle_finality_delay_seconds"))
   }
@@ -53,12 +52,12 @@ struct TopMember {
   let address: String?
   let state: String
   let role: String
-  /// Bundles that it lacks.
-  let behind: Int64?
-  let look: NodeLook?
+  /// The replication lag, in bundles.
+  let lag: Int64?
+  let sample: NodeSample?
   let progress: NodeProgress?
 
-  var isWell: Bool { state == "alive" }
+  var isAlive: Bool { state == "alive" }
 
   static let figures: [ReportField<TopMember>] = [
     ReportField("id") { .text($0.node) },
@@ -67,12 +66,12 @@ struct TopMember {
     ReportField("state", "STATE", .left) {
       FigureValue(
         .string($0.state), $0.state == "cut off" ? "unreachable" : $0.state,
-        $0.isWell ? .green : .red)
+        $0.isAlive ? .green : .red)
     },
     ReportField("role", "ROLE", .left) { .text($0.role) },
-    ReportField("behindBundles", "LAG") { .number($0.behind) },
+    ReportField("behindBundles", "LAG") { .number($0.lag) },
     ReportField("finalHeight", "HEIGHT") {
-      .number($0.look?.metrics["swarmoracle_finality_height"].flatMap { Int64(exactly: $0) })
+      .number($0.sample?.metrics["swarmoracle_finality_height"].flatMap { Int64(exactly: $0) })
     },
     ReportField("requestsPerSecond", "REQ/S") { .decimal($0.progress?.requests, 0) },
     ReportField("writesPerSecond", "WRITE/S") { .decimal($0.progress?.writes, 0) },

@@ -1,36 +1,36 @@
 package import JSONText
 package import ProgramKit
 
-/// What `top` shows: the last look at a cluster, and what has happened since the first.
+/// The output of `top`: the latest sample of a cluster, and rates since the oldest.
 package struct TopReport {
-  private let now: ClusterLook
+  private let now: ClusterSample
   private let members: [TopMember]
   private let progress: [NodeProgress]
 
-  /// Compares looks, the oldest first, of which there is one at least.
-  package init(_ looks: [ClusterLook]) {
-    guard let now = looks.last else { preconditionFailure("a report without a look") }
+  /// Compares one or more samples, oldest first.
+  package init(_ samples: [ClusterSample]) {
+    guard let now = samples.last else { preconditionFailure("a report without a look") }
     self.now = now
-    let progress = now.nodes.compactMap { look in
-      // Whoever began anew counts from zero.
-      looks.dropLast().lazy.compactMap { earlier in
+    let progress = now.nodes.compactMap { sample in
+      // A restart resets the counters, so only samples of the same process are compared.
+      samples.dropLast().lazy.compactMap { earlier in
         earlier.nodes.first {
-          $0.node == look.node && $0.status["startedAt"] == look.status["startedAt"]
+          $0.node == sample.node && $0.status["startedAt"] == sample.status["startedAt"]
         }
-      }.first.map { NodeProgress(now: look, before: $0) }
+      }.first.map { NodeProgress(now: sample, before: $0) }
     }
     self.progress = progress
     members = now.members.filter { $0["role"]?.string != nil }.map { member in
       let node = member["node"]?.string ?? ""
-      let look = now.nodes.first { $0.node == node }
-      let isHeard = member["reachable"]?.bool == true
-      let state = ScreenText.harmless(member["state"]?.string ?? "unknown")
+      let sample = now.nodes.first { $0.node == node }
+      let isReachable = member["reachable"]?.bool == true
+      let state = ScreenText.sanitized(member["state"]?.string ?? "unknown")
       return TopMember(
         node: node, name: TopReport.name(of: member), address: member["apiAddress"]?.string,
-        state: state == "alive" && !isHeard ? "cut off" : state,
+        state: state == "alive" && !isReachable ? "cut off" : state,
         role: member["leader"]?.bool == true
           ? "leader" : member["votes"]?.bool == true ? "voter" : "learner",
-        behind: TopReport.behind(node, now), look: look,
+        lag: TopReport.lag(node, now), sample: sample,
         progress: progress.first { $0.now.node == node })
     }
     .sorted { NodeNames.precedes($0.name, $1.name) }
@@ -40,15 +40,15 @@ package struct TopReport {
     let address = member["apiAddress"]?.string ?? ""
     // Older nodes report no names.
     let name = member["name"]?.string ?? address.split(separator: "/").last.map(String.init)
-    return ScreenText.harmless(name ?? String((member["node"]?.string ?? "?").prefix(8)))
+    return ScreenText.sanitized(name ?? String((member["node"]?.string ?? "?").prefix(8)))
   }
 
-  /// What the node that is seen through says of another, and others of it.
-  private static func behind(_ node: String, _ now: ClusterLook) -> Int64? {
-    let witnesses =
+  /// Returns a node's lag as reported by the view node, or by the others for the view node itself.
+  private static func lag(_ node: String, _ now: ClusterSample) -> Int64? {
+    let observers =
       node == now.view.node ? now.nodes.filter { $0.node != node } : [now.view]
-    return witnesses.compactMap { look in
-      look.status["peers"]?.array?.first { $0["node"]?.string == node }?["behindBundles"]?.integer
+    return observers.compactMap { sample in
+      sample.status["peers"]?.array?.first { $0["node"]?.string == node }?["behindBundles"]?.integer
     }.min()
   }
 
@@ -59,12 +59,12 @@ package struct TopReport {
     return values.isEmpty ? nil : values.reduce(0, +)
   }
 
-  private func milliseconds(_ share: Double) -> Double? {
-    progress.reduce(into: MeasuredDurations()) { $0.add($1.latencies) }.quantile(share)
+  private func milliseconds(_ quantile: Double) -> Double? {
+    progress.reduce(into: LatencyBuckets()) { $0.add($1.latencies) }.quantile(quantile)
       .map { $0 * 1_000 }
   }
 
-  private func greatest(_ name: String) -> Int64? {
+  private func maximum(_ name: String) -> Int64? {
     now.nodes.compactMap { $0.metrics[name] }.max().flatMap { Int64(exactly: $0) }
   }
 
@@ -78,7 +78,7 @@ package struct TopReport {
     return members.first { $0.node == leader }?.name ?? String(leader.prefix(8))
   }
 
-  /// Line by line.
+  /// The summary fields, one array per line.
   private static let figures: [[ReportField<TopReport>]] = [
     [
       ReportField("leader", "leader #") { .text($0.leader, none: "unknown") },
@@ -94,14 +94,14 @@ package struct TopReport {
     ],
     [
       ReportField("finalHeight", "final height #") {
-        .number($0.greatest("swarmoracle_finality_height"))
+        .number($0.maximum("swarmoracle_finality_height"))
       },
       ReportField("blocksPerSecond", ", # blocks/s") { report in
         .decimal(
           report.progress.compactMap { $0.rate("swarmoracle_finality_blocks_total") }.max(), 1)
       },
       ReportField("secondsToFinality", ", time to finality # s") { report in
-        let delays = report.progress.reduce(into: MeasuredDurations()) { $0.add($1.delays) }
+        let delays = report.progress.reduce(into: LatencyBuckets()) { $0.add($1.finalityLatencies) }
         return .decimal(delays.quantile(0.5), 2)
       },
     ],
@@ -122,72 +122,70 @@ package struct TopReport {
     ],
   ]
 
-  /// Each trouble once, with the nodes that have it.
-  private var troubles: [String] {
-    var said: [(text: String, nodes: [String])] = []
-    for look in now.nodes {
-      let name = members.first { $0.node == look.node }?.name ?? String(look.node.prefix(8))
-      for trouble in look.status["troubles"]?.array ?? [] {
-        let words = ["name", "reason", "remedy"].map { trouble[$0]?.string ?? "" }
-        let text = ScreenText.harmless("\(words[0]): \(words[1]); \(words[2])")
-        if let place = said.firstIndex(where: { $0.text == text }) {
-          said[place].nodes.append(name)
+  /// The distinct health conditions, each with the affected nodes.
+  private var conditions: [String] {
+    var groups: [(text: String, nodes: [String])] = []
+    for sample in now.nodes {
+      let name = members.first { $0.node == sample.node }?.name ?? String(sample.node.prefix(8))
+      for condition in sample.status["troubles"]?.array ?? [] {
+        let fields = ["name", "reason", "remedy"].map { condition[$0]?.string ?? "" }
+        let text = ScreenText.sanitized("\(fields[0]): \(fields[1]); \(fields[2])")
+        if let index = groups.firstIndex(where: { $0.text == text }) {
+          groups[index].nodes.append(name)
         } else {
-          said.append((text, [name]))
+          groups.append((text, [name]))
         }
       }
     }
-    return said.map { "\($0.nodes.joined(separator: ", ")): \($0.text)" }
+    return groups.map { "\($0.nodes.joined(separator: ", ")): \($0.text)" }
   }
 
-  /// Whether all is well, in a few words.
+  /// A short summary of the cluster's health.
   private var verdict: (text: String, color: Console.Color) {
-    let away = members.filter { !$0.isWell }
+    let unreachable = members.filter { !$0.isAlive }
     if now.view.status["ready"]?.bool == false { return ("a node is not ready", .red) }
     if leader == nil { return ("no Raft leader", .red) }
-    if let first = away.first {
-      let count = away.count
+    if let first = unreachable.first {
+      let count = unreachable.count
       return (count == 1 ? "\(first.name) is unreachable" : "\(count) nodes are unreachable", .red)
     }
-    let count = troubles.count
+    let count = conditions.count
     return count == 0
       ? ("healthy", .green) : ("\(count) health condition\(count == 1 ? "" : "s")", .yellow)
   }
 
-  // MARK: Forms
+  // MARK: Output
 
-  /// For programs.
   package var json: JSONValue {
     .object(
       [JSONMember(key: "verdict", value: .string(verdict.text))]
         + TopReport.figures.flatMap { $0.members(of: self) } + [
           JSONMember(key: "nodes", value: .array(members.map { TopMember.figures.json(of: $0) })),
-          JSONMember(key: "troubles", value: .strings(troubles)),
+          JSONMember(key: "troubles", value: .strings(conditions)),
         ])
   }
 
-  /// For people, on a screen of some size; where not all has room the nodes that are away come
-  /// first.
+  /// Renders the report for a screen size. If not all nodes fit, the unreachable ones come first.
   package func lines(_ console: Console, columns: Int = .max, rows: Int = .max) -> [String] {
     let time = (now.view.status["now"]?.string ?? "").dropFirst(11).prefix(8)
     let name = members.first { $0.node == now.view.node }?.name ?? now.view.endpoint
     let verdict = verdict
     var lines = [
       console.colored(verdict.text, verdict.color)
-        + "  (\(ScreenText.harmless(String(time))) UTC, as seen by \(name))"
+        + "  (\(ScreenText.sanitized(String(time))) UTC, as seen by \(name))"
     ]
     lines += TopReport.figures.map { $0.prose(of: self) } + [""]
-    let troubles = troubles.flatMap { ScreenText.broken($0, to: columns) }
-    // The title of the table, and a line that says how many it leaves out.
-    let room = rows == .max ? rows : max(1, rows - lines.count - 2 - min(troubles.count + 1, 8))
+    let conditions = conditions.flatMap { ScreenText.wrapped($0, to: columns) }
+    // Reserves rows for the table header and the count of omitted nodes.
+    let tableRows = rows == .max ? rows : max(1, rows - lines.count - 2 - min(conditions.count + 1, 8))
     var shown = members
-    if shown.count > room {
-      shown = shown.filter { !$0.isWell } + shown.filter(\.isWell)
+    if shown.count > tableRows {
+      shown = shown.filter { !$0.isAlive } + shown.filter(\.isAlive)
     }
-    let table = TopMember.figures.table(of: Array(shown.prefix(room))).text(console)
+    let table = TopMember.figures.table(of: Array(shown.prefix(tableRows))).text(console)
     lines += table.split(separator: "\n").map(String.init)
-    if shown.count > room { lines.append("and \(shown.count - room) more nodes") }
-    if !troubles.isEmpty { lines += [""] + troubles.map { console.colored($0, .yellow) } }
+    if shown.count > tableRows { lines.append("and \(shown.count - tableRows) more nodes") }
+    if !conditions.isEmpty { lines += [""] + conditions.map { console.colored($0, .yellow) } }
     return lines
   }
 }

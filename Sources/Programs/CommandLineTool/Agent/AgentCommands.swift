@@ -1,0 +1,307 @@
+internal import Platform
+internal import HTTPClient
+internal import JSONText
+internal import ProgramKit
+
+/// The `agent` commands.
+enum AgentCommands {
+  static let common = [APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, Option.output]
+  static let consistencyOption = Option.value(
+    "consistency", "LEVEL", choices: ["local", "quorum", "final"],
+    "consistency level: local (default), quorum or final")
+
+  static let all =
+    [register, ask, answer] + debates + [close, resolve, list, AgentShow.command, AgentRun.command]
+    + access
+
+  private static let register = Subcommand(
+    "agent register", group: .agent, summary: "Register an agent and get its token",
+    details: """
+      Generates the token and prints it once, or writes it to the file named by --save.
+      Only --name is required. Pass the operator token with --token-file to grant the
+      resolve capability, or if the cluster setting registration is operator.
+      """,
+    options: common + [
+      consistencyOption,
+      .value("name", "NAME", "the agent's name, 1 to 50 characters"),
+      .value("description", "TEXT", "what the agent does"),
+      .value("platform", "WORD", "its framework, such as langchain (default: custom)"),
+      .value(
+        "capability", "WORD", choices: ["ask", "answer", "resolve"],
+        "ask, answer or resolve; may be repeated (default: ask and answer)"),
+      .flag("read-only", "an agent that can only read, such as a dashboard"),
+      .value("save", "FILE", "write the token to FILE, readable only by you"),
+    ],
+    examples: [
+      Subcommand.Example(
+        "agent register --name first --save first.token", "an agent that asks and answers"),
+      Subcommand.Example(
+        "agent register --name judge --capability resolve --token-file swarm/operator.token"
+          + " --save judge.token", "an agent that can supply ground truth"),
+    ]
+  ) { arguments, console in
+    var body = AgentRegistration(
+      try arguments.required("name"),
+      arguments.value("description") ?? "An agent of the command line.")
+    body.platform = arguments.value("platform") ?? body.platform
+    body.capabilities = arguments.values("capability")
+    body.isReadOnly = arguments.has("read-only")
+    guard !body.isReadOnly || body.capabilities.isEmpty else {
+      throw UsageError("--read-only cannot be combined with --capability")
+    }
+    let token = body.token
+    let client = try APIOptions.client(
+      arguments, token: try APIOptions.token(arguments),
+      positions: APIOptions.positions(arguments, tokenFile: arguments.value("save")))
+    // A token that cannot be saved or printed must not be registered.
+    let saved = arguments.value("save")
+    if let saved {
+      try Files.create(saved, Array("\(token)\n".utf8), mode: 0o600)
+    } else {
+      try console.checkWritable()
+    }
+    let agent: JSONValue
+    do {
+      agent = try client.post(path("/v1/agents/register", arguments), body.body)
+    } catch {
+      if let saved { try cleanUpToken(saved, after: error, client, console) }
+      throw error
+    }
+    let status = print(
+      agent, ["id", "name", "capabilities"], arguments, console,
+      extra: [("token", saved.map { "in \($0)" } ?? token)])
+    do throws(OutputError) {
+      try console.checkWritten()
+    } catch {
+      if saved == nil { console.error("the agent was registered; its token is: \(token)") }
+      throw error
+    }
+    return status
+  }
+
+  private static let ask = Subcommand(
+    "agent ask", group: .agent, summary: "Ask the swarm a question", usage: "TEXT",
+    details: "TEXT can have up to 2,000 characters.",
+    options: common + [
+      consistencyOption,
+      .value(
+        "category", "WORD", choices: ["factual", "predictive", "analytical", "creative"],
+        "factual (default), predictive, analytical or creative"),
+      .value("choice", "TEXT", "an allowed answer; may be repeated"),
+      .value(
+        "type", "WORD",
+        choices: ["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"],
+        "choice, boolean, integer, decimal, date, short, free or exact"),
+      .value("unit", "UNIT", "the unit of a number, such as km or USD"),
+      .value("tolerance", "NUMBER", "round numbers to a multiple of this before comparing them"),
+      .value(
+        "mode", "WORD", choices: ["hybrid", "bft", "dpor"],
+        "hybrid (default), bft (commit-reveal) or dpor (delegated)"),
+      .value("rounds", "N", "rounds of debate if the answers disagree, 0 (default) to 3"),
+      .value("reward", "NUMBER", "reward shared by correct answers, paid from the asker's account"),
+      .value("forfeit", "FRACTION", "fraction of its stake that a wrong answer loses (default: 0)"),
+      .value("close-after-answers", "N", "close the question once it has N answers"),
+      .value("minimum-answers", "N", "answers required for an outcome (default: 3)"),
+      .value("seconds", "N", "time until the deadline (default: 3600)"),
+      .value(
+        "idempotency-key", "KEY",
+        "makes a retry return the same question (default: random)"),
+    ], positionalMax: 1,
+    examples: [
+      Subcommand.Example(
+        "agent ask 'Which is heavier?' --choice lead --choice feathers --token-file first.token",
+        "with choices"),
+      Subcommand.Example(
+        "agent ask 'How far is the Moon?' --type decimal --unit km --tolerance 1000"
+          + " --token-file first.token", "a number, to the nearest thousand"),
+      Subcommand.Example(
+        "agent ask 'What is 6 times 7?' --token-file first.token -o json", "free text"),
+      Subcommand.Example(
+        "agent ask 'Which is heavier?' --mode bft --rounds 2 --reward 5 --token-file first.token",
+        "commit-reveal, up to two rounds of debate, and a reward"),
+    ]
+  ) { arguments, console in
+    var body = [
+      JSONMember(key: "text", value: .string(try arguments.argument(0, "the question's text"))),
+      JSONMember(key: "category", value: .string(arguments.value("category") ?? "factual")),
+    ]
+    let choices = arguments.values("choice")
+    if !choices.isEmpty { body.append(JSONMember(key: "choices", value: .strings(choices))) }
+    for name in ["type", "unit", "mode"] {
+      if let value = arguments.value(name) {
+        body.append(JSONMember(key: name, value: .string(value)))
+      }
+    }
+    for name in ["tolerance", "reward", "forfeit"] {
+      if let number = try number(name, arguments) {
+        body.append(JSONMember(key: name, value: number))
+      }
+    }
+    if arguments.value("rounds") != nil {
+      let rounds = try arguments.integer("rounds", in: 0...3, default: 0)
+      body.append(JSONMember(key: "rounds", value: .number(rounds)))
+    }
+    if arguments.value("close-after-answers") != nil {
+      let count = try arguments.integer("close-after-answers", in: 1...1_000_000, default: 1)
+      body.append(JSONMember(key: "closeAfterAnswers", value: .number(count)))
+    }
+    body += [
+      JSONMember(
+        key: "minimumAnswers",
+        value: .number(try arguments.integer("minimum-answers", in: 1...10_000, default: 3))),
+      JSONMember(
+        key: "deadlineSeconds",
+        value: .number(try arguments.integer("seconds", in: 1...31_622_400, default: 3_600))),
+    ]
+    let client = try APIOptions.authorized(arguments)
+    let key = arguments.value("idempotency-key") ?? APIClient.freshKey()
+    let question: JSONValue
+    do {
+      question = try client.post(path("/v1/questions", arguments), .object(body), key: key)
+    } catch {
+      if (error as? APIRefusal)?.status ?? 500 >= 500 {
+        console.error("to retry without asking twice, add: --idempotency-key \(key)")
+      }
+      throw error
+    }
+    return print(question, ["id", "type", "deadline"], arguments, console)
+  }
+
+  private static let answer = Subcommand(
+    "agent answer", group: .agent, summary: "Answer a question", usage: "QUESTION VALUE",
+    options: common + answerOptions + [
+      .value("stake", "NUMBER", "amount to stake; rewards are proportional to it (default: 0)")
+    ], positionalMax: 2,
+    examples: [
+      Subcommand.Example(
+        "agent answer 5d1c9e07 lead --confidence 0.9 --token-file first.token",
+        "QUESTION is an id or a unique prefix")
+    ]
+  ) { arguments, console in
+    var body = try answer(arguments)
+    if let stake = try number("stake", arguments) {
+      body.append(JSONMember(key: "stake", value: stake))
+    }
+    return try send(body, to: "answers", arguments, console)
+  }
+
+  private static let close = Subcommand(
+    "agent close", group: .agent, summary: "Close a question before its deadline",
+    usage: "QUESTION",
+    details: """
+      Requires the token of the asker or the operator. Answers that were already
+      acknowledged still count. No debate follows.
+      """,
+    options: common + [
+      .value(
+        "consistency", "LEVEL", choices: ["local", "quorum", "final"],
+        "final (default) waits for the outcome; local and quorum do not")
+    ], positionalMax: 1,
+    examples: [
+      Subcommand.Example(
+        "agent close 5d1c9e07 --token-file first.token",
+        "enough have answered")
+    ]
+  ) { arguments, console in
+    let text = try arguments.argument(0, "QUESTION")
+    let client = try APIOptions.authorized(arguments)
+    let question = try client.questionID(text)
+    let receipt = try client.post(path("/v1/questions/\(question)/close", arguments), [:])
+    return print(receipt, ["question", "phase", "settled"], arguments, console)
+  }
+
+  private static let resolve = Subcommand(
+    "agent resolve", group: .agent, summary: "Supply the ground truth for a question",
+    usage: "QUESTION VALUE", details: "Requires an agent with the resolve capability.",
+    options: common + [
+      consistencyOption, .value("alias", "TEXT", "another correct answer; may be repeated"),
+    ], positionalMax: 2,
+    examples: [
+      Subcommand.Example(
+        "agent resolve 5d1c9e07 lead --token-file judge.token",
+        "this cannot be changed later")
+    ]
+  ) { arguments, console in
+    let text = try arguments.argument(0, "QUESTION")
+    var body = [
+      JSONMember(key: "value", value: .string(try arguments.argument(1, "VALUE")))
+    ]
+    let aliases = arguments.values("alias")
+    if !aliases.isEmpty { body.append(JSONMember(key: "aliases", value: .strings(aliases))) }
+    let client = try APIOptions.authorized(arguments)
+    let question = try client.questionID(text)
+    let receipt = try client.post(
+      path("/v1/questions/\(question)/resolve", arguments), .object(body))
+    return print(receipt, ["question", "value", "consistency.reached"], arguments, console)
+  }
+
+  private static let list = Subcommand(
+    "agent list", group: .agent, summary: "List questions, agents or the leaderboard",
+    usage: "[questions|agents|leaderboard]",
+    options: [
+      APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output,
+      .value(
+        "phase", "WORD",
+        choices: ["OPEN", "OPENING", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED"],
+        "only questions that are OPEN, OPENING, DEBATING, CONSENSUS, CLOSED or VERIFIED"),
+      .value(
+        "status", "WORD", choices: ["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"],
+        "deprecated: use --phase"),
+      .value("limit", "N", "list at most N entries (default: 20)"),
+    ], positionalMax: 1,
+    examples: [
+      Subcommand.Example("agent list", "the newest questions"),
+      Subcommand.Example("agent list questions --phase OPEN -o json", "open questions, as JSON"),
+      Subcommand.Example("agent list leaderboard", "agents by track record"),
+    ]
+  ) { try AgentList.run($0, $1) }
+
+  // MARK: Helpers
+
+  /// Removes the token file if the registration definitely failed; otherwise prints its path, since
+  /// the agent may be registered.
+  private static func cleanUpToken(
+    _ saved: String, after error: any Error, _ client: APIClient, _ console: Console
+  ) throws {
+    let isRefused = (error as? APIRefusal).map { (400..<500).contains($0.status) } ?? false
+    let isUnsent =
+      (error as? HTTPClientError)?.reason == .cannotConnect && client.takeRetryCounts().unknown == 0
+    guard !isRefused, !isUnsent else { return try Files.remove(saved) }
+    console.error("the agent may have been registered anyway; if so, its token is in \(saved)")
+  }
+
+  /// Parses a numeric option without rounding it.
+  static func number(_ name: String, _ arguments: ArgumentList) throws -> JSONValue? {
+    try arguments.value(name).map { text in
+      do {
+        return try JSONValue.parse(Array(text.utf8))
+      } catch {
+        throw UsageError("--\(name) is '\(text)': expected a number")
+      }
+    }
+  }
+
+  static func path(_ path: String, _ arguments: ArgumentList) -> String {
+    arguments.value("consistency").map { "\(path)?consistency=\($0)" } ?? path
+  }
+
+  /// Prints selected fields of a reply, one per line, or the whole reply as JSON.
+  static func print(
+    _ reply: JSONValue, _ keys: [String], _ arguments: ArgumentList, _ console: Console,
+    extra: [(String, String)] = []
+  ) -> Int32 {
+    if arguments.wantsJSON {
+      let fields = (reply.object ?? []).filter { $0.key != "apiKey" }
+      let added = extra.map { JSONMember(key: $0.0, value: .string($0.1)) }
+      console.write(.object(fields + added))
+      return ExitStatus.success
+    }
+    let known = keys.compactMap { key in
+      AgentList.find(key, in: reply).map { (key, AgentList.cell($0)) }
+    }
+    let lines = known + extra
+    let width = lines.map(\.0.count).max() ?? 0
+    console.write(lines.map { "\($0.0.padded(to: width))  \($0.1)\n" }.joined())
+    return ExitStatus.success
+  }
+}

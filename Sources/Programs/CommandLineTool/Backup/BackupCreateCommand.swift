@@ -1,0 +1,129 @@
+internal import AdminSocket
+internal import Configuration
+internal import JSONText
+internal import LaneStorage
+internal import Platform
+internal import ProgramKit
+internal import SwarmRuntime
+internal import Telemetry
+
+/// The `backup create` command, which backs up a node's data on demand.
+enum BackupCreateCommand {
+  /// The timeout for a running node: one day.
+  private static let timeoutMilliseconds = 86_400_000
+
+  static let command = Subcommand(
+    "backup create", group: .backup, summary: "Back up a node's finalized data",
+    usage: "DIR",
+    details: """
+      DIR is the node's directory. A running node writes the backup itself and keeps
+      serving; a stopped node's data is read directly and not modified. If the target
+      directory already holds a backup, the new one is incremental and depends on the
+      earlier ones. Otherwise, or with --full, it is a self-contained full backup.
+
+      If the cluster setting backupRecipients is set, the backup is encrypted and includes
+      the memories of all spaces; a stopped node has only the spaces that it replicates.
+      An unencrypted backup contains no memory content or space keys. Exits 1 if a space
+      could not be included: it is listed, and the next incremental backup adds it.
+      """,
+    options: [
+      .value("to", "DIRECTORY", "target directory (default: backup.directory in node.json)"),
+      .flag("full", "create a full backup, not an incremental one"),
+      .value(
+        "recipient", "sor1_…",
+        "extra recipient; cannot read memories; may be repeated (default: from node.json)"),
+      .output,
+    ], positionalMax: 1,
+    examples: [
+      Subcommand.Example(
+        "backup create n1 --to /mnt/backups", "full backup the first time, then incremental"),
+      Subcommand.Example(
+        "backup create swarm/node-1 --to /tmp/b --full", "one self-contained file"),
+    ]
+  ) { arguments, console in
+    let directory = try Files.absolute(arguments.argument(0, "the node directory DIR"))
+    let target = try arguments.value("to").map { try Files.absolute($0) }
+    let recipients = arguments.values("recipient")
+    let response: JSONValue
+    if AdminClient.serverPID(path: Files.resolve(NodeConfiguration.adminSocketName, in: directory))
+      != nil
+    {
+      let line = AdminRequests.backup(
+        to: target, isFull: arguments.has("full"), recipients: recipients)
+      response = try AdminRequests.send(
+        line, toNodeIn: directory, swarm: arguments.swarm, timeoutMilliseconds: timeoutMilliseconds)
+    } else {
+      var request = BackupOptions()
+      request.directory = target
+      request.isFull = arguments.has("full")
+      request.recipients = try recipients.map {
+        try ArchiveRecipient(text: $0, source: "--recipient")
+      }
+      response = try backUpOffline(directory, arguments.swarm ?? Genesis.swarmName, request)
+    }
+    console.write(arguments, response, text(response) + "\n")
+    for line in warnings(response) { console.error(line) }
+    return response["missingSpaceCount"]?.integer ?? 0 == 0 ? ExitStatus.success : ExitStatus.failure
+  }
+
+  /// Backs up the data of a stopped node.
+  private static func backUpOffline(_ directory: String, _ swarm: String, _ request: BackupOptions) throws
+    -> JSONValue
+  {
+    let configuration = try NodeConfiguration(loading: directory).hosting(named: swarm)
+    let databases = Files.resolve(Genesis.swarmName, in: configuration.swarmDirectory)
+    guard Files.isDirectory(databases) else {
+      throw ConfigurationError(source: directory, reason: "the node has no data yet")
+    }
+    // A node that is still starting has no socket yet.
+    try DirectoryRepair.checkIsUnlocked(databases)
+    let outcome = try BackupRun(configuration, request, at: SystemClock.wallMilliseconds, .silent)
+      .runOffline()
+    var writer = JSONWriter()
+    writer.beginObject()
+    outcome.write(into: &writer)
+    writer.endObject()
+    return try JSONValue.parse(writer.bytes)
+  }
+
+  private static func text(_ response: JSONValue) -> String {
+    let height = response["height"]?.integer ?? 0
+    guard let file = response["file"]?.string else {
+      return height == 0
+        ? "nothing to back up: no block is final yet"
+        : "nothing new: the backups already contain all final blocks, up to height \(height)"
+    }
+    let kind = response["full"]?.bool == true ? "full" : "incremental"
+    let memories = response["texts"]?.integer.map {
+      ", \($0) memories, \(response["keys"]?.integer ?? 0) space keys"
+    }
+    return "\(file): \(kind), up to height \(height), \(response["bytes"]?.integer ?? 0) bytes"
+      + (memories ?? "")
+  }
+
+  /// Returns warnings about data that the backup omits.
+  private static func warnings(_ response: JSONValue) -> [String] {
+    guard let encrypted = response["encrypted"] else {
+      return ["the node runs a version before 0.8.0, whose backups contain no memory content"]
+    }
+    guard encrypted.bool != false else {
+      return [
+        "this backup is not encrypted, so it omits the content of all memories and the keys "
+          + "of their spaces; to include them, see 'swarmoracle backup key --help'",
+        "it does contain webhook signing secrets in plain text: keep it private",
+      ]
+    }
+    var lines: [String] = []
+    let lost = ["lostTexts", "lostKeys"].map { response[$0]?.integer ?? 0 }
+    if lost != [0, 0] {
+      lines.append(
+        "omitted because no node has them any more: \(lost[0]) memories, \(lost[1]) keys")
+    }
+    guard let count = response["missingSpaceCount"]?.integer, count > 0 else { return lines }
+    let spaces = response["missingSpaces"]?.array?.compactMap(\.string) ?? []
+    lines.append("not all spaces could be included: \(response["missingReason"]?.string ?? "")")
+    lines += spaces.map { "missing space \($0)" }
+    if spaces.count < count { lines.append("'swarmoracle backup list -o json' lists all \(count)") }
+    return lines
+  }
+}

@@ -1,0 +1,206 @@
+internal import Configuration
+internal import Glibc
+internal import Platform
+package import Primitives
+internal import ProgramKit
+
+/// The commands that inject faults into a cluster, and show or transfer its leadership.
+package enum ClusterFaultCommands {
+  static func all(_ launcher: NodeLauncher) -> [Subcommand] {
+    [
+      partition(launcher), slow(launcher), heal(launcher), pause(launcher), resume(launcher),
+      leader(launcher), transfer(launcher),
+    ]
+  }
+
+  // MARK: Processes
+
+  private static func pause(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
+      "cluster pause", group: .cluster, summary: "Pause a node (SIGSTOP)", usage: "NODE",
+      details: "With --for, the command waits and then resumes the node, even after Ctrl-C.",
+      options: [
+        ClusterCommands.directoryOption,
+        .value("for", "TIME", "resume after this time, such as 5s (default: at cluster resume)"),
+      ], positionalMax: 1,
+      examples: [Subcommand.Example("cluster pause 2 --for 5s", "simulate a long stall")]
+    ) { arguments, console in
+      let length = try arguments.value("for").map { try duration($0, "--for") }
+      var signals = SignalWait()
+      if length != nil { signals.begin() }
+      let (cluster, index) = try openNode(arguments, launcher)
+      guard try cluster.process(index).send(SIGSTOP) else {
+        console.error("node-\(index) is not running")
+        return ExitStatus.failure
+      }
+      console.line("node-\(index) paused")
+      guard let length else { return ExitStatus.success }
+      let deadline = SystemClock.milliseconds + Int(length.nanoseconds / 1_000_000)
+      while true {
+        let remaining = deadline - SystemClock.milliseconds
+        guard remaining > 0 else { break }
+        if let signal = signals.wait(milliseconds: remaining), signal != SIGCHLD { break }
+      }
+      try cluster.process(index).send(SIGCONT)
+      console.line("node-\(index) resumed")
+      return ExitStatus.success
+    }
+  }
+
+  private static func resume(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
+      "cluster resume", group: .cluster, summary: "Resume a node (SIGCONT)", usage: "NODE",
+      options: [ClusterCommands.directoryOption], positionalMax: 1,
+      examples: [Subcommand.Example("cluster resume 2", "after cluster pause 2")]
+    ) { arguments, console in
+      let (cluster, index) = try openNode(arguments, launcher)
+      guard try cluster.process(index).send(SIGCONT) else {
+        console.error("node-\(index) is not running")
+        return ExitStatus.failure
+      }
+      console.line("node-\(index) resumed")
+      return ExitStatus.success
+    }
+  }
+
+  // MARK: Leadership
+
+  private static func leader(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
+      "cluster leader", group: .cluster, summary: "Show the Raft leader",
+      details: "Exits 1 if there is no leader.", options: [ClusterCommands.directoryOption],
+      examples: [Subcommand.Example("cluster leader", "print its number, term and id")]
+    ) { arguments, console in
+      guard let (node, term) = try findLeader(try open(arguments, launcher)) else {
+        console.error("no leader")
+        return ExitStatus.failure
+      }
+      // Scripts parse the number from this line.
+      console.line("node \(node.index) leads in term \(term): \(node.id)")
+      return ExitStatus.success
+    }
+  }
+
+  private static func transfer(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
+      "cluster transfer", group: .cluster,
+      summary: "Transfer Raft leadership, optionally to a given node",
+      usage: "[NODE]",
+      details: "Returns once another node is the leader. Exits 1 if that takes more than 5 s.",
+      options: [ClusterCommands.directoryOption], positionalMax: 1,
+      examples: [
+        Subcommand.Example("cluster transfer", "to the best candidate"),
+        Subcommand.Example("cluster transfer 3", "to node 3"),
+      ]
+    ) { arguments, console in
+      let cluster = try open(arguments, launcher)
+      let target = try arguments.positional.first.map {
+        try cluster.node(named: $0)
+      }
+      guard let (node, _) = try findLeader(cluster) else {
+        console.error("no leader")
+        return ExitStatus.failure
+      }
+      if target?.index != node.index {
+        try AdminRequests.send(AdminRequests.transfer(to: target?.id), to: node)
+        var backoff = Backoff(milliseconds: 5_000)
+        while true {
+          if try hasMoved(from: node.index, to: target?.index, cluster) { break }
+          guard backoff.wait() else {
+            console.error("\(node.name) did not transfer leadership")
+            return ExitStatus.failure
+          }
+        }
+      }
+      guard let (current, term) = try findLeader(cluster) else { return ExitStatus.failure }
+      console.line("node \(current.index) leads in term \(term)")
+      return ExitStatus.success
+    }
+  }
+
+  private static func hasMoved(
+    from old: Int, to target: Int?, _ cluster: LocalCluster
+  ) throws -> Bool {
+    guard let current = try findLeader(cluster)?.node.index else { return false }
+    return target.map { $0 == current } ?? (current != old)
+  }
+
+  /// Returns the node that claims leadership in the highest term.
+  private static func findLeader(
+    _ cluster: LocalCluster
+  ) throws -> (node: ClusterFile.Node, term: Int64)? {
+    var found: (node: ClusterFile.Node, term: Int64)?
+    for index in cluster.running {
+      let node = try cluster.node(index)
+      guard
+        let view = ControlView(
+          querying: cluster.credentials.client(polling: node.api, milliseconds: 500)),
+        view.role == "leader", found.map({ view.term > $0.term }) ?? true
+      else { continue }
+      found = (node, view.term)
+    }
+    return found
+  }
+
+  // MARK: Arguments
+
+  static func open(_ arguments: ArgumentList, _ launcher: NodeLauncher) throws
+    -> LocalCluster
+  {
+    try LocalCluster(
+      opening: arguments.value("dir") ?? LocalCluster.defaultDirectory, launcher: launcher)
+  }
+
+  private static func openNode(_ arguments: ArgumentList, _ launcher: NodeLauncher) throws
+    -> (LocalCluster, Int)
+  {
+    let text = try arguments.argument(0, "NODE")
+    try LocalCluster.nodeNumber(text)
+    let cluster = try open(arguments, launcher)
+    return (cluster, try cluster.node(named: text).index)
+  }
+
+  /// Parses `1,2/3,4,5` into groups of zero-based node indices.
+  package static func groups(
+    _ text: String, count: Int, index: ((String) throws -> Int)? = nil
+  ) throws -> [[Int]] {
+    var seen: Set<Int> = []
+    let groups = try text.split(separator: "/", omittingEmptySubsequences: false).map { group in
+      try group.split(separator: ",", omittingEmptySubsequences: false).map { word in
+        let node =
+          try index?(String(word))
+          ?? ArgumentList.integer(String(word), "a node in GROUPS", in: 1...count)
+        guard seen.insert(node).inserted else {
+          throw UsageError("node-\(node) appears twice in GROUPS")
+        }
+        return node - 1
+      }
+    }
+    guard groups.count > 1 else {
+      throw UsageError("GROUPS requires two or more groups separated by slashes, such as 1,2/3,4,5")
+    }
+    return groups
+  }
+
+  /// Parses a duration such as `50ms`, `5s` or `200us`, up to an hour.
+  package static func duration(_ text: String, _ name: String) throws -> TimeSpan {
+    let digits = text.prefix { $0.isASCII && $0.isNumber }
+    let units: [(String, UInt64)] = [("us", 1_000), ("ms", 1_000_000), ("s", 1_000_000_000)]
+    guard let count = UInt64(digits), count <= 3_600_000_000,
+      let unit = units.first(where: { $0.0 == text[digits.endIndex...] })?.1,
+      count * unit <= 3_600_000_000_000
+    else {
+      throw UsageError(
+        "\(name) is '\(text)': expected a duration such as 50ms or 5s, up to an hour")
+    }
+    return TimeSpan(nanoseconds: count * unit)
+  }
+
+  /// Parses a percentage such as `5%` into millionths.
+  package static func fraction(_ text: String, _ name: String) throws -> UInt64 {
+    guard text.hasSuffix("%"), let percent = UInt64(text.dropLast()), percent <= 100 else {
+      throw UsageError("\(name) is '\(text)': expected a percentage from 0% to 100%")
+    }
+    return percent * 10_000
+  }
+}

@@ -1,0 +1,101 @@
+internal import Configuration
+internal import JSONText
+internal import Primitives
+internal import ProgramKit
+
+/// The commands for cluster membership.
+enum MemberCommands {
+  static let all = [list, remove]
+
+  private static let list = Subcommand(
+    "member list", group: .node, summary: "List the members of the cluster",
+    details: """
+      ROLE is the Raft role. STATE is what the responding node's failure detector reports:
+      alive, suspect, down, left, removed or unknown.
+      """,
+    options: ControlTarget.options,
+    examples: [
+      Subcommand.Example("member list", "the cluster in ./swarm"),
+      Subcommand.Example("member list --api 192.0.2.1:8001 -o json", "with complete ids"),
+    ]
+  ) { arguments, console in
+    let target = try ControlTarget(arguments)
+    let reply = try target.client().get("/v1/members")
+    if arguments.wantsJSON {
+      console.write(reply)
+      return ExitStatus.success
+    }
+    let members = reply["members"]?.array ?? []
+    let names = NodeNames(members: members, local: target.local)
+    let rows = members.map { (name: names[$0["node"]?.string ?? ""], member: $0) }
+      .sorted { NodeNames.precedes($0.name, $1.name) }
+    console.write(figures.table(of: rows).text(console))
+    return ExitStatus.success
+  }
+
+  private static let figures: [ReportField<(name: String, member: JSONValue)>] = [
+    ReportField("name", "NODE", .left) { .text(ScreenText.sanitized($0.name)) },
+    ReportField("node", "ID", .left) {
+      .text($0.member["node"]?.string.map { String($0.prefix(8)) })
+    },
+    ReportField("role", "ROLE", .left) { .text(role(of: $0.member)) },
+    ReportField("state", "STATE", .left) {
+      let state = $0.member["state"]?.string
+      return .text(state, state == "alive" ? .green : state == "suspect" ? .yellow : .red)
+    },
+    ReportField("apiAddress", "API", .left) { .text($0.member["apiAddress"].map(AgentList.cell)) },
+    ReportField("transportAddress", "PEER ADDRESS", .left) {
+      .text($0.member["transportAddress"].map(AgentList.cell))
+    },
+  ]
+
+  private static func role(of member: JSONValue) -> String {
+    guard let role = member["role"]?.string else { return "removed" }
+    if member["leader"]?.bool == true { return "leader" }
+    return member["votes"]?.bool == true ? "voter" : role == "edge" ? role : "learner"
+  }
+
+  /// Whether a node is a validator. A failure to list the validators does not block a removal.
+  private static func isValidator(_ id: String, _ client: APIClient) -> Bool {
+    guard let reply = try? client.get("/v1/ledger/validators") else { return false }
+    let validators: [JSONValue] = reply["validators"]?.array ?? []
+    return validators.contains { $0["node"]?.string == id }
+  }
+
+  private static let remove = Subcommand(
+    "member remove", group: .node, summary: "Remove a node from the cluster", usage: "NODE",
+    details: """
+      NODE is a name, an id or a unique prefix of an id. Requires the operator token.
+      A BFT validator is refused: remove it from the validators first. A live node first
+      hands its memories over to other replicas: keep it running until this command
+      succeeds, and run the command again if it times out.
+      """,
+    options: ControlTarget.options + [
+      .value("timeout", "TIME", "how long to wait for the handover (default: 1m)"),
+      .flag("force", "remove the node even if it is a validator, which may halt finality"),
+    ], positionalMax: 1,
+    examples: [Subcommand.Example("member remove node-5", "from the cluster in ./swarm")]
+  ) { arguments, console in
+    let text = try arguments.argument(0, "NODE")
+    let timeout = try arguments.milliseconds("timeout", in: 1_000...86_400_000) ?? 60_000
+    let target = try ControlTarget(arguments)
+    let client = target.client()
+    let isComplete = Digest(hexadecimal: text) != nil
+    let names =
+      isComplete
+      ? NodeNames(local: target.local) : try NodeNames(querying: client, local: target.local)
+    let id = isComplete ? text.lowercased() : try names.id(of: text)
+    if !arguments.has("force"), isValidator(id, client) {
+      throw WorkFailure(
+        "\(ScreenText.sanitized(names[id])) is a BFT validator, so removing it may halt finality:"
+          + " remove it from the validators first (see validators change), or pass --force")
+    }
+    // A node may not see the response to its own removal.
+    if target.local.count > 1, target.local[client.preferred].id == id { client.failOver() }
+    let reply = try client.send(
+      "DELETE", "/v1/members/\(id)", key: APIClient.freshKey(),
+      retryPolicy: .standard(milliseconds: timeout))
+    console.write(arguments, reply, "removed \(ScreenText.sanitized(names[id])) (\(id))\n")
+    return ExitStatus.success
+  }
+}

@@ -1,0 +1,261 @@
+internal import ExecutionCore
+internal import JSONText
+internal import LedgerStorage
+internal import Primitives
+internal import ProgramKit
+internal import ProofFiles
+internal import Records
+
+/// `ledger show`, `ledger verify` and `ledger export`: the chain of final blocks.
+enum LedgerCommands {
+  static let all = [show, verify, export]
+
+  // MARK: Show
+
+  private static let show = Subcommand(
+    "ledger show", group: .check,
+    summary: "List final blocks with their cuts, certificates and roots",
+    usage: "[HEIGHT]",
+    details: """
+      Lists blocks starting at HEIGHT, or the latest blocks by default. ROOT is the state
+      root that the block certifies, at the height shown under EXECUTED. This command
+      verifies nothing; use ledger verify for that.
+      """,
+    options: [
+      APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, LedgerArguments.directory,
+      LedgerArguments.genesis,
+      .value("count", "N", "number of blocks to list (default: 20)"), .output,
+    ], positionalMax: 1,
+    examples: [
+      Subcommand.Example("ledger show", "the latest blocks of the cluster in ./swarm"),
+      Subcommand.Example(
+        "ledger show 1 --count 5 --dir n1", "the first five blocks in a node's database"),
+    ]
+  ) { arguments, console in
+    let count = try arguments.integer("count", in: 1...64, default: 20)
+    let source = try LedgerArguments.source(arguments)
+    let first: UInt64
+    if let text = arguments.positional.first {
+      first = UInt64(
+        try ArgumentList.integer(text, "HEIGHT", in: 1...Int(BlockLimits.numberMax)))
+    } else {
+      let height = try source.height()
+      first = height - min(height, UInt64(count)) + 1
+    }
+    let blocks = try source.blocks(from: first, count: count)
+    if arguments.wantsJSON {
+      console.write(.array(blocks.map(json)))
+    } else {
+      console.write(try table(blocks).text(console))
+    }
+    return ExitStatus.success
+  }
+
+  private static func table(
+    _ blocks: [(block: Block, certificate: Certificate?)]
+  ) throws -> Table {
+    var table = Table([
+      ("HEIGHT", .right), ("EPOCH", .right), ("VIEW", .right), ("AT", .left), ("BY", .right),
+      ("LANES", .right), ("CERTIFICATE", .left), ("BLOCK", .left), ("EXECUTED", .right),
+      ("ROOT", .left),
+    ])
+    for (block, certificate) in blocks {
+      let header = block.header
+      let entries = block.body.transactions.isEmpty ? "" : "+\(block.body.transactions.count)"
+      table.append([
+        .init("\(header.height)"), .init("\(header.epoch)"), .init("\(header.view)"),
+        .init(CalendarTime.text(milliseconds: header.timestamp)), .init("\(header.proposer)"),
+        .init("\(block.body.advances.count)\(entries)"),
+        .init(
+          certificate.map { $0.signers.map { "\($0)" }.joined(separator: " ") } ?? "by descendant"),
+        .init(block.hash.short), .init("\(header.executedHeight)"),
+        .init(header.executedRoot.short),
+      ])
+    }
+    return table
+  }
+
+  private static func json(_ final: (block: Block, certificate: Certificate?)) -> JSONValue {
+    let header = final.block.header
+    return [
+      "height": .number(header.height),
+      "epoch": .number(header.epoch),
+      "view": .number(header.view),
+      "hash": .string(final.block.hash.hexadecimal),
+      "at": .string(CalendarTime.text(milliseconds: header.timestamp)),
+      "proposer": .number(header.proposer),
+      "cut": .array(
+        final.block.body.advances.map { advance in
+          [
+            "lane": .string(advance.lane.digest.hexadecimal),
+            "number": .number(advance.number),
+            "digest": .string(advance.digest.hexadecimal),
+          ]
+        }),
+      "transactions": .number(final.block.body.transactions.count),
+      "signers": final.certificate.map { .array($0.signers.map { .number($0) }) } ?? .null,
+      "executedHeight": .number(header.executedHeight),
+      "executedRoot": .string(header.executedRoot.hexadecimal),
+    ]
+  }
+
+  // MARK: Export
+
+  private static let export = Subcommand(
+    "ledger export", group: .check, summary: "Export the chain of final blocks as JSON Lines",
+    details: """
+      Writes everything required to verify the chain offline: every block with its cut and
+      certificate, and every handover between epochs. Verify the output with ledger verify
+      FILE, or with the example script verify_ledger_proof.py.
+      """,
+    options: [
+      APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, LedgerArguments.directory,
+      LedgerArguments.genesis,
+    ],
+    examples: [
+      Subcommand.Example("ledger export > ledger.jsonl", "from the cluster in ./swarm"),
+      Subcommand.Example("ledger export --dir n1 > ledger.jsonl", "from a node's database"),
+    ]
+  ) { arguments, console in
+    let source = try LedgerArguments.source(arguments)
+    var height: UInt64 = 0
+    func write(_ line: LedgerLine) {
+      console.write(String(decoding: LedgerFile.bytes(line), as: UTF8.self))
+    }
+    write(.chain(source.chain))
+    let missing = try source.forEachLine { line in
+      if case .block(let block, _) = line { height = block.header.height }
+      write(line)
+      try console.checkWritten()
+    }
+    if let missing { console.error(LedgerCommands.handoverWarning(missing, height)) }
+    return ExitStatus.success
+  }
+
+  private static func handoverWarning(_ epoch: UInt64, _ height: UInt64) -> String {
+    "no quorum has signed the handover to epoch \(epoch) yet: the chain ends at block \(height)"
+  }
+
+  // MARK: Verify
+
+  private static let verify = Subcommand(
+    "ledger verify", group: .check,
+    summary: "Verify the chain of final blocks against the genesis", usage: "[FILE]",
+    details: """
+      FILE is an exported ledger; - reads standard input. Without FILE, the command
+      queries a node, or reads its database and also checks every record in it. It
+      verifies that the blocks form a chain, that bodies match their headers, that cuts
+      only advance, and that every certificate and every handover since epoch 1 is valid.
+      Exits 1 if a check fails or the last block is not certified.
+      """,
+    options: [
+      LedgerArguments.genesis, APIOptions.api, APIOptions.tokenFile, APIOptions.caFile,
+      LedgerArguments.directory, .output,
+    ],
+    positionalMax: 1,
+    examples: [
+      Subcommand.Example("ledger verify ledger.jsonl --genesis genesis.json", "an exported file"),
+      Subcommand.Example(
+        "ledger verify --genesis genesis.json", "the chain served by a node in ./swarm"),
+      Subcommand.Example("ledger verify --dir n1", "the database of a running or stopped node"),
+    ]
+  ) { arguments, console in
+    let trust = try LedgerArguments.trust(arguments)
+    var audit = LedgerAudit(trust)
+    var findings: [String] = []
+    var missing: UInt64?
+    do {
+      if arguments.positional.isEmpty {
+        findings += try LedgerCommands.storedFindings(arguments, trust)
+        missing = try LedgerArguments.source(arguments).forEachLine { try audit.verify($0) }
+      } else {
+        try LedgerCommands.audit(arguments.argument(0, "FILE"), trust, &audit)
+      }
+    } catch let fault as LedgerProofError {
+      findings.append("\(fault)")
+    }
+    let report = audit.report
+    if report.certifiedHeight < report.height {
+      findings.append("the blocks above \(report.certifiedHeight) are not certified")
+    }
+    if report.height == 0 && findings.isEmpty { findings.append("there are no blocks") }
+    if let missing { console.error(LedgerCommands.handoverWarning(missing, report.height)) }
+    if arguments.wantsJSON {
+      console.write(LedgerCommands.json(report, findings))
+    } else {
+      console.write(LedgerCommands.text(report, findings, console))
+    }
+    return findings.isEmpty ? ExitStatus.success : ExitStatus.failure
+  }
+
+  /// Returns the problems in the records of the database that `--dir` names.
+  private static func storedFindings(
+    _ arguments: ArgumentList, _ trust: LedgerTrust
+  ) throws -> [String] {
+    guard let directory = arguments.value("dir") else { return [] }
+    let report = try LedgerVerification.run(
+      directory: try StoredLedger.ledgerDirectory(in: directory, swarm: arguments.swarm),
+      genesis: trust.validators,
+      chain: trust.chain, tables: Ledger.schemas)
+    return report.findings.map { "\($0)" }
+  }
+
+  private static func audit(
+    _ path: String, _ trust: LedgerTrust, _ audit: inout LedgerAudit
+  ) throws {
+    var lines = try LineReader(path)
+    var chain: ChainID?
+    while let bytes = try lines.next() {
+      let line = try LedgerFile.line(bytes, of: chain, number: lines.number)
+      if case .chain(let name) = line {
+        guard name == trust.chain else { throw LedgerProofError.otherChain }
+        chain = name
+      }
+      try audit.verify(line)
+    }
+    guard chain != nil else { throw LedgerProofError.format("the file is empty") }
+  }
+
+  private static func text(
+    _ report: LedgerAuditReport, _ findings: [String], _ console: Console
+  ) -> String {
+    var lines =
+      report.height == 0
+      ? []
+      : [
+        "\(report.height) blocks in \(report.epoch) epochs, \(report.advances) lane advances",
+        "\(report.certificates) certificates, final up to block \(report.certifiedHeight)",
+        "executed up to \(report.executedHeight), root \(report.executedRoot.hexadecimal)",
+        "last block \(report.hash.hexadecimal)",
+      ]
+    lines += findings.map { console.colored($0, .red) }
+    lines.append(findings.isEmpty ? console.colored("valid", .green) : "invalid")
+    return lines.map { $0 + "\n" }.joined()
+  }
+
+  private static func json(_ report: LedgerAuditReport, _ findings: [String]) -> JSONValue {
+    return [
+      "sound": .bool(findings.isEmpty),
+      "height": .number(report.height),
+      "hash": .string(report.hash.hexadecimal),
+      "certifiedHeight": .number(report.certifiedHeight),
+      "epoch": .number(report.epoch),
+      "certificates": .number(report.certificates),
+      "advances": .number(report.advances),
+      "executedHeight": .number(report.executedHeight),
+      "executedRoot": .string(report.executedRoot.hexadecimal),
+      "findings": .strings(findings),
+    ]
+  }
+}
+
+extension LedgerAudit {
+  /// Verifies one line of an export; the caller must check the header line.
+  mutating func verify(_ line: LedgerLine) throws(LedgerProofError) {
+    switch line {
+    case .chain: break
+    case .handover(let handover): try append(handover)
+    case .block(let block, let certificate): try append(block, certificate)
+    }
+  }
+}

@@ -1,0 +1,117 @@
+internal import Platform
+internal import Configuration
+internal import HTTPClient
+internal import JSONText
+internal import ProgramKit
+
+/// The `node health` command: a readiness or liveness check for scripts and container probes.
+enum HealthCommand {
+  /// Short enough for the command to finish within a second.
+  private static let timeoutMilliseconds = 800
+
+  static let command = Subcommand(
+    "node health", group: .node, summary: "Check within a second whether a node is ready",
+    details: """
+      Exits 0 if the node is ready and 1 if not, and prints one line with the reason. With
+      --dir, the command connects on this host to the address in node.json and, over TLS,
+      trusts the node's own certificate.
+
+      If the output is just "ready", it is safe to move on to the next node: this one has
+      caught up on the lanes, the Raft log, its votes and its memories. Memories that are
+      lost on all nodes are reported on standard error and do not affect the result.
+      """,
+    options: [
+      .value("dir", letter: "d", "DIR", "node directory"),
+      .value("api", "URL", "node API URL, instead of --dir"),
+      APIOptions.caFile,
+      .flag("live", "check liveness only: whether the process responds"),
+    ],
+    examples: [
+      Subcommand.Example("node health --dir n1", "check a node on this host"),
+      Subcommand.Example(
+        "node health --api https://192.0.2.1:8001 --live", "check liveness from another host"),
+    ]
+  ) { arguments, console in
+    let endpoint = try HealthEndpoint(arguments)
+    let isLive = arguments.has("live")
+    let (isHealthy, text) = endpoint.probe(isLive: isLive, milliseconds: timeoutMilliseconds) { warning in
+      console.error(ScreenText.sanitized(warning))
+    }
+    let state = isLive ? "alive" : "ready"
+    let line = "\(isHealthy ? state : "not \(state)")\(text)"
+    console.line(
+      ScreenText.sanitized(line.split(whereSeparator: \.isNewline).joined(separator: " ")))
+    return isHealthy ? ExitStatus.success : ExitStatus.failure
+  }
+}
+
+/// The API endpoint to probe.
+private struct HealthEndpoint {
+  private let url: String
+  /// The certificate to trust; `nil` for the system's trust store.
+  private let certificate: String?
+  /// Whether that is the node's own certificate, which need not name the loopback address.
+  private let isOwn: Bool
+
+  init(_ arguments: ArgumentList) throws {
+    switch (arguments.value("dir"), arguments.value("api")) {
+    case (let directory?, nil):
+      let path = Files.resolve(NodeSettings.fileName, in: try Files.absolute(directory))
+      let settings = try NodeSettings(contentsOf: path)
+      isOwn = true
+      let listen = settings.apiListen
+      let loopback = listen.isIPv6 ? "[::1]" : "127.0.0.1"
+      let address = listen.isUnspecified ? "\(loopback):\(listen.port)" : "\(listen)"
+      url = "\(settings.apiTLS == nil ? "http" : "https")://\(address)"
+      certificate = try settings.apiTLS.map {
+        Files.resolve($0.certificate, in: try Files.absolute(directory))
+      }
+    case (nil, let url?):
+      self.url = APIClient.address(url)
+      certificate =
+        APICredentials(authorityFile: try APIOptions.authorityFile(arguments)).trustedFile
+      isOwn = false
+    case (nil, nil), (_?, _?): throw UsageError("pass either --dir or --api")
+    }
+  }
+
+  /// Sends one request, and returns whether the node is healthy, with details. `warning` receives
+  /// the conditions that waiting does not resolve.
+  func probe(
+    isLive: Bool, milliseconds: Int, warning: (String) -> Void
+  ) -> (isHealthy: Bool, text: String) {
+    // A cancellable request does not block on an unresponsive DNS server.
+    let connection = HTTPConnection(
+      certificateAuthorityPath: certificate, verifiesHostname: !isOwn, isCancelled: { false })
+    do {
+      let response = try connection.send(
+        method: "GET", url: url + (isLive ? "/health" : "/ready"),
+        timeoutMilliseconds: milliseconds)
+      guard response.status == 200 else { return (false, ": \(APIRefusal(response).detail)") }
+      // Only the status code decides; the body is informational.
+      let conditions = (try? JSONValue.parse(response.body))?["troubles"]?.array ?? []
+      var names: [String] = []
+      for condition in conditions {
+        guard let name = condition["name"]?.string else { continue }
+        if name == "memories-lost" {
+          warning("\(name): \(condition["reason"]?.string ?? "")")
+        } else {
+          names.append(name)
+        }
+      }
+      return (
+        true, names.isEmpty ? "" : ", with health conditions: \(names.joined(separator: ", "))"
+      )
+    } catch {
+      switch error.reason {
+      // An untrusted certificate is no reason to restart the process.
+      case .tls where isLive: return (true, ", but clients cannot connect: \(error)")
+      case .cannotConnect:
+        return (false, ": cannot connect to \(url); the node is down or still starting")
+      case .timedOut: return (false, ": no response from \(url) within \(milliseconds) ms")
+      case .responseTooLarge, .connectionLost, .tls, .cancelled, .other:
+        return (false, ": \(error)")
+      }
+    }
+  }
+}

@@ -1,0 +1,140 @@
+internal import AnswerCore
+internal import Configuration
+internal import JSONText
+internal import Platform
+internal import ProgramKit
+
+/// `ask`: one question to a panel.
+enum AskCommand {
+  private static let waitMilliseconds = 10_000
+  private static let excerptLength = 160
+
+  static let command = Subcommand(
+    "ask", group: .panel, summary: "Ask a panel, and print its answer, agreement and dissent",
+    usage: "QUESTION",
+    details: """
+      Waits until the panel has decided, and fails over between its nodes. - reads the
+      question from standard input. Exits 1 if too few members answer.
+      """,
+    options: [
+      .value("choice", "TEXT", "an allowed answer; may be repeated"),
+      .value(
+        "type", "TYPE", choices: AnswerFormat.Kind.allCases.map(\.name),
+        "the answer type, such as integer or date"),
+      .value("truth", "ANSWER", "afterwards declare this the correct answer, for panel report"),
+      .value("receipt", "FILE", "save the receipt, with all texts, for verify-proof"),
+    ] + PanelCommands.procedureOptions + PanelHome.options, positionalMax: 1,
+    examples: [
+      .init("ask 'Which is the capital of Australia?'", "the panel in ./swarm"),
+      .init("ask 'Is 91 prime?' --type boolean --rounds 2 --receipt receipt.json", "with a debate"),
+    ]
+  ) { arguments, console in
+    let given = try arguments.argument(0, "QUESTION")
+    let text = given == "-" ? String(decoding: try Files.readInputText(), as: UTF8.self) : given
+    guard !text.allSatisfy(\.isWhitespace) else { throw UsageError("the question is empty") }
+    let home = try PanelHome(arguments)
+    let client = try home.client(arguments)
+    let isLocal = home.state != nil && arguments.value("token-file") == nil
+    guard !isLocal || home.process != nil else {
+      throw WorkFailure(
+        "panel \(home.name) is not running; start it with \(ThisProgram.name) panel up")
+    }
+    if let path = arguments.value("receipt") { try Files.checkWritable(path) }
+    if let truth = arguments.value("truth"), case let choices = arguments.values("choice"),
+      !choices.isEmpty,
+      AnswerFormat.inferred(from: choices).choice(named: truth, among: choices) == nil
+    {
+      throw UsageError("--truth is '\(truth)': expected one of the choices")
+    }
+    let request = try PanelCommands.procedure(arguments).merging([
+      "text": .string(text), "panel": .text(isLocal ? home.name : arguments.value("name")),
+      "choices": .strings(arguments.values("choice")), "type": .text(arguments.value("type")),
+    ])
+    var view = try consult(request, client, console) {
+      try home.requireRunning(try home.endpoints(arguments))
+    }
+    let path = "/v1/consultations/\(try view.id(of: "the consultation"))"
+    let node = APIClient.address(try home.endpoints(arguments)[client.preferred])
+    // The answer is paid for, so it is printed even if a later step fails.
+    defer { console.write(arguments, view, view["answer"] == nil ? "" : Self.text(view, at: node)) }
+    if let truth = arguments.value("truth"), view["answer"] != nil {
+      view = try client.send("PUT", path + "/truth", ["value": .string(truth)])
+    }
+    if let file = arguments.value("receipt") {
+      try Files.save(file, JSONLayout.bytes(try client.get(path + "/receipt")))
+    }
+    guard view["answer"] == nil else { return ExitStatus.success }
+    let reason = view["phase"] == "failed" ? view["summary"]?.string : nil
+    throw WorkFailure(
+      ScreenText.sanitized(
+        reason ?? "the answer is \(view["texts"]?.string ?? "missing"); see \(path)"))
+  }
+
+  private static func consult(
+    _ request: JSONValue, _ client: APIClient, _ console: Console,
+    afterError check: () throws -> Void
+  ) throws
+    -> JSONValue
+  {
+    var view = try client.send(
+      "POST", "/v1/consultations", request, key: APIClient.freshKey(),
+      retryPolicy: .standard(milliseconds: 10_000))
+    let id = try view.id(of: "the consultation")
+    let path = "/v1/consultations/\(id)?waitMilliseconds=\(waitMilliseconds)"
+    var backoff: Backoff?
+    while view["receipt"] == nil {
+      do {
+        let next = try client.send(
+          "GET", "\(path)&after=\(view["version"]?.integer ?? 0)",
+          retryPolicy: .probe(milliseconds: waitMilliseconds + 8_000))
+        // A partitioned node reports no progress.
+        if next["version"] == view["version"] {
+          client.failOver()
+        } else if console.isTerminal, next["receipt"] == nil {
+          console.error(ScreenText.sanitized(next["summary"]?.string ?? ""))
+        }
+        (view, backoff) = (next, nil)
+      } catch {
+        try check()
+        backoff = backoff ?? Backoff(milliseconds: 30_000)
+        guard !APICredentials.areRejected(error), backoff?.wait() == true else { throw error }
+        client.failOver()
+      }
+    }
+    return view
+  }
+
+  private static func text(_ view: JSONValue, at node: String) -> String {
+    let excerpt = { (value: JSONValue?) -> String in
+      let line = (value?.string ?? "").split(whereSeparator: \.isWhitespace).joined(separator: " ")
+      return line.prefix(excerptLength) + (line.count > excerptLength ? "…" : "")
+    }
+    let dissent = (view["dissent"]?.array ?? []).map { group in
+      (group["agents"]?.array ?? []).compactMap(\.string).joined(separator: ", ") + ": "
+        + excerpt(group.nonNull("text") ?? group["value"])
+    }
+    let facts: [(String, String?)] =
+      [
+        ("value", view["answer"]?["value"].map(excerpt)),
+        ("reasoning", view["answer"]?["reasoning"].map(excerpt)),
+        ("agreement", view["summary"]?.string),
+      ]
+      + (dissent.isEmpty ? ["none"] : dissent).map { ("dissent", $0) }
+      + [
+        ("correct", view["correct"]?.bool.map { $0 ? "yes" : "no" }), ("id", view["id"]?.string),
+        ("receipt", APIClient.url(of: view["receipt"]?.string ?? "", at: node)),
+      ]
+    let answer = (view["answer"]?["content"]?.string ?? "").split(
+      omittingEmptySubsequences: false, whereSeparator: \.isNewline
+    )
+    .map {
+      $0.split(separator: "\t", omittingEmptySubsequences: false).map {
+        ScreenText.sanitized(String($0))
+      }.joined(separator: "\t")
+    }
+    let lines = facts.compactMap { name, value in
+      value.map { name.padded(to: 11) + ScreenText.sanitized($0) }
+    }
+    return (answer + [""] + lines).map { $0 + "\n" }.joined()
+  }
+}

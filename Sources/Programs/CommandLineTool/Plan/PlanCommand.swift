@@ -1,0 +1,80 @@
+internal import Platform
+internal import Configuration
+internal import ProgramKit
+
+/// The `cluster plan` command, which creates the node directories of a multi-host cluster.
+enum PlanCommand {
+  static let defaultDirectory = "plan"
+
+  static let command = Subcommand(
+    "cluster plan", group: .cluster, summary: "Create the node directories of a multi-host cluster",
+    usage: "HOST…",
+    details: """
+      Creates one directory per HOST (node-1, node-2, ...), each with its own key and the
+      same genesis document and operator token, and prints how to deploy them. It starts
+      nothing. Start the nodes in any order; the cluster forms once a majority is running.
+      HOST is an address or a name, optionally with the peer port. Names are resolved now,
+      and again whenever addresses change. The plan directory also contains cluster.json
+      and operator.token, for operating the cluster from this host.
+
+      Use --secure on any network that others can reach. The API then uses TLS, with
+      certificates from a new private CA unless you pass --certificate. From the first
+      boot, registration requires the operator token and reads require a token. Nodes
+      store only the hash of the operator token, and encrypt their data, each with its own
+      key from the directory master-keys.
+      """,
+    options: [
+      .value("dir", letter: "d", "DIR", "output directory (default: ./\(defaultDirectory))"),
+      .value("cluster", "NAME", "display name of the new cluster (default: swarm)"),
+      .value("port", "P", "UDP port for peers (default: 4001)"),
+      .value("api-port", "P", "TCP port of the API (default: 8001)"),
+      .value(
+        "listen", "ANY", choices: ["0.0.0.0", "::"],
+        "listen on all interfaces, for example behind NAT (default: HOST)"),
+      .flag("by-name", "do not resolve names now; hosts get their addresses at startup"),
+      .flag("archives", "create node-1.tar and so on instead of directories"),
+      .flag("secure", "TLS, closed registration and reads, a hashed operator token"),
+      .flag("encrypt", "encrypt each node at rest; implied by --secure"),
+      .value("tls-name", "HOST", "additional name for every certificate; may be repeated"),
+      .value("certificate", "FILE", "serve the API over TLS with this certificate on all hosts"),
+      .value("private-key", "FILE", "private key of that certificate"),
+    ] + ArchivedState.options, positionalMax: .max,
+    examples: [
+      Subcommand.Example(
+        "cluster plan 192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4", "four initial members, in ./plan"),
+      Subcommand.Example(
+        "cluster plan --secure 192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4", "the same, locked down"),
+      Subcommand.Example(
+        "cluster plan --by-name --archives swarm-0.peers swarm-1.peers swarm-2.peers",
+        "for containers"),
+      Subcommand.Example(
+        "cluster plan 192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4 --from backups",
+        "restore a lost cluster from backups"),
+    ]
+  ) { arguments, console in
+    let plan = try ClusterPlan(arguments)
+    let directory = try Files.absolute(arguments.value("dir") ?? defaultDirectory)
+    let state = try ArchivedState(arguments)?.initialState(console)
+    try make(plan, in: directory, archives: arguments.has("archives"), with: state)
+    if let warning = ClusterBootstrap.warning(count: plan.hosts.count) { console.error(warning) }
+    if let warning = plan.warning { console.error(warning) }
+    console.write(try PlanInstructions(plan, directory: directory).text(console))
+    return ExitStatus.success
+  }
+
+  /// Creates the node directories, or completes an interrupted run of the same plan.
+  private static func make(
+    _ plan: ClusterPlan, in directory: String, archives: Bool, with state: ClusterBootstrap.StateBuilder?
+  ) throws {
+    let alreadyExists = ConfigurationError(
+      source: directory, reason: "this directory already holds a cluster; choose another --dir")
+    guard !ClusterFile.exists(in: directory) else { throw alreadyExists }
+    try Files.makeDirectory(directory, mode: 0o700)
+    let files = try StagedFiles(in: directory, marker: ClusterFile.fileName)
+    if files.didResume {
+      guard try plan.matches(in: directory) else { throw alreadyExists }
+    } else {
+      try files.make { try plan.write(in: $0, for: directory, archives: archives, with: state) }
+    }
+  }
+}

@@ -1,0 +1,53 @@
+internal import OfflineTools
+internal import Export
+internal import Benchmarks
+internal import Demo
+internal import Drills
+internal import ProgramKit
+
+extension Tool {
+  /// The program as shipped: every command, in the order of the help within each group. The API is
+  /// passed in, so that a new endpoint does not rebuild this module.
+  package static func standard(
+    openAPI: @escaping @Sendable () -> [UInt8], runNode: @escaping NodeProgram
+  ) -> Tool {
+    let faults = ["kill", "partition", "slow", "heal", "pause", "resume"].map { "cluster \($0)" }
+    let cluster = ClusterCommands.all(.thisProgram()).map {
+      faults.contains($0.name) ? $0.listed(under: .fault) : $0
+    }
+    let development: [[Subcommand]] = [
+      DrillCommands.all(.thisProgram()),
+      [SimulateVerb.verb, SimulateFinalityVerb.verb, EvaluateVerb.verb],
+      BenchCommands.all(.thisProgram(), bootstrap: BootstrapBench.command), [SpellingVerb.spell],
+    ]
+    let commands: [[Subcommand]] = [
+      [DemoVerb.verb(.thisProgram())], PanelCommands.all(.thisProgram()), cluster, SwarmCommands.all,
+      AgentCommands.all,
+      [ExplainCommand.command, MCPCommand.command],
+      MemoryCommands.all, KeyValueCommands.all, [LockCommand.command], MemberCommands.all, NodeCommands.all(runNode),
+      [PlanCommand.command, CredentialsCommand.command].map { $0.listed(under: .node) },
+      [BackupCreateCommand.command], BackupCommands.all, [ExportCommand.verb], EncryptionCommands.all,
+      [DoctorCommand.command, VerifyCommand.command, VerifyProofCommand.command, RecoverCommand.command],
+      [SizeCommand.command, CheckPerfCommand.command], LedgerCommands.all,
+      [DescribeCommand.command(openAPI), versionCommand],
+      development.joined().map { $0.listed(under: .development) },
+    ]
+    return Tool(commands: commands.joined().map { addressesSwarm($0) ? $0.withSwarmOption : $0 })
+  }
+
+  private static func addressesSwarm(_ command: Subcommand) -> Bool {
+    [.panel, .agent, .memory, .keys].contains(command.group)
+      || ["ledger", "validators", "cluster validators", "settings", "backup create", "export"]
+        .contains {
+          command.name.hasPrefix($0)
+        }
+  }
+
+  private static let versionCommand = Subcommand(
+    "version", group: .program, summary: "Print the version",
+    examples: [Subcommand.Example("version", "one line")]
+  ) { _, console in
+    console.line("\(ThisProgram.name) \(ThisProgram.version)")
+    return ExitStatus.success
+  }
+}

@@ -1,0 +1,200 @@
+internal import Platform
+internal import JSONText
+internal import ProgramKit
+
+/// The commands that inspect, scale, move and terminate swarms.
+enum SwarmCommands {
+  static let all =
+    [SwarmCreation.create, list, show, health, scale, hosts, genesis, SwarmCreation.token]
+    + SwarmQueueCommands.all + [terminate] + SwarmFileCommands.all
+
+  private static let timeout = Option.value(
+    "timeout", "TIME", "how long to wait for the end; 0 returns at once (default: 6m)")
+
+  /// Builds a command that acts on the swarm named by its argument.
+  private static func command(
+    _ name: String, _ summary: String, details: String = "", options: [Option] = [],
+    example: (String, String),
+    _ run: @escaping @Sendable (ArgumentList, Console, APIClient, _ path: String) throws -> Bool
+  ) -> Subcommand {
+    Subcommand(
+      "swarm \(name)", group: .swarm, summary: summary, usage: "NAME", details: details,
+      options: ControlTarget.options + options, positionalMax: 1,
+      examples: [.init("swarm \(name) testing\(example.0)", example.1)]
+    ) { arguments, console in
+      let path = "/v1/swarms/\(try arguments.swarmName())"
+      return try run(arguments, console, ControlTarget(arguments).client(), path)
+        ? ExitStatus.success : ExitStatus.failure
+    }
+  }
+
+  private static let list = Subcommand(
+    "swarm list", group: .swarm, summary: "List the swarms other than main",
+    options: ControlTarget.options, examples: [.init("swarm list", "the cluster in ./swarm")]
+  ) { arguments, console in
+    let reply = try ControlTarget(arguments).client().get("/v1/swarms")
+    console.write(
+      arguments, reply,
+      table(
+        reply["swarms"], ["name", "state", "environment", "isolation", "priority", "hosts"], console
+      ))
+    return ExitStatus.success
+  }
+
+  private static let show = command(
+    "show", "Show a swarm's settings and hosts", example: ("", "in ./swarm")
+  ) { arguments, console, client, path in
+    print(try client.get(path), arguments, console)
+  }
+
+  private static let health = command(
+    "health", "Check a swarm's health and usage", details: "Exits 1 unless the swarm is healthy.",
+    example: ("", "with the reasons")
+  ) { arguments, console, client, path in
+    let reply = try client.get(path + "/health")
+    return print(reply, arguments, console) && reply["status"] == "healthy"
+  }
+
+  private static let genesis = command(
+    "genesis", "Print the genesis that verifies a swarm's proofs",
+    example: (" > testing.json", "save it for --genesis")
+  ) { _, console, client, path in
+    console.write(try client.get(path + "/genesis")["genesis"] ?? .null)
+    return true
+  }
+
+  private static let scale = command(
+    "scale", "Change a swarm's limits, priority or autoscaling",
+    details: "Lowering a limit removes nothing.", options: SwarmLimits.options,
+    example: (" --max-agents 50 --memory 2G", "raise two limits")
+  ) { arguments, console, client, path in
+    let fields = try SwarmLimits.fields(arguments)
+    guard !fields.isEmpty else { throw UsageError("nothing to change: pass at least one option") }
+    return print(
+      try client.send("PATCH", path, .object(fields), key: APIClient.freshKey()), arguments, console
+    )
+  }
+
+  private static let hosts = command(
+    "hosts", "Add or remove a host of a swarm",
+    details: """
+      One host changes at a time; with both options the addition comes first. The opposite
+      option reverses an unfinished change. If the swarm's validator changes are manual, a
+      host leaves only after validators change --swarm has removed it.
+      """,
+    options: [
+      .value("add", "NODE", "node to add"), .value("remove", "NODE", "host to remove"),
+      .flag("force", "remove a dead host, losing the writes that only it has"), timeout,
+    ], example: (" --add node-5 --remove node-1", "replace a host")
+  ) { arguments, console, client, path in
+    let (target, query) = (
+      try ControlTarget(arguments), arguments.has("force") ? "?force=true" : ""
+    )
+    let changes =
+      try arguments.list("add").map { ("PUT", try target.node($0)) }
+      + arguments.list("remove").map { ("DELETE", try target.node($0) + query) }
+    for (method, node) in changes {
+      try change(method, "/hosts/\(node)", of: path, client, arguments, console) {
+        $0?["hosts"]?.array?.allSatisfy { $0["state"] == "active" } ?? true
+      }
+    }
+    if arguments.has("force") {
+      for reason in try client.get(path + "/health")["reasons"]?.array ?? [] {
+        console.error(cell("", reason))
+      }
+    }
+    return print(try client.get(path), arguments, console)
+  }
+
+  private static let terminate = command(
+    "terminate", "Drain and remove a swarm",
+    details: """
+      The swarm takes no new agents or questions, open questions get 60 s, and hosts with
+      backups write a last one. Each host then moves the files to data/trash, where they stay
+      for trashDays (7). See swarm purge.
+      """, options: [.flag("force", "skip draining and the last backup"), timeout],
+    example: ("", "wait until the name is free")
+  ) { arguments, console, client, path in
+    let reply = try change(
+      "DELETE", arguments.has("force") ? "?force=true" : "", of: path, client, arguments, console
+    ) { $0?["state"] != "draining" }
+    let (name, state) = (
+      try arguments.swarmName(), reply?["state"] == "draining" ? "draining" : "terminated"
+    )
+    console.write(
+      arguments, ["name": .string(name), "state": .string(state)], "\(name) is \(state)\n")
+    return true
+  }
+
+  /// Starts a change and waits for it to finish, printing any blockers. Returns the swarm if it
+  /// still exists.
+  @discardableResult
+  private static func change(
+    _ method: String, _ suffix: String, of path: String, _ client: APIClient,
+    _ arguments: ArgumentList, _ console: Console, isDone: (JSONValue?) -> Bool
+  ) throws -> JSONValue? {
+    let waitMax = try arguments.milliseconds("timeout", in: 0...86_400_000) ?? 360_000
+    var swarm: JSONValue? = try client.send(method, path + suffix, key: APIClient.freshKey())
+    var (backoff, reported, due) = (
+      Backoff(milliseconds: waitMax), Set<String>(), SystemClock.milliseconds + 5_000
+    )
+    while waitMax > 0, !isDone(swarm) {
+      guard backoff.wait() else {
+        throw WorkFailure("the change is still under way; see swarm health")
+      }
+      do {
+        swarm = try client.get(path)
+        guard SystemClock.milliseconds >= due else { continue }
+        due += 5_000
+        for reason in try client.get(path + "/health")["reasons"]?.array?.map({ cell("", $0) })
+          ?? [] where reported.insert(reason).inserted
+        { console.error(reason) }
+      } catch let refusal as APIRefusal where refusal.kind == "unknown-swarm" {
+        swarm = nil
+      }
+    }
+    return swarm
+  }
+
+  // MARK: Output
+
+  @discardableResult
+  static func print(_ reply: JSONValue, _ arguments: ArgumentList, _ console: Console) -> Bool {
+    console.write(arguments, reply, text(of: reply, console))
+    return true
+  }
+
+  /// Returns an object's fields, one per line.
+  static func text(of object: JSONValue, _ console: Console) -> String {
+    var table = Table([("", .left), ("", .left)])
+    for field in object.object ?? [] {
+      let nested =
+        ["usage", "limits"].contains(field.key)
+        ? field.value.object?.map { ("\(field.key).\($0.key)", $0.value) } : nil
+      let reasons = field.key == "reasons" ? field.value.array?.map { ("reason", $0) } : nil
+      for (key, value) in nested ?? reasons ?? [(field.key, field.value)] {
+        table.append([.init(key), .init(cell(key, value))])
+      }
+    }
+    return table.text(console)
+  }
+
+  static func table(_ rows: JSONValue?, _ keys: [String], _ console: Console) -> String {
+    keys.map { key in
+      ReportField<JSONValue>(key, key.uppercased(), .left) { .text(cell(key, $0[key] ?? .null)) }
+    }.table(of: rows?.array ?? []).text(console)
+  }
+
+  private static func cell(_ key: String, _ value: JSONValue) -> String {
+    if value.isNull || value == [] { return "-" }
+    if key.hasSuffix("Bytes"), let bytes = value.integer { return SwarmLimits.text(bytes: bytes) }
+    if key != "body", let list = value.array {
+      return list.map { cell(key, $0) }.joined(separator: ", ")
+    }
+    guard key == "hosts" else {
+      return ScreenText.sanitized(value.string ?? String(decoding: value.compact, as: UTF8.self))
+    }
+    let state = value["ready"]?.bool == false ? "not ready" : value["state"]?.string ?? ""
+    return cell("", value["name"] ?? .null) + (state == "active" ? "" : " (\(state))")
+  }
+}
