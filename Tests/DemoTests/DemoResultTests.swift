@@ -4,12 +4,12 @@ import Testing
 struct ShareTests {
   @Test(
     arguments: [
-      // Wilson's interval as published tables have it.
+      // Wilson score intervals from published tables.
       (Share(0, of: 10), 0, 0...278), (Share(10, of: 10), 1_000, 722...1_000),
       (Share(5, of: 10), 500, 237...763), (Share(180, of: 200), 900, 851...934),
       (Share(0, of: 0), 0, 0...1_000),
     ])
-  func `a share says how sure it is`(share: Share, permille: Int, interval: ClosedRange<Int>) {
+  func `a share has a Wilson confidence interval`(share: Share, permille: Int, interval: ClosedRange<Int>) {
     #expect(share.permille == permille)
     #expect(share.interval == interval)
   }
@@ -21,7 +21,7 @@ struct ShareTests {
 }
 
 struct DemoConclusionTests {
-  @Test func `only a swarm above its best program is said to be`() {
+  @Test func `the conclusion credits the swarm only if it beats its best agent`() {
     let swarm = Share(181, of: 200)
     #expect(
       DemoReport.conclusion(best: Share(171, of: 200), swarm: swarm)
@@ -36,7 +36,7 @@ struct DemoConclusionTests {
 }
 
 struct DemoNextStepsTests {
-  @Test func `a kept cluster comes with its address, its tokens and how to stop it`() {
+  @Test func `next steps for a kept cluster show its address, tokens and stop command`() {
     let text = DemoNextSteps.keeping("/tmp/a b", at: ["http://a:1", "http://b:2"], program: "./so")
     #expect(text.contains("web UI          http://a:1\n"))
     #expect(text.contains("'/tmp/a b/operator.token'") && text.contains("'/tmp/a b/asker.token'"))
@@ -46,14 +46,14 @@ struct DemoNextStepsTests {
 }
 
 struct DemoReplayTests {
-  /// One agent that is always right, and two that agree on what is wrong.
+  /// Replays one agent that is always right and two that agree on a wrong answer.
   private static func run(_ count: Int, seed: UInt64 = 1) -> DemoReplay.Run {
     DemoReplay.decide(
       Array(repeating: ["no", "da", "da", nil], count: count),
       truths: Array(repeating: "no", count: count), seed: seed)
   }
 
-  @Test func `truths that are told teach whom to believe`() {
+  @Test func `ground truth shifts weight to the accurate agent`() {
     let run = Self.run(40)
     #expect(run.best == Share(40, of: 40) && run.equalVotes == Share(0, of: 40))
     #expect((30..<40).contains(run.swarm.part))
@@ -61,7 +61,7 @@ struct DemoReplayTests {
     #expect(run == Self.run(40))
   }
 
-  @Test func `a question that nobody answers is answered wrongly`() {
+  @Test func `an unanswered question counts as wrong`() {
     let run = DemoReplay.decide([[nil, nil], ["da", nil]], truths: ["da", "da"], seed: 1)
     #expect(run.best == Share(1, of: 2) && run.equalVotes == run.best && run.swarm == run.best)
   }

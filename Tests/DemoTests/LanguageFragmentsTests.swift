@@ -16,12 +16,12 @@ struct PlainWordsTests {
       ("a/b 80 x2 -- 'citat' «mot»", [["citat"], ["mot"]]),
       ("", []), (" \n\t", []), ("…", []),
     ] as [(String, [[String]])])
-  func `runs of words end at signs and at what is no word`(text: String, runs: [[String]]) {
+  func `runs of words end at punctuation and non-words`(text: String, runs: [[String]]) {
     #expect(PlainWords.runs(in: text) == runs)
   }
 
   @Test(arguments: ["", "-", "a-", "'a", "a--b", "a b", "a1", "%s"])
-  func `what has no letters or stray signs is no word`(text: String) {
+  func `a string without letters or with stray characters is not a word`(text: String) {
     #expect(!PlainWords.isWord(text.unicodeScalars))
   }
 }
@@ -29,7 +29,7 @@ struct PlainWordsTests {
 struct LanguageFragmentsTests {
   private static let letters = Array("abcdefghijklmnopqrstuvwxyz")
 
-  /// Sentences of five words that occur nowhere else, all beginning with `start`.
+  /// Returns sentences of five unique words, each beginning with `start`.
   private static func messages(_ start: String, _ count: Int) -> [String] {
     (0..<count).map { number in
       (0..<5).map { word in
@@ -42,7 +42,7 @@ struct LanguageFragmentsTests {
     original: ("en", messages("e", 60)),
     translations: [("da", messages("d", 60)), ("fr", messages("f", 60)), ("it", [])])
 
-  @Test func `each run gives two to four words in a row`() {
+  @Test func `each run yields two to four consecutive words`() {
     #expect(Self.fragments.pools.map { $0.first?.language } == ["en", "da", "fr"])
     #expect(Self.fragments.pools.map(\.count) == [60, 60, 60])
     for fragment in Self.fragments.pools.joined() {
@@ -53,7 +53,7 @@ struct LanguageFragmentsTests {
     }
   }
 
-  @Test func `words of the original language tell no other one`() {
+  @Test func `source-language words are excluded from translated fragments`() {
     let sentences = Self.messages("x", 60)
     let fragments = LanguageFragments(
       original: ("en", ["read this tarball", "to a", "of in"]),
@@ -64,7 +64,7 @@ struct LanguageFragmentsTests {
     #expect(!fragments.pools[0].contains { $0.words.contains("tarball") })
   }
 
-  @Test func `fragments of two languages are left out`() {
+  @Test func `fragments that occur in two languages are excluded`() {
     let sentences = Self.messages("x", 60)
     let fragments = LanguageFragments(
       original: ("en", []), translations: [("da", sentences), ("no", sentences)])
@@ -73,7 +73,7 @@ struct LanguageFragmentsTests {
   }
 
   @Test(arguments: 0..<16 as Range<UInt64>)
-  func `a seed draws the same different fragments each time`(seed: UInt64) {
+  func `a seed deterministically draws distinct fragments`(seed: UInt64) {
     let chosen = Self.fragments.choose(90, seed: seed)
     #expect(chosen.count == 90 && Set(chosen).count == 90)
     #expect(chosen == Self.fragments.choose(90, seed: seed))

@@ -6,7 +6,7 @@ import Testing
 
 struct LanguageQuestionTests {
   @Test(arguments: ["terlalu pendek untuk", "l’ensemble s'arrête", "đây là"])
-  func `a question gives its words back`(words: String) throws {
+  func `a question's words round-trip through its text`(words: String) throws {
     let question = try #require(LanguageQuestion(words: words))
     #expect(LanguageQuestion(text: question.text)?.words == words)
   }
@@ -16,13 +16,13 @@ struct LanguageQuestionTests {
       "", "a\nb", "two  spaces", " a", "a ", "100 bytes", "‘a’ b",
       String(repeating: "x", count: 1_001),
     ])
-  func `what are no plain words cannot be asked about`(words: String) {
+  func `a question rejects anything but plain words`(words: String) {
     #expect(LanguageQuestion(words: words) == nil)
     #expect(LanguageQuestion(text: "In which language are the words ‘\(words)’?") == nil)
   }
 
   @Test(arguments: ["", "In which language are the words", "Who wrote ‘Hamlet’?"])
-  func `other questions are not misread`(text: String) {
+  func `unrelated questions do not parse`(text: String) {
     #expect(LanguageQuestion(text: text) == nil)
   }
 }
@@ -37,17 +37,17 @@ struct LanguageIdentifierTests {
       ("la sq es pt", "es"), ("zh-CN-utf8 sv--utf8", "sv"), ("nn", "no"),
       ("un un un", nil), ("UNKNOWN", nil), ("", nil), ("  ", nil), ("DE deu", nil),
     ] as [(String, String?)])
-  func `the first language that is a choice is taken`(reply: String, language: String?) {
+  func `the first language that is among the choices is selected`(reply: String, language: String?) {
     #expect(LanguageIdentifier.language(in: reply, among: Self.choices) == language)
   }
 
-  @Test func `there are 18 languages, in the order of their codes`() {
+  @Test func `there are 18 languages, sorted by code`() {
     #expect(
       Self.choices.joined(separator: " ")
         == "ca cs da de en es fr hr id it nl no pl pt ro sv tr vi")
   }
 
-  @Test func `what the demonstration needs is what the README's command installs`() throws {
+  @Test func `the README's command installs exactly the packages that the demo needs`() throws {
     let list = #filePath.replacing("Tests/DemoTests/LanguagePanelTests.swift", with: "")
     let lines = String(
       decoding: try Files.readText(list + "configs/debian-packages.txt"), as: UTF8.self)
@@ -58,9 +58,9 @@ struct LanguageIdentifierTests {
     #expect(Set(needed) == Set(listed))
   }
 
-  /// The programs are needed for the demonstration only, so a host may lack them.
+  /// Only the demo needs these programs, so they may not be installed.
   @Test(arguments: LanguageIdentifier.allCases)
-  func `an installed program is understood`(identifier: LanguageIdentifier) throws {
+  func `the output of an installed identifier is parsed`(identifier: LanguageIdentifier) throws {
     let program = try LineProgram(identifier.command)
     guard let reply = try? program.reply(to: "das ist ein kurzer satz mit wenigen wörtern") else {
       return
@@ -72,7 +72,7 @@ struct LanguageIdentifierTests {
 }
 
 struct LineProgramTests {
-  @Test func `a program replies line by line and ends with its owner`() throws {
+  @Test func `a program replies line by line and exits when released`() throws {
     var program: LineProgram? = try LineProgram(
       ["sh", "-c", #"while read -r line; do echo "$$ $line"; done"#])
     let first = try #require(try program?.reply(to: "one"))
@@ -92,12 +92,12 @@ struct LineProgramTests {
       (#"read line; printf 'a\nb\n'; read line"#, .malformed("it replied with several lines")),
       ("read line; head -c 5000 /dev/zero; read line", .tooMuchOutput(bytesMax: 4_096)),
     ])
-  func `a program that gives no line has failed`(script: String, fault: ProgramFault) throws {
+  func `a reply that is not one bounded line is an error`(script: String, fault: ProgramFault) throws {
     let program = try LineProgram(["sh", "-c", script])
     #expect(throws: fault) { try program.reply(to: "text") }
   }
 
-  @Test func `a program that is not there is refused`() {
+  @Test func `a missing program fails to start`() {
     #expect {
       _ = try LineProgram(["/nowhere/at-all"])
     } throws: { error in

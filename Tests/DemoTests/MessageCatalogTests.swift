@@ -2,9 +2,9 @@ import Demo
 import Testing
 
 struct MessageCatalogTests {
-  /// Writes a catalog as msgfmt does: numbers, two tables, strings that end with a zero.
+  /// Encodes a catalog as msgfmt does: a header, two offset tables and NUL-terminated strings.
   private static func catalog(
-    _ entries: [(String, String)], revision: UInt32 = 0, isReversed: Bool = false
+    _ entries: [(String, String)], revision: UInt32 = 0, isBigEndian: Bool = false
   ) -> [UInt8] {
     let count = UInt32(entries.count)
     var numbers: [UInt32] = [0x9504_12de, revision, count, 28, 28 + 8 * count, 0, 0]
@@ -15,9 +15,9 @@ struct MessageCatalogTests {
     }
     let bytes = numbers.flatMap { number in (0..<4).map { UInt8(number >> (8 * $0) & 0xff) } }
     let ordered =
-      isReversed
-      ? stride(from: 0, to: bytes.count, by: 4).flatMap { place in
-        bytes[place..<(place + 4)].reversed()
+      isBigEndian
+      ? stride(from: 0, to: bytes.count, by: 4).flatMap { offset in
+        bytes[offset..<(offset + 4)].reversed()
       } : bytes
     return ordered + strings
   }
@@ -34,53 +34,53 @@ struct MessageCatalogTests {
   }
 
   @Test(arguments: [false, true])
-  func `messages are read without context, plural and header`(isReversed: Bool) {
-    let bytes = Self.catalog(Self.entries, revision: 1, isReversed: isReversed)
+  func `messages are read without context, plural and header`(isBigEndian: Bool) {
+    let bytes = Self.catalog(Self.entries, revision: 1, isBigEndian: isBigEndian)
     #expect(
       Self.read(bytes)
         == .success([["file", "Datei"], ["open", "öffnen"], ["one byte", "ein Byte"]]))
   }
 
-  @Test func `what is no catalog is refused`() {
+  @Test func `an unknown format is rejected`() {
     for bytes in [[], [0xde], Array("a text that is long enough to be one".utf8)] {
-      #expect(Self.read(bytes) == .failure(.unknownForm))
+      #expect(Self.read(bytes) == .failure(.unknownFormat))
     }
-    #expect(Self.read(Self.catalog(Self.entries, revision: 2 << 16)) == .failure(.unknownForm))
+    #expect(Self.read(Self.catalog(Self.entries, revision: 2 << 16)) == .failure(.unknownFormat))
   }
 
-  @Test func `translations in another character set are refused`() {
+  @Test func `a character set other than UTF-8 is rejected`() {
     let bytes = Self.catalog([("", "Content-Type: text/plain; charset=iso-8859-2\n"), ("a", "b")])
     #expect(Self.read(bytes) == .failure(.characterSet("ISO-8859-2")))
   }
 
-  @Test func `a file that was cut off is refused`() {
+  @Test func `a truncated file is rejected`() {
     let bytes = Self.catalog(Self.entries)
-    // The last byte ends the last string, and is not looked at.
+    // The final NUL terminator is never read.
     for length in 4..<(bytes.count - 1) {
-      #expect(Self.read(Array(bytes.prefix(length))) == .failure(.damaged), "\(length) bytes")
+      #expect(Self.read(Array(bytes.prefix(length))) == .failure(.corrupt), "\(length) bytes")
     }
   }
 
-  @Test func `a file with one wrong byte gives no more than it holds`() {
+  @Test func `a file with one corrupt byte yields output bounded by its size`() {
     let bytes = Self.catalog(Self.entries)
-    for place in bytes.indices {
-      for value: UInt8 in [0, 1, 0x7f, 0x80, 0xff] where bytes[place] != value {
-        var damaged = bytes
-        damaged[place] = value
-        // What is no UTF-8 is replaced by three bytes.
-        guard case .success(let messages) = Self.read(damaged) else { continue }
+    for offset in bytes.indices {
+      for value: UInt8 in [0, 1, 0x7f, 0x80, 0xff] where bytes[offset] != value {
+        var corrupt = bytes
+        corrupt[offset] = value
+        // Invalid UTF-8 becomes a three-byte replacement character.
+        guard case .success(let messages) = Self.read(corrupt) else { continue }
         #expect(messages.joined().reduce(0) { $0 + $1.utf8.count } <= 3 * bytes.count)
       }
     }
   }
 
-  @Test func `strings that share bytes are refused, so that a small file stays small`() {
+  @Test func `overlapping strings are rejected to prevent amplification`() {
     let text = String(repeating: "x", count: 1_000)
     var bytes = Self.catalog([(text, "a"), ("b", "c"), ("d", "e")])
-    // Every string is the first one.
+    // Point every entry at the first string.
     for entry in 1..<6 {
-      for place in 0..<8 { bytes[28 + 8 * entry + place] = bytes[28 + place] }
+      for offset in 0..<8 { bytes[28 + 8 * entry + offset] = bytes[28 + offset] }
     }
-    #expect(Self.read(bytes) == .failure(.damaged))
+    #expect(Self.read(bytes) == .failure(.corrupt))
   }
 }

@@ -16,7 +16,7 @@ struct MisspellingDictionaryTests {
     naïve->naive
     """
 
-  @Test func `lines with one plain meaning are taken and no others`() {
+  @Test func `only lines with a single plain correction are accepted`() {
     let dictionary = MisspellingDictionary(text: Array(Self.sample.utf8))
     #expect(
       dictionary.entries == [
@@ -25,22 +25,22 @@ struct MisspellingDictionaryTests {
       ])
   }
 
-  @Test func `lines are the same however the file was saved`() {
+  @Test func `entries are independent of encoding and line endings`() {
     let entries = MisspellingDictionary(text: Array(Self.sample.utf8)).entries
-    let returned = Self.sample.replacing("\n", with: " \r\n")
-    let wide: [UInt8] = returned.utf16.flatMap { unit -> [UInt8] in
+    let withCRLF = Self.sample.replacing("\n", with: " \r\n")
+    let utf16: [UInt8] = withCRLF.utf16.flatMap { unit -> [UInt8] in
       [UInt8(unit & 0xFF), UInt8(unit >> 8)]
     }
-    let forms: [[UInt8]] = [
-      Array(returned.utf8), [0xEF, 0xBB, 0xBF] + Array(Self.sample.utf8), [0xFF, 0xFE] + wide,
+    let encodings: [[UInt8]] = [
+      Array(withCRLF.utf8), [0xEF, 0xBB, 0xBF] + Array(Self.sample.utf8), [0xFF, 0xFE] + utf16,
     ]
-    for bytes in forms {
+    for bytes in encodings {
       #expect(MisspellingDictionary(text: bytes).entries == entries)
     }
   }
 
   @Test(arguments: 0..<16 as Range<UInt64>)
-  func `a seed chooses the same different entries each time`(seed: UInt64) {
+  func `a seed deterministically chooses distinct entries`(seed: UInt64) {
     let lines = (0..<200).map { number in
       let letters = String(String(1_000 + number).map { Self.letter($0) })
       return "x\(letters)->y\(letters)\n"

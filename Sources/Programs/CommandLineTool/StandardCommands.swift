@@ -18,10 +18,10 @@ extension Tool {
     let development: [[Subcommand]] = [
       DrillCommands.all(.thisProgram()),
       [SimulateVerb.verb, SimulateFinalityVerb.verb, EvaluateVerb.verb],
-      BenchCommands.all(.thisProgram(), bootstrap: BootstrapBench.command), [SpellingVerb.spell],
+      BenchCommands.all(.thisProgram(), bootstrap: BootstrapBench.command), [SpellingCommand.spell],
     ]
     let commands: [[Subcommand]] = [
-      [DemoVerb.verb(.thisProgram())], PanelCommands.all(.thisProgram()), cluster, SwarmCommands.all,
+      [DemoCommand.command(.thisProgram())], PanelCommands.all(.thisProgram()), cluster, SwarmCommands.all,
       AgentCommands.all,
       [ExplainCommand.command, MCPCommand.command],
       MemoryCommands.all, KeyValueCommands.all, [LockCommand.command], MemberCommands.all, NodeCommands.all(runNode),

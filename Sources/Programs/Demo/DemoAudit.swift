@@ -1,34 +1,34 @@
 internal import JSONText
 internal import ProgramKit
 
-/// Compares what every node shows with what the agents were told, after all is done.
+/// The final check of every node's data against the acknowledged answers.
 struct DemoAudit {
   let inspection: NodeInspection
   let nodeCount: Int
 
-  /// Finds acknowledged answers that a node lacks or has differently, as sentences.
+  /// Describes each acknowledged answer that a node lacks or stores with another value.
   func lostAnswers(
-    questions: [String], agents: [DemoAgent], replies: [[DemoBoard.Reply?]]
+    questions: [String], agents: [DemoAgent], replies: [[DemoState.Reply?]]
   ) throws -> [String] {
     var lost: [String] = []
     for node in 0..<nodeCount {
-      for (place, question) in questions.enumerated() {
+      for (index, question) in questions.enumerated() {
         let page = try inspection.get("/v1/questions/\(question)/answers?limit=100", at: node)
         guard let answers = page["answers"]?.array else {
           throw WorkFailure("a list of answers", lacks: "answers")
         }
         for agent in agents {
-          guard case .answered(let value)? = replies[place][agent.place] else { continue }
+          guard case .answered(let value)? = replies[index][agent.index] else { continue }
           let stored = answers.first { $0["agent"]?.string == agent.id }
           guard stored?["value"]?.string != value else { continue }
-          lost.append("node-\(node + 1): \(agent.program.name), question \(place + 1)")
+          lost.append("node-\(node + 1): \(agent.program.name), question \(index + 1)")
         }
       }
     }
     return lost
   }
 
-  /// Finds nodes whose own score of an agent differs from the demonstration's count, as sentences.
+  /// Describes each agent score on a node that differs from the demo's own count.
   func wrongScores(_ tallies: [DemoTally]) throws -> [String] {
     var wrong: [String] = []
     for node in 0..<nodeCount {
@@ -37,10 +37,10 @@ struct DemoAudit {
         guard let resolved = score?["resolvedAnswers"]?.integer,
           let correct = score?["correct"]?.integer
         else { throw WorkFailure("an agent", lacks: "its score") }
-        guard resolved != tally.answered || correct != tally.right else { continue }
+        guard resolved != tally.answered || correct != tally.correct else { continue }
         wrong.append(
           "node-\(node + 1): \(tally.agent.program.name) \(correct) of \(resolved), expected "
-            + "\(tally.right) of \(tally.answered)")
+            + "\(tally.correct) of \(tally.answered)")
       }
     }
     return wrong

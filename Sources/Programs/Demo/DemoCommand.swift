@@ -1,90 +1,56 @@
-internal import Configuration
 internal import Platform
-internal import ProgramKit
+internal import Configuration
+package import ProgramKit
 
-/// One call of `demo`.
-struct DemoCommand {
-  /// The exit status when programs are missing that can be installed.
-  private static let missingStatus: Int32 = 2
-
-  /// The binary as the user called it, which need not be in `PATH`.
-  private static let program = ShellText.quoted(CommandLine.arguments.first ?? ThisProgram.name)
-
-  let settings: DemoSettings
-  let launcher: NodeLauncher
-  let console: Console
-
-  func run() throws -> Int32 {
-    let found =
-      settings.asksSpelling
-      ? try SpellingPanel.find(settings, executable: launcher.program, console)
-      : LanguagePanel.find(console)
-    guard let panel = found else { return DemoCommand.missingStatus }
-    if let count = settings.replayCount {
-      let replay = try DemoReplay(panel, settings, runs: count)
-      console.write(replay.text(console))
-      try save(replay.json)
-      return ExitStatus.success
-    }
-    return try run(panel, panel.questions(settings.questionCount, seed: settings.seed))
+/// `demo`: a cluster, agents, a fault and a report, with one command.
+package enum DemoCommand {
+  /// Returns the subcommand.
+  package static func command(_ launcher: NodeLauncher) -> Subcommand {
+    Subcommand(
+      "demo", group: .start, summary: "Run four nodes and five agents, and kill a node midway",
+      details: """
+        Starts four nodes in a temporary directory. Five language detectors act as agents
+        and identify the language of fragments from this host's translations. Midway, one
+        node is killed with SIGKILL and restarted. At the end, every acknowledged answer
+        is read back from every node. The nodes are then stopped, unless you pass --keep.
+        With --spelling, --dictionary or --allow-missing, nine spelling checkers correct
+        misspellings from codespell's dictionary instead.
+        Exits with 1 if a check fails, and with 2 if packages are missing.
+        """,
+      options: [
+        .value("questions", "N", "ask N questions, up to 2000 (default: 200; spelling: 100)"),
+        .value("seed", "S", "random seed for the questions (default: 1)"),
+        .value("json", "FILE", "also write the results to FILE"),
+        .flag("keep", "leave the cluster running, to explore it in the web UI"),
+        .value("replay", "RUNS", "compute RUNS runs without nodes, with consecutive seeds from S"),
+        .flag("spelling", "ask spelling checkers about misspellings"),
+        .flag("allow-missing", "run with as few as three of the nine checkers"),
+        .value("dictionary", "FILE", "read misspellings from FILE, one wrong->right per line"),
+      ],
+      examples: [
+        Subcommand.Example("demo", "about a minute on two cores"),
+        Subcommand.Example("demo --keep", "then open the web UI"),
+        Subcommand.Example(
+          "demo --questions 300 --seed 7 --json demo.json", "more questions, as JSON"),
+        Subcommand.Example("demo --replay 20", "how often the swarm beats its best agent"),
+      ]
+    ) { try DemoInvocation(settings: settings($0), launcher: launcher, console: $1).run() }
   }
 
-  private func run(_ panel: DemoPanel, _ questions: [DemoQuestion]) throws -> Int32 {
-    var signals = SignalWait()
-    signals.begin()
-    let directory = try TemporaryDirectory.make("swarmoracle-demo")
-    var leavesDirectory = true
-    defer { if !leavesDirectory { TemporaryDirectory.remove(directory, console) } }
-    let nodes = try DemoNodes(directory: directory, launcher: launcher)
-    let work = DemoRun(
-      settings: settings, panel: panel, questions: questions, nodes: nodes,
-      board: Monitor(DemoBoard(questions: questions.count, agents: panel.programs.count)),
-      progress: DemoProgress(console))
-    let (result, signal) = signals.during({ try work.run() }) {
-      console.error("\nstopping all nodes …")
-      work.board.update { $0.isCancelled = true }
-      _ = nodes.stop()
+  private static func settings(_ arguments: ArgumentList) throws -> DemoSettings {
+    var settings = DemoSettings()
+    settings.asksSpelling = ["spelling", "dictionary", "allow-missing"].contains(
+      where: arguments.has)
+    settings.questionCount = try arguments.integer(
+      "questions", in: 1...2_000, default: settings.asksSpelling ? 100 : 200)
+    settings.seed = UInt64(try arguments.integer("seed", in: 0...Int.max, default: 1))
+    if arguments.has("replay") {
+      settings.replayCount = try arguments.integer("replay", in: 1...1_000, default: 1)
     }
-    if settings.keepsCluster, signal == nil, case .success = result {
-      // Nodes must not keep running unless the user has been told how to stop them.
-      var isTold = false
-      defer { if !isTold { _ = nodes.stop() } }
-      let status = try conclude(result, signal: nil, survivors: [])
-      console.write(
-        DemoNextSteps.keeping(directory, at: nodes.endpoints, program: DemoCommand.program))
-      try console.checkWritten()
-      isTold = true
-      return status
-    }
-    let status = try conclude(result, signal: signal, survivors: nodes.stop())
-    leavesDirectory = settings.keepsCluster || status == ExitStatus.failure
-    if leavesDirectory { console.line("the nodes' data and logs are in \(directory)") }
-    if status == ExitStatus.success { console.write(DemoNextSteps.text(DemoCommand.program)) }
-    return status
-  }
-
-  private func conclude(
-    _ result: Result<DemoReport, any Error>, signal: Int32?, survivors: [Int]
-  ) throws -> Int32 {
-    for node in survivors { console.error("node-\(node) could not be stopped") }
-    if let signal {
-      console.error("interrupted; all nodes are stopped")
-      return 128 + signal
-    }
-    switch result {
-    case .failure(let error):
-      console.error("the demo failed: \(error)")
-      return ExitStatus.failure
-    case .success(let report):
-      console.write(report.text(console))
-      try save(report.json)
-      return report.succeeded && survivors.isEmpty ? ExitStatus.success : ExitStatus.failure
-    }
-  }
-
-  private func save(_ json: [UInt8]) throws {
-    guard let path = settings.jsonPath else { return }
-    try Files.save(path, json + [UInt8(ascii: "\n")])
-    console.line("results written to \(path)")
+    settings.jsonPath = try arguments.value("json").map { try Files.absolute($0) }
+    settings.keepsCluster = arguments.has("keep")
+    settings.allowsMissing = arguments.has("allow-missing")
+    settings.dictionaryPath = arguments.value("dictionary") ?? MisspellingDictionary.path
+    return settings
   }
 }

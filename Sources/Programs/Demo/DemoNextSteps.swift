@@ -1,14 +1,14 @@
 internal import Platform
 internal import Configuration
 
-/// What the demo suggests at its end.
+/// The suggestions printed at the end of the demo.
 package enum DemoNextSteps {
   /// The token file of the agent that asks.
   static let askerFile = "asker.token"
   /// The token file of the agent that supplies ground truth.
   static let resolverFile = "resolver.token"
 
-  /// For a demo whose cluster is gone.
+  /// Returns the suggestions for a demo whose cluster was removed.
   package static func text(_ program: String) -> String {
     """
 
@@ -21,12 +21,12 @@ package enum DemoNextSteps {
     """
   }
 
-  /// For a cluster that keeps running.
+  /// Returns the suggestions for a cluster that keeps running.
   package static func keeping(_ directory: String, at endpoints: [String], program: String)
     -> String
   {
     func file(_ name: String) -> String { ShellText.quoted(Files.resolve(name, in: directory)) }
-    let place = ShellText.quoted(directory)
+    let quotedDirectory = ShellText.quoted(directory)
     return """
 
       The cluster is still running.
@@ -40,11 +40,11 @@ package enum DemoNextSteps {
         \(program) agent list leaderboard
         \(program) agent list
         \(program) explain ID    # the first digits of an id from that list
-        \(program) cluster kill node-2 --dir \(place)
+        \(program) cluster kill node-2 --dir \(quotedDirectory)
         \(program) top
 
       To stop it and delete its data:
-        \(program) cluster down --dir \(place) && rm -r \(place)
+        \(program) cluster down --dir \(quotedDirectory) && rm -r \(quotedDirectory)
 
       """
   }

@@ -3,11 +3,11 @@ internal import Platform
 internal import ProgramKit
 internal import Telemetry
 
-/// The cluster of the demonstration, used by several threads.
+/// The demo's cluster, shared by several threads.
 final class DemoNodes: Sendable {
   private let cluster: Monitor<LocalCluster>
 
-  /// Makes the documents of a cluster in a directory; starts nothing.
+  /// Creates a cluster's files in a directory without starting any node.
   init(directory: String, launcher: NodeLauncher) throws {
     cluster = Monitor(
       try LocalCluster(
@@ -20,7 +20,6 @@ final class DemoNodes: Sendable {
   /// The APIs of the nodes.
   var endpoints: [String] { nodes.map(\.api) }
 
-  /// The operator's token.
   func operatorToken() throws -> String {
     try SecretFile.read(cluster.value.file.operatorTokenFile)
   }
@@ -31,27 +30,27 @@ final class DemoNodes: Sendable {
       Files.resolve(name, in: cluster.value.directory), Array("\(token)\n".utf8), mode: 0o600)
   }
 
-  /// Starts the nodes at some places and waits until they are ready.
-  func start(_ places: some Sequence<Int> & Sendable) throws {
-    let numbers = places.map { $0 + 1 }
+  /// Starts the nodes at the given zero-based indices, and waits until they are ready.
+  func start(_ indices: some Sequence<Int> & Sendable) throws {
+    let numbers = indices.map { $0 + 1 }
     _ = try cluster.update { cluster in Result { try cluster.start(numbers) } }.get()
     try cluster.value.waitUntilReady(numbers)
   }
 
-  /// Waits until the nodes follow the rules that their program knows.
-  func waitForRules() { cluster.value.waitForProtocolVersion() }
+  /// Waits until the nodes' newest supported protocol version is active.
+  func waitForProtocolVersion() { cluster.value.waitForProtocolVersion() }
 
   /// Kills a node with SIGKILL.
-  func kill(_ place: Int) throws {
-    guard try cluster.value.kill(place + 1) else {
-      throw WorkFailure("cannot kill node-\(place + 1): it is not running")
+  func kill(_ index: Int) throws {
+    guard try cluster.value.kill(index + 1) else {
+      throw WorkFailure("cannot kill node-\(index + 1): it is not running")
     }
   }
 
-  /// Stops every node that runs; returns the numbers of those that run nevertheless.
+  /// Stops all nodes, and returns the numbers of any that are still running.
   func stop() -> [Int] {
     let cluster = cluster.value
-    // Whatever could not be stopped is found right below.
+    // A failure to stop shows in the return value.
     _ = try? cluster.stop(cluster.running)
     return cluster.running
   }

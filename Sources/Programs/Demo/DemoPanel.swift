@@ -1,22 +1,21 @@
 internal import JSONText
 internal import ProgramKit
 
-/// What the demonstration asks, and who answers: all in which its panels differ.
+/// A demo scenario: its questions, and the programs that answer them.
 struct DemoPanel: Sendable {
-  /// Who answers.
   let programs: [any DemoProgram]
-  /// What they are, in the plural.
+  /// A plural noun for the programs.
   let kind: String
-  /// What a question is about, as the results name it for programs.
+  /// The name of a question's subject in the JSON results.
   let subject: String
-  /// Who knows the truth.
+  /// The name of the agent that supplies the ground truth.
   let judge: String
-  /// Where the questions come from.
+  /// The origin of the questions.
   let source: String
-  /// Gives so many different questions, or all when there are fewer; equal seeds choose alike.
+  /// Picks `count` distinct questions, or all if there are fewer, deterministically from the seed.
   let choose: @Sendable (_ count: Int, _ seed: UInt64) -> [DemoQuestion]
 
-  /// Gives exactly so many questions.
+  /// Returns exactly `count` questions, or throws.
   func questions(_ count: Int, seed: UInt64) throws(UsageError) -> [DemoQuestion] {
     let questions = choose(count, seed)
     guard questions.count == count else {
@@ -29,33 +28,31 @@ struct DemoPanel: Sendable {
 
 /// A program that answers for an agent.
 protocol DemoProgram: Sendable {
-  /// What the agent is called.
+  /// The agent's name.
   var name: String { get }
-  /// What it is.
+  /// The agent's description.
   var summary: String { get }
-  /// Begins to answer: gives what takes questions as nodes show them, on one thread.
-  func begin() -> (JSONValue) throws -> ProgramAnswer
+  /// Returns a closure that answers questions in the API's format; it must be used on one thread.
+  func makeAnswerer() -> (JSONValue) throws -> ProgramAnswer
 }
 
-/// A question whose true answer is known beforehand.
+/// A question with a known ground truth.
 struct DemoQuestion: Hashable, Sendable {
-  /// What it is about.
   let subject: String
-  /// The question.
   let text: String
-  /// What may be answered; empty for anything.
+  /// The allowed answers; empty for free text.
   var choices: [String] = []
-  /// The true answer.
+  /// The ground truth.
   let truth: String
 
   /// The body of `POST /v1/questions`; programs can read it, too.
   var body: JSONValue {
-    var members = [
+    var fields = [
       JSONMember(key: "text", value: .string(text)),
       JSONMember(key: "category", value: .string("factual")),
       JSONMember(key: "minimumAnswers", value: .number(1)),
     ]
-    if !choices.isEmpty { members.append(JSONMember(key: "choices", value: .strings(choices))) }
-    return .object(members)
+    if !choices.isEmpty { fields.append(JSONMember(key: "choices", value: .strings(choices))) }
+    return .object(fields)
   }
 }

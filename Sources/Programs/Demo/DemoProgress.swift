@@ -1,7 +1,7 @@
 internal import Platform
 internal import ProgramKit
 
-/// How far the demonstration is: one line that changes on a terminal, a line per tenth elsewhere.
+/// The demo's progress display: a progress bar on a terminal, otherwise one line per 10 %.
 final class DemoProgress: Sendable {
   private struct State {
     var bar = ""
@@ -15,14 +15,14 @@ final class DemoProgress: Sendable {
     self.console = console
   }
 
-  /// Tells something that happened.
-  func tell(_ text: String) {
+  /// Prints a status message.
+  func report(_ text: String) {
     state.update { state in
       console.write(console.isTerminal ? "\r\u{1B}[K\(text)\n\(state.bar)" : "\(text)\n")
     }
   }
 
-  /// Tells how many questions are settled.
+  /// Reports the number of settled questions.
   func settled(_ count: Int, of total: Int) {
     state.update { state in
       if console.isTerminal {

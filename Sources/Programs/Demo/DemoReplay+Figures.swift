@@ -12,34 +12,34 @@ extension DemoReplay {
   private static let recordFigures: [ReportField<Record>] = [
     ReportField("name", "AGENT (ALL RUNS)", .left) { .text($0.name) },
     ReportField("answered", "ANSWERED") { $0.answered.figure() },
-    ReportField("accuracy", "ACCURACY") { $0.right.figure() },
+    ReportField("accuracy", "ACCURACY") { $0.correct.figure() },
   ]
 
   private static let figures: [ReportField<DemoReplay>] = [
     ReportField("agents") { .rows(recordFigures, $0.records) },
     ReportField("runs") { .rows(runFigures, $0.runs) },
-    ReportField("aboveBest") { .number($0.above(\.best).part) },
-    ReportField("aboveEqualVotes") { .number($0.above(\.equalVotes).part) },
+    ReportField("aboveBest") { .number($0.wins(\.best).part) },
+    ReportField("aboveEqualVotes") { .number($0.wins(\.equalVotes).part) },
   ]
 
-  /// The results for programs.
+  /// The results as JSON.
   var json: [UInt8] { DemoReplay.figures.json(of: self).compact }
 
-  /// The results for people.
+  /// Returns the results as text.
   func text(_ console: Console) -> String {
     DemoReplay.recordFigures.table(of: records).text(console) + "\n"
       + DemoReplay.runFigures.table(of: runs).text(console) + "\n"
       + sentence("the run's best agent", \.best) + sentence("equal votes", \.equalVotes)
   }
 
-  private func above(_ other: KeyPath<Run, Share>) -> Share {
+  private func wins(_ other: KeyPath<Run, Share>) -> Share {
     Share(runs.count { $0.swarm.part > $0[keyPath: other].part }, of: runs.count)
   }
 
   private func sentence(_ name: String, _ other: KeyPath<Run, Share>) -> String {
-    let above = above(other)
-    let level = runs.count { $0.swarm.part == $0[keyPath: other].part }
-    return "The swarm beats \(name) in \(above.part) of \(above.whole) runs and ties in "
-      + "\(level); 95 % interval: \(above.intervalText).\n"
+    let wins = wins(other)
+    let ties = runs.count { $0.swarm.part == $0[keyPath: other].part }
+    return "The swarm beats \(name) in \(wins.part) of \(wins.whole) runs and ties in "
+      + "\(ties); 95 % interval: \(wins.intervalText).\n"
   }
 }

@@ -2,100 +2,101 @@ internal import DecisionCore
 internal import Primitives
 internal import ProgramKit
 
-/// Runs of the demonstration without nodes, one for each seed.
+/// Offline runs of the demo without nodes, one per seed.
 ///
-/// The programs answer the questions of all runs once. Then the rule of nodes decides on each run
-/// as nodes would: question by question, and the truth is told after each. Only the order in which
-/// answers arrive is made up, which matters where answers have equally much.
+/// The programs answer the questions of all runs once. Each run is then decided with the nodes'
+/// aggregation rule, one question at a time, revealing the ground truth after each. Only the
+/// arrival order of answers is synthetic, which matters for ties.
 package struct DemoReplay: Sendable {
-  /// What came of one run: how many questions were answered rightly.
+  /// The accuracies of one run.
   package struct Run: Hashable, Sendable {
-    /// What chose the questions.
+    /// The seed that selected the questions.
     package let seed: UInt64
-    /// By the program that turned out to be the best.
+    /// The accuracy of the best program in hindsight.
     package let best: Share
-    /// By equal votes.
+    /// The accuracy of equal votes.
     package let equalVotes: Share
-    /// By the swarm.
+    /// The accuracy of the swarm.
     package let swarm: Share
   }
 
-  /// How one program fared in the questions of all runs.
+  /// One program's results over the questions of all runs.
   struct Record: Sendable {
     let name: String
     let answered: Share
-    let right: Share
+    let correct: Share
   }
 
   let runs: [Run]
   let records: [Record]
 
-  /// Has the programs answer, and decides.
+  /// Collects the programs' answers, and decides every run.
   init(_ panel: DemoPanel, _ settings: DemoSettings, runs count: Int) throws {
-    let drawn = try (0..<UInt64(count)).map { number in
+    let samples = try (0..<UInt64(count)).map { number in
       let seed = settings.seed + number
       return (seed: seed, questions: try panel.questions(settings.questionCount, seed: seed))
     }
-    var places: [DemoQuestion: Int] = [:]
-    var asked: [DemoQuestion] = []
-    for question in drawn.flatMap(\.questions) where places[question] == nil {
-      places[question] = asked.count
-      asked.append(question)
+    var indices: [DemoQuestion: Int] = [:]
+    var distinct: [DemoQuestion] = []
+    for question in samples.flatMap(\.questions) where indices[question] == nil {
+      indices[question] = distinct.count
+      distinct.append(question)
     }
-    let answers = try Threads.map(panel.programs) { [asked] program in
-      let answer = program.begin()
-      // Who fails to answer abstains, as in a run with nodes.
-      return asked.map { try? answer($0.body).displayText }
+    let answers = try Threads.map(panel.programs) { [distinct] program in
+      let answer = program.makeAnswerer()
+      // A program that fails abstains, as in a run with nodes.
+      return distinct.map { try? answer($0.body).displayText }
     }
     records = zip(panel.programs, answers).map { program, list in
-      let right = zip(list, asked).count { answer, question in
+      let correct = zip(list, distinct).count { answer, question in
         answer.map { DemoVerdict.agree($0, question.truth) } ?? false
       }
       return Record(
-        name: program.name, answered: Share(list.count { $0 != nil }, of: asked.count),
-        right: Share(right, of: asked.count))
+        name: program.name, answered: Share(list.count { $0 != nil }, of: distinct.count),
+        correct: Share(correct, of: distinct.count))
     }
-    runs = drawn.map { seed, questions in
-      let given = questions.map { question in
-        answers.map { list in places[question].flatMap { list[$0] } }
+    runs = samples.map { seed, questions in
+      let answerRows = questions.map { question in
+        answers.map { list in indices[question].flatMap { list[$0] } }
       }
       let offered = questions.first?.choices.count ?? 0
       return DemoReplay.decide(
-        given, truths: questions.map(\.truth), offeredCount: offered > 0 ? offered : nil, seed: seed
+        answerRows, truths: questions.map(\.truth), offeredCount: offered > 0 ? offered : nil, seed: seed
       )
     }
   }
 
-  /// Decides on the questions of one run, to each of which every agent gave an answer or none.
+  /// Decides the questions of one run. Each row has one answer per agent, or `nil` for an
+  /// abstention.
   package static func decide(
-    _ given: [[String?]], truths: [String], offeredCount: Int? = nil, seed: UInt64
+    _ answerRows: [[String?]], truths: [String], offeredCount: Int? = nil, seed: UInt64
   ) -> Run {
-    let agentCount = given.first?.count ?? 0
+    let agentCount = answerRows.first?.count ?? 0
     var random = Xoshiro256(seed: seed, purpose: "demo arrivals")
     var roll = VoterRoll(agentCount: agentCount, offeredCount: offeredCount, hasTables: false)
-    var right = [Int](repeating: 0, count: agentCount)
+    var correct = [Int](repeating: 0, count: agentCount)
     var (equalVotes, swarm) = (0, 0)
-    for (number, answers) in given.enumerated() {
+    for (number, answers) in answerRows.enumerated() {
       var agents = answers.indices.filter { answers[$0] != nil }
       random.shuffle(&agents)
       let question = question(answers, from: agents, truth: truths[number])
       let (votes, outcome) = (question.votes, roll.decide(question))
-      // Of equals the first counts, which was answered earliest.
+      // A tie goes to the choice that was answered first.
       let plurality = votes.indices.max { votes[$0] < votes[$1] }
       let winner = votes.indices.max { (outcome[$0], votes[$0]) < (outcome[$1], votes[$1]) }
       equalVotes += plurality.map { question.truth == .choice($0) } == true ? 1 : 0
       swarm += winner.map { question.truth == .choice($0) } == true ? 1 : 0
       for answer in question.answers where question.truth == .choice(answer.choice) {
-        right[answer.agent] += 1
+        correct[answer.agent] += 1
       }
       roll.learn(from: question, number: UInt64(number))
     }
     return Run(
-      seed: seed, best: Share(right.max() ?? 0, of: given.count),
-      equalVotes: Share(equalVotes, of: given.count), swarm: Share(swarm, of: given.count))
+      seed: seed, best: Share(correct.max() ?? 0, of: answerRows.count),
+      equalVotes: Share(equalVotes, of: answerRows.count), swarm: Share(swarm, of: answerRows.count))
   }
 
-  /// Puts equal answers together, in the order in which agents gave them.
+  /// Groups equivalent answers, in arrival order.
   private static func question(
     _ answers: [String?], from agents: [Int], truth: String
   ) -> AnsweredQuestion {
@@ -107,8 +108,8 @@ package struct DemoReplay: Sendable {
         return ChosenAnswer(agent: agent, choice: known ?? groups.count - 1)
       }
     }
-    let right = groups.firstIndex { DemoVerdict.agree($0, truth) }
+    let correct = groups.firstIndex { DemoVerdict.agree($0, truth) }
     return AnsweredQuestion(
-      choiceCount: groups.count, answers: chosen, truth: right.map { .choice($0) } ?? .other)
+      choiceCount: groups.count, answers: chosen, truth: correct.map { .choice($0) } ?? .other)
   }
 }

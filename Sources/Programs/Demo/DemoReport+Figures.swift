@@ -1,22 +1,22 @@
 internal import JSONText
 internal import ProgramKit
 
-/// A row of the table of accuracies: an agent, or what all of them come to.
+/// A row of the accuracy table: one agent, or an aggregate of all.
 private struct Accuracy: Sendable {
   let name: String
-  /// The agent; `nil` for all of them.
+  /// The agent; `nil` for an aggregate.
   let agent: DemoAgent?
   let answered: Int
-  let right: Share
+  let correct: Share
   var color: Console.Color?
 
-  static let part: [ReportField<Accuracy>] = [
-    ReportField("right", "CORRECT") { .number($0.right.part, $0.color) },
-    ReportField("accuracy", "ACCURACY") { $0.right.figure($0.color) },
+  static let accuracyFigures: [ReportField<Accuracy>] = [
+    ReportField("right", "CORRECT") { .number($0.correct.part, $0.color) },
+    ReportField("accuracy", "ACCURACY") { $0.correct.figure($0.color) },
     ReportField("interval", "95 % INTERVAL") {
-      let bounds = [$0.right.interval.lowerBound, $0.right.interval.upperBound]
+      let bounds = [$0.correct.interval.lowerBound, $0.correct.interval.upperBound]
       return FigureValue(
-        .array(bounds.map { .fixedPoint(Int64($0), scale: 3) }), $0.right.intervalText, $0.color)
+        .array(bounds.map { .fixedPoint(Int64($0), scale: 3) }), $0.correct.intervalText, $0.color)
     },
   ]
 
@@ -29,17 +29,17 @@ private struct Accuracy: Sendable {
         return FigureValue(.number(index), index.map { "node-\($0)" } ?? "-")
       },
       ReportField("answered", "ANSWERED") { .number($0.answered, $0.color) },
-    ] + part
+    ] + accuracyFigures
 }
 
-/// What one node holds in the end.
-private struct NodeEnd: Sendable {
+/// One node's state at the end of the run.
+private struct FinalNodeState: Sendable {
   let index: Int
   let state: NodeState
   let view: FinalityView?
   let isEqual: Bool
 
-  static let figures: [ReportField<NodeEnd>] = [
+  static let figures: [ReportField<FinalNodeState>] = [
     ReportField("index", "NODE", .left) { FigureValue(.number($0.index), "node-\($0.index)") },
     ReportField("bundles", "BUNDLES") { .number($0.state.bundles) },
     ReportField("operations", "OPERATIONS") { .number($0.state.operations) },
@@ -58,7 +58,7 @@ private struct NodeEnd: Sendable {
 }
 
 extension DemoReport {
-  private static let work: [ReportField<DemoReport>] = [
+  private static let throughputFigures: [ReportField<DemoReport>] = [
     ReportField("operations", "operations   # in ") { .number($0.operations) },
     ReportField("seconds", "# s, ") {
       FigureValue(
@@ -87,7 +87,7 @@ extension DemoReport {
       .number($0.outage.catchUpMilliseconds)
     },
     ReportField("answersMeanwhile", "             # answers finalized meanwhile, ") {
-      .number($0.outage.answersMeanwhile)
+      .number($0.outage.answersDuringOutage)
     },
     ReportField("failovers", "# agent failovers\n") { .number($0.failovers) },
     ReportField("answersAcknowledged") { .number($0.acknowledged) },
@@ -107,27 +107,27 @@ extension DemoReport {
     ReportField("faults") { FigureValue(.strings($0.faults)) },
   ]
 
-  private func accuracy(_ name: String, _ right: Int, _ color: Console.Color? = nil) -> Accuracy {
+  private func accuracy(_ name: String, _ correct: Int, _ color: Console.Color? = nil) -> Accuracy {
     Accuracy(
-      name: name, agent: nil, answered: verdicts.count, right: share(right), color: color)
+      name: name, agent: nil, answered: verdicts.count, correct: share(correct), color: color)
   }
 
-  private var equalVotes: Accuracy { accuracy("equal votes", pluralityRight) }
-  private var swarm: Accuracy { accuracy("the swarm", swarmRight, .bold) }
+  private var equalVotes: Accuracy { accuracy("equal votes", pluralityCorrect) }
+  private var swarm: Accuracy { accuracy("the swarm", swarmCorrect, .bold) }
 
   private var agents: [Accuracy] {
     tallies.map {
       Accuracy(
         name: $0.agent.program.name, agent: $0.agent, answered: $0.answered,
-        right: share($0.right))
+        correct: share($0.correct))
     }
   }
 
-  private var nodes: [NodeEnd] {
-    states.enumerated().map { place, state in
-      let view = views.indices.contains(place) ? views[place] : nil
-      return NodeEnd(
-        index: place + 1, state: state, view: view,
+  private var nodes: [FinalNodeState] {
+    states.enumerated().map { index, state in
+      let view = views.indices.contains(index) ? views[index] : nil
+      return FinalNodeState(
+        index: index + 1, state: state, view: view,
         isEqual: state.agrees(with: states[0]) && view != nil)
     }
   }
@@ -138,29 +138,29 @@ extension DemoReport {
       ReportField("questions") { .number($0.verdicts.count) },
       ReportField("seed") { .number($0.settings.seed) },
       ReportField("agents") { .rows(Accuracy.figures, $0.agents) },
-      ReportField("equalVotes") { FigureValue(Accuracy.part.json(of: $0.equalVotes)) },
-      ReportField("swarm") { FigureValue(Accuracy.part.json(of: $0.swarm)) },
+      ReportField("equalVotes") { FigureValue(Accuracy.accuracyFigures.json(of: $0.equalVotes)) },
+      ReportField("swarm") { FigureValue(Accuracy.accuracyFigures.json(of: $0.swarm)) },
       ReportField("gain") {
         .fixedPoint(
-          Int64($0.share($0.swarmRight).permille - $0.share($0.pluralityRight).permille), 3)
+          Int64($0.share($0.swarmCorrect).permille - $0.share($0.pluralityCorrect).permille), 3)
       },
-      ReportField("nodes") { .rows(NodeEnd.figures, $0.nodes) },
-    ] + work + [
+      ReportField("nodes") { .rows(FinalNodeState.figures, $0.nodes) },
+    ] + throughputFigures + [
       ReportField("outage") { FigureValue(outageFigures.json(of: $0)) },
       ReportField("checks") { .rows(checkFigures, $0.checks) },
       ReportField("verdicts") { .rows($0.verdictFigures, $0.verdicts) },
     ]
 
-  /// The report for programs.
+  /// The report as JSON.
   var json: [UInt8] { DemoReport.figures.json(of: self).compact }
 
-  /// The report for people.
+  /// Returns the report as text.
   func text(_ console: Console) -> String {
     var text =
       "\n" + Accuracy.figures.table(of: agents + [equalVotes, swarm]).text(console) + "\n"
       + conclusion + "\n" + gainSentence + "\n"
-    text += "\n" + NodeEnd.figures.table(of: nodes).text(console) + "\n"
-    text += DemoReport.work.prose(of: self) + DemoReport.outageFigures.prose(of: self) + "\n"
+    text += "\n" + FinalNodeState.figures.table(of: nodes).text(console) + "\n"
+    text += DemoReport.throughputFigures.prose(of: self) + DemoReport.outageFigures.prose(of: self) + "\n"
     for check in checks {
       let mark = check.holds ? console.colored("ok    ", .green) : console.colored("FAILED", .red)
       text += "\(mark) \(check.claim)\n"
@@ -172,7 +172,7 @@ extension DemoReport {
 }
 
 extension Share {
-  /// The share as results tell it.
+  /// Formats the share as a report value.
   func figure(_ color: Console.Color? = nil) -> FigureValue {
     FigureValue(.fixedPoint(Int64(permille), scale: 3), "\(self)", color)
   }

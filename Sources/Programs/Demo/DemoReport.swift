@@ -1,85 +1,79 @@
 internal import ProgramKit
 
-/// How one agent fared.
+/// One agent's results.
 struct DemoTally: Sendable {
-  /// The agent.
   let agent: DemoAgent
-  /// Questions that it answered.
+  /// The number of questions answered.
   let answered: Int
-  /// Those that it answered rightly.
-  let right: Int
+  /// The number of correct answers.
+  let correct: Int
 
   /// Counts an agent's replies.
-  init(_ agent: DemoAgent, verdicts: [DemoVerdict], replies: [[DemoBoard.Reply?]]) {
+  init(_ agent: DemoAgent, verdicts: [DemoVerdict], replies: [[DemoState.Reply?]]) {
     self.agent = agent
-    var (answered, right) = (0, 0)
+    var (answered, correct) = (0, 0)
     for (verdict, row) in zip(verdicts, replies) {
-      guard case .answered(let value)? = row[agent.place] else { continue }
+      guard case .answered(let value)? = row[agent.index] else { continue }
       answered += 1
-      right += DemoVerdict.agree(value, verdict.question.truth) ? 1 : 0
+      correct += DemoVerdict.agree(value, verdict.question.truth) ? 1 : 0
     }
-    (self.answered, self.right) = (answered, right)
+    (self.answered, self.correct) = (answered, correct)
   }
 }
 
-/// Something that must hold for the demonstration to succeed.
+/// A condition that must hold for the demo to succeed.
 struct DemoCheck: Sendable {
-  /// What must hold.
+  /// A description of the condition.
   let claim: String
-  /// What was found instead; empty when it holds.
+  /// The violations found; empty if the condition holds.
   let faults: [String]
 
-  /// Whether it holds.
   var holds: Bool { faults.isEmpty }
 }
 
-/// Everything that the demonstration found out.
+/// The results of a demo run.
 package struct DemoReport: Sendable {
-  /// What was asked for.
   let settings: DemoSettings
-  /// What was asked, and who answered.
+  /// The question source and the answering programs.
   let panel: DemoPanel
-  /// How each agent fared.
   let tallies: [DemoTally]
-  /// What the swarm said, question by question.
+  /// The swarm's outcome for each question.
   let verdicts: [DemoVerdict]
-  /// What each node holds in the end.
+  /// Each node's state at the end.
   let states: [NodeState]
-  /// What each node says of the blocks; empty when they did not come to the same.
+  /// Each node's finality state; empty if the nodes did not converge.
   let views: [FinalityView]
-  /// What was killed and how it came back.
+  /// The killed node and its recovery.
   let outage: DemoOutage
   /// Answers that were acknowledged as final.
   let acknowledged: Int
-  /// How often an agent turned to another node.
+  /// The number of times that an agent failed over to another node.
   let failovers: Int
-  /// From the first question to the last truth, in milliseconds.
+  /// The time from the first question to the last ground truth.
   let milliseconds: Int
   /// Operations written in that time.
   let operations: Int64
-  /// What must hold.
   let checks: [DemoCheck]
 
-  /// Questions that the swarm answered rightly.
-  var swarmRight: Int { verdicts.count(where: \.isWinnerRight) }
-  /// Questions that equal votes answered rightly.
-  var pluralityRight: Int { verdicts.count(where: \.isPluralityRight) }
-  /// The most that one agent answered rightly.
-  var bestRight: Int { tallies.map(\.right).max() ?? 0 }
-  /// Whether everything holds.
+  /// The number of questions that the swarm answered correctly.
+  var swarmCorrect: Int { verdicts.count(where: \.isWinnerRight) }
+  /// The number of questions that equal votes answered correctly.
+  var pluralityCorrect: Int { verdicts.count(where: \.isPluralityRight) }
+  /// The best single agent's number of correct answers.
+  var bestCorrect: Int { tallies.map(\.correct).max() ?? 0 }
+  /// Whether every check passed.
   var succeeded: Bool { checks.allSatisfy(\.holds) }
-  /// Operations in a second, in tenths.
   var operationTenthsPerSecond: Int64 { operations * 10_000 / Int64(max(1, milliseconds)) }
 
-  /// Some of the questions.
+  /// Returns `part` as a share of all questions.
   func share(_ part: Int) -> Share { Share(part, of: verdicts.count) }
 
-  /// What all programs come to together, beside the best of them.
+  /// A comparison of the swarm with its best agent.
   var conclusion: String {
-    DemoReport.conclusion(best: share(bestRight), swarm: share(swarmRight))
+    DemoReport.conclusion(best: share(bestCorrect), swarm: share(swarmCorrect))
   }
 
-  /// Says whether a swarm is above the best of its programs.
+  /// Returns a text that states whether the swarm beats its best agent.
   package static func conclusion(best: Share, swarm: Share) -> String {
     guard swarm.part > best.part else {
       let comparison = swarm.part == best.part ? "the same as" : "more than"
@@ -92,7 +86,7 @@ package struct DemoReport: Sendable {
 
   /// The swarm's gain over equal votes as a sentence.
   var gainSentence: String {
-    let difference = swarmRight - pluralityRight
+    let difference = swarmCorrect - pluralityCorrect
     let count = abs(difference) == 1 ? "1 question" : "\(abs(difference)) questions"
     if difference == 0 {
       return "In this run weighting gains nothing over equal votes."

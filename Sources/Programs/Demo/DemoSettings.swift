@@ -1,37 +1,35 @@
-/// What the demonstration is asked to do.
+/// The demo's options.
 package struct DemoSettings: Sendable {
-  /// Whether misspellings are asked about, and not languages.
+  /// Whether the questions are about misspellings instead of languages.
   package var asksSpelling = false
-  /// How many questions are asked.
   package var questionCount = 200
-  /// What chooses the questions.
+  /// The seed that selects the questions.
   package var seed: UInt64 = 1
-  /// How many runs are decided on without nodes; `nil` for one run with them.
+  /// The number of offline runs without nodes; `nil` for one run with nodes.
   package var replayCount: Int?
   /// The file of misspellings.
   package var dictionaryPath = MisspellingDictionary.path
-  /// Where the results are written as JSON, if anywhere.
+  /// The file for the JSON results, if any.
   package var jsonPath: String?
   /// Whether the cluster is left running.
   package var keepsCluster = false
-  /// Whether fewer checkers than all will do.
+  /// Whether the demo may run with some checkers missing.
   package var allowsMissing = false
 
-  /// How long anything that must happen may take, in milliseconds.
-  package static let patienceMilliseconds = 20_000
-  /// The nodes that are started.
+  /// The timeout for each step that must complete.
+  package static let timeoutMilliseconds = 20_000
   package static let nodeCount = 4
-  /// The least checkers among which there is anything to agree on.
-  package static let programsLeast = 3
-  /// How many questions an agent may be ahead of the last one that was settled.
+  /// The minimum number of checkers for a meaningful vote.
+  package static let programsMin = 3
+  /// The maximum number of questions by which an agent may lead the last settled one.
   package static let leadMax = 4
-  /// The place of the node that is killed; the clients of the demonstration itself use the first.
+  /// The index of the node that is killed. The demo's own clients use the first node.
   package static let victim = 2
 
   package init() {}
 
-  /// The question, by its place, before whose settling the node is killed.
-  package var killPlace: Int { questionCount / 2 }
-  /// How many questions are settled when it is started again.
-  package var restartPlace: Int { min(questionCount, killPlace + max(1, questionCount / 10)) }
+  /// The index of the question before whose settlement the node is killed.
+  package var killIndex: Int { questionCount / 2 }
+  /// The number of settled questions at which the node is restarted.
+  package var restartIndex: Int { min(questionCount, killIndex + max(1, questionCount / 10)) }
 }

@@ -1,22 +1,21 @@
 internal import Platform
 internal import Configuration
 
-/// The translations of Debian's essential programs that this host has.
+/// The translations of Debian's essential programs that are installed on this host.
 enum InstalledTranslations {
-  /// Where they are.
   static let directory = "/usr/share/locale"
-  /// Whose they are; each is a package of its own.
+  /// The programs whose catalogs are read; each is a separate package.
   static let programs = ["bash", "coreutils", "diffutils", "findutils", "grep", "tar"]
-  /// Bytes of the largest catalog that is read.
+  /// The maximum size of a catalog.
   private static let bytesMax = 16 << 20
 
-  /// Reads all of them; `missing` are the languages without any.
+  /// Reads all catalogs. `missing` lists the languages that have none.
   static func read() -> (fragments: LanguageFragments, missing: [Language]) {
     var original: [String] = []
     var translations: [(language: String, messages: [String])] = []
     for language in Language.all where language != .english {
       let messages = programs.flatMap { read($0, in: language) }
-      // Every catalog has the originals: one language's are all there is.
+      // Every catalog contains the originals, so one language is enough.
       if original.isEmpty { original = messages.map(\.original) }
       translations.append((language.code, messages.map(\.translation)))
     }
@@ -30,7 +29,7 @@ enum InstalledTranslations {
     _ program: String, in language: Language
   ) -> [MessageCatalog.Message] {
     let path = "\(directory)/\(language.locale)/LC_MESSAGES/\(program).mo"
-    // Some are missing, and some are in other character sets: there are enough others.
+    // Skip catalogs that are missing or use another character set: enough others remain.
     return (try? MessageCatalog(try Files.read(path, limit: bytesMax)).messages) ?? []
   }
 }

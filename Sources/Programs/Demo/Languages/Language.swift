@@ -1,10 +1,10 @@
-/// A language that is asked about: those that have translations, and programs that know them.
+/// A language that the demo asks about, which has both translations and detector support.
 package struct Language: Hashable, Sendable {
-  /// What is answered.
+  /// The language code, which is the expected answer.
   package let code: String
-  /// What its translations and its dictionary are called.
+  /// The locale name of its translations and dictionary.
   package let locale: String
-  /// Debian's package of its dictionary for Aspell; `nil` where there is none.
+  /// The Debian package of its Aspell dictionary, if any.
   package let dictionaryPackage: String?
 
   private init(_ code: String, locale: String? = nil, dictionaryPackage: String?) {
@@ -16,7 +16,7 @@ package struct Language: Hashable, Sendable {
   /// The original language of the messages.
   package static let english = Language("en", dictionaryPackage: "aspell-en")
 
-  /// All of them by their codes, which are the choices of every question.
+  /// All languages, sorted by code. The codes are the choices of every question.
   package static let all: [Language] =
     (["ca", "cs", "da", "de", "es", "fr", "hr", "it", "nl", "pl", "ro", "sv"].map {
       Language($0, dictionaryPackage: "aspell-\($0)")

@@ -1,18 +1,17 @@
-/// A program of Debian that guesses the language of a text.
+/// A language detector packaged by Debian.
 ///
-/// Each runs behind a short script that reads texts and writes a line for each: the languages that
-/// come into question, best first. So it starts once, and a library that crashes takes nobody with
-/// it.
+/// Each runs in a wrapper script that reads one text per line and replies with the candidate
+/// languages, best first. That way it starts only once, and a library crash is isolated.
 package enum LanguageIdentifier: String, CaseIterable, Sendable {
-  /// Compares groups of letters with those of Wikipedia.
+  /// Compares character n-grams with profiles from Wikipedia.
   case langdetect
   /// The Compact Language Detector of Chromium.
   case cld2 = "CLD2"
-  /// Compares the most frequent groups of letters, as LibreOffice does.
+  /// Compares the most frequent character n-grams, as LibreOffice does.
   case textCat = "TextCat"
-  /// Spelling dictionaries: it is the language that knows most of the words, if only one does.
+  /// Picks the language whose spelling dictionary contains the most words, unless there is a tie.
   case aspell
-  /// A module of Perl that looks at small words, beginnings and ends.
+  /// A Perl module that uses short words, prefixes and suffixes.
   case lingua = "Lingua::Identify"
 
   /// The Debian packages that provide it.
@@ -26,8 +25,8 @@ package enum LanguageIdentifier: String, CaseIterable, Sendable {
     }
   }
 
-  /// The command that reads texts and writes languages. Debian's own interpreters have the modules
-  /// of Debian's packages, others in the path may not.
+  /// The wrapper's command line. It uses the system interpreters, because others in `PATH` may lack
+  /// Debian's modules.
   package var command: [String] {
     let python = ["/usr/bin/python3", "-I", "-X", "utf8", "-c"]
     return switch self {
@@ -41,9 +40,9 @@ package enum LanguageIdentifier: String, CaseIterable, Sendable {
     }
   }
 
-  /// The first of the languages in a reply that is among the choices; `nil` when none is.
+  /// Returns the first language in a reply that is among the choices, if any.
   ///
-  /// Programs call languages `pt`, `pt_BR` or `pt--utf8`, and Norwegian by its two written forms.
+  /// Detectors write languages as `pt`, `pt_BR` or `pt--utf8`, and Norwegian as `nb` or `nn`.
   package static func language(in reply: String, among choices: [String]) -> String? {
     for name in reply.split(separator: " ") {
       let code = name.prefix { $0 != "-" && $0 != "_" }

@@ -1,27 +1,26 @@
 internal import JSONText
 internal import ProgramKit
 
-/// The panel of language detectors: in which one a few words are.
+/// The panel of language detectors, which identify the language of a few words.
 package enum LanguagePanel {
-  /// Finds the programs and the translations; says what is missing, and returns `nil`, when not all
-  /// of them are there.
+  /// Finds the detectors and the translations. If any is missing, reports it and returns `nil`.
   static func find(_ console: Console) -> DemoPanel? {
-    let missing = LanguageIdentifier.allCases.filter { !answers($0) }
+    let missing = LanguageIdentifier.allCases.filter { !isAvailable($0) }
     for identifier in missing { console.error("not available: \(identifier.rawValue)") }
-    if !missing.isEmpty { DemoRequirements.tell(packages(of: missing), console) }
+    if !missing.isEmpty { DemoRequirements.printInstallCommand(packages(of: missing), console) }
     let (fragments, languages) = InstalledTranslations.read()
-    if !languages.isEmpty { tellMissing(languages, console) }
+    if !languages.isEmpty { reportMissing(languages, console) }
     guard missing.isEmpty && languages.isEmpty else { return nil }
     return DemoPanel(
-      programs: LanguageIdentifier.allCases.map(LanguageAnswering.init),
+      programs: LanguageIdentifier.allCases.map(LanguageDemoProgram.init),
       kind: "language detectors", subject: "words", judge: "translations",
       source: InstalledTranslations.directory
     ) { count, seed in fragments.choose(count, seed: seed).map(question) }
   }
 
-  /// Whether a program replies to anything.
-  private static func answers(_ identifier: LanguageIdentifier) -> Bool {
-    // Why it does not is no use to anybody: its packages are named.
+  /// Whether a detector replies to a probe.
+  private static func isAvailable(_ identifier: LanguageIdentifier) -> Bool {
+    // The cause does not matter: the user is shown the packages to install.
     (try? LineProgram(identifier.command).reply(to: "in which language is this")) != nil
   }
 
@@ -34,8 +33,8 @@ package enum LanguagePanel {
     return packages
   }
 
-  /// Says how translations come back that were left out when packages were installed.
-  private static func tellMissing(_ languages: [Language], _ console: Console) {
+  /// Prints how to reinstall translations that were excluded at package installation.
+  private static func reportMissing(_ languages: [Language], _ console: Console) {
     let programs = InstalledTranslations.programs.joined(separator: " ")
     let codes = languages.map(\.code).joined(separator: " ")
     console.error(
@@ -59,30 +58,30 @@ package enum LanguagePanel {
   }
 }
 
-/// One of the programs, started once.
-private struct LanguageAnswering: DemoProgram {
+/// A detector that runs as a long-lived process.
+private struct LanguageDemoProgram: DemoProgram {
   let identifier: LanguageIdentifier
 
   var name: String { identifier.rawValue }
   var summary: String { "Detects the language of a text with \(name)" }
 
-  func begin() -> (JSONValue) throws -> ProgramAnswer {
+  func makeAnswerer() -> (JSONValue) throws -> ProgramAnswer {
     var program: LineProgram?
     return { question in
-      guard let asked = question["text"]?.string.flatMap(LanguageQuestion.init(text:)) else {
+      guard let parsed = question["text"]?.string.flatMap(LanguageQuestion.init(text:)) else {
         throw WorkFailure("not a question about a language")
       }
       let running = try program ?? LineProgram(identifier.command)
-      // One that fails is started anew for the next question.
+      // A process that fails is restarted for the next question.
       program = nil
-      let reply = try running.reply(to: asked.words)
+      let reply = try running.reply(to: parsed.words)
       program = running
       let choices = (question["choices"]?.array ?? []).compactMap(\.string)
       guard let language = LanguageIdentifier.language(in: reply, among: choices) else {
         throw WorkFailure("none of the choices is in the reply '\(reply)'")
       }
       return ProgramAnswer(
-        value: language, reasoning: "\(name) replied ‘\(reply)’ to ‘\(asked.words)’.")
+        value: language, reasoning: "\(name) replied ‘\(reply)’ to ‘\(parsed.words)’.")
     }
   }
 }

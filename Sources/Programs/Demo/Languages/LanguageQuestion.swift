@@ -1,15 +1,15 @@
-/// The one sentence in which a language is asked for:
-/// `In which language are the words ‘terlalu pendek untuk’?`
+/// The question template for language identification: `In which language are the words ‘terlalu
+/// pendek untuk’?`
 package struct LanguageQuestion: Hashable, Sendable {
-  /// The most bytes of the words.
+  /// The maximum size of `words`.
   private static let bytesMax = 1_000
   private static let start = "In which language are the words ‘"
   private static let end = "’?"
 
-  /// Words with a space between them.
+  /// Space-separated words.
   package let words: String
 
-  /// Asks about some words, or returns `nil` when they are none.
+  /// Returns `nil` if `words` is too long or contains anything but plain words.
   package init?(words: String) {
     let parts = words.unicodeScalars.split(separator: " ", omittingEmptySubsequences: false)
     guard words.utf8.count <= LanguageQuestion.bytesMax, parts.allSatisfy(PlainWords.isWord) else {
@@ -18,7 +18,7 @@ package struct LanguageQuestion: Hashable, Sendable {
     self.words = words
   }
 
-  /// Reads the sentence, or returns `nil` when the text is any other.
+  /// Parses a question's text; `nil` if it does not match the template.
   package init?(text: String) {
     guard text.hasPrefix(LanguageQuestion.start), text.hasSuffix(LanguageQuestion.end) else {
       return nil
@@ -28,6 +28,5 @@ package struct LanguageQuestion: Hashable, Sendable {
         text.dropFirst(LanguageQuestion.start.count).dropLast(LanguageQuestion.end.count)))
   }
 
-  /// The sentence.
   package var text: String { LanguageQuestion.start + words + LanguageQuestion.end }
 }

@@ -1,6 +1,6 @@
-/// What runs between the demonstration and each program that guesses languages.
+/// The wrapper scripts for the language detectors.
 enum LanguageScripts {
-  /// With a seed it replies alike each time, and with few languages it starts quickly.
+  /// The seed makes langdetect deterministic, and loading few profiles makes it start quickly.
   static let langdetect = """
     import os, sys
     from langdetect import DetectorFactory, LangDetectException
@@ -46,7 +46,8 @@ enum LanguageScripts {
         print(*(code(language).decode() for language in languages), flush=True)
     """
 
-  /// The library writes languages as `[de--utf8][nl--utf8]`, and a word in capitals without any.
+  /// The library returns languages as `[de--utf8][nl--utf8]`, or an uppercase word if it finds
+  /// none.
   static let textCat = """
     import sys
     from ctypes import *
@@ -64,7 +65,7 @@ enum LanguageScripts {
         print(reply.replace("[", " ").replace("]", " "), flush=True)
     """
 
-  /// Words are tried with a capital, too: German nouns are written so.
+  /// Words are also tried capitalized, for German nouns.
   static let aspell = """
     import sys
     from ctypes import *
@@ -95,7 +96,7 @@ enum LanguageScripts {
         print(*(best if len(best) == 1 else []), flush=True)
     """
 
-  /// It replies with languages and how sure it is of each, in turn.
+  /// The module returns alternating languages and confidences.
   static let lingua = """
     use Lingua::Identify qw(langof);
     $| = 1;

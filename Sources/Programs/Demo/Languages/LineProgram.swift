@@ -2,12 +2,12 @@ internal import Glibc
 internal import Platform
 package import ProgramKit
 
-/// A program that stays: it reads lines, and writes a line in reply to each.
+/// A long-lived child process that replies to each input line with one output line.
 ///
-/// It runs in a process group of its own, which is killed when nobody needs it any more. After a
-/// failure it is of no more use. For one thread at a time.
+/// It runs in its own process group, which is killed on deinit. It is unusable after a failure, and
+/// is not thread-safe.
 package final class LineProgram {
-  /// How long a reply may take; the first one waits for the program's start.
+  /// The timeout for a reply; the first one includes the program's startup.
   private static let timeoutMilliseconds = 20_000
   /// The longest reply in bytes.
   private static let replyBytesMax = 4_096
@@ -43,11 +43,12 @@ package final class LineProgram {
     while waitpid(process, nil, 0) < 0 && errno == EINTR {}
   }
 
-  /// Gives the program a line, and waits for its reply.
+  /// Sends a line to the program, and waits for its reply.
   package func reply(to line: String) throws(ProgramFault) -> String {
     precondition(!line.utf8.contains(UInt8(ascii: "\n")), "'\(line)' is more than one line")
     let bytes = Array("\(line)\n".utf8)
-    // A program that replies has read what came before, so there is room for all of it.
+    // The program consumed all earlier input before replying, so the socket buffer fits the entire
+    // line.
     guard send(stream, bytes, bytes.count, Int32(MSG_NOSIGNAL)) == bytes.count else {
       throw .malformed("it has exited")
     }
@@ -56,8 +57,8 @@ package final class LineProgram {
     var chunk = [UInt8](repeating: 0, count: LineProgram.replyBytesMax)
     while reply.last != UInt8(ascii: "\n") {
       var waiting = pollfd(fd: stream, events: Int16(POLLIN), revents: 0)
-      let left = max(0, deadline - SystemClock.milliseconds)
-      guard poll(&waiting, 1, Int32(left)) != 0 else {
+      let remaining = max(0, deadline - SystemClock.milliseconds)
+      guard poll(&waiting, 1, Int32(remaining)) != 0 else {
         throw .timedOut(milliseconds: LineProgram.timeoutMilliseconds)
       }
       let count = read(stream, &chunk, chunk.count)
@@ -67,7 +68,7 @@ package final class LineProgram {
         throw .tooMuchOutput(bytesMax: LineProgram.replyBytesMax)
       }
     }
-    // Of two lines the second would be taken for the next reply.
+    // A second line would be mistaken for the next reply.
     guard reply.firstIndex(of: UInt8(ascii: "\n")) == reply.count - 1 else {
       throw .malformed("it replied with several lines")
     }

@@ -1,37 +1,38 @@
-/// Why a catalog of messages cannot be read.
+/// An error in parsing a message catalog.
 package enum CatalogFault: Error, Hashable, Sendable {
-  /// It does not begin like one, or is of a form that came later.
-  case unknownForm
-  /// It says that something is where it cannot be.
-  case damaged
-  /// Its translations are not in UTF-8 but in this character set.
+  /// The magic number is wrong, or the format revision is unsupported.
+  case unknownFormat
+  /// An offset or a length is out of bounds.
+  case corrupt
+  /// The translations use this character set instead of UTF-8.
   case characterSet(String)
 }
 
-/// The messages of a program with their translations: a file `.mo` of GNU gettext, as its manual
-/// describes the format.
+/// A GNU gettext `.mo` file, as specified in its manual: a program's messages and their
+/// translations.
 ///
-///     0x950412de  revision  count  originals  translations  …      32 bits each, in either order
-///                                  └─ where there are `count` pairs of a length and a place
+/// The header has 32-bit fields in either byte order: 0x950412de, the revision, a count, and the
+/// offsets of the tables of originals and translations. Each table has that many pairs of a length
+/// and an offset.
 ///
-/// Files come from the host, and may be damaged: whatever they say, no more is read than they hold.
+/// Files come from the host and may be corrupt, so the total size of the strings read never exceeds
+/// the file's.
 package struct MessageCatalog: Sendable {
   /// One message.
   package struct Message: Hashable, Sendable {
-    /// What the program says.
+    /// The untranslated message.
     package let original: String
-    /// What it says in the language of the catalog.
     package let translation: String
   }
 
-  /// The messages in the order of the file; of those with a plural the first form.
+  /// The messages in file order; only the first form of those with plurals.
   package let messages: [Message]
 
-  /// Reads a file.
+  /// Parses a file's contents.
   package init(_ bytes: [UInt8]) throws(CatalogFault) {
     var reader = try CatalogReader(bytes)
-    // Minor revisions add tables that are left out here; major ones change what is there.
-    guard try reader.number(at: 4) >> 16 <= 1 else { throw .unknownForm }
+    // Minor revisions only add tables, which are ignored; major revisions are incompatible.
+    guard try reader.number(at: 4) >> 16 <= 1 else { throw .unknownFormat }
     let (originals, translations) = (try reader.number(at: 12), try reader.number(at: 16))
     var messages: [Message] = []
     for index in 0..<(try reader.number(at: 8)) {
@@ -41,7 +42,7 @@ package struct MessageCatalog: Sendable {
         try MessageCatalog.checkCharacterSet(String(decoding: translation, as: UTF8.self))
         continue
       }
-      // A context stands before the message, behind it its plural.
+      // A context precedes the message, and its plural follows it.
       let text = original.split(separator: 4, omittingEmptySubsequences: false).last ?? original
       messages.append(
         Message(
@@ -55,7 +56,8 @@ package struct MessageCatalog: Sendable {
     String(decoding: text.prefix { $0 != 0 }, as: UTF8.self)
   }
 
-  /// The translation of the empty message says in which character set all others are.
+  /// Checks the character set declared in the header, which is the translation of the empty
+  /// message.
   private static func checkCharacterSet(_ header: String) throws(CatalogFault) {
     guard let name = header.firstRange(of: "charset=") else { return }
     let set = header[name.upperBound...].prefix { !$0.isWhitespace }.uppercased()
@@ -63,30 +65,30 @@ package struct MessageCatalog: Sendable {
   }
 }
 
-/// Reads numbers and strings of a catalog, wherever it says they are.
+/// A bounds-checked reader for a catalog's integers and strings.
 private struct CatalogReader {
   private let bytes: [UInt8]
-  private let isReversed: Bool
-  /// How many bytes strings may still take: no two share any, so all of them fit into the file.
+  private let isBigEndian: Bool
+  /// The remaining byte budget for strings. They do not overlap, so their total fits in the file.
   private var unread: Int
 
   init(_ bytes: [UInt8]) throws(CatalogFault) {
     let magic: [UInt8] = [0xde, 0x12, 0x04, 0x95]
-    isReversed = bytes.starts(with: magic.reversed())
-    guard isReversed || bytes.starts(with: magic) else { throw .unknownForm }
+    isBigEndian = bytes.starts(with: magic.reversed())
+    guard isBigEndian || bytes.starts(with: magic) else { throw .unknownFormat }
     self.bytes = bytes
     unread = bytes.count
   }
 
-  func number(at place: Int) throws(CatalogFault) -> Int {
-    guard place <= bytes.count - 4 else { throw .damaged }
-    let parts = (0..<4).map { Int(bytes[place + (isReversed ? 3 - $0 : $0)]) << (8 * $0) }
+  func number(at offset: Int) throws(CatalogFault) -> Int {
+    guard offset <= bytes.count - 4 else { throw .corrupt }
+    let parts = (0..<4).map { Int(bytes[offset + (isBigEndian ? 3 - $0 : $0)]) << (8 * $0) }
     return parts[0] | parts[1] | parts[2] | parts[3]
   }
 
-  mutating func string(describedAt place: Int) throws(CatalogFault) -> ArraySlice<UInt8> {
-    let (length, start) = (try number(at: place), try number(at: place + 4))
-    guard length <= unread, start <= bytes.count - length else { throw .damaged }
+  mutating func string(describedAt offset: Int) throws(CatalogFault) -> ArraySlice<UInt8> {
+    let (length, start) = (try number(at: offset), try number(at: offset + 4))
+    guard length <= unread, start <= bytes.count - length else { throw .corrupt }
     unread -= length
     return bytes[start..<(start + length)]
   }

@@ -1,17 +1,18 @@
-/// Finds words in texts for people: letters, and single apostrophes and hyphens between them.
+/// A tokenizer for natural-language words: letters, with single apostrophes and hyphens between
+/// them.
 ///
-/// What programs write into texts is no word: `%s`, `--all`, `FILE.txt`, `80`.
+/// Technical tokens are not words: `%s`, `--all`, `FILE.txt`, `80`.
 package enum PlainWords {
-  /// Signs that stand before words.
+  /// Punctuation that may precede a word.
   private static let opening: Set<Unicode.Scalar> = [
     "(", "[", "{", "\"", "'", "‘", "‚", "“", "„", "«", "»", "¿", "¡",
   ]
-  /// Signs that stand behind words.
+  /// Punctuation that may follow a word.
   private static let closing: Set<Unicode.Scalar> = [
     ")", "]", "}", "\"", "'", "’", "‘", "”", "“", "»", "«", ".", ",", ";", ":", "!", "?", "…",
   ]
 
-  /// Runs of words that have only space of one line between them, in lower case.
+  /// Returns the lowercased runs of words that are separated only by whitespace within one line.
   package static func runs(in text: String) -> [[String]] {
     var runs: [[String]] = []
     for line in text.lowercased().unicodeScalars.split(separator: "\n") {

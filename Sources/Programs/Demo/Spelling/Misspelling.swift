@@ -2,11 +2,11 @@ internal import Platform
 internal import Configuration
 internal import Primitives
 
-/// A misspelling and the one word that it stands for.
+/// A misspelling and its only correction.
 package struct Misspelling: Hashable, Sendable {
   /// The misspelt word.
   package let wrong: String
-  /// The word.
+  /// The correction.
   package let right: String
 
   package init(wrong: String, right: String) {
@@ -15,14 +15,14 @@ package struct Misspelling: Hashable, Sendable {
   }
 }
 
-/// The misspellings that codespell knows, as far as they have exactly one meaning.
+/// The misspellings in codespell's dictionary that have exactly one correction.
 package struct MisspellingDictionary: Sendable {
-  /// Where Debian's package codespell puts its dictionary.
+  /// The dictionary's path in Debian's codespell package.
   package static let path = "/usr/lib/python3/dist-packages/codespell_lib/data/dictionary.txt"
   /// Debian's package.
   package static let packageName = "codespell"
 
-  /// Bytes of the largest dictionary that is read.
+  /// The maximum size of a dictionary.
   private static let bytesMax = 64 << 20
 
   /// The misspellings in the order of the file.
@@ -33,10 +33,10 @@ package struct MisspellingDictionary: Sendable {
     self.init(text: try Files.read(path, limit: MisspellingDictionary.bytesMax))
   }
 
-  /// Reads lines `wrong->right`.
+  /// Parses lines of the form `wrong->right`.
   ///
-  /// A line with several words or with a reason has a comma, and is left out as ambiguous, as is
-  /// every line with anything but lower-case ASCII letters.
+  /// A line with several corrections or a reason contains a comma, and is skipped as ambiguous. So
+  /// is any entry with characters other than lowercase ASCII letters.
   package init(text: [UInt8]) {
     let text = TextDecoder.text(text)
     entries = text.split(separator: UInt8(ascii: "\n")).compactMap { line in
@@ -54,13 +54,13 @@ package struct MisspellingDictionary: Sendable {
     }
   }
 
-  /// Chooses `count` different entries, or all when there are fewer; equal seeds choose alike.
+  /// Samples up to `count` distinct entries, deterministically from the seed.
   package func choose(_ count: Int, seed: UInt64) -> [Misspelling] {
     var random = Xoshiro256(seed: seed, purpose: "demo questions")
     var pool = entries
     let count = min(count, pool.count)
-    for place in 0..<count {
-      pool.swapAt(place, place + random.next(below: pool.count - place))
+    for index in 0..<count {
+      pool.swapAt(index, index + random.next(below: pool.count - index))
     }
     return Array(pool.prefix(count))
   }

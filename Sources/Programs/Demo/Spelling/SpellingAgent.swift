@@ -1,31 +1,30 @@
 internal import JSONText
 package import ProgramKit
 
-/// A spelling checker in the part of an agent's program: question JSON in, answer JSON out.
+/// A spelling checker that acts as an agent program: question JSON in, answer JSON out.
 ///
 /// ```
 /// {"text": "Which English word …", …} ─► the misspelt word ─► checker ─► its first suggestion
 ///                          {"value": …, "content": …, "reasoning": …, "confidence": …} ◄─┘
 /// ```
 package struct SpellingAgent: Sendable {
-  /// Why there is no answer.
+  /// The reason that the agent has no answer.
   package enum Abstention: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The input is no question about a misspelling.
-    case notAsked(String)
-    /// The checker could not be asked.
+    /// The input is not a question about a misspelling.
+    case invalidQuestion(String)
+    /// The checker failed to run.
     case failed(ProgramFault)
-    /// The checker takes the word for an English one.
+    /// The checker accepts the word as correct.
     case accepted(String)
-    /// Nothing resembles the word.
-    case nothing(String)
+    /// The checker has no suggestion for the word.
+    case noSuggestion(String)
 
-    /// A sentence.
     package var description: String {
       switch self {
-      case .notAsked(let reason): "not a question about a misspelling: \(reason)"
+      case .invalidQuestion(let reason): "not a question about a misspelling: \(reason)"
       case .failed(let fault): "the checker \(fault)"
       case .accepted(let word): "the checker accepts '\(word)' as an English word"
-      case .nothing(let word): "the checker has no suggestion for '\(word)'"
+      case .noSuggestion(let word): "the checker has no suggestion for '\(word)'"
       }
     }
   }
@@ -36,7 +35,7 @@ package struct SpellingAgent: Sendable {
     self.program = program
   }
 
-  /// Answers a question given as JSON, of which the member `text` is read.
+  /// Answers a JSON question, of which only the `text` field is read.
   package func answer(to question: [UInt8]) throws(Abstention) -> [UInt8] {
     let word = try SpellingAgent.word(in: question)
     let reply: SpellingReply
@@ -47,16 +46,15 @@ package struct SpellingAgent: Sendable {
     }
     switch reply {
     case .accepted: throw .accepted(word)
-    case .nothing: throw .nothing(word)
+    case .noSuggestion: throw .noSuggestion(word)
     case .suggestions(let suggestions): return answer(suggestions, to: word)
     }
   }
 
-  /// Writes the answer: the first suggestion, and how sure a first of so many can be.
+  /// Encodes the first suggestion as the answer.
   ///
-  /// The confidence is 0.5 + 0.45 / n for n suggestions. Checkers say nothing about how sure they
-  /// are; that a lone suggestion is right more often than the first of many is all there is to go
-  /// by.
+  /// The confidence is 0.5 + 0.45 / n for n suggestions. Checkers report no confidence; the only
+  /// signal is that a lone suggestion is correct more often than the first of many.
   package func answer(_ suggestions: [String], to word: String) -> [UInt8] {
     precondition(!suggestions.isEmpty, "an answer without a suggestion")
     let best = suggestions[0]
@@ -76,12 +74,12 @@ package struct SpellingAgent: Sendable {
     do {
       json = try JSONValue.parse(question)
     } catch {
-      throw .notAsked("\(error)")
+      throw .invalidQuestion("\(error)")
     }
-    guard let text = json["text"]?.string else { throw .notAsked("the field text is missing") }
-    guard let asked = SpellingQuestion(text: text) else {
-      throw .notAsked("'\(text.prefix(100))' does not have the expected form")
+    guard let text = json["text"]?.string else { throw .invalidQuestion("the field text is missing") }
+    guard let parsed = SpellingQuestion(text: text) else {
+      throw .invalidQuestion("'\(text.prefix(100))' does not have the expected form")
     }
-    return asked.misspelling
+    return parsed.misspelling
   }
 }

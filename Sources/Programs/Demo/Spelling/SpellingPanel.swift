@@ -2,26 +2,26 @@ internal import Platform
 internal import JSONText
 internal import ProgramKit
 
-/// The panel of spelling checkers: what misspellings mean.
+/// The panel of spelling checkers, which correct misspellings.
 package enum SpellingPanel {
-  /// A misspelling that every checker knows what to make of.
+  /// A misspelling for which every checker has a suggestion.
   private static let probe = "accomodate"
 
-  /// Finds the checkers and the misspellings; says what is missing, and returns `nil`, when there
-  /// is not enough of them.
+  /// Finds the checkers and the dictionary, and reports any that are missing. Returns `nil` if too
+  /// few are available.
   static func find(
     _ settings: DemoSettings, executable: String, _ console: Console
   ) throws -> DemoPanel? {
     let present = present()
     let missing = SpellingProgram.panel.filter { !present.contains($0) }
     let lacksDictionary = !Files.exists(settings.dictionaryPath)
-    let suffices = !lacksDictionary && present.count >= DemoSettings.programsLeast
+    let suffices = !lacksDictionary && present.count >= DemoSettings.programsMin
     for program in missing { console.error("not available: \(program.name)") }
     if lacksDictionary {
       console.error("no dictionary of misspellings: \(settings.dictionaryPath)")
     }
     guard suffices && (missing.isEmpty || settings.allowsMissing) else {
-      DemoRequirements.tell(packages(missing, lacksDictionary: lacksDictionary), console)
+      DemoRequirements.printInstallCommand(packages(missing, lacksDictionary: lacksDictionary), console)
       if suffices {
         console.error("or continue with the \(present.count) installed ones: demo --allow-missing")
       }
@@ -29,18 +29,18 @@ package enum SpellingPanel {
     }
     let dictionary = try MisspellingDictionary(reading: settings.dictionaryPath)
     return DemoPanel(
-      programs: present.map { SpellingAnswering(program: $0, executable: executable) },
+      programs: present.map { SpellingDemoProgram(program: $0, executable: executable) },
       kind: "spelling checkers", subject: "misspelling", judge: "codespell",
       source: settings.dictionaryPath
     ) { count, seed in dictionary.choose(count, seed: seed).map(question) }
   }
 
-  /// The checkers that answer when they are asked.
+  /// Returns the checkers that respond to the probe.
   private static func present() -> [SpellingProgram] {
     SpellingProgram.panel.filter { program in
       switch Result(catching: { () throws(ProgramFault) in try program.ask(probe) }) {
       case .success(.suggestions): true
-      case .success(.accepted), .success(.nothing), .failure: false
+      case .success(.accepted), .success(.noSuggestion), .failure: false
       }
     }
   }
@@ -61,15 +61,15 @@ package enum SpellingPanel {
 }
 
 /// A checker behind `agent spell`, which is started for each question.
-private struct SpellingAnswering: DemoProgram {
+private struct SpellingDemoProgram: DemoProgram {
   let program: SpellingProgram
-  /// This program.
+  /// The path of the current executable.
   let executable: String
 
   var name: String { program.name }
   var summary: String { "The spelling checker \(program.command.joined(separator: " "))" }
 
-  func begin() -> (JSONValue) throws -> ProgramAnswer {
+  func makeAnswerer() -> (JSONValue) throws -> ProgramAnswer {
     var limits = ProgramLimits()
     limits.timeoutMilliseconds = SpellingProgram.timeoutMilliseconds + 5_000
     limits.showsErrors = false

@@ -1,11 +1,11 @@
 internal import Configuration
 package import ProgramKit
 
-/// A spelling checker of Debian in one of its modes.
+/// A spelling checker packaged by Debian, in one of its modes.
 package struct SpellingProgram: Hashable, Sendable {
   /// The checkers.
   package enum Checker: String, CaseIterable, Sendable {
-    /// GNU Aspell; its modes weigh speed against thoroughness.
+    /// GNU Aspell; its modes trade speed for thoroughness.
     case aspell
     /// Hunspell; its modes are dictionaries.
     case hunspell
@@ -14,7 +14,7 @@ package struct SpellingProgram: Hashable, Sendable {
     /// Nuspell, which reads the dictionaries of Hunspell.
     case nuspell
 
-    /// What may follow its name; the first is meant when nothing does.
+    /// The supported modes; the first is the default.
     package var modes: [String] {
       switch self {
       case .aspell: ["normal", "ultra", "fast", "slow", "bad-spellers"]
@@ -24,23 +24,21 @@ package struct SpellingProgram: Hashable, Sendable {
     }
   }
 
-  /// The checker.
   package let checker: Checker
   /// Its mode, one of `checker.modes`.
   package let mode: String
 
-  /// Milliseconds that a checker has for one word.
+  /// The timeout for one word.
   package static let timeoutMilliseconds = 20_000
 
-  /// Names a checker and a mode that it has.
   package init(_ checker: Checker, mode: String) {
     precondition(checker.modes.contains(mode), "\(checker.rawValue) has no mode \(mode)")
     self.checker = checker
     self.mode = mode
   }
 
-  /// The nine that the demonstration asks: every mode of Aspell, both dictionaries of Hunspell,
-  /// Ispell and Nuspell.
+  /// The demo's nine checkers: every mode of Aspell, both dictionaries of Hunspell, Ispell and
+  /// Nuspell.
   package static let panel: [SpellingProgram] =
     ["ultra", "fast", "normal", "slow", "bad-spellers"].map { SpellingProgram(.aspell, mode: $0) }
     + ["en_US", "en_GB"].map { SpellingProgram(.hunspell, mode: $0) }
@@ -51,7 +49,7 @@ package struct SpellingProgram: Hashable, Sendable {
     checker.modes.count == 1 ? checker.rawValue : "\(checker.rawValue) \(mode)"
   }
 
-  /// The arguments behind `agent spell` that select it.
+  /// The arguments of `agent spell` that select this checker.
   package var arguments: [String] { [checker.rawValue, mode] }
 
   /// The command that reads words on its standard input.
@@ -92,8 +90,8 @@ package struct SpellingProgram: Hashable, Sendable {
     return reply
   }
 
-  /// What the program reads: a switch to its terse mode, and the word behind `^`, which keeps it
-  /// from being taken as a command.
+  /// Returns the checker's input: `!` selects terse mode, and `^` keeps the word from being parsed
+  /// as a command.
   private func input(_ word: String) -> [UInt8] {
     switch checker {
     case .aspell, .hunspell, .ispell: Array("!\n^\(word)\n".utf8)

@@ -1,9 +1,9 @@
-/// The one sentence in which a misspelling is asked about.
+/// The question template for a misspelling.
 ///
-/// Programs that answer it need no understanding of English, only this form:
-/// `Which English word is meant by the misspelling ‘accomodate’? Answer with the one word.`
+/// Programs that answer it need no understanding of English, only this form: `Which English word is
+/// meant by the misspelling ‘accomodate’? Answer with the one word.`
 package struct SpellingQuestion: Hashable, Sendable {
-  /// The most letters of a word.
+  /// The maximum length of a word.
   package static let lettersMax = 64
 
   private static let start = "Which English word is meant by the misspelling ‘"
@@ -12,13 +12,13 @@ package struct SpellingQuestion: Hashable, Sendable {
   /// The misspelt word: ASCII letters.
   package let misspelling: String
 
-  /// Asks about a word, or returns `nil` unless it is 1 to 64 ASCII letters.
+  /// Returns `nil` unless the word is 1 to 64 ASCII letters.
   package init?(misspelling: String) {
     guard SpellingQuestion.isWord(misspelling.utf8) else { return nil }
     self.misspelling = misspelling
   }
 
-  /// Reads the sentence, or returns `nil` when the text is any other.
+  /// Parses a question's text; `nil` if it does not match the template.
   package init?(text: String) {
     guard text.hasPrefix(SpellingQuestion.start), text.hasSuffix(SpellingQuestion.end),
       text.utf8.count > SpellingQuestion.start.utf8.count + SpellingQuestion.end.utf8.count
@@ -27,7 +27,6 @@ package struct SpellingQuestion: Hashable, Sendable {
     self.init(misspelling: String(word))
   }
 
-  /// The sentence.
   package var text: String { SpellingQuestion.start + misspelling + SpellingQuestion.end }
 
   /// Whether some bytes are 1 to 64 ASCII letters.

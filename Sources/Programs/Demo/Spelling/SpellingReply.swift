@@ -1,19 +1,18 @@
-/// What a spelling checker says about one word.
+/// A spelling checker's result for one word.
 package enum SpellingReply: Hashable, Sendable {
   /// The word is in its dictionary.
   case accepted
-  /// The word is not, and these may be meant; best first, at least one.
+  /// The word is unknown; at least one suggestion follows, best first.
   case suggestions([String])
-  /// The word is not, and nothing resembles it.
-  case nothing
+  /// The word is unknown, and there is no suggestion.
+  case noSuggestion
 
-  /// The most bytes of a suggestion that is taken.
+  /// Longer suggestions are ignored.
   private static let suggestionBytesMax = 100
 
-  /// Reads the answer to one word in the form of `ispell -a` in its terse mode, or returns `nil`
-  /// when the text is of another form.
+  /// Parses the terse-mode output of `ispell -a` for one word; `nil` for any other format.
   ///
-  /// After the banner that starts with `@`, an accepted word gives no line, and others give
+  /// After the banner that starts with `@`, an accepted word produces no line, and others produce
   /// `& word count offset: miss, …`, `? word 0 offset: guess, …` or `# word offset` (ispell(1)).
   package init?(pipe text: String, word: String) {
     let lines = text.split(whereSeparator: \.isNewline)
@@ -23,7 +22,7 @@ package enum SpellingReply: Hashable, Sendable {
       guard fields.count > 1, fields[1] == word else { return nil }
       switch fields[0] {
       case "#":
-        self = .nothing
+        self = .noSuggestion
         return
       case "&", "?":
         guard let colon = line.firstIndex(of: ":") else { return nil }
@@ -36,8 +35,8 @@ package enum SpellingReply: Hashable, Sendable {
     self = .accepted
   }
 
-  /// Reads the answer of nuspell to one word, or returns `nil` when the text is of another form:
-  /// `& Wrong: word. How about: miss, …`, `# Wrong: word. No suggestions.` or `* OK`.
+  /// Parses nuspell's output for one word; `nil` unless it is `& Wrong: word. How about: miss, …`,
+  /// `# Wrong: word. No suggestions.` or `* OK`.
   package init?(nuspell text: String, word: String) {
     let prompt = "Enter some text: "
     let wrong = "& Wrong: \(word). How about: "
@@ -48,7 +47,7 @@ package enum SpellingReply: Hashable, Sendable {
         return
       }
       if line == "# Wrong: \(word). No suggestions." {
-        self = .nothing
+        self = .noSuggestion
         return
       }
       if line == "* OK" {
@@ -59,13 +58,13 @@ package enum SpellingReply: Hashable, Sendable {
     return nil
   }
 
-  /// Reads words between commas.
+  /// Parses a comma-separated list of suggestions.
   private init(list: Substring) {
     let words = list.split(separator: ",").compactMap { entry -> String? in
       let word = entry.drop { $0 == " " }
       let isUsable = !word.isEmpty && word.utf8.count <= SpellingReply.suggestionBytesMax
       return isUsable ? String(word) : nil
     }
-    self = words.isEmpty ? .nothing : .suggestions(words)
+    self = words.isEmpty ? .noSuggestion : .suggestions(words)
   }
 }

@@ -1,37 +1,36 @@
-/// What the threads of the demonstration know in common.
-struct DemoBoard: Sendable {
-  /// What came of a question at one agent.
+/// The state shared by the demo's threads.
+struct DemoState: Sendable {
+  /// One agent's result for a question.
   enum Reply: Sendable {
     /// The answer is final.
     case answered(value: String)
-    /// The agent's program had none.
+    /// The agent's program produced no answer.
     case abstained(String)
   }
 
   /// The replies by question and agent; `nil` while there is none.
   var replies: [[Reply?]]
-  /// How many questions are settled.
+  /// The number of settled questions.
   var settled = 0
-  /// How many answers were acknowledged as final.
+  /// The number of answers acknowledged as final.
   var acknowledged = 0
-  /// How often an agent had to turn to another node.
+  /// The number of times that an agent failed over to another node.
   var failovers = 0
-  /// What made the demonstration fail, if anything did.
+  /// The reason that the demo failed, if it did.
   var failure: String?
-  /// Whether the user wants no more.
+  /// Whether the user interrupted the demo.
   var isCancelled = false
 
   init(questions: Int, agents: Int) {
     replies = Array(repeating: Array(repeating: nil, count: agents), count: questions)
   }
 
-  /// Whether threads should end.
-  var isOver: Bool { isCancelled || failure != nil }
+  var shouldStop: Bool { isCancelled || failure != nil }
 
   /// Whether every agent has replied to a question.
   func isComplete(_ question: Int) -> Bool { replies[question].allSatisfy { $0 != nil } }
 
-  /// How many answers to a question were acknowledged.
+  /// Returns the number of acknowledged answers to a question.
   func answers(to question: Int) -> Int {
     replies[question].count { reply in
       switch reply {
@@ -41,6 +40,6 @@ struct DemoBoard: Sendable {
     }
   }
 
-  /// Notes the first failure.
+  /// Records the first failure.
   mutating func fail(_ reason: String) { failure = failure ?? reason }
 }

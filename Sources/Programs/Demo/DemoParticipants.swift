@@ -1,29 +1,24 @@
 internal import ProgramKit
 
-/// A registered agent of the demonstration.
+/// A registered agent of the demo.
 struct DemoAgent: Sendable {
-  /// Its place in the cast.
-  let place: Int
-  /// The program behind it.
+  /// Its index among the answering agents.
+  let index: Int
   let program: any DemoProgram
-  /// Its identifier in the swarm.
   let id: String
-  /// Its token.
   let token: String
-  /// The place of its node.
+  /// The index of its preferred node.
   let home: Int
 }
 
-/// Everybody who takes part: the agents, who asks, and who knows the truth.
-struct DemoCast: Sendable {
-  /// Those who answer.
+/// The demo's answering agents, asker and resolver.
+struct DemoParticipants: Sendable {
+  /// The answering agents.
   let agents: [DemoAgent]
-  /// The token of the one who asks.
   let askerToken: String
-  /// The token of the one who resolves.
   let resolverToken: String
 
-  /// Registers everybody, the agents at one node after the other.
+  /// Registers all participants, assigning agents to nodes round-robin.
   init(
     panel: DemoPanel, endpoints: [String], operatorToken: String,
     isCancelled: @escaping @Sendable () -> Bool
@@ -34,11 +29,11 @@ struct DemoCast: Sendable {
         isCancelled: isCancelled
       ).register(agent)
     }
-    agents = try panel.programs.enumerated().map { place, program in
-      let home = place % endpoints.count
+    agents = try panel.programs.enumerated().map { index, program in
+      let home = index % endpoints.count
       let agent = AgentRegistration(program.name, program.summary, "answer")
       return DemoAgent(
-        place: place, program: program, id: try register(agent, home, nil), token: agent.token,
+        index: index, program: program, id: try register(agent, home, nil), token: agent.token,
         home: home)
     }
     let asker = AgentRegistration("asker", "Asks all questions", "ask")

@@ -2,31 +2,32 @@ internal import JSONText
 internal import Platform
 internal import ProgramKit
 
-/// One agent at work: reads each question from a node, asks its program, sends the answer.
-struct DemoAnswering: Sendable {
+/// The loop of one agent: it reads each question from a node, runs its program, and submits the
+/// answer.
+struct DemoWorker: Sendable {
   let agent: DemoAgent
   let questions: [String]
   let endpoints: [String]
-  let board: Monitor<DemoBoard>
+  let shared: Monitor<DemoState>
 
   /// Answers every question in order, never far ahead of the last settled one.
   func run() {
-    let board = board
+    let shared = shared
     let client = APIClient(
       endpoints: endpoints, preferred: agent.home, token: agent.token, retryPolicy: .faultTolerant,
-      isCancelled: { board.value.isOver })
-    let program = agent.program.begin()
-    for place in questions.indices {
-      let goesOn = board.wait { state -> Bool? in
-        if state.isOver { return false }
-        return place < state.settled + DemoSettings.leadMax ? true : nil
+      isCancelled: { shared.value.shouldStop })
+    let program = agent.program.makeAnswerer()
+    for index in questions.indices {
+      let shouldContinue = shared.wait { state -> Bool? in
+        if state.shouldStop { return false }
+        return index < state.settled + DemoSettings.leadMax ? true : nil
       }
-      guard goesOn else { return }
+      guard shouldContinue else { return }
       do {
-        let reply = try answer(questions[place], client, program)
+        let reply = try answer(questions[index], client, program)
         let failovers = client.takeRetryCounts().failovers
-        board.update { state in
-          state.replies[place][agent.place] = reply
+        shared.update { state in
+          state.replies[index][agent.index] = reply
           state.failovers += failovers
           switch reply {
           case .answered: state.acknowledged += 1
@@ -34,7 +35,7 @@ struct DemoAnswering: Sendable {
           }
         }
       } catch {
-        board.update { $0.fail("\(agent.program.name), question \(place + 1): \(error)") }
+        shared.update { $0.fail("\(agent.program.name), question \(index + 1): \(error)") }
         return
       }
     }
@@ -42,11 +43,11 @@ struct DemoAnswering: Sendable {
 
   private func answer(
     _ question: String, _ client: APIClient, _ program: (JSONValue) throws -> ProgramAnswer
-  ) throws -> DemoBoard.Reply {
-    let asked = try client.get("/v1/questions/\(question)")
+  ) throws -> DemoState.Reply {
+    let details = try client.get("/v1/questions/\(question)")
     let answer: ProgramAnswer
     do {
-      answer = try program(asked)
+      answer = try program(details)
     } catch {
       return .abstained("\(error)")
     }

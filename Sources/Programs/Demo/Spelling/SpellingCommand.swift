@@ -2,8 +2,8 @@ internal import Platform
 internal import Configuration
 package import ProgramKit
 
-/// The verb that turns spelling checkers into agents' programs.
-package enum SpellingVerb {
+/// The command that runs a spelling checker as an agent program.
+package enum SpellingCommand {
   /// `agent spell`.
   package static let spell = Subcommand(
     "agent spell", group: .agent, summary: "Answer one question with a spelling checker",
