@@ -26,7 +26,7 @@ extension Tool {
       [ExplainCommand.command, MCPCommand.command],
       MemoryCommands.all, KeyValueCommands.all, [LockCommand.command], MemberCommands.all, NodeCommands.all(runNode),
       [PlanCommand.command, CredentialsCommand.command].map { $0.listed(under: .node) },
-      [BackupCreateCommand.command], BackupCommands.all, [ExportCommand.verb], EncryptionCommands.all,
+      [BackupCreateCommand.command], BackupCommands.all, [ExportCommand.command], EncryptionCommands.all,
       [DoctorCommand.command, VerifyCommand.command, VerifyProofCommand.command, RecoverCommand.command],
       [SizeCommand.command, CheckPerfCommand.command], LedgerCommands.all,
       [DescribeCommand.command(openAPI), versionCommand],

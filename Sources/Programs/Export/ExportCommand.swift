@@ -11,7 +11,7 @@ internal import Glibc
 /// The `export` command.
 package enum ExportCommand {
   /// Its description and entry point.
-  package static let verb = Subcommand(
+  package static let command = Subcommand(
     "export", group: .backup, summary: "Copy final rows to PostgreSQL, NATS or a program",
     details: """
       Copies the swarm's history, then follows it. The sink holds the cursor, so the
@@ -86,11 +86,11 @@ package enum ExportCommand {
   /// Names every table, so that a newer node sends none that this release would drop.
   private static func selection(_ arguments: ArgumentList) throws -> String {
     let all = FeedTable.all.map(\.name)
-    let wanted = arguments.value("tables")?.split { $0 == "," || $0 == " " }.map(String.init) ?? all
-    guard !wanted.isEmpty, wanted.allSatisfy(all.contains) else {
+    let requested = arguments.value("tables")?.split { $0 == "," || $0 == " " }.map(String.init) ?? all
+    guard !requested.isEmpty, requested.allSatisfy(all.contains) else {
       throw UsageError("--tables takes some of \(all.joined(separator: ","))")
     }
-    return "tables=" + all.filter(wanted.contains).joined(separator: ",")
+    return "tables=" + all.filter(requested.contains).joined(separator: ",")
       + (arguments.has("no-text") ? "&noText=true" : "")
   }
 
@@ -119,7 +119,7 @@ package enum ExportCommand {
         "'\(name)' is no name for a schema or stream: use up to 63 of A-Z a-z 0-9 _ -")
     }
     if kinds == ["postgres"] {
-      // Not quoted: it may hold a password.
+      // The error does not quote the string, which may contain a password.
       guard PostgresConnection.isValid(target) else {
         throw UsageError("--postgres takes a string such as 'host=db dbname=history', or a URI")
       }

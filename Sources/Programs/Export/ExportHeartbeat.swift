@@ -11,7 +11,7 @@ struct ExportHeartbeat: Sendable {
   let status: Monitor<ExportStatus>
   let console: Console
 
-  /// Reports once. Throws only what a retry cannot fix.
+  /// Reports once. Throws only permanent errors.
   func report() throws {
     var nodes = connect()
     try withAnyNode(of: &nodes) { node in
@@ -20,7 +20,7 @@ struct ExportHeartbeat: Sendable {
     }
   }
 
-  /// Goes on for as long as the process runs.
+  /// Starts a thread that reports for the lifetime of the process.
   func start() {
     _ = Computation<Void> {
       var (nodes, last) = (connect(), SystemClock.nanoseconds)
@@ -37,7 +37,7 @@ struct ExportHeartbeat: Sendable {
             last = SystemClock.nanoseconds
           }
         } catch {
-          complain(error)
+          warn(error)
           SystemClock.pause(milliseconds: 10_000)
         }
       }
@@ -59,10 +59,10 @@ struct ExportHeartbeat: Sendable {
       nodes.append(nodes.removeFirst())
     }
     if let error = errors.first(where: Exporter.isPermanent) { throw error }
-    complain(errors[0])
+    warn(errors[0])
   }
 
-  private func complain(_ error: any Error) {
+  private func warn(_ error: any Error) {
     if name != nil { console.error("cannot report progress: \(error)") }
   }
 }

@@ -9,7 +9,7 @@ internal import Configuration
 /// It has no state of its own: after any failure it opens the sink again and resumes from the
 /// checkpoint there, so it can be killed at any moment. At most two pages are in memory.
 struct Exporter {
-  /// Failures in a row after which `--once` gives up.
+  /// The number of consecutive failures after which `--once` gives up.
   private static let attemptsMax = 6
 
   var source: FeedSource
@@ -49,7 +49,7 @@ struct Exporter {
       } catch {
         failures += 1
         status.update { $0.failures += 1 }
-        // One node may refuse what another serves, which the next attempt finds out.
+        // Retry even a permanent error once: another node may serve what this one rejected.
         if Self.isPermanent(error) && failures > 1 || isOnce && failures == Self.attemptsMax {
           throw error
         }
@@ -71,7 +71,7 @@ struct Exporter {
     status.update { ($0.head, $0.cursor) = (target, cursor) }
     while true {
       let page = try source.page(after: cursor, waitSeconds: isOnce ? 0 : 2)
-      // With `start` no node sees the sink's cursor, and heights of two chains do not compare.
+      // With `start` no node sees the sink's cursor, and heights of two chains are not comparable.
       if let old = checkpoint.flatMap({ ChangeCursor($0.cursor) }), old.chain != page.next.chain {
         throw WorkFailure("the sink is from another swarm, or from before a restore: use a new one")
       }

@@ -38,10 +38,10 @@ struct FeedSource {
   /// The node in use.
   var node: APIClient { nodes[chosen.index] }
 
-  /// Chooses a node that has news, then one that repeats the fewest rows, then the most advanced.
-  /// Returns the highest head.
+  /// Chooses a node that has new changes, then one that repeats the fewest rows, then the most
+  /// advanced. Returns the highest head.
   @discardableResult mutating func choose(for text: String) throws -> UInt64 {
-    // Its result is of no use now; waiting for it keeps retries from piling up reads.
+    // The prefetch result is obsolete, but waiting for it keeps retries from piling up reads.
     _ = try? prefetch.take()?.page.value()
     let cursor = ChangeCursor(text)
     let results = nodes.map { node in
@@ -74,7 +74,7 @@ struct FeedSource {
       } else {
         try Self.read(node, after: cursor, "\(query)&waitSeconds=\(waitSeconds)")
       }
-    // The node may be cut off from the others, or have been replaced.
+    // The node may be partitioned from the others, or have been replaced.
     if nodes.count > 1, page.next.description == cursor || page.floor != chosen.floor {
       try choose(for: cursor)
       page = try Self.read(node, after: cursor, query)

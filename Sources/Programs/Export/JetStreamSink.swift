@@ -30,7 +30,7 @@ struct JetStreamSink: Sink {
   }
 
   mutating func write(_ page: ExportPage) throws {
-    // Without a message the cursor would stay, until retention overtakes it.
+    // Without a message the cursor would not advance, and retention would overtake it.
     let changes = page.changes.isEmpty ? [["cursor": .string(page.next.cursor)]] : page.changes
     let messages = changes.enumerated().map { index, change in
       JetStreamConnection.Message(

@@ -63,12 +63,12 @@ enum PostgresSchema {
 extension FeedTable {
   /// Whether it is insert-only and partitioned by month.
   var isPartitioned: Bool { name == "answers" }
-  /// Whether the height of a change is a further column.
+  /// Whether the table gets an extra column for the height of a change.
   var addsHeight: Bool { columns[0].name != "height" }
   /// The temporary table that a page is copied into.
   var staging: String { "pg_temp.new_\(name)" }
 
-  /// Moves the staged rows into the table. A row that comes again changes nothing.
+  /// Moves the staged rows into the table. A redelivered row changes nothing.
   var merge: String {
     let names = (columns.map(\.name) + (addsHeight ? ["height"] : [])).joined(separator: ", ")
     guard !isPartitioned else {

@@ -27,7 +27,7 @@ final class PostgresSink: Sink {
       """)
     try connection.execute("BEGIN ISOLATION LEVEL READ COMMITTED")
     try connection.query("SELECT pg_advisory_xact_lock(hashtext($1))", [schema])
-    // `IF NOT EXISTS` would need the right to create one, also where it is there.
+    // `IF NOT EXISTS` would need the CREATE privilege even if the schema exists.
     if try connection.query("SELECT 1 FROM pg_namespace WHERE nspname = $1", [schema]).isEmpty {
       try connection.execute("CREATE SCHEMA \"\(schema)\"")
     }
@@ -82,7 +82,7 @@ final class PostgresSink: Sink {
 
   func write(members: [JSONValue]) throws {
     for member in members {
-      // A node that is down has neither.
+      // A node that is down reports neither name nor region.
       try connection.query(
         """
         INSERT INTO nodes AS old VALUES ($1, $2, $3) ON CONFLICT (node) DO UPDATE
@@ -91,7 +91,8 @@ final class PostgresSink: Sink {
     }
   }
 
-  /// False for an answer that comes again after its partition was removed, and is counted already.
+  /// Creates the month's partition if needed. Returns false for a redelivered answer that is
+  /// already counted and whose partition was removed.
   private func preparePartition(for time: String) throws -> Bool {
     let name = String(time.prefix(7))
     if months[name] == nil, let year = Int(name.prefix(4)), let month = Int(name.suffix(2)) {
@@ -128,7 +129,7 @@ final class PostgresSink: Sink {
       case UInt8(ascii: "\t"): line += #"\t"#.utf8
       case UInt8(ascii: "\n"): line += #"\n"#.utf8
       case UInt8(ascii: "\r"): line += #"\r"#.utf8
-      // PostgreSQL has no NUL in text, and one row must not stop the export for good.
+      // PostgreSQL has no NUL in text, and one row must not stop the export permanently.
       case 0: line += "\u{fffd}".utf8
       default: line.append(byte)
       }

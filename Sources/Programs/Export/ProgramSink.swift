@@ -4,7 +4,7 @@ internal import ProgramKit
 internal import Records
 internal import Configuration
 
-/// A shell command that gets each page as JSON lines. The checkpoint is a file, which advances
+/// A shell command that receives each page as JSON lines. The checkpoint is a file, which advances
 /// after the command has succeeded, so delivery is at least once.
 struct ProgramSink: Sink {
   private struct Failure: Error, CustomStringConvertible { let description: String }
@@ -26,13 +26,13 @@ struct ProgramSink: Sink {
   var checkpoint: Checkpoint? {
     get throws {
       guard let stored, !stored.isEmpty else { return nil }
-      let words = String(decoding: stored, as: UTF8.self).trimmingPrefix("\u{feff}").split(
+      let fields = String(decoding: stored, as: UTF8.self).trimmingPrefix("\u{feff}").split(
         whereSeparator: \.isWhitespace
       ).map(String.init)
-      guard words.count == 2, ChangeCursor(words[0]) != nil else {
+      guard fields.count == 2, ChangeCursor(fields[0]) != nil else {
         throw WorkFailure("\(path) is not a cursor file")
       }
-      return Checkpoint(cursor: words[0], selection: words[1])
+      return Checkpoint(cursor: fields[0], selection: fields[1])
     }
   }
 

@@ -3,7 +3,8 @@ internal import JSONText
 /// The position of a sink in the change feed.
 struct Checkpoint: Equatable {
   let cursor: String
-  /// The query that selects its tables and columns. The cursor says nothing about any others.
+  /// The query that selects the sink's tables and columns. The cursor is valid only for this
+  /// selection.
   let selection: String
 }
 
@@ -15,11 +16,11 @@ struct ExportPage {
 
 /// An open destination of the change feed. After any error it is discarded and opened again.
 protocol Sink {
-  /// The checkpoint that it had when it was opened; `nil` if it was empty.
+  /// The checkpoint at the time the sink was opened; `nil` if the sink was empty.
   var checkpoint: Checkpoint? { get throws }
   /// Makes a page durable with its checkpoint. Fails if another exporter has written meanwhile.
   mutating func write(_ page: ExportPage) throws
-  /// Records the cluster's members, if it has a place for them.
+  /// Records the cluster's members, if the sink can store them.
   func write(members: [JSONValue]) throws
 }
 
@@ -27,7 +28,7 @@ extension Sink {
   func write(members: [JSONValue]) {}
 }
 
-/// The finding that another exporter writes to the same sink.
+/// The error thrown when another exporter writes to the same sink.
 struct Fenced: Error, CustomStringConvertible {
   var description: String { "another exporter is writing to this sink" }
 }
