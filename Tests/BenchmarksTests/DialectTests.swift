@@ -28,7 +28,7 @@ import Testing
 
   @Test(arguments: [1, 2, 7, 100]) func `etcd responses are parsed at any read size`(step: Int) throws {
     var dialect = EtcdDialect([EtcdDialect.put("key", "value")], to: "127.0.0.1:1")
-    #expect(dialect.greeting.starts(with: "PRI * HTTP/2.0\r\n".utf8))
+    #expect(dialect.preface.starts(with: "PRI * HTTP/2.0\r\n".utf8))
     let next = dialect.nextRequest()
     let request = try #require(next)
     #expect(
@@ -69,7 +69,7 @@ import Testing
   }
 
   @Test func `a finite HTTP workload ends after its last request`() throws {
-    var dialect = HTTPDialect([[1], [2]], isEndless: false)
+    var dialect = HTTPDialect([[1], [2]], repeats: false)
     #expect(dialect.nextRequest() == [1])
     #expect(dialect.nextRequest() == [2])
     #expect(dialect.nextRequest() == nil)

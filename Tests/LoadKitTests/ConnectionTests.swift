@@ -2,10 +2,10 @@ import LoadKit
 import ServerTestKit
 import Testing
 
-@Suite struct `Raw connections` {
+@Suite struct ConnectionTests {
   private let request = PlainRequest("GET", "/x")
 
-  @Test func `return responses, and connect again after the server has closed`() throws {
+  @Test func `a connection returns responses and reconnects after the server closes it`() throws {
     let server = try FakeServer { _ in (409, "no") }
     defer { server.stop() }
     let connection = PlainConnection(try #require(PlainAddress(server.url)))
@@ -19,7 +19,7 @@ import Testing
   @Test(arguments: [
     ("", PlainConnection.Failure.broken),
     ("HTTP/1.1 200 OK\r\n\r\n", .malformed("a response without a Content-Length")),
-  ]) func `never repeat a request that failed`(reply: String, failure: PlainConnection.Failure)
+  ]) func `a failed request is never retried`(reply: String, failure: PlainConnection.Failure)
     throws
   {
     let server = try FakeServer(bytes: { _ in Array(reply.utf8) })
@@ -29,14 +29,14 @@ import Testing
     #expect(server.requests.count == 1)
   }
 
-  @Test func `of a load count successes, refusals and failures apart`() throws {
+  @Test func `the load generator counts successes, refusals and failures separately`() throws {
     let server = try FakeServer(bytes: { request in
       Int(request.path.dropFirst()).map { FakeServer.response($0, "{}") } ?? []
     })
     defer { server.stop() }
     let address = try #require(PlainAddress(server.url))
     let clients = ["/200", "/201", "/503", "/close"].map { path -> LoadClient in
-      (address, HTTPDialect([PlainRequest("GET", path).bytes(to: address.host)], isEndless: false))
+      (address, HTTPDialect([PlainRequest("GET", path).bytes(to: address.host)], repeats: false))
     }
     let counts = try LoadGenerator.sendAll(clients, timeoutSeconds: 60)
     #expect(counts.operations == 2 && counts.refusals == [503: 1])

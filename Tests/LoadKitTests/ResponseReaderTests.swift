@@ -1,7 +1,7 @@
 import LoadKit
 import Testing
 
-@Suite struct `Answers of a node` {
+@Suite struct ResponseReaderTests {
   private func append(_ text: some Sequence<UInt8>, to reader: inout ResponseReader) {
     Array(text).withUnsafeBytes { reader.append($0) }
   }
@@ -10,7 +10,7 @@ import Testing
     "HTTP/1.1 200 OK\r\nDate: now\r\ncontent-length: 5\r\n\r\nhello"
     + "HTTP/1.1 409 Conflict\r\nContent-Length:0\r\nConnection: close\r\n\r\n"
 
-  @Test(arguments: 1...40) func `are cut the same wherever reads end`(step: Int) throws {
+  @Test(arguments: 1...40) func `responses parse identically however the input is split`(step: Int) throws {
     var reader = ResponseReader()
     var found: [(Int, String, Bool)] = []
     let bytes = Array(Self.text.utf8)
@@ -18,7 +18,7 @@ import Testing
       append(bytes[start..<min(start + step, bytes.count)], to: &reader)
       while let response = try reader.next() {
         found.append(
-          (response.status, String(decoding: response.body, as: UTF8.self), response.isLast))
+          (response.status, String(decoding: response.body, as: UTF8.self), response.closesConnection))
       }
     }
     #expect(found.map(\.0) == [200, 409])
@@ -27,7 +27,7 @@ import Testing
     #expect(reader.isEmpty)
   }
 
-  @Test func `can be counted without being kept`() throws {
+  @Test func `responses can be skipped, returning only their status`() throws {
     var reader = ResponseReader()
     append(Self.text.utf8, to: &reader)
     #expect(try reader.skip() == 200)
@@ -42,13 +42,13 @@ import Testing
     "HTTP/1.1 200 OK\r\nContent-Length: 99999999999999999999\r\n\r\n",
     "HTTP/1.1 200 OK\r\nContent-Length: 16777217\r\n\r\n", "\r\n\r\n",
     "HTTP/1.1 200 OK\r\nContent-Length:\r\n\r\n",
-  ]) func `that are none are refused`(text: String) {
+  ]) func `malformed responses are rejected`(text: String) {
     var reader = ResponseReader()
     append(text.utf8, to: &reader)
     #expect(throws: ResponseReader.Malformed.self) { try reader.next() }
   }
 
-  @Test func `do not begin with endless heads`() {
+  @Test func `an oversized response head is rejected`() {
     var reader = ResponseReader()
     append(Array(repeating: UInt8(ascii: "x"), count: (64 << 10) + 1), to: &reader)
     #expect(throws: ResponseReader.Malformed.self) { try reader.next() }
@@ -57,12 +57,12 @@ import Testing
   @Test(arguments: [
     "https://127.0.0.1:80", "http://localhost:80", "http://127.0.0.1", "http://127.0.0.1:0",
     "http://127.0.0.1:99999", "127.0.0.1:80",
-  ]) func `come from addresses with numbers`(url: String) {
+  ]) func `an address requires plain HTTP, a numeric host and a valid port`(url: String) {
     #expect(PlainAddress(url) == nil)
     #expect(PlainAddress("http://127.0.0.1:8001") != nil)
   }
 
-  @Test func `answer requests that say how long they are`() {
+  @Test func `an encoded request has a Content-Length`() {
     let request = PlainRequest("PUT", "/v1/kv/a", token: "t", body: Array("{}".utf8))
     #expect(
       String(decoding: request.bytes(to: "h:1"), as: UTF8.self)

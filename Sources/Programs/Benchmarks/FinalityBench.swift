@@ -96,7 +96,7 @@ struct FinalityBench: Benchmark {
     let paced = min(Self.pacedClients, settings.clients)
     let pace = UInt64(1_000_000_000 * paced / pacedPerSecond)
     return ["final", "quorum"].flatMap { level -> [Load] in
-      let single = AnswerPattern(phase: .single, level: level, paceNanoseconds: pace)
+      let single = AnswerPattern(phase: .single, level: level, intervalNanoseconds: pace)
       let batch = AnswerPattern(phase: .batch, batchCount: settings.batchCount, level: level)
       return [("paced \(level)", single, paced), ("batch \(level)", batch, settings.clients)]
     }

@@ -123,7 +123,7 @@ struct JoinDrill: Drill {
       if stored >= Int64(operations), height >= heightMin { break }
       // Use small blocks once only the height is still too low.
       let isEnough = stored >= Int64(operations)
-      try answers.giveFinal(
+      try answers.submitFinal(
         seconds: isEnough ? 1 : JoinDrill.loadSeconds, inBatches: !isEnough)
       try context.signals.pause(milliseconds: 10)
     }

@@ -1,9 +1,11 @@
 internal import JSONText
 internal import ProgramKit
 
-/// A load of agents that answer questions at the nodes of a cluster, at full speed or at a pace.
+/// A workload of agents that answer questions on a cluster's nodes, at full speed or at a fixed
+/// rate.
 package struct AnswerLoad {
-  /// Questions that are asked first; an agent that has answered them all gives way to a new one.
+  /// The number of questions created up front. An agent that has answered all of them is replaced
+  /// with a new one.
   package static let questionCount = 2_000
 
   private let generator: LoadGenerator
@@ -13,9 +15,9 @@ package struct AnswerLoad {
   package init(endpoints: [String], processes: [Int32] = [], clientCount: Int, bytes: Int) throws {
     generator = LoadGenerator(processes: processes)
     let (total, threads) = (AnswerLoad.questionCount, min(clientCount, 32))
-    let questions = try Threads.map(Array(0..<threads)) { place in
-      let count = total / threads + (place < total % threads ? 1 : 0)
-      return try AnswerLoad.ask(count, at: place % endpoints.count, endpoints)
+    let questions = try Threads.map(Array(0..<threads)) { index in
+      let count = total / threads + (index < total % threads ? 1 : 0)
+      return try AnswerLoad.ask(count, at: index % endpoints.count, endpoints)
     }
     _ = try NodeInspection(endpoints).states()
     let workload = IngestWorkload(questions: questions.flatMap(\.self), bytes: bytes)
@@ -30,9 +32,9 @@ package struct AnswerLoad {
     }
     let asker = AgentRegistration("bench asker", "Asks questions to be answered", "ask")
     _ = try client(nil).register(asker)
-    let asking = client(asker.token)
+    let askerClient = client(asker.token)
     return try (0..<count).map { _ in
-      try asking.post(
+      try askerClient.post(
         "/v1/questions?consistency=quorum",
         ["text": "What is there to be measured?", "minimumAnswers": .number(1)]
       ).id(of: "a question")
@@ -46,8 +48,9 @@ package struct AnswerLoad {
     try generator.run(&clients, first: min(count, clients.count), pattern, seconds: seconds)
   }
 
-  /// Has all clients answer at `final`, in batches or one by one; throws when one fails.
-  package mutating func giveFinal(seconds: Int, inBatches: Bool) throws {
+  /// Submits answers from all clients at `final`, in batches or one by one. Throws if a client
+  /// fails.
+  package mutating func submitFinal(seconds: Int, inBatches: Bool) throws {
     let pattern = AnswerPattern(phase: inBatches ? .batch : .single, level: "final")
     if let fault = try run(pattern, seconds: seconds).fault { throw WorkFailure(fault) }
   }

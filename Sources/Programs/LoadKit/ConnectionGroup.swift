@@ -4,11 +4,11 @@ internal import Reactor
 /// A server's address and the protocol that one connection speaks with it.
 package typealias LoadClient = (address: PlainAddress, dialect: any Dialect)
 
-/// Many connections on one thread, each of which sends its next request when the last one is
-/// answered.
+/// Many connections on one thread, each of which sends its next request when the previous response
+/// arrives.
 ///
-/// With raw sockets and prebuilt requests its cost is mostly the kernel's work, so that the servers
-/// have the CPUs that they share with it.
+/// Raw sockets and prebuilt requests keep its cost mostly in the kernel, which leaves the shared
+/// CPUs to the servers.
 package final class ConnectionGroup {
   /// The longest time between two checks for a `StopRequest`.
   private static let pollNanoseconds: UInt64 = 100_000_000
@@ -27,7 +27,7 @@ package final class ConnectionGroup {
   /// The number of connections that were opened.
   package var count: Int { connections.count }
 
-  /// `peer` is what failures call the other side.
+  /// `peer` names the server in error messages.
   package init(peer: String = "the node") throws {
     self.peer = peer
     loop = try EventLoop()
@@ -38,7 +38,7 @@ package final class ConnectionGroup {
     for client in clients { connections.append(try Connection(client, in: self)) }
   }
 
-  /// Sends bytes on a connection besides its dialect's requests.
+  /// Sends bytes on a connection in addition to its dialect's requests.
   package func send(_ bytes: [UInt8], on index: Int) { connections[index].send(bytes) }
 
   /// Stops reading a connection, but leaves it open.
@@ -47,7 +47,7 @@ package final class ConnectionGroup {
   /// Closes all connections.
   package func close() { for connection in connections { connection.close() } }
 
-  /// Runs until `isDone` holds or for `nanoseconds`; false in the latter case.
+  /// Runs until `isDone` is true or `nanoseconds` elapse. Returns false on timeout.
   @discardableResult
   package func run(nanoseconds: UInt64, until isDone: () throws -> Bool = { false }) throws -> Bool
   {
@@ -69,16 +69,16 @@ private final class Connection {
   private var dialect: any Dialect
   private var socket: PlainSocket?
   private var registration: Registration?
-  /// The bytes being sent, and how many of them are.
+  /// The send buffer, of which `sentBytes` have been written.
   private var outgoing: [UInt8]
-  private var sent = 0
+  private var sentBytes = 0
   private var sentAt: UInt64 = 0
 
   init(_ client: LoadClient, in group: ConnectionGroup) throws {
     loop = group.loop
     self.group = group
     dialect = client.dialect
-    outgoing = client.dialect.greeting + (dialect.nextRequest() ?? [])
+    outgoing = client.dialect.preface + (dialect.nextRequest() ?? [])
     let socket = try PlainSocket(client.address)
     self.socket = socket
     registration = try loop.register(descriptor: socket.descriptor, interest: .writable) {
@@ -97,12 +97,12 @@ private final class Connection {
     socket = nil
   }
 
-  /// Sends bytes after those that are still on their way.
+  /// Sends bytes, queuing them after any unsent ones.
   func send(_ bytes: [UInt8]) {
-    guard sent == outgoing.count else { return outgoing += bytes }
+    guard sentBytes == outgoing.count else { return outgoing += bytes }
     outgoing = bytes
-    sent = 0
-    write(isWatched: false)
+    sentBytes = 0
+    write(isAwaitingWritable: false)
   }
 
   private func fail(_ reason: String) {
@@ -112,17 +112,17 @@ private final class Connection {
 
   private func handle(_ readiness: Readiness) {
     guard readiness.contains(.writable) else { return read() }
-    // The socket is connected, or has room for the rest of a request.
-    if sent == 0 { sentAt = SystemClock.nanoseconds }
-    write(isWatched: true)
+    // The socket has connected, or has buffer space for the rest of a request.
+    if sentBytes == 0 { sentAt = SystemClock.nanoseconds }
+    write(isAwaitingWritable: true)
   }
 
-  /// `isWatched` says whether the loop waits for the socket to become writable.
-  private func write(isWatched: Bool) {
+  /// `isAwaitingWritable` is true if the socket is currently registered for writability.
+  private func write(isAwaitingWritable: Bool) {
     guard let socket, let registration else { return }
     do {
-      let isSent = try socket.send(outgoing, from: &sent)
-      guard isSent == isWatched else { return }
+      let isSent = try socket.send(outgoing, from: &sentBytes)
+      guard isSent == isAwaitingWritable else { return }
       try loop.modify(registration, interest: isSent ? .readable : .writable)
     } catch {
       fail("\(error)")

@@ -1,45 +1,45 @@
-/// The protocol of one connection: the requests that it sends, and the end of each response.
+/// The wire protocol of one connection, which generates requests and delimits responses.
 package protocol Dialect {
-  /// What is sent before the first request.
-  var greeting: [UInt8] { get }
+  /// The bytes sent before the first request.
+  var preface: [UInt8] { get }
 
-  /// The next request; `nil` when there is no more to say.
+  /// Returns the next request, or `nil` if none is left.
   mutating func nextRequest() -> [UInt8]?
 
-  /// Consumes bytes, and appends to `reply` what must be sent at once. Returns the status of a
-  /// response once it is complete, in HTTP's numbers.
+  /// Consumes received bytes, and appends to `reply` any bytes that must be sent immediately.
+  /// Returns the HTTP-equivalent status code once a response is complete.
   mutating func receive(
     _ bytes: UnsafeRawBufferPointer, reply: inout [UInt8]
   ) throws(ResponseReader.Malformed) -> Int?
 }
 
 extension Dialect {
-  /// Nothing.
-  package var greeting: [UInt8] { [] }
+  /// Empty by default.
+  package var preface: [UInt8] { [] }
 }
 
-/// HTTP/1.1 with requests that are made once and sent in turn.
+/// HTTP/1.1 with prebuilt requests that are sent in order.
 package struct HTTPDialect: Dialect {
   private let requests: [[UInt8]]
-  private let isEndless: Bool
+  private let repeats: Bool
   private var next = 0
   private var reader = ResponseReader()
 
-  /// Begins anew behind the last request, or ends there.
-  package init(_ requests: [[UInt8]], isEndless: Bool = true) {
+  /// If `repeats` is true, wraps around after the last request.
+  package init(_ requests: [[UInt8]], repeats: Bool = true) {
     precondition(!requests.isEmpty, "a connection without requests")
     self.requests = requests
-    self.isEndless = isEndless
+    self.repeats = repeats
   }
 
-  /// The next request; `nil` behind the last.
+  /// Returns the next request, or `nil` after the last one.
   package mutating func nextRequest() -> [UInt8]? {
     guard next < requests.count else { return nil }
-    defer { next = isEndless ? (next + 1) % requests.count : next + 1 }
+    defer { next = repeats ? (next + 1) % requests.count : next + 1 }
     return requests[next]
   }
 
-  /// Consumes bytes.
+  /// Consumes received bytes, and returns the status once a response is complete.
   package mutating func receive(
     _ bytes: UnsafeRawBufferPointer, reply: inout [UInt8]
   ) throws(ResponseReader.Malformed) -> Int? {

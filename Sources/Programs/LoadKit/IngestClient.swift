@@ -11,32 +11,31 @@ package enum IngestPhase: String, Sendable, CaseIterable {
   case batch
 }
 
-/// The size, consistency level and pace of requests with answers.
+/// The size, consistency level and rate of answer submissions.
 package struct AnswerPattern: Sendable {
-  /// One or many in a request.
   package var phase: IngestPhase
-  /// Answers in a request with many.
+  /// The number of answers per batch request.
   package var batchCount: Int
-  /// The level that is waited for.
+  /// The consistency level.
   package var level: String
-  /// When each client sends its requests: one each so many nanoseconds; `nil` for each as soon as
-  /// the one before is answered.
-  package var paceNanoseconds: UInt64?
+  /// The interval between each client's requests. If `nil`, a request is sent as soon as the
+  /// previous response arrives.
+  package var intervalNanoseconds: UInt64?
 
   package init(
     phase: IngestPhase, batchCount: Int = 100, level: String = "quorum",
-    paceNanoseconds: UInt64? = nil
+    intervalNanoseconds: UInt64? = nil
   ) {
     self.phase = phase
     self.batchCount = batchCount
     self.level = level
-    self.paceNanoseconds = paceNanoseconds
+    self.intervalNanoseconds = intervalNanoseconds
   }
 }
 
-/// One connection's worth of load: an agent that answers one question after the other.
+/// The load of one connection: an agent that answers questions sequentially.
 ///
-/// The value is what lives on between measurements; each measurement has its own connection.
+/// The client persists across measurements; each measurement opens its own connection.
 package struct IngestClient: Sendable {
   private let endpoint: String
   private let base: String
@@ -46,7 +45,7 @@ package struct IngestClient: Sendable {
   /// The first question that the agent has not answered.
   private var next: Int
 
-  /// Makes a client of a node; it registers its agent when it first needs one.
+  /// Creates a client of one node. Its agent is registered lazily.
   init(endpoint: String, workload: IngestWorkload) {
     self.endpoint = endpoint
     base = APIClient.url(of: "/v1", at: endpoint)
@@ -54,14 +53,14 @@ package struct IngestClient: Sendable {
     next = workload.questions.count
   }
 
-  /// Connects, so that a measurement does not include it.
+  /// Connects in advance, so that a measurement excludes connection setup.
   func connect() throws -> HTTPConnection {
     let connection = HTTPConnection(responseBytesMax: 1 << 20)
     _ = try connection.send(method: "GET", url: APIClient.url(of: "/health", at: endpoint))
     return connection
   }
 
-  /// Sends requests until the instant `end`; at a pace, the first one is due at `first`.
+  /// Sends requests until `end`. At a fixed rate, the first one is due at `first`.
   mutating func run(
     _ pattern: AnswerPattern, on connection: HTTPConnection, from first: UInt64, until end: UInt64,
     _ counts: inout LoadCounts
@@ -72,12 +71,12 @@ package struct IngestClient: Sendable {
     while SystemClock.nanoseconds < end {
       if next + size > workload.questions.count { try register() }
       var start = SystemClock.nanoseconds
-      if let pace = pattern.paceNanoseconds {
+      if let interval = pattern.intervalNanoseconds {
         if due >= end { break }
         SystemClock.wait(until: due)
         // Latency counts from the scheduled time, which avoids coordinated omission.
         start = due
-        due += pace
+        due += interval
       }
       try send(pattern, next..<next + size, on: connection, since: start, &counts)
       next += size
@@ -85,18 +84,18 @@ package struct IngestClient: Sendable {
   }
 
   private func send(
-    _ pattern: AnswerPattern, _ places: Range<Int>, on connection: HTTPConnection,
+    _ pattern: AnswerPattern, _ indices: Range<Int>, on connection: HTTPConnection,
     since start: UInt64, _ counts: inout LoadCounts
   ) throws {
     let url: String
     let body: [UInt8]
     switch pattern.phase {
     case .single:
-      url = "\(base)/questions/\(workload.questions[places.lowerBound])/answers"
+      url = "\(base)/questions/\(workload.questions[indices.lowerBound])/answers"
       body = workload.singleBody()
     case .batch:
       url = "\(base)/agents/\(agent)/answers/batch"
-      body = workload.batchBody(places)
+      body = workload.batchBody(indices)
     }
     let response = try connection.send(
       method: "POST", url: url + "?consistency=" + pattern.level, headers: headers, body: body)
@@ -108,28 +107,29 @@ package struct IngestClient: Sendable {
     if status == 503 { SystemClock.pause(milliseconds: 10) }
   }
 
-  /// Reads `"accepted":N` behind the results of a batch; everything before it has no such member.
+  /// Parses `"accepted":N`, which follows the results in a batch response. No earlier field has
+  /// that name.
   package static func accepted(in body: [UInt8]) throws -> Int {
     let key = Array(#""accepted":"#.utf8)
-    var place = body.count - key.count
-    while place >= 0 {
-      if body[place] == key[0], body[place..<place + key.count].elementsEqual(key) {
-        let digits = body[(place + key.count)...].prefix { (0x30...0x39).contains($0) }
+    var index = body.count - key.count
+    while index >= 0 {
+      if body[index] == key[0], body[index..<index + key.count].elementsEqual(key) {
+        let digits = body[(index + key.count)...].prefix { (0x30...0x39).contains($0) }
         guard let number = Int(String(decoding: digits, as: UTF8.self)) else { break }
         return number
       }
-      place -= 1
+      index -= 1
     }
     throw WorkFailure("a batch", lacks: "accepted")
   }
 
   /// Registers a new agent, which has answered nothing yet.
   private mutating func register() throws {
-    let new = AgentRegistration("bench ingest", "Answers to be measured")
-    agent = try APIClient(endpoints: [endpoint], retryPolicy: .faultTolerant).register(new)
+    let registration = AgentRegistration("bench ingest", "Answers to be measured")
+    agent = try APIClient(endpoints: [endpoint], retryPolicy: .faultTolerant).register(registration)
     headers = [
       HTTPField("Content-Type", "application/json"),
-      HTTPField("Authorization", "Bearer \(new.token)"),
+      HTTPField("Authorization", "Bearer \(registration.token)"),
     ]
     next = 0
   }

@@ -4,7 +4,7 @@ package struct LoadCounts: Sendable {
   package var operations = 0
   /// Responses other than a success, by status.
   package var refusals: [Int: Int] = [:]
-  /// The reason why the first connection failed.
+  /// The first connection error.
   package var fault: String?
   /// Connections that failed.
   var broken = 0
@@ -41,15 +41,15 @@ package struct LoadFigures: Sendable {
   package var seconds: Double
   /// Operations that succeeded.
   package var operations: Int
-  /// The rate of those.
+  /// The rate of successful operations.
   package var operationsPerSecond: Double
   /// The rate of successful requests.
   package var requestsPerSecond: Double
-  /// Their p50 latency.
+  /// The p50 latency of successful requests.
   package var medianMicroseconds: UInt32
-  /// Their p99 latency.
+  /// The p99 latency of successful requests.
   package var p99Microseconds: UInt32
-  /// Their highest latency.
+  /// The maximum latency of successful requests.
   package var maxMicroseconds: UInt32
   /// The CPU time of each server; empty when their processes are not known.
   package var nodeMicrosecondsPerOperation: [Double]
@@ -61,6 +61,6 @@ package struct LoadFigures: Sendable {
   package var refusals: [Int: Int]
   /// Connections that failed.
   package var broken: Int
-  /// The reason why the first of them did.
+  /// The first connection error.
   package var fault: String?
 }

@@ -5,16 +5,17 @@ internal import ProgramKit
 /// clients for a time, and measures throughput, latency, CPU time and memory.
 ///
 /// Clients with prebuilt requests share one thread and raw sockets (`ConnectionGroup`). Those of an
-/// `AnswerLoad` have a thread and a libcurl connection each, because they block to keep a pace or
-/// to register an agent, and may be given host names and TLS. All share the CPUs with the servers,
-/// so their own CPU time is reported separately.
+/// `AnswerLoad` have a thread and a libcurl connection each, because they block to hold a fixed
+/// rate or to register an agent, and may be given host names and TLS. All share the CPUs with the
+/// servers, so their own CPU time is reported separately.
 package struct LoadGenerator: Sendable {
-  /// The time that a load runs before it counts.
+  /// The time that a load runs before measurement starts.
   package static let warmUpSeconds = 1
 
   private let processes: [Int32]
 
-  /// Measures the CPU time and memory of the servers' `processes`; none when they are not known.
+  /// Measures the CPU time and memory of the servers' `processes`, which is empty if they are
+  /// unknown.
   package init(processes: [Int32]) { self.processes = processes }
 
   /// Warms up, and then measures for `seconds`.
@@ -30,7 +31,7 @@ package struct LoadGenerator: Sendable {
     }
   }
 
-  /// Sends all requests of clients that have a limited number, without measuring.
+  /// Sends all requests of clients with finite request lists, without measuring.
   package static func sendAll(_ clients: [LoadClient], timeoutSeconds: Int) throws -> LoadCounts {
     let group = try ConnectionGroup()
     try group.open(clients)
@@ -49,17 +50,17 @@ package struct LoadGenerator: Sendable {
     _ clients: inout [IngestClient], first count: Int, _ pattern: AnswerPattern, seconds: Int
   ) throws -> LoadFigures {
     let barrier = Monitor<(connected: Int, start: UInt64?)>((0, nil))
-    let threads = clients.prefix(count).enumerated().map { place, client in
+    let threads = clients.prefix(count).enumerated().map { index, client in
       Computation {
         var (client, counts) = (client, LoadCounts())
         let connection = Result { try client.connect() }
         barrier.update { $0.connected += 1 }
         let start = barrier.wait { $0.start }
-        // Paced clients take turns instead of sending all at once.
-        let turn = (pattern.paceNanoseconds ?? 0) * UInt64(place) / UInt64(count)
+        // Stagger fixed-rate clients so that they do not all send at once.
+        let stagger = (pattern.intervalNanoseconds ?? 0) * UInt64(index) / UInt64(count)
         do {
           try client.run(
-            pattern, on: try connection.get(), from: start + turn,
+            pattern, on: try connection.get(), from: start + stagger,
             until: start + UInt64(seconds) * 1_000_000_000, &counts)
         } catch {
           counts.record(fault: "\(error)")
@@ -81,11 +82,11 @@ package struct LoadGenerator: Sendable {
     _ load: (_ start: UInt64) throws -> (counts: LoadCounts, end: UInt64)
   ) throws -> LoadFigures {
     let serversBefore = try processes.map(cpu)
-    let ownBefore = SystemClock.processCPUNanoseconds
+    let clientBefore = SystemClock.processCPUNanoseconds
     let start = SystemClock.nanoseconds
     let (counts, end) = try load(start)
-    let own = Double(SystemClock.processCPUNanoseconds - ownBefore) / 1_000_000_000
-    // A thread that ended can take its time along.
+    let clientSeconds = Double(SystemClock.processCPUNanoseconds - clientBefore) / 1_000_000_000
+    // The difference can be negative, because the CPU time of exited threads may be excluded.
     let servers = zip(try processes.map(cpu), serversBefore).map { max(0, $0 - $1) }
     let latencies = counts.latencies.sorted()
     let seconds = Double(max(1, end - start)) / 1_000_000_000
@@ -98,7 +99,7 @@ package struct LoadGenerator: Sendable {
       p99Microseconds: Statistics.percentile(990, of: latencies) ?? 0,
       maxMicroseconds: latencies.last ?? 0,
       nodeMicrosecondsPerOperation: servers.map { $0 * perOperation },
-      clientMicrosecondsPerOperation: own * perOperation,
+      clientMicrosecondsPerOperation: clientSeconds * perOperation,
       residentBytes: try ProcessUsage.residentBytes(of: processes), refusals: counts.refusals,
       broken: counts.broken, fault: counts.fault)
   }

@@ -3,8 +3,8 @@ internal import Platform
 
 /// A blocking connection to one server that knows whether a failed request can have had an effect.
 ///
-/// It never sends a request twice, as libraries do when a kept connection turns out to be closed:
-/// a history of what clients did must hold every attempt. One instance serves one thread.
+/// It never sends a request twice, as libraries do when a keep-alive connection turns out to be
+/// closed: an operation history must record every attempt. One instance serves one thread.
 package final class PlainConnection {
   /// The reason why a request got no response.
   package enum Failure: Error, Equatable {
@@ -33,7 +33,7 @@ package final class PlainConnection {
       bytes.withUnsafeBytes { reader.append($0) }
       return try reader.next()
     }
-    if response.isLast { socket = nil }
+    if response.closesConnection { socket = nil }
     return response
   }
 
@@ -74,7 +74,7 @@ package final class PlainConnection {
     }
   }
 
-  /// The kept socket, or a new one if the server has closed that between requests.
+  /// Returns the keep-alive socket, or a new one if the server closed it between requests.
   private func connected(until deadline: Int) throws(Failure) -> PlainSocket {
     if let socket, socket.isIdle { return socket }
     (socket, reader) = (nil, ResponseReader())
@@ -88,10 +88,10 @@ package final class PlainConnection {
 
   private func wait(_ socket: PlainSocket, _ events: Int32, until deadline: Int) throws(Failure) {
     while true {
-      let left = deadline - SystemClock.milliseconds
-      guard left > 0 else { throw .timedOut }
+      let remaining = deadline - SystemClock.milliseconds
+      guard remaining > 0 else { throw .timedOut }
       var entry = pollfd(fd: socket.descriptor, events: Int16(events), revents: 0)
-      let count = poll(&entry, 1, Int32(clamping: left))
+      let count = poll(&entry, 1, Int32(clamping: remaining))
       if count > 0 { return }
       if count < 0 && errno != EINTR { throw .timedOut }
     }

@@ -1,6 +1,5 @@
-/// A request of HTTP/1.1.
+/// An HTTP/1.1 request.
 package struct PlainRequest: Sendable {
-  /// The method.
   package var method: String
   /// The path with its query.
   package var target: String
@@ -22,7 +21,7 @@ package struct PlainRequest: Sendable {
     self.body = body
   }
 
-  /// The bytes to send.
+  /// Returns the serialized request.
   package func bytes(to host: String) -> [UInt8] {
     var head = "\(method) \(target) HTTP/1.1\r\nHost: \(host)\r\n"
     if let token { head += "Authorization: Bearer \(token)\r\n" }

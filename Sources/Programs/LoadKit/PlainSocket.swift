@@ -5,10 +5,10 @@ internal import Reactor
 package struct PlainAddress: Hashable, Sendable {
   fileprivate let address: UInt32
   fileprivate let port: UInt16
-  /// The address as the Host field says it.
+  /// The value of the Host header.
   package let host: String
 
-  /// Reads `http://A.B.C.D:PORT`, which is how `cluster.json` writes it.
+  /// Parses `http://A.B.C.D:PORT`, the format used in `cluster.json`.
   package init?(_ url: String) {
     guard url.hasPrefix("http://") else { return nil }
     host = String(url.dropFirst("http://".count))
@@ -39,8 +39,8 @@ final class PlainSocket {
     target.sin_port = address.port.bigEndian
     target.sin_addr.s_addr = address.address
     let result = withUnsafePointer(to: &target) { pointer in
-      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { general in
-        connect(opened, general, socklen_t(MemoryLayout<sockaddr_in>.size))
+      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { generic in
+        connect(opened, generic, socklen_t(MemoryLayout<sockaddr_in>.size))
       }
     }
     guard result == 0 || errno == EINPROGRESS else {
@@ -82,7 +82,7 @@ final class PlainSocket {
     return true
   }
 
-  /// Reads once, and returns the number of bytes: 0 at the end, `nil` when none have arrived.
+  /// Reads once, and returns the number of bytes: 0 at end of stream, `nil` when none have arrived.
   func receive(into buffer: inout [UInt8]) throws(SystemCallError) -> Int? {
     let count = buffer.withUnsafeMutableBytes { recv(descriptor, $0.baseAddress, $0.count, 0) }
     if count >= 0 { return count }

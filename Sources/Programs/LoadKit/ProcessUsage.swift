@@ -4,7 +4,7 @@ package import Glibc
 
 /// The CPU time and memory of processes.
 package enum ProcessUsage {
-  /// Seconds that a process has used, in the kernel and outside, in steps of a clock tick.
+  /// Returns the user and system CPU time of a process, with clock tick resolution.
   package static func seconds(of process: pid_t) throws -> Double {
     let path = "/proc/\(process)/stat"
     guard let ticks = ticks(inStat: String(decoding: try Files.read(path), as: UTF8.self)) else {
@@ -13,12 +13,13 @@ package enum ProcessUsage {
     return Double(ticks) / Double(sysconf(Int32(_SC_CLK_TCK)))
   }
 
-  /// Seconds that the threads of a process have run, to the nanosecond, without those that ended.
+  /// Returns the CPU time of a process's live threads, with nanosecond resolution. Exited threads
+  /// are excluded.
   package static func runningThreadsSeconds(of process: pid_t) throws -> Double {
     let folder = "/proc/\(process)/task"
     var sum: UInt64 = 0
     for name in try Files.names(in: folder) {
-      // A thread may end between the listing and the reading.
+      // A thread may exit after the directory is listed.
       guard let bytes = try? Files.read("\(folder)/\(name)/schedstat") else { continue }
       let text = String(decoding: bytes, as: UTF8.self)
       sum += text.split(separator: " ").first.flatMap { UInt64($0) } ?? 0
@@ -27,7 +28,7 @@ package enum ProcessUsage {
   }
 
   /// Adds up fields 14 and 15 of `/proc/PID/stat`, utime and stime (proc(5)); the command's name
-  /// may hold spaces and parentheses.
+  /// may contain spaces and parentheses.
   package static func ticks(inStat text: String) -> Int? {
     guard let close = text.lastIndex(of: ")") else { return nil }
     let fields = text[text.index(after: close)...].split(separator: " ")
@@ -37,8 +38,8 @@ package enum ProcessUsage {
     return user + system
   }
 
-  /// Bytes that some processes have in memory together. A page that several share, such as those of
-  /// their program, counts once in all: `Pss` of proc(5).
+  /// Returns the total resident memory of the processes. Shared pages, such as those of the binary,
+  /// count once (`Pss` in proc(5)).
   package static func residentBytes(of processes: [pid_t]) throws -> Int {
     try processes.reduce(0) { try $0 + number("Pss", in: "/proc/\($1)/smaps_rollup") << 10 }
   }
@@ -61,9 +62,9 @@ package enum ProcessUsage {
 
   private static func number(_ name: String, in path: String) throws -> Int {
     let lines = String(decoding: try Files.read(path), as: UTF8.self).split(separator: "\n")
-    let words =
+    let fields =
       lines.first { $0.hasPrefix("\(name):") }?.split(whereSeparator: \.isWhitespace) ?? []
-    guard words.count > 1, let number = Int(words[1]) else {
+    guard fields.count > 1, let number = Int(fields[1]) else {
       throw ConfigurationError(source: path, reason: "\(name) is missing")
     }
     return number

@@ -1,54 +1,51 @@
-/// Cuts the bytes of a connection into answers of HTTP/1.1 whose length is stated.
+/// An incremental parser for HTTP/1.1 responses that have a Content-Length.
 ///
-/// It reads what the nodes' own server sends and nothing more: no chunks, no interim answers. That
-/// is what makes it cheap enough not to be what a measurement measures.
+/// It supports only what the nodes' own server sends: no chunked encoding and no interim responses.
+/// That keeps it too cheap to skew a measurement.
 package struct ResponseReader {
-  /// One answer.
+  /// A complete response.
   package struct Response: Sendable {
-    /// The status.
     package let status: Int
-    /// The body.
     package let body: [UInt8]
-    /// Whether the server closes the connection behind it.
-    package let isLast: Bool
+    /// Whether the server closes the connection after this response.
+    package let closesConnection: Bool
   }
 
-  /// Bytes that are no answer.
+  /// The error for bytes that are not a valid response.
   package struct Malformed: Error, CustomStringConvertible {
-    /// What is wrong.
     package let description: String
 
     package init(description: String) { self.description = description }
   }
 
-  /// The most bytes of an answer's head.
+  /// The maximum size of the status line and headers.
   private static let headBytesMax = 64 << 10
 
   private var bytes: [UInt8] = []
   private let bodyBytesMax: Int
 
-  /// Starts with nothing read; a longer body is refused.
+  /// Bodies longer than `bodyBytesMax` are rejected.
   package init(bodyBytesMax: Int = 16 << 20) {
     self.bodyBytesMax = bodyBytesMax
   }
 
-  /// Whether nothing of an answer has arrived.
+  /// Whether no response bytes are buffered.
   package var isEmpty: Bool { bytes.isEmpty }
 
-  /// Takes what arrived.
-  package mutating func append(_ part: UnsafeRawBufferPointer) { bytes.append(contentsOf: part) }
+  /// Buffers received bytes.
+  package mutating func append(_ chunk: UnsafeRawBufferPointer) { bytes.append(contentsOf: chunk) }
 
-  /// The next whole answer, if it is there.
+  /// Returns the next response, or `nil` if it is incomplete.
   package mutating func next() throws(Malformed) -> Response? {
     guard let head = try head() else { return nil }
     let end = head.byteCount + head.bodyByteCount
     guard bytes.count >= end else { return nil }
     let body = Array(bytes[head.byteCount..<end])
     bytes.removeSubrange(..<end)
-    return Response(status: head.status, body: body, isLast: head.isLast)
+    return Response(status: head.status, body: body, closesConnection: head.closesConnection)
   }
 
-  /// The status of the next whole answer, which is thrown away; `nil` when it is not there yet.
+  /// Discards the next response and returns its status, or returns `nil` if it is incomplete.
   package mutating func skip() throws(Malformed) -> Int? {
     guard let head = try head() else { return nil }
     let end = head.byteCount + head.bodyByteCount
@@ -65,7 +62,7 @@ package struct ResponseReader {
     var status: Int
     var byteCount: Int
     var bodyByteCount: Int
-    var isLast: Bool
+    var closesConnection: Bool
   }
 
   private func head() throws(Malformed) -> Head? {
@@ -79,19 +76,19 @@ package struct ResponseReader {
     }
     guard end > 12, let status = ResponseReader.number(span, 9, 12), (200...599).contains(status)
     else { throw Malformed(description: "a response without a status") }
-    var head = Head(status: status, byteCount: end, bodyByteCount: -1, isLast: false)
+    var head = Head(status: status, byteCount: end, bodyByteCount: -1, closesConnection: false)
     var line = 12
     while line < end {
-      var stop = line
-      while span[stop] != 10 { stop += 1 }
-      if let value = ResponseReader.value(of: "content-length:", span, line, stop) {
-        guard let length = ResponseReader.number(span, value, stop - 1), length <= bodyBytesMax
+      var lineEnd = line
+      while span[lineEnd] != 10 { lineEnd += 1 }
+      if let value = ResponseReader.value(of: "content-length:", span, line, lineEnd) {
+        guard let length = ResponseReader.number(span, value, lineEnd - 1), length <= bodyBytesMax
         else { throw Malformed(description: "an invalid or oversized Content-Length") }
         head.bodyByteCount = length
-      } else if let value = ResponseReader.value(of: "connection:", span, line, stop) {
-        head.isLast = span[value] | 0x20 == UInt8(ascii: "c")
+      } else if let value = ResponseReader.value(of: "connection:", span, line, lineEnd) {
+        head.closesConnection = span[value] | 0x20 == UInt8(ascii: "c")
       }
-      line = stop + 1
+      line = lineEnd + 1
     }
     guard head.bodyByteCount >= 0 else {
       throw Malformed(description: "a response without a Content-Length")
@@ -99,7 +96,7 @@ package struct ResponseReader {
     return head
   }
 
-  /// The place behind the empty line that ends a head.
+  /// Returns the index after the empty line that ends the headers.
   private static func endOfHead(_ bytes: Span<UInt8>) -> Int? {
     var index = 3
     while index < bytes.count {
@@ -109,7 +106,7 @@ package struct ResponseReader {
     return nil
   }
 
-  /// Where the value of a header field begins whose line starts at `start`.
+  /// Returns the index of the value, if the line at `start` is the header `name`.
   private static func value(
     of name: StaticString, _ bytes: Span<UInt8>, _ start: Int, _ end: Int
   ) -> Int? {
@@ -123,7 +120,7 @@ package struct ResponseReader {
     return value
   }
 
-  /// The digits from `start` to `end` as a number; nothing else may stand there.
+  /// Parses `start..<end` as a decimal number. Returns `nil` if it contains anything but digits.
   private static func number(_ bytes: Span<UInt8>, _ start: Int, _ end: Int) -> Int? {
     guard end > start, end - start <= 15, end <= bytes.count else { return nil }
     var number = 0

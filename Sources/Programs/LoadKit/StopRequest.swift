@@ -3,13 +3,13 @@ internal import Synchronization
 
 /// A process-wide request to end the measurement, which long waits poll.
 package enum StopRequest {
-  private static let isMade = Atomic(false)
+  private static let isRequested = Atomic(false)
 
-  /// Makes the request, after a signal.
-  package static func make() { isMade.store(true, ordering: .relaxed) }
+  /// Requests a stop, after a signal.
+  package static func request() { isRequested.store(true, ordering: .relaxed) }
 
-  /// Throws once the request is made.
+  /// Throws if a stop was requested.
   package static func check() throws {
-    if isMade.load(ordering: .relaxed) { throw WorkFailure("interrupted") }
+    if isRequested.load(ordering: .relaxed) { throw WorkFailure("interrupted") }
   }
 }

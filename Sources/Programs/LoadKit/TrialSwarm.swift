@@ -4,15 +4,14 @@ internal import Platform
 
 /// A swarm that a drill or a benchmark creates, with one agent.
 package struct TrialSwarm: Sendable {
-  /// Its name.
   package let name: String
   /// The agent's token.
   package let token: String
   private let adminToken = AgentRegistration.freshToken()
   private let nodes: [String]
 
-  /// Creates it through the operator's client; `nodes` are those that its clients use.
-  package init(_ name: String, _ fields: JSONValue = [:], by manager: APIClient, at nodes: [String])
+  /// Creates the swarm through the operator's client. Its clients connect to `nodes`.
+  package init(_ name: String, _ fields: JSONValue = [:], by operatorClient: APIClient, at nodes: [String])
     throws
   {
     let agent = AgentRegistration("trial", "Loads a swarm")
@@ -20,7 +19,7 @@ package struct TrialSwarm: Sendable {
     let identity: JSONValue = [
       "name": .string(name), "adminToken": .string(adminToken), "maxAgents": .number(0),
     ]
-    _ = try manager.send(
+    _ = try operatorClient.send(
       "POST", "/v1/swarms", .object([identity, fields].flatMap { $0.object ?? [] }),
       key: APIClient.freshKey(), retryPolicy: .faultTolerant)
     _ = try admin().register(agent, level: "final")
@@ -28,7 +27,7 @@ package struct TrialSwarm: Sendable {
 
   /// The swarm's address at each node.
   package var endpoints: [String] { nodes.map { APIClient.address($0, swarm: name) } }
-  /// The path by which it is managed.
+  /// The path of the swarm's management endpoint.
   package var path: String { "/v1/swarms/\(name)" }
 
   /// Makes a client with the swarm's admin token.

@@ -82,7 +82,7 @@ struct BenchContext: Sendable {
       try cluster.waitForView()
       let (result, signal) = signals.during({ [cluster] in try measure(cluster) }) {
         console.error("\nstopping everything …")
-        StopRequest.make()
+        StopRequest.request()
         // Killing the nodes aborts the measurement.
         end(clusterDirectory) { try $0.killAll() }
       }

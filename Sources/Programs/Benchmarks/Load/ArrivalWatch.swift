@@ -63,7 +63,7 @@ final class ArrivalWatch {
 
 /// A subscription to an unframed stream of events, which records each marker once.
 struct StreamDialect: Dialect {
-  let greeting: [UInt8]
+  let preface: [UInt8]
   let log: ArrivalWatch.Log
   /// The last received bytes, kept because a marker may span two reads.
   var tail: [UInt8] = []

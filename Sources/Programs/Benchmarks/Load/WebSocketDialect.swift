@@ -3,14 +3,14 @@ internal import Platform
 
 /// A minimal WebSocket subscriber: it classifies frames by their first bytes and answers pings.
 struct WebSocketDialect: Dialect {
-  let greeting: [UInt8]
+  let preface: [UInt8]
   private let log: ArrivalWatch.Log
   private var bytes: [UInt8] = []
   private var isOpen = false
 
   init(to address: PlainAddress, log: ArrivalWatch.Log) {
     self.log = log
-    greeting = Array(
+    preface = Array(
       """
       GET /v1/ws HTTP/1.1\r
       Host: \(address.host)\r

@@ -84,7 +84,7 @@ package struct EtcdDialect: Dialect {
 
   /// The connection preface, which disables the HPACK dynamic table and opens huge flow control
   /// windows.
-  package var greeting: [UInt8] {
+  package var preface: [UInt8] {
     let settings = [0, 1] + EtcdDialect.bigEndian(0) + [0, 4] + EtcdDialect.bigEndian(1 << 30)
     return Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8)
       + EtcdDialect.frame(Frame.settings, 0, 0, settings)

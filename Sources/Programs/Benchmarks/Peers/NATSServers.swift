@@ -72,7 +72,7 @@ package struct NATSDialect: Dialect {
     self.inbox = inbox
   }
 
-  package var greeting: [UInt8] { NATSDialect.greeting(inbox) }
+  package var preface: [UInt8] { NATSDialect.greeting(inbox) }
 
   /// Returns the commands that connect a client and subscribe it to an inbox.
   package static func greeting(_ inbox: String) -> [UInt8] {

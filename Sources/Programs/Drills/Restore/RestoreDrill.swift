@@ -188,12 +188,12 @@ struct RestoreDrill: Drill {
       let bytes = RestoreDrill.laneBytes(of: node)
       context.console.error("\(bytes / 1_000_000) MB of lanes")
       if bytes >= megabytes * 1_000_000 { break }
-      try answers.giveFinal(seconds: RestoreDrill.loadSeconds, inBatches: true)
+      try answers.submitFinal(seconds: RestoreDrill.loadSeconds, inBatches: true)
       try context.signals.pause(milliseconds: 10)
     }
     context.console.error("creating a backup while clients write")
     let full = Computation { try DrillBackups.create(at: node, in: archives, isFull: true) }
-    try answers.giveFinal(seconds: RestoreDrill.loadSeconds, inBatches: true)
+    try answers.submitFinal(seconds: RestoreDrill.loadSeconds, inBatches: true)
     return try full.value().map { [$0] } ?? []
   }
 

@@ -28,7 +28,7 @@ struct SwarmRestoreDrill {
     let stored = try NodeConfiguration(loading: node.dir).hosting(named: name)
     try writes.during {
       while Files.byteCount(of: "\(stored.swarmDirectory)/main/log.db") < megabytes * 1_000_000 {
-        try answers.giveFinal(seconds: 2, inBatches: true)
+        try answers.submitFinal(seconds: 2, inBatches: true)
         try context.signals.pause(milliseconds: 10)
       }
     }

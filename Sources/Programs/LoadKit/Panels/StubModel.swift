@@ -8,7 +8,6 @@ internal import ProgramKit
 package final class StubModel: Sendable {
   /// One kind of request of one model.
   package struct Call: Hashable, Sendable {
-    /// The model's name.
     package let model: String
     /// The phase of the consultation.
     package let phase: String

@@ -5,7 +5,6 @@ package import ProgramKit
 
 /// A panel on a running cluster, with one `agent run --join` process for each stub model.
 package final class StubPanel {
-  /// The panel's name.
   package static let name = "stub"
 
   /// The server of all models.
@@ -43,7 +42,7 @@ package final class StubPanel {
 
   deinit { members.forEach(kill) }
 
-  /// Starts a member. Each prefers another node.
+  /// Starts a member. Each member prefers a different node.
   package func start(_ member: String) throws {
     let first = (members.firstIndex(of: member) ?? 0) % endpoints.count
     let arguments = [
