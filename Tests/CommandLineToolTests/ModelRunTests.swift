@@ -180,17 +180,17 @@ import Testing
     let agents = ["one", "two", "two 2"].map { name in
       let source = ChatModel.Source(address: address, model: String(name.prefix(3)))
       return ModelAgent.Settings(
-        name: name, desk: .init(endpoints: ["here"], token: "secret"), model: ChatModel(source),
-        gate: ModelGate())
+        name: name, nodes: .init(endpoints: ["here"], token: "secret"), model: ChatModel(source),
+        breaker: ModelBreaker())
     }
-    let unreachable = ModelFault.unreached(.cannotConnect, message: "nobody is there")
+    let unreachable = ModelFault.transport(.cannotConnect, message: "nobody is there")
     let unknown = ModelFault.refused(status: 404, message: "no model", retryMilliseconds: nil)
-    for agent in agents.prefix(2) { report.log(.modelGone(unreachable), of: agent) }
-    report.log(.modelBack, of: agents[0])
-    report.log(.modelGone(unknown), of: agents[1])
+    for agent in agents.prefix(2) { report.log(.modelUnavailable(unreachable), of: agent) }
+    report.log(.modelRecovered, of: agents[0])
+    report.log(.modelUnavailable(unknown), of: agents[1])
     // The agent that sees the recovery need not be the one that saw the outage.
-    report.log(.modelBack, of: agents[2])
-    for event in [ModelAgent.Event.nodesGone("no node"), .nodesBack] {
+    report.log(.modelRecovered, of: agents[2])
+    for event in [ModelAgent.Event.nodesUnreachable("no node"), .nodesRecovered] {
       for agent in agents { report.log(event, of: agent) }
     }
     #expect(report.summarize())

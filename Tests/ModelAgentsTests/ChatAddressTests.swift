@@ -16,7 +16,7 @@ struct ChatAddressTests {
     ("https://gateway/openai/", "https://gateway/openai/chat/completions"),
     ("https://h/d/chat/completions?version=1#top", "https://h/d/chat/completions?version=1"),
   ])
-  func `what people type leads to the chat`(text: String, url: String) {
+  func `common address forms normalize to the chat completions URL`(text: String, url: String) {
     #expect(ChatAddress(text)?.description == url)
   }
 
@@ -24,7 +24,7 @@ struct ChatAddressTests {
     "", "/v1", "http://", "ftp://h", "file:///etc/passwd", "http://user:secret@h", "http://h:0",
     "http://h:x", "http://h:70000", "http://a b", "http://h/\u{7}", ":8080", "[::1",
   ])
-  func `what is no address is refused`(text: String) {
+  func `an invalid address is rejected`(text: String) {
     #expect(ChatAddress(text) == nil)
   }
 }

@@ -6,15 +6,15 @@ import ProgramKit
 import ProgramTestKit
 import Testing
 
-/// A chat that says a text.
+/// Returns a chat completion response whose content is `text`.
 func chat(_ text: String, reason: String = "stop") -> String {
   let message: JSONValue = ["role": "assistant", "content": .string(text)]
   let choice: JSONValue = ["message": message, "finish_reason": .string(reason)]
   return String(decoding: (["choices": .array([choice])] as JSONValue).compact, as: UTF8.self)
 }
 
-/// What goes over the wire between an agent and its model's server.
-@Suite struct `A model is asked` {
+/// The HTTP exchange between an agent and its model server.
+@Suite struct ChatModelTests {
   private static let question = AskedQuestion(
     id: "q", text: "Say \"yes\"\nChoices:\n3. no", choices: ["Yes", "No"])
   private static let answer = chat(#"{"answer": "yes"}"#)
@@ -34,7 +34,7 @@ func chat(_ text: String, reason: String = "stop") -> String {
     ).answer.value
   }
 
-  @Test func `with the question as data, and what its owner adds`() throws {
+  @Test func `a request carries the question as data, with the configured options`() throws {
     let server = try FakeServer([(200, Self.answer)])
     defer { server.stop() }
     var model = try Self.model(server.url, key: "sk-secret")
@@ -55,7 +55,7 @@ func chat(_ text: String, reason: String = "stop") -> String {
     #expect(messages[1]["content"]?.string == Self.question.text)
   }
 
-  @Test func `for what the question's type takes`() throws {
+  @Test func `the prompt describes the question's type, unit and tolerance`() throws {
     let node = #"{"id":"q","text":"How far?","type":"decimal","unit":"km\n","tolerance":0.5}"#
     let question = try #require(AskedQuestion(try JSONValue.parse(Array(node.utf8))))
     let server = try FakeServer([(200, chat("3"))])
@@ -69,7 +69,7 @@ func chat(_ text: String, reason: String = "stop") -> String {
       "\(text)")
   }
 
-  @Test func `without a key where it has none`() throws {
+  @Test func `no Authorization header is sent without an API key`() throws {
     let server = try FakeServer([(401, #"{"error": {"message": "no key"}}"#), (200, Self.answer)])
     defer { server.stop() }
     let model = try Self.model(server.url)
@@ -84,15 +84,15 @@ func chat(_ text: String, reason: String = "stop") -> String {
     #expect(server.requests.allSatisfy { !$0.headers.contains("Authorization") })
   }
 
-  @Test func `and does not take its key elsewhere`() throws {
+  @Test func `a redirect is not followed, so the API key does not leak`() throws {
     let other = try FakeServer([(200, Self.answer)])
     defer { other.stop() }
-    let place = "\(other.url)/v1/chat/completions"
-    let server = try FakeServer { _ in FakeServer.response(308, "", fields: ["Location: \(place)"])
+    let location = "\(other.url)/v1/chat/completions"
+    let server = try FakeServer { _ in FakeServer.response(308, "", fields: ["Location: \(location)"])
     }
     defer { server.stop() }
     let model = try Self.model(server.url, key: "sk-secret")
-    let message = "redirected to \(place); use that URL"
+    let message = "redirected to \(location); use that URL"
     #expect(throws: ModelFault.refused(status: 308, message: message, retryMilliseconds: nil)) {
       try Self.ask(model)
     }
@@ -105,11 +105,11 @@ func chat(_ text: String, reason: String = "stop") -> String {
       (404, #"{"error": "model 'small' not found"}"#, "model 'small' not found", .blocked),
       (422, #"{"detail": [{"msg": "no such field"}]}"#, "no such field", .rejected),
       (403, "<html><body>Forbidden</body></html>", "a web page", .rejected),
-      (500, "oops\n\u{1B}[31m", "oops [31m", .passing(isCostly: true)),
-      (503, "", "no message", .passing(isCostly: false)),
+      (500, "oops\n\u{1B}[31m", "oops [31m", .transient(isCostly: true)),
+      (503, "", "no message", .transient(isCostly: false)),
       (401, #"{"error": {"message": "wrong key: sk-secret"}}"#, "wrong key: …", .blocked),
     ] as [(Int, String, String, ModelFault.Consequence)])
-  func `and says why it was not answered`(
+  func `an error response becomes a fault with its message and consequence`(
     status: Int, body: String, message: String, consequence: ModelFault.Consequence
   ) throws {
     let server = try FakeServer([(status, body)])
@@ -120,7 +120,7 @@ func chat(_ text: String, reason: String = "stop") -> String {
     #expect(throws: fault) { try Self.ask(model) }
   }
 
-  @Test func `and hears when to come back`() throws {
+  @Test func `a fault carries the Retry-After delay`() throws {
     let server = try FakeServer { _ in
       FakeServer.response(429, #"{"error": {"message": "slower"}}"#, fields: ["Retry-After: 20"])
     }
@@ -133,7 +133,7 @@ func chat(_ text: String, reason: String = "stop") -> String {
 
   @Test(arguments: [
     "{\"choices\": [", "{}", "[]", #"{"error": {"message": "overloaded"}}"#, "<html></html>",
-  ]) func `and may be answered with something else`(body: String) throws {
+  ]) func `a response that is not a chat completion is a transient fault`(body: String) throws {
     let server = try FakeServer([(200, body)])
     defer { server.stop() }
     let model = try Self.model(server.url)
@@ -141,7 +141,7 @@ func chat(_ text: String, reason: String = "stop") -> String {
       _ = try Self.ask(model)
       Issue.record("that is no chat")
     } catch {
-      #expect(error.consequence == .passing(isCostly: true), "\(error)")
+      #expect(error.consequence == .transient(isCostly: true), "\(error)")
     }
   }
 
@@ -149,7 +149,7 @@ func chat(_ text: String, reason: String = "stop") -> String {
     (#"{"choices": [{"message": {"content": null, "refusal": "No."}}]}"#, "the model refused: No."),
     (#"{"choices": [{"message": {"content": ""}, "finish_reason": "content_filter"}]}"#, "filter"),
     (chat("", reason: "length"), "the token limit truncated the output"),
-  ]) func `and may refuse`(body: String, reason: String) throws {
+  ]) func `a refused, filtered or truncated reply counts as unanswered`(body: String, reason: String) throws {
     let server = try FakeServer([(200, body)])
     defer { server.stop() }
     let model = try Self.model(server.url)
@@ -161,7 +161,7 @@ func chat(_ text: String, reason: String = "stop") -> String {
     }
   }
 
-  @Test func `and may answer in parts, or compressed`() throws {
+  @Test func `multipart and gzip-encoded responses are decoded`() throws {
     let parts = #"{"choices": [{"message": {"content": [{"type": "text", "text": "yes"}]}}]}"#
     // {"choices":[{"message":{"content":"{\"answer\": \"42\"}"},"finish_reason":"stop"}]}
     let zipped = try #require(
@@ -180,44 +180,44 @@ func chat(_ text: String, reason: String = "stop") -> String {
     #expect(throws: ModelFault.unreadable("'42' is not one of the choices")) { try Self.ask(model) }
   }
 
-  @Test func `and takes no more than it can hold`() throws {
+  @Test func `a response over the size limit is rejected`() throws {
     let server = try FakeServer([(200, chat(String(repeating: "x", count: 100_000)))])
     defer { server.stop() }
     var model = try Self.model(server.url)
     model.replyBytesMax = 50_000
     let message = "the response exceeds 50000 bytes"
-    #expect(throws: ModelFault.unreached(.responseTooLarge, message: message)) {
+    #expect(throws: ModelFault.transport(.responseTooLarge, message: message)) {
       try Self.ask(model)
     }
   }
 
-  @Test func `and may be left without an answer`() throws {
+  @Test func `a lost or refused connection is a fault`() throws {
     let server = try FakeServer { _ in [UInt8]() }
     let model = try Self.model(server.url)
     let reason = { () -> HTTPClientError.Reason? in
       do throws(ModelFault) {
         _ = try Self.ask(model)
       } catch {
-        if case .unreached(let reason, _) = error { return reason }
+        if case .transport(let reason, _) = error { return reason }
       }
       return nil
     }
     #expect(reason() == .connectionLost)
     server.stop()
-    let gone = try FakeServer { _ in [UInt8]() }
-    gone.stop()
-    let closed = try Self.model(gone.url)
+    let stopped = try FakeServer { _ in [UInt8]() }
+    stopped.stop()
+    let closed = try Self.model(stopped.url)
     #expect(throws: ModelFault.self) { try Self.ask(closed) }
   }
 
-  @Test func `and waits no longer than it should`() throws {
-    let end = DispatchSemaphore(value: 0)
+  @Test func `a request ends on timeout or cancellation`() throws {
+    let release = DispatchSemaphore(value: 0)
     let server = try FakeServer { _ in
-      end.wait()
+      release.wait()
       return [UInt8]()
     }
     defer {
-      end.signal()
+      release.signal()
       server.stop()
     }
     let model = try Self.model(server.url)
@@ -225,7 +225,7 @@ func chat(_ text: String, reason: String = "stop") -> String {
       _ = try Self.ask(model, timeoutMilliseconds: 50)
       Issue.record("nobody answers")
     } catch {
-      #expect(error.consequence == .passing(isCostly: true), "\(error)")
+      #expect(error.consequence == .transient(isCostly: true), "\(error)")
     }
     do throws(ModelFault) {
       _ = try Self.ask(model, isCancelled: { true })
@@ -235,20 +235,21 @@ func chat(_ text: String, reason: String = "stop") -> String {
     }
   }
 
-  @Test func `through a proxy, unless it is on this host`() throws {
+  @Test func `requests use the proxy unless the server is on loopback`() throws {
     let proxy = try FakeServer([(200, Self.answer)])
     defer { proxy.stop() }
     let server = try FakeServer([(200, Self.answer)])
     defer { server.stop() }
-    // The last one is this host, too, in a form that nobody writes: it stands for any other.
-    let far = "http://[::ffff:127.0.0.1]:\(server.port)"
-    for (url, proxied) in [(server.url, 0), ("http://localhost:\(server.port)", 0), (far, 1)] {
+    // The IPv4-mapped address is loopback too, but is not recognized as such: it stands in for a
+    // remote host.
+    let remote = "http://[::ffff:127.0.0.1]:\(server.port)"
+    for (url, proxied) in [(server.url, 0), ("http://localhost:\(server.port)", 0), (remote, 1)] {
       var model = try Self.model(url)
       model.proxies = HTTPProxies { ["http_proxy": proxy.url][$0] }
       #expect(try Self.ask(model) == "Yes")
       #expect(proxy.requests.count == proxied, "\(url)")
     }
-    #expect(proxy.requests.first?.path == "\(far)/v1/chat/completions")
+    #expect(proxy.requests.first?.path == "\(remote)/v1/chat/completions")
   }
 }
 
@@ -257,14 +258,14 @@ struct HTTPProxiesTests {
     HTTPProxies { variables[$0] }
   }
 
-  @Test func `are those of the scheme, or of all`() {
+  @Test func `the proxy is chosen by scheme, with all_proxy as the fallback`() {
     let both = Self.proxies(["http_proxy": "a:1", "HTTPS_PROXY": "b:2", "all_proxy": "c:3"])
     #expect(both.proxy(for: "http://h") == "a:1" && both.proxy(for: "HTTPS://h") == "b:2")
     #expect(Self.proxies(["ALL_PROXY": "c:3"]).proxy(for: "https://h") == "c:3")
     #expect(HTTPProxies.none.proxy(for: "http://h") == "")
   }
 
-  @Test func `leave this host out, and what is excepted`() {
+  @Test func `loopback and no_proxy hosts bypass the proxy`() {
     let some = Self.proxies(["no_proxy": "near.example, 10.0.0.0/8"])
     #expect(some.exceptions.hasPrefix("near.example,10.0.0.0/8,localhost,127.0.0.0/8,::1"))
     #expect(Self.proxies(["NO_PROXY": "*"]).exceptions == "*")

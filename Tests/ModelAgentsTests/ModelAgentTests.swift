@@ -6,22 +6,22 @@ import ProgramTestKit
 import Synchronization
 import Testing
 
-/// A node with some open questions, which closes those that are answered.
+/// A fake node with open questions, which it closes once they are answered.
 final class FakeNode: Sendable {
   private let server: FakeServer
 
-  /// The answers it took, as `question=value`.
+  /// The answers received, as `question=value`.
   var answers: [String] {
     server.requests.filter { $0.path.contains("/answers?") }.map { request in
       let value = (try? JSONValue.parse(Array(request.body.utf8)))?["value"]?.string
       return "\(request.path.split(separator: "/")[2])=\(value ?? "")"
     }
   }
-  /// What was asked of it, without what agents look for.
+  /// The requested paths, excluding polls for questions.
   var paths: [String] { server.requests.map(\.path).filter { !$0.contains("phase=") } }
   var url: String { server.url }
 
-  /// Opens a port; an agent that is not known must register.
+  /// Starts the server. Unless `isKnown`, the agent must register first.
   init(_ questions: String..., isKnown: Bool = true) throws {
     let open = Mutex(questions)
     let known = Mutex(isKnown)
@@ -45,13 +45,13 @@ final class FakeNode: Sendable {
   func stop() { server.stop() }
 }
 
-/// What an agent tells, to be waited for.
-final class Telling: Sendable {
+/// A log of an agent's events that tests can wait on.
+final class EventLog: Sendable {
   private let lines = Monitor<[String]>([])
 
   var all: [String] { lines.value }
 
-  func tell(_ event: ModelAgent.Event) {
+  func record(_ event: ModelAgent.Event) {
     let line =
       switch event {
       case .registered(let id): "registered \(id)"
@@ -60,162 +60,162 @@ final class Telling: Sendable {
       case .failed(let question, let fault): "\(question) failed: \(fault)"
       case .contributed(let question, let phase): "\(question) \(phase)"
       case .memoryFailed(let reason): "memory failed: \(reason)"
-      case .modelGone: "model gone"
-      case .modelRests: "model rests"
-      case .modelBack: "model back"
-      case .nodesGone: "nodes gone"
-      case .nodesBack: "nodes back"
+      case .modelUnavailable: "model gone"
+      case .modelThrottled: "model rests"
+      case .modelRecovered: "model back"
+      case .nodesUnreachable: "nodes gone"
+      case .nodesRecovered: "nodes back"
       }
     lines.update { $0.append(line) }
   }
 
-  /// Waits until something was told.
+  /// Waits until `line` has been recorded.
   func wait(for line: String) { lines.wait { $0.contains(line) ? () : nil } }
 }
 
-@Suite struct `A model as an agent` {
+@Suite struct ModelAgentTests {
   private static let answer = chat(#"{"answer": "x"}"#)
 
   private static func agent(
-    _ node: String, _ model: String, _ telling: Telling,
+    _ node: String, _ model: String, _ events: EventLog,
     change: (inout ModelAgent.Settings) -> Void = { _ in }
   ) throws -> ModelAgent {
     let address = try #require(ChatAddress(model))
-    // Pauses are as short as can be: nothing here depends on them.
-    let pauses = RetryPlan(pauseMilliseconds: 1, pauseMillisecondsMax: 2)
+    // Retry delays are minimal: no test depends on them.
+    let backoff = ModelRetryPolicy(delayMilliseconds: 1, delayMillisecondsMax: 2)
     var settings = ModelAgent.Settings(
-      name: "small", desk: .init(endpoints: [node], token: "secret"),
-      model: ChatModel(.init(address: address, model: "small")), gate: ModelGate(pauses: pauses))
-    settings.retries = pauses
+      name: "small", nodes: .init(endpoints: [node], token: "secret"),
+      model: ChatModel(.init(address: address, model: "small")), breaker: ModelBreaker(backoff: backoff))
+    settings.retries = backoff
     settings.pollMilliseconds = 10
     change(&settings)
-    return ModelAgent(settings) { telling.tell($0) }
+    return ModelAgent(settings) { events.record($0) }
   }
 
-  @Test(arguments: [1, 3]) func `answers what is open`(concurrency: Int) throws {
+  @Test(arguments: [1, 3]) func `answers all open questions`(concurrency: Int) throws {
     let node = try FakeNode("q1", "q2", "q3")
     let server = try FakeServer([(200, Self.answer)])
     defer { for stop in [node.stop, server.stop] { stop() } }
-    let telling = Telling()
-    try Self.agent(node.url, server.url, telling) { $0.concurrency = concurrency }.run(isOnce: true)
+    let events = EventLog()
+    try Self.agent(node.url, server.url, events) { $0.concurrency = concurrency }.run(isOnce: true)
     #expect(node.answers.sorted() == ["q1=x", "q2=x", "q3=x"])
-    #expect(telling.all.sorted() == ["q1=x", "q2=x", "q3=x"])
+    #expect(events.all.sorted() == ["q1=x", "q2=x", "q3=x"])
     #expect(server.requests.count == 3)
   }
 
-  @Test func `sends nothing that it cannot read, and tells why`() throws {
+  @Test func `does not submit an unparsable reply, and reports why`() throws {
     let node = try FakeNode("q1", "q2")
     let server = try FakeServer([(200, chat("I'm sorry, but I can't.")), (200, Self.answer)])
     defer { for stop in [node.stop, server.stop] { stop() } }
-    let telling = Telling()
-    try Self.agent(node.url, server.url, telling).run(isOnce: true)
+    let events = EventLog()
+    try Self.agent(node.url, server.url, events).run(isOnce: true)
     #expect(node.answers == ["q2=x"])
-    #expect(telling.all == ["q1 failed: the reply contains no answer", "q2=x"])
+    #expect(events.all == ["q1 failed: the reply contains no answer", "q2=x"])
   }
 
-  @Test func `asks again for what may pass, and only for that`() throws {
+  @Test func `retries only transient failures`() throws {
     let node = try FakeNode("q1")
     let server = try FakeServer([(500, ""), (200, "{"), (503, ""), (200, Self.answer)])
     defer { for stop in [node.stop, server.stop] { stop() } }
-    let telling = Telling()
-    try Self.agent(node.url, server.url, telling).run(isOnce: true)
+    let events = EventLog()
+    try Self.agent(node.url, server.url, events).run(isOnce: true)
     #expect(node.answers == ["q1=x"])
     let other = try FakeNode("q1")
     let strict = try FakeServer([(400, #"{"error": "no"}"#), (200, Self.answer)])
     defer { for stop in [other.stop, strict.stop] { stop() } }
-    let refused = Telling()
+    let refused = EventLog()
     try Self.agent(other.url, strict.url, refused).run(isOnce: true)
     #expect(refused.all == ["q1 failed: the server returned 400: no"])
     #expect(strict.requests.count == 1 && other.answers.isEmpty)
   }
 
-  @Test func `does not wait for a model that is not there, when it answers once`() throws {
+  @Test func `in one-shot mode, does not wait for an unavailable model`() throws {
     let node = try FakeNode("q1")
     let server = try FakeServer([(404, #"{"error": "model 'small' not found"}"#)])
     defer { for stop in [node.stop, server.stop] { stop() } }
-    let telling = Telling()
+    let events = EventLog()
     #expect(throws: WorkFailure.self) {
-      try Self.agent(node.url, server.url, telling).run(isOnce: true)
+      try Self.agent(node.url, server.url, events).run(isOnce: true)
     }
-    #expect(telling.all == ["model gone"] && server.requests.count == 1)
+    #expect(events.all == ["model gone"] && server.requests.count == 1)
   }
 
-  @Test func `goes on by itself when its model is back`() throws {
+  @Test func `resumes automatically when its model recovers`() throws {
     let node = try FakeNode("q1", "q2")
-    let isThere = Mutex(false)
+    let isUp = Mutex(false)
     let server = try FakeServer { _ in
-      isThere.withLock { $0 } ? FakeServer.response(200, Self.answer) : []
+      isUp.withLock { $0 } ? FakeServer.response(200, Self.answer) : []
     }
     defer { for stop in [node.stop, server.stop] { stop() } }
-    let telling = Telling()
-    let agent = try Self.agent(node.url, server.url, telling) { $0.retries.triesMax = .max }
+    let events = EventLog()
+    let agent = try Self.agent(node.url, server.url, events) { $0.retries.attemptsMax = .max }
     let work = Computation { try agent.run() }
-    telling.wait(for: "model gone")
-    isThere.withLock { $0 = true }
-    for line in ["model back", "q1=x", "q2=x"] { telling.wait(for: line) }
+    events.wait(for: "model gone")
+    isUp.withLock { $0 = true }
+    for line in ["model back", "q1=x", "q2=x"] { events.wait(for: line) }
     agent.stop()
     try work.value()
     #expect(node.answers.sorted() == ["q1=x", "q2=x"])
   }
 
-  @Test func `keeps an answer for a node that cannot take it`() throws {
-    let tries = Mutex(0)
+  @Test func `retries a submission to a busy node without calling the model again`() throws {
+    let attempts = Mutex(0)
     let server = try FakeServer([(200, Self.answer)])
     let node = try FakeServer { request in
       guard request.method == "POST" else {
         return (200, #"{"questions": [{"id": "q", "text": "?"}]}"#)
       }
-      return tries.withLock { tries in
-        tries += 1
-        return tries < 3 ? (503, #"{"detail": "busy"}"#) : (201, "{}")
+      return attempts.withLock { attempts in
+        attempts += 1
+        return attempts < 3 ? (503, #"{"detail": "busy"}"#) : (201, "{}")
       }
     }
     defer { for stop in [node.stop, server.stop] { stop() } }
-    let telling = Telling()
-    let agent = try Self.agent(node.url, server.url, telling)
+    let events = EventLog()
+    let agent = try Self.agent(node.url, server.url, events)
     let work = Computation { try agent.run() }
-    for line in ["nodes gone", "q=x", "nodes back"] { telling.wait(for: line) }
+    for line in ["nodes gone", "q=x", "nodes back"] { events.wait(for: line) }
     agent.stop()
     try work.value()
     #expect(server.requests.count == 1)
   }
 
-  @Test func `registers itself where it is not known`() throws {
+  @Test func `registers itself if the node does not know it`() throws {
     let node = try FakeNode("q1", isKnown: false)
     let server = try FakeServer([(200, Self.answer)])
     defer { for stop in [node.stop, server.stop] { stop() } }
-    let telling = Telling()
-    try Self.agent(node.url, server.url, telling) {
+    let events = EventLog()
+    try Self.agent(node.url, server.url, events) {
       $0.registration = AgentRegistration("small", "Asks a model.", "answer")
     }.run(isOnce: true)
-    #expect(telling.all == ["registered a1", "q1=x"])
+    #expect(events.all == ["registered a1", "q1=x"])
     #expect(node.paths.prefix(2) == ["/v1/agents/me", "/v1/agents/register?consistency=local"])
-    // Somebody else's agent is not registered anew.
+    // An agent without registration settings does not register itself.
     let other = try FakeNode("q1", isKnown: false)
     defer { other.stop() }
-    let stranger = try Self.agent(other.url, server.url, telling)
+    let unregistered = try Self.agent(other.url, server.url, events)
     #expect(throws: APIRefusal(status: 401, kind: "", detail: "unknown token")) {
-      try stranger.run()
+      try unregistered.run()
     }
   }
 
-  @Test func `ends soon when it is stopped in the middle of a request`() throws {
+  @Test func `stops promptly with a request in flight`() throws {
     let node = try FakeNode("q1")
-    let (arrived, end) = (Monitor(false), Monitor(false))
+    let (arrived, release) = (Monitor(false), Monitor(false))
     let server = try FakeServer { _ in
       arrived.update { $0 = true }
-      end.wait { $0 ? () : nil }
+      release.wait { $0 ? () : nil }
       return [UInt8]()
     }
     defer { for stop in [node.stop, server.stop] { stop() } }
-    let telling = Telling()
-    let agent = try Self.agent(node.url, server.url, telling)
+    let events = EventLog()
+    let agent = try Self.agent(node.url, server.url, events)
     let work = Computation { try agent.run() }
     arrived.wait { $0 ? () : nil }
     agent.stop()
-    // It returns although the server has not answered.
+    // The agent returns although the server has not responded.
     try work.value()
-    end.update { $0 = true }
-    #expect(telling.all.isEmpty && node.answers.isEmpty)
+    release.update { $0 = true }
+    #expect(events.all.isEmpty && node.answers.isEmpty)
   }
 }

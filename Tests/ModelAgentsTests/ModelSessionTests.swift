@@ -61,7 +61,7 @@ struct ModelSessionTests {
     #expect(try ask(rejection("bad temperature")).requests.count == 2)
   }
 
-  @Test func `one invalid schema does not turn off the next`() throws {
+  @Test func `one invalid schema does not disable schemas for later requests`() throws {
     let requests = try ask(rejection("Invalid schema for response_format"), Self.answer, times: 2)
       .requests
     #expect(
@@ -70,7 +70,7 @@ struct ModelSessionTests {
       ])
   }
 
-  @Test func `an unusable answer is asked for once more, with the reason`() throws {
+  @Test func `an unusable answer is retried once, with the reason`() throws {
     let (results, requests) = try ask((200, chat(#"{"answer": "a lot"}"#)), Self.answer)
     #expect(
       results == ["1250"] && requests.last?.compactText.contains("not of type integer") == true)
@@ -105,7 +105,7 @@ struct ModelSessionTests {
     var breaker = CircuitBreaker(seed: 1)
     for count in 1...3 {
       breaker.failed(.refused(status: 403, message: "", retryMilliseconds: nil), at: 0)
-      #expect(breaker.isHopeless == (count == 3))
+      #expect(breaker.isExhausted == (count == 3))
     }
   }
 
@@ -115,7 +115,7 @@ struct ModelSessionTests {
     #expect(results.dropFirst() == ["1250", "unanswered"] && requests.count == 2)
   }
 
-  @Test func `concurrent requests cannot overspend, and the next day starts afresh`() throws {
+  @Test func `concurrent requests cannot overspend, and the budget resets daily`() throws {
     let budget = ModelBudget(.init(tokens: 1_000), path: nil)
     let first = try budget.reserve(input: 100, output: 600, atMilliseconds: 0)
     #expect(try budget.reserve(input: 100, output: 600, atMilliseconds: 0).outputTokens == 200)

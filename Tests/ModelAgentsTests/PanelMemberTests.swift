@@ -10,11 +10,11 @@ struct PanelMemberTests {
   private func draft(
     _ replies: (Int, String)..., question: String = "?", prompt: String? = nil, statuses: [Int] = []
   ) throws -> (sent: [JSONValue], calls: [String]) {
-    let left = Mutex(statuses[...])
+    let remaining = Mutex(statuses[...])
     let prompt = prompt ?? #"{"messages":[{"role":"user","content":"\#(question)"}]}"#
     let node = try FakeServer { request in
       if request.method == "PUT" {
-        return (left.withLock { $0.popFirst() } ?? 200, #"{"detail":"the reason"}"#)
+        return (remaining.withLock { $0.popFirst() } ?? 200, #"{"detail":"the reason"}"#)
       }
       return request.path.contains("/tasks")
         ? (200, #"{"tasks":[{"consultation":"c","step":0,"remainingMilliseconds":600000}]}"#)
@@ -26,9 +26,9 @@ struct PanelMemberTests {
     let server = try FakeServer(replies)
     defer { for stop in [node.stop, server.stop] { stop() } }
     let settings = ModelAgent.Settings(
-      name: "small", desk: .init(endpoints: [node.url], token: "secret"),
+      name: "small", nodes: .init(endpoints: [node.url], token: "secret"),
       model: ChatModel(.init(address: try #require(ChatAddress(server.url)), model: "small")),
-      gate: ModelGate())
+      breaker: ModelBreaker())
     try PanelMember(settings, of: "swarm") { _ in }.run(isOnce: true)
     return (node.requests.compactMap { JSONValue(parsing: $0.body) }, server.requests.map(\.body))
   }
@@ -54,7 +54,7 @@ struct PanelMemberTests {
       ("    x <| f\nUse <think> tags.", "    x <| f\nUse <think> tags.", nil),
       ("Final answer: a\nOr rather b.", "Final answer: a\nOr rather b.", nil),
     ] as [(String, String, String?)])
-  func `the last line gives the value, and no answer is lost with it`(
+  func `the value is extracted from the last line, and the content keeps the answer`(
     reply: String, content: String, value: String?
   ) throws {
     let sent = try #require(try draft((200, chat(reply))).sent.first)
@@ -66,7 +66,7 @@ struct PanelMemberTests {
     "So.\nThe final answer is $\\boxed{42}$.", "So.\n### Final Answer\n42",
     "So.\nThe final answer is **42**.",
     "**Final Answer**\n\\[\n\\boxed{42}\n\\]", "So.\nFinal answer: 42\n\nHope this helps!",
-  ]) func `other endings give the value and stay`(reply: String) throws {
+  ]) func `other endings yield the value and stay in the content`(reply: String) throws {
     let sent = try #require(try draft((200, chat(reply))).sent.first)
     #expect(sent["content"]?.string == reply && sent["value"] == "42", "\(sent.compactText)")
   }
@@ -90,19 +90,19 @@ struct PanelMemberTests {
     #expect(last["stop"] == nil && sent.map { $0["content"] } == ["4"])
   }
 
-  @Test func `a caller that asks for that line gets it`() throws {
+  @Test func `the final answer line is kept if the caller asks for it`() throws {
     let sent = try draft(
       (200, chat("Thought: 4\nFinal Answer: 4")), question: "End with Final Answer: x"
     ).sent
     #expect(sent.map { $0["content"] } == ["Thought: 4\nFinal Answer: 4"])
   }
 
-  @Test func `a node's failure repeats the submission and not the model call`() throws {
+  @Test func `a node failure retries the submission but not the model call`() throws {
     let (sent, calls) = try draft((200, chat("4")), statuses: [504, 404])
     #expect(sent.map { $0["content"] } == ["4", "4", "4"] && calls.count == 1)
   }
 
-  @Test func `a rejected draft is asked for once more, and then the member passes`() throws {
+  @Test func `a rejected draft is retried once, and then the member passes`() throws {
     let (sent, calls) = try draft((200, chat("4")), statuses: [422, 422])
     #expect(
       calls.map { $0.contains("the reason") } == [false, true]

@@ -8,10 +8,10 @@ private let capital = AskedQuestion(
   id: "q", text: "Which is the capital of Australia?", choices: ["Canberra", "Sydney", "Perth"])
 private let product = AskedQuestion(id: "q", text: "How much is 6 times 7?")
 
-/// What a reply is read as: the answer's value or content, or why there is none.
-private func read(_ reply: String, _ question: AskedQuestion, isCutOff: Bool = false) -> String {
+/// Parses a reply. Returns the answer's value or content, or the description of the fault.
+private func read(_ reply: String, _ question: AskedQuestion, isTruncated: Bool = false) -> String {
   do throws(ModelFault) {
-    return try ReplyReader(question).read(reply, isCutOff: isCutOff).displayText
+    return try ReplyReader(question).read(reply, isTruncated: isTruncated).displayText
   } catch {
     return "\(error)"
   }
@@ -33,7 +33,7 @@ struct ReplyReaderTests {
     #"{"answer": "…", "confidence": …, "reasoning": "…"}"# + "\n" + #"{"answer": "Canberra"}"#,
     "<|channel|>analysis<|message|>Sydney?<|end|><|channel|>final<|message|>Canberra<|return|>",
   ])
-  func `a choice is found in whatever way it is named`(reply: String) {
+  func `a choice is recognized in many reply formats`(reply: String) {
     #expect(read(reply, capital) == "Canberra", "\(reply)")
   }
 
@@ -41,7 +41,7 @@ struct ReplyReaderTests {
     "{\"answer\": 42}", "42", "```\n42\n```", "The answer is **42**.", "{\"answer\": \"`42`\"}",
     "<thinking>6 times 7</thinking>\n{\"answer\": \"42\"}", "6 · 7\n\nFinal answer: 42",
   ])
-  func `free text is found behind all that stands around it`(reply: String) {
+  func `a free-text answer is extracted from the surrounding text and markup`(reply: String) {
     #expect(read(reply, product) == "42", "\(reply)")
   }
 
@@ -56,7 +56,7 @@ struct ReplyReaderTests {
     ("{\"answer\": \"Canberra\"} or {\"answer\": \"Sydney\"}", "several answers: 'Canberra', 'Sy"),
     ("{\"answer\": \"Canb", "the reply contains no answer"), ("{{{{{{", "not one of the choices"),
   ])
-  func `what names no choice is no answer`(reply: String, reason: String) {
+  func `a reply that does not name exactly one choice is rejected`(reply: String, reason: String) {
     #expect(read(reply, capital).contains(reason), "\(read(reply, capital))")
   }
 
@@ -66,27 +66,27 @@ struct ReplyReaderTests {
     "As an AI, I have no view.", "Multiplication is a lovely thing to think about at night.",
     "{\"answer\": \"\(String(repeating: "4", count: 1_001))\"}",
   ])
-  func `refusals and nonsense are no answers`(reply: String) {
+  func `refusals and nonsense are rejected`(reply: String) {
     #expect(throws: ModelFault.self, "\(reply)") { try ReplyReader(product).read(reply) }
   }
 
-  /// Models that have lost their way repeat themselves up to the limit of a reply.
-  @Test func `a long reply of nothing but marks is read in one go`() {
-    let marks = String(repeating: "*", count: 1 << 16)
-    #expect(read(marks, capital) == "'**' is not one of the choices")
-    #expect(read(marks, product) == "the answer is longer than 1000 characters")
+  /// A degenerate model repeats itself up to the reply limit.
+  @Test func `a long reply of only asterisks is parsed in a single pass`() {
+    let asterisks = String(repeating: "*", count: 1 << 16)
+    #expect(read(asterisks, capital) == "'**' is not one of the choices")
+    #expect(read(asterisks, product) == "the answer is longer than 1000 characters")
   }
 
-  @Test func `a limit that cut a reply off is named, unless its JSON is closed`() {
+  @Test func `truncation by the token limit is reported unless the JSON is complete`() {
     #expect(
-      read("{\"answer\": \"4", product, isCutOff: true).hasPrefix("the token limit truncated"))
+      read("{\"answer\": \"4", product, isTruncated: true).hasPrefix("the token limit truncated"))
     #expect(
-      read("{\"answer\": \"42\", \"reasoning\": \"Bec", product, isCutOff: true).hasPrefix(
+      read("{\"answer\": \"42\", \"reasoning\": \"Bec", product, isTruncated: true).hasPrefix(
         "the token limit truncated"))
-    #expect(read("{\"answer\": \"42\"}\n\n", product, isCutOff: true) == "42")
+    #expect(read("{\"answer\": \"42\"}\n\n", product, isTruncated: true) == "42")
   }
 
-  @Test func `numbers and letters that are choices are no places`() {
+  @Test func `numbers and letters that are choices are not read as indexes`() {
     let numbers = AskedQuestion(id: "q", text: "How many?", choices: ["3", "2", "1"])
     #expect(read("{\"answer\": 1}", numbers) == "1")
     #expect(read("{\"answer\": \"a\"}", numbers) == "3")
@@ -100,9 +100,9 @@ struct ReplyReaderTests {
     #expect(both.contains("several answers"), "\(both)")
     let halves = AskedQuestion(id: "q", text: "How much?", choices: ["1.5", "2.5"])
     #expect(read("{\"answer\": 1}", halves).contains("not one of the choices"))
-    let sides = AskedQuestion(id: "q", text: "Is it so?", choices: ["Yes", "No"])
-    #expect(read("No, it is not.", sides) == "No")
-    #expect(read("Nobody knows", sides).contains("not one of the choices"))
+    let yesNo = AskedQuestion(id: "q", text: "Is it so?", choices: ["Yes", "No"])
+    #expect(read("No, it is not.", yesNo) == "No")
+    #expect(read("Nobody knows", yesNo).contains("not one of the choices"))
   }
 
   @Test(
@@ -111,12 +111,12 @@ struct ReplyReaderTests {
       ("0.123456789", 123_456), ("0", 0), ("\"very high\"", nil), ("-1", nil), ("101", nil),
       ("\"9/10\"", nil), ("null", nil),
     ] as [(String, Int64?)])
-  func `confidence is a share or per cent`(text: String, millionths: Int64?) throws {
+  func `confidence is a fraction or a percentage`(text: String, millionths: Int64?) throws {
     let answer = try ReplyReader(product).read("{\"answer\": 42, \"confidence\": \(text)}")
     #expect(answer.confidence?.fixedPoint(scale: 6) == millionths)
   }
 
-  @Test func `reasoning is bounded, and holds nothing that a terminal obeys`() throws {
+  @Test func `reasoning is bounded and stripped of terminal control characters`() throws {
     let long = String(repeating: "x", count: 3_000)
     let answer = try ReplyReader(product).read(
       "{\"answer\": \"4\\u001b2\", \"reasoning\": \"\\u001b[2J\(long)\"}")
@@ -124,9 +124,9 @@ struct ReplyReaderTests {
     #expect(answer.reasoning?.count == 2_000 && answer.reasoning?.hasPrefix("[2Jx") == true)
   }
 
-  /// Objects with any texts in them, written as JSON, are read as JSON has them.
+  /// Objects with arbitrary strings, serialized as JSON, must parse by the JSON rules.
   @Test(arguments: 0..<50 as Range<UInt64>)
-  func `correct JSON is read as it is`(seed: UInt64) throws {
+  func `valid JSON is parsed exactly`(seed: UInt64) throws {
     var generator = Xoshiro256(seed: seed)
     let letters = Array("ab\"'\\,:{}[]\n\t é“”`/ 1")
     let text = { (generator: inout Xoshiro256) in

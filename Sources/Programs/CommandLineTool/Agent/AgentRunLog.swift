@@ -71,18 +71,18 @@ package final class AgentRunLog: Sendable {
     case .failed(let question, let fault):
       counts.withLock { $0.failed += 1 }
       return "\(name): \(question): no answer: \(fault)"
-    case .modelGone(let fault): return recordOutage(agent, fault)
-    case .modelRests(let milliseconds, let fault):
+    case .modelUnavailable(let fault): return recordOutage(agent, fault)
+    case .modelThrottled(let milliseconds, let fault):
       return "\(name): backing off for \(milliseconds / 1_000) s: \(fault)"
-    case .modelBack: return recordRecovery(agent)
+    case .modelRecovered: return recordRecovery(agent)
     // All agents have the same nodes: one line is enough.
-    case .nodesGone(let reason):
+    case .nodesUnreachable(let reason):
       let isFirst = counts.withLock { counts in
         counts.disconnected += 1
         return counts.disconnected == 1
       }
       return isFirst ? "cannot fetch questions: \(reason); retrying" : nil
-    case .nodesBack:
+    case .nodesRecovered:
       let isLast = counts.withLock { counts in
         counts.disconnected -= 1
         return counts.disconnected == 0
@@ -95,7 +95,7 @@ package final class AgentRunLog: Sendable {
     let source = agent.model.source
     let text = "\(source.address): \(fault)\(retriesForever ? "; retrying" : "")"
     return counts.withLock { counts in
-      if fault.consequence == .gone {
+      if fault.consequence == .unreachable {
         return counts.unreachableServers.insert(source.address).inserted ? text : nil
       }
       counts.failingModels[source] = agent.name

@@ -52,9 +52,9 @@ struct ModelRun {
           + "registers itself")
     }
     let members = try ModelRun.members(of: file, arguments, isPanel: panelName != nil, console)
-    var breakers: [ChatModel.Source: ModelGate] = [:]
+    var breakers: [ChatModel.Source: ModelBreaker] = [:]
     agents = try members.map { member in
-      let breaker = breakers[member.model.source] ?? ModelGate()
+      let breaker = breakers[member.model.source] ?? ModelBreaker()
       breakers[member.model.source] = breaker
       return try ModelRun.agent(member, breaker, isOnlyAgent: members.count == 1, arguments)
     }
@@ -108,11 +108,11 @@ struct ModelRun {
     return try file.entries.flatMap { entry in
       let model = try model(entry, arguments, isPanel: isPanel)
       let source = model.source
-      if entry.key == .usual, source.key != nil, !source.address.isOpenAI,
+      if entry.key == .standard, source.key != nil, !source.address.isOpenAI,
         warned.insert(source.address).inserted
       {
         console.error(
-          "warning: sending \(ModelKey.usualVariable) to \(source.address), which is not OpenAI;"
+          "warning: sending \(ModelKey.standardVariable) to \(source.address), which is not OpenAI;"
             + " unset it, or name this server's key with --key-variable or --key-file")
       }
       return (0..<entry.count).map { _ in
@@ -153,7 +153,7 @@ struct ModelRun {
     common.keyHeader = arguments.value("key-header")
     let limit = { (name: String) in
       try arguments.value(name).map {
-        try ArgumentList.integer($0, "--\(name)", in: PanelEntry.budgets)
+        try ArgumentList.integer($0, "--\(name)", in: PanelEntry.budgetRange)
       }
     }
     common.budget = try .init(requests: limit("requests-per-day"), tokens: limit("tokens-per-day"))
@@ -189,7 +189,7 @@ struct ModelRun {
     {
       throw UsageError("the key header is '\(header)': expected a header name, such as api-key")
     }
-    let isWithheld = isPanel && entry.key == .usual && !address.isOpenAI
+    let isWithheld = isPanel && entry.key == .standard && !address.isOpenAI
     let key = try isWithheld ? nil : entry.key.read(for: address)
     var model = ChatModel(ChatModel.Source(address: address, model: String(name), key: key))
     model.keyHeader = entry.keyHeader?.lowercased() == "authorization" ? nil : entry.keyHeader
@@ -207,7 +207,7 @@ struct ModelRun {
   /// Returns the settings of an existing agent if a token is passed, otherwise of one that
   /// registers itself.
   private static func agent(
-    _ member: Member, _ breaker: ModelGate, isOnlyAgent: Bool, _ arguments: ArgumentList
+    _ member: Member, _ breaker: ModelBreaker, isOnlyAgent: Bool, _ arguments: ArgumentList
   ) throws -> ModelAgent.Settings {
     let (isPanel, directory) = (arguments.has("join"), arguments.value("tokens") ?? "agents")
     let stem = Files.resolve(member.file, in: directory)
@@ -225,7 +225,7 @@ struct ModelRun {
       )
     }
     var settings = ModelAgent.Settings(
-      name: member.name, desk: clientSettings, model: member.model, gate: breaker)
+      name: member.name, nodes: clientSettings, model: member.model, breaker: breaker)
     (settings.registration, settings.memory) = (registration, member.entry.memory)
     settings.concurrency = try concurrency(arguments, isPanel: isPanel)
     settings.pollMilliseconds = try AgentRun.poll(arguments)

@@ -2,29 +2,27 @@ internal import AnswerCore
 package import JSONText
 internal import Primitives
 
-/// A question as far as a model and its agent need it.
+/// The parts of a question that a model and its agent need.
 package struct AskedQuestion: Hashable, Sendable {
-  /// Its identifier.
   package let id: String
-  /// What is asked.
   package let text: String
   /// The allowed answers; none for free text.
   package let choices: [String]
-  /// What is asked for, as nodes name it; `nil` when the node does not say.
+  /// The answer type's name in the API; `nil` if the node omits it.
   package let type: String?
   /// The unit of a number, if it has one.
   package let unit: String?
-  /// Numbers count as one that have the same nearest multiple of this.
+  /// Numbers that round to the same multiple of this value are equivalent.
   package let tolerance: String?
-  /// Until when it takes answers, in milliseconds since 1970.
-  package let endsMilliseconds: Int?
+  /// The deadline for answers, in milliseconds since 1970.
+  package let deadlineMilliseconds: Int?
   /// The round that the agent is to take part in; `nil` for a first answer.
   var debate: DebateRound?
 
-  /// The name of the work: a question comes up again in every round.
+  /// The task id, which includes the round because a question recurs in every debate round.
   var task: String { Self.task(id, round: debate?.number) }
 
-  /// The form in which the nodes read its answers.
+  /// The format in which nodes parse the answers.
   var form: AnswerFormat {
     guard choices.isEmpty else { return AnswerFormat(.choice) }
     let millionths = tolerance.flatMap { JSONValue(parsing: $0)?.fixedPoint(scale: 6) } ?? 0
@@ -40,7 +38,7 @@ package struct AskedQuestion: Hashable, Sendable {
 
   package init(
     id: String, text: String, choices: [String] = [], type: String? = nil, unit: String? = nil,
-    tolerance: String? = nil, endsMilliseconds: Int? = nil
+    tolerance: String? = nil, deadlineMilliseconds: Int? = nil
   ) {
     self.id = id
     self.text = text
@@ -48,10 +46,10 @@ package struct AskedQuestion: Hashable, Sendable {
     self.type = type
     self.unit = unit
     self.tolerance = tolerance
-    self.endsMilliseconds = endsMilliseconds
+    self.deadlineMilliseconds = deadlineMilliseconds
   }
 
-  /// Reads a question as a node lists it; `nil` when it lacks its identifier or text.
+  /// Parses a question from a node's listing; `nil` if it lacks an id or text.
   package init?(_ json: JSONValue) {
     guard let id = json["id"]?.string, let text = json["text"]?.string else { return nil }
     let end = json["endsAt"]?.string ?? json["deadline"]?.string
@@ -59,6 +57,6 @@ package struct AskedQuestion: Hashable, Sendable {
       id: id, text: text, choices: json["choices"]?.array?.compactMap(\.string) ?? [],
       type: json["type"]?.string, unit: json["unit"]?.string,
       tolerance: json["tolerance"].map { String(decoding: $0.compact, as: UTF8.self) },
-      endsMilliseconds: end.flatMap(CalendarTime.milliseconds).map { Int($0) })
+      deadlineMilliseconds: end.flatMap(CalendarTime.milliseconds).map { Int($0) })
   }
 }

@@ -1,13 +1,13 @@
 internal import Configuration
 
-/// Where chats of OpenAI's kind are held: `POST …/chat/completions`.
+/// The URL of an OpenAI-compatible chat endpoint: `POST …/chat/completions`.
 package struct ChatAddress: Hashable, Sendable, CustomStringConvertible {
-  /// What `init(_:)` takes, for refusals.
+  /// A description of the input that `init(_:)` accepts, for error messages.
   package static let expectation = ModelAddress.expectation
 
-  /// The URL that is asked.
+  /// The request URL.
   package let description: String
-  /// Whether nobody on the way can read what is sent.
+  /// Whether the URL uses TLS.
   package var isEncrypted: Bool { description.hasPrefix("https:") }
 
   /// Whether the server is OpenAI's own.
@@ -16,7 +16,7 @@ package struct ChatAddress: Hashable, Sendable, CustomStringConvertible {
       where: description.lowercased().hasPrefix)
   }
 
-  /// Reads an address as `ModelAddress` does.
+  /// Parses an address as `ModelAddress` does.
   package init?(_ text: String) {
     guard let address = ModelAddress(text, endpoint: "/chat/completions") else { return nil }
     description = address.url

@@ -4,15 +4,14 @@ internal import Platform
 internal import Primitives
 internal import ProgramKit
 
-/// A model behind a server, and how one agent asks it.
+/// A model on a chat server, with one agent's request settings.
 package struct ChatModel: Sendable {
-  /// What agents share when it fails.
+  /// A model's endpoint, name and key. Agents with the same source share its failure state.
   package struct Source: Hashable, Sendable {
-    /// Where it is.
     package let address: ChatAddress
-    /// What the server calls it.
+    /// The model's name on the server.
     package let model: String
-    /// The secret that the server wants to see, if any.
+    /// The API key, if the server requires one.
     package let key: String?
 
     package init(address: ChatAddress, model: String, key: String? = nil) {
@@ -22,19 +21,17 @@ package struct ChatModel: Sendable {
     }
   }
 
-  /// Where the model is.
   package let source: Source
-  /// How much chance there is in its replies; the server's choice when it is missing.
+  /// The sampling temperature; `nil` uses the server's default.
   package var temperature: JSONValue?
-  /// What it is told before every question.
+  /// The system prompt for every question.
   package var instructions: String?
-  /// Further members of the request, as its server knows them.
+  /// Additional server-specific request fields.
   package var options: [JSONMember] = []
-  /// How long one reply may take.
+  /// The timeout for one reply.
   package var timeoutMilliseconds = 120_000
-  /// How long one reply may be, thoughts included.
+  /// The maximum size of one reply, including reasoning.
   package var replyBytesMax = 1 << 20
-  /// What stands between this host and the server.
   package var proxies = HTTPProxies.none
   /// The certificates to trust in place of the system's.
   package var certificateAuthorityPath: String?
@@ -42,22 +39,23 @@ package struct ChatModel: Sendable {
   package var keyHeader: String?
   /// The agent's daily limits.
   package var budget: ModelBudget?
-  /// The deviations that the server has asked for, shared by all copies.
+  /// The request adjustments that the server requires, shared by all copies.
   let dialect = Monitor(ServerDialect())
 
-  /// Members of the request that are not for options.
-  package static let ownMembers = ["model", "messages", "stream", "temperature"]
+  /// Request fields that `options` must not set.
+  package static let reservedFields = ["model", "messages", "stream", "temperature"]
 
   package init(_ source: Source) { self.source = source }
 
-  /// A connection for one thread; requests end when `isCancelled` says so.
+  /// Returns a connection for use on one thread. Requests abort when `isCancelled` returns true.
   package func connection(isCancelled: @escaping @Sendable () -> Bool) -> HTTPConnection {
     HTTPConnection(
       responseBytesMax: replyBytesMax, certificateAuthorityPath: certificateAuthorityPath,
       proxies: proxies, isCancelled: isCancelled)
   }
 
-  /// Asks a question, or for the agent's move in its debate; `notes` join the system prompt.
+  /// Requests an answer to a question, or the agent's move in its debate. `notes` are added to the
+  /// system prompt.
   package func ask(
     _ question: AskedQuestion, notes: String? = nil, over connection: HTTPConnection,
     timeoutMilliseconds: Int
@@ -67,7 +65,7 @@ package struct ChatModel: Sendable {
     return try ModelSession(self, over: connection, timeoutMilliseconds: timeoutMilliseconds).ask(
       request
     ) { reply throws(ModelFault) in
-      let answer = try ReplyReader(question).read(reply.text, isCutOff: reply.isCutOff)
+      let answer = try ReplyReader(question).read(reply.text, isTruncated: reply.isTruncated)
       let first = [ModelAgent.Write(list: "answers", body: answer.body)]
       return ModelAgent.Move(
         answer: answer, writes: question.debate?.writes(answer, reply) ?? first)

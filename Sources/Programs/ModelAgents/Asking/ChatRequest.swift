@@ -4,7 +4,7 @@ package import JSONText
 package struct ChatRequest: Sendable {
   /// The conversation.
   package private(set) var messages: [JSONValue]
-  /// Further fields in OpenAI's form, such as `tools` and `response_format`.
+  /// Additional fields in OpenAI's format, such as `tools` and `response_format`.
   package var fields: JSONValue = [:]
 
   package init(_ messages: [JSONValue]) { self.messages = messages }
@@ -22,7 +22,7 @@ package struct ChatRequest: Sendable {
     messages.insert(["role": "system", "content": .string(joined)], at: 0)
   }
 
-  /// Continues the conversation with the model's reply and a further message of the user.
+  /// Appends the model's reply and another user message.
   mutating func append(reply: String, then text: String) {
     messages.append(["role": "assistant", "content": .string(reply.isEmpty ? "…" : reply)])
     messages.append(["role": "user", "content": .string(text)])
@@ -48,13 +48,13 @@ package struct ChatRequest: Sendable {
     return "Reply with nothing but JSON" + (schema ?? ".")
   }
 
-  /// Turns system messages into the user's, for a template that allows one or none.
+  /// Converts system messages to user messages, for a template that allows one or none.
   mutating func foldSystemMessages(keepingFirst: Bool) {
     let kept = keepingFirst ? messages.prefix { $0["role"] == "system" }.count : 0
     var folded: [JSONValue] = []
-    for (index, given) in messages.enumerated() {
+    for (index, original) in messages.enumerated() {
       var message =
-        index >= kept && given["role"] == "system" ? given.merging(["role": "user"]) : given
+        index >= kept && original["role"] == "system" ? original.merging(["role": "user"]) : original
       if message["role"] == folded.last?["role"], ["system", "user"].contains(message["role"]) {
         let texts = [folded.removeLast(), message].compactMap { $0["content"]?.string }
         message = message.merging(["content": .string(texts.joined(separator: "\n\n"))])

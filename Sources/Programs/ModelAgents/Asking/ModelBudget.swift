@@ -19,7 +19,7 @@ package final class ModelBudget: Sendable {
     }
   }
 
-  /// The share of one request.
+  /// The budget reserved for one request.
   package struct Reservation: Sendable {
     fileprivate let day: Int
     fileprivate let tokens: Int
@@ -40,7 +40,7 @@ package final class ModelBudget: Sendable {
   private let path: String?
   private let usage: Mutex<Usage>
 
-  /// Continues with the usage in a file, which it keeps up to date.
+  /// Restores the usage from the file at `path`, and keeps that file up to date.
   package init(_ limits: Limits, path: String?) {
     (self.limits, self.path) = (limits, path)
     let stored = path.flatMap(Files.contents).flatMap {
@@ -78,7 +78,7 @@ package final class ModelBudget: Sendable {
       guard usage.day == reservation.day else { return }
       usage.tokens += (tokens ?? 0) - reservation.tokens
       if tokens == nil { usage.requests -= 1 }
-      // The file then keeps the reservation, and the next one reports the error.
+      // On failure the file keeps the reservation, and the next reservation reports the error.
       try? save(usage)
     }
   }

@@ -8,13 +8,13 @@ internal import ProgramKit
 package final class ModelSession {
   /// The output limit unless the options or the asker set one.
   private static let outputTokensDefault = 4_096
-  /// A cautious ratio for estimates.
+  /// A conservative ratio for estimates.
   private static let bytesPerToken = 3
 
   private let model: ChatModel
   private let connection: HTTPConnection
   private let deadline: Int
-  /// Waits before a request is repeated after a fault; returns `false` to give up.
+  /// Waits before a retry; returns `false` to give up.
   var shouldRetry: (ModelFault) -> Bool = { _ in false }
   /// The tokens that the server has reported.
   private(set) var tokens = (input: 0, output: 0)
@@ -33,7 +33,8 @@ package final class ModelSession {
     }
   }
 
-  /// Sends a request and reads the reply. If that is unusable, asks once more with the reason.
+  /// Sends a request and parses the reply. If the reply is unusable, retries once and states the
+  /// reason.
   func ask<Value>(
     _ request: ChatRequest, read: (ChatCompletion) throws(ModelFault) -> Value
   ) throws(ModelFault) -> Value {
@@ -44,27 +45,27 @@ package final class ModelSession {
       guard case .unreadable(let reason) = error, error != .noAnswer else { throw error }
       var second = request
       let advice =
-        first.isCutOff ? "Reply again, much more briefly." : "Reply again, without an apology."
+        first.isTruncated ? "Reply again, much more briefly." : "Reply again, without an apology."
       second.append(
-        reply: String(ReplyText.withoutLeadingThoughts(first.text).prefix(1_000)),
+        reply: String(ReplyText.withoutLeadingReasoning(first.text).prefix(1_000)),
         then: ["That reply was rejected: \(reason).", advice, request.formatHint].compactMap(\.self)
           .joined(separator: " "))
       return try read(try complete(second))
     }
   }
 
-  private func complete(_ given: ChatRequest) throws(ModelFault) -> ChatCompletion {
+  private func complete(_ original: ChatRequest) throws(ModelFault) -> ChatCompletion {
     let options = JSONValue.object(model.options)
-    var request = given
+    var request = original
     request.instruct(model.instructions, isFirst: true)
     let limits = [
-      given.fields["max_tokens"], options["max_tokens"], options["max_completion_tokens"],
+      original.fields["max_tokens"], options["max_tokens"], options["max_completion_tokens"],
     ]
     let limit = limits.compactMap { $0?.integer }.filter { $0 > 0 }.min().map {
       Int(min($0, 1 << 20))
     }
     request.fields = JSONValue.object(
-      (given.fields.object ?? []).filter { options[$0.key] == nil } + model.options
+      (original.fields.object ?? []).filter { options[$0.key] == nil } + model.options
     )
     .merging([
       "temperature": model.temperature, "model": .string(model.source.model),
@@ -72,8 +73,8 @@ package final class ModelSession {
     ])
     var dialect = model.dialect.value.subtracting(limit == nil ? [] : .noTokenLimit)
     if options.nonNull("max_completion_tokens") != nil { dialect.insert(.completionTokens) }
-    // A deviation that only this request's length or schema needs is not remembered.
-    var lasting: ServerDialect = []
+    // A workaround that only this request's length or schema needs is not remembered.
+    var persistent: ServerDialect = []
     while true {
       var body = JSONValue.null
       do throws(ModelFault) {
@@ -82,7 +83,7 @@ package final class ModelSession {
           body = dialect.render(sized)
           return try send(body)
         }
-        model.dialect.update { [lasting] in $0.formUnion(lasting) }
+        model.dialect.update { [persistent] in $0.formUnion(persistent) }
         if dialect.contains(.noStop) { completion.stop(at: request.fields["stop"]) }
         return completion
       } catch {
@@ -94,7 +95,7 @@ package final class ModelSession {
           throw error
         }
         dialect.insert(remedy)
-        if remedy.isLasting(after: message, hasOwnLimit: limit != nil) { lasting.insert(remedy) }
+        if remedy.isPersistent(after: message, hasOwnLimit: limit != nil) { persistent.insert(remedy) }
       }
     }
   }
@@ -119,8 +120,8 @@ package final class ModelSession {
       if let reservation { model.budget?.settle(reservation, tokens: used) }
       return reply
     } catch {
-      // Any other request may have run to its limit.
-      let free: [ModelFault.Consequence] = [.rejected, .gone, .blocked, .passing(isCostly: false)]
+      // After any other fault, the request may have run to its token limit.
+      let free: [ModelFault.Consequence] = [.rejected, .unreachable, .blocked, .transient(isCostly: false)]
       if let reservation, free.contains(error.consequence) {
         model.budget?.settle(reservation, tokens: nil)
       }
@@ -137,18 +138,18 @@ package final class ModelSession {
         timeoutMilliseconds: max(
           1, min(model.timeoutMilliseconds, deadline - SystemClock.milliseconds)))
     } catch {
-      throw .unreached(error.reason, message: error.message)
+      throw .transport(error.reason, message: error.message)
     }
-    // A server that repeats the key must not have it printed or stored.
+    // If the server echoes the key, it must not be printed or stored.
     let secret = model.source.key.flatMap { $0.count >= 8 ? $0 : nil }
     guard !(200..<300).contains(response.status) else {
-      return try ChatCompletion(response.body, hiding: secret)
+      return try ChatCompletion(response.body, redacting: secret)
     }
-    var message = ServerMessage.text(response.body, hiding: secret)
+    var message = ServerMessage.text(response.body, redacting: secret)
     // Reasoning models report a truncation as an error.
     if response.status == 400, message.contains("output limit was reached") { throw .truncated }
-    if (300..<400).contains(response.status), let place = response.header("Location") {
-      message = "redirected to \(ServerMessage.line(place, hiding: secret)); use that URL"
+    if (300..<400).contains(response.status), let location = response.header("Location") {
+      message = "redirected to \(ServerMessage.line(location, redacting: secret)); use that URL"
     } else if response.status == 401, model.source.key == nil {
       message += " (no API key was sent: pass --key-file or --key-variable)"
     }

@@ -2,7 +2,7 @@ internal import Primitives
 internal import Crypto
 internal import JSONText
 
-/// The deviations from a standard request that a server has asked for.
+/// The deviations from a standard request that a server requires.
 struct ServerDialect: OptionSet, Sendable {
   let rawValue: UInt16
 
@@ -29,31 +29,31 @@ struct ServerDialect: OptionSet, Sendable {
   /// The deviation that an error message calls for, given the request that it rejects.
   static func remedy(for message: String, to request: JSONValue) -> ServerDialect {
     let text = message.lowercased()
-    let names = { (words: [String]) in words.contains { text.contains($0) } }
-    if request["max_tokens"] != nil, names(["max_completion_tokens"]), !names(["too large"]) {
+    let mentions = { (words: [String]) in words.contains { text.contains($0) } }
+    if request["max_tokens"] != nil, mentions(["max_completion_tokens"]), !mentions(["too large"]) {
       return .completionTokens
     }
-    if request["temperature"] != nil, names(["temperature"]) { return .noTemperature }
+    if request["temperature"] != nil, mentions(["temperature"]) { return .noTemperature }
     if let known = phrases.first(where: { text.contains($0.key) }) { return known.value }
     if let format = request["response_format"],
-      names([
+      mentions([
         "response_format", "response format", "schema", "json_object", "json mode",
         "structured output",
       ])
     {
       return format["type"] == "json_schema" ? .noSchema : .noFormat
     }
-    // The limit is above the model's, or leaves no room for the prompt.
-    if names(["max_tokens", "max_completion_tokens", "max_new_tokens", "in the completion"]) {
-      return request["max_tokens"] != nil && names(["unsupported", "not supported"])
+    // The limit exceeds the model's, or leaves too few tokens for the prompt.
+    if mentions(["max_tokens", "max_completion_tokens", "max_new_tokens", "in the completion"]) {
+      return request["max_tokens"] != nil && mentions(["unsupported", "not supported"])
         ? .completionTokens : .noTokenLimit
     }
-    return names(["system role", "'system'", "developer instruction", "roles must alternate"])
+    return mentions(["system role", "'system'", "developer instruction", "roles must alternate"])
       ? .noSystemRole : []
   }
 
   /// Whether later requests need this remedy too, or only the rejected one's length or schema.
-  func isLasting(after message: String, hasOwnLimit: Bool) -> Bool {
+  func isPersistent(after message: String, hasOwnLimit: Bool) -> Bool {
     let text = message.lowercased()
     if self == .noTokenLimit { return !hasOwnLimit && !text.contains("context") }
     return isDisjoint(with: [.noSchema, .noFormat])
@@ -83,11 +83,11 @@ struct ServerDialect: OptionSet, Sendable {
     ])
   }
 
-  /// Some servers expect their own marks on earlier turns, which another model may have written.
+  /// Some servers expect their own metadata on earlier turns, which another model may have written.
   private func render(message: JSONValue) -> JSONValue {
-    let id = { (given: JSONValue?) -> JSONValue? in
-      guard contains(.shortCallIDs), let given else { return given }
-      return .string(String(Blake2b.hash(given.compact, .panelValue).hexadecimal.prefix(9)))
+    let id = { (original: JSONValue?) -> JSONValue? in
+      guard contains(.shortCallIDs), let original else { return original }
+      return .string(String(Blake2b.hash(original.compact, .panelValue).hexadecimal.prefix(9)))
     }
     // Gemini's placeholder for calls that it did not make.
     let signature: JSONValue = ["google": ["thought_signature": "skip_thought_signature_validator"]]

@@ -4,25 +4,25 @@ internal import ProgramKit
 
 /// A model agent that serves one panel and nothing else.
 ///
-/// One thread long-polls the nodes for tasks, and `concurrency` threads carry them out. The ledger
-/// says what is left to do, so a restart repeats only requests whose replies it lost.
+/// One thread long-polls the nodes for tasks, and `concurrency` threads perform them. The ledger
+/// records the remaining work, so a restart repeats only requests whose replies it lost.
 package final class PanelMember: RunnableAgent {
-  /// A step that waits for this member.
+  /// A consultation step that is pending for this member.
   struct Job: Sendable {
     let consultation: String
     let step: Int64
     /// The step's deadline, in `SystemClock.milliseconds`.
     let deadline: Int
-    /// The node that has listed it.
+    /// The index of the node that listed the task.
     let node: Int
 
     var path: String { "/v1/consultations/\(consultation)/steps/\(step)" }
   }
 
-  /// The duration of one long poll. It bounds the time spent at a node that is cut off.
+  /// The duration of one long poll. It bounds the time spent on a partitioned node.
   private static let pollMilliseconds = 5_000
   /// The time after its deadline for which a lagging node may still list a finished task.
-  private static let rememberedMilliseconds = 600_000
+  private static let retentionMilliseconds = 600_000
 
   private let settings: ModelAgent.Settings
   private let panel: String
@@ -61,23 +61,23 @@ package final class PanelMember: RunnableAgent {
   }
 
   private func poll(isOnce: Bool) throws {
-    let desk = QuestionClient(settings.desk) { [isStopped] in isStopped.value }
-    let client = settings.desk.client(timeoutMilliseconds: Self.pollMilliseconds + 3_000) {
+    let questionClient = QuestionClient(settings.nodes) { [isStopped] in isStopped.value }
+    let client = settings.nodes.client(timeoutMilliseconds: Self.pollMilliseconds + 3_000) {
       [isStopped] in isStopped.value
     }
     var memory = AgentMemory(settings.memory, client)
-    var (taken, cursor) = ([String: Int](), Int64(0))
-    var (registration, isCutOff) = (settings.registration, false)
+    var (seen, cursor) = ([String: Int](), Int64(0))
+    var (registration, isDisconnected) = (settings.registration, false)
     repeat {
       do {
-        if let (id, isNew) = try registration.map(desk.register), isNew { report(.registered(id: id)) }
+        if let (id, isNew) = try registration.map(questionClient.register), isNew { report(.registered(id: id)) }
         registration = nil
-        let wait = isOnce || isCutOff ? 0 : Self.pollMilliseconds
+        let wait = isOnce || isDisconnected ? 0 : Self.pollMilliseconds
         let list = try client.get(
           "/v1/panels/\(panel)/tasks?after=\(cursor)&waitMilliseconds=\(wait)")
-        if isCutOff { report(.nodesBack) }
-        (cursor, isCutOff) = (list["cursor"]?.integer ?? 0, false)
-        if !enqueue(list, from: client.preferred, &taken) { client.failOver() }
+        if isDisconnected { report(.nodesRecovered) }
+        (cursor, isDisconnected) = (list["cursor"]?.integer ?? 0, false)
+        if !enqueue(list, from: client.preferred, &seen) { client.failOver() }
         memory.learn(from: panel, report)
       } catch {
         let isUnknown = (error as? APIRefusal)?.status == 401
@@ -85,17 +85,17 @@ package final class PanelMember: RunnableAgent {
           throw error
         }
 
-        if !isCutOff { report(.nodesGone("\(error)")) }
+        if !isDisconnected { report(.nodesUnreachable("\(error)")) }
         // A restored cluster may be behind the cursor.
-        (cursor, isCutOff) = (0, true)
+        (cursor, isDisconnected) = (0, true)
         client.failOver()
         _ = isStopped.pause(milliseconds: min(settings.pollMilliseconds, 250))
       }
     } while !isOnce
   }
 
-  /// Queues the tasks that were not taken before, and returns whether there were any.
-  private func enqueue(_ list: JSONValue, from node: Int, _ taken: inout [String: Int]) -> Bool {
+  /// Queues the tasks not seen before, and returns whether there were any.
+  private func enqueue(_ list: JSONValue, from node: Int, _ seen: inout [String: Int]) -> Bool {
     let now = SystemClock.milliseconds
     let listed = (list["tasks"]?.array ?? []).map { task in
       Job(
@@ -104,9 +104,9 @@ package final class PanelMember: RunnableAgent {
         deadline: now + Int(min(max(task["remainingMilliseconds"]?.integer ?? 0, 0), 1 << 32)),
         node: node)
     }
-    let fresh = listed.filter { taken.updateValue($0.deadline, forKey: $0.path) == nil }
-    if fresh.isEmpty || taken.count % 1_024 < fresh.count {
-      taken = taken.filter { now < $0.value + Self.rememberedMilliseconds }
+    let fresh = listed.filter { seen.updateValue($0.deadline, forKey: $0.path) == nil }
+    if fresh.isEmpty || seen.count % 1_024 < fresh.count {
+      seen = seen.filter { now < $0.value + Self.retentionMilliseconds }
     }
     queue.update { queue in
       // Consultations that have cost model calls already come first.

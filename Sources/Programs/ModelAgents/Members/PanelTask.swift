@@ -13,7 +13,7 @@ struct PanelTask {
   private var own: JSONValue { json["own"] ?? [:] }
   private var wantsJSON: Bool { prompt["response_format"] != nil }
 
-  /// The last message of the user.
+  /// The last user message.
   var question: String { messages.last { $0["role"] == "user" }?["content"]?.string ?? "" }
 
   private var typed: AskedQuestion? {
@@ -23,7 +23,8 @@ struct PanelTask {
       id: "", text: question, choices: choices ?? [], type: prompt["type"]?.string)
   }
 
-  /// Whether a debater can only pick a draft, since its own schema leaves no room for another.
+  /// Whether a debater can only pick a draft, since the debate's schema cannot embed another
+  /// schema.
   private var isStructured: Bool {
     wantsJSON || (candidates + [own]).contains { $0["toolCalls"] != nil }
   }
@@ -44,7 +45,7 @@ struct PanelTask {
     }
   }
 
-  /// Returns the body of the contribution that a reply makes.
+  /// Converts a reply to the body of a contribution.
   func contribution(_ reply: ChatCompletion) throws(ModelFault) -> JSONValue {
     switch json["phase"]?.string {
     case "debating": try revision(reply)
@@ -58,10 +59,10 @@ struct PanelTask {
   private var draftRequest: ChatRequest {
     if let typed { return ChatPrompt.answer(typed, in: messages) }
     var request = ChatRequest(messages)
-    let passed = [
+    let forwarded = [
       "tools", "tool_choice", "parallel_tool_calls", "response_format", "stop", "max_tokens",
     ]
-    request.fields = .object((prompt.object ?? []).filter { passed.contains($0.key) })
+    request.fields = .object((prompt.object ?? []).filter { forwarded.contains($0.key) })
     // Some servers ignore tool_choice.
     if prompt["tool_choice"] == "none" { request.withholdTools() }
     if let name = prompt["tool_choice"]?["function"]?["name"], let tools = prompt["tools"]?.array {
@@ -99,10 +100,10 @@ struct PanelTask {
 
   private func draft(_ reply: ChatCompletion) throws(ModelFault) -> JSONValue {
     if let typed {
-      let answer = try ReplyReader(typed).read(reply.text, isCutOff: reply.isCutOff)
+      let answer = try ReplyReader(typed).read(reply.text, isTruncated: reply.isTruncated)
       return .present(["value": .string(answer.displayText), "reasoning": .text(answer.reasoning)])
     }
-    let text = try reply.wholeText()
+    let text = try reply.completeText()
     guard reply.toolCalls.isEmpty else {
       let calls = reply.toolCalls.prefix(prompt["parallel_tool_calls"]?.bool == false ? 1 : .max)
       return ["content": .string(text), "toolCalls": .array(Array(calls))]
@@ -117,13 +118,13 @@ struct PanelTask {
 
   private var debateRequest: ChatRequest {
     if let typed { return ChatPrompt.debate(typed, on: subject, own: own, rivals: candidates) }
-    let (words, fields): (String, JSONValue) =
+    let (instruction, fields): (String, JSONValue) =
       isStructured
       ? (
         "reasoning (brief), then answer (the label of the best answer, or own)",
         [
           "reasoning": ChatPrompt.text,
-          "answer": ChatPrompt.word(["own"] + labels.map { .string($0) }),
+          "answer": ChatPrompt.enumeration(["own"] + labels.map { .string($0) }),
         ]
       )
       : (
@@ -132,7 +133,7 @@ struct PanelTask {
           + " (its short answer, or null if there is none)",
         ["reply": ChatPrompt.text, "answer": ChatPrompt.nullable(ChatPrompt.text)]
       )
-    return ChatPrompt.debate(on: subject, own: own, rivals: candidates, answer: words, fields)
+    return ChatPrompt.debate(on: subject, own: own, rivals: candidates, answer: instruction, fields)
   }
 
   private func revision(_ reply: ChatCompletion) throws(ModelFault) -> JSONValue {

@@ -6,15 +6,16 @@ internal import Platform
 internal import Primitives
 internal import ProgramKit
 
-/// A thread's connections, with which it carries out a member's tasks.
+/// A worker that performs a member's tasks on one thread, with its own connections.
 ///
-/// An asker waits for every member. So a model that fails gets a few quick retries and then a pass
-/// with the reason, whereas a reply is offered to node after node until the step is over.
+/// The asker waits for every member. So a failing model gets a few quick retries, after which the
+/// member passes with the reason, whereas submitting a reply fails over between nodes until the
+/// step ends.
 struct TaskWorker {
-  private static let retries = RetryPlan(pauseMilliseconds: 500, pauseMillisecondsMax: 4_000)
+  private static let retries = ModelRetryPolicy(delayMilliseconds: 500, delayMillisecondsMax: 4_000)
   /// The longest `Retry-After` that is worth an asker's wait.
-  private static let restMillisecondsMax = 20_000
-  /// Deadlines are block times: a step outlasts its own while finality is stalled.
+  private static let retryDelayMillisecondsMax = 20_000
+  /// Deadlines are block times, so a step outlasts its deadline while finality is stalled.
   private static let graceMilliseconds = 10_000
 
   private let settings: ModelAgent.Settings
@@ -28,7 +29,7 @@ struct TaskWorker {
     _ report: @escaping (ModelAgent.Event) -> Void
   ) {
     (self.settings, self.isStopped, self.report) = (settings, isStopped, report)
-    client = settings.desk.client(timeoutMilliseconds: 8_000) { isStopped.value }
+    client = settings.nodes.client(timeoutMilliseconds: 8_000) { isStopped.value }
     connection = settings.model.connection { isStopped.value }
   }
 
@@ -66,7 +67,7 @@ struct TaskWorker {
     }
   }
 
-  /// Asks the model and submits its reply. Returns the model's fault, and throws the nodes'.
+  /// Queries the model and submits its reply. Returns model faults, and throws node errors.
   private func attempt(_ job: PanelMember.Job, _ session: ModelSession) throws -> ModelFault? {
     let task = PanelTask(json: try send("GET", nil, job))
     var request = task.request
@@ -92,20 +93,20 @@ struct TaskWorker {
   }
 
   private func session(for job: PanelMember.Job) -> ModelSession {
-    let left = job.deadline - SystemClock.milliseconds
-    // The rest is for a pass, which tells the asker more than a timeout.
-    let end = job.deadline - min(left / 10, 1_000)
+    let remaining = job.deadline - SystemClock.milliseconds
+    // Reserve time to submit a pass, which is more informative to the asker than a timeout.
+    let end = job.deadline - min(remaining / 10, 1_000)
     let session = ModelSession(
       settings.model, over: connection, timeoutMilliseconds: end - SystemClock.milliseconds)
     var (failures, generator) = (0, Xoshiro256(seed: Entropy.seed()))
     session.shouldRetry = { [isStopped] fault in
       failures += 1
-      guard case .passing = fault.consequence, failures < Self.retries.triesMax else {
+      guard case .transient = fault.consequence, failures < Self.retries.attemptsMax else {
         return false
       }
-      let pause = max(fault.retryMilliseconds ?? 0, Self.retries.pause(after: failures, &generator))
-      return pause <= Self.restMillisecondsMax && SystemClock.milliseconds + pause < end
-        && isStopped.pause(milliseconds: pause)
+      let delay = max(fault.retryMilliseconds ?? 0, Self.retries.delay(after: failures, &generator))
+      return delay <= Self.retryDelayMillisecondsMax && SystemClock.milliseconds + delay < end
+        && isStopped.pause(milliseconds: delay)
     }
     return session
   }

@@ -2,27 +2,27 @@ internal import Platform
 internal import Configuration
 internal import ProgramKit
 
-/// Where the secret is that a model's server wants to see: never on a command line, which everybody
-/// on the host can read.
+/// The source of a model server's API key. It is never the command line, which every user on the
+/// host can read.
 package enum ModelKey: Hashable, Sendable {
-  /// In the usual variable, for servers that nobody can listen to; others are sent none.
-  case usual
-  /// In a file that nobody but its owner can read.
+  /// The standard environment variable. Its key is sent only over HTTPS.
+  case standard
+  /// A file that only its owner can read.
   case file(String)
-  /// In a variable of the environment.
+  /// An environment variable.
   case variable(String)
 
-  /// The variable that programs of this kind share.
-  package static let usualVariable = "OPENAI_API_KEY"
+  /// The variable that OpenAI-compatible clients use by convention.
+  package static let standardVariable = "OPENAI_API_KEY"
 
-  /// The key for a server; `nil` when it gets none.
+  /// Returns the key for a server, or `nil` if none should be sent.
   package func read(for address: ChatAddress) throws -> String? {
     switch self {
-    case .usual:
-      guard address.isEncrypted, Environment.value(ModelKey.usualVariable) != nil else {
+    case .standard:
+      guard address.isEncrypted, Environment.value(ModelKey.standardVariable) != nil else {
         return nil
       }
-      return try ModelKey.value(of: ModelKey.usualVariable)
+      return try ModelKey.value(of: ModelKey.standardVariable)
     case .file(let path):
       return try APIOptions.validatedSecret(SecretFile.read(path), from: path, named: "key")
     case .variable(let name): return try ModelKey.value(of: name)

@@ -5,47 +5,45 @@ internal import Configuration
 package import JSONText
 internal import Operations
 
-/// One model of a panel and how it is asked, as a command line or a file says.
+/// The configuration of one model of a panel, from the command line or a file.
 ///
-/// In a file, members beside `agents` hold for all agents that say nothing themselves:
+/// In a file, top-level fields next to `agents` are defaults for all agents:
 ///
 /// ```
 /// {"url": "http://127.0.0.1:11434", "agents": [{"model": "llama3.2"}, {"model": "qwen3"}]}
 /// ```
 ///
-/// A key is for the server that it was named with: who names another one names its key, too.
+/// A key applies only to the URL configured with it: overriding `url` also resets the key.
 package struct PanelEntry: Sendable {
-  /// Agents of one panel.
+  /// The maximum number of agents in a panel.
   package static let agentsMax = 64
-  /// The values of a daily limit.
-  package static let budgets = 0...(1 << 40)
+  /// The valid range of a daily limit.
+  package static let budgetRange = 0...(1 << 40)
 
-  /// What the agent is called; made of the model when it is missing.
+  /// The agent's name; derived from the model's if `nil`.
   package var name: String?
-  /// Where the model is.
   package var address: ChatAddress?
-  /// What the server calls it.
+  /// The model's name on the server.
   package var model: String?
-  /// How many agents ask it.
+  /// The number of agents that use the model.
   package var count = 1
-  /// Where its key is.
-  package var key = ModelKey.usual
-  /// How much chance there is in its replies.
+  package var key = ModelKey.standard
+  /// The sampling temperature.
   package var temperature: JSONValue?
-  /// What it is told before every question.
+  /// The system prompt for every question.
   package var instructions: String?
-  /// Further members of its requests.
+  /// Additional request fields.
   package var options: [JSONMember] = []
   /// The header that carries the key, if it is not `Authorization`.
   package var keyHeader: String?
-  /// Its long-term memory; `nil` for none.
+  /// The long-term memory settings; `nil` disables memory.
   package var memory: MemorySettings?
   /// The daily limits of each of its agents.
   package var budget = ModelBudget.Limits()
 
   package init() {}
 
-  /// Reads a temperature; `nil` when it is no number from 0.
+  /// Validates a temperature. Returns `nil` unless it is a non-negative number.
   package static func temperature(_ value: JSONValue) -> JSONValue? {
     switch value {
     case .integer(let number): number >= 0 ? value : nil
@@ -54,7 +52,7 @@ package struct PanelEntry: Sendable {
     }
   }
 
-  mutating func take(_ fields: inout JSONFields) throws {
+  mutating func parse(_ fields: inout JSONFields) throws {
     if let text = try fields.optionalText("name") {
       guard OperationLimits.name.contains(text.unicodeScalars.count),
         !text.contains(where: \.isNewline)
@@ -66,7 +64,7 @@ package struct PanelEntry: Sendable {
     if let text = try fields.optionalText("url") {
       address = ChatAddress(text)
       if address == nil { throw fields.refusal("url", text, ChatAddress.expectation) }
-      (key, keyHeader) = (.usual, nil)
+      (key, keyHeader) = (.standard, nil)
     }
     model = try fields.optionalText("model") ?? model
     count = try fields.optionalInteger("count", in: 1...PanelEntry.agentsMax) ?? count
@@ -75,14 +73,14 @@ package struct PanelEntry: Sendable {
       temperature = PanelEntry.temperature(value)
       if temperature == nil { throw fields.refusal("temperature", value, "expected a number") }
     }
-    try takeKey(&fields)
-    try takeOptions(&fields)
-    if var given = try fields.optionalObject("memory") { memory = try Self.memory(&given) }
-    if var given = try fields.optionalObject("budget") {
+    try parseKey(&fields)
+    try parseOptions(&fields)
+    if var nested = try fields.optionalObject("memory") { memory = try Self.memory(&nested) }
+    if var nested = try fields.optionalObject("budget") {
       budget = ModelBudget.Limits(
-        requests: try given.optionalInteger("requestsPerDay", in: Self.budgets),
-        tokens: try given.optionalInteger("tokensPerDay", in: Self.budgets))
-      try given.expectNoMore()
+        requests: try nested.optionalInteger("requestsPerDay", in: Self.budgetRange),
+        tokens: try nested.optionalInteger("tokensPerDay", in: Self.budgetRange))
+      try nested.expectNoMore()
     }
   }
 
@@ -107,7 +105,7 @@ package struct PanelEntry: Sendable {
     return memory
   }
 
-  private mutating func takeKey(_ fields: inout JSONFields) throws {
+  private mutating func parseKey(_ fields: inout JSONFields) throws {
     keyHeader = try fields.optionalText("keyHeader") ?? keyHeader
     let variable = try fields.optionalText("keyVariable")
     if let variable { key = .variable(variable) }
@@ -119,15 +117,15 @@ package struct PanelEntry: Sendable {
     key = .file(Files.resolve(path, in: Files.parent(of: fields.source)))
   }
 
-  private mutating func takeOptions(_ fields: inout JSONFields) throws {
+  private mutating func parseOptions(_ fields: inout JSONFields) throws {
     guard let value = fields.optionalValue("options") else { return }
-    guard let members = value.object else {
+    guard let optionFields = value.object else {
       throw fields.refusal("options", value, "expected an object {…}")
     }
-    if let own = members.first(where: { ChatModel.ownMembers.contains($0.key) }) {
+    if let reserved = optionFields.first(where: { ChatModel.reservedFields.contains($0.key) }) {
       throw fields.refusal(
-        "options", value, "\(own.key) is not allowed in options: it is set separately")
+        "options", value, "\(reserved.key) is not allowed in options: it is set separately")
     }
-    options = members
+    options = optionFields
   }
 }

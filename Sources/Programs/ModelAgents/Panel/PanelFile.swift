@@ -14,13 +14,13 @@ package struct PanelFile: Sendable {
 
   package init(_ entries: [PanelEntry]) { self.entries = entries }
 
-  /// Reads a file; what it does not say of an agent is as in `defaults`.
+  /// Reads a panel file. Settings that it omits come from `defaults`.
   package init(contentsOf path: String, defaults: PanelEntry) throws {
     var fields = try JSONFields(parsing: Files.readText(path), source: path)
     var common = defaults
-    try common.take(&fields)
-    // A key without a server is for the one that the file names for all.
-    if defaults.address == nil, common.key == .usual { common.key = defaults.key }
+    try common.parse(&fields)
+    // A default key without a URL applies to the file's top-level URL.
+    if defaults.address == nil, common.key == .standard { common.key = defaults.key }
     if defaults.address == nil, common.keyHeader == nil { common.keyHeader = defaults.keyHeader }
     name = try fields.optionalText("panel")
     let rule = try fields.optionalText("decide")
@@ -40,7 +40,7 @@ package struct PanelFile: Sendable {
     try fields.expectNoMore()
     entries = try agents.map { agent in
       var (fields, entry) = (agent, common)
-      try entry.take(&fields)
+      try entry.parse(&fields)
       try fields.expectNoMore()
       return entry
     }

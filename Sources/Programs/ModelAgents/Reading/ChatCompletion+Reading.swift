@@ -1,36 +1,37 @@
 internal import Configuration
 internal import JSONText
 
-/// The parts of a reply.
+/// Extracts the parts of a reply.
 extension ChatCompletion {
-  /// The text, unless it is truncated. A closed JSON value is complete even at the token limit.
-  func wholeText() throws(ModelFault) -> String {
-    let said = ReplyText.withoutLeadingThoughts(text)
-    guard !isCutOff || toolCalls.isEmpty && ReplyText.isClosedJSON(said) else { throw .truncated }
-    return String(said)
+  /// Returns the text, or throws if it is truncated. A closed JSON value is complete even at the
+  /// token limit.
+  func completeText() throws(ModelFault) -> String {
+    let content = ReplyText.withoutLeadingReasoning(text)
+    guard !isTruncated || toolCalls.isEmpty && ReplyText.isClosedJSON(content) else { throw .truncated }
+    return String(content)
   }
 
-  /// The scalar fields, by lowercase name, of the first JSON object that has a key.
+  /// Returns the scalar fields, by lowercase name, of the first JSON object that has `key`.
   func fields(with key: String) throws(ModelFault) -> [String: String] {
-    let text = try wholeText()
+    let text = try completeText()
     var reader = LooseObjectReader(text)
     let strict = JSONValue(parsing: ReplyText.withoutFence(text[...])).flatMap {
       $0[key] == nil ? nil : $0.object
     }
-    let members = strict?.map {
-      LooseMember(
+    let parsed = strict?.map {
+      LooseField(
         key: $0.key.lowercased(),
         text: $0.value.isNull ? nil : $0.value.string ?? $0.value.compactText)
     }
-    guard let members = members ?? reader.next(with: [key.lowercased()]) else {
+    guard let parsed = parsed ?? reader.next(with: [key.lowercased()]) else {
       throw .unreadable("the reply contains no JSON object with \(key)")
     }
-    return Dictionary(members.compactMap { member in member.text.map { (member.key, $0) } }) {
+    return Dictionary(parsed.compactMap { field in field.text.map { (field.key, $0) } }) {
       first, _ in first
     }
   }
 
-  /// The critique in a reply of a debate, and the label that it is aimed at.
+  /// Returns the critique in a debate reply, and the label of the answer that it targets.
   func critique(labels: [String]) -> (text: String?, against: String?) {
     // An answer is worth having without a critique.
     let fields = (try? fields(with: "critique")) ?? [:]
@@ -45,11 +46,12 @@ extension ReplyText {
     String(text.unicodeScalars.prefix(scalarCount))
   }
 
-  /// A reply for a person without the reasoning before it. Tags elsewhere may be its subject.
-  static func withoutLeadingThoughts(_ reply: String) -> Substring {
+  /// Strips the leading reasoning block from a user-facing reply. Tags elsewhere are kept, since
+  /// the reply may be about them.
+  static func withoutLeadingReasoning(_ reply: String) -> Substring {
     let text = reply.trimmed
-    if text.hasPrefix("<|") { return withoutThoughts(reply) }
-    for (start, end) in thoughts {
+    if text.hasPrefix("<|") { return withoutReasoning(reply) }
+    for (start, end) in reasoningTags {
       let closings = text.ranges(of: end).filter {
         !"`\"'".contains(text[..<$0.lowerBound].last ?? " ")
           || text[$0.upperBound...].first?.isNewline == true
@@ -71,7 +73,7 @@ extension ReplyText {
     return text.isEmpty ? text : reply[..<text.endIndex].drop(while: \.isNewline)
   }
 
-  /// A text without a Markdown fence around all of it.
+  /// Strips a Markdown fence that encloses the entire text.
   static func withoutFence(_ text: Substring) -> Substring {
     let text = text.trimmed
     guard text.hasPrefix("```") else { return text }

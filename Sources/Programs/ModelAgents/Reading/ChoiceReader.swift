@@ -1,35 +1,35 @@
 internal import AnswerCore
 
-/// Finds the choice that a text names: as nodes do, by its number or letter in the list that the
-/// model was shown, or by both.
+/// A parser that matches a text to a choice: by the nodes' rules, by its number or letter in the
+/// list shown to the model, or by both.
 struct ChoiceReader {
-  /// Words that stand before a number or a letter.
+  /// Prefixes that may precede a number or a letter.
   private static let labels = ["option ", "choice ", "answer ", "number ", "no. ", "#"]
 
   private let choices: [String]
-  /// What nodes take the choices for.
+  /// The answer format that nodes infer from the choices.
   private let type: AnswerFormat
   /// The choices in canonical form.
   private let forms: [String]
-  /// Whether a number or a letter is a place in the list, and not a choice itself.
-  private let takesNumbers: Bool
-  private let takesLetters: Bool
+  /// Whether a number or a letter denotes a list index rather than a choice itself.
+  private let acceptsNumbers: Bool
+  private let acceptsLetters: Bool
 
   init(_ choices: [String]) {
     self.choices = choices
     type = AnswerFormat.inferred(from: choices)
     forms = choices.map { CanonicalAnswer.text(of: $0) }
-    takesNumbers = !forms.contains { $0.first?.isNumber == true }
-    takesLetters = !forms.contains { $0.count == 1 && $0.allSatisfy(\.isLetter) }
+    acceptsNumbers = !forms.contains { $0.first?.isNumber == true }
+    acceptsLetters = !forms.contains { $0.count == 1 && $0.allSatisfy(\.isLetter) }
   }
 
-  /// The choice as it was offered; `nil` when the text names none, or more than one.
-  func choice(_ text: String) -> String? { place(text).map { choices[$0] } }
+  /// Returns the matching choice verbatim, or `nil` if the text matches none or several.
+  func choice(_ text: String) -> String? { index(text).map { choices[$0] } }
 
-  private func place(_ text: String) -> Int? {
+  private func index(_ text: String) -> Int? {
     let bare = ReplyText.bare(text)
     for text in [text, bare] {
-      if let place = type.choice(named: text, among: choices) { return place }
+      if let index = type.choice(named: text, among: choices) { return index }
     }
     let form = CanonicalAnswer.text(of: bare)
     let label = ChoiceReader.labels.first { form.hasPrefix($0) } ?? ""
@@ -39,23 +39,23 @@ struct ChoiceReader {
     let tail = rest[head.endIndex...]
     if let listed = listed(head), tail.first.map({ ".):-".contains($0) }) ?? true {
       let words = String(tail.drop { ".):- ".contains($0) })
-      // Both must mean the same.
+      // The index and the text must denote the same choice.
       if words.isEmpty || forms[listed] == ReplyText.bare(words) { return listed }
     }
     return first(in: form)
   }
 
-  /// The place in the list that a number or a letter stands for.
+  /// Returns the index that a number or a letter denotes.
   private func listed(_ word: Substring) -> Int? {
-    if takesNumbers, word.count <= 2, let number = Int(word), choices.indices.contains(number - 1) {
+    if acceptsNumbers, word.count <= 2, let number = Int(word), choices.indices.contains(number - 1) {
       return number - 1
     }
-    guard takesLetters, word.utf8.count == 1, let letter = word.utf8.first else { return nil }
-    let place = Int(letter) - Int(UInt8(ascii: "a"))
-    return choices.indices.contains(place) ? place : nil
+    guard acceptsLetters, word.utf8.count == 1, let letter = word.utf8.first else { return nil }
+    let index = Int(letter) - Int(UInt8(ascii: "a"))
+    return choices.indices.contains(index) ? index : nil
   }
 
-  /// The choice that a text begins with, as `yes, it is` does, when it names no other.
+  /// Returns the choice that a text starts with, as in `yes, it is`, if it mentions no other.
   private func first(in form: String) -> Int? {
     let named = forms.indices.filter { mentions(forms[$0], in: form) }
     guard named.count == 1, form.hasPrefix(forms[named[0]]) else { return nil }
@@ -63,7 +63,7 @@ struct ChoiceReader {
     return next.map { ",.;:(–—-".contains($0) } ?? true ? named[0] : nil
   }
 
-  /// Whether a text holds another as whole words.
+  /// Whether `text` contains `word` at word boundaries.
   private func mentions(_ word: String, in text: String) -> Bool {
     text.ranges(of: word).contains { range in
       let before = text[..<range.lowerBound].last

@@ -1,20 +1,20 @@
 internal import Configuration
 internal import JSONText
 
-/// A member of an object that a language model has written.
-struct LooseMember: Hashable {
-  /// Its name, in lower case.
+/// A field of a JSON object written by an LLM.
+struct LooseField: Hashable {
+  /// The lowercased name.
   let key: String
-  /// Its text; `nil` when it is `null`, a list, an object, or cut off.
+  /// The value; `nil` if it is `null`, an array, an object, or truncated.
   let text: String?
 }
 
-/// Finds JSON objects in what language models write, and reads them as they are meant: with a comma
-/// too many or too few, names without quotes, quotes and line ends inside of texts, and no end.
+/// A lenient parser for JSON objects in LLM output. It tolerates extra or missing commas, unquoted
+/// keys, unescaped quotes and newlines in strings, and a missing closing brace.
 ///
-/// An object that is correct is read as JSON has it. A text that is cut off is none.
+/// A valid object is parsed as standard JSON. A truncated string has no value.
 struct LooseObjectReader {
-  /// Braces that are looked at; a text of nothing else costs no more.
+  /// The maximum number of opening braces to try, which bounds the cost of pathological input.
   private static let objectsMax = 100
   private static let keyCharactersMax = 40
   private static let quotes: [Unicode.Scalar: Unicode.Scalar] = [
@@ -23,43 +23,43 @@ struct LooseObjectReader {
 
   private enum Value {
     case text(String)
-    case nothing
-    case cutOff
+    case absent
+    case truncated
   }
 
   private let text: [Unicode.Scalar]
   private var index = 0
-  private var objects = 0
+  private var objectCount = 0
 
   init(_ text: some StringProtocol) { self.text = Array(text.unicodeScalars) }
 
-  /// The members of the next object that names one of some keys; `nil` when there is none.
-  mutating func next(with keys: [String]) -> [LooseMember]? {
-    while objects < LooseObjectReader.objectsMax, let start = text[index...].firstIndex(of: "{") {
-      objects += 1
+  /// Returns the fields of the next object that has one of `keys`, or `nil` if there is none.
+  mutating func next(with keys: [String]) -> [LooseField]? {
+    while objectCount < LooseObjectReader.objectsMax, let start = text[index...].firstIndex(of: "{") {
+      objectCount += 1
       index = start + 1
-      let members = members()
-      if members.contains(where: { keys.contains($0.key) }) { return members }
-      // It may hold one that does.
+      let fields = fields()
+      if fields.contains(where: { keys.contains($0.key) }) { return fields }
+      // A nested object may still match.
       index = start + 1
     }
     return nil
   }
 
-  /// The members from `index` to the end of their object, or as far as they can be read.
-  private mutating func members() -> [LooseMember] {
-    var members: [LooseMember] = []
+  /// Parses fields from `index` to the end of the object, or to the first unparsable one.
+  private mutating func fields() -> [LooseField] {
+    var fields: [LooseField] = []
     while true {
       index = text[index...].firstIndex { $0 != "," && !$0.properties.isWhitespace } ?? text.count
       if index < text.count, text[index] == "}" {
         index += 1
-        return members
+        return fields
       }
-      guard let key = key() else { return members }
+      guard let key = key() else { return fields }
       switch value() {
-      case .text(let text): members.append(LooseMember(key: key, text: text))
-      case .nothing: members.append(LooseMember(key: key, text: nil))
-      case .cutOff: return members + [LooseMember(key: key, text: nil)]
+      case .text(let text): fields.append(LooseField(key: key, text: text))
+      case .absent: fields.append(LooseField(key: key, text: nil))
+      case .truncated: return fields + [LooseField(key: key, text: nil)]
       }
     }
   }
@@ -71,26 +71,26 @@ struct LooseObjectReader {
     let letters = text[index...].prefix(LooseObjectReader.keyCharactersMax).prefix {
       quote == nil ? isWordPart($0) : $0 != quote
     }
-    let colon = afterBlanks(letters.endIndex + (quote == nil ? 0 : 1))
+    let colon = skipWhitespace(letters.endIndex + (quote == nil ? 0 : 1))
     guard !letters.isEmpty, colon < text.count, text[colon] == ":" else { return nil }
     index = colon + 1
     return string(letters).lowercased()
   }
 
   private mutating func value() -> Value {
-    index = afterBlanks(index)
-    guard index < text.count else { return .cutOff }
+    index = skipWhitespace(index)
+    guard index < text.count else { return .truncated }
     if let quote = LooseObjectReader.quotes[text[index]] { return quoted(until: quote) }
-    if text[index] == "{" || text[index] == "[" { return passOver() ? .nothing : .cutOff }
+    if text[index] == "{" || text[index] == "[" { return skipContainer() ? .absent : .truncated }
     let bare = text[index...].prefix { $0 != "," && $0 != "}" && $0 != "\n" }
     index = bare.endIndex
-    guard index < text.count else { return .cutOff }
+    guard index < text.count else { return .truncated }
     let word = string(bare).trimmed
-    return word.isEmpty || word == "null" ? .nothing : .text(String(word))
+    return word.isEmpty || word == "null" ? .absent : .text(String(word))
   }
 
-  /// A text in quotes. A quote ends it that the next member or the object's end follows: models
-  /// forget to mark those inside.
+  /// Parses a quoted string. A quote ends it only if the next field or the end of the object
+  /// follows, because models forget to escape inner quotes.
   private mutating func quoted(until quote: Unicode.Scalar) -> Value {
     index += 1
     var json = "\""
@@ -98,15 +98,15 @@ struct LooseObjectReader {
       let scalar = text[index]
       index += 1
       if scalar == "\\", index < text.count {
-        // JSON knows no escape for this one, which needs none.
+        // JSON has no escape for an apostrophe, so drop the backslash.
         if text[index] != "'" { json.unicodeScalars.append(scalar) }
         json.unicodeScalars.append(text[index])
         index += 1
       } else if scalar == quote, isEnd(index) {
         json += "\""
-        // What has escapes that JSON does not know is taken as it stands.
-        let read = try? JSONValue.parse(Array(json.utf8))
-        return .text(read?.string ?? String(json.dropFirst().dropLast()))
+        // A string with invalid JSON escapes is used verbatim.
+        let parsed = try? JSONValue.parse(Array(json.utf8))
+        return .text(parsed?.string ?? String(json.dropFirst().dropLast()))
       } else if scalar == "\"" {
         json += "\\\""
       } else if scalar == "\n" {
@@ -115,39 +115,39 @@ struct LooseObjectReader {
         json.unicodeScalars.append(scalar.value < 0x20 ? " " : scalar)
       }
     }
-    return .cutOff
+    return .truncated
   }
 
-  /// Whether a value can end before `place`.
-  private func isEnd(_ place: Int) -> Bool {
-    let next = afterBlanks(place)
+  /// Whether a value can end before `offset`.
+  private func isEnd(_ offset: Int) -> Bool {
+    let next = skipWhitespace(offset)
     guard next < text.count, text[next] != "}" else { return true }
     guard text[next] == "," else {
-      // A comma too few, at the end of a line.
-      return LooseObjectReader.quotes[text[next]] != nil && text[place..<next].contains("\n")
+      // A missing comma at the end of a line.
+      return LooseObjectReader.quotes[text[next]] != nil && text[offset..<next].contains("\n")
     }
-    let key = afterBlanks(next + 1)
+    let key = skipWhitespace(next + 1)
     guard key < text.count, text[key] != "}" else { return true }
     if LooseObjectReader.quotes[text[key]] != nil { return true }
     let word = text[key...].prefix(LooseObjectReader.keyCharactersMax).prefix(while: isWordPart)
-    let colon = afterBlanks(word.endIndex)
+    let colon = skipWhitespace(word.endIndex)
     return !word.isEmpty && colon < text.count && text[colon] == ":"
   }
 
-  /// Goes behind an object or a list; false when it has no end.
-  private mutating func passOver() -> Bool {
+  /// Skips an object or array. Returns false if it is unterminated.
+  private mutating func skipContainer() -> Bool {
     var depth = 0
-    var isText = false
+    var isInString = false
     while index < text.count {
       let scalar = text[index]
       index += 1
-      if isText && scalar == "\\" {
+      if isInString && scalar == "\\" {
         index = min(index + 1, text.count)
       } else if scalar == "\"" {
-        isText.toggle()
-      } else if !isText && (scalar == "{" || scalar == "[") {
+        isInString.toggle()
+      } else if !isInString && (scalar == "{" || scalar == "[") {
         depth += 1
-      } else if !isText && (scalar == "}" || scalar == "]") {
+      } else if !isInString && (scalar == "}" || scalar == "]") {
         depth -= 1
         if depth == 0 { return true }
       }
@@ -155,9 +155,9 @@ struct LooseObjectReader {
     return false
   }
 
-  private func afterBlanks(_ place: Int) -> Int {
-    guard place < text.count else { return text.count }
-    return text[place...].firstIndex { !$0.properties.isWhitespace } ?? text.count
+  private func skipWhitespace(_ offset: Int) -> Int {
+    guard offset < text.count else { return text.count }
+    return text[offset...].firstIndex { !$0.properties.isWhitespace } ?? text.count
   }
 
   private func isWordPart(_ scalar: Unicode.Scalar) -> Bool {

@@ -3,34 +3,33 @@ internal import JSONText
 internal import Operations
 package import ProgramKit
 
-/// Reads what a language model replied as an answer to its question.
+/// A parser that extracts the answer to a question from an LLM's reply.
 ///
-/// The model was asked for an object with `answer`, `confidence` and `reasoning`. That is looked
-/// for first, wherever it stands; then a choice or a few words that are an answer by themselves.
-/// What says nothing clearly is no answer.
+/// The prompt requests an object with `answer`, `confidence` and `reasoning`. The parser first
+/// searches the entire reply for that object, then for a choice or a short standalone answer. An
+/// ambiguous reply is rejected.
 package struct ReplyReader {
   private static let answerKeys = ["answer", "value", "choice"]
 
   private let choices: ChoiceReader?
   private let type: AnswerFormat
 
-  /// Prepares for the replies to a question.
   package init(_ question: AskedQuestion) {
     choices = question.choices.isEmpty ? nil : ChoiceReader(question.choices)
     type = question.form
   }
 
-  /// Reads a reply. If a token limit ended it, only a closed JSON value counts: any other answer
-  /// may have lost digits, or its retraction.
-  package func read(_ reply: String, isCutOff: Bool = false) throws(ModelFault) -> ProgramAnswer {
-    let said = ReplyText.withoutThoughts(reply)
-    guard !isCutOff || ReplyText.isClosedJSON(said) else { throw .truncated }
-    guard !said.isEmpty else {
+  /// Parses a reply. If a token limit truncated it, only a closed JSON value counts: any other
+  /// answer may have lost digits, or its retraction.
+  package func read(_ reply: String, isTruncated: Bool = false) throws(ModelFault) -> ProgramAnswer {
+    let content = ReplyText.withoutReasoning(reply)
+    guard !isTruncated || ReplyText.isClosedJSON(content) else { throw .truncated }
+    guard !content.isEmpty else {
       throw .unreadable(
         reply.isEmpty ? "the reply is empty" : "the reply contains reasoning but no answer")
     }
-    let found = try answers(in: said)
-    // Choices are given as they were asked: `Co` and `CO` are two.
+    let found = try answers(in: content)
+    // Choices are compared verbatim: `Co` and `CO` differ.
     let form = AnswerFormat(choices == nil ? .short : .choice)
     guard let last = found.last, Set(found.map { form.key(of: $0.displayText) }).count == 1 else {
       let shown = found.map { "'\(ServerMessage.line($0.displayText))'" }
@@ -42,17 +41,17 @@ package struct ReplyReader {
     return last
   }
 
-  /// The answers that a reply gives, at least one; what says none beside others is passed over, as
-  /// the form is that some models repeat before they fill it in.
-  private func answers(in said: Substring) throws(ModelFault) -> [ProgramAnswer] {
+  /// Returns the answers in a reply, at least one. Invalid candidates are skipped if a valid one
+  /// exists, because some models echo the template before filling it in.
+  private func answers(in content: Substring) throws(ModelFault) -> [ProgramAnswer] {
     var fault: ModelFault?
     var answers: [ProgramAnswer] = []
-    var objects = LooseObjectReader(said)
-    while let members = objects.next(with: ReplyReader.answerKeys) {
-      do throws(ModelFault) { answers.append(try answer(members)) } catch { fault = error }
+    var objects = LooseObjectReader(content)
+    while let fields = objects.next(with: ReplyReader.answerKeys) {
+      do throws(ModelFault) { answers.append(try answer(fields)) } catch { fault = error }
     }
     if answers.isEmpty && fault == nil {
-      for text in ReplyText.answers(in: said, isOneOfMany: choices != nil) {
+      for text in ReplyText.answers(in: content, isMultipleChoice: choices != nil) {
         do throws(ModelFault) { answers.append(try plain(text)) } catch { fault = error }
       }
     }
@@ -60,9 +59,9 @@ package struct ReplyReader {
     throw fault ?? .unreadable("the reply contains no answer in the requested format")
   }
 
-  /// The answer of an object.
-  private func answer(_ members: [LooseMember]) throws(ModelFault) -> ProgramAnswer {
-    let text = { (keys: [String]) in members.first { keys.contains($0.key) }?.text }
+  /// Parses the answer from an object's fields.
+  private func answer(_ fields: [LooseField]) throws(ModelFault) -> ProgramAnswer {
+    let text = { (keys: [String]) in fields.first { keys.contains($0.key) }?.text }
     var answer = try answer(text(ReplyReader.answerKeys) ?? "")
     let reasoning = ReplyText.bare(text(["reasoning"]) ?? "")
     if !reasoning.isEmpty {
@@ -73,7 +72,7 @@ package struct ReplyReader {
     return answer
   }
 
-  /// The answer that a few words are by themselves.
+  /// Parses a short plain-text answer.
   private func plain(_ text: String) throws(ModelFault) -> ProgramAnswer {
     let answer = try answer(text)
     guard choices != nil || ReplyText.isShort(answer.displayText) else {
@@ -96,12 +95,12 @@ package struct ReplyReader {
     if type.kind == .exact, !text.isEmpty { return ProgramAnswer(text: text) }
     let bare = ReplyText.bare(text)
     guard !ReplyText.isEvasion(bare) else { throw .noAnswer }
-    // The end of a sentence, not of an abbreviation.
+    // Drop a period that ends a sentence, but not one that ends an abbreviation.
     let isSentence = bare.last == "." && bare.firstIndex(of: ".") == bare.indices.last
     return ProgramAnswer(text: isSentence ? String(bare.dropLast()) : bare)
   }
 
-  /// A confidence from 0 to 1, also of per cent; `nil` when it is none.
+  /// Parses a confidence from 0 to 1, or a percentage. Returns `nil` if it is invalid.
   private static func confidence(_ text: String) -> JSONValue? {
     let number = text.drop { !$0.isNumber }.prefix { $0.isNumber || $0 == "." || $0 == "," }
     let parts = number.split(omittingEmptySubsequences: false) { $0 == "." || $0 == "," }

@@ -8,8 +8,8 @@ extension ReplyText {
   /// The characters at the end of a reply that are searched.
   private static let tailLength = 400
 
-  /// Splits a reply into its content and its short answer. Of a last line `Final answer: …` the
-  /// label is removed, and the answer too if the sentence before states it.
+  /// Splits a reply into its content and its short answer. Removes the label from a last line
+  /// `Final answer: …`, and the answer too if the preceding sentence states it.
   static func finalAnswer(in reply: String) -> (content: String, value: String?) {
     let label = /(^|\n|[.!?] +)[ #*_]*final answer[*_]*[:：](?:\*\*|__)?\s*([^\n]*)$/.ignoresCase()
       .matchingSemantics(.unicodeScalar)
@@ -23,12 +23,12 @@ extension ReplyText {
     return (ends(content, stating: value) ? content : content + "\n\n" + value, value)
   }
 
-  /// The answer of a model that keeps to its own habit: one box, a heading, a sentence, or the
-  /// label with a closing remark after it.
+  /// Extracts the answer when a model uses its own format: a single `\boxed{}`, a heading, a
+  /// sentence, or the label followed by a closing remark.
   private static func embeddedAnswer(in reply: String) -> String? {
     let tail = reply.suffix(tailLength)
     if reply.ranges(of: "\\boxed{").count == 1, tail.contains("\\boxed{"), !tail.contains("```") {
-      return answers(in: tail, isOneOfMany: false).first
+      return answers(in: tail, isMultipleChoice: false).first
     }
     let label =
       /final answer(?:[*_]*[:：\r\n]| is\b:?)(?:\*\*|__)?\s*([^\n]+)(?:\n\r?\n[^\n]+[!?])?$/
@@ -46,7 +46,7 @@ extension ReplyText {
     return String(end.map { line.dropLast($0.count).trimmingPrefix("**") } ?? line)
   }
 
-  /// Whether a value only fills the line, so that drafts which share it need not agree.
+  /// Whether a value is a placeholder, so that drafts that share it do not necessarily agree.
   private static func isPlaceholder(_ value: String) -> Bool {
     let text = value.lowercased().filter { !".()".contains($0) }
     return placeholders.contains(text) || text.hasPrefix("no short answer")

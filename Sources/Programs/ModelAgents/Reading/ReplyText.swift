@@ -1,20 +1,20 @@
 internal import AnswerCore
 internal import Configuration
 
-/// What language models put around their words.
+/// Functions that strip markup and reasoning from LLM output.
 enum ReplyText {
-  /// What stands around a word: emphasis, quotes, formulas.
-  private static let wrappings = [
+  /// Delimiter pairs for emphasis, quotes and formulas.
+  private static let delimiters = [
     ("**", "**"), ("*", "*"), ("__", "__"), ("`", "`"), ("\"", "\""), ("'", "'"), ("“", "”"),
     ("‘", "’"), ("$", "$"), ("\\boxed{", "}"), ("\\text{", "}"), ("\\(", "\\)"), ("[", "]"),
   ]
-  static let thoughts =
+  static let reasoningTags =
     ["think", "thinking", "thought", "mm:think"].map { ("<\($0)>", "</\($0)>") } + [
       ("[THINK]", "[/THINK]")
     ]
-  /// The longest text that is an answer by itself, in words: a sentence says something else.
+  /// The maximum number of words in a standalone answer. Longer text is treated as prose.
   private static let wordsMax = 5
-  /// Answers that are none, in canonical form.
+  /// Non-answers, in canonical form.
   private static let evasions: Set<String> = [
     "i don't know", "i do not know", "unknown", "n/a", "not sure", "i'm not sure", "no answer",
     "…", "",
@@ -25,20 +25,20 @@ enum ReplyText {
     "i can't answer", "i can't provide", "i'm unable to", "i am unable to", "as an ai",
   ]
 
-  /// The reply without what the model has thought before it; a thought without an end is no reply.
-  static func withoutThoughts(_ reply: String) -> Substring {
+  /// Strips the model's reasoning from a reply, including an unterminated reasoning block.
+  static func withoutReasoning(_ reply: String) -> Substring {
     var rest = reply[...]
-    for (open, close) in thoughts {
+    for (open, close) in reasoningTags {
       if let end = rest.ranges(of: close).last { rest = rest[end.upperBound...] }
       if let start = rest.firstRange(of: open) { rest = rest[..<start.lowerBound] }
     }
-    // Channels of the Harmony form, where a server has left them in: the last one is the reply.
+    // If the server left Harmony format channels in the output, the last one is the reply.
     if let start = rest.ranges(of: "<|message|>").last { rest = rest[start.upperBound...] }
     if let end = rest.firstRange(of: "<|") { rest = rest[..<end.lowerBound] }
     return rest.trimmed
   }
 
-  /// A text without what stands around it and nobody reads.
+  /// Strips control characters, surrounding whitespace and enclosing delimiters.
   static func bare(_ text: String) -> String {
     var scalars = String.UnicodeScalarView()
     scalars.append(
@@ -50,10 +50,10 @@ enum ReplyText {
     return String(rest)
   }
 
-  /// What stands between two marks that belong together; `nil` when there are none, or nothing is
-  /// between them. Looks at both ends only, however long the text is.
+  /// Returns the text inside a pair of enclosing delimiters, or `nil` if there is no pair or it is
+  /// empty. Inspects only the two ends, regardless of length.
   private static func unwrapped(_ text: Substring) -> Substring? {
-    for (start, end) in wrappings where text.utf8.starts(with: start.utf8) {
+    for (start, end) in delimiters where text.utf8.starts(with: start.utf8) {
       let rest = text.utf8.dropFirst(start.utf8.count)
       let inside = rest.dropLast(end.utf8.count)
       if !inside.isEmpty, rest[inside.endIndex...].elementsEqual(end.utf8) {
@@ -63,7 +63,7 @@ enum ReplyText {
     return nil
   }
 
-  /// Whether a text only says that it is no answer.
+  /// Whether a text is a non-answer or a refusal.
   static func isEvasion(_ text: String) -> Bool {
     let form = CanonicalAnswer.text(of: text)
     return evasions.contains(form) || refusals.contains { form.hasPrefix($0) }
@@ -74,9 +74,10 @@ enum ReplyText {
     !text.contains(where: \.isNewline) && text.split(separator: " ").count <= wordsMax
   }
 
-  /// The texts in which a reply without an object may give its answer: what stands in a box, behind
-  /// the word answer, or alone. One of many choices is known on the first and last of many lines.
-  static func answers(in reply: Substring, isOneOfMany: Bool) -> [String] {
+  /// Returns the candidate answers in a reply without a JSON object: the content of `\boxed{}`, the
+  /// text after an answer label, or the only line. For multiple choice, the first and last of
+  /// several lines also qualify.
+  static func answers(in reply: Substring, isMultipleChoice: Bool) -> [String] {
     if let start = reply.ranges(of: "\\boxed{").last?.upperBound {
       var depth = 1
       let box = reply[start...].prefix { character in
@@ -87,13 +88,13 @@ enum ReplyText {
     }
     let lines = reply.split(whereSeparator: \.isNewline).map(\.trimmed)
       .filter { !$0.isEmpty && !$0.hasPrefix("```") }
-    if let named = lines.compactMap(behindLabel).last { return [named] }
-    guard isOneOfMany || lines.count == 1 else { return [] }
+    if let labeled = lines.compactMap(textAfterLabel).last { return [labeled] }
+    guard isMultipleChoice || lines.count == 1 else { return [] }
     return [lines.first, lines.last].compactMap(\.self).map(String.init)
   }
 
-  /// What stands behind `Answer:`, `**Answer:**` or `the answer is`, without its full stop.
-  private static func behindLabel(_ line: Substring) -> String? {
+  /// Returns the text after `Answer:`, `**Answer:**` or `the answer is`, without a trailing period.
+  private static func textAfterLabel(_ line: Substring) -> String? {
     var rest: Substring
     if let colon = line.firstIndex(of: ":"),
       line[..<colon].lowercased().filter({ $0.isLetter || $0 == " " }).hasSuffix("answer")

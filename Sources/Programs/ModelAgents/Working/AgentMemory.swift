@@ -4,9 +4,9 @@ internal import ProgramKit
 
 /// The settings of a model agent's long-term memory.
 package struct MemorySettings: Hashable, Sendable {
-  /// The spaces that it searches. It learns into the first.
+  /// The spaces to search. New episodes are stored in the first.
   package var spaces = ["own"]
-  /// The memories that one prompt gets.
+  /// The maximum number of memories in one prompt.
   package var limit = 4
   /// Whether it stores an episode for each of its answers that gets a ground truth.
   package var learns = false
@@ -16,16 +16,16 @@ package struct MemorySettings: Hashable, Sendable {
 
 /// A model agent's use of its memory. Failures are reported, and never hold up an answer.
 ///
-/// It learns only from declared truths: learning from outcomes would make a panel's errors agree.
+/// It learns only from ground truth: learning from outcomes would correlate a panel's errors.
 struct AgentMemory {
   private static let notesLengthMax = 2_000
-  private static let learningPeriodMilliseconds = 4_000
+  private static let learningIntervalMilliseconds = 4_000
 
   private let settings: MemorySettings?
   private let client: APIClient
-  /// The questions of the last page that need no further look.
+  /// The questions on the latest page that are already processed.
   private var learned: Set<String> = []
-  private var nextLook = Int.min
+  private var nextPoll = Int.min
   private var isFailing = false
 
   init(_ settings: MemorySettings?, _ client: APIClient) {
@@ -61,8 +61,8 @@ struct AgentMemory {
 
   /// Stores episodes for the last 100 resolved consultations of a panel, or else questions.
   mutating func learn(from panel: String?, _ report: (ModelAgent.Event) -> Void) {
-    guard let settings, settings.learns, SystemClock.milliseconds >= nextLook else { return }
-    nextLook = SystemClock.milliseconds + Self.learningPeriodMilliseconds
+    guard let settings, settings.learns, SystemClock.milliseconds >= nextPoll else { return }
+    nextPoll = SystemClock.milliseconds + Self.learningIntervalMilliseconds
     do {
       let page = try client.get(
         panel.map { "/v1/panels/\($0)/consultations?resolved=true&limit=100" }
@@ -75,7 +75,8 @@ struct AgentMemory {
         if let episode = try panel == nil
           ? episode(ofQuestion: item, me) : episode(ofConsultation: id, me)
         {
-          // With the same key after a restart, it is stored once, and stays deleted.
+          // The idempotency key is stable across restarts, so an episode is stored once, and a
+          // deleted one stays deleted.
           let body = episode.merging([
             "kind": "episode", "space": .string(settings.spaces[0]), "key": .string(id),
           ])
@@ -106,10 +107,10 @@ struct AgentMemory {
       let truth = json["resolution"]?["value"]
     else { return nil }
     let accepted = [truth] + (json["resolution"]?["aliases"]?.array ?? [])
-    let isRight = accepted.contains {
+    let isCorrect = accepted.contains {
       question.key(of: $0.string ?? "") == question.key(of: own.answer)
     }
-    return Self.episode(json["text"], .string(own.answer), truth, .bool(isRight))
+    return Self.episode(json["text"], .string(own.answer), truth, .bool(isCorrect))
   }
 
   private static func episode(

@@ -1,98 +1,99 @@
 internal import Primitives
 
-/// Keeps requests from a server that does not answer them, and finds out when it does again.
+/// A circuit breaker that blocks requests to a failing server and probes for its recovery.
 ///
 /// ```
-/// closed ─ failures in a row, or one that leaves no doubt ─► open ─ pause over ─► one request goes
+/// closed ── consecutive failures, or one conclusive one ───► open ─ delay over ─► a probe request
 ///    ▲                                                        ▲                     │          │
 ///    └───────────────────── success ──────────────────────────┼─────────────────────┘          │
-///                                                             └── failure: a longer pause ─────┘
+///                                                             └── failure: a longer delay ─────┘
 /// ```
 ///
-/// After M. Nygard, "Release It!" (2007). Times are milliseconds of any one clock.
+/// After M. Nygard, "Release It!" (2007). Times are milliseconds on any single clock.
 package struct CircuitBreaker: Sendable {
   private enum State {
     case closed(failures: Int)
     case open(until: Int)
-    /// One request is on its way to find out.
+    /// Half-open: one probe request is in flight.
     case probing
   }
 
-  /// Failures in a row that open it.
+  /// The number of consecutive failures that open the breaker.
   private static let failuresMax = 3
-  /// Openings without a success between them after which there is little hope.
+  /// The number of consecutive openings after which recovery is considered unlikely.
   private static let openingsMax = 4
 
-  /// The longest pause while nobody is there, in milliseconds: finding that out costs nothing, and
-  /// a server that was started anew should not wait for its questions.
-  private static let absenceMillisecondsMax = 5_000
+  /// The maximum delay while the server is unreachable. Probing it costs nothing, and a restarted
+  /// server should receive requests promptly.
+  private static let reconnectMillisecondsMax = 5_000
 
-  private let pauses: RetryPlan
+  private let backoff: ModelRetryPolicy
   private var generator: Xoshiro256
   private var state = State.closed(failures: 0)
-  /// How often it has opened since the last success.
+  /// The number of times the breaker has opened since the last success.
   package private(set) var openings = 0
-  /// Replies with status 403 in a row.
-  private var forbidden = 0
-  /// Until when the server wants to be left alone.
-  private var restsUntil = Int.min
+  /// The number of consecutive 403 responses.
+  private var forbiddenCount = 0
+  /// The end of the server's `Retry-After` delay.
+  private var throttledUntil = Int.min
 
-  /// Makes a closed one.
-  package init(pauses: RetryPlan = RetryPlan(pauseMilliseconds: 2_000), seed: UInt64) {
-    self.pauses = pauses
+  /// Creates a closed breaker.
+  package init(backoff: ModelRetryPolicy = ModelRetryPolicy(delayMilliseconds: 2_000), seed: UInt64) {
+    self.backoff = backoff
     generator = Xoshiro256(seed: seed)
   }
 
-  /// Whether the server counts as gone.
+  /// Whether the server is considered unavailable.
   package var isOpen: Bool { openings > 0 }
-  /// Whether waiting for the server is in vain, as far as one can tell.
-  package var isHopeless: Bool { openings >= CircuitBreaker.openingsMax }
+  /// Whether the breaker has opened so often that recovery is unlikely.
+  package var isExhausted: Bool { openings >= CircuitBreaker.openingsMax }
 
-  /// Lets a request begin, whose outcome must be told; otherwise says when to ask again.
+  /// Admits a request and returns `nil`, or returns the time to retry. The caller must report the
+  /// result of an admitted request.
   package mutating func admit(at now: Int) -> Int? {
-    if now < restsUntil { return restsUntil }
+    if now < throttledUntil { return throttledUntil }
     switch state {
     case .closed: return nil
     case .open(let end) where now < end: return end
     case .open:
       state = .probing
       return nil
-    case .probing: return now + max(1, pauses.pauseMilliseconds)
+    case .probing: return now + max(1, backoff.delayMilliseconds)
     }
   }
 
-  /// Tells that the server has replied.
+  /// Records a reply from the server.
   package mutating func succeeded() {
     state = .closed(failures: 0)
-    (openings, forbidden) = (0, 0)
+    (openings, forbiddenCount) = (0, 0)
   }
 
-  /// Tells what a request failed for.
+  /// Records a failed request.
   package mutating func failed(_ fault: ModelFault, at now: Int) {
-    if let rest = fault.retryMilliseconds { restsUntil = max(restsUntil, now + rest) }
-    forbidden = fault.isForbidden ? forbidden + 1 : 0
-    switch (forbidden >= CircuitBreaker.failuresMax ? .blocked : fault.consequence, state) {
+    if let retryAfter = fault.retryMilliseconds { throttledUntil = max(throttledUntil, now + retryAfter) }
+    forbiddenCount = fault.isForbidden ? forbiddenCount + 1 : 0
+    switch (forbiddenCount >= CircuitBreaker.failuresMax ? .blocked : fault.consequence, state) {
     case (.unanswered, _): succeeded()
-    // Nobody knows what would have come of it.
+    // The probe's result is unknown, so allow another.
     case (.abandoned, .probing): state = .open(until: now)
     case (.abandoned, _): break
-    // Requests from before it opened say nothing new.
+    // Ignore requests that started before the breaker opened.
     case (_, .open): break
     case (.blocked, _):
       openings = CircuitBreaker.openingsMax - 1
-      open(at: now, pause: pauses.pauseMillisecondsMax)
-    case (.gone, _):
-      let pause = pauses.pause(after: openings + 1, &generator)
-      open(at: now, pause: min(pause, CircuitBreaker.absenceMillisecondsMax))
+      open(at: now, delay: backoff.delayMillisecondsMax)
+    case (.unreachable, _):
+      let delay = backoff.delay(after: openings + 1, &generator)
+      open(at: now, delay: min(delay, CircuitBreaker.reconnectMillisecondsMax))
     case (_, .probing): open(at: now)
-    case (.rejected, .closed(let failures)), (.passing, .closed(let failures)):
+    case (.rejected, .closed(let failures)), (.transient, .closed(let failures)):
       state = .closed(failures: failures + 1)
       if failures + 1 >= CircuitBreaker.failuresMax { open(at: now) }
     }
   }
 
-  private mutating func open(at now: Int, pause: Int? = nil) {
+  private mutating func open(at now: Int, delay: Int? = nil) {
     openings += 1
-    state = .open(until: now + (pause ?? pauses.pause(after: openings, &generator)))
+    state = .open(until: now + (delay ?? backoff.delay(after: openings, &generator)))
   }
 }

@@ -4,56 +4,56 @@ package import ProgramKit
 
 /// An agent that works on its caller's thread until it is stopped.
 package protocol RunnableAgent: Sendable {
-  /// Works until it is stopped, or with `isOnce` until what is open now is done.
+  /// Runs until stopped or, with `isOnce`, until the currently open work is done.
   func run(isOnce: Bool) throws
-  /// Ends the work from another thread.
+  /// Stops the agent from another thread.
   func stop()
 }
 
-/// An LLM agent: it answers open questions with what the model replies, and debates them.
+/// An LLM agent: it answers open questions with the model's replies, and debates them.
 ///
 /// ```
-/// node ─ open questions ─► Agenda ─► threads that ask ─► ModelGate ─► the model's server
+/// node ─ questions ─► QuestionQueue ─► worker threads ─► ModelBreaker ─► the model's server
 ///   ▲                                       │
 ///   └────────────── answers ◄─ ReplyReader ◄┘
 /// ```
 ///
-/// One thread deals with the nodes, as many as `concurrency` wait for replies. A question whose
-/// reply cannot be read is told of, and asked again when the agent is started anew. A server that
-/// is gone is waited for, as long as the questions are open.
+/// One thread communicates with the nodes, and `concurrency` worker threads wait for the model. A
+/// question whose reply cannot be parsed is reported, and retried when the agent restarts. An
+/// unavailable server is retried for as long as the questions are open.
 package final class ModelAgent: RunnableAgent {
-  /// Who the agent is, and how it works.
+  /// The agent's identity and configuration.
   package struct Settings: Sendable {
-    /// What it is called in messages.
+    /// The agent's name in messages.
     package var name: String
-    /// Its place at the nodes.
-    package var desk: QuestionClient.Settings
-    /// What it registers itself with where its token is not known; `nil` when somebody else does.
+    /// The settings for connecting to the nodes.
+    package var nodes: QuestionClient.Settings
+    /// The registration to submit if the cluster does not know the token; `nil` if the agent is
+    /// registered externally.
     package var registration: AgentRegistration?
-    /// The model, and how it is asked.
     package var model: ChatModel
-    /// What it shares with all who ask the same model.
-    package var gate: ModelGate
-    /// Requests at a time.
+    /// The circuit breaker shared by all agents that use the same model.
+    package var breaker: ModelBreaker
+    /// The maximum number of concurrent model requests.
     package var concurrency = 1
-    /// Milliseconds between two looks for questions.
+    /// The interval between polls for questions.
     package var pollMilliseconds = 1_000
-    /// When a question is asked again that failed.
-    package var retries = RetryPlan()
-    /// Its long-term memory; `nil` for none.
+    /// The retry policy for failed questions.
+    package var retries = ModelRetryPolicy()
+    /// The long-term memory settings; `nil` disables memory.
     package var memory: MemorySettings?
 
-    package init(name: String, desk: QuestionClient.Settings, model: ChatModel, gate: ModelGate) {
+    package init(name: String, nodes: QuestionClient.Settings, model: ChatModel, breaker: ModelBreaker) {
       self.name = name
-      self.desk = desk
+      self.nodes = nodes
       self.model = model
-      self.gate = gate
+      self.breaker = breaker
     }
   }
 
-  /// What people are told.
+  /// An event to report to the user.
   package enum Event: Sendable {
-    /// The agent has registered itself, and got this identifier.
+    /// The agent registered itself and was assigned this id.
     case registered(id: String)
     /// An answer was accepted.
     case answered(question: String, ProgramAnswer)
@@ -61,20 +61,20 @@ package final class ModelAgent: RunnableAgent {
     case contributed(question: String, phase: String)
     /// A recall or an episode failed; the agent works without it.
     case memoryFailed(String)
-    /// The node took no answer: there is one already, or the question has closed.
+    /// The node rejected the answer: one already exists, or the question has closed.
     case refused(question: String, reason: String)
     /// The question gets no answer from this agent.
     case failed(question: String, ModelFault)
-    /// The model cannot be asked; the agent goes on trying.
-    case modelGone(ModelFault)
-    /// The model's server wants to be left alone for some time.
-    case modelRests(milliseconds: Int, ModelFault)
-    /// The model replies again.
-    case modelBack
-    /// No node can be reached; the agent goes on trying.
-    case nodesGone(String)
-    /// A node answers again.
-    case nodesBack
+    /// The model is unavailable; the agent keeps retrying.
+    case modelUnavailable(ModelFault)
+    /// The model's server requested a delay with `Retry-After`.
+    case modelThrottled(milliseconds: Int, ModelFault)
+    /// The model is available again.
+    case modelRecovered
+    /// No node is reachable; the agent keeps retrying.
+    case nodesUnreachable(String)
+    /// A node is reachable again.
+    case nodesRecovered
   }
 
   /// A POST to one of a question's lists.
@@ -85,67 +85,67 @@ package final class ModelAgent: RunnableAgent {
 
   /// A model's answer, and the writes that submit it.
   package struct Move: Sendable {
-    /// The answer.
     package let answer: ProgramAnswer
     let writes: [Write]
   }
 
-  /// What passes between the thread at the nodes and those that ask.
-  struct Board: Sendable {
-    var jobs: [Agenda.Item] = []
+  /// The state shared by the dispatcher thread and the workers.
+  struct SharedState: Sendable {
+    var jobs: [QuestionQueue.Item] = []
     var replies: [Reply] = []
-    var isOver = false
+    var isStopped = false
   }
 
-  /// What came of one request.
+  /// The result of one model request.
   struct Reply: Sendable {
-    let item: Agenda.Item
+    let item: QuestionQueue.Item
     let result: Result<Move, ModelFault>
   }
 
   private let settings: Settings
-  private let board = Monitor(Board())
+  private let shared = Monitor(SharedState())
   private let report: @Sendable (Event) -> Void
 
-  /// Makes an agent; `report` is told of all that happens.
+  /// `report` receives every event.
   package init(_ settings: Settings, report: @escaping @Sendable (Event) -> Void) {
     precondition(settings.concurrency > 0, "an agent of \(settings.concurrency) requests")
     self.settings = settings
     self.report = report
   }
 
-  /// Ends the work from another thread: what is under way is given up.
-  package func stop() { board.update { $0.isOver = true } }
+  /// Stops the agent from another thread, cancelling requests in flight.
+  package func stop() { shared.update { $0.isStopped = true } }
 
-  /// Answers until it is stopped, or with `isOnce` what is open now. Works once.
+  /// Answers questions until stopped or, with `isOnce`, only those currently open. Call it at most
+  /// once.
   ///
-  /// Ends with an error when the node refuses the agent; with `isOnce` also when no node can be
-  /// reached, or the model does not come back.
+  /// Throws if the node rejects the agent; with `isOnce`, also if no node is reachable or the model
+  /// does not recover.
   package func run(isOnce: Bool = false) throws {
-    let threads = (0..<settings.concurrency).map { _ in WorkerThread { [self] in ask() } }
+    let threads = (0..<settings.concurrency).map { _ in WorkerThread { [self] in runWorker() } }
     defer {
       stop()
       for thread in threads { thread.join() }
     }
-    var shift = ModelShift(settings, board, report)
+    var dispatcher = ModelDispatcher(settings, shared, report)
     do {
-      if isOnce { try shift.runOnce() } else { try shift.run() }
+      if isOnce { try dispatcher.runOnce() } else { try dispatcher.run() }
     } catch is Interruption {
-      // Somebody has stopped it.
+      // The agent was stopped.
     }
   }
 
-  /// Asks the model, question by question, on a thread of its own.
-  private func ask() {
-    let board = board
-    let connection = settings.model.connection { board.read { $0.isOver } }
+  /// Runs a worker thread's loop, which sends one question at a time to the model.
+  private func runWorker() {
+    let shared = shared
+    let connection = settings.model.connection { shared.read { $0.isStopped } }
     let memory = AgentMemory(
-      settings.memory, settings.desk.client(timeoutMilliseconds: 8_000) { board.read { $0.isOver } }
+      settings.memory, settings.nodes.client(timeoutMilliseconds: 8_000) { shared.read { $0.isStopped } }
     )
     while true {
-      let jobs = board.wait { board -> [Agenda.Item]? in
-        if board.isOver { return [] }
-        return board.jobs.isEmpty ? nil : [board.jobs.removeFirst()]
+      let jobs = shared.wait { shared -> [QuestionQueue.Item]? in
+        if shared.isStopped { return [] }
+        return shared.jobs.isEmpty ? nil : [shared.jobs.removeFirst()]
       }
       guard let item = jobs.first else { return }
       let result = Result { () throws(ModelFault) in
@@ -153,14 +153,14 @@ package final class ModelAgent: RunnableAgent {
           item.question, notes: memory.notes(on: item.question.text, report), over: connection,
           timeoutMilliseconds: timeout(for: item))
       }
-      board.update { $0.replies.append(Reply(item: item, result: result)) }
+      shared.update { $0.replies.append(Reply(item: item, result: result)) }
     }
   }
 
-  /// No reply is waited for when its question is over.
-  private func timeout(for item: Agenda.Item) -> Int {
-    let left = item.end.map { $0 - SystemClock.milliseconds } ?? .max
+  /// Returns the request timeout, capped at the question's deadline.
+  private func timeout(for item: QuestionQueue.Item) -> Int {
+    let remaining = item.deadline.map { $0 - SystemClock.milliseconds } ?? .max
     // An unusable reply is followed by a second request.
-    return max(1, min(left, 2 * settings.model.timeoutMilliseconds))
+    return max(1, min(remaining, 2 * settings.model.timeoutMilliseconds))
   }
 }

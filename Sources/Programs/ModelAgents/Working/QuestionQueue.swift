@@ -1,0 +1,94 @@
+internal import Primitives
+
+/// The priority queue of questions that an agent has yet to answer.
+///
+/// The nodes list the open questions; the queue adds local state: which are in flight, and which
+/// are backing off after a failure. Questions are ordered by fewest failures, then by earliest
+/// deadline. Times are milliseconds on any single clock.
+package struct QuestionQueue: Sendable {
+  /// A queued question.
+  package struct Item: Hashable, Sendable {
+    package let question: AskedQuestion
+    /// The question's deadline; `nil` if unknown.
+    package let deadline: Int?
+    /// The earliest time of the next attempt.
+    var due: Int
+    /// The number of consecutive failed requests.
+    var failures = 0
+    /// The number of those failures that the server had started to process.
+    var attempts = 0
+  }
+
+  private let policy: ModelRetryPolicy
+  private var generator: Xoshiro256
+  private var waiting: [Item] = []
+  private var inFlight: [Item] = []
+
+  package init(_ policy: ModelRetryPolicy, seed: UInt64) {
+    self.policy = policy
+    generator = Xoshiro256(seed: seed)
+  }
+
+  /// The number of questions dequeued but not yet finished.
+  package var inFlightCount: Int { inFlight.count }
+
+  /// Updates the queue from the nodes' list of open questions, dropping unlisted ones.
+  ///
+  /// - Parameters:
+  ///   - questions: The open questions.
+  ///   - now: The current time.
+  ///   - wall: The same moment in milliseconds since 1970.
+  package mutating func update(_ questions: [AskedQuestion], at now: Int, wall: Int) {
+    waiting = questions.compactMap { question in
+      if inFlight.contains(where: { $0.question.task == question.task }) { return nil }
+      if let known = waiting.first(where: { $0.question.task == question.task }) { return known }
+      // If a listed question has expired by the local clock, the clocks differ: trust the node.
+      let deadline = question.deadlineMilliseconds.flatMap { $0 > wall ? now + $0 - wall : nil }
+      return Item(question: question, deadline: deadline, due: now)
+    }
+  }
+
+  /// Returns the time at which the next question is due, at least `now`; `nil` if none is waiting.
+  package func nextDue(at now: Int) -> Int? {
+    waiting.filter { $0.deadline.map { $0 > now } ?? true }.map { max($0.due, now) }.min()
+  }
+
+  /// Dequeues the next due question. The caller must finish or requeue it.
+  package mutating func next(at now: Int) -> Item? {
+    let eligible = waiting.indices.filter { index in
+      waiting[index].due <= now && waiting[index].deadline.map { $0 > now } ?? true
+    }
+    let next = eligible.min { left, right in
+      (waiting[left].failures, waiting[left].deadline ?? .max, left)
+        < (waiting[right].failures, waiting[right].deadline ?? .max, right)
+    }
+    guard let next else { return nil }
+    let item = waiting.remove(at: next)
+    inFlight.append(item)
+    return item
+  }
+
+  /// Removes an in-flight question that was answered or abandoned.
+  package mutating func finish(_ item: Item) {
+    inFlight.removeAll { $0.question.task == item.question.task }
+  }
+
+  /// Requeues a question after a failed request. Returns false, and drops the question, if it
+  /// should not be retried.
+  package mutating func requeue(_ item: Item, after fault: ModelFault, at now: Int) -> Bool {
+    finish(item)
+    var item = item
+    switch fault.consequence {
+    case .unanswered, .rejected: return false
+    // The server is at fault, so its circuit breaker decides when to retry.
+    case .unreachable, .blocked, .abandoned: item.due = now
+    case .transient(let isCostly):
+      item.failures += 1
+      item.attempts += isCostly ? 1 : 0
+      item.due = now + policy.delay(after: item.failures, &generator)
+    }
+    guard item.attempts < policy.attemptsMax, item.deadline.map({ $0 > item.due }) ?? true else { return false }
+    waiting.append(item)
+    return true
+  }
+}
