@@ -17,7 +17,7 @@ extension Tool {
     }
     let development: [[Subcommand]] = [
       DrillCommands.all(.thisProgram()),
-      [SimulateVerb.verb, SimulateFinalityVerb.verb, EvaluateVerb.verb],
+      [SimulateCommand.command, SimulateFinalityCommand.command, EvaluateCommand.command],
       BenchCommands.all(.thisProgram(), bootstrap: BootstrapBench.command), [SpellingCommand.spell],
     ]
     let commands: [[Subcommand]] = [

@@ -1,46 +1,44 @@
 internal import DecisionCore
 
-/// Questions with what a crowd said to them. Agents and labels are numbers from 0, and a label says
-/// the same in all questions.
+/// A crowdsourced data set of questions and answers. Agents and labels are numbered from 0, and a
+/// label has the same meaning in all questions.
 struct Crowd: Sendable {
-  /// What one agent said.
+  /// One agent's answer.
   struct Label: Sendable {
     let agent: Int
     let label: Int
   }
 
-  /// A question that somebody answered.
+  /// A question with at least one answer.
   struct Question: Sendable {
     let name: String
     var answers: [Label]
     let truth: Int?
   }
 
-  /// How many labels may be one list of choices: for longer ones, nobody has tables.
-  private static let listMax = 10
+  /// The maximum number of labels treated as one list of choices. Longer lists have no confusion
+  /// matrices.
+  private static let choicesMax = 10
 
-  /// The questions in the order of their names.
+  /// The questions, sorted by name.
   var questions: [Question]
-  /// How many agents there are.
   var agentCount: Int
-  /// Each different answer and truth, as somebody wrote it.
+  /// Each distinct answer and ground truth, as spelled in the input.
   let labelTexts: [String]
 
-  /// Their number.
   var labelCount: Int { labelTexts.count }
 
-  /// The length of the list of choices; `nil` when the questions are open.
-  var choiceCount: Int? { (2...Crowd.listMax).contains(labelCount) ? labelCount : nil }
+  /// The number of choices; `nil` if the questions are open-ended.
+  var choiceCount: Int? { (2...Crowd.choicesMax).contains(labelCount) ? labelCount : nil }
 
-  /// How many answers there are.
   var answerCount: Int { questions.reduce(0) { $0 + $1.answers.count } }
 
-  /// The labels that are the choices of a question: all, or the different answers to an open one.
+  /// Returns a question's choices: all labels, or the distinct answers if it is open-ended.
   func labels(of question: Question) -> [Int] {
     choiceCount.map { Array(0..<$0) } ?? Set(question.answers.map(\.label)).sorted()
   }
 
-  /// The questions as rules take them.
+  /// Returns the questions in the input format of the aggregation rules.
   func answered() -> [AnsweredQuestion] {
     questions.map { question in
       let labels = labels(of: question)

@@ -1,8 +1,8 @@
 internal import Configuration
 
-/// What the columns of a table of answers are, by the names that people give them.
+/// The roles of an answer table's columns, inferred from their header names.
 struct CrowdColumns {
-  /// What a column can hold.
+  /// The meaning of a column.
   enum Role: String, CaseIterable {
     case dataset
     case question
@@ -10,7 +10,7 @@ struct CrowdColumns {
     case answer
     case truth
 
-    /// Names of the column: the usual ones first, since refusals show them.
+    /// The accepted header names, most common first because error messages list those.
     var names: [String] {
       switch self {
       case .dataset: ["dataset"]
@@ -37,11 +37,11 @@ struct CrowdColumns {
       }
     }
 
-    /// Endings of a name that say that the column identifies what it names.
-    fileprivate var endings: [String] {
+    /// The name suffixes that mark an identifier column.
+    fileprivate var suffixes: [String] {
       switch self {
       case .question, .agent: ["id", "ids", "", "number", "no", "nr", "name", "key"]
-      // An `answer_id` names the answer's place in some list, not what it says.
+      // An `answer_id` identifies an answer in some list; it is not the answer's content.
       case .dataset, .answer, .truth: [""]
       }
     }
@@ -53,53 +53,55 @@ struct CrowdColumns {
     "choices", "options", "comment", "notes", "questiontext",
   ]
 
-  private let places: [Role: [Int]]
-  /// The columns of several answers to a question: those of one name with numbers behind it.
+  private let indices: [Role: [Int]]
+  /// The columns with multiple answers to one question, which share a name with a numeric suffix.
   let numbered: [Int]
-  /// The columns that have a name and no role: in a table with one agent a column, the agents.
+  /// The named columns without a role. In a wide table (one agent per column), these are the
+  /// agents.
   let others: [Int]
 
-  /// Looks for known names.
+  /// Matches a header row against the known names.
   init(_ row: TableReader.Row) {
-    let names = row.fields.map(CrowdColumns.plain)
-    var places: [Role: [Int]] = [:]
+    let names = row.fields.map(CrowdColumns.normalized)
+    var indices: [Role: [Int]] = [:]
     for role in Role.allCases {
-      // The first ending that any column has decides; two columns with it are ambiguous.
-      places[role] = role.endings.lazy.map { ending in
-        names.indices.filter { place in role.names.contains { $0 + ending == names[place] } }
+      // The first suffix that matches any column wins; two matches are ambiguous.
+      indices[role] = role.suffixes.lazy.map { suffix in
+        names.indices.filter { index in role.names.contains { $0 + suffix == names[index] } }
       }.first { !$0.isEmpty }
     }
-    // Without a column for agents, a category is the question's and not an answer.
-    if places[.agent] == nil, places[.answer]?.map({ names[$0] }) == ["category"] {
-      let isWide = names.count > places.values.joined().count + 1
-      if isWide { places[.answer] = nil }
+    // Without an agent column, `category` describes the question and is not an answer.
+    if indices[.agent] == nil, indices[.answer]?.map({ names[$0] }) == ["category"] {
+      let isWide = names.count > indices.values.joined().count + 1
+      if isWide { indices[.answer] = nil }
     }
-    self.places = places
-    others = names.indices.filter { place in
-      !names[place].isEmpty && !CrowdColumns.descriptions.contains(names[place])
+    self.indices = indices
+    others = names.indices.filter { index in
+      !names[index].isEmpty && !CrowdColumns.descriptions.contains(names[index])
         && !Role.allCases.contains { role in
-          role.endings.contains { ending in role.names.contains { $0 + ending == names[place] } }
+          role.suffixes.contains { suffix in role.names.contains { $0 + suffix == names[index] } }
         }
     }
     let stems = names.map { name in
       name.last?.isNumber == true ? String(name.reversed().drop(while: \.isNumber).reversed()) : nil
     }
-    let groups = stems.indices.map { place in
-      stems[place] == nil ? [] : stems.indices.filter { stems[$0] == stems[place] }
+    let groups = stems.indices.map { index in
+      stems[index] == nil ? [] : stems.indices.filter { stems[$0] == stems[index] }
     }
     numbered = groups.first { $0.count > 1 && $0.count == groups.map(\.count).max() } ?? []
   }
 
-  /// The name in small letters and digits alone: `Worker-ID`, `worker_id` and `workerId` are one.
-  private static func plain(_ name: String) -> String {
-    let plain = name.lowercased().filter { $0.isLetter || $0.isNumber }
-    // Amazon's Mechanical Turk is named in columns of its older tables.
-    return plain.hasPrefix("amt") ? String(plain.dropFirst(3)) : plain
+  /// Reduces a name to lowercase letters and digits, so that `Worker-ID`, `worker_id` and
+  /// `workerId` are equal.
+  private static func normalized(_ name: String) -> String {
+    let normalized = name.lowercased().filter { $0.isLetter || $0.isNumber }
+    // Older Amazon Mechanical Turk exports prefix column names with `amt`.
+    return normalized.hasPrefix("amt") ? String(normalized.dropFirst(3)) : normalized
   }
 
-  /// The places of the columns that may have this role; one, unless it is ambiguous.
-  subscript(_ role: Role) -> [Int] { places[role] ?? [] }
+  /// The indices of the candidate columns for a role; more than one means it is ambiguous.
+  subscript(_ role: Role) -> [Int] { indices[role] ?? [] }
 
-  /// How many roles have a column.
-  var count: Int { places.count }
+  /// The number of roles that have a column.
+  var count: Int { indices.count }
 }

@@ -1,12 +1,12 @@
 internal import AnswerCore
 internal import Configuration
 
-/// Gathers what a crowd said from tables.
+/// A reader that builds a `Crowd` from tables.
 ///
-/// Questions and agents are the same when their names are, letter by letter; answers are when the
-/// swarm takes them for the same in a form.
+/// Questions and agents are matched by exact name. Answers are matched by the swarm's equivalence
+/// rules for the answer format.
 struct CrowdReader {
-  /// Each agent may need two tables of a hundred numbers.
+  /// Bounds memory: each agent may need two confusion matrices of 100 entries.
   private static let agentsMax = 100_000
 
   private struct Entry {
@@ -19,80 +19,81 @@ struct CrowdReader {
   private var agents = NameTable()
   private var labels = NameTable()
   private var entries: [Entry] = []
-  /// The label of each question whose truth is known.
+  /// The ground truth label of each question that has one.
   private var truths: [Int: Int] = [:]
-  /// What the user should know about the tables.
+  /// Warnings about the tables, for the user.
   private(set) var notices: [String] = []
   private let form: AnswerFormat
-  /// Of each label the shortest way in which it was written.
+  /// The shortest spelling of each label.
   private var labelTexts: [String] = []
-  /// Answers that do not count, by the reason: how many, and the first one.
+  /// The count and first example of skipped answers, by reason.
   private var skipped: [String: (count: Int, example: String)] = [:]
 
-  /// Begins without tables; answers are compared in a form.
+  /// `form` determines which answers are equivalent.
   init(_ form: AnswerFormat) { self.form = form }
 
-  /// Reads one answer a row, or one agent a column; and truths when there is a column for them and
-  /// `includesTruths`.
-  mutating func readAnswers(_ path: String, takesTruths: Bool) throws {
+  /// Reads a table with one answer per row or one agent per column. With `includesTruths`, also
+  /// reads its ground truth column, if any.
+  mutating func readAnswers(_ path: String, includesTruths: Bool) throws {
     var table = try CrowdTable(path, .answers)
-    guard table.has(.agent) else { return try readColumns(of: &table, prefix: "", takesTruths) }
+    guard table.has(.agent) else { return try readColumns(of: &table, prefix: "", includesTruths) }
     while let row = try table.next() {
       let question = questions.number(of: try table.question(in: row))
       let agent = try table.name(.agent, in: row)
-      try note(try table.text(.answer, in: row), by: agent, to: question, row, table)
-      if takesTruths, table.has(.truth) { try noteTruth(of: question, row, table) }
+      try record(try table.text(.answer, in: row), by: agent, to: question, row, table)
+      if includesTruths, table.has(.truth) { try recordTruth(of: question, row, table) }
     }
   }
 
-  /// Reads one question a row, with several answers of one program, and truths likewise.
-  mutating func readSamples(_ path: String, takesTruths: Bool) throws {
+  /// Reads a table with one question per row and several samples of one model. Ground truth is read
+  /// as in `readAnswers`.
+  mutating func readSamples(_ path: String, includesTruths: Bool) throws {
     var table = try CrowdTable(path, .samples)
-    try readColumns(of: &table, prefix: "\(path)\n", takesTruths)
+    try readColumns(of: &table, prefix: "\(path)\n", includesTruths)
   }
 
   private mutating func readColumns(
-    of table: inout CrowdTable, prefix: String, _ takesTruths: Bool
+    of table: inout CrowdTable, prefix: String, _ includesTruths: Bool
   ) throws {
     if let notice = table.notice { notices.append(notice) }
     while let row = try table.next() {
       let question = questions.number(of: try table.question(in: row))
-      // Spreadsheets leave out what is empty at the end of a row.
+      // Spreadsheets omit trailing empty cells.
       for sample in table.samples where sample.index < row.fields.count {
-        try note(row.fields[sample.index], by: prefix + sample.name, to: question, row, table)
+        try record(row.fields[sample.index], by: prefix + sample.name, to: question, row, table)
       }
-      if takesTruths, table.has(.truth) { try noteTruth(of: question, row, table) }
+      if includesTruths, table.has(.truth) { try recordTruth(of: question, row, table) }
     }
   }
 
-  /// Reads the truths of questions that have been read.
+  /// Reads the ground truth for questions that were already read.
   mutating func readTruths(_ path: String) throws {
     var table = try CrowdTable(path, .truths)
-    var strangers: [String] = []
+    var unmatched: [String] = []
     while let row = try table.next() {
       let name = try table.question(in: row)
       if let question = questions.known(name) {
-        try noteTruth(of: question, row, table)
+        try recordTruth(of: question, row, table)
       } else {
-        strangers.append(name)
+        unmatched.append(name)
       }
     }
-    guard let stranger = strangers.first else { return }
+    guard let example = unmatched.first else { return }
     if truths.isEmpty, let known = questions.names.first {
       throw ConfigurationError(
         source: path,
         reason:
-          "none of its questions has an answer: it has ids such as '\(stranger)', the answers "
+          "none of its questions has an answer: it has ids such as '\(example)', the answers "
           + "such as '\(known)'")
     }
-    notices.append("\(path): questions without answers: \(strangers.count)")
+    notices.append("\(path): questions without answers: \(unmatched.count)")
   }
 
-  private mutating func note(
+  private mutating func record(
     _ answer: String, by agent: String, to question: Int, _ row: TableReader.Row,
     _ table: CrowdTable
   ) throws {
-    // Who gives no answer abstains.
+    // An empty cell is an abstention.
     guard !CrowdReader.isEmpty(answer) else { return }
     if let reason = reasonToSkip(answer) {
       skipped[reason, default: (0, answer)].count += 1
@@ -105,7 +106,7 @@ struct CrowdReader {
     entries.append(Entry(question: question, agent: agent, label: label(of: answer)))
   }
 
-  /// Whether a cell says nothing, as a lone full stop does in tables of statistics programs.
+  /// Whether a cell is empty or a lone period, which statistics packages write for a missing value.
   private static func isEmpty(_ cell: String) -> Bool {
     ["", "."].contains(AnswerFormat(.short).text(of: cell))
   }
@@ -115,7 +116,7 @@ struct CrowdReader {
     "NA", "NaN", "nan", "NAN", "N/A", "n/a", "#N/A", "<NA>", "NULL", "null", "\\N",
   ]
 
-  /// Why a cell with a text is no answer; `nil` when it is one.
+  /// Returns the reason to skip a non-empty cell, or `nil` if it is a valid answer.
   private func reasonToSkip(_ cell: String) -> String? {
     if form.kind != .exact, CrowdReader.missing.contains(cell) { return "missing values" }
     if form.fault(in: cell) != nil { return "answers that are not of the type \(form.kind.name)" }
@@ -131,7 +132,7 @@ struct CrowdReader {
     return label
   }
 
-  private mutating func noteTruth(
+  private mutating func recordTruth(
     of question: Int, _ row: TableReader.Row, _ table: CrowdTable
   ) throws {
     let cell = try table.text(.truth, in: row)
@@ -148,8 +149,8 @@ struct CrowdReader {
     }
   }
 
-  /// What has been read, with one answer an agent and question: the last one. Refusals name the
-  /// files.
+  /// Builds the data set, keeping each agent's last answer to each question. The file names are for
+  /// error messages.
   mutating func crowd(answersFrom file: String, truthsFrom source: String, needsTruths: Bool) throws
     -> Crowd
   {
@@ -161,12 +162,12 @@ struct CrowdReader {
         source: file, reason: (["no answers found"] + notices).joined(separator: "; "))
     }
     if needsTruths || !truths.isEmpty { try checkTruths(source, answer) }
-    noteLookalikes()
-    let (questionPlaces, agentPlaces) = (questions.places(), agents.places())
-    let labelPlaces = labels.places()
+    reportLookalikes()
+    let (questionRanks, agentRanks) = (questions.ranks(), agents.ranks())
+    let labelRanks = labels.ranks()
     var answers = [[Int: Int]](repeating: [:], count: questions.names.count)
     for entry in entries {
-      answers[questionPlaces[entry.question]][agentPlaces[entry.agent]] = labelPlaces[entry.label]
+      answers[questionRanks[entry.question]][agentRanks[entry.agent]] = labelRanks[entry.label]
     }
     let count = answers.reduce(0) { $0 + $1.count }
     if count < entries.count {
@@ -174,8 +175,8 @@ struct CrowdReader {
         "answers superseded by a later answer from the same agent: \(entries.count - count)")
     }
     var known = [Int?](repeating: nil, count: answers.count)
-    for (question, label) in truths { known[questionPlaces[question]] = labelPlaces[label] }
-    let names = zip(questionPlaces, questions.names).sorted { $0.0 < $1.0 }.map(\.1)
+    for (question, label) in truths { known[questionRanks[question]] = labelRanks[label] }
+    let names = zip(questionRanks, questions.names).sorted { $0.0 < $1.0 }.map(\.1)
     let all = answers.indices.map { index in
       Crowd.Question(
         name: names[index],
@@ -191,18 +192,19 @@ struct CrowdReader {
     }
     return Crowd(
       questions: all.filter { !$0.answers.isEmpty }, agentCount: agents.names.count,
-      labelTexts: zip(labelPlaces, labelTexts).sorted { $0.0 < $1.0 }.map(\.1))
+      labelTexts: zip(labelRanks, labelTexts).sorted { $0.0 < $1.0 }.map(\.1))
   }
 
-  /// Tells of names that are counted apart and may not be: some identifiers differ by case alone.
-  private mutating func noteLookalikes() {
+  /// Warns about similar names that are counted separately. They are not merged, because some ids
+  /// differ only by case.
+  private mutating func reportLookalikes() {
     for (kind, table) in [("questions", questions), ("agents", agents)] {
       guard let (first, second) = table.lookalikes else { continue }
       notices.append("counted as two \(kind): '\(first)' and '\(second)'")
     }
   }
 
-  /// Throws when the truths cannot be those of the answers.
+  /// Throws if the ground truth is missing or matches no answer.
   private func checkTruths(_ source: String, _ answer: Entry) throws {
     guard let (question, truth) = truths.min(by: { $0.key < $1.key }) else {
       throw ConfigurationError(
@@ -210,8 +212,8 @@ struct CrowdReader {
         reason:
           "no ground truth found; pass a file with --truth, or use --outcomes, which needs none")
     }
-    let given = Set(entries.map(\.label))
-    guard !truths.values.contains(where: given.contains) else { return }
+    let answerLabels = Set(entries.map(\.label))
+    guard !truths.values.contains(where: answerLabels.contains) else { return }
     throw ConfigurationError(
       source: source,
       reason: "no answer matches any ground truth: question '\(questions.names[question])' has "

@@ -1,25 +1,26 @@
 internal import Configuration
 
-/// A table of answers or truths whose columns are known.
+/// A table of answers or ground truth, with its columns identified.
 struct CrowdTable {
-  /// What is looked for in a table.
+  /// The expected layout of a table.
   enum Content {
-    /// One answer a row, or one agent a column.
+    /// One answer per row, or one agent per column.
     case answers
-    /// One question a row, with several answers of one program.
+    /// One question per row, with several samples of one model.
     case samples
-    /// One question a row, with its truth.
+    /// One question per row, with its ground truth.
     case truths
   }
 
-  /// Bytes of the largest table that is read.
+  /// The maximum file size.
   private static let bytesMax = 256 << 20
 
   private var table: TableReader
-  private var places: [CrowdColumns.Role: Int] = [:]
-  /// The places and names of the columns with samples.
+  private var indices: [CrowdColumns.Role: Int] = [:]
+  /// The indices and names of the sample columns.
   let samples: [(index: Int, name: String)]
-  /// Which columns are taken for agents, where only their lack of a known name says so.
+  /// A warning that lists the columns assumed to be agents only because their names are
+  /// unrecognized.
   let notice: String?
 
   /// Opens a file and finds its columns.
@@ -51,10 +52,10 @@ struct CrowdTable {
           line: header.line,
           "\(names) could both be the \(role.rawValue) column: rename one of them")
       }
-      places[role] = candidates.first
+      indices[role] = candidates.first
     }
-    // A table of truths alone may well call them labels.
-    if case .truths = content { places[.truth] = places[.truth] ?? places[.answer] }
+    // A table with only ground truth may name that column `label`.
+    if case .truths = content { indices[.truth] = indices[.truth] ?? indices[.answer] }
   }
 
   private static func example(_ content: Content) -> String {
@@ -65,7 +66,7 @@ struct CrowdTable {
     }
   }
 
-  /// Says which column is missing; `nil` when none is.
+  /// Returns a message that names the missing column, or `nil` if none is missing.
   private static func missing(_ content: Content, in columns: CrowdColumns) -> String? {
     let isWide = columns[.agent].isEmpty && columns[.answer].isEmpty && columns.others.count > 1
     let roles: [CrowdColumns.Role] =
@@ -83,35 +84,35 @@ struct CrowdTable {
     return nil
   }
 
-  /// The next row.
+  /// Returns the next row.
   mutating func next() throws -> TableReader.Row? { try table.next() }
 
-  /// Whether there is a column for this.
-  func has(_ role: CrowdColumns.Role) -> Bool { places[role] != nil }
+  /// Whether a column has this role.
+  func has(_ role: CrowdColumns.Role) -> Bool { indices[role] != nil }
 
-  /// What the row has in a column, which may be empty but must be there.
+  /// Returns a cell, which may be empty but must exist.
   func text(_ role: CrowdColumns.Role, in row: TableReader.Row) throws -> String {
-    guard let place = places[role], place < row.fields.count else {
+    guard let index = indices[role], index < row.fields.count else {
       throw refusal(row, "the row ends before the \(role.rawValue) column")
     }
-    return row.fields[place]
+    return row.fields[index]
   }
 
-  /// What the row has in a column that must name something.
+  /// Returns a cell that must not be empty.
   func name(_ role: CrowdColumns.Role, in row: TableReader.Row) throws -> String {
     let name = try text(role, in: row)
     guard !name.isEmpty else { throw refusal(row, "the \(role.rawValue) is missing") }
     return name
   }
 
-  /// The name of the row's question; where several data sets are in one table, that of its own
-  /// belongs to it.
+  /// Returns the name of the row's question, prefixed with its data set if the table has that
+  /// column.
   func question(in row: TableReader.Row) throws -> String {
     let name = try name(.question, in: row)
     return has(.dataset) ? "\(try text(.dataset, in: row)) \(name)" : name
   }
 
-  /// The refusal of a row.
+  /// Returns the error for an invalid row.
   func refusal(_ row: TableReader.Row, _ reason: String) -> ConfigurationError {
     table.refusal(line: row.line, reason)
   }

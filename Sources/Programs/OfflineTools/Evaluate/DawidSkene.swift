@@ -1,91 +1,93 @@
 internal import DecisionCore
 
-/// What is known as Dawid and Skene's method (1979): what is believed of the questions says what
-/// each agent answers when something is true, and that says what to believe, until it stays so.
+/// The Dawid-Skene (1979) EM algorithm, which alternates between estimating each agent's confusion
+/// matrix and each question's posterior until they converge.
 ///
-/// Only sums, products and quotients are taken, whose bits are the same on every processor.
+/// It uses only addition, multiplication and division, whose results are bit-identical on every
+/// CPU.
 struct DawidSkene {
   private static let roundsMax = 100
-  /// Changes of a probability that matter.
+  /// The convergence threshold for the change in a probability.
   private static let tolerance = 1e-5
-  /// No answer is impossible.
-  private static let leastProbability = 1e-10
+  /// A floor, so that no answer has probability zero.
+  private static let probabilityMin = 1e-10
 
   private let questions: [AnsweredQuestion]
   private let count: Int
-  /// For each agent and truth, the probability of each choice.
-  private var habits: [Double]
-  private var beliefs: [[Double]]
+  /// The confusion matrices: for each agent and true choice, the probability of each answer.
+  private var confusion: [Double]
+  private var posteriors: [[Double]]
 
-  /// The probability of each choice; all questions have the same `choiceCount` choices.
+  /// Returns the probability of each choice. All questions must have the same `choiceCount`
+  /// choices.
   static func decide(
     _ questions: [AnsweredQuestion], agentCount: Int, choiceCount: Int
   ) -> [[Double]] {
     var method = DawidSkene(questions, agentCount: agentCount, choiceCount: choiceCount)
     var rounds = 0
     while method.step() > tolerance, rounds < roundsMax { rounds += 1 }
-    return method.beliefs
+    return method.posteriors
   }
 
   private init(_ questions: [AnsweredQuestion], agentCount: Int, choiceCount: Int) {
     (self.questions, count) = (questions, choiceCount)
-    habits = [Double](repeating: 0, count: agentCount * choiceCount * choiceCount)
-    beliefs = zip(questions, VotingRules.equalVotes(questions)).map(DawidSkene.believed)
+    confusion = [Double](repeating: 0, count: agentCount * choiceCount * choiceCount)
+    posteriors = zip(questions, VotingRules.equalVotes(questions)).map(DawidSkene.clamped)
   }
 
-  /// The truth where it is known.
-  private static func believed(_ question: AnsweredQuestion, _ outcome: [Double]) -> [Double] {
+  /// Replaces the distribution with the ground truth, if that is known.
+  private static func clamped(_ question: AnsweredQuestion, _ outcome: [Double]) -> [Double] {
     guard case .choice(let truth) = question.truth else { return outcome }
     return outcome.indices.map { $0 == truth ? 1 : 0 }
   }
 
-  /// Goes one round; returns the largest change of a probability.
+  /// Runs one iteration, and returns the largest change in a probability.
   private mutating func step() -> Double {
-    learn()
-    var truths = [Double](repeating: 0, count: count)
-    for belief in beliefs {
-      for choice in 0..<count { truths[choice] += belief[choice] / Double(beliefs.count) }
+    estimateConfusion()
+    var priors = [Double](repeating: 0, count: count)
+    for posterior in posteriors {
+      for choice in 0..<count { priors[choice] += posterior[choice] / Double(posteriors.count) }
     }
     var change = 0.0
-    for (place, question) in questions.enumerated() {
-      let belief = DawidSkene.believed(question, outcome(question, truths))
-      for choice in 0..<count { change = max(change, abs(belief[choice] - beliefs[place][choice])) }
-      beliefs[place] = belief
+    for (index, question) in questions.enumerated() {
+      let posterior = DawidSkene.clamped(question, outcome(question, priors))
+      for choice in 0..<count { change = max(change, abs(posterior[choice] - posteriors[index][choice])) }
+      posteriors[index] = posterior
     }
     return change
   }
 
-  /// Counts what agents answer when something is true.
-  private mutating func learn() {
-    for index in habits.indices { habits[index] = 0 }
-    for (question, belief) in zip(questions, beliefs) {
+  /// The M-step: estimates the confusion matrices from the posteriors.
+  private mutating func estimateConfusion() {
+    for index in confusion.indices { confusion[index] = 0 }
+    for (question, posterior) in zip(questions, posteriors) {
       for answer in question.answers {
         for truth in 0..<count {
-          habits[(answer.agent * count + truth) * count + answer.choice] += belief[truth]
+          confusion[(answer.agent * count + truth) * count + answer.choice] += posterior[truth]
         }
       }
     }
-    for row in stride(from: 0, to: habits.count, by: count) {
+    for row in stride(from: 0, to: confusion.count, by: count) {
       var sum = 0.0
       for index in row..<row + count {
-        habits[index] = max(habits[index], DawidSkene.leastProbability)
-        sum += habits[index]
+        confusion[index] = max(confusion[index], DawidSkene.probabilityMin)
+        sum += confusion[index]
       }
-      for index in row..<row + count { habits[index] /= sum }
+      for index in row..<row + count { confusion[index] /= sum }
     }
   }
 
-  private func outcome(_ question: AnsweredQuestion, _ truths: [Double]) -> [Double] {
-    var result = truths
+  private func outcome(_ question: AnsweredQuestion, _ priors: [Double]) -> [Double] {
+    var result = priors
     for answer in question.answers {
       for truth in 0..<count {
-        result[truth] *= habits[(answer.agent * count + truth) * count + answer.choice]
+        result[truth] *= confusion[(answer.agent * count + truth) * count + answer.choice]
       }
-      // The largest stays 1, so that products of many answers do not vanish.
-      let most = result.max() ?? 0
-      if most > 0 { for truth in 0..<count { result[truth] /= most } }
+      // Rescale the maximum to 1, so that products over many answers do not underflow.
+      let largest = result.max() ?? 0
+      if largest > 0 { for truth in 0..<count { result[truth] /= largest } }
     }
     let sum = result.reduce(0, +)
-    return sum > 0 ? result.map { $0 / sum } : truths
+    return sum > 0 ? result.map { $0 / sum } : priors
   }
 }

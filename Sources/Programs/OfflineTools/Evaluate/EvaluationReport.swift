@@ -11,48 +11,48 @@ extension Evaluation {
         .number($0.crowd.choiceCount),
         $0.crowd.choiceCount.map { "\($0) choices" } ?? "open-ended questions")
     },
-    ReportField("told", "# with ground truth revealed, ") { .number($0.toldCount) },
-    ReportField("judged", "# held out for scoring\n\n") { .number($0.judgedCount) },
+    ReportField("told", "# with ground truth revealed, ") { .number($0.revealedCount) },
+    ReportField("judged", "# held out for scoring\n\n") { .number($0.heldOutCount) },
     ReportField("seed") { .number($0.settings.seed) },
   ]
 
-  /// What a rule reached; people are told of attacks where there were some.
+  /// The result columns for each rule. The text table shows attacks only if there were any.
   private var rules: [ReportField<Entry>] {
-    func part(
+    func ratio(
       _ key: String, _ label: String?, _ read: @escaping @Sendable (Entry) -> Double?
     ) -> ReportField<Entry> {
       ReportField(key, label) { entry in
-        let part = read(entry)
-        let percent = FigureValue.decimal(part.map { $0 * 100 }, 1).text
-        return FigureValue(FigureValue.decimal(part, 4).json, part == nil ? "-" : "\(percent) %")
+        let ratio = read(entry)
+        let percent = FigureValue.decimal(ratio.map { $0 * 100 }, 1).text
+        return FigureValue(FigureValue.decimal(ratio, 4).json, ratio == nil ? "-" : "\(percent) %")
       }
     }
-    let hasGang = entries.contains { $0.attackedAccuracy != nil }
+    let hasColluders = entries.contains { $0.attackedAccuracy != nil }
     return [
       ReportField("name", "RULE", .left) { .text($0.rule) },
-      part("accuracy", "ACCURACY") { $0.quality?.accuracy },
+      ratio("accuracy", "ACCURACY") { $0.quality?.accuracy },
       ReportField("brier", "BRIER") {
         FigureValue(
           FigureValue.decimal($0.quality?.brier, 4).json,
           FigureValue.decimal($0.quality?.brier, 3).text)
       },
-      part("coverage", "COVERAGE AT \(settings.precisionPercent) %") { $0.quality?.coverage },
-      part("accuracyUnderAttack", hasGang ? "ACCURACY UNDER ATTACK" : nil) {
+      ratio("coverage", "COVERAGE AT \(settings.precisionPercent) %") { $0.quality?.coverage },
+      ratio("accuracyUnderAttack", hasColluders ? "ACCURACY UNDER ATTACK" : nil) {
         $0.attackedAccuracy
       }, ReportField("use", "USE", .left) { .text($0.use.rawValue) },
     ]
   }
 
-  /// The report for people.
+  /// Returns the human-readable report.
   func text(_ console: Console) -> String {
-    guard judgedCount > 0 else {
+    guard heldOutCount > 0 else {
       return Evaluation.crowdFigures.prefix(4).map(\.self).prose(of: self)
         + "No ground truth, so the rules are not scored.\n"
     }
     let hint =
       "\nWithout ground truth, colluding agents look like experts; reveal some with --golden 10%.\n"
     return Evaluation.crowdFigures.prose(of: self) + rules.table(of: entries).text(console)
-      + (toldCount == 0 ? hint : "")
+      + (revealedCount == 0 ? hint : "")
   }
 
   /// The outcome of each question, as CSV.
@@ -75,8 +75,8 @@ extension Evaluation {
     return lines.map { $0 + "\n" }.joined()
   }
 
-  /// A text as a field (RFC 4180). One that a spreadsheet would run as a formula gets a quote in
-  /// front.
+  /// Escapes a CSV field (RFC 4180). Text that a spreadsheet would run as a formula is prefixed
+  /// with an apostrophe.
   private static func field(_ text: String) -> String {
     let isFormula = text.first.map("=+-@".contains) == true && Double(text) == nil
     let safe = isFormula ? "'" + text : text
@@ -84,7 +84,7 @@ extension Evaluation {
     return "\"" + safe.replacing("\"", with: "\"\"") + "\""
   }
 
-  /// The report for programs.
+  /// The machine-readable report.
   var json: JSONValue {
     .object(
       Evaluation.crowdFigures.members(of: self) + [

@@ -1,11 +1,11 @@
 internal import AnswerCore
 
-/// Numbers for names, in the order in which they were seen.
+/// An interning table that numbers names in order of first appearance.
 struct NameTable {
   private(set) var names: [String] = []
   private var numbers: [String: Int] = [:]
 
-  /// The number of a name, a new one if need be.
+  /// Returns the number of a name, assigning one if needed.
   mutating func number(of name: String) -> Int {
     if let number = numbers[name] { return number }
     numbers[name] = names.count
@@ -13,22 +13,22 @@ struct NameTable {
     return names.count - 1
   }
 
-  /// The number of a name that was seen.
+  /// Returns the number of a name, or `nil` if it is unknown.
   func known(_ name: String) -> Int? { numbers[name] }
 
-  /// Two names that only case or marks tell apart, if there are any: somebody may have meant one.
+  /// Two names that differ only in case or punctuation, if any. They may be meant as the same name.
   var lookalikes: (String, String)? {
     var seen: [String: String] = [:]
     for name in names {
-      let words = AnswerFormat(.free).text(of: name)
-      if let other = seen.updateValue(name, forKey: words) { return (other, name) }
+      let canonical = AnswerFormat(.free).text(of: name)
+      if let other = seen.updateValue(name, forKey: canonical) { return (other, name) }
     }
     return nil
   }
 
-  /// For each number the place of its name among all: whole numbers first and by their value, so
-  /// that results do not depend on the order of a table's rows.
-  func places() -> [Int] {
+  /// Returns the sort rank of each name, by number, so that results do not depend on row order.
+  /// Integers sort first, by value.
+  func ranks() -> [Int] {
     let values = names.map { Int($0) }
     let order = names.indices.sorted { left, right in
       switch (values[left], values[right]) {
@@ -38,8 +38,8 @@ struct NameTable {
       case (_, _): names[left] < names[right]
       }
     }
-    var places = [Int](repeating: 0, count: names.count)
-    for (place, number) in order.enumerated() { places[number] = place }
-    return places
+    var ranks = [Int](repeating: 0, count: names.count)
+    for (rank, number) in order.enumerated() { ranks[number] = rank }
+    return ranks
   }
 }

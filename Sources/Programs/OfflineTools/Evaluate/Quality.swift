@@ -1,46 +1,46 @@
 internal import DecisionCore
 
-/// How good a rule's outcomes are.
+/// The quality metrics of a rule's outcomes.
 struct Quality: Sendable {
-  /// The part of the questions with the right outcome; choices that are equally probable share it.
+  /// The fraction of questions with the correct outcome; tied choices share the credit.
   let accuracy: Double
-  /// The mean of the squared differences between probabilities and truth, the Brier score, 0 to 2.
+  /// The Brier score: the mean squared error of the probabilities, from 0 to 2.
   let brier: Double
-  /// The largest part of the questions that can be decided with the wanted precision, the most
-  /// certain ones first.
+  /// The largest fraction of questions that can be decided at the target precision, most certain
+  /// first.
   let coverage: Double
 
-  /// Judges outcomes of questions whose truth is known, of which there is at least one.
+  /// Scores the outcomes of questions with ground truth. `questions` must not be empty.
   init(_ outcomes: [[Double]], of questions: [AnsweredQuestion], precisionPercent: Int) {
     precondition(!questions.isEmpty, "no question to judge")
     let count = Double(questions.count)
-    let judged = zip(outcomes, questions).map { outcome, question in
-      (right: Quality.right(outcome, question.truth), certainty: outcome.max() ?? 0)
+    let scored = zip(outcomes, questions).map { outcome, question in
+      (right: Quality.credit(outcome, question.truth), certainty: outcome.max() ?? 0)
     }
-    accuracy = judged.reduce(0) { $0 + $1.right } / count
+    accuracy = scored.reduce(0) { $0 + $1.right } / count
     brier =
-      zip(outcomes, questions).reduce(0) { $0 + Quality.distance($1.0, $1.1.truth) } / count
-    let order = judged.sorted { $0.certainty > $1.certainty }
-    var (right, covered) = (0.0, 0)
-    for (place, outcome) in order.enumerated() {
-      right += outcome.right
-      // Equally certain ones are decided together.
-      if place + 1 < order.count, order[place + 1].certainty == outcome.certainty { continue }
-      if right * 100 >= Double(precisionPercent * (place + 1)) { covered = place + 1 }
+      zip(outcomes, questions).reduce(0) { $0 + Quality.squaredError($1.0, $1.1.truth) } / count
+    let order = scored.sorted { $0.certainty > $1.certainty }
+    var (credit, covered) = (0.0, 0)
+    for (index, outcome) in order.enumerated() {
+      credit += outcome.right
+      // Equally certain outcomes are decided together.
+      if index + 1 < order.count, order[index + 1].certainty == outcome.certainty { continue }
+      if credit * 100 >= Double(precisionPercent * (index + 1)) { covered = index + 1 }
     }
     coverage = Double(covered) / count
   }
 
-  private static func right(_ outcome: [Double], _ truth: GroundTruth) -> Double {
-    guard case .choice(let truth) = truth, let most = outcome.max(), outcome[truth] == most else {
+  private static func credit(_ outcome: [Double], _ truth: GroundTruth) -> Double {
+    guard case .choice(let truth) = truth, let largest = outcome.max(), outcome[truth] == largest else {
       return 0
     }
-    return 1 / Double(outcome.count { $0 == most })
+    return 1 / Double(outcome.count { $0 == largest })
   }
 
-  private static func distance(_ outcome: [Double], _ truth: GroundTruth) -> Double {
+  private static func squaredError(_ outcome: [Double], _ truth: GroundTruth) -> Double {
     let squares = outcome.reduce(0) { $0 + $1 * $1 }
-    // (1 − p)² instead of p²; a truth that nobody gave had no probability.
+    // (1 − p)² instead of p²; a ground truth that no agent answered has probability 0.
     guard case .choice(let truth) = truth else { return squares + 1 }
     return squares + 1 - 2 * outcome[truth]
   }

@@ -5,12 +5,12 @@ internal import Simulator
 internal import Synchronization
 
 extension NightlyCampaign {
-  /// Every campaign: the scenarios of whole clusters and plans of operations, those of agreement on
-  /// blocks, planted bugs in both, and what is tried without drawing.
+  /// Returns every campaign: cluster scenarios, operations plans, BFT consensus scenarios, planted
+  /// bugs at both levels, and exhaustive searches.
   static func all(
     _ files: [ScenarioFile], seeds: ClosedRange<UInt64>, threads: Int
   ) -> [NightlyCampaign] {
-    let clusters = (files.map(SimulationSubject.scenario) + [.usualOperations, .generated]).map {
+    let clusters = (files.map(SimulationSubject.scenario) + [.defaultOperations, .generated]).map {
       subject in
       NightlyCampaign(name: "\(subject.name), \(text(seeds))") {
         SimulationRuns.run(
@@ -25,7 +25,7 @@ extension NightlyCampaign {
     "seeds \(seeds.lowerBound)..\(seeds.upperBound)"
   }
 
-  /// Hunts for the bugs that can be planted beside the cores of whole clusters.
+  /// Returns the campaign that searches for planted cluster-level bugs.
   private static func hunts(
     _ files: [ScenarioFile], threads: Int
   ) -> NightlyCampaign {
@@ -43,15 +43,15 @@ extension NightlyCampaign {
   private static func failure(
     of hunt: MutantCase, _ files: [ScenarioFile]
   ) -> Failure? {
-    let place = files.first { $0.scenario.name == hunt.scenario }
-    // A scenario that is missing is reported as a bug that is not found.
-    let verdict = try? hunt.run { try (place ?? ScenarioFile($0)).scenario }
+    let file = files.first { $0.scenario.name == hunt.scenario }
+    // A missing scenario is reported as an undetected bug.
+    let verdict = try? hunt.run { try (file ?? ScenarioFile($0)).scenario }
     let checker = verdict?.violation?.checker
     if let checker, hunt.checkers.contains(checker) { return nil }
     return Failure(
       finding: "\(hunt) is "
         + (checker.map { "found by \($0.rawValue) instead of its own checker" } ?? "not found"),
-      command: "\(ThisProgram.name) simulate \(place?.path ?? hunt.scenario) --plant \(hunt) "
+      command: "\(ThisProgram.name) simulate \(file?.path ?? hunt.scenario) --plant \(hunt) "
         + "--\(text(hunt.seeds))")
   }
 
@@ -73,7 +73,8 @@ extension NightlyCampaign {
     ]
   }
 
-  /// What `simulate-finality` runs under a name; of twins every schedule of three views.
+  /// Returns the campaign that `simulate-finality` runs for `name`. Twins schedules span three
+  /// views.
   private static func finality(
     _ name: String, validators: Int, _ seeds: ClosedRange<UInt64>?, threads: Int
   ) -> NightlyCampaign {

@@ -3,13 +3,13 @@ internal import ProgramKit
 
 /// One of the campaigns of `simulate --nightly`.
 struct NightlyCampaign {
-  /// Something that went wrong.
+  /// A failed run.
   struct Failure {
-    /// What was found, and from which seed.
+    /// The violation and its seed.
     let finding: String
     /// The episodes that led to it, if the run has any.
     var sequence: [String] = []
-    /// The command line that shows it again.
+    /// The command line that reproduces the failure.
     let command: String
 
     /// The lines below the finding.
@@ -18,12 +18,11 @@ struct NightlyCampaign {
 
   private static let failuresShownMax = 10
 
-  /// What is tried.
   let name: String
-  /// Tries it; what went wrong.
+  /// Runs the campaign and returns its failures.
   let run: () -> [Failure]
 
-  /// Runs campaigns one after another and tells of each as soon as it has ended; the exit status.
+  /// Runs campaigns sequentially, reports each as it finishes, and returns the exit status.
   static func run(_ campaigns: [NightlyCampaign], on console: Console) throws -> Int32 {
     let start = SystemClock.nanoseconds
     var failedCount = 0

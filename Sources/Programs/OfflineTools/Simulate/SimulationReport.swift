@@ -4,7 +4,7 @@ internal import Primitives
 internal import ProgramKit
 internal import Simulator
 
-/// What came of the runs of one scenario.
+/// The results of one scenario's runs.
 struct SimulationReport: Sendable {
   private static let failuresShownMax = 10
 
@@ -14,10 +14,10 @@ struct SimulationReport: Sendable {
   let verdicts: [Verdict]
   let wallNanoseconds: UInt64
 
-  var isPassed: Bool { broken.isEmpty }
+  var isPassed: Bool { failedRuns.isEmpty }
 
-  /// The runs that broke a rule.
-  private var broken: [Verdict] { verdicts.filter { $0.violation != nil } }
+  /// The runs that violated an invariant.
+  private var failedRuns: [Verdict] { verdicts.filter { $0.violation != nil } }
 
   private var probes: ProbeCounts {
     verdicts.reduce(into: ProbeCounts()) { $0.add($1.probes) }
@@ -40,7 +40,7 @@ struct SimulationReport: Sendable {
       let count = $0.verdicts.count
       return FigureValue(.number(count), count == 1 ? "1 seed" : "\(count) seeds")
     },
-    ReportField("violations", "# violations\n") { .number($0.broken.count) },
+    ReportField("violations", "# violations\n") { .number($0.failedRuns.count) },
     ReportField("virtualMilliseconds", "     # virtual seconds ") {
       FigureValue(
         .number($0.simulatedNanoseconds / 1_000_000),
@@ -86,7 +86,7 @@ struct SimulationReport: Sendable {
       }
     ]
 
-  /// Milliseconds for programs, seconds for people.
+  /// Formats a duration: milliseconds in JSON, seconds in text.
   private static func time(_ nanoseconds: UInt64) -> FigureValue {
     FigureValue(.number(nanoseconds / 1_000_000), seconds(nanoseconds))
   }
@@ -97,7 +97,7 @@ struct SimulationReport: Sendable {
     return "\(milliseconds / 1_000).\(fraction)"
   }
 
-  // MARK: For people
+  // MARK: Text output
 
   /// Prints the report, after the trace when there is one.
   func show(on console: Console) {
@@ -105,7 +105,7 @@ struct SimulationReport: Sendable {
     let verdict = isPassed ? console.colored("PASS", .green) : console.colored("FAIL", .red)
     console.write(verdict + SimulationReport.figures.prose(of: self))
     console.write(SimulationReport.writes.prose(of: verdicts))
-    if verdicts.contains(where: { $0.commands.isTried }) {
+    if verdicts.contains(where: { $0.commands.hasAttempts }) {
       console.write(SimulationReport.commands.prose(of: verdicts))
     }
     for line in workload.lines { console.line("     " + line) }
@@ -138,13 +138,13 @@ struct SimulationReport: Sendable {
     }
   }
 
-  /// The command that shows a run again.
+  /// Returns the command that reproduces a run.
   private func command(_ verdict: Verdict) -> String {
     let plant = mutant.map { " --plant \($0.rawValue)" } ?? ""
     return "\(ThisProgram.name) simulate \(subject.arguments(of: verdict))\(plant) --trace"
   }
 
-  /// The runs that broke a rule, each with what was found and the command that shows it again.
+  /// The failed runs, each with its violation and the command that reproduces it.
   var failures: [NightlyCampaign.Failure] {
     verdicts.compactMap { verdict in
       verdict.violation.map { violation in
@@ -158,7 +158,7 @@ struct SimulationReport: Sendable {
     }
   }
 
-  // MARK: For programs
+  // MARK: JSON output
 
   /// All reports as one document.
   static func json(_ reports: [SimulationReport]) -> JSONValue {
@@ -169,22 +169,22 @@ struct SimulationReport: Sendable {
   }
 
   private func json(of verdict: Verdict) -> JSONValue {
-    var members = [
+    var fields = [
       JSONMember(key: "seed", value: .number(verdict.seed)),
       JSONMember(key: "audit", value: .string(verdict.audit)),
       JSONMember(key: "events", value: .number(verdict.events)),
       JSONMember(key: "bundles", value: .number(verdict.bundles)),
     ]
-    members += (SimulationReport.writes + SimulationReport.commands).members(of: [verdict])
-    members += verdict.workload.json
+    fields += (SimulationReport.writes + SimulationReport.commands).members(of: [verdict])
+    fields += verdict.workload.json
     if let converged = verdict.convergedAfter {
-      members.append(
+      fields.append(
         JSONMember(
           key: "convergedAfterMilliseconds", value: .number(converged.nanoseconds / 1_000_000)))
     }
     if verdict.episodeCount > 0 {
       let lines = subject.sequence(of: verdict).map(JSONValue.string)
-      members.append(JSONMember(key: "episodes", value: .array(lines)))
+      fields.append(JSONMember(key: "episodes", value: .array(lines)))
     }
     if let violation = verdict.violation {
       let found: JSONValue = [
@@ -193,13 +193,13 @@ struct SimulationReport: Sendable {
         "node": .number(violation.node.map { $0 + 1 }), "detail": .string(violation.detail),
         "replay": .string(command(verdict)),
       ]
-      members.append(JSONMember(key: "violation", value: found))
+      fields.append(JSONMember(key: "violation", value: found))
     }
-    return .object(members)
+    return .object(fields)
   }
 }
 
 extension Verdict.Commands {
-  /// Whether anybody asked anything of the control state.
-  fileprivate var isTried: Bool { confirmed + read + unknown + refused > 0 }
+  /// Whether any client sent a control plane request.
+  fileprivate var hasAttempts: Bool { confirmed + read + unknown + refused > 0 }
 }

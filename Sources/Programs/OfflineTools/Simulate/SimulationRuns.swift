@@ -5,20 +5,20 @@ internal import Synchronization
 
 /// Runs the seeds of one scenario on several threads.
 enum SimulationRuns {
-  /// Runs every seed and sums up what came of it, in the order of the seeds.
+  /// Runs every seed, and returns the results in seed order.
   static func run(
     _ subject: SimulationSubject, seeds: ClosedRange<UInt64>, options: Simulation.Options,
     threads: Int
   ) -> SimulationReport {
     let start = SystemClock.nanoseconds
-    let ended = Mutex<[Verdict]>([])
+    let verdicts = Mutex<[Verdict]>([])
     Threads.forEach(seeds.count, threads: threads) { index in
       let verdict = subject.run(seed: seeds.lowerBound + UInt64(index), options: options)
-      ended.withLock { $0.append(verdict) }
+      verdicts.withLock { $0.append(verdict) }
     }
     return SimulationReport(
       subject: subject, mutant: options.mutant,
-      verdicts: ended.withLock { $0.sorted { $0.seed < $1.seed } },
+      verdicts: verdicts.withLock { $0.sorted { $0.seed < $1.seed } },
       wallNanoseconds: SystemClock.nanoseconds - start)
   }
 }

@@ -1,17 +1,18 @@
 internal import ScenarioKit
 internal import Simulator
 
-/// What `simulate` runs from each seed.
+/// The scenario or plan that `simulate` runs for each seed.
 enum SimulationSubject: Sendable {
   /// A scenario file.
   case scenario(ScenarioFile)
-  /// The seed's plan of operations, for a number of nodes that the seed may choose.
+  /// The operations plan that the seed generates. If `nodes` is `nil`, the seed also chooses the
+  /// cluster size.
   case operations(nodes: Int?, episodes: Int)
   /// The scenario that the seed generates.
   case generated
 
-  /// Plans of operations as they are unless options say otherwise.
-  static let usualOperations = operations(nodes: nil, episodes: OperationsPlan.defaultEpisodeCount)
+  /// Operations plans with the default options.
+  static let defaultOperations = operations(nodes: nil, episodes: OperationsPlan.defaultEpisodeCount)
 
   var name: String {
     switch self {
@@ -41,7 +42,7 @@ enum SimulationSubject: Sendable {
     return plan(of: verdict)?.lines(through: verdict.episodeCount) ?? []
   }
 
-  /// What follows `simulate` in the command that repeats a run.
+  /// Returns the arguments of `simulate` that reproduce a run.
   func arguments(of verdict: Verdict) -> String {
     switch self {
     case .scenario(let file): "\(file.path) --seed \(verdict.seed)"

@@ -3,9 +3,9 @@ package import ProgramKit
 internal import ScenarioKit
 internal import Simulator
 
-/// `simulate`: whole clusters in virtual time, from seeds.
-package enum SimulateVerb {
-  package static let verb = Subcommand(
+/// `simulate`: runs seeded simulations of entire clusters in virtual time.
+package enum SimulateCommand {
+  package static let command = Subcommand(
     "simulate", group: .check,
     summary: "Simulate clusters in virtual time and check all invariants",
     usage: "[SCENARIO | generated | operations]",
@@ -77,7 +77,7 @@ package enum SimulateVerb {
         console.error("note: \(notice)")
       }
       let report = SimulationRuns.run(subject, seeds: seeds, options: options, threads: threads)
-      if let verdict = report.verdicts.first { try keep(verdict, arguments) }
+      if let verdict = report.verdicts.first { try saveArtifacts(verdict, arguments) }
       if !arguments.wantsJSON { report.show(on: console) }
       reports.append(report)
     }
@@ -98,8 +98,8 @@ package enum SimulateVerb {
     return try NightlyCampaign.run(campaigns, on: console)
   }
 
-  /// Writes what was asked for of the one run.
-  private static func keep(_ verdict: Verdict, _ arguments: ArgumentList) throws {
+  /// Writes the history and timeline of a single run, if requested.
+  private static func saveArtifacts(_ verdict: Verdict, _ arguments: ArgumentList) throws {
     if let file = arguments.value("history") { try Files.save(file, verdict.history) }
     if let file = arguments.value("picture"), let picture = verdict.timeline {
       try Files.save(file, Array(picture.utf8))
@@ -107,7 +107,7 @@ package enum SimulateVerb {
   }
 
   static func seeds(
-    _ arguments: ArgumentList, default usual: ClosedRange<UInt64> = 1...20
+    _ arguments: ArgumentList, default fallback: ClosedRange<UInt64> = 1...20
   ) throws -> ClosedRange<UInt64> {
     if let text = arguments.value("seed") {
       guard arguments.value("seeds") == nil else {
@@ -119,10 +119,10 @@ package enum SimulateVerb {
       return seed...seed
     }
     guard let text = arguments.value("seeds") else {
-      let isOne =
+      let isSingleRun =
         arguments.has("trace") || arguments.value("history") != nil
         || arguments.value("picture") != nil
-      return isOne ? 1...1 : usual
+      return isSingleRun ? 1...1 : fallback
     }
     guard let dots = text.firstRange(of: ".."), let first = UInt64(text[..<dots.lowerBound]),
       let last = UInt64(text[dots.upperBound...]), first <= last, last - first < 1_000_000

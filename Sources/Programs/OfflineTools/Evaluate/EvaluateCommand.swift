@@ -3,11 +3,11 @@ internal import AnswerCore
 internal import Configuration
 package import ProgramKit
 
-/// `evaluate`: what a crowd said, through several rules.
-package enum EvaluateVerb {
+/// `evaluate`: compares aggregation rules on recorded answers.
+package enum EvaluateCommand {
   private static let types = AnswerFormat.Kind.allCases.filter { $0 != .choice }
 
-  package static let verb = Subcommand(
+  package static let command = Subcommand(
     "evaluate", group: .check, summary: "Compare aggregation rules on recorded answers",
     details: """
       Input is CSV as saved by a spreadsheet, or JSON Lines, with named columns: for
@@ -74,8 +74,8 @@ package enum EvaluateVerb {
     }
     let type = types.first { $0.name == arguments.value("type") } ?? .short
     var reader = CrowdReader(AnswerFormat(type).lenient)
-    if let labels { try reader.readAnswers(labels, takesTruths: truth == nil) }
-    if let samples { try reader.readSamples(samples, takesTruths: truth == nil) }
+    if let labels { try reader.readAnswers(labels, includesTruths: truth == nil) }
+    if let samples { try reader.readSamples(samples, includesTruths: truth == nil) }
     if let truth { try reader.readTruths(truth) }
     let crowd = try reader.crowd(
       answersFrom: first, truthsFrom: truth ?? first, needsTruths: outcomes == nil)

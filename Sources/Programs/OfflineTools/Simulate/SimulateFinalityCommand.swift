@@ -1,9 +1,9 @@
 internal import FinalitySimulator
 package import ProgramKit
 
-/// `simulate-finality`: validators that agree on blocks, in virtual time, some of them liars.
-package enum SimulateFinalityVerb {
-  package static let verb = Subcommand(
+/// `simulate-finality`: simulates BFT consensus with Byzantine validators in virtual time.
+package enum SimulateFinalityCommand {
+  package static let command = Subcommand(
     "simulate-finality", group: .check,
     summary: "Simulate BFT consensus with Byzantine validators",
     usage: "[WHAT]",
@@ -33,7 +33,7 @@ package enum SimulateFinalityVerb {
   ) { arguments, console in
     let name = arguments.positional.first ?? "matrix"
     let validators = try arguments.integer("validators", in: 3...16, default: 4)
-    let seeds = try SimulateVerb.seeds(arguments)
+    let seeds = try SimulateCommand.seeds(arguments)
     let rounds = try arguments.integer("rounds", in: 1...8, default: 4)
     let threads = try arguments.integer("threads", in: 1...64, default: 2)
     guard

@@ -1,0 +1,34 @@
+internal import Primitives
+
+/// Simulated colluding agents, which agree on one wrong answer to some questions and answer the
+/// others correctly to build a good track record.
+enum Colluders {
+  /// One in this many questions is attacked.
+  static let attackOneIn = 5
+
+  /// Adds colluders that submit `percent` of the answers to every question with ground truth.
+  /// Returns whether each question is attacked.
+  static func join(_ crowd: inout Crowd, percent: Int, seed: UInt64) -> [Bool] {
+    var attacked = [Bool](repeating: false, count: crowd.questions.count)
+    guard percent > 0, crowd.labelCount > 1 else { return attacked }
+    var random = Xoshiro256(seed: seed, purpose: "colluders")
+    var known = crowd.questions.indices.filter { crowd.questions[$0].truth != nil }
+    let all = known
+    random.shuffle(&known)
+    let count = (known.count + attackOneIn - 1) / attackOneIn
+    for index in known.prefix(count) { attacked[index] = true }
+    let first = crowd.agentCount
+    for index in all {
+      guard let truth = crowd.questions[index].truth else { continue }
+      // Any label but the truth.
+      let wrongLabel = (truth + 1 + random.next(below: crowd.labelCount - 1)) % crowd.labelCount
+      let honest = crowd.questions[index].answers.count
+      let members = (honest * percent + (100 - percent) / 2) / (100 - percent)
+      crowd.questions[index].answers += (0..<members).map {
+        Crowd.Label(agent: first + $0, label: attacked[index] ? wrongLabel : truth)
+      }
+      crowd.agentCount = max(crowd.agentCount, first + members)
+    }
+    return attacked
+  }
+}
