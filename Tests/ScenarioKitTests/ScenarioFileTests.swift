@@ -8,17 +8,17 @@ import ScenarioKit
 import Simulator
 import Testing
 
-@Suite struct `Scenarios` {
-  @Test func `are found by their names in any directory`() throws {
-    let elsewhere = try TestDirectory()
-    for known in ScenarioText.all {
-      let found = try ScenarioFile(known.name, in: elsewhere.path)
-      #expect(found.path == known.name && found.scenario.name == known.name)
+@Suite struct ScenarioFileTests {
+  @Test func `that are built in are found by name from any directory`() throws {
+    let emptyDirectory = try TestDirectory()
+    for builtIn in ScenarioText.all {
+      let found = try ScenarioFile(builtIn.name, in: emptyDirectory.path)
+      #expect(found.path == builtIn.name && found.scenario.name == builtIn.name)
     }
-    #expect(try ScenarioFile.all(in: elsewhere.path).map(\.path) == ScenarioText.all.map(\.name))
+    #expect(try ScenarioFile.all(in: emptyDirectory.path).map(\.path) == ScenarioText.all.map(\.name))
   }
 
-  @Test func `may be files, which count first`() throws {
+  @Test func `in files take precedence over built-in ones`() throws {
     let directory = try TestDirectory()
     let path = directory.file("chaos.txt")
     try Files.create(path, Array("# Two nodes.\nnodes 2\nduration 1s\n".utf8))
@@ -29,7 +29,7 @@ import Testing
     #expect(try ScenarioFile.all(in: directory.path).map(\.path) == [path])
   }
 
-  @Test func `are listed when a name is wrong`() throws {
+  @Test func `are listed in the error for an unknown name`() throws {
     let directory = try TestDirectory()
     let error = #expect(throws: ConfigurationError.self) {
       try ScenarioFile(directory.path, in: directory.path)

@@ -1,29 +1,29 @@
 package import Primitives
 package import Simulator
 
-/// What stands between the nodes of a drill, and what each node must be told of it.
+/// The network faults of a drill, and the link faults that each node must inject for them.
 package struct LinkFaults: Sendable {
-  /// What one node does to the packets between itself and a peer.
+  /// The faults that one node injects on its link to a peer.
   package struct Link: Hashable, Sendable {
-    /// The peer, from 0.
+    /// The peer's zero-based index.
     package let peer: Int
-    /// Nothing of the peer's arrives.
+    /// Whether all packets from the peer are dropped.
     package var blocksIn = false
-    /// Nothing reaches the peer.
+    /// Whether all packets to the peer are dropped.
     package var blocksOut = false
-    /// How much later each packet leaves.
+    /// The delay added to each outgoing packet.
     package var delay = TimeSpan.zero
-    /// What chance adds to that at most.
+    /// The maximum random addition to `delay`.
     package var jitter = TimeSpan.zero
-    /// How many packets of a million are lost, each way.
+    /// The packet loss rate in each direction.
     package var lossMillionths: UInt64 = 0
 
-    fileprivate var isNothing: Bool { self == Link(peer: peer) }
+    fileprivate var isHealthy: Bool { self == Link(peer: peer) }
 
     fileprivate init(peer: Int) { self.peer = peer }
   }
 
-  private struct Way: Hashable, Sendable {
+  private struct DirectedLink: Hashable, Sendable {
     let from: Int
     let to: Int
   }
@@ -31,10 +31,10 @@ package struct LinkFaults: Sendable {
   private let nodeCount: Int
   /// The delay and loss of every link, for the whole drill.
   private let network: Scenario.Network?
-  private var blocked: Set<Way> = []
-  private var held: [Way: TimeSpan] = [:]
-  private var lossy: [Int: UInt64] = [:]
-  /// Which nodes are set apart, for pictures.
+  private var blocked: Set<DirectedLink> = []
+  private var delays: [DirectedLink: TimeSpan] = [:]
+  private var lossRates: [Int: UInt64] = [:]
+  /// The sides of the current partition, for display.
   package private(set) var groups: [[Int]] = []
 
   /// Starts with the scenario's own network and no faults.
@@ -43,7 +43,7 @@ package struct LinkFaults: Sendable {
     self.network = network
   }
 
-  /// One slow node, or with `nil` links that are all alike.
+  /// Returns faults that slow one node, or all links equally if `node` is `nil`.
   package static func slow(
     _ node: Int?, of nodeCount: Int, delay: TimeSpan, lossMillionths: UInt64
   ) -> LinkFaults {
@@ -58,75 +58,75 @@ package struct LinkFaults: Sendable {
     return links
   }
 
-  /// Whether some nodes cannot reach each other, or only late.
-  package var isDivided: Bool { !blocked.isEmpty || !held.isEmpty }
+  /// Whether any link is blocked or delayed.
+  package var isDisrupted: Bool { !blocked.isEmpty || !delays.isEmpty }
 
-  /// Sets groups apart from each other; nodes in no group are not affected.
+  /// Partitions the groups from each other; nodes in no group are not affected.
   package mutating func partition(_ groups: [[Int]]) {
     self.groups = groups
     for (index, group) in groups.enumerated() {
       for (other, peers) in groups.enumerated() where other != index {
-        for node in group { for peer in peers { blocked.insert(Way(from: node, to: peer)) } }
+        for node in group { for peer in peers { blocked.insert(DirectedLink(from: node, to: peer)) } }
       }
     }
   }
 
-  /// Sets one node apart from all others.
+  /// Partitions one node from all others.
   package mutating func isolate(_ node: Int) {
     partition([[node], (0..<nodeCount).filter { $0 != node }])
   }
 
-  /// Lets nothing pass one way.
-  package mutating func cut(from: Int, to: Int) { blocked.insert(Way(from: from, to: to)) }
+  /// Drops all packets in one direction.
+  package mutating func block(from: Int, to: Int) { blocked.insert(DirectedLink(from: from, to: to)) }
 
-  /// Holds packets back one way.
-  package mutating func hold(from: Int, to: Int, _ span: TimeSpan) {
-    held[Way(from: from, to: to)] = span
+  /// Delays packets in one direction.
+  package mutating func setDelay(from: Int, to: Int, _ delay: TimeSpan) {
+    delays[DirectedLink(from: from, to: to)] = delay
   }
 
-  /// Holds nothing back any more one way.
-  package mutating func release(from: Int, to: Int) { held[Way(from: from, to: to)] = nil }
+  /// Removes the delay in one direction.
+  package mutating func clearDelay(from: Int, to: Int) { delays[DirectedLink(from: from, to: to)] = nil }
 
-  /// Delays what leaves a node and loses packets of both ways.
+  /// Delays a node's outgoing packets, and adds loss in both directions.
   package mutating func slow(_ node: Int, delay: TimeSpan, lossMillionths: UInt64) {
     precondition(lossMillionths <= 1_000_000, "a loss of \(lossMillionths) millionths")
     for peer in 0..<nodeCount where peer != node && delay > .zero {
-      held[Way(from: node, to: peer)] = delay
+      delays[DirectedLink(from: node, to: peer)] = delay
     }
-    lossy[node] = lossMillionths
+    lossRates[node] = lossMillionths
   }
 
-  /// Ends all that divides or holds back; the scenario's own network stays.
+  /// Removes all faults, except the scenario's baseline delay and loss.
   package mutating func heal() {
     blocked = []
-    held = [:]
-    lossy = [:]
+    delays = [:]
+    lossRates = [:]
     groups = []
   }
 
-  /// What a node must be told: every peer whose packets it disturbs, in order.
+  /// Returns the faults that a node must inject, ordered by peer.
   package func links(of node: Int) -> [Link] {
     (0..<nodeCount).filter { $0 != node }.compactMap { peer in
       var link = Link(peer: peer)
-      link.blocksIn = blocked.contains(Way(from: peer, to: node))
-      link.blocksOut = blocked.contains(Way(from: node, to: peer))
-      link.delay = held[Way(from: node, to: peer)] ?? .zero
-      link.lossMillionths = lossy[node] ?? 0
+      link.blocksIn = blocked.contains(DirectedLink(from: peer, to: node))
+      link.blocksOut = blocked.contains(DirectedLink(from: node, to: peer))
+      link.delay = delays[DirectedLink(from: node, to: peer)] ?? .zero
+      link.lossMillionths = lossRates[node] ?? 0
       if let network {
         let delay = LinkFaults.delay(between: node, and: peer, in: network)
         link.delay = TimeSpan(
           nanoseconds: link.delay.nanoseconds + delay.shortest.nanoseconds)
         link.jitter = TimeSpan(
           nanoseconds: delay.longest.nanoseconds - delay.shortest.nanoseconds)
-        // A node takes packets away both ways: one end of each link does it.
+        // Injected loss applies to both directions, so only one end of each link injects it.
         if node < peer { link.lossMillionths = max(link.lossMillionths, network.lossMillionths) }
       }
-      return link.isNothing ? nil : link
+      return link.isHealthy ? nil : link
     }
   }
 
-  /// How long packets take between two nodes: up to a tenth more than the distance that the
-  /// scenario states for them, else as between all.
+  /// Returns the latency between two nodes: the scenario's distance for the pair plus up to 10%, or
+  /// else the network's default.
   private static func delay(
     between node: Int, and peer: Int, in network: Scenario.Network
   ) -> TimeRange {

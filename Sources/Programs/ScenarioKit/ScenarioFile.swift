@@ -8,15 +8,14 @@ package import Simulator
 ///
 /// `ScenarioKit` loads scenarios and translates their network faults for real nodes.
 package struct ScenarioFile: Sendable {
-  /// Where the repository has those that the program was built with: they may be newer there.
+  /// The repository's folder of scenarios, which may be newer than the built-in copies.
   package static let folder = "Simulations/Scenarios"
 
-  /// The file, or the name of a scenario that the program has.
+  /// The file's path, or the name of a built-in scenario.
   package let path: String
-  /// What it says.
   package let scenario: Scenario
 
-  /// Reads a file, one of `folder` by its name, or what the program has under that name.
+  /// Loads a scenario by path, by name from `folder`, or from the built-in ones, in that order.
   package init(_ name: String, in folder: String = folder) throws {
     let files = [name, "\(folder)/\(name).txt"]
     if let path = files.first(where: { Files.exists($0) && !Files.isDirectory($0) }) {
@@ -40,7 +39,7 @@ package struct ScenarioFile: Sendable {
     }
   }
 
-  /// Reads every scenario that has a name: those of `folder` where there are any.
+  /// Loads all scenarios in `folder`, or the built-in ones if it has none.
   package static func all(in folder: String = folder) throws -> [ScenarioFile] {
     let names = names(in: folder)
     guard names.isEmpty else { return try names.map { try ScenarioFile("\(folder)/\($0).txt") } }

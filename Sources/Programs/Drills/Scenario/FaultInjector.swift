@@ -139,7 +139,7 @@ final class FaultInjector {
   }
 
   func release(from: Int, to: Int) {
-    change { $0.release(from: from, to: to) }
+    change { $0.clearDelay(from: from, to: to) }
     recordRecovery()
   }
 

@@ -181,14 +181,14 @@ final class ScenarioDrill {
       schedule(.resume(node), after: duration)
     case .partition(let groups): injector.change(fault) { $0.partition(groups) }
     case .isolate(let node): injector.change(fault, node: node) { $0.isolate(node) }
-    case .cut(let from, let to): injector.change(fault) { $0.cut(from: from, to: to) }
+    case .cut(let from, let to): injector.change(fault) { $0.block(from: from, to: to) }
     case .clog(let from, let to, let duration):
-      injector.change(fault) { $0.hold(from: from, to: to, duration) }
+      injector.change(fault) { $0.setDelay(from: from, to: to, duration) }
       schedule(.release(from: from, to: to), after: duration)
     case .slowNetwork(let delay, let duration):
       let pairs = injector.ids.indices.flatMap { from in injector.ids.indices.map { (from, $0) } }
       injector.change(fault) { links in
-        for (from, to) in pairs { links.hold(from: from, to: to, delay) }
+        for (from, to) in pairs { links.setDelay(from: from, to: to, delay) }
       }
       for (from, to) in pairs { schedule(.release(from: from, to: to), after: duration) }
     case .heal: injector.heal()
@@ -221,13 +221,13 @@ final class ScenarioDrill {
     case .cutLeader(let isOutbound):
       injector.change(fault, node: node) { links in
         for other in others {
-          links.cut(from: isOutbound ? node : other, to: isOutbound ? other : node)
+          links.block(from: isOutbound ? node : other, to: isOutbound ? other : node)
         }
       }
     case .clogLeader(let isOutbound, let duration):
       let pairs = others.map { isOutbound ? (node, $0) : ($0, node) }
       injector.change(fault, node: node) { links in
-        for (from, to) in pairs { links.hold(from: from, to: to, duration) }
+        for (from, to) in pairs { links.setDelay(from: from, to: to, duration) }
       }
       for (from, to) in pairs { schedule(.release(from: from, to: to), after: duration) }
     case .transfer: try injector.transfer(fault)
@@ -255,7 +255,7 @@ final class ScenarioDrill {
   private func healAll(_ injector: FaultInjector, _ monitor: DrillMonitor) throws {
     for node in injector.paused.sorted() { try injector.resume(node) }
     for node in injector.down.sorted() where !injector.removed.contains(node) { try injector.start(node) }
-    if injector.links.isDivided { injector.heal() }
+    if injector.links.isDisrupted { injector.heal() }
     monitor.updateNodes(from: injector)
   }
 }

@@ -8,7 +8,7 @@ import Simulator
 import SwarmRuntime
 import Testing
 
-@Suite struct `What stands between nodes` {
+@Suite struct AdminCommandTests {
   private static let ids = (0..<5).map { number in
     Hexadecimal.text(Array(repeating: UInt8(number + 1), count: 32))
   }
@@ -27,42 +27,42 @@ import Testing
     try #require(PeerKey(Array(repeating: UInt8(node + 1), count: 32)))
   }
 
-  @Test func `is nothing at first and after healing`() throws {
+  @Test func `links have no faults initially or after healing`() throws {
     var links = LinkFaults(nodeCount: 5, network: nil)
     for node in 0..<5 { #expect(links.links(of: node).isEmpty) }
     links.partition([[0, 1], [2, 3, 4]])
     links.slow(1, delay: .milliseconds(5), lossMillionths: 10)
-    links.hold(from: 3, to: 4, .seconds(1))
+    links.setDelay(from: 3, to: 4, .seconds(1))
     links.heal()
     for node in 0..<5 { #expect(try faults(links, of: node).isEmpty) }
-    #expect(!links.isDivided)
+    #expect(!links.isDisrupted)
   }
 
-  @Test func `sets groups apart both ways and leaves others alone`() throws {
+  @Test func `a partition blocks both directions between groups and no other link`() throws {
     var links = LinkFaults(nodeCount: 5, network: nil)
     links.partition([[0], [2, 3]])
     #expect(try faults(links, of: 0) == [.block(key(2)), .block(key(3))])
     #expect(try faults(links, of: 3) == [.block(key(0))])
     #expect(try faults(links, of: 1).isEmpty)
-    #expect(links.isDivided)
+    #expect(links.isDisrupted)
   }
 
-  @Test func `can go one way only`() throws {
+  @Test func `a link fault can be one-way`() throws {
     var links = LinkFaults(nodeCount: 5, network: nil)
-    links.cut(from: 0, to: 1)
-    links.hold(from: 2, to: 1, .milliseconds(1_500))
-    var out = PeerFault(key: try key(1))
-    out.blocksOut = true
-    #expect(try faults(links, of: 0) == [out])
-    var into = PeerFault(key: try key(0))
-    into.blocksIn = true
-    #expect(try faults(links, of: 1) == [into])
-    var held = PeerFault(key: try key(1))
-    held.delayNanoseconds = 1_500_000_000
-    #expect(try faults(links, of: 2) == [held])
+    links.block(from: 0, to: 1)
+    links.setDelay(from: 2, to: 1, .milliseconds(1_500))
+    var outbound = PeerFault(key: try key(1))
+    outbound.blocksOut = true
+    #expect(try faults(links, of: 0) == [outbound])
+    var inbound = PeerFault(key: try key(0))
+    inbound.blocksIn = true
+    #expect(try faults(links, of: 1) == [inbound])
+    var delayed = PeerFault(key: try key(1))
+    delayed.delayNanoseconds = 1_500_000_000
+    #expect(try faults(links, of: 2) == [delayed])
   }
 
-  @Test func `loses each packet of a link once, not at both ends`() throws {
+  @Test func `packet loss is applied at only one end of a link`() throws {
     let scenario = try Scenario(name: "x", parsing: "network delay 200us..2ms loss 5%")
     let links = LinkFaults(nodeCount: 5, network: scenario.network)
     for (node, peer) in [(0, 4), (4, 0)] {
@@ -74,8 +74,8 @@ import Testing
   }
 }
 
-@Suite struct `The distance between nodes` {
-  @Test func `is that of the scenario, and others' is the network's`() throws {
+@Suite struct LinkDelayTests {
+  @Test func `overrides the network delay only for the listed pair`() throws {
     let scenario = try Scenario(
       name: "x", parsing: "nodes 3\nnetwork delay 1ms..1ms\ndistance 3 1 50ms")
     let links = LinkFaults(nodeCount: 3, network: scenario.network)
@@ -87,19 +87,19 @@ import Testing
   }
 }
 
-@Suite struct `Faults that add up` {
+@Suite struct CumulativeFaultTests {
   private func fault(_ byte: UInt8, _ change: (inout PeerFault) -> Void) throws -> PeerFault {
     var fault = PeerFault(key: try #require(PeerKey(Array(repeating: byte, count: 32))))
     change(&fault)
     return fault
   }
 
-  @Test func `keep blocks, and take the later delay and loss of each peer`() throws {
-    let cut = try fault(1) { $0.blocksIn = true }
+  @Test func `keep blocks and use each peer's latest delay and loss`() throws {
+    let blocked = try fault(1) { $0.blocksIn = true }
     let slow = try fault(1) { ($0.delayNanoseconds, $0.lossMillionths) = (5, 7) }
     let other = try fault(2) { $0.delayNanoseconds = 9 }
     let slower = try fault(1) { $0.delayNanoseconds = 6 }
-    let all = PeerFault.merged(PeerFault.merged([cut, other], [slow]), [slower])
+    let all = PeerFault.merged(PeerFault.merged([blocked, other], [slow]), [slower])
     #expect(
       all == [
         try fault(1) {
@@ -109,17 +109,17 @@ import Testing
       ])
   }
 
-  @Test func `are told to the nodes that they concern`() throws {
+  @Test func `are sent only to the affected nodes`() throws {
     let ids = (1...3).map { String(repeating: "0\($0)", count: 32) }
     let slow = LinkFaults.slow(1, of: 3, delay: .milliseconds(40), lossMillionths: 10_000)
     #expect((0..<3).map { slow.links(of: $0).count } == [0, 2, 0])
-    let order = AdminRequests.faults(slow.links(of: 1), ids: ids, seed: 2, isAddition: true)
-    guard case .faults(let faults, 2, true) = try AdminCommand(order) else {
-      Issue.record("\(order) adds no faults")
+    let command = AdminRequests.faults(slow.links(of: 1), ids: ids, seed: 2, isAddition: true)
+    guard case .faults(let faults, 2, true) = try AdminCommand(command) else {
+      Issue.record("\(command) adds no faults")
       return
     }
     #expect(faults.allSatisfy { $0.delayNanoseconds == 40_000_000 && $0.lossMillionths == 10_000 })
-    // With all nodes slow every packet is lost once at most.
+    // If all nodes are slow, loss is still applied only once per link.
     let all = LinkFaults.slow(nil, of: 3, delay: .milliseconds(40), lossMillionths: 10_000)
     let losses = (0..<3).map { all.links(of: $0).map(\.lossMillionths) }
     #expect(losses == [[10_000, 10_000], [0, 10_000], [0, 0]])
@@ -127,25 +127,25 @@ import Testing
   }
 }
 
-@Suite struct `An order to a node` {
-  @Test func `to consent to a change is understood, with either list left out`() throws {
+@Suite struct AdminRequestTests {
+  @Test func `the consent command parses, even with a list omitted`() throws {
     let ids = (1...2).map { String(repeating: "0\($0)", count: 32) }
     let nodes = try ids.map { NodeID(key: try #require(Digest(hexadecimal: $0))) }
-    let order = AdminRequests.consent(add: [ids[0]], remove: [ids[1]])
-    #expect(try AdminCommand(order) == .consent(add: [nodes[0]], remove: [nodes[1]]))
+    let command = AdminRequests.consent(add: [ids[0]], remove: [ids[1]])
+    #expect(try AdminCommand(command) == .consent(add: [nodes[0]], remove: [nodes[1]]))
     #expect(
       try AdminCommand("{\"command\":\"consent\",\"add\":[\"\(ids[0])\"]}")
         == .consent(add: [nodes[0]], remove: []))
   }
 
-  @Test func `to make an archive is understood, with the settings left to count or not`() throws {
+  @Test func `the backup command parses with and without options`() throws {
     #expect(try AdminCommand(#"{"command":"backup"}"#) == .backup(BackupOptions()))
-    var order = BackupOptions()
-    order.directory = "/b"
-    order.isFull = true
+    var command = BackupOptions()
+    command.directory = "/b"
+    command.isFull = true
     #expect(
       try AdminCommand(AdminRequests.backup(to: "/b", isFull: true, recipients: []))
-        == .backup(order))
+        == .backup(command))
   }
 
   @Test(arguments: [
@@ -174,9 +174,9 @@ import Testing
       #"{"command":"consent","add":[\#(Array(repeating: "1", count: 17).joined(separator: ","))]}"#,
       "add lists 17 nodes; the maximum is 16"
     ),
-  ]) func `is refused with what is wrong`(line: String, words: String) {
+  ]) func `an invalid command is rejected with a reason`(line: String, expectedMessage: String) {
     let error = #expect(throws: AdminCommandError.self) { try AdminCommand(line) }
-    #expect(error?.description.contains(words) == true, "\(error?.description ?? "")")
+    #expect(error?.description.contains(expectedMessage) == true, "\(error?.description ?? "")")
   }
 
   @Test(arguments: [
@@ -185,14 +185,14 @@ import Testing
     (#""delayMilliseconds":60001"#, "from 0 to 60000"),
     (#""jitterMilliseconds":"5""#, "from 0 to 60000"),
     (#""speed":1"#, "faults[0].speed is unknown"),
-  ]) func `names the member of a fault`(member: String, words: String) {
+  ]) func `an error names the fault's invalid field`(field: String, expectedMessage: String) {
     let peer = String(repeating: "ab", count: 32)
-    let line = "{\"command\":\"faults\",\"faults\":[{\"peer\":\"\(peer)\",\(member)}]}"
+    let line = "{\"command\":\"faults\",\"faults\":[{\"peer\":\"\(peer)\",\(field)}]}"
     let error = #expect(throws: AdminCommandError.self) { try AdminCommand(line) }
-    #expect(error?.description.contains(words) == true, "\(error?.description ?? "")")
+    #expect(error?.description.contains(expectedMessage) == true, "\(error?.description ?? "")")
   }
 
-  @Test func `does not name a peer twice`() {
+  @Test func `a duplicate peer is rejected`() {
     let peer = "{\"peer\":\"\(String(repeating: "ab", count: 32))\"}"
     let line = "{\"command\":\"faults\",\"faults\":[\(peer),\(peer)]}"
     #expect(throws: AdminCommandError.self) { try AdminCommand(line) }
