@@ -88,23 +88,23 @@ import Testing
 
   @Test func `end a command with status 1 and the cause`() {
     let transcript = Transcript()
-    #expect(tool.run(["version"], console: transcript.console(room: 0, fault: ENOSPC)) == 1)
+    #expect(tool.run(["version"], console: transcript.console(writesMax: 0, fault: ENOSPC)) == 1)
     #expect(transcript.errors.contains("cannot write the results"), "\(transcript.errors)")
     #expect(transcript.errors.contains("No space left on device"), "\(transcript.errors)")
     let help = Transcript()
-    #expect(tool.run(["--help"], console: help.console(room: 0, fault: ENOSPC)) == 1)
+    #expect(tool.run(["--help"], console: help.console(writesMax: 0, fault: ENOSPC)) == 1)
   }
 
   @Test(arguments: ["version", "--help"])
   func `are silent when the reader has closed the pipe`(argument: String) {
     let transcript = Transcript()
-    #expect(tool.run([argument], console: transcript.console(room: 0, fault: EPIPE)) == 1)
+    #expect(tool.run([argument], console: transcript.console(writesMax: 0, fault: EPIPE)) == 1)
     #expect(transcript.errors.isEmpty)
   }
 
   @Test func `suppress all output after the first failed write`() {
     let transcript = Transcript()
-    let console = transcript.console(room: 1, fault: ENOSPC)
+    let console = transcript.console(writesMax: 1, fault: ENOSPC)
     for line in ["one", "two", "three"] { console.line(line) }
     #expect(transcript.output == "one\n")
     #expect(throws: OutputError(code: ENOSPC)) { try console.checkWritten() }
@@ -115,7 +115,7 @@ import Testing
     defer { server.stop() }
     let transcript = Transcript()
     let arguments = ["agent", "register", "--name", "Ada", "--api", server.url]
-    #expect(tool.run(arguments, console: transcript.console(room: 0, fault: ENOSPC)) == 1)
+    #expect(tool.run(arguments, console: transcript.console(writesMax: 0, fault: ENOSPC)) == 1)
     let sent = try #require(server.requests.first?.body.split(separator: "\"").dropLast().last)
     #expect(sent.hasPrefix("so_") && transcript.errors.contains(sent), "\(transcript.errors)")
     // If the failure is detected in advance, no agent is registered.

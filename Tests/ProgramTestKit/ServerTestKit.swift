@@ -1,2 +1,2 @@
-// Tests of programs need servers, too.
+// Re-exported because command tests also need fake servers.
 @_exported public import ServerTestKit

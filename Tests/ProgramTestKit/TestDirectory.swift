@@ -1,11 +1,11 @@
 internal import Foundation
 
-/// A directory of one test, removed with everything in it when the test lets go of it.
+/// A temporary directory for one test, removed recursively on deinit.
 package final class TestDirectory: Sendable {
-  /// The path from the root.
+  /// The absolute path.
   package let path: String
 
-  /// Makes an empty directory.
+  /// Creates an empty directory.
   package init() throws {
     var template = Array("/tmp/swarmoracle-test-XXXXXX".utf8CString)
     guard mkdtemp(&template) != nil else { throw Failure() }
@@ -19,6 +19,6 @@ package final class TestDirectory: Sendable {
     try? FileManager.default.removeItem(atPath: path)
   }
 
-  /// The path of a file in it.
+  /// Returns the path of a file in the directory.
   package func file(_ name: String) -> String { "\(path)/\(name)" }
 }

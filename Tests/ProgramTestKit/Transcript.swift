@@ -1,32 +1,32 @@
 package import ProgramKit
 internal import Synchronization
 
-/// A console whose text a test can read.
+/// Captured console output.
 package final class Transcript: Sendable {
-  private let texts = Mutex((output: "", errors: ""))
+  private let captured = Mutex((output: "", errors: ""))
 
-  /// Nothing is written yet.
   package init() {}
 
-  /// The results.
-  package var output: String { texts.withLock { $0.output } }
-  /// The messages to people.
-  package var errors: String { texts.withLock { $0.errors } }
+  /// The text written to stdout.
+  package var output: String { captured.withLock { $0.output } }
+  /// The text written to stderr.
+  package var errors: String { captured.withLock { $0.errors } }
 
-  /// A console that has room for `room` texts; then the disk is full, or the reader gone.
-  package func console(isColored: Bool = false, room: Int = .max, fault: Int32 = 0) -> Console {
-    let left = Mutex(room)
+  /// Returns a console whose stdout accepts `writesMax` writes and then fails with errno `fault`,
+  /// as on a full disk or a broken pipe.
+  package func console(isColored: Bool = false, writesMax: Int = .max, fault: Int32 = 0) -> Console {
+    let remaining = Mutex(writesMax)
     return Console(
       isColored: isColored,
       output: ResultStream { text in
-        let fits = left.withLock { left in
-          defer { left -= 1 }
-          return left > 0
+        let fits = remaining.withLock { remaining in
+          defer { remaining -= 1 }
+          return remaining > 0
         }
         guard fits else { return fault }
-        self.texts.withLock { $0.output += text }
+        self.captured.withLock { $0.output += text }
         return 0
       },
-      errorOutput: { text in self.texts.withLock { $0.errors += text } })
+      errorOutput: { text in self.captured.withLock { $0.errors += text } })
   }
 }
