@@ -2,21 +2,19 @@ internal import Foundation
 internal import Glibc
 internal import Synchronization
 
-/// An HTTP server on a thread of its own that answers what a test says: one request at a time.
+/// An HTTP server with scripted responses that serves one request at a time on its own thread.
 package final class FakeServer: Sendable {
-  /// What a client sent.
+  /// A received request.
   package struct Request: Sendable {
-    /// The method.
     package let method: String
     /// The path with its query.
     package let path: String
     /// The request line and all header fields.
     package let headers: String
-    /// The body.
     package let body: String
   }
 
-  /// Gives the answer to a request.
+  /// A function that returns the response to a request.
   package typealias Handler = @Sendable (Request) -> (status: Int, body: String)
 
   /// The port on the loopback interface.
@@ -25,14 +23,13 @@ package final class FakeServer: Sendable {
   private let handler: @Sendable (Request) -> [UInt8]
   private let received = Mutex<[Request]>([])
 
-  /// What was asked so far.
+  /// The requests received so far.
   package var requests: [Request] { received.withLock { $0 } }
-  /// Where to ask.
   package var url: String { "http://127.0.0.1:\(port)" }
 
   private struct Failure: Error { let code: Int32 }
 
-  /// Opens a free port, or a certain one.
+  /// Listens on `port`, or on an ephemeral port if it is 0.
   package convenience init(port: UInt16 = 0, _ handler: @escaping Handler) throws {
     try self.init(
       port: port,
@@ -42,7 +39,7 @@ package final class FakeServer: Sendable {
       })
   }
 
-  /// A whole response with some header fields more.
+  /// Returns a complete HTTP response with additional header `fields`.
   package static func response(_ status: Int, _ body: String, fields: [String] = []) -> [UInt8] {
     let fields = fields.map { "\($0)\r\n" }.joined()
     let text =
@@ -51,12 +48,12 @@ package final class FakeServer: Sendable {
     return Array(text.utf8)
   }
 
-  /// Opens a port and answers with bytes as they are; none close the connection.
+  /// Listens and responds with the handler's raw bytes; an empty array just closes the connection.
   package init(port: UInt16 = 0, bytes handler: @escaping @Sendable (Request) -> [UInt8]) throws {
     self.handler = handler
     listener = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-    var yes: Int32 = 1
-    setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &yes, 4)
+    var reuseAddress: Int32 = 1
+    setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &reuseAddress, 4)
     var address = sockaddr_in()
     address.sin_family = sa_family_t(AF_INET)
     address.sin_port = port.bigEndian
@@ -74,18 +71,18 @@ package final class FakeServer: Sendable {
     Thread.detachNewThread { [self] in serve() }
   }
 
-  /// Answers in turn what is listed, the last of it again and again.
-  package convenience init(_ answers: [(status: Int, body: String)]) throws {
-    let given = Mutex(0)
+  /// Serves the responses in order, then repeats the last one.
+  package convenience init(_ responses: [(status: Int, body: String)]) throws {
+    let served = Mutex(0)
     try self.init { _ in
-      given.withLock { count in
+      served.withLock { count in
         defer { count += 1 }
-        return answers[min(count, answers.count - 1)]
+        return responses[min(count, responses.count - 1)]
       }
     }
   }
 
-  /// Makes the thread end and refuses further connections.
+  /// Stops the thread and refuses further connections.
   package func stop() { shutdown(listener, Int32(SHUT_RDWR)) }
 
   private func serve() {
@@ -93,13 +90,13 @@ package final class FakeServer: Sendable {
       let connection = accept(listener, nil, nil)
       guard connection >= 0 else { break }
       _ = fcntl(connection, F_SETFD, FD_CLOEXEC)
-      answer(connection)
+      respond(connection)
       close(connection)
     }
     close(listener)
   }
 
-  private func answer(_ connection: Int32) {
+  private func respond(_ connection: Int32) {
     guard let request = read(connection) else { return }
     received.withLock { $0.append(request) }
     let bytes = handler(request)

@@ -1,18 +1,18 @@
 internal import Foundation
 internal import Glibc
 
-/// A socket such as service managers have: it takes the notices of a process.
+/// A fake service manager socket that receives a process's `sd_notify` messages.
 package final class NoticeSocket {
-  /// After this long without a notice that is waited for a test has failed, in seconds.
-  private static let patience = 40
+  /// The maximum wait for an expected notification.
+  private static let timeoutSeconds = 40
 
-  /// What `NOTIFY_SOCKET` is to say.
+  /// The value for `NOTIFY_SOCKET`.
   package let name: String
   private let descriptor: Int32
 
   private struct Failure: Error { let code: Int32 }
 
-  /// Listens at a path, or at a name without a file.
+  /// Binds to `path`, or to a unique abstract socket name.
   package init(path: String? = nil) throws {
     descriptor = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
     name = path ?? "@swarmoracle-test-\(UUID().uuidString)"
@@ -26,9 +26,9 @@ package final class NoticeSocket {
       pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { bind(descriptor, $0, length) }
     }
     guard status == 0 else { throw Failure(code: errno) }
-    var patience = timeval(tv_sec: NoticeSocket.patience, tv_usec: 0)
+    var timeout = timeval(tv_sec: NoticeSocket.timeoutSeconds, tv_usec: 0)
     let size = socklen_t(MemoryLayout<timeval>.size)
-    setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &patience, size)
+    setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &timeout, size)
   }
 
   deinit {
@@ -36,14 +36,15 @@ package final class NoticeSocket {
     if !name.hasPrefix("@") { unlink(name) }
   }
 
-  /// All notices that are there, without waiting.
-  package func take() -> [String] {
+  /// Returns all queued notifications without blocking.
+  package func drain() -> [String] {
     var notices: [String] = []
     while let notice = next(Int32(MSG_DONTWAIT)) { notices.append(notice) }
     return notices
   }
 
-  /// Waits for a notice that has a text, and passes over those before it; `nil` when none comes.
+  /// Waits for a notification that contains `text`, discarding earlier ones. Returns `nil` on
+  /// timeout.
   package func notice(containing text: String) -> String? {
     while let notice = next(0) {
       if notice.contains(text) { return notice }

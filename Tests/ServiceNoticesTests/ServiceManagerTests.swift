@@ -27,9 +27,9 @@ import Testing
     let listener = try NoticeSocket(path: path)
     let manager = try #require(ServiceNotifier([("NOTIFY_SOCKET", path)]))
     manager.reportProgress(.began("reads"))
-    #expect(listener.take() == ["STATUS=reads\nEXTEND_TIMEOUT_USEC=300000000"])
+    #expect(listener.drain() == ["STATUS=reads\nEXTEND_TIMEOUT_USEC=300000000"])
     manager.reportStopping()
-    #expect(listener.take().first?.hasPrefix("STOPPING=1\nSTATUS=") == true)
+    #expect(listener.drain().first?.hasPrefix("STOPPING=1\nSTATUS=") == true)
   }
 
   @Test func `only event loop iterations ping the watchdog`() throws {
@@ -41,9 +41,9 @@ import Testing
       // Other activity in the process must not hide a hung loop.
       manager.reportProgress(.advanced)
       manager.reportProgress(.began("something else"))
-      #expect(listener.take().isEmpty)
+      #expect(listener.drain().isEmpty)
       try loop.runOnce(until: .max)
-      #expect(listener.take() == ["WATCHDOG=1"])
+      #expect(listener.drain() == ["WATCHDOG=1"])
     }
   }
 
@@ -54,7 +54,7 @@ import Testing
     let loop = try EventLoop()
     manager.attach(loop)
     try loop.runOnce(until: 0)
-    #expect(listener.take().isEmpty)
+    #expect(listener.drain().isEmpty)
   }
 
   @Test func `a notification that a full socket drops is retried, without blocking`() throws {
@@ -65,12 +65,12 @@ import Testing
     let count = 5_000
     for number in 0..<count { manager.report(isReady: false, status: "\(number)") }
     manager.report(isReady: true, status: "serves")
-    let queued = listener.take()
+    let queued = listener.drain()
     #expect(queued.count < count)
     manager.report(isReady: true, status: "serves")
-    #expect(listener.take() == ["READY=1\nSTATUS=serves"])
+    #expect(listener.drain() == ["READY=1\nSTATUS=serves"])
     manager.report(isReady: true, status: "serves")
-    #expect(listener.take().isEmpty)
+    #expect(listener.drain().isEmpty)
   }
 
   @Test func `the service manager's variables are removed from the environment`() async {
