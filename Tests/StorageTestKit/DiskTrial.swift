@@ -3,7 +3,7 @@ internal import Encryption
 internal import ModelDisk
 internal import Platform
 
-/// Runs a store's workload on a `ModelDisk` under faults. Each trial returns what went wrong.
+/// Runs a store's workload on a `ModelDisk` under faults. Each trial returns its failures.
 package struct DiskTrial {
   private static let master = MasterKey(loading: .zero)
 
@@ -22,11 +22,11 @@ package struct DiskTrial {
 
   /// Cuts the power at every sync and acknowledgement, dropping or tearing what is not durable.
   package func powerLosses(ignoringSyncs: Bool = false) throws -> [String] {
-    let (disk, moments) = (
+    let (disk, crashPoints) = (
       try makeDisk(), Monitor<[(ModelDisk.Snapshot, steps: Int, at: String)]>([])
     )
-    let record = { @Sendable [unowned disk] (steps: Int, place: String) in
-      moments.update { $0.append((disk.snapshot, ($0.last?.steps ?? 0) + steps, place)) }
+    let record = { @Sendable [unowned disk] (steps: Int, label: String) in
+      crashPoints.update { $0.append((disk.snapshot, ($0.last?.steps ?? 0) + steps, label)) }
     }
     disk.onSync {
       if !ignoringSyncs { record(0, $0) }
@@ -34,16 +34,16 @@ package struct DiskTrial {
     }
     try work(disk.root) { record(1, "an acknowledgement") }
     disk.onSync(nil)
-    return moments.read { $0 }.enumerated().flatMap { number, moment in
+    return crashPoints.read { $0 }.enumerated().flatMap { number, crashPoint in
       [0, 50].compactMap { percent in
         check(
-          moment.0.afterPowerLoss(keepingPercent: percent, seed: UInt64(number)), has: moment.steps
-        ).map { "at \(number), \(moment.at), keeping \(percent) %: \($0)" }
+          crashPoint.0.afterPowerLoss(keepingPercent: percent, seed: UInt64(number)), has: crashPoint.steps
+        ).map { "at \(number), \(crashPoint.at), keeping \(percent) %: \($0)" }
       }
     }
   }
 
-  /// Fails each sync in turn and restarts. What the store then shows must survive a power loss.
+  /// Fails each sync in turn and restarts. The recovered state must survive a power loss.
   package func failedSyncs() throws -> [String] {
     var failures: [String] = []
     for number in 1... {

@@ -1,10 +1,9 @@
 internal import Glibc
 internal import Platform
 
-/// A directory that is removed with its holder. In memory where the system offers that: no test can
-/// tell whether a sync reached a disk, and hundreds of them take their time on one.
+/// A temporary directory that is removed on deinit. It uses tmpfs if available: no test can observe
+/// whether an fsync reached a disk, and hundreds of real fsyncs are slow.
 package final class TemporaryDirectory: Sendable {
-  /// Its path.
   package let path: String
 
   /// Creates an empty directory.
@@ -21,14 +20,14 @@ package final class TemporaryDirectory: Sendable {
 
   deinit {
     TestFiles.removeTree(path)
-    // A journal that was opened here has its mark beside the directory.
+    // A journal opened here keeps its marker file next to the directory.
     unlink(path + ".mark")
   }
 }
 
-/// Files as the tests look at them and spoil them.
+/// Helpers to inspect and corrupt files.
 package enum TestFiles {
-  /// The bytes of a file; none when it is absent.
+  /// Returns a file's bytes, or an empty array if it is missing.
   package static func read(_ path: String) -> [UInt8] {
     guard let file = fopen(path, "r") else { return [] }
     defer { fclose(file) }
@@ -51,15 +50,15 @@ package enum TestFiles {
     try DiskFile(path: path, isNew: false).write(bytes, at: offset)
   }
 
-  /// Whether something has this path.
+  /// Returns whether the path exists.
   package static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
 
-  /// The names in a directory, sorted.
+  /// Returns the sorted names in a directory.
   package static func names(in directory: String) -> [String] {
     Files.namesIfReadable(in: directory)
   }
 
-  /// The files below a directory that this process has open.
+  /// Returns the files under a directory that this process has open.
   package static func openFiles(below directory: String) -> [String] {
     names(in: "/proc/self/fd").compactMap { descriptor in
       var target = [CChar](repeating: 0, count: 4_096)
@@ -70,7 +69,7 @@ package enum TestFiles {
     }
   }
 
-  /// Removes a directory and all below it.
+  /// Removes a directory recursively.
   package static func removeTree(_ path: String) {
     for name in names(in: path) {
       let child = "\(path)/\(name)"
