@@ -1,7 +1,7 @@
 import Testing
 
 /// Every rule, applied to this repository.
-@Suite struct `the repository` {
+@Suite struct TreeTests {
   private let tree = SourceTree.shared
 
   private func expectNoneInFiles(
@@ -21,15 +21,15 @@ import Testing
 
   @Test func `keeps its cores pure`() { expectNoneInFiles(PurityRules.names) }
 
-  @Test func `lists the cases in the switches of its cores`() {
+  @Test func `has exhaustive switches in its cores`() {
     expectNoneInFiles(PurityRules.openSwitches)
   }
 
   @Test func `keeps hash order out of its cores`() { expectNoneInFiles(OrderRules.hashOrder) }
 
-  @Test func `imports downwards`() { expectNone(ImportRules.layers(tree)) }
+  @Test func `respects the layering in its imports`() { expectNone(ImportRules.layers(tree)) }
 
-  @Test func `declares what it imports`() { expectNone(ImportRules.declared(tree)) }
+  @Test func `declares its imports in the manifest`() { expectNone(ImportRules.declared(tree)) }
 
   @Test func `opens SQLite in Database only`() { expectNoneInFiles(BoundaryRules.sqlite) }
 
@@ -43,38 +43,38 @@ import Testing
 
   @Test func `has no SQL in its services`() { expectNoneInFiles(BoundaryRules.queries) }
 
-  @Test func `tests with Swift Testing alone`() { expectNoneInFiles(ImportRules.testing) }
+  @Test func `tests only with Swift Testing`() { expectNoneInFiles(ImportRules.testing) }
 
   @Test func `has short files`() { expectNoneInFiles(LayoutRules.fileLength) }
 
   @Test func `has short functions`() { expectNoneInFiles(LayoutRules.bodyLength) }
 
-  @Test func `has narrow lines without stray space`() {
+  @Test func `has no long lines or stray whitespace`() {
     expectNoneInFiles(LayoutRules.columns)
     expectNoneInFiles(LayoutRules.whitespace)
   }
 
-  @Test func `holds no unfinished work`() { expectNoneInFiles(WordRules.unfinished) }
+  @Test func `has no markers of unfinished work`() { expectNoneInFiles(WordRules.unfinished) }
 
-  @Test func `crashes for a stated reason only`() { expectNoneInFiles(WordRules.crashes) }
+  @Test func `justifies every trap`() { expectNoneInFiles(WordRules.crashes) }
 
   @Test func `does not sleep in tests`() { expectNoneInFiles(WordRules.sleeping) }
 
-  @Test func `limits only the running time of tests`() { expectNoneInFiles(WordRules.timeLimits) }
+  @Test func `does not use the timeLimit trait`() { expectNoneInFiles(WordRules.timeLimits) }
 
-  @Test func `argues every unchecked promise`() { expectNoneInFiles(SafetyRules.unchecked) }
+  @Test func `justifies every concurrency opt-out`() { expectNoneInFiles(SafetyRules.unchecked) }
 
-  @Test func `documents what modules share`() { expectNone(SafetyRules.documentation(tree)) }
+  @Test func `documents its cross-module API`() { expectNone(SafetyRules.documentation(tree)) }
 
-  @Test func `titles every document`() { expectNoneInFiles(DocumentRules.title) }
+  @Test func `has a title in every document`() { expectNoneInFiles(DocumentRules.title) }
 
-  @Test func `links to what exists`() { expectNone(DocumentRules.links(tree)) }
+  @Test func `has no broken links`() { expectNone(DocumentRules.links(tree)) }
 
-  @Test func `says how to run and test it`() { expectNone(DocumentRules.readme(tree)) }
+  @Test func `has run and test commands in its README`() { expectNone(DocumentRules.readme(tree)) }
 
   @Test func `documents every metric`() { expectNone(DocumentRules.metrics(tree)) }
 
-  @Test func `has a tidy top level`() { expectNone(RepositoryRules.topLevel(tree)) }
+  @Test func `has only allowlisted top-level entries`() { expectNone(RepositoryRules.topLevel(tree)) }
 
   @Test func `refers to nothing outside itself`() {
     expectNone(RepositoryRules.outsideReferences(tree))

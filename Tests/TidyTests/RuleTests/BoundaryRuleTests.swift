@@ -1,6 +1,6 @@
 import Testing
 
-@Suite struct `boundary rules` {
+@Suite struct BoundaryRuleTests {
   private func findings(_ path: String, _ text: String) -> Int {
     let file = SourceFile(path: "Sources/\(path).swift", text: text)
     let rules = [
@@ -22,12 +22,12 @@ import Testing
     (#"let a = "SELECT 1""#, "Interfaces/SwarmQueries/A", "Interfaces/AgentService/A"),
     (#"let a = "\(b) WHERE c""#, "Interfaces/SwarmQueries/A", "Interfaces/ServiceKit/A"),
   ])
-  func `a mechanism passes in its owner only`(text: String, owner: String, other: String) {
+  func `only the owning module may use an API`(text: String, owner: String, other: String) {
     #expect(findings(owner, text) == 0)
     #expect(findings(other, text) == 1)
   }
 
-  @Test func `a comment may name a mechanism anywhere`() {
+  @Test func `a comment may mention a restricted API anywhere`() {
     #expect(findings("Interfaces/AgentService/A", "// SELECT with sqlite3_step\nlet a = 1") == 0)
   }
 }

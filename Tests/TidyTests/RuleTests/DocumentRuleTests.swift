@@ -1,12 +1,12 @@
 import Testing
 
-@Suite struct `document rules` {
+@Suite struct DocumentRuleTests {
   private func document(_ text: String) -> SourceFile {
     SourceFile(path: "docs/guide/page.md", text: text)
   }
 
   @Test(arguments: ["Text\n", "# A\n# B\n", "\n# A\n", "## A\n", ""])
-  func `a document without exactly one title is refused`(text: String) {
+  func `a document without exactly one title is rejected`(text: String) {
     #expect(DocumentRules.title(document(text)).count == 1)
   }
 
@@ -16,7 +16,7 @@ import Testing
   }
 
   @Test(arguments: ["[a](gone.md)", "[a](../../gone)", "[a](../../../x.md)", "[a]: gone.md"])
-  func `a broken link is refused`(text: String) {
+  func `a broken link is rejected`(text: String) {
     #expect(DocumentRules.links(SourceTree([document(text)])).count == 1)
   }
 
@@ -25,7 +25,7 @@ import Testing
     "[a](https://example.org/gone.md)", "```\n[a](gone.md)\n```", "[a]: page.md", "[a](mailto:x)",
     "[a](../../docs/guide/page.md \"Title\")",
   ])
-  func `a good link passes`(text: String) {
+  func `a valid link passes`(text: String) {
     #expect(DocumentRules.links(SourceTree([document(text)])).isEmpty)
   }
 
@@ -39,7 +39,7 @@ import Testing
     #expect(DocumentRules.readme(SourceTree([])).count == 1)
   }
 
-  @Test func `a metric that no document lists is refused`() {
+  @Test func `an undocumented metric is rejected`() {
     func findings(_ names: String...) -> Int {
       let source = names.map { "let a = \"# TYPE \($0) gauge\"" }.joined(separator: "\n")
       let tree = SourceTree([
@@ -55,8 +55,8 @@ import Testing
   }
 }
 
-@Suite struct `repository rules` {
-  @Test func `the top level holds the product alone`() {
+@Suite struct RepositoryRulesTests {
+  @Test func `only allowlisted entries may be at the top level`() {
     func findings(_ path: String) -> Int {
       RepositoryRules.topLevel(SourceTree([SourceFile(path: path, text: "")])).count
     }
@@ -73,7 +73,7 @@ import Testing
     ("Sources/Cores/A/A.swift", "/// As in ../beside/page."), ("docs/a.md", "In /home/me/x."),
     ("configs/a.json", "{ \"path\": \"/work/x\" }"), (".ci/run", "cat ../beside/x"),
   ])
-  func `a reference to the outside is refused`(path: String, text: String) {
+  func `a dangling or external reference is rejected`(path: String, text: String) {
     let tree = SourceTree([SourceFile(path: path, text: text)])
     #expect(RepositoryRules.outsideReferences(tree).count == 1)
   }
@@ -83,7 +83,7 @@ import Testing
     ("docs/a.md", "Writes report.md and decisions/*.md"),
     ("Sources/Cores/A/A.swift", "let path = \"../../etc/passwd\" // climbs"),
   ])
-  func `a reference to the inside passes`(path: String, text: String) {
+  func `a reference within the repository passes`(path: String, text: String) {
     let tree = SourceTree([SourceFile(path: path, text: text)])
     #expect(RepositoryRules.outsideReferences(tree).isEmpty)
   }

@@ -1,7 +1,7 @@
 import Testing
 
-@Suite struct `import rules` {
-  /// A small package with one module on each layer that matters.
+@Suite struct ImportRuleTests {
+  /// Returns a small package with modules on each relevant layer, plus the given file.
   private func tree(adding path: String, _ text: String) -> SourceTree {
     SourceTree([
       SourceFile(path: "Package.swift", text: Self.manifest),
@@ -46,7 +46,7 @@ import Testing
     ("Simulations/Sim/X.swift", "import Disk"),
     ("Simulations/Sim/X.swift", "@_exported import Node"),
   ])
-  func `an import against the layers is refused`(path: String, text: String) {
+  func `an import that violates the layering is rejected`(path: String, text: String) {
     #expect(ImportRules.layers(tree(adding: path, text)).count == 1)
   }
 
@@ -58,7 +58,7 @@ import Testing
     ("Sources/Programs/Tool/X.swift", "import Foundation\nimport Sim\nimport Node"),
     ("Tests/BytesTests/X.swift", "import Foundation\nimport Testing\nimport Bytes"),
   ])
-  func `an import down the layers passes`(path: String, text: String) {
+  func `an import that respects the layering passes`(path: String, text: String) {
     #expect(ImportRules.layers(tree(adding: path, text)).isEmpty)
   }
 
@@ -68,7 +68,7 @@ import Testing
     ("Tests/BytesTests/X.swift", "import Crypto"),
     ("Sources/Cores/Unlisted/X.swift", ""),
   ])
-  func `an import the manifest does not list is refused`(path: String, text: String) {
+  func `an import missing from the manifest is rejected`(path: String, text: String) {
     #expect(ImportRules.declared(tree(adding: path, text)).count == 1)
   }
 
@@ -81,7 +81,7 @@ import Testing
     #expect(ImportRules.declared(tree(adding: path, text)).isEmpty)
   }
 
-  @Test func `this package's manifest is understood`() throws {
+  @Test func `this package's manifest parses`() throws {
     let manifest = Manifest(try #require(SourceTree.shared.file("Package.swift")))
     #expect(manifest.dependencies.count > 20)
     #expect(manifest.dependencies["Crypto"]?.contains("CSodium") == true)
@@ -93,13 +93,13 @@ import Testing
     #expect(manifest.dependencies["CMicroHTTPD"] == [])
   }
 
-  @Test func `XCTest and testable imports are refused`() {
-    #expect(ImportRules.testing(Planted.test("import XCTest")).count == 1)
-    #expect(ImportRules.testing(Planted.test("@testable import Bytes")).count == 1)
+  @Test func `XCTest and testable imports are rejected`() {
+    #expect(ImportRules.testing(SampleFile.test("import XCTest")).count == 1)
+    #expect(ImportRules.testing(SampleFile.test("@testable import Bytes")).count == 1)
     #expect(
       ImportRules.testing(
-        Planted.test("// Breaks in: it must misbehave\n@testable import Bytes")
+        SampleFile.test("// Breaks in: it must misbehave\n@testable import Bytes")
       ).isEmpty)
-    #expect(ImportRules.testing(Planted.test("import Testing // not XCTest")).isEmpty)
+    #expect(ImportRules.testing(SampleFile.test("import Testing // not XCTest")).isEmpty)
   }
 }

@@ -1,6 +1,6 @@
 import Testing
 
-@Suite struct `purity rules` {
+@Suite struct PurityRuleTests {
   @Test(arguments: [
     "let share: Double = 1", "var x = [Float]()", "let r = Int.random(in: 0..<3)",
     "let x = peers.randomElement()", "let x = peers.shuffled()",
@@ -9,8 +9,8 @@ import Testing
     "let home = getenv(name)", "print(state)", "let h = key.hashValue", "await send()",
     "let text = \"at \\(Date())\"", "let x: Optional<Double> = nil", "var h = Hasher()",
   ])
-  func `an impure core is refused`(text: String) {
-    #expect(PurityRules.names(Planted.core(text)).count == 1)
+  func `an impure core is rejected`(text: String) {
+    #expect(PurityRules.names(SampleFile.core(text)).count == 1)
   }
 
   @Test(arguments: [
@@ -20,10 +20,10 @@ import Testing
     "#\"Float \\(Date())\"#", "/* print( /* Date() */ Double */ let a = 1",
   ])
   func `a pure core passes`(text: String) {
-    #expect(PurityRules.names(Planted.core(text)).isEmpty)
+    #expect(PurityRules.names(SampleFile.core(text)).isEmpty)
   }
 
-  @Test func `the rule is for cores`() {
+  @Test func `the runtime layer is exempt`() {
     let file = SourceFile(path: "Sources/Runtime/R/R.swift", text: "print(Double(1))")
     #expect(PurityRules.names(file).isEmpty)
   }
@@ -40,8 +40,8 @@ import Testing
     "switch s { case .a: 1\ndefault: 2 }", "switch s {\n@unknown default: 2 }",
     "switch s {\n// open set:\ndefault: 2 }",
   ])
-  func `an open switch is refused`(text: String) {
-    #expect(PurityRules.openSwitches(Planted.core(text)).count == 1)
+  func `a default case without a reason is rejected`(text: String) {
+    #expect(PurityRules.openSwitches(SampleFile.core(text)).count == 1)
   }
 
   @Test(arguments: [
@@ -49,8 +49,8 @@ import Testing
     "switch byte {\n// open set: every byte a peer may send\ndefault: 2 }",
     "switch byte {\ndefault: 2  // open set: integers\n}", "f(default: 3)",
   ])
-  func `a closed switch and a reason pass`(text: String) {
-    #expect(PurityRules.openSwitches(Planted.core(text)).isEmpty)
+  func `an exhaustive switch or a justified default passes`(text: String) {
+    #expect(PurityRules.openSwitches(SampleFile.core(text)).isEmpty)
   }
 
   @Test(arguments: [
@@ -61,8 +61,8 @@ import Testing
     "var seen = Set<Peer>()\nlet x = seen.first",
     "let peers = [:]\nlet x = peers.map { f($0) }", "let k = Array(table.values)",
   ])
-  func `a walk in hash order is refused`(text: String) {
-    #expect(OrderRules.hashOrder(Planted.core(text)).count == 1)
+  func `iteration in hash order is rejected`(text: String) {
+    #expect(OrderRules.hashOrder(SampleFile.core(text)).count == 1)
   }
 
   @Test(arguments: [
@@ -73,7 +73,7 @@ import Testing
     "var seen: Set<Peer> = []\nlet known = seen.contains(peer)",
     "func f(keys: [Int]) { for key in keys.indices { g(key) } }",
   ])
-  func `a sorted walk and a reason pass`(text: String) {
-    #expect(OrderRules.hashOrder(Planted.core(text)).isEmpty)
+  func `sorted or justified iteration passes`(text: String) {
+    #expect(OrderRules.hashOrder(SampleFile.core(text)).isEmpty)
   }
 }

@@ -1,14 +1,14 @@
 import Testing
 
-@Suite struct `safety rules` {
+@Suite struct SafetyRuleTests {
   @Test(arguments: [
     "final class C: @unchecked Sendable {}", "nonisolated(unsafe) var a = 1",
     "// It works.\nfinal class C: @unchecked Sendable {}",
     "// Safe:\nstruct S: @unchecked Sendable {}",
     "// Safe: guarded\nlet a = 1\nextension C: @unchecked Sendable {}",
   ])
-  func `an unchecked promise without an argument is refused`(text: String) {
-    #expect(SafetyRules.unchecked(Planted.core(text)).count == 1)
+  func `an unjustified concurrency opt-out is rejected`(text: String) {
+    #expect(SafetyRules.unchecked(SampleFile.core(text)).count == 1)
   }
 
   @Test(arguments: [
@@ -17,8 +17,8 @@ import Testing
     "// Safe: set once before threads\nnonisolated(unsafe) var a = 1",
     "final class C: Sendable {} // not @unchecked", "nonisolated func f() {}",
   ])
-  func `an argued promise passes`(text: String) {
-    #expect(SafetyRules.unchecked(Planted.core(text)).isEmpty)
+  func `a justified concurrency opt-out passes`(text: String) {
+    #expect(SafetyRules.unchecked(SampleFile.core(text)).isEmpty)
   }
 
   @Test(arguments: [
@@ -31,8 +31,8 @@ import Testing
     "/// About a.\nlet a = 1\n@frozen package struct S {}",
     "/// S.\npackage struct S {\n  package subscript(i: Int) -> Int { i }\n}",
   ])
-  func `an undocumented declaration is refused`(text: String) {
-    #expect(SafetyRules.documentation(SourceTree([Planted.core(text)])).count == 1)
+  func `an undocumented declaration is rejected`(text: String) {
+    #expect(SafetyRules.documentation(SourceTree([SampleFile.core(text)])).count == 1)
   }
 
   @Test(arguments: [
@@ -51,7 +51,7 @@ import Testing
     "func f() { let package = 1\n  func g() {} }", "struct S {\n  package var rawValue: Int\n}",
     "protocol P { func f() }\nstruct S: P {\n  package func f() {}\n}",
   ])
-  func `a documented or hidden declaration passes`(text: String) {
-    #expect(SafetyRules.documentation(SourceTree([Planted.core(text)])).isEmpty)
+  func `a documented or exempt declaration passes`(text: String) {
+    #expect(SafetyRules.documentation(SourceTree([SampleFile.core(text)])).isEmpty)
   }
 }

@@ -1,13 +1,13 @@
 /// Rules that keep each storage and platform mechanism in the one module that owns it.
 enum BoundaryRules {
-  /// Refuses SQLite's C API outside `Database`, which thereby sees every file that is opened.
+  /// Rejects SQLite's C API outside `Database`, which thereby sees every file that is opened.
   static func sqlite(_ file: SourceFile) -> [Finding] {
     confine(file, to: ["Database"], "use `SQLiteFile`") {
       $0 == "CSQLite" || $0.hasPrefix("sqlite3_")
     }
   }
 
-  /// Refuses the means to write a frame outside `Journal`: block-aligned buffers anywhere, the
+  /// Rejects frame-writing primitives outside `Journal`: block-aligned buffers anywhere, the
   /// frames' hash tags outside the two stores, and hashing in those stores.
   static func frames(_ file: SourceFile) -> [Finding] {
     let stores = ["ControlStorage", "VoteStorage"]
@@ -26,7 +26,7 @@ enum BoundaryRules {
       $0 == "controlRecord" || $0 == "voteRecord"
     }
     if stores.contains(where: { file.isIn("Sources/Adapters/\($0)") }) {
-      // The signing marker is a file of its own format beside the node's key.
+      // The signing marker is a separate file next to the node's key, with its own format.
       findings += confine(file, to: ["SigningMarker.swift"], advice) {
         $0 == "Blake2b" || $0 == "pwrite"
       }
@@ -34,12 +34,12 @@ enum BoundaryRules {
     return findings
   }
 
-  /// Refuses reading the system's clocks outside `Platform`.
+  /// Rejects reading the system's clocks outside `Platform`.
   static func clocks(_ file: SourceFile) -> [Finding] {
     confine(file, to: ["Platform"], "use `SystemClock`") { $0 == "clock_gettime" }
   }
 
-  /// Refuses syncing or locking files and creating threads or processes outside `Platform`.
+  /// Rejects syncing or locking files and creating threads or processes outside `Platform`.
   static func systemCalls(_ file: SourceFile) -> [Finding] {
     let calls: Set = [
       "fsync", "fdatasync", "flock", "pread", "pwrite", "opendir", "mkdtemp", "pthread_create",
@@ -50,15 +50,15 @@ enum BoundaryRules {
       calls.contains)
   }
 
-  /// Refuses SQL in the services and the API.
+  /// Rejects SQL in the services and the API.
   static func queries(_ file: SourceFile) -> [Finding] {
-    guard let (layer, module) = Layer.place(of: file.path), layer == .interfaces,
+    guard let (layer, module) = Layer.location(of: file.path), layer == .interfaces,
       module.contains("Service") || ["AgentAPI", "HandlerKit", "SwarmBackend"].contains(module)
     else { return [] }
     let keywords = ["SELECT", "WHERE", "JOIN", "ORDER BY", "GROUP BY"]
     return file.code
       .filter { token in
-        token.kind == .string && keywords.contains { WordRules.holds(token.text, $0) }
+        token.kind == .string && keywords.contains { WordRules.containsPhrase(token.text, $0) }
       }
       .map { Finding(file, $0.line, "SQL: add a typed query to `SwarmQueries`") }
   }
@@ -67,7 +67,7 @@ enum BoundaryRules {
   private static func confine(
     _ file: SourceFile, to owners: [String], _ advice: String, _ isConfined: (String) -> Bool
   ) -> [Finding] {
-    guard file.isSwift, file.isIn("Sources"), let (_, module) = Layer.place(of: file.path),
+    guard file.isSwift, file.isIn("Sources"), let (_, module) = Layer.location(of: file.path),
       !owners.contains(where: { $0 == module || file.path.hasSuffix("/" + $0) })
     else { return [] }
     return file.code.filter { $0.kind == .word && isConfined($0.text) }

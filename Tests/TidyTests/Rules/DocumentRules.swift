@@ -1,8 +1,8 @@
 import Foundation
 
-/// Rules about documents: titles, links, and what they promise to list.
+/// Rules for documents: titles, links and required content.
 enum DocumentRules {
-  /// Refuses a document that does not start with its only title.
+  /// Requires exactly one title, on the first line.
   static func title(_ file: SourceFile) -> [Finding] {
     guard file.isMarkdown else { return [] }
     let titles = prose(file).filter { $0.text.hasPrefix("# ") }
@@ -10,7 +10,7 @@ enum DocumentRules {
     return [Finding(file, 1, "\(titles.count) titles: one `# Title`, on the first line")]
   }
 
-  /// Refuses relative links that lead nowhere.
+  /// Rejects broken relative links.
   static func links(_ tree: SourceTree) -> [Finding] {
     var findings: [Finding] = []
     for file in tree.files where file.isMarkdown {
@@ -23,7 +23,7 @@ enum DocumentRules {
     return findings
   }
 
-  /// The lines outside code blocks, without code spans.
+  /// Returns the lines outside code blocks, without code spans.
   static func prose(_ file: SourceFile) -> [(text: String, line: Int)] {
     var isCodeBlock = false
     var lines: [(String, Int)] = []
@@ -39,7 +39,7 @@ enum DocumentRules {
     return lines
   }
 
-  /// The relative paths a line links to, without their anchors.
+  /// Returns the relative paths a line links to, without their anchors.
   private static func targets(in text: String) -> [String] {
     var targets = text.components(separatedBy: "](").dropFirst()
       .map { String($0.prefix { $0 != ")" && $0 != " " }) }
@@ -59,11 +59,11 @@ enum DocumentRules {
         parts.append(part)
       }
     }
-    // A link to the top itself is a link to a folder that exists.
+    // A link to the repository root is always valid.
     return parts.isEmpty ? "README.md" : parts.joined(separator: "/")
   }
 
-  /// Refuses a README without the command that shows the program and the one that tests it.
+  /// Requires the README to give the commands to run and test the program.
   static func readme(_ tree: SourceTree) -> [Finding] {
     guard let readme = tree.file("README.md") else {
       return [Finding(path: "README.md", "is missing")]
@@ -72,7 +72,7 @@ enum DocumentRules {
       .map { Finding(readme, 1, "does not say how to `\($0)`") }
   }
 
-  /// Refuses metrics that `docs/reference/metrics.md` does not list.
+  /// Rejects metrics that `docs/reference/metrics.md` does not list.
   static func metrics(_ tree: SourceTree) -> [Finding] {
     let path = "docs/reference/metrics.md"
     let document = tree.file(path)
@@ -88,7 +88,7 @@ enum DocumentRules {
     return findings
   }
 
-  /// The metric names a text holds: the product's prefix and what follows it.
+  /// Returns the metric names in `text`, recognized by the product's prefix.
   private static func metricNames(in text: String) -> [String] {
     let prefix = "swarmoracle_"
     return text.components(separatedBy: prefix).dropFirst()

@@ -3,8 +3,8 @@ enum Layer: String {
   case shims, foundations, cores, adapters, interfaces, clients, runtime, simulations, programs
   case tests
 
-  /// The layer and module of a path such as `Sources/Cores/NodeCore/NodeCore.swift`.
-  static func place(of path: String) -> (layer: Layer, module: String)? {
+  /// Returns the layer and module of a path such as `Sources/Cores/NodeCore/NodeCore.swift`.
+  static func location(of path: String) -> (layer: Layer, module: String)? {
     let parts = path.split(separator: "/").map(String.init)
     guard parts.count >= 3 else { return nil }
     switch parts[0] {
@@ -17,7 +17,7 @@ enum Layer: String {
   }
 
   /// The layers whose modules this one may import. C is for adapters; `Crypto` is the exception.
-  var mayImport: Set<Layer> {
+  var allowedLayers: Set<Layer> {
     switch self {
     case .shims: [.shims]
     case .foundations: [.foundations]
@@ -38,7 +38,7 @@ enum Layer: String {
   }
 
   /// The toolchain's modules this layer may import, or `nil` for any.
-  var mayImportOutside: Set<String>? {
+  var allowedSystemModules: Set<String>? {
     switch self {
     case .shims, .cores: []
     case .foundations, .simulations: ["Synchronization"]
@@ -48,13 +48,13 @@ enum Layer: String {
   }
 }
 
-/// Rules about what imports what.
+/// Rules for dependencies between modules.
 enum ImportRules {
   private static let kinds: Set<String> = [
     "struct", "class", "enum", "protocol", "typealias", "func", "var", "let",
   ]
 
-  /// The modules a file imports, with lines.
+  /// Returns the modules that a file imports, with line numbers.
   static func imports(of file: SourceFile) -> [(module: String, line: Int)] {
     var imports: [(String, Int)] = []
     for index in file.code.indices.dropLast() where file.code[index].isText("import") {
@@ -65,24 +65,24 @@ enum ImportRules {
     return imports
   }
 
-  /// Refuses imports that point up a layer, sideways between cores and adapters, or outside
-  /// the few toolchain modules a layer may use.
+  /// Rejects imports that point up a layer, sideways between cores and adapters, or outside the few
+  /// toolchain modules a layer may use.
   static func layers(_ tree: SourceTree) -> [Finding] {
     var layers: [String: Layer] = [:]
     for path in tree.paths {
-      if let (layer, module) = Layer.place(of: path) { layers[module] = layer }
+      if let (layer, module) = Layer.location(of: path) { layers[module] = layer }
     }
     var findings: [Finding] = []
     for file in tree.swiftFiles {
-      guard let (layer, module) = Layer.place(of: file.path) else { continue }
+      guard let (layer, module) = Layer.location(of: file.path) else { continue }
       for (imported, line) in imports(of: file) {
-        let isRefused =
+        let isForbidden =
           if let other = layers[imported] {
-            !layer.mayImport.contains(other) && !(module == "Crypto" && imported == "CSodium")
+            !layer.allowedLayers.contains(other) && !(module == "Crypto" && imported == "CSodium")
           } else {
-            layer.mayImportOutside.map { !$0.contains(imported) } ?? false
+            layer.allowedSystemModules.map { !$0.contains(imported) } ?? false
           }
-        guard isRefused else { continue }
+        guard isForbidden else { continue }
         findings.append(
           Finding(file, line, "`\(module)` (\(layer)) must not import `\(imported)`"))
       }
@@ -90,8 +90,8 @@ enum ImportRules {
     return findings
   }
 
-  /// Refuses imports of our modules that the target does not list in `Package.swift`, and
-  /// modules without a target.
+  /// Rejects imports of our modules that the target does not list in `Package.swift`, and modules
+  /// without a target.
   static func declared(_ tree: SourceTree) -> [Finding] {
     guard let package = tree.file("Package.swift") else {
       return [Finding(path: "Package.swift", "is missing")]
@@ -99,7 +99,7 @@ enum ImportRules {
     let dependencies = Manifest(package).dependencies
     var findings: [Finding] = []
     for file in tree.swiftFiles {
-      guard let (_, module) = Layer.place(of: file.path) else { continue }
+      guard let (_, module) = Layer.location(of: file.path) else { continue }
       guard let listed = dependencies[module] else {
         findings.append(Finding(file, 1, "`\(module)` is no target of Package.swift"))
         continue
@@ -113,8 +113,8 @@ enum ImportRules {
     return findings
   }
 
-  /// Refuses XCTest, and `@testable` (tests use `package` access, so they also run optimized)
-  /// unless `// Breaks in:` says why a test must reach inside.
+  /// Rejects XCTest, and `@testable` (tests use `package` access, so they also run optimized)
+  /// unless `// Breaks in:` explains why the test needs internal access.
   static func testing(_ file: SourceFile) -> [Finding] {
     var findings = file.code
       .filter { $0.isText("testable") && !file.hasReason("Breaks in:", at: $0.line) }

@@ -1,6 +1,6 @@
 /// Rules about the size and shape of files.
 enum LayoutRules {
-  /// What a reader can hold: measured in lines and columns.
+  /// Readability limits, in lines and columns.
   enum Limits {
     static let fileLines = 500
     static let bodyLines = 50
@@ -8,7 +8,7 @@ enum LayoutRules {
     static let proseColumns = 120
   }
 
-  /// Refuses files beyond the limit, except the manifest, which cannot be split.
+  /// Rejects files beyond the limit, except the manifest, which cannot be split.
   static func fileLength(_ file: SourceFile) -> [Finding] {
     guard file.path != "Package.swift" else { return [] }
     guard file.isSwift || file.isC, file.lines.count - 1 > Limits.fileLines else { return [] }
@@ -17,16 +17,16 @@ enum LayoutRules {
     ]
   }
 
-  /// Refuses bodies of functions, initializers and computed properties beyond the limit.
+  /// Rejects bodies of functions, initializers and computed properties beyond the limit.
   static func bodyLength(_ file: SourceFile) -> [Finding] {
-    let bodies = file.isSwift ? file.structure.bodies : file.isC ? bodiesOfC(file) : []
+    let bodies = file.isSwift ? file.structure.bodies : file.isC ? cFunctionBodies(file) : []
     return bodies.filter { $0.length > Limits.bodyLines }.map {
       Finding(file, $0.line, "`\($0.name)` has \($0.length) lines: \(Limits.bodyLines) at most")
     }
   }
 
-  /// The functions of a C file: what opens after `)` outside all braces.
-  private static func bodiesOfC(_ file: SourceFile) -> [Structure.Body] {
+  /// Returns the functions of a C file: top-level braces that follow `)`.
+  private static func cFunctionBodies(_ file: SourceFile) -> [Structure.Body] {
     var (bodies, depth, start, name): ([Structure.Body], Int, Int?, String) = ([], 0, nil, "")
     for (index, token) in file.code.enumerated() where token.kind != .string {
       if depth == 0, token.text == "(", index > 0 { name = file.code[index - 1].text }
@@ -45,12 +45,12 @@ enum LayoutRules {
     return bodies
   }
 
-  /// Refuses files the scanner cannot follow, in which the other rules would see nothing.
+  /// Rejects files that fail to scan, since the other rules would miss their violations.
   static func scannable(_ file: SourceFile) -> [Finding] {
     file.isScanned ? [] : [Finding(file, 1, "brackets or quotes that the checks cannot pair")]
   }
 
-  /// Refuses tabs, trailing space, and a missing or doubled newline at the end.
+  /// Rejects tabs, trailing whitespace, and a missing or doubled final newline.
   static func whitespace(_ file: SourceFile) -> [Finding] {
     guard file.isSwift || file.isC || file.isMarkdown || file.isShell, !file.text.isEmpty else {
       return []
@@ -69,8 +69,8 @@ enum LayoutRules {
     return findings
   }
 
-  /// Refuses lines wider than the limit: 100 columns in code, 120 in prose. Lines with a link,
-  /// tables and code blocks of documents are as wide as they must be.
+  /// Rejects lines over 100 columns in code or 120 in prose. Lines with links, and tables and code
+  /// blocks in documents, are exempt.
   static func columns(_ file: SourceFile) -> [Finding] {
     guard file.isSwift || file.isC || file.isMarkdown || file.isShell else { return [] }
     let limit = file.isMarkdown ? Limits.proseColumns : Limits.columns

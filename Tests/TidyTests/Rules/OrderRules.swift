@@ -1,6 +1,6 @@
-/// Rules against letting the order of a hash table reach a core's results.
+/// Rules that keep a core's results independent of hash table order.
 enum OrderRules {
-  private static let ordered: Set<String> = [
+  private static let orderIndependent: Set<String> = [
     "sorted", "count", "isEmpty", "contains", "min", "max", "allSatisfy",
   ]
 
@@ -10,7 +10,7 @@ enum OrderRules {
     "makeIterator", "popFirst", "prefix", "dropFirst", "keys", "values",
   ]
 
-  /// Refuses loops over hash tables in cores, unless `// order:` says why the order is harmless.
+  /// Rejects loops over hash tables in cores, unless `// order:` says why the order is harmless.
   static func hashOrder(_ file: SourceFile) -> [Finding] {
     guard file.isIn("Sources/Cores") else { return [] }
     let tables = tableNames(file.code)
@@ -27,7 +27,7 @@ enum OrderRules {
     return findings
   }
 
-  /// The names in this file that are declared as, or start out as, a dictionary or set.
+  /// Returns the names that are declared or initialized as a dictionary or set.
   private static func tableNames(_ code: [Token]) -> Set<String> {
     var names: Set<String> = []
     for index in code.indices.dropLast(2) where code[index].kind == .word {
@@ -42,7 +42,7 @@ enum OrderRules {
     return names
   }
 
-  /// Whether `[` at the index opens a type or literal with a colon of its own.
+  /// Whether `[` at the index opens a dictionary type or literal, with a top-level colon.
   private static func isDictionary(_ code: [Token], opening: Int) -> Bool {
     guard code[opening].isText("[") else { return false }
     var depth = 0
@@ -55,7 +55,7 @@ enum OrderRules {
     return false
   }
 
-  /// Whether `for … in` starts here over a table, a set made on the spot, or keys or values.
+  /// Whether `for … in` starts here over a table, a temporary set, or keys or values.
   private static func isLoop(over tables: Set<String>, _ code: [Token], at index: Int) -> Bool {
     guard code[index].isText("for") else { return false }
     var position = index
@@ -87,7 +87,7 @@ enum OrderRules {
     }
     var next = index + 1
     while next < code.count, code[next].line == code[index].line {
-      if code[next - 1].isText("."), ordered.contains(code[next].text) { return false }
+      if code[next - 1].isText("."), orderIndependent.contains(code[next].text) { return false }
       next += 1
     }
     return true

@@ -6,14 +6,13 @@ enum RepositoryRules {
     "Package.swift", "README.md", "Sources", "Tests", "Simulations", "configs", "docs",
   ]
 
-  /// Refuses anything else at the top, dot-files apart.
+  /// Rejects top-level entries that are not allowlisted, except dotfiles.
   static func topLevel(_ tree: SourceTree) -> [Finding] {
     tree.topLevel.filter { !topLevel.contains($0) && !$0.hasPrefix(".") }
       .map { Finding(path: $0, "does not belong at the top of the repository") }
   }
 
-  /// Refuses prose that names a document, or a folder beside the repository, that is not here:
-  /// whoever clones the repository cannot read it.
+  /// Rejects prose that refers to a document or folder missing from a clone of the repository.
   static func outsideReferences(_ tree: SourceTree) -> [Finding] {
     let documents = Set(
       tree.paths.filter { $0.hasSuffix(".md") }.compactMap { $0.split(separator: "/").last })
@@ -22,7 +21,7 @@ enum RepositoryRules {
       for (text, line) in prose(of: file) {
         for match in text.split(whereSeparator: { !isPathPart($0) }) {
           let word = match.hasSuffix(".") ? match.dropLast() : match
-          let isUnknown = isDocument(word) && !documents.contains(lastPart(of: word))
+          let isUnknown = isDocument(word) && !documents.contains(lastComponent(of: word))
           guard isUnknown || leavesRepository(word, from: file) else { continue }
           findings.append(Finding(file, line, "`\(word)` is not in this repository"))
         }
@@ -42,25 +41,25 @@ enum RepositoryRules {
     character.isLetter || character.isNumber || "./-_*".contains(character)
   }
 
-  private static func lastPart(of word: Substring) -> Substring {
+  private static func lastComponent(of word: Substring) -> Substring {
     word.split(separator: "/").last ?? word
   }
 
-  /// Whether the word names a document of a repository: its stem is in capitals, or a path leads
-  /// to it. `report.md` and `decisions/*.md` are examples, not references.
+  /// Whether the word refers to a repository document: its stem is uppercase, or its path starts
+  /// with `docs/`. `report.md` and `decisions/*.md` are examples, not references.
   private static func isDocument(_ word: Substring) -> Bool {
     guard word.hasSuffix(".md"), !word.contains("*") else { return false }
-    let stem = lastPart(of: word).dropLast(3)
+    let stem = lastComponent(of: word).dropLast(3)
     return word.hasPrefix("docs/") || (!stem.isEmpty && stem.allSatisfy { $0.isUppercase })
   }
 
-  /// Whether a relative path climbs out of the repository, or an absolute one names somebody's
-  /// home.
+  /// Whether a relative path escapes the repository, or an absolute one is in a home or work
+  /// directory.
   private static func leavesRepository(_ word: Substring, from file: SourceFile) -> Bool {
     if ["/work/", "/home/", "/Users/"].contains(where: { word.hasPrefix($0) }) { return true }
     guard word.hasPrefix("../") else { return false }
-    let climbs = word.split(separator: "/").prefix { $0 == ".." }.count
+    let parentCount = word.split(separator: "/").prefix { $0 == ".." }.count
     let depth = file.path.split(separator: "/").count - 1
-    return climbs > depth || !file.isMarkdown
+    return parentCount > depth || !file.isMarkdown
   }
 }

@@ -1,8 +1,8 @@
-/// Rules about switching off the compiler's checks and about documenting what others use.
+/// Rules for concurrency-checking opt-outs and for API documentation.
 enum SafetyRules {
   private static let types: Set<String> = ["class", "struct", "enum", "extension", "actor"]
 
-  /// Refuses `@unchecked Sendable` and `nonisolated(unsafe)` without `// Safe:` and the argument.
+  /// Rejects `@unchecked Sendable` and `nonisolated(unsafe)` without a `// Safe:` justification.
   static func unchecked(_ file: SourceFile) -> [Finding] {
     guard file.isSwift else { return [] }
     var findings: [Finding] = []
@@ -23,8 +23,8 @@ enum SafetyRules {
     return findings
   }
 
-  /// Refuses what other modules can use but nobody documented. Members named like a requirement
-  /// of one of our protocols are documented there.
+  /// Rejects undocumented declarations that other modules can use. Members named like a requirement
+  /// of one of our protocols inherit its documentation.
   static func documentation(_ tree: SourceTree) -> [Finding] {
     let files = tree.swiftFiles.filter { $0.isIn("Sources", "Simulations") }
     let requirements = Set(files.flatMap(\.structure.requirements))

@@ -1,18 +1,18 @@
 import Foundation
 
-/// Rules against words that admit unfinished work, and calls that make tests lie.
+/// Rules against markers of unfinished work, unjustified traps and calls that make tests flaky.
 enum WordRules {
   private static let markers = ["TODO", "FIXME", "XXX"]
   private static let phrases = ["not implemented", "unimplemented", "for now", "dummy"]
-  /// The reason phrase of the HTTP status, which is no admission.
+  /// The reason phrase of HTTP 501, which is allowed.
   private static let statusPhrase = "Not Implemented"
   private static let sleeps: Set<String> = ["sleep", "usleep", "nanosleep"]
   private static let pollingHelper = "Tests/Polling/polling.c"
 
-  /// The folder whose planted snippets hold the refused words.
+  /// The folder that is exempt because its test inputs contain the forbidden words.
   private static let ownFolder = "Tests/TidyTests"
 
-  /// Refuses unfinished work in code, comments and strings.
+  /// Rejects markers of unfinished work in code, comments and strings.
   static func unfinished(_ file: SourceFile) -> [Finding] {
     guard file.isIn("Sources", "Tests", "Simulations"), !file.isIn(ownFolder) else { return [] }
     var findings: [Finding] = []
@@ -34,12 +34,12 @@ enum WordRules {
       if token.text == statusPhrase { return [] }
       let text = token.text.replacingOccurrences(of: "501 " + statusPhrase, with: "")
       let lowercased = text.lowercased()
-      return markers.filter { holds(text, $0) } + phrases.filter { holds(lowercased, $0) }
+      return markers.filter { containsPhrase(text, $0) } + phrases.filter { containsPhrase(lowercased, $0) }
     }
   }
 
-  /// Whether the text holds the phrase as whole words.
-  static func holds(_ text: String, _ phrase: String) -> Bool {
+  /// Whether the text contains the phrase as whole words.
+  static func containsPhrase(_ text: String, _ phrase: String) -> Bool {
     var rest = text[...]
     while let range = rest.range(of: phrase) {
       let before = text[..<range.lowerBound].last
@@ -55,7 +55,7 @@ enum WordRules {
     return character.isLetter || character.isNumber || character == "_"
   }
 
-  /// Refuses `try!` everywhere, and `fatalError` without `// Unreachable:` and a reason.
+  /// Rejects `try!` everywhere, and `fatalError` without `// Unreachable:` and a reason.
   static func crashes(_ file: SourceFile) -> [Finding] {
     guard file.isSwift else { return [] }
     var findings: [Finding] = []
@@ -75,7 +75,7 @@ enum WordRules {
     return findings
   }
 
-  /// Refuses waiting for the wall clock in tests and simulations.
+  /// Rejects sleeping in tests and simulations.
   static func sleeping(_ file: SourceFile) -> [Finding] {
     guard file.isIn("Tests", "Simulations"), file.path != pollingHelper else { return [] }
     return file.code.indices.dropLast()
@@ -84,7 +84,7 @@ enum WordRules {
       .map { Finding(file, file.code[$0].line, "a sleep: wait for the event itself") }
   }
 
-  /// Refuses Swift Testing's time limit, which also counts a test's wait for a thread.
+  /// Rejects Swift Testing's time limit, which also counts a test's wait for a thread.
   static func timeLimits(_ file: SourceFile) -> [Finding] {
     guard file.isIn("Tests") else { return [] }
     return file.code.filter { $0.kind == .word && $0.text == "timeLimit" }

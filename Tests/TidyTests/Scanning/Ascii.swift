@@ -1,4 +1,4 @@
-/// The bytes that source text is split at.
+/// ASCII constants and character classes for the lexer.
 enum Ascii {
   static let newline = UInt8(ascii: "\n")
   static let quote = UInt8(ascii: "\"")

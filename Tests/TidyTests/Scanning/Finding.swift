@@ -1,6 +1,6 @@
 import Testing
 
-/// One place that breaks a rule.
+/// A rule violation with its location.
 struct Finding: CustomStringConvertible {
   var path: String
   var line: Int

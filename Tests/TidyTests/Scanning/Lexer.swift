@@ -1,10 +1,9 @@
-/// Splits Swift or C text into tokens.
+/// A lexer for Swift and C.
 ///
-/// Knows comments (nested in Swift), string literals of every form with their interpolations,
-/// raw identifiers and extended regex literals. Bare `/regex/` literals are read as punctuation:
-/// one that contains a quote ends as `isComplete == false`, which a check refuses.
+/// Handles comments (nested in Swift), all string literal forms with interpolations, raw
+/// identifiers and extended regex literals. Bare `/regex/` literals are read as punctuation: one
+/// that contains a quote results in `isComplete == false`, which a rule rejects.
 struct Lexer {
-  /// The languages it reads.
   enum Language {
     case swift
     case c
@@ -15,7 +14,7 @@ struct Lexer {
   private var index = 0
   private var line = 1
   private(set) var tokens: [Token] = []
-  /// False when a literal or comment never ended, or parentheses did not match inside a string.
+  /// False if a literal or comment is unterminated, or an interpolation has unbalanced parentheses.
   private(set) var isComplete = true
 
   init(_ text: String, language: Language) {
@@ -85,9 +84,9 @@ struct Lexer {
     append(.punctuation, from: start, line: line)
   }
 
-  private mutating func scanWhile(_ kind: Token.Kind, _ belongs: (UInt8) -> Bool) {
+  private mutating func scanWhile(_ kind: Token.Kind, _ matches: (UInt8) -> Bool) {
     let start = index
-    while index < bytes.count && belongs(bytes[index]) { index += 1 }
+    while index < bytes.count && matches(bytes[index]) { index += 1 }
     append(kind, from: start, line: line)
   }
 
@@ -128,7 +127,7 @@ struct Lexer {
     append(isDocumentation ? .documentation : .comment, from: start, line: startLine)
   }
 
-  /// Reads what starts with `#`: a raw string, an extended regex, or a directive's sign.
+  /// Scans a token that starts with `#`: a raw string, an extended regex, or a directive's prefix.
   private mutating func scanHash() {
     var hashes = 0
     while byte(hashes) == Ascii.hash { hashes += 1 }

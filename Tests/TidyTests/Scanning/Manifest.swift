@@ -20,13 +20,13 @@ struct Manifest {
       let arguments = Self.group(tokens, opening: index + 1)
       guard let name = Self.name(arguments) else { continue }
       dependencies[name] = Self.listed(arguments)
-      // A `.target(name:)` among the arguments refers to a target and declares none.
+      // A nested `.target(name:)` is a reference, not a declaration.
       end = arguments.endIndex
     }
     self.dependencies = dependencies
   }
 
-  /// The tokens between a bracket and its partner.
+  /// Returns the tokens between an opening bracket and its matching closing bracket.
   private static func group(_ tokens: [Token], opening: Int) -> ArraySlice<Token> {
     var depth = 0
     for index in opening..<tokens.count where tokens[index].kind == .punctuation {
@@ -37,7 +37,7 @@ struct Manifest {
     return tokens[(opening + 1)...]
   }
 
-  /// The literal name: the first argument, or the one labelled `name:`.
+  /// Returns the literal name: the first argument, or the one labelled `name:`.
   private static func name(_ arguments: ArraySlice<Token>) -> String? {
     let start = arguments.startIndex
     if let first = arguments.first, first.kind == .string { return first.text }
@@ -47,7 +47,8 @@ struct Manifest {
     return arguments[start + 2].text
   }
 
-  /// The strings of the list labelled `dependencies:`, or of the first list without a label.
+  /// Returns the strings of the list labelled `dependencies:`, or of the first list without a
+  /// label.
   private static func listed(_ arguments: ArraySlice<Token>) -> Set<String> {
     for index in arguments.indices.dropFirst() where arguments[index].isText("[") {
       let before = arguments[index - 1]

@@ -1,6 +1,6 @@
-/// One text file of the repository, read and split once.
+/// A text file of the repository, read and tokenized once.
 struct SourceFile {
-  /// The path from the top of the repository.
+  /// The path relative to the repository root.
   let path: String
   let text: String
   let lines: [String]
@@ -10,7 +10,7 @@ struct SourceFile {
   let code: [Token]
   /// The declarations; empty unless the file is Swift.
   let structure: Structure
-  /// False when the scanner lost its way in the file.
+  /// False if the file has unterminated tokens or unbalanced brackets.
   let isScanned: Bool
   private let comments: [Int: String]
   private let codeLines: Set<Int>
@@ -46,7 +46,7 @@ struct SourceFile {
     path.hasSuffix(".sh") || path.hasPrefix(".githooks/") || [".ci/run", ".ci/full"].contains(path)
   }
 
-  /// Whether the file lies in one of the folders.
+  /// Whether the file is in one of the folders.
   func isIn(_ folders: String...) -> Bool {
     folders.contains { path.hasPrefix($0 + "/") }
   }

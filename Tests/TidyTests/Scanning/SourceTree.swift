@@ -3,9 +3,9 @@ import Foundation
 /// The text files of the repository, read once for all checks.
 struct SourceTree {
   let files: [SourceFile]
-  /// Every file and folder, by its path from the top.
+  /// The paths of all files and folders, relative to the root.
   let paths: Set<String>
-  /// The names at the top of the repository.
+  /// The entries of the root directory.
   let topLevel: [String]
 
   /// The repository that this file belongs to.
@@ -21,7 +21,7 @@ struct SourceTree {
   ]
   private static let textFolders = [".ci/", ".githooks/", "configs/"]
 
-  /// A tree of the given files alone, to try rules on.
+  /// Creates an in-memory tree for testing rules.
   init(_ files: [SourceFile]) {
     self.files = files
     var paths: Set<String> = []
@@ -61,7 +61,6 @@ struct SourceTree {
       || textFolders.contains { path.hasPrefix($0) }
   }
 
-  /// The file at exactly this path.
   func file(_ path: String) -> SourceFile? { files.first { $0.path == path } }
 
   var swiftFiles: [SourceFile] { files.filter(\.isSwift) }

@@ -1,15 +1,15 @@
 // Modifiers, attributes and documentation before a declaration.
 
 extension Structure {
-  /// What stands before a declaration's keyword.
+  /// The visibility and documentation that precede a declaration's keyword.
   struct Heading {
     var isExposed = false
     var isHidden = false
     var isDocumented = false
   }
 
-  private static let exposing: Set<String> = ["package", "public", "open"]
-  private static let hiding: Set<String> = ["private", "fileprivate", "internal"]
+  private static let exposingModifiers: Set<String> = ["package", "public", "open"]
+  private static let hidingModifiers: Set<String> = ["private", "fileprivate", "internal"]
   private static let modifiers: Set<String> = [
     "static", "final", "class", "mutating", "nonmutating", "nonisolated", "lazy", "weak",
     "unowned", "indirect", "override", "convenience", "required", "consuming", "borrowing",
@@ -34,9 +34,9 @@ extension Structure {
       case .word where isModifierOrAttribute(index):
         if index > 0, tokens[index - 1].isText("@") {
           index -= 1
-        } else if Self.exposing.contains(token.text) {
+        } else if Self.exposingModifiers.contains(token.text) {
           heading.isExposed = true
-        } else if Self.hiding.contains(token.text) {
+        } else if Self.hidingModifiers.contains(token.text) {
           heading.isHidden = true
         }
       default: return heading
@@ -47,10 +47,10 @@ extension Structure {
   }
 
   private func isModifierOrAttribute(_ index: Int) -> Bool {
-    // A word after a dot is a member that happens to be called like a modifier: `.open`.
+    // A word after a dot is a member name, not a modifier: `.open`.
     if index > 0, tokens[index - 1].isText(".") { return false }
     let text = tokens[index].text
-    return Self.exposing.contains(text) || Self.hiding.contains(text)
+    return Self.exposingModifiers.contains(text) || Self.hidingModifiers.contains(text)
       || Self.modifiers.contains(text) || (index > 0 && tokens[index - 1].isText("@"))
   }
 

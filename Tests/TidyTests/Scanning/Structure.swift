@@ -1,12 +1,13 @@
-/// The declarations of a Swift file: bodies with their lengths, and what other modules can see.
+/// The declarations of a Swift file: bodies with their lengths, and the API visible to other
+/// modules.
 ///
-/// One walk over the tokens with a stack of scopes. It knows keywords and brackets, not types.
+/// Built in one pass over the tokens with a scope stack, from keywords and brackets only.
 struct Structure {
   /// A function, initializer, subscript or computed property with its body.
   struct Body {
     var name: String
     var line: Int
-    /// The lines between the braces.
+    /// The number of lines between the braces.
     var length: Int
   }
 
@@ -15,7 +16,7 @@ struct Structure {
     var name: String
     var line: Int
     var isDocumented: Bool
-    /// Whether it is a member of a type, which may fulfil a protocol.
+    /// Whether it is a member of a type, and so may satisfy a protocol requirement.
     var isMember = false
   }
 
@@ -23,7 +24,7 @@ struct Structure {
   private(set) var exposed: [Exposed] = []
   /// The names of the members that this file's protocols require.
   private(set) var requirements: Set<String> = []
-  /// Whether every bracket was closed by its own kind, in order.
+  /// Whether all brackets are matched and properly nested.
   private(set) var isBalanced = true
 
   let tokens: [Token]
@@ -45,7 +46,7 @@ struct Structure {
     }
 
     var kind: Kind
-    /// How many parentheses and square brackets were open outside it.
+    /// The number of enclosing parentheses and square brackets.
     var depth: Int
     var openLine = 0
     var isProtocol = false
@@ -53,7 +54,7 @@ struct Structure {
     var exposesMembers = false
     /// Enum cases are visible outside.
     var exposesCases = false
-    /// An extension that states a conformance: its members are documented by the protocol.
+    /// An extension that declares a conformance: its members are documented by the protocol.
     var isConformance = false
 
     var isType: Bool {
@@ -89,7 +90,8 @@ struct Structure {
     }
   }
 
-  /// What still waits for its brace after an `=`: types, whose generic clauses may hold `==`.
+  /// The scope that stays pending after `=`: a type or function, whose generic clause may contain
+  /// `==`.
   private var pendingType: Scope? {
     guard case .body(let name, _) = pending?.kind else { return pending }
     return name.hasPrefix("var ") ? nil : pending
@@ -101,7 +103,8 @@ struct Structure {
       return
     }
     let scope = scopes.removeLast()
-    // What waited inside the scope got no brace; a default argument's closure ends nothing.
+    // Discard a bodiless declaration inside the scope, but keep an outer one pending across a
+    // default argument's closure.
     if let waiting = pending, waiting.depth >= scope.depth { pending = nil }
     if scope.depth != depth { isBalanced = false }
     if case .body(let name, let keywordLine) = scope.kind {
@@ -159,7 +162,7 @@ extension Structure {
     let isVisible = heading.isExposed || (keyword != "extension" && inheritsExposure(heading))
     scope.exposesMembers = isVisible && (scope.isProtocol || keyword == "extension")
     scope.exposesCases = isVisible && keyword == "enum"
-    scope.isConformance = keyword == "extension" && statesConformance(after: index)
+    scope.isConformance = keyword == "extension" && declaresConformance(after: index)
     if isVisible && keyword != "extension" { expose(name, index, heading) }
     pending = scope
   }
@@ -174,9 +177,9 @@ extension Structure {
   private mutating func visitMember(_ index: Int, keyword: String, name: String) {
     let scope = scopes[scopes.count - 1]
     if keyword == "case" {
-      // A plain case may say it all; what a case carries has units and meaning.
-      let carries = tokens[min(index + 2, tokens.count - 1)].isText("(")
-      if scope.exposesCases && carries { expose(name, index, heading(before: index)) }
+      // Only cases with payloads need documentation, for the payload's units and meaning.
+      let hasPayload = tokens[min(index + 2, tokens.count - 1)].isText("(")
+      if scope.exposesCases && hasPayload { expose(name, index, heading(before: index)) }
     } else if keyword != "var" && keyword != "let" {
       exposeMember(name, index)
     }
@@ -225,7 +228,7 @@ extension Structure {
     return name.isEmpty && tokens.indices.contains(next) ? tokens[next].text : name
   }
 
-  private func statesConformance(after index: Int) -> Bool {
+  private func declaresConformance(after index: Int) -> Bool {
     for token in tokens[index...] where token.isCode {
       if token.isText("{") { return false }
       if token.isText(":") { return true }

@@ -1,6 +1,5 @@
-/// One lexical piece of a Swift or C file, as far as the checks need to tell pieces apart.
+/// A Swift or C token, classified only as finely as the rules need.
 struct Token {
-  /// What a piece is.
   enum Kind {
     /// An identifier or keyword; a raw identifier keeps its backticks.
     case word
@@ -16,12 +15,11 @@ struct Token {
 
   var kind: Kind
   var text: String
-  /// The line it starts on, counted from one.
+  /// The one-based start line.
   var line: Int
-  /// The line it ends on.
   var endLine: Int
 
-  /// Whether the piece is part of the program, not of its prose.
+  /// Whether the token is code rather than a comment.
   var isCode: Bool {
     switch kind {
     case .word, .number, .punctuation, .string: true
@@ -29,7 +27,7 @@ struct Token {
     }
   }
 
-  /// Whether the piece is the given keyword, name or punctuation (never a string's content).
+  /// Whether the token is the given keyword, name or punctuation (never a string's content).
   func isText(_ expected: String) -> Bool {
     switch kind {
     case .word, .number, .punctuation: text == expected
