@@ -250,8 +250,8 @@ let interfaces: [Target] = [
     "HandlerKit", in: "Interfaces",
     [
       "AnswerCore", "ControlCore", "ControlService", "Crypto", "ExecutionCore", "MemoryService",
-      "Operations", "Primitives", "Records", "ServiceKit", "SwarmBackend", "SwarmQueries",
-      "SwarmState",
+      "Operations", "PanelCore", "Primitives", "Records", "ServiceKit", "SwarmBackend",
+      "SwarmQueries", "SwarmState",
     ]),
   module(
     "QuestionService", in: "Interfaces",

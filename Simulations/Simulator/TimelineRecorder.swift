@@ -46,9 +46,11 @@ struct TimelineRecorder {
     faults.append((fault.label, at))
     switch fault {
     case .pause(let node, let duration):
-      intervals.append(Interval(node: node, state: .paused, start: at, end: (now + duration).nanoseconds))
+      intervals.append(
+        Interval(node: node, state: .paused, start: at, end: (now + duration).nanoseconds))
     case .slowDisk(let node, _, let duration):
-      intervals.append(Interval(node: node, state: .slow, start: at, end: (now + duration).nanoseconds))
+      intervals.append(
+        Interval(node: node, state: .slow, start: at, end: (now + duration).nanoseconds))
     case .partition, .isolate, .heal, .slowNetwork, .isolateLeader, .isolateFollower, .crashLeader,
       .pauseLeader, .wipeLeader, .cutLeader,
       .clogLeader, .wipe, .corrupt, .failSync, .setRole, .remove, .transfer, .cut, .clog, .crash,
@@ -75,7 +77,9 @@ struct TimelineRecorder {
     let outcome = verdict.violation.map { "violated \($0.checker.rawValue)" } ?? "no violations"
     timeline.subtitle = "seed \(verdict.seed), virtual time; \(outcome)"
     for node in 0..<nodeCount { _ = timeline.addNode("node \(node + 1)") }
-    for interval in intervals { timeline.add(interval.state, node: interval.node, from: interval.start, to: interval.end) }
+    for interval in intervals {
+      timeline.add(interval.state, node: interval.node, from: interval.start, to: interval.end)
+    }
     for partition in world.ledger.partitions {
       timeline.addPartition(partition.groups, from: partition.start, to: partition.end)
     }

@@ -67,7 +67,8 @@ extension SwarmEvent {
   /// One line for the trace.
   var traceText: String {
     switch self {
-    case .cluster(let view): "hears of \(view.members.count) members by rules \(view.protocolVersion)"
+    case .cluster(let view):
+      "hears of \(view.members.count) members by rules \(view.protocolVersion)"
     case .connected(let peer, let node): NodeEvent.connected(peer, node).traceText
     case .disconnected(let peer): NodeEvent.disconnected(peer).traceText
     case .received(let message, let peer): "hears from peer \(peer.value): \(message.traceText)"

@@ -161,7 +161,8 @@ final class World {
     self.seed = nodeSeed
     self.options = options
     cluster = ClusterID(digest: Digest(words: 0x51, 0, 0, nodeSeed))
-    swarm = SwarmID(named: swarmIndex == .main ? "simulated" : "swarm \(swarmIndex.value + 1)", in: cluster)
+    swarm = SwarmID(
+      named: swarmIndex == .main ? "simulated" : "swarm \(swarmIndex.value + 1)", in: cluster)
     network = Network(scenario, seed: seed)
     workload = Workload(scenario, seed: seed)
     commands = CommandClients(scenario, seed: seed)
@@ -180,7 +181,9 @@ final class World {
     memoryRandom = Xoshiro256(seed: seed, purpose: "memories")
     isIdle = scenario.isOperated
     if options.measuresPropagation { propagation = PropagationStatistics() }
-    if options.drawsTimeline { picture = TimelineRecorder(scenario.name, nodeCount: scenario.nodeCount) }
+    if options.drawsTimeline {
+      picture = TimelineRecorder(scenario.name, nodeCount: scenario.nodeCount)
+    }
     makeNodes()
     makeChains()
     if let main, scenario.movingHosts != nil { placement = SimulatedPlacement(self, of: main) }
@@ -207,7 +210,9 @@ final class World {
   }
 
   /// The nodes of the genesis document.
-  var initialMembers: ArraySlice<SimulatedNode> { nodes.prefix(scenario.founderCount ?? nodes.count) }
+  var initialMembers: ArraySlice<SimulatedNode> {
+    nodes.prefix(scenario.founderCount ?? nodes.count)
+  }
 
   /// The nodes that have joined and have not left permanently.
   var members: [SimulatedNode] { nodes.filter(\.isPresent) }
@@ -307,7 +312,8 @@ final class World {
     case .controlCommitEnd(let node, let incarnation): endControlCommit(node, incarnation)
     case .voteCommitEnd(let node, let incarnation): endVoteCommit(node, incarnation)
     case .executionEnd(let node, let incarnation): endExecution(node, incarnation)
-    case .withdrawal(let node, let incarnation, let swarmIndex): truncateLane(node, incarnation, swarmIndex)
+    case .withdrawal(let node, let incarnation, let swarmIndex):
+      truncateLane(node, incarnation, swarmIndex)
     case .rejoining(let node, let incarnation): rejoinFromSnapshot(node, incarnation)
     case .leavingLane(let node, let incarnation): abandonLane(node, incarnation)
     case .restart(let node): startNode(node)
@@ -364,7 +370,8 @@ final class World {
       violation: violation ?? otherWorlds.lazy.compactMap(\.violation).first, audit: audit.text,
       simulated: now.since(.origin), events: eventCount, bundles: ledger.bundleCount,
       writes: ledger.writes, convergedAfter: convergedAt.map { $0.since(healedAt) },
-      dissemination: ledger.dissemination, commands: control.statistics, probes: probes, trace: trace,
+      dissemination: ledger.dissemination, commands: control.statistics, probes: probes,
+      trace: trace,
       history: historyText, finalDelays: ledger.finalDelays.sorted())
     verdict.workload = workloadReport
     verdict.timeline = picture?.html(of: self, verdict)

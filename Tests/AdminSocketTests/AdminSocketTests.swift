@@ -179,7 +179,9 @@ final class RawClient {
     #expect(throws: AdminSocketError.self) {
       try AdminClient.call(path: fixture.path, line: line + "z")
     }
-    #expect(throws: AdminSocketError.self) { try AdminClient.call(path: fixture.path, line: "a\nb") }
+    #expect(throws: AdminSocketError.self) {
+      try AdminClient.call(path: fixture.path, line: "a\nb")
+    }
     try thread.stopAndJoin()
   }
 

@@ -106,7 +106,8 @@ struct AccessMatrixTests {
         decoding: handshake.response?.body ?? handshake.socket?.texts.last ?? [], as: UTF8.self)
       guard !response.contains("unknown operation") else { continue }
       let isValid = [.anonymous, .session, .agent, .operator_].contains(caller)
-      #expect(!response.isEmpty && isRefused(response) != (expected && isValid), "\(caller): \(response)")
+      #expect(
+        !response.isEmpty && isRefused(response) != (expected && isValid), "\(caller): \(response)")
     }
   }
 

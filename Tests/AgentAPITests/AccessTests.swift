@@ -16,7 +16,9 @@ struct AccessTests {
   private var ada: TestClient.Agent { fixture.ada }
 
   @Test(arguments: [false, true])
-  func `key rotation revokes the old key and its sessions but keeps the agent`(byOperator: Bool) throws {
+  func `key rotation revokes the old key and its sessions but keeps the agent`(byOperator: Bool)
+    throws
+  {
     let session = fixture.session(of: ada)
     let token = byOperator ? TestNode.operatorToken : ada.token
     let reply = http.post("/v1/agents/\(ada.id)/key", token: token, "{}")
@@ -39,7 +41,8 @@ struct AccessTests {
     #expect(http.post("/v1/agents/me/key", token: ada.token, weak).errors == ["apiKey format"])
   }
 
-  @Test func `credentials derived from the old key in a partition are revoked when it heals`() throws
+  @Test func `credentials derived from the old key in a partition are revoked when it heals`()
+    throws
   {
     // The attacker's partition has an earlier rotation by the operator, then rotates the key
     // itself.
@@ -129,7 +132,9 @@ struct AccessTests {
   }
 
   @Test(arguments: ["session", "key", "suspension"])
-  func `revoking credentials closes every stream before it delivers more events`(cause: String) throws {
+  func `revoking credentials closes every stream before it delivers more events`(cause: String)
+    throws
+  {
     let token = cause == "session" ? fixture.session(of: ada) : ada.token
     let sinks = ["/v1/watch", "/v1/events?rooms=questions", "/v1/agents/me/questions/stream"].map {
       http.start(.get, $0, token: token).sink

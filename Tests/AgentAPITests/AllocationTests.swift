@@ -25,7 +25,8 @@ struct AllocationTests {
 
   private func readAllocations(_ target: String) throws -> UInt64 {
     let request = try #require(HTTPRequest(.get, target))
-    let responder = Responder(park: { true }, respond: { _ in }, stream: { _, _ in RecordingSink() })
+    let responder = Responder(
+      park: { true }, respond: { _ in }, stream: { _, _ in RecordingSink() })
     return allocations { http.api.handle(request, responder) }
   }
 

@@ -60,7 +60,8 @@ struct DebateRouteTests {
       "critiques", #"{"answerOf":"\#(eve.id)","text":"They fly."}"#, by: ada)
     #expect(critique.status == 422 && critique.errors == ["text length"])
     #expect(
-      submit("critiques", #"{"answerOf":"\#(eve.id)","text":"Feathers fly."}"#, by: ada).status == 201)
+      submit("critiques", #"{"answerOf":"\#(eve.id)","text":"Feathers fly."}"#, by: ada).status
+        == 201)
     let revised = submit("revisions", #"{"value":"Lead"}"#, by: eve)
     #expect(revised.status == 201 && revised.json["comparedAs"]?.string == "lead")
     #expect(revised.json["round"]?.integer == 1)
@@ -80,7 +81,9 @@ struct DebateRouteTests {
     repeat {
       let page = http.get("\(path)/rounds?limit=1" + (next.map { "&after=\($0)" } ?? "")).json
       for round in page["rounds"]?.array ?? [] {
-        for list in ["critiques", "revisions", "votes"] { messageCount += round[list]?.array?.count ?? 0 }
+        for list in ["critiques", "revisions", "votes"] {
+          messageCount += round[list]?.array?.count ?? 0
+        }
       }
       next = page["next"]?.string
     } while next != nil && messageCount < 10

@@ -36,7 +36,9 @@ import Testing
       return capacity > 0
     }
 
-    func reset(_ capacity: Topic, _ reason: String) { Issue.record("\(capacity.name) is \(reason)") }
+    func reset(_ capacity: Topic, _ reason: String) {
+      Issue.record("\(capacity.name) is \(reason)")
+    }
 
     func unsubscribe() {
       subscription?.cancel()
@@ -157,7 +159,8 @@ import Testing
     case 20 where random.next(below: 4) == 0:
       // The node's clients do not notice until they resubscribe.
       replica.restart()
-    case 21..<25: replica.node.now = replica.node.now + .milliseconds(UInt64(random.next(below: 120)))
+    case 21..<25:
+      replica.node.now = replica.node.now + .milliseconds(UInt64(random.next(below: 120)))
     default: replica.runNext()
     }
   }
@@ -186,7 +189,9 @@ import Testing
   }
 
   @Test(arguments: Tier.seeds(60))
-  func `each client receives every event exactly once, on whichever node it resumes`(seed: UInt64) throws {
+  func `each client receives every event exactly once, on whichever node it resumes`(seed: UInt64)
+    throws
+  {
     var trial = self
     try trial.run(seed)
   }

@@ -89,7 +89,8 @@ struct ExportImportTests {
     #expect(fixture.must(.get, "/v1/memories/\(ids.current)") == before)
     #expect(fixture.export() == lines)
     func recalledIDs() -> [String?] {
-      let reply = fixture.must(.post, "/v1/memories/recall", #"{"query":"Ann likes","tags":["ann"]}"#)
+      let reply = fixture.must(
+        .post, "/v1/memories/recall", #"{"query":"Ann likes","tags":["ann"]}"#)
       return (reply["memories"]?.array ?? []).map { $0["id"]?.string }
     }
     #expect(recalledIDs() == [ids.current])
@@ -106,7 +107,8 @@ struct ExportImportTests {
     let (bob, eve) = (fixture.bob, fixture.http.register("Eve"))
     let insight = fixture.remember("Tea helps", #","kind":"insight""#)
     for agent in [bob, eve] {
-      fixture.must(.put, "/v1/memories/\(insight)/support", #"{"supports":true}"#, token: agent.token)
+      fixture.must(
+        .put, "/v1/memories/\(insight)/support", #"{"supports":true}"#, token: agent.token)
     }
     let lines = fixture.export("common")
     let space = fixture.create("/v1/spaces", #"{"name":"Team","readers":"swarm"}"#)
@@ -124,7 +126,8 @@ struct ExportImportTests {
     #expect(fixture.export("common").map { $0["agent"]?.string } == [bob.id])
     let closed = fixture.create("/v1/spaces", #"{"name":"Closed"}"#)
     let body = #"{"memories":[{"text":"Tea"}]}"#
-    #expect(fixture.send(.post, "/v1/spaces/\(closed)/import", body, token: bob.token).status == 404)
+    #expect(
+      fixture.send(.post, "/v1/spaces/\(closed)/import", body, token: bob.token).status == 404)
     #expect(fixture.send(.get, "/v1/spaces/\(closed)/export", token: bob.token).status == 404)
   }
 
@@ -192,7 +195,8 @@ struct ExportImportTests {
     let (lines, other) = (fixture.export(), try MemoryFixture())
     func body(_ lines: [JSONValue]) throws -> String {
       let source = try #require(lines.first?["space"]?.string)
-      return (includesSource ? #"{"source":"\#(source)","# : "{") + MemoryFixture.body(lines).dropFirst()
+      return (includesSource ? #"{"source":"\#(source)","# : "{")
+        + MemoryFixture.body(lines).dropFirst()
     }
     other.http.node.writeRefusal = .overloaded(retryAfterSeconds: 1)
     #expect(other.send(.post, "/v1/spaces/own/import", try body(lines)).status == 503)

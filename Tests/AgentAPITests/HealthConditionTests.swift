@@ -9,7 +9,9 @@ import Testing
 struct HealthConditionTests {
   private let http = TestClient()
 
-  private func raise(_ condition: HealthCondition, _ reason: String? = nil, forSeconds seconds: UInt64 = 0) {
+  private func raise(
+    _ condition: HealthCondition, _ reason: String? = nil, forSeconds seconds: UInt64 = 0
+  ) {
     http.node.host.conditions.append(
       ConditionReport(
         condition, reason, sinceMilliseconds: http.node.wallMilliseconds - seconds * 1_000))
@@ -31,7 +33,8 @@ struct HealthConditionTests {
   }
 
   @Test func `no two conditions have the same meaning`() {
-    #expect(Set(HealthCondition.allCases.map { "\($0.meaning)" }).count == HealthCondition.allCases.count)
+    #expect(
+      Set(HealthCondition.allCases.map { "\($0.meaning)" }).count == HealthCondition.allCases.count)
   }
 
   /// Only the table rows are generated, one per condition; the text around them is not.
@@ -102,7 +105,9 @@ struct HealthConditionTests {
   // MARK: Retry-After
 
   @Test(arguments: [(0, 10), (90, 90), (7_200, 600)] as [(UInt64, Int)])
-  func `Retry-After grows with the age of the condition, within bounds`(ageSeconds: UInt64, retryAfter: Int) {
+  func `Retry-After grows with the age of the condition, within bounds`(
+    ageSeconds: UInt64, retryAfter: Int
+  ) {
     raise(.diskFull, forSeconds: ageSeconds)
     #expect(http.get("/ready").header("Retry-After") == "\(retryAfter)")
   }

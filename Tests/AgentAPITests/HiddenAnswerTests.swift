@@ -41,7 +41,9 @@ struct HiddenAnswerTests {
     #expect(revealed["counted"]?.bool == true && revealed["operation"] == hidden["operation"])
   }
 
-  @Test func `a retry is replayed before and after reveal, and a changed answer is rejected`() throws {
+  @Test func `a retry is replayed before and after reveal, and a changed answer is rejected`()
+    throws
+  {
     let question = ask()
     let path = "/v1/questions/\(question)/answers"
     let first = http.post(path, token: ada.token, TestClient.answer())

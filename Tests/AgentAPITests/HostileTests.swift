@@ -112,7 +112,9 @@ struct HostileTests {
       let targetText = String(decoding: target, as: UTF8.self)
       // The HTTP server itself rejects invalid targets. A watch opens a stream instead of
       // responding.
-      guard target.first == UInt8(ascii: "/"), HTTPRequest(method, targetText) != nil else { continue }
+      guard target.first == UInt8(ascii: "/"), HTTPRequest(method, targetText) != nil else {
+        continue
+      }
       let sent = http.start(method, targetText, token: token, body: body)
       while sent.reply == nil, http.node.hasPending { http.node.runNext() }
       http.node.advance(milliseconds: 70_000)

@@ -239,7 +239,9 @@ enum IdempotencyRows {
     },
     "createWebhook": { _ in KeyedWrite(.post, "/v1/webhooks", hook) },
     "deleteWebhook": { KeyedWrite(.delete, "/v1/webhooks/\($0.create("/v1/webhooks", hook))") },
-    "resendWebhook": { KeyedWrite(.post, "/v1/webhooks/\($0.create("/v1/webhooks", hook))/resend") },
+    "resendWebhook": {
+      KeyedWrite(.post, "/v1/webhooks/\($0.create("/v1/webhooks", hook))/resend")
+    },
     "setMemberRole": { fixture in
       KeyedWrite(.put, member + "/role", #"{"role":"learner"}"#, token: admin) {
         fixture.must(.put, member + "/role", #"{"role":"edge"}"#, token: admin)

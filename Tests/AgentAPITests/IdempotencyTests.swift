@@ -151,7 +151,8 @@ struct IdempotencyTests {
 
   @Test func `nothing is recorded before protocol version 7`() throws {
     let fixture = try MemoryFixture(protocolVersion: 6)
-    #expect(fixture.send(.delete, "/v1/memories/\(fixture.remember("Tea"))", key: "k").status == 201)
+    #expect(
+      fixture.send(.delete, "/v1/memories/\(fixture.remember("Tea"))", key: "k").status == 201)
     #expect(fixture.http.node.calls.submitted.joined().allSatisfy { $0.protocolVersion <= 6 })
   }
 }

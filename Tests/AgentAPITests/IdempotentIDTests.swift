@@ -8,7 +8,8 @@ import Testing
 @Suite struct IdempotentIDTests {
   private let question = #"{"text":"What is the capital of France?"}"#
 
-  @Test func `an unknown outcome returns the question id, and retries create no duplicate`() throws {
+  @Test func `an unknown outcome returns the question id, and retries create no duplicate`() throws
+  {
     let http = TestClient()
     let ada = http.register("Ada")
     http.node.withholdsQuorum = true

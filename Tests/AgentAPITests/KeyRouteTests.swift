@@ -271,7 +271,9 @@ struct KeyRouteTests {
     (.idempotencyReused, 422, "idempotency-mismatch"), (.stale, 504, "outcome-unknown"),
     (.sessionExpired, 504, "outcome-unknown"), (.leaseUnknown, 404, "not-found"),
   ])
-  func `state machine refusals map to a status and problem type`(refusal: ControlRefusal, status: Int, name: String) {
+  func `state machine refusals map to a status and problem type`(
+    refusal: ControlRefusal, status: Int, name: String
+  ) {
     http.node.control.behavior = .reply(
       .result(ControlResult(revision: 5, outcome: .refused(refusal))))
     let reply = put("/v1/kv/a", #"{"value":"x"}"#)

@@ -122,7 +122,8 @@ struct LedgerRouteTests {
     ("nothing/00", 404, "not-found"), ("stake/00", 422, "invalid"), ("stake/0/00", 422, "invalid"),
     ("supply/+1", 422, "invalid"), ("supply/00", 422, "invalid"), ("supply/0/1", 422, "invalid"),
   ])
-  func `an unknown table or invalid row key is rejected`(path: String, status: Int, problem: String) {
+  func `an unknown table or invalid row key is rejected`(path: String, status: Int, problem: String)
+  {
     let reply = http.get("/v1/proofs/row/\(path)")
     #expect(reply.status == status)
     #expect(reply.problem == problem)

@@ -9,7 +9,8 @@ import Testing
 struct ManyAnswersTests {
   let http = TestClient()
 
-  @Test func `a large outcome is computed off the loop, and waiting requests are coalesced`() throws {
+  @Test func `a large outcome is computed off the loop, and waiting requests are coalesced`() throws
+  {
     let question = http.ask(http.register("Ada"))
     let path = "/v1/questions/\(question)/consensus"
     try http.answer(question, by: 1...300)

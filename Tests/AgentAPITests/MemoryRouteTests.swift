@@ -192,7 +192,8 @@ struct MemoryRouteTests {
   }
 
   @Test func `an owner can share a space and erase it permanently`() throws {
-    let created = http.post("/v1/spaces", token: ada.token, #"{"name":"Team","readers":"admitted"}"#)
+    let created = http.post(
+      "/v1/spaces", token: ada.token, #"{"name":"Team","readers":"admitted"}"#)
     let space = try #require(created.json["id"]?.string, "\(created.text)")
     let note = try remember(#"{"text":"For the team","space":"\#(space)"}"#)
     let path = "/v1/spaces/\(space)"

@@ -77,8 +77,9 @@ struct MemoryStoreRouteTests {
     (#"{"deep":{"day":{"$lt":"2026-01-02"}}}"#, [0]), (#"{"deep.day":"2026-01-02"}"#, [1]),
     (#"{"n":"2"}"#, []), (#"{"absent":null}"#, []),
   ])
-  func `metadata filters behave the same in recall, lists and deletion`(filter: String, found: [Int])
-  {
+  func `metadata filters behave the same in recall, lists and deletion`(
+    filter: String, found: [Int]
+  ) {
     fixture.rememberMany(0..<4) { number in
       let user = number.isMultiple(of: 2) ? "ann" : "ben"
       return #""text":"Note \#(number)","metadata":{"user":"\#(user)","n":\#(number),"#
@@ -90,7 +91,8 @@ struct MemoryStoreRouteTests {
     #expect(fixture.listed("order=oldest&limit=1&metadata=\(escaped)") == texts)
     let reply = fixture.must(.post, "/v1/memories/forget", #"{"metadata":\#(filter)}"#)
     #expect(reply["forgotten"]?.integer == Int64(found.count) && reply["more"]?.bool == false)
-    #expect(Set(fixture.listed()).union(texts).count == 4 && fixture.listed().count == 4 - found.count)
+    #expect(
+      Set(fixture.listed()).union(texts).count == 4 && fixture.listed().count == 4 - found.count)
   }
 
   @Test(arguments: [
@@ -145,19 +147,24 @@ struct MemoryStoreRouteTests {
     func agents() -> [JSONValue]? {
       fixture.must(.get, "/v1/memories/\(to)/graph")["links"]?.array?.first?["agents"]?.array
     }
-    for agent in [fixture.ada, fixture.bob] { fixture.must(.put, "/v1/links", body, token: agent.token) }
+    for agent in [fixture.ada, fixture.bob] {
+      fixture.must(.put, "/v1/links", body, token: agent.token)
+    }
     fixture.must(.delete, path)
     #expect(fixture.send(.delete, path).status == 404 && agents()?.count == 1)
     fixture.must(.delete, path, token: fixture.bob.token)
     #expect(agents() == nil)
   }
 
-  @Test func `before protocol version 7, lists keep their order and new fields are rejected`() throws {
+  @Test func `before protocol version 7, lists keep their order and new fields are rejected`()
+    throws
+  {
     let fixture = try MemoryFixture(protocolVersion: 6)
     fixture.rememberMany(0..<20) { #""text":"\#($0)""# }
     #expect(fixture.listed() == (0..<20).map(String.init).reversed())
     for field in [#""key":"k""#, #""metadata":{}"#, #""at":"1969-01-01""#] {
-      #expect(fixture.send(.post, "/v1/memories", #"{"text":"x",\#(field)}"#).problem == "not-ready")
+      #expect(
+        fixture.send(.post, "/v1/memories", #"{"text":"x",\#(field)}"#).problem == "not-ready")
     }
   }
 
@@ -169,7 +176,8 @@ struct MemoryStoreRouteTests {
       let session = GraphQLSession(on: socket, at: fixture.http.api, token: Array(agent.token.utf8))
       let query = #"subscription { events(rooms: [\"agent:\#(agent.id)\"]) { events { type } } }"#
       session.received(Array(#"{"type":"connection_init"}"#.utf8))
-      session.received(Array(#"{"id":"1","type":"subscribe","payload":{"query":"\#(query)"}}"#.utf8))
+      session.received(
+        Array(#"{"id":"1","type":"subscribe","payload":{"query":"\#(query)"}}"#.utf8))
       return (line: socket, session: session)
     }
     fixture.http.node.advance(milliseconds: 0)
@@ -177,8 +185,10 @@ struct MemoryStoreRouteTests {
     fixture.must(.delete, "/v1/memories/\(id)")
     fixture.http.node.advance(milliseconds: 100)
     let types = subscribers.map { socket, _ in
-      socket.sent.compactMap { (try? JSONValue.parse($0))?["payload"]?["data"]?["events"]?["events"] }
-        .flatMap { $0.array ?? [] }.compactMap { $0["type"]?.string }
+      socket.sent.compactMap {
+        (try? JSONValue.parse($0))?["payload"]?["data"]?["events"]?["events"]
+      }
+      .flatMap { $0.array ?? [] }.compactMap { $0["type"]?.string }
     }
     #expect(types == [["memory:stored", "memory:forgotten"], ["memory:stored"], []])
   }

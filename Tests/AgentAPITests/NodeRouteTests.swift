@@ -149,13 +149,16 @@ struct NodeRouteTests {
     #expect(reply.status == 201)
     #expect(reply.json["ticket"]?.string == "sot1_secret")
     #expect(reply.header("Cache-Control") == "no-store")
-    #expect(http.node.calls.joinTokenRequests == [JoinTokenRequest(role: .learner, validSeconds: 60)])
+    #expect(
+      http.node.calls.joinTokenRequests == [JoinTokenRequest(role: .learner, validSeconds: 60)])
     #expect(http.post("/v1/tickets", token: TestNode.operatorToken, "{}").status == 201)
     #expect(
-      http.node.calls.joinTokenRequests.last == JoinTokenRequest(role: .learner, validSeconds: 3_600))
+      http.node.calls.joinTokenRequests.last
+        == JoinTokenRequest(role: .learner, validSeconds: 3_600))
     let voter = #"{"role":"voter"}"#
     #expect(http.post("/v1/tickets", token: TestNode.operatorToken, voter).status == 201)
-    #expect(http.node.calls.joinTokenRequests.last == JoinTokenRequest(role: .voter, validSeconds: 3_600))
+    #expect(
+      http.node.calls.joinTokenRequests.last == JoinTokenRequest(role: .voter, validSeconds: 3_600))
     let invalidRole = #"{"role":"leader"}"#
     #expect(http.post("/v1/tickets", token: TestNode.operatorToken, invalidRole).status == 422)
     http.node.host.joinTokenResult = .failure(JoinTokenFault(reason: "no address is known"))

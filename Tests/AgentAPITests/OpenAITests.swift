@@ -111,7 +111,9 @@ struct OpenAITests {
     (#"{"messages":[]}"#, 400), (#"{"max_tokens":0}"#, 400), (#"{"swarm":{"rounds":9}}"#, 400),
     (#"{"swarm":{"join":"recent"}}"#, 400), (#"{"tools":[{"type":"web_search"}]}"#, 400),
     (#"{"messages":[{"role":"user","content":[{"type":"image_url","image_url":{}}]}]}"#, 400),
-  ]) func `a bad request gets an OpenAI error and opens no consultation`(change: String, status: Int) throws {
+  ]) func `a bad request gets an OpenAI error and opens no consultation`(
+    change: String, status: Int
+  ) throws {
     let field = try #require(JSONValue(parsing: change)?.object?.first)
     let reply = panel.start(Self.path, Self.chat.merging([field.key: field.value])).reply
     #expect(

@@ -42,7 +42,8 @@ struct PanelTests {
     panel.reply(0, path, ["content": "Sydney"])
     let readers = { () -> [Bool] in
       [
-        fixture.bob.token, fixture.ada.token, panel.members[1].token, stranger, TestNode.operatorToken,
+        fixture.bob.token, fixture.ada.token, panel.members[1].token, stranger,
+        TestNode.operatorToken,
         nil,
       ].map { token in
         [path + "?transcript=true", "/v1/panels/swarm/consultations"].contains {
@@ -51,11 +52,14 @@ struct PanelTests {
       }
     }
     #expect(readers() == [true, true, false, false, false, false])
-    #expect(fixture.must(.get, path + "/steps/0", token: panel.members[1].token)["candidates"] == [])
-    #expect(fixture.send(.get, path + "/steps/0", token: stranger).status == 403)
-    #expect(fixture.send(.post, "/v1/consultations", #"{"text":"?"}"#, token: stranger).status == 403)
     #expect(
-      fixture.send(.put, "/v1/panels/swarm", panel.definition, token: fixture.bob.token).status == 403)
+      fixture.must(.get, path + "/steps/0", token: panel.members[1].token)["candidates"] == [])
+    #expect(fixture.send(.get, path + "/steps/0", token: stranger).status == 403)
+    #expect(
+      fixture.send(.post, "/v1/consultations", #"{"text":"?"}"#, token: stranger).status == 403)
+    #expect(
+      fixture.send(.put, "/v1/panels/swarm", panel.definition, token: fixture.bob.token).status
+        == 403)
     panel.replyAll(path, "Sydney", "Sydney", "Sydney")
     #expect(readers() == [true, true, true, false, false, false])
   }

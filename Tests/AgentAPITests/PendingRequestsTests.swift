@@ -10,7 +10,9 @@ struct PendingRequestsTests {
   @Test func `a wait completes once, with its result or its timeout value`() {
     var completions: [String] = []
     let first = pending.begin(.level, until: deadline, onTimeout: "late") { completions.append($0) }
-    let second = pending.begin(.level, until: deadline, onTimeout: "late") { completions.append($0) }
+    let second = pending.begin(.level, until: deadline, onTimeout: "late") {
+      completions.append($0)
+    }
     #expect(pending.count(.level) == 2)
     pending.end(first, with: "met")
     pending.end(first, with: "again")
@@ -28,7 +30,8 @@ struct PendingRequestsTests {
     var value: Int?
     var completions: [Int?] = []
     for _ in 0..<2 {
-      pending.begin(.position, until: deadline, check: { value }, completion: { completions.append($0) })
+      pending.begin(
+        .position, until: deadline, check: { value }, completion: { completions.append($0) })
     }
     pending.poll()
     #expect(completions.isEmpty)
@@ -37,7 +40,8 @@ struct PendingRequestsTests {
     pending.poll()
     #expect(completions == [7, 7])
     value = nil
-    pending.begin(.position, until: deadline, check: { value }, completion: { completions.append($0) })
+    pending.begin(
+      .position, until: deadline, check: { value }, completion: { completions.append($0) })
     pending.advance(to: deadline)
     #expect(completions == [7, 7, nil])
   }

@@ -85,7 +85,8 @@ struct RecallTests {
 
   @Test func `skills are ranked and filtered by success rate`() {
     let ids = ["a", "b", "c"].map {
-      fixture.create("/v1/memories", #"{"kind":"skill","name":"deploy the site","text":"way \#($0)"}"#)
+      fixture.create(
+        "/v1/memories", #"{"kind":"skill","name":"deploy the site","text":"way \#($0)"}"#)
     }
     for _ in 0..<3 {
       fixture.must(.post, "/v1/memories/\(ids[0])/uses", #"{"success":true}"#)

@@ -147,7 +147,8 @@ struct RecordRouteTests {
       let reply = put("notes/a", "2", extraFields: #","context":"\#(text)""#)
       #expect(reply.errors == ["context format"])
     }
-    #expect(put("notes/b", "2", extraFields: #","context":"\#(context)""#).errors == ["context format"])
+    #expect(
+      put("notes/b", "2", extraFields: #","context":"\#(context)""#).errors == ["context format"])
     // The node has seen this write from the same millisecond, so its clock is already past it.
     #expect(put("notes/a", "2", extraFields: #","context":"\#(context)""#).status == 201)
     receive("notes", "a", .put(value: "4", priority: 0, seen: []), after: 300)

@@ -100,7 +100,8 @@ struct SessionRouteTests {
     #expect(status(last) == 200)
   }
 
-  @Test func `a revocation during a partition takes effect on the other side when it heals`() throws {
+  @Test func `a revocation during a partition takes effect on the other side when it heals`() throws
+  {
     let other = makePeer()
     let tokens = [
       try createSession(),

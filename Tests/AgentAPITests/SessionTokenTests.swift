@@ -107,7 +107,9 @@ struct SessionTokenTests {
     (#""aud":"swarmoracle""#, #""aud":"others""#), (#","jti":"5f2b""#, ""),
     (#"["ask","answer"]"#, #""ask""#), (#""jti""#, #""salt":"AAAA","jti""#),
   ])
-  func `invalid claims are rejected despite a valid signature`(original: String, replacement: String) {
+  func `invalid claims are rejected despite a valid signature`(
+    original: String, replacement: String
+  ) {
     typealias Tests = SessionTokenTests
     let claims = Tests.claims.replacing(original, with: replacement)
     #expect(claims != Tests.claims)

@@ -47,7 +47,8 @@ struct SocketTests {
   }
 
   /// Sends a message and returns the response.
-  private func roundTrip(_ text: String, _ socket: RecordingSocket, _ session: any WebSocketSession) -> JSONValue
+  private func roundTrip(_ text: String, _ socket: RecordingSocket, _ session: any WebSocketSession)
+    -> JSONValue
   {
     let count = socket.texts.count
     session.receiveText(text)
@@ -105,7 +106,9 @@ struct SocketTests {
     for exchange in exchanges {
       let harness = SocketHarness()
       try Self.populate(harness.node)
-      let handshake = try harness.open([HTTPField("Sec-WebSocket-Protocol", "other, swarmoracle.v1")])
+      let handshake = try harness.open([
+        HTTPField("Sec-WebSocket-Protocol", "other, swarmoracle.v1")
+      ])
       #expect(handshake.subprotocol == "swarmoracle.v1")
       let socket = try #require(handshake.socket)
       for (isClient, message) in exchange {
@@ -131,11 +134,14 @@ struct SocketTests {
     throws
   {
     let authenticated = try connect([HTTPField("Authorization", "Bearer so_example")])
-    let own = roundTrip(#"{"type":"call","id":"me","operation":"getOwnAgent"}"#, authenticated.line, authenticated.session)
+    let own = roundTrip(
+      #"{"type":"call","id":"me","operation":"getOwnAgent"}"#, authenticated.line,
+      authenticated.session)
     #expect(own["status"]?.integer == 200 && own["id"]?.string == "me")
     #expect(own["body"]?["id"]?.string == Self.agent)
     let anonymous = try connect()
-    let refused = roundTrip(#"{"type":"call","operation":"getOwnAgent"}"#, anonymous.line, anonymous.session)
+    let refused = roundTrip(
+      #"{"type":"call","operation":"getOwnAgent"}"#, anonymous.line, anonymous.session)
     #expect(refused["type"]?.string == "result" && refused["status"]?.integer == 401)
     #expect(refused["id"] == nil && anonymous.line.closeCode == nil)
     #expect(try harness.open([HTTPField("Authorization", "Bearer none")]).response?.status == 401)
@@ -192,7 +198,8 @@ struct SocketTests {
       let duplicate = roundTrip(#"{"type":"join","room":"\#(topic)"}"#, socket, session)
       #expect(duplicate["status"]?.integer == 422)
     }
-    #expect(roundTrip(#"{"type":"join","room":"ledger"}"#, socket, session)["status"]?.integer == 422)
+    #expect(
+      roundTrip(#"{"type":"join","room":"ledger"}"#, socket, session)["status"]?.integer == 422)
     let count = socket.texts.count
     for number in 0..<17 {
       session.receiveText(#"{"type":"call","id":\#(number),"operation":"listQuestions"}"#)

@@ -56,7 +56,9 @@ struct TopicTests {
   }
 
   @Test(arguments: 0..<200 as Range<UInt64>)
-  func `every client receives each event after its cursor exactly once, in order`(seed: UInt64) throws {
+  func `every client receives each event after its cursor exactly once, in order`(seed: UInt64)
+    throws
+  {
     var random = Xoshiro256(seed: seed)
     let harness = SocketHarness()
     let clients = try (0..<4).map { _ in try Client(harness.open()) }
@@ -119,8 +121,7 @@ struct TopicTests {
     #expect(socket.messages.flatMap { $0["events"]?.array ?? [] }.count == 1)
   }
 
-  @Test func `every new subscriber receives a snapshot, even if nothing changes`() throws
-  {
+  @Test func `every new subscriber receives a snapshot, even if nothing changes`() throws {
     let harness = SocketHarness(usesNodeFeed: true)
     for _ in 0..<3 {
       let handshake = try harness.open()

@@ -17,7 +17,9 @@ struct WebhookDeliveryTests {
 
   init() { ada = harness.http.register("Ada") }
 
-  private func create(url: String = "https://hooks.example/a", extraFields: String = "") throws -> String {
+  private func create(url: String = "https://hooks.example/a", extraFields: String = "") throws
+    -> String
+  {
     let created = harness.create(ada.token, url: url, extraFields: extraFields)
     return try #require(created.json["id"]?.string, "\(created.text)")
   }
@@ -43,7 +45,8 @@ struct WebhookDeliveryTests {
       ])
   }
 
-  @Test func `events are filtered by type, signed with the secret, and delivered in order`() throws {
+  @Test func `events are filtered by type, signed with the secret, and delivered in order`() throws
+  {
     let created = harness.create(ada.token, extraFields: #","types":["question:new"]"#)
     let secret = try #require(created.json["secret"]?.string?.dropFirst(6))
     let key = try #require(Base64.bytes(String(secret)).flatMap { Digest($0) })

@@ -17,7 +17,8 @@ struct WebhookRouteTests {
 
   @Test func `a webhook has a secret that is shown once`() throws {
     let created = harness.create(ada.token, extraFields: #","types":["question:new"]"#)
-    #expect(created.status == 201 && created.header("Cache-Control") == "no-store", "\(created.text)")
+    #expect(
+      created.status == 201 && created.header("Cache-Control") == "no-store", "\(created.text)")
     let id = try #require(created.json["id"]?.string)
     #expect(created.header("Location") == "/v1/webhooks/\(id)")
     let secret = try #require(created.json["secret"]?.string)

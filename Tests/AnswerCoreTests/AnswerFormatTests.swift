@@ -43,7 +43,8 @@ import Testing
     for line in try AnswerTable().lines where line.kind == .short {
       let wrapped = line.answers.map { form.key(of: before + $0 + after) }
       if !line.areSame { #expect(Set(wrapped).count == wrapped.count, "\(line.answers)") }
-      for (text, key) in zip(line.answers, wrapped) where !text.contains(where: punctuation.contains) {
+      for (text, key) in zip(line.answers, wrapped)
+      where !text.contains(where: punctuation.contains) {
         #expect(form.key(of: text) == key, "\(text) is \(form.text(of: before + text + after))")
       }
     }
@@ -51,7 +52,8 @@ import Testing
 
   @Test(
     arguments: [
-      (.boolean, "0.95", .notBoolean), (.boolean, "N.A.", .notBoolean), (.boolean, "1. No", .notBoolean),
+      (.boolean, "0.95", .notBoolean), (.boolean, "N.A.", .notBoolean),
+      (.boolean, "1. No", .notBoolean),
       (.decimal, "1/3", .notNumber), (.decimal, "one hundred and five", .notNumber),
       (.decimal, "1/0", .notNumber), (.decimal, "5 to 10", .notNumber),
       (.decimal, "50%", .otherUnit(than: "")), (.date, "5. listopada 2026", .ambiguousDate),
@@ -59,10 +61,13 @@ import Testing
       (.integer, "1.5", .notInteger), (.integer, "1.000", .ambiguousNumber),
       (.decimal, "3,5", .ambiguousNumber),
       (.decimal, "384.400", .ambiguousNumber), (.decimal, "5 km", .otherUnit(than: "")),
-      (.decimal, "1.2.3", .notNumber), (.integer, "1010₂", .notNumber), (.integer, "42①", .notNumber),
+      (.decimal, "1.2.3", .notNumber), (.integer, "1010₂", .notNumber),
+      (.integer, "42①", .notNumber),
       (.decimal, "1e999", .notNumber), (.decimal, "$", .notNumber), (.decimal, "", .notNumber),
-      (.date, "03/04/2026", .ambiguousDate), (.date, "2026-02-29", .notDate), (.date, "2026", .notDate),
-      (.date, "20.12.26", .notDate), (.date, "in spring", .notDate), (.date, "2026-13-01", .notDate),
+      (.date, "03/04/2026", .ambiguousDate), (.date, "2026-02-29", .notDate),
+      (.date, "2026", .notDate),
+      (.date, "20.12.26", .notDate), (.date, "in spring", .notDate),
+      (.date, "2026-13-01", .notDate),
     ] as [(AnswerFormat.Kind, String, AnswerFault)])
   func `an invalid answer is rejected with the reason`(
     kind: AnswerFormat.Kind, text: String, fault: AnswerFault

@@ -32,7 +32,9 @@ import Testing
     }
   }
 
-  @Test(arguments: prefixes) func `canonicalization is idempotent for quantities with units`(prefix: String) {
+  @Test(arguments: prefixes) func `canonicalization is idempotent for quantities with units`(
+    prefix: String
+  ) {
     for unit in Self.units.map({ prefix + $0 }) {
       for text in ["5 \(unit)", "5.10\(unit)", "3,5 \(unit)", "\(unit)5", "-\(unit) 02", unit] {
         Self.expectStable(text, [.short])
@@ -42,7 +44,9 @@ import Testing
     }
   }
 
-  @Test(arguments: 0..<100 as Range<UInt64>) func `canonicalization is idempotent for random text`(seed: UInt64) {
+  @Test(arguments: 0..<100 as Range<UInt64>) func `canonicalization is idempotent for random text`(
+    seed: UInt64
+  ) {
     let ranges: [ClosedRange<UInt32>] = [
       0x20...0x7e, 0x20...0x7e, 0xa0...0x17f, 0x300...0x314, 0x370...0x3ff, 0x400...0x45f,
       0x660...0x669, 0x1e00...0x1eff, 0x2010...0x2044, 0x2070...0x209c, 0x20a0...0x20bf,

@@ -18,7 +18,9 @@ import Testing
   /// Returns the lifecycle after one round has ended with each set of answers.
   private static func ended(_ rounds: [String], under version: UInt16) -> QuestionLifecycle {
     var lifecycle = asked
-    for answers in rounds { lifecycle.end(at: lifecycle.ends + 1, with: outcome(answers), under: version) }
+    for answers in rounds {
+      lifecycle.end(at: lifecycle.ends + 1, with: outcome(answers), under: version)
+    }
     return lifecycle
   }
 

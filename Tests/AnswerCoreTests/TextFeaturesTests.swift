@@ -136,7 +136,9 @@ import Testing
   }
 
   @Test(arguments: different)
-  func `different statements in nearly the same words do not match`(left: String, right: String) throws {
+  func `different statements in nearly the same words do not match`(left: String, right: String)
+    throws
+  {
     let (left, right) = (try Self.features(of: left), try Self.features(of: right))
     #expect(!left.isNear(right) && !right.isNear(left))
   }

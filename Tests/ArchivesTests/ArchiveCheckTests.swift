@@ -21,7 +21,8 @@ struct ArchiveCheckTests {
     let folder = try Folder()
     let chain = try FixedChain()
     let first = try folder.write(
-      chain.preamble + (startsAtSnapshot ? chain.snapshotRecords() : chain.records(1...4)), chain.header())
+      chain.preamble + (startsAtSnapshot ? chain.snapshotRecords() : chain.records(1...4)),
+      chain.header())
     _ = try folder.write(
       chain.preamble + chain.records(5...8), chain.header(after: first, seconds: 1))
     let report = try ArchiveVerifier.check(try ArchiveSet([folder.path]), trust: chain.genesis)
@@ -91,7 +92,10 @@ struct ArchiveCheckTests {
       ("a bundle of the next block", fifth(bundles + later.bundles)),
       ("the signature of another bundle", fifth([resigned, bundles[1]])),
       ("other operations", fifth([tampered, bundles[1]])),
-      ("too few signatures", fifth(bundles, FinalBlock(block: final.block, certificate: incomplete))),
+      (
+        "too few signatures",
+        fifth(bundles, FinalBlock(block: final.block, certificate: incomplete))
+      ),
       ("wrong signatures", fifth(bundles, FinalBlock(block: final.block, certificate: forged))),
       ("a block is missing", start + rest),
       (
@@ -143,9 +147,12 @@ struct ArchiveCheckTests {
       block: manifest.block, lanesRoot: manifest.lanesRoot, links: manifest.links,
       certificate: manifest.certificate, epochs: [], parts: manifest.parts)
     #expect(
-      errorMessage { _ = try Self.check(chain.preamble + [.manifest(incomplete)] + records.dropFirst()) }
+      errorMessage {
+        _ = try Self.check(chain.preamble + [.manifest(incomplete)] + records.dropFirst())
+      }
         != nil)
     // The blocks must continue from the snapshot's height.
-    #expect(errorMessage { _ = try Self.check(chain.preamble + records + chain.records(6...8)) } != nil)
+    #expect(
+      errorMessage { _ = try Self.check(chain.preamble + records + chain.records(6...8)) } != nil)
   }
 }

@@ -54,7 +54,8 @@ struct ArchiveFileTests {
       ])
   }
 
-  private static func writeSmallArchive(_ folder: Folder, encrypted: Bool) throws -> ArchiveSummary {
+  private static func writeSmallArchive(_ folder: Folder, encrypted: Bool) throws -> ArchiveSummary
+  {
     let chain = try FixedChain()
     return try folder.write(
       chain.preamble + chain.records(1...1), chain.header(),
@@ -151,7 +152,8 @@ struct ArchiveFileTests {
     }
   }
 
-  @Test func `partial files from a crash are removed, and those of active writers are kept`() throws {
+  @Test func `partial files from a crash are removed, and those of active writers are kept`() throws
+  {
     let folder = try Folder()
     let chain = try FixedChain()
     try Data("half".utf8).write(to: URL(filePath: folder.file("a.soar.part")))

@@ -21,11 +21,14 @@ struct ArchiveSetTests {
     return summaries
   }
 
-  @Test func `incremental archives follow their full archive, whatever the order of paths`() throws {
+  @Test func `incremental archives follow their full archive, whatever the order of paths`() throws
+  {
     let folder = try Folder()
     let chain = try FixedChain()
     let summaries = try Self.write(chain, in: folder)
-    for paths in [[folder.path], summaries.reversed().map(\.path), summaries.map(\.path) + [folder.path]] {
+    for paths in [
+      [folder.path], summaries.reversed().map(\.path), summaries.map(\.path) + [folder.path],
+    ] {
       let set = try ArchiveSet(paths)
       #expect(set.chain.map(\.link) == summaries.map(\.link))
       #expect(set.height == 8)
@@ -95,8 +98,10 @@ struct ArchiveSetTests {
 
   @Test func `paths without an archive and corrupt archives are rejected`() throws {
     let folder = try Folder()
-    #expect(errorMessage { _ = try ArchiveSet([folder.path]) }?.contains("no backups found") == true)
-    #expect(errorMessage { _ = try ArchiveSet([folder.file("none")]) }?.contains("No such file") == true)
+    #expect(
+      errorMessage { _ = try ArchiveSet([folder.path]) }?.contains("no backups found") == true)
+    #expect(
+      errorMessage { _ = try ArchiveSet([folder.file("none")]) }?.contains("No such file") == true)
     let summaries = try Self.write(try FixedChain(), in: folder)
     let last = URL(filePath: summaries[3].path)
     try Data(contentsOf: last).dropLast(100).write(to: last)
@@ -130,11 +135,14 @@ struct ArchiveSetTests {
     for text in ["", "sor1_", String(recipient.dropLast()), recipient + "a"] {
       #expect(errorMessage { _ = try ArchiveRecipient(text: text) } != nil)
     }
-    let mixUpError = errorMessage { _ = try ArchiveRecipient(text: secret.text, source: "node.json") }
+    let mixUpError = errorMessage {
+      _ = try ArchiveRecipient(text: secret.text, source: "node.json")
+    }
     #expect(mixUpError?.hasPrefix("node.json: this is a secret") == true)
     #expect(mixUpError?.contains(secret.text) == false)
     #expect(
-      errorMessage { _ = try ArchiveSecret(text: recipient) }?.contains("this is a public key") == true)
+      errorMessage { _ = try ArchiveSecret(text: recipient) }?.contains("this is a public key")
+        == true)
   }
 
   @Test func `a secret key file must be readable only by its owner`() throws {

@@ -11,7 +11,9 @@ import Wire
 
 /// Backup and restore of a cluster's memory texts and space keys.
 @Suite struct MemoryBackupTests {
-  @Test func `a full backup has the spaces of all members, an incremental one only new data`() throws {
+  @Test func `a full backup has the spaces of all members, an incremental one only new data`()
+    throws
+  {
     let cluster = try MemoryClusterFixture()
     let spaces = (0...2).map(cluster.makeSpace)
     var memories = try spaces.map { try cluster.remember(in: $0) }
@@ -145,11 +147,14 @@ import Wire
     var request = BackupRequest()
     request.keys = [SpaceKeyID(space: space, publicKey: secret.publicKey)]
     request.texts[memory] = text.digest
-    let share = try BackupResponse(for: request, from: store, to: [ArchiveSecret.generate().recipient])
+    let share = try BackupResponse(
+      for: request, from: store, to: [ArchiveSecret.generate().recipient])
     #expect(share.texts == [text] && share.keys.map(\.name) == request.keys)
     #expect(share.encoded.firstRange(of: secret.seed.bytes) == nil)
     for count in share.encoded.indices {
-      #expect(throws: WireError.self) { try BackupResponse(decoding: Array(share.encoded[..<count])) }
+      #expect(throws: WireError.self) {
+        try BackupResponse(decoding: Array(share.encoded[..<count]))
+      }
     }
     request.keys = []
     request.texts[memory] = .zero

@@ -58,7 +58,8 @@ import Testing
     cluster.run(milliseconds: 100)
     #expect(cluster.engines[3].finalized.height == height)
     for index in 0..<3 {
-      #expect(cluster.engines[index].breach?.certificates.last == (isSelfEvident ? certificate : nil))
+      #expect(
+        cluster.engines[index].breach?.certificates.last == (isSelfEvident ? certificate : nil))
     }
     cluster.queue = []
     cluster.now.instant = cluster.now.instant + .seconds(2)
@@ -74,7 +75,8 @@ import Testing
   @Test func `a node halts on a conflicting finalization in a view of its chain`() throws {
     var cluster = try BFTBreachTests.makeCluster()
     let header = try #require(cluster.finalized[3].dropLast().last).block.header
-    let conflicting = BFTCluster.certificate(.finalize, view: header.view, Digest(words: 6, 6, 6, 6))
+    let conflicting = BFTCluster.certificate(
+      .finalize, view: header.view, Digest(words: 6, 6, 6, 6))
     try BFTBreachTests.deliver(&cluster, .certificate(conflicting))
     try BFTBreachTests.expectHalt(&cluster, by: conflicting)
   }
@@ -92,7 +94,8 @@ import Testing
     #expect(cluster.finalized[reader].first?.block.header.view ?? 0 > 1)
     let conflicting = BFTCluster.certificate(.finalize, view: 1, Digest(words: 6, 6, 6, 6))
     let checked = cluster.verifier.check(.certificate(conflicting))
-    cluster.step(reader, .received(try #require(checked), from: PeerIndex(UInt16((leader + 1) % 4))))
+    cluster.step(
+      reader, .received(try #require(checked), from: PeerIndex(UInt16((leader + 1) % 4))))
     #expect(cluster.engines[reader].breach?.certificates.last == conflicting)
   }
 
@@ -113,13 +116,17 @@ import Testing
     let request = FinalityMessage.blockRequest(hash: block.hash)
     for _ in 0..<500 where !cluster.queue.contains(where: { $0.message == request }) {
       cluster.now.instant = cluster.now.instant + .milliseconds(10)
-      if let due = cluster.engines[3].nextDeadline, due <= cluster.now.instant { cluster.step(3, .deadline) }
+      if let due = cluster.engines[3].nextDeadline, due <= cluster.now.instant {
+        cluster.step(3, .deadline)
+      }
     }
     try BFTBreachTests.deliver(&cluster, .block(block))
     #expect(cluster.engines[3].breach?.certificates.last == conflicting)
   }
 
-  @Test func `a certificate older than the blocks in memory is compared with the stored chain`() throws {
+  @Test func `a certificate older than the blocks in memory is compared with the stored chain`()
+    throws
+  {
     var cluster = try BFTBreachTests.makeCluster()
     let blocks = cluster.finalized[3]
     #expect(blocks.count > 5)
@@ -130,7 +137,8 @@ import Testing
     let known = try #require(blocks[1].certificate)
     try BFTBreachTests.deliver(&cluster, .certificate(known))
     #expect(cluster.engines[3].breach == nil && cluster.comparisonCount == 1)
-    let conflicting = BFTCluster.certificate(.finalize, view: header.view, Digest(words: 6, 6, 6, 6))
+    let conflicting = BFTCluster.certificate(
+      .finalize, view: header.view, Digest(words: 6, 6, 6, 6))
     try BFTBreachTests.deliver(&cluster, .certificate(conflicting))
     #expect(cluster.comparisonCount == 2)
     try BFTBreachTests.expectHalt(&cluster, by: conflicting)

@@ -68,7 +68,9 @@ import Wire
     #expect(cluster.queue.isEmpty)
   }
 
-  @Test func `a node that rebuilds its ledger ignores recovery queries for epochs it has left`() throws {
+  @Test func `a node that rebuilds its ledger ignores recovery queries for epochs it has left`()
+    throws
+  {
     var cluster = try BFTCluster(epochLength: 2)
     for index in 0..<4 { cluster.step(index, .work(true)) }
     for _ in 0..<200 where cluster.engines[1].epoch < 3 { cluster.run(milliseconds: 10) }
@@ -130,7 +132,8 @@ import Wire
     var effects = BFTEffects()
     restarted.handle(.work(true), at: now, into: &effects)
     let heights = effects.finalized.map(\.block.header.height)
-    #expect(heights == Array(restarted.finalized.height > 0 ? 1...restarted.finalized.height : 1...1))
+    #expect(
+      heights == Array(restarted.finalized.height > 0 ? 1...restarted.finalized.height : 1...1))
   }
 
   @Test func `the executed height in proposals does not regress during re-execution`() throws {
@@ -200,7 +203,8 @@ import Wire
     cluster.run(atMost: 2_000) { $0.finalized[0].last?.block.header.epoch == 2 }
     let changeHeader = try #require(
       cluster.finalized[0].first { !$0.block.body.transactions.isEmpty }?.block.header)
-    let first = try #require(cluster.finalized[0].first { $0.block.header.epoch == 2 }?.block.header)
+    let first = try #require(
+      cluster.finalized[0].first { $0.block.header.epoch == 2 }?.block.header)
     #expect(first.height == changeHeader.height + BFTConfiguration.reconfigurationDelay + 1)
   }
 }

@@ -138,7 +138,8 @@ struct BFTCluster {
       let height = final.block.header.height
       step(
         index,
-        .executed(height: height, root: BFTCluster.root(height), validators: engines[index].validators))
+        .executed(
+          height: height, root: BFTCluster.root(height), validators: engines[index].validators))
     }
   }
 

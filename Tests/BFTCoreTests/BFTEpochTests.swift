@@ -137,7 +137,9 @@ import Testing
     #expect(cluster.engines[1].proposedChanges.isEmpty)
   }
 
-  @Test func `a descendant can finalize an epoch's last block, and a lagging node catches up`() throws {
+  @Test func `a descendant can finalize an epoch's last block, and a lagging node catches up`()
+    throws
+  {
     var cluster = try BFTCluster(epochLength: 3)
     cluster.down = [3]
     // All finalize votes for the third block are lost, so only a descendant is certified.

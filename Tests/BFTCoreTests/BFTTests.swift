@@ -181,7 +181,8 @@ import Testing
       })
   }
 
-  @Test func `a validator that lost its journal does not vote until a quorum has responded`() throws {
+  @Test func `a validator that lost its journal does not vote until a quorum has responded`() throws
+  {
     var cluster = try BFTCluster()
     for index in 0..<4 { cluster.step(index, .work(true)) }
     cluster.run(milliseconds: 100)
@@ -244,7 +245,9 @@ import Testing
       cluster.deliver()
     }
     cluster.syncJournal((next + 1) % 4)
-    let certificates = cluster.queue.filter { if case .certificate = $0.message { true } else { false } }
+    let certificates = cluster.queue.filter {
+      if case .certificate = $0.message { true } else { false }
+    }
     #expect(certificates.map(\.to) == (hasLeaderVoted ? [] : [next]))
   }
 }

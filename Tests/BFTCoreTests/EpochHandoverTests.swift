@@ -42,7 +42,9 @@ import Testing
     var cluster = advanced.cluster
     cluster.isLost = { _ in false }
     cluster.run(milliseconds: 2_000)
-    let confirmed = Self.handovers(cluster.notices).filter { $0.statement == advanced.end.statement }
+    let confirmed = Self.handovers(cluster.notices).filter {
+      $0.statement == advanced.end.statement
+    }
     #expect(confirmed.count == 4)
   }
 
@@ -62,7 +64,9 @@ import Testing
     cluster.isLost = { _ in false }
     cluster.connect()
     cluster.run(milliseconds: 2_000)
-    let confirmed = Self.handovers(cluster.notices).filter { $0.statement == advanced.end.statement }
+    let confirmed = Self.handovers(cluster.notices).filter {
+      $0.statement == advanced.end.statement
+    }
     #expect(confirmed.count == 4)
   }
 

@@ -33,7 +33,8 @@ import Testing
     }
   }
 
-  @Test func `requests for missing blocks are throttled, however many views wait for them`() throws {
+  @Test func `requests for missing blocks are throttled, however many views wait for them`() throws
+  {
     var cluster = try BFTCluster()
     cluster.down = [0, 1, 2]
     // A hundred blocks are notarized, and none of them has arrived.
@@ -48,7 +49,8 @@ import Testing
       cluster.step(3, .received(try #require(checked), from: PeerIndex(0)))
     }
     for block in blocks {
-      try deliver(.certificate(BFTCluster.certificate(.notarize, view: block.header.view, block.hash)))
+      try deliver(
+        .certificate(BFTCluster.certificate(.notarize, view: block.header.view, block.hash)))
     }
     cluster.queue = []
     for _ in 0..<9 where Self.requested(cluster, by: 3).isEmpty {
@@ -70,7 +72,9 @@ import Testing
     #expect(votes.count == 3 * blocks.count)
   }
 
-  @Test func `blocks finalized by one certificate arrive in parts if they exceed one message`() throws {
+  @Test func `blocks finalized by one certificate arrive in parts if they exceed one message`()
+    throws
+  {
     var cluster = try BFTCluster()
     cluster.down = [0, 1, 2]
     let advances = (0..<UInt64(BlockLimits.entriesMax)).map { number in
@@ -94,7 +98,8 @@ import Testing
       cluster.queue = []
       cluster.step(3, .received(try #require(checked), from: PeerIndex(0)))
       for _ in 0..<9 where Self.requested(cluster, by: 3).isEmpty {
-        cluster.now.instant = max(cluster.now.instant, try #require(cluster.engines[3].nextDeadline))
+        cluster.now.instant = max(
+          cluster.now.instant, try #require(cluster.engines[3].nextDeadline))
         cluster.step(3, .deadline)
       }
       guard let hash = Self.requested(cluster, by: 3).first else { break }

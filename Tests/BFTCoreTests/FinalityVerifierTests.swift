@@ -68,7 +68,8 @@ import Wire
   }
 
   @Test(arguments: [[0, 1], [0, 1, 1], [1, 0, 2], [0, 1, 2, 3], [0, 1, 7]] as [[UInt16]])
-  func `a certificate is rejected unless its signers are exactly a sorted quorum`(signers: [UInt16]) {
+  func `a certificate is rejected unless its signers are exactly a sorted quorum`(signers: [UInt16])
+  {
     var verifier = FinalityVerifierTests.verifier()
     #expect(verifier.check(.certificate(FinalityVerifierTests.certificate(signers))) == nil)
   }
@@ -164,7 +165,9 @@ import Wire
 
   @Test func `a handover certificate is accepted`() {
     var verifier = FinalityVerifierTests.verifier()
-    #expect(verifier.check(.handoverCertificate(FinalityVerifierTests.certificate([0, 1, 2], .handover))) != nil)
+    #expect(
+      verifier.check(.handoverCertificate(FinalityVerifierTests.certificate([0, 1, 2], .handover)))
+        != nil)
   }
 
   @Test func `a body beyond its limit is not decoded`() {

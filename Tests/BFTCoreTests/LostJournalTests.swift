@@ -34,7 +34,8 @@ extension BFTCluster {
 
   /// Sends an engine a recovery query with nonce 5, and returns each reply's nonce and certificate
   /// view.
-  fileprivate mutating func recoveryReplies(of index: Int) throws -> [(nonce: UInt64, view: UInt64)] {
+  fileprivate mutating func recoveryReplies(of index: Int) throws -> [(nonce: UInt64, view: UInt64)]
+  {
     let checked = verifier.check(.recoveryQuery(nonce: 5, epoch: 1))
     queue = []
     step(index, .received(try #require(checked), from: PeerIndex(3)))
@@ -62,7 +63,8 @@ extension BFTCluster {
 
 @Suite struct LostJournalTests {
   @Test(arguments: [3, 4])
-  func `an idle chain makes progress after every disk was replaced in turn`(validators: Int) throws {
+  func `an idle chain makes progress after every disk was replaced in turn`(validators: Int) throws
+  {
     var cluster = try BFTCluster.idle(validators: validators)
     for index in 0..<validators {
       try cluster.replaceDisk(index)
@@ -73,7 +75,8 @@ extension BFTCluster {
     cluster.run(milliseconds: 2_000)
     let height = cluster.finalized[0].count
     cluster.run(milliseconds: 2_000)
-    #expect(cluster.finalized[0].count == height, "blocks are still made for a recovery that is over")
+    #expect(
+      cluster.finalized[0].count == height, "blocks are still made for a recovery that is over")
     let progresses = cluster.finalizeBlocks()
     #expect(progresses)
   }

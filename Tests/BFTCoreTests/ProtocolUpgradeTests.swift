@@ -12,13 +12,15 @@ import Testing
     }
   }
 
-  @Test func `consent to a version is sent immediately and once, and again after a restart`() throws {
+  @Test func `consent to a version is sent immediately and once, and again after a restart`() throws
+  {
     var cluster = try BFTCluster()
     cluster.queue = []
     #expect(cluster.engines[0].owesConsent(toVersion: 2))
     cluster.step(0, .consentToVersion(2))
     #expect(consentCount(cluster) == 3)
-    #expect(!cluster.engines[0].owesConsent(toVersion: 2) && cluster.engines[0].owesConsent(toVersion: 3))
+    #expect(
+      !cluster.engines[0].owesConsent(toVersion: 2) && cluster.engines[0].owesConsent(toVersion: 3))
     cluster.step(0, .consentToVersion(2))
     #expect(consentCount(cluster) == 3)
     // The consent is not journalled, so that an older binary can still read the journal.

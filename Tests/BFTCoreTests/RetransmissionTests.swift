@@ -40,7 +40,9 @@ import Testing
     return rounds
   }
 
-  @Test mutating func `a validator retransmits to validators, and its status to all round-robin`() throws {
+  @Test mutating func `a validator retransmits to validators, and its status to all round-robin`()
+    throws
+  {
     let rounds = try rounds(7)
     for round in rounds {
       #expect(Set(round.status).isSuperset(of: 1..<4))
@@ -51,7 +53,9 @@ import Testing
     #expect(Set(rounds.flatMap(\.status)) == Set(1..<24))
   }
 
-  @Test mutating func `a non-validator retransmits only its status, to all peers round-robin`() throws {
+  @Test mutating func `a non-validator retransmits only its status, to all peers round-robin`()
+    throws
+  {
     let certificate = try #require(cluster.engines[0].finalizedCertificate)
     var configuration = BFTCluster.configuration(0)
     configuration.key = SigningKey(seed: Digest(words: 99, 0, 0, 0))

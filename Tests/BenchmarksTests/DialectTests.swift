@@ -26,7 +26,9 @@ import Testing
     [0, 0, UInt8(payload.count), kind, flags, 0, 0, 0, 1] + payload
   }
 
-  @Test(arguments: [1, 2, 7, 100]) func `etcd responses are parsed at any read size`(step: Int) throws {
+  @Test(arguments: [1, 2, 7, 100]) func `etcd responses are parsed at any read size`(step: Int)
+    throws
+  {
     var dialect = EtcdDialect([EtcdDialect.put("key", "value")], to: "127.0.0.1:1")
     #expect(dialect.preface.starts(with: "PRI * HTTP/2.0\r\n".utf8))
     let next = dialect.nextRequest()
@@ -61,7 +63,8 @@ import Testing
     "MSG _INBOX.me 1 \(text.utf8.count)\r\n\(text)\r\n"
   }
 
-  @Test(arguments: [1, 4, 50]) func `Redis responses are parsed at any read size`(step: Int) throws {
+  @Test(arguments: [1, 4, 50]) func `Redis responses are parsed at any read size`(step: Int) throws
+  {
     var dialect = RedisDialect([RedisDialect.command("SET", "k", "v")], replicas: 1)
     #expect(dialect.nextRequest() == Array("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n".utf8))
     #expect(try feed(Array("+OK\r\n:1\r\n".utf8), by: step, to: &dialect).statuses == [200])

@@ -20,7 +20,8 @@ struct ClientCodeTests {
     return try JSONValue.parse([UInt8](bytes), limits: .document)
   }
 
-  @Test(arguments: generatedFiles) func `the generated clients are up to date with the OpenAPI document`(
+  @Test(arguments: generatedFiles)
+  func `the generated clients are up to date with the OpenAPI document`(
     language: ClientLanguage, path: String
   ) throws {
     let code = language.code(for: try Self.openAPIDocument())
@@ -119,7 +120,8 @@ struct ClientCodeTests {
 
   /// Clients retry these on any node without a key, so a write among them could happen twice.
   @Test func `operations without an idempotency key write nothing`() throws {
-    let lines = ClientLanguage.javascript.code(for: try Self.openAPIDocument()).split(separator: "\n")
+    let lines = ClientLanguage.javascript.code(for: try Self.openAPIDocument()).split(
+      separator: "\n")
     let paths = lines.filter { $0.contains("read: true") }.map { $0.split(separator: "\"")[3] }
     #expect(paths == ["/v1/sessions", "/v1/memories/recall", "/v1/control/faults"])
   }

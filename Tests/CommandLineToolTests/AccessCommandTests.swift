@@ -30,7 +30,8 @@ import Testing
     defer { server.stop() }
     let genesis = directory.file("n1")
     #expect(tool.transcript("node", "init", "--dir", genesis).status == 0)
-    let arguments = arguments + (arguments[0] == "ledger" ? ["--genesis", "\(genesis)/genesis.json"] : [])
+    let arguments =
+      arguments + (arguments[0] == "ledger" ? ["--genesis", "\(genesis)/genesis.json"] : [])
     let rejected = run(arguments, server)
     #expect(rejected.status == 1 && rejected.errors.contains("pass --token-file"), "\(rejected)")
     #expect(!run(arguments + ["--token-file", token], server).errors.contains("pass --token-file"))
@@ -75,7 +76,8 @@ import Testing
     let server = try FakeServer { _ in (200, "{}") }
     defer { server.stop() }
     let arguments = ["agent", "replace-key", Self.agent, "--token-file", token]
-    #expect(run(arguments, server).status == 64 && run(arguments + ["--save", token], server).status == 1)
+    #expect(
+      run(arguments, server).status == 64 && run(arguments + ["--save", token], server).status == 1)
     #expect(server.requests.isEmpty)
   }
 

@@ -72,7 +72,8 @@ import Testing
   @Test(arguments: [
     ("", "it is empty"), (" \n", "it is empty"), ("one\ntwo", "expected a single token"),
   ])
-  func `reject an invalid token file before sending a request`(text: String, message: String) throws {
+  func `reject an invalid token file before sending a request`(text: String, message: String) throws
+  {
     let path = directory.file("token")
     try SecretText.write(text, to: path)
     let result = tool.transcript(

@@ -20,12 +20,16 @@ import Testing
     #expect(try ClusterFaultCommands.duration("5s", "--for") == .seconds(5))
     #expect(try ClusterFaultCommands.duration("200us", "--delay") == .microseconds(200))
     for text in ["", "5", "ms", "-1s", "1h", "3601s", "99999999999999999999s", "1.5s"] {
-      #expect(throws: UsageError.self, "\(text)") { try ClusterFaultCommands.duration(text, "--for") }
+      #expect(throws: UsageError.self, "\(text)") {
+        try ClusterFaultCommands.duration(text, "--for")
+      }
     }
     #expect(try ClusterFaultCommands.fraction("5%", "--loss") == 50_000)
     #expect(try ClusterFaultCommands.fraction("100%", "--loss") == 1_000_000)
     for text in ["", "5", "101%", "-1%", "x%", "%"] {
-      #expect(throws: UsageError.self, "\(text)") { try ClusterFaultCommands.fraction(text, "--loss") }
+      #expect(throws: UsageError.self, "\(text)") {
+        try ClusterFaultCommands.fraction(text, "--loss")
+      }
     }
   }
 

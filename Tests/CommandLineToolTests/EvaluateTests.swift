@@ -125,8 +125,7 @@ import Testing
     #expect(tool.transcript("evaluate", "--labels", labels, "--outcomes", labels).status == 64)
   }
 
-  @Test func `reads ground truth from the labels file, and keeps an agent's last answer`() throws
-  {
+  @Test func `reads ground truth from the labels file, and keeps an agent's last answer`() throws {
     let path = try file(
       "l.csv", "item,worker,label,truth\n1,a,x,y\n1,a,y,y\n1,b,x,\n2,a,y,y\n2,b,y,y\n")
     let result = tool.transcript("evaluate", "--labels", path)
@@ -231,8 +230,9 @@ import Testing
       "t.csv: line 3: question '1' has conflicting ground truth: 'x' earlier, 'y' here"
     ),
   ])
-  func `reports the file, line and cause of an input error`(labels: String, truths: String, message: String) throws
-  {
+  func `reports the file, line and cause of an input error`(
+    labels: String, truths: String, message: String
+  ) throws {
     let path = try file("l.csv", labels)
     let truth = truths.isEmpty ? [] : ["--truth", try file("t.csv", truths)]
     let transcript = Transcript()

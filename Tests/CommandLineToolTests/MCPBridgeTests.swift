@@ -15,8 +15,7 @@ import Testing
   private func lines(_ sent: [String], _ endpoints: [String]) -> Set<String> {
     let transcript = Transcript()
     var remaining = sent[...]
-    MCPBridge(endpoints, token: "so_secret", transcript.console()).run(drainMilliseconds: 60_000)
-    {
+    MCPBridge(endpoints, token: "so_secret", transcript.console()).run(drainMilliseconds: 60_000) {
       remaining.popFirst().map { Array($0.utf8) }
     }
     #expect(transcript.errors.isEmpty)

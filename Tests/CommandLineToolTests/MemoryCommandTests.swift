@@ -75,7 +75,8 @@ struct MemoryCommandTests {
   @Test(arguments: [
     (#"{"txet":"x"}"#, "txet: is unknown"), ("{", "each line"), ("[]", "it is not"),
   ])
-  func `an error names the line, and earlier lines are imported`(line: String, reason: String) throws
+  func `an error names the line, and earlier lines are imported`(line: String, reason: String)
+    throws
   {
     let server = try node()
     defer { server.stop() }
@@ -128,7 +129,8 @@ struct MemoryCommandTests {
     #expect(server.requests.count == 4 && Set(server.requests.map(\.headers)).count == 1)
   }
 
-  @Test func `a memory that spans pages is one line, and missing content fails the export`() throws {
+  @Test func `a memory that spans pages is one line, and missing content fails the export`() throws
+  {
     let server = try FakeServer { request in
       let first = #"[{"id":"a"},{"id":"b","history":[1],"historyContinues":true}],"next":"c""#
       let second = #"[{"id":"b","history":[2],"useLog":[3]}],"missing":["d"]"#

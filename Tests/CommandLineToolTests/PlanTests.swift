@@ -50,7 +50,8 @@ import Testing
     let file = try ClusterFile(in: planDirectory)
     #expect(file.cluster == members[0].cluster.digest.hexadecimal)
     #expect(file.nodes.map(\.id) == members.map { $0.node.key.hexadecimal })
-    #expect(output.contains("tar -C \(planDirectory) -c node-2 | ssh root@192.0.2.2 '"), "\(output)")
+    #expect(
+      output.contains("tar -C \(planDirectory) -c node-2 | ssh root@192.0.2.2 '"), "\(output)")
     #expect(plan("192.0.2.1").errors.contains("already holds a cluster"))
   }
 
@@ -163,7 +164,8 @@ import Testing
     let hosts = (1...count).map { "192.0.2.\($0)" }
     let transcript = Transcript()
     let status = tool.run(
-      ["cluster", "plan", "--secure", "--dir", planDirectory] + hosts, console: transcript.console())
+      ["cluster", "plan", "--secure", "--dir", planDirectory] + hosts, console: transcript.console()
+    )
     #expect(status == 0)
     #expect(message.isEmpty ? transcript.errors.isEmpty : transcript.errors.contains(message))
   }

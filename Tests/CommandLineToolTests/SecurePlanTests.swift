@@ -40,7 +40,9 @@ import Testing
   }
 
   @Test func `issues credentials for an additional node`() throws {
-    #expect(tool.transcript("cluster", "plan", "--secure", "--dir", planDirectory, "192.0.2.1").status == 0)
+    #expect(
+      tool.transcript("cluster", "plan", "--secure", "--dir", planDirectory, "192.0.2.1").status
+        == 0)
     let (issued, node) = (directory.file("issued"), directory.file("n2"))
     func issue(_ host: String) -> Int32 {
       tool.transcript("cluster", "credentials", host, "--dir", planDirectory, "--to", issued).status
@@ -56,10 +58,12 @@ import Testing
     try SecretText.write("-----BEGIN CERTIFICATE-----\n", to: certificate)
     try SecretText.write("-----BEGIN PRIVATE KEY-----\n", to: key)
     let result = tool.transcript(
-      "cluster", "plan", "--secure", "--dir", planDirectory, "192.0.2.1", "--certificate", certificate,
+      "cluster", "plan", "--secure", "--dir", planDirectory, "192.0.2.1", "--certificate",
+      certificate,
       "--private-key", key)
     #expect(result.status == 0 && !result.output.contains("SSL_CERT_FILE"))
-    #expect(!Files.exists("\(planDirectory)/ca.key") && Files.exists("\(planDirectory)/operator.hash"))
+    #expect(
+      !Files.exists("\(planDirectory)/ca.key") && Files.exists("\(planDirectory)/operator.hash"))
     #expect(try text("\(planDirectory)/node-1/api.crt") == text(certificate))
   }
 

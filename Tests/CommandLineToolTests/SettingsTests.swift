@@ -39,7 +39,8 @@ import Testing
     try SecretText.write("so_operator\n", to: token)
     let server = try FakeServer { _ in (200, #"{"setting":"\#(name)","value":"\#(value)"}"#) }
     defer { server.stop() }
-    let result = tool.transcript("settings", name, value, "--api", server.url, "--token-file", token)
+    let result = tool.transcript(
+      "settings", name, value, "--api", server.url, "--token-file", token)
     #expect(result.status == 0 && result.output.hasSuffix(" \(value)\n"), "\(result)")
     #expect(server.requests.last?.body == #"{"value":"\#(value)"}"#)
   }

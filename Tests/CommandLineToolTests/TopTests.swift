@@ -82,7 +82,8 @@ import Testing
 
   @Test func `shows configured names`() throws {
     let status: JSONValue = ["node": "aa"]
-    let sample = try #require(NodeSample(endpoint: "a", nanoseconds: 0, status: status, metrics: ""))
+    let sample = try #require(
+      NodeSample(endpoint: "a", nanoseconds: 0, status: status, metrics: ""))
     let member: JSONValue = ["node": "aa", "name": "node-1", "role": "voter", "apiAddress": "a:1"]
     let report = TopReport([ClusterSample(view: sample, nodes: [sample], members: [member])])
     #expect(report.lines(Transcript().console()).last?.hasPrefix("node-1 ") == true)

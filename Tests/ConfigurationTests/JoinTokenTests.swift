@@ -72,8 +72,10 @@ import Testing
     let text = try Examples.joinToken().text
     let corrupt = String(text.dropLast()) + (text.hasSuffix("a") ? "b" : "a")
     #expect(
-      Examples.errorMessage { _ = try JoinToken(text: corrupt) }.contains("copy the whole string again"))
-    #expect(Examples.errorMessage { _ = try JoinToken(text: "hello") }.contains("starts with sot1_"))
+      Examples.errorMessage { _ = try JoinToken(text: corrupt) }.contains(
+        "copy the whole string again"))
+    #expect(
+      Examples.errorMessage { _ = try JoinToken(text: "hello") }.contains("starts with sot1_"))
     let long = "sot1_" + String(repeating: "a", count: 40_000)
     #expect(Examples.errorMessage { _ = try JoinToken(text: long) }.contains("longer than"))
   }

@@ -140,7 +140,8 @@ import Testing
       name: "example", createdMilliseconds: Examples.created,
       voters: isVoter ? [voter] : [try Examples.voter(1)])
     try NodeConfiguration.write(
-      settings, genesis: genesis, operatorToken: .generate(), joinToken: joinToken, in: directory.path)
+      settings, genesis: genesis, operatorToken: .generate(), joinToken: joinToken,
+      in: directory.path)
     return key
   }
 

@@ -87,14 +87,16 @@ struct CommandGenerator {
     senders[senderIndex].sequence += 1 + (random.chance(Ratio(1, in: 20)) ? 2 : 0)
     let sequence = senders[senderIndex].sequence
     if random.chance(Ratio(1, in: 2)) {
-      senders[senderIndex].acknowledged = random.next(in: senders[senderIndex].acknowledged...sequence)
+      senders[senderIndex].acknowledged = random.next(
+        in: senders[senderIndex].acknowledged...sequence)
     }
     // A late retry never needs an inactive protocol version, because the version only increases.
     let name: Identifier<ControlIdempotency>? =
       random.chance(Ratio(1, in: 4)) ? Identifier(high: 9, low: random.next(below: 300)) : nil
     let command = ControlCommand(
       session: senders[senderIndex].session, sequence: sequence,
-      acknowledgedBelow: senders[senderIndex].acknowledged, idempotency: name, operation: operation())
+      acknowledgedBelow: senders[senderIndex].acknowledged, idempotency: name,
+      operation: operation())
     senders[senderIndex].sent.append(command)
     if senders[senderIndex].sent.count > 8 { senders[senderIndex].sent.removeFirst() }
     return command
@@ -175,7 +177,8 @@ struct CommandGenerator {
     }
     if protocolVersion >= 2, random.chance(Ratio(1, in: 3)) {
       return .endWait(
-        name: name, lease: lease, wait: max(1, version()), isAbandoned: random.chance(Ratio(1, in: 2))
+        name: name, lease: lease, wait: max(1, version()),
+        isAbandoned: random.chance(Ratio(1, in: 2))
       )
     }
     return switch random.next(below: 5) {

@@ -104,7 +104,9 @@ import Wire
     #expect(ControlName("\u{e9}") != ControlName("e\u{301}"))
   }
 
-  @Test func `removed members stay out until restored, and the last voter cannot be removed`() throws {
+  @Test func `removed members stay out until restored, and the last voter cannot be removed`()
+    throws
+  {
     var harness = StateHarness()
     #expect(harness.apply(.setMember(node(1), role: .voter)) == .memberChanged)
     #expect(harness.notices == [.memberChanged(ControlMember(node: node(1), role: .voter))])

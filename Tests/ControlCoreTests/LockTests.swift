@@ -27,7 +27,8 @@ import Testing
           == .lockHeld(token: lock.token))
       #expect(harness.state.revision == revision)
       #expect(
-        harness.apply(.releaseLock(name: lockName, lease: lease, token: lock.token)) == .lockReleased)
+        harness.apply(.releaseLock(name: lockName, lease: lease, token: lock.token))
+          == .lockReleased)
       let next = leases.dropFirst(number + 1).first
       #expect(
         harness.notices.contains { notice in
@@ -105,7 +106,8 @@ import Testing
     harness.apply(.cancelWait(name: lockName, lease: leases[5]))
     let last = try #require(leases.last)
     #expect(
-      harness.apply(.acquireLock(name: lockName, lease: last, wait: true)) == .lockQueued(ahead: 1_023))
+      harness.apply(.acquireLock(name: lockName, lease: last, wait: true))
+        == .lockQueued(ahead: 1_023))
   }
 
   @Test func `cancelling a wait that was already granted reports the lock as held`() throws {
@@ -142,7 +144,8 @@ import Testing
     harness.apply(.acquireLock(name: otherLock, lease: expiring, wait: true))
     let before = harness.state.revision
     #expect(
-      harness.apply(.expireLease(expiring, renewals: 0)) == .leaseEnded(expiring, keys: 1, locks: 1))
+      harness.apply(.expireLease(expiring, renewals: 0)) == .leaseEnded(expiring, keys: 1, locks: 1)
+    )
     #expect(harness.state.revision == before + 1)
     let events: [ControlEvent] = [
       .deleted(key: leasedKey, formerVersion: version),
@@ -197,13 +200,15 @@ import Testing
     let (abandonedWait, first) = (wait(abandoning), wait(next))
     #expect(harness.state.waits.map(\.wait) == [abandonedWait, first])
     #expect(
-      harness.apply(.endWait(name: lockName, lease: abandoning, wait: abandonedWait, isAbandoned: true))
+      harness.apply(
+        .endWait(name: lockName, lease: abandoning, wait: abandonedWait, isAbandoned: true))
         == .waitCancelled)
     // A repeated request gives the wait a new id, and ending the old id has no effect.
     let renewedWait = wait(next)
     #expect(renewedWait > first && harness.state.waits.map(\.wait) == [renewedWait])
     #expect(
-      harness.apply(.endWait(name: lockName, lease: next, wait: first, isAbandoned: true)) == .unchanged)
+      harness.apply(.endWait(name: lockName, lease: next, wait: first, isAbandoned: true))
+        == .unchanged)
     harness.apply(.releaseLock(name: lockName, lease: holder))
     #expect(harness.lock(lockName)?.holder == next)
     // The client disconnected while the grant was in flight.
@@ -228,9 +233,11 @@ import Testing
         == .lockHeld(token: token))
     harness.state = try ControlState(snapshot: harness.state.snapshotBytes, through: harness.index)
     #expect(
-      harness.apply(.acquireLock(name: lockName, lease: next, wait: false)) == .lockHeld(token: token))
+      harness.apply(.acquireLock(name: lockName, lease: next, wait: false))
+        == .lockHeld(token: token))
     #expect(
-      harness.apply(.endWait(name: lockName, lease: next, wait: wait, isAbandoned: true)) == .unchanged)
+      harness.apply(.endWait(name: lockName, lease: next, wait: wait, isAbandoned: true))
+        == .unchanged)
     #expect(harness.lock(lockName)?.holder == next)
   }
 }

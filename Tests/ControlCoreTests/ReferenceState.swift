@@ -104,11 +104,15 @@ struct ReferenceState {
   }
 
   private mutating func decide(_ command: ControlCommand) -> ControlResult {
-    if let name = command.idempotency, let known = idempotencyEntries.first(where: { $0.name == name }) {
+    if let name = command.idempotency,
+      let known = idempotencyEntries.first(where: { $0.name == name })
+    {
       return known.operation == command.operation ? known.result : refused(.idempotencyReused)
     }
     let wasVersion2Active = isVersion2Active
-    if command.idempotency != nil, wasVersion2Active, idempotencyEntries.count >= bounds.idempotencyKeys {
+    if command.idempotency != nil, wasVersion2Active,
+      idempotencyEntries.count >= bounds.idempotencyKeys
+    {
       return refused(.tooManyNames)
     }
     let outcome = perform(command.operation)
@@ -116,8 +120,11 @@ struct ReferenceState {
     if let name = command.idempotency {
       idempotencyEntries.append(
         ReferenceIdempotencyEntry(
-          name: name, operation: command.operation, result: result, index: isVersion2Active ? index : 0))
-      if !isVersion2Active, idempotencyEntries.count > bounds.legacyIdempotencyKeys { idempotencyEntries.removeFirst() }
+          name: name, operation: command.operation, result: result,
+          index: isVersion2Active ? index : 0))
+      if !isVersion2Active, idempotencyEntries.count > bounds.legacyIdempotencyKeys {
+        idempotencyEntries.removeFirst()
+      }
     }
     return result
   }
@@ -152,7 +159,8 @@ struct ReferenceState {
       endWait(name, lease, wait, isAbandoned)
     case .pruneIdempotency(let last):
       forget(through: last)
-    case .setWebhook, .deleteWebhook, .updateWebhooks, .setBackupRecipients, .setSuspension, .asAgent,
+    case .setWebhook, .deleteWebhook, .updateWebhooks, .setBackupRecipients, .setSuspension,
+      .asAgent,
       .createSwarm, .swarm, .inSwarm, .expireSwarmTimers:
       preconditionFailure("random commands omit webhooks and swarms, which have their own tests")
     }

@@ -86,12 +86,14 @@ import Wire
         == .refused(.idempotencyReused))
     #expect(harness.apply(command(2, 1, idempotency: 5, .put(key: key, value: [1]))) == first)
     // Refusals are cached too.
-    let refused = command(1, 2, idempotency: 6, .put(key: key, value: [2], condition: .mustBeAbsent))
+    let refused = command(
+      1, 2, idempotency: 6, .put(key: key, value: [2], condition: .mustBeAbsent))
     let refusal = harness.apply(refused)
     #expect(refusal.outcome == .refused(.conditionFailed(version: 1)))
     harness.apply(.delete(key: key))
     #expect(
-      harness.apply(command(2, 3, idempotency: 6, .put(key: key, value: [2], condition: .mustBeAbsent)))
+      harness.apply(
+        command(2, 3, idempotency: 6, .put(key: key, value: [2], condition: .mustBeAbsent)))
         == refusal)
   }
 

@@ -25,10 +25,13 @@ import Testing
       idempotency: Identifier(high: 1, low: 2), operation: .put(key: key, value: [3]))
   }
 
-  @Test func `keys, settings, idempotency and webhooks carry over; leases and members do not`() throws {
+  @Test func `keys, settings, idempotency and webhooks carry over; leases and members do not`()
+    throws
+  {
     let old = try Self.old()
     var next = StateHarness()
-    next.state = old.state.successor(founders: [node(2), node(3)], indexGap: 1_000, webhookCursor: "0")
+    next.state = old.state.successor(
+      founders: [node(2), node(3)], indexGap: 1_000, webhookCursor: "0")
     next.index = next.state.appliedIndex
     #expect(next.state.brokenInvariant == nil && next.index == old.index + 1_000)
     #expect(try next.entry(name("lasting")) == old.entry(name("lasting")))
@@ -50,7 +53,8 @@ import Testing
 
   @Test func `a successor state round-trips through a snapshot`() throws {
     let initialMembers = [node(2), node(3)]
-    let next = try Self.old().state.successor(founders: initialMembers, indexGap: 1_000, webhookCursor: "0")
+    let next = try Self.old().state.successor(
+      founders: initialMembers, indexGap: 1_000, webhookCursor: "0")
     let restored = try ControlState(
       snapshot: next.snapshotBytes, through: next.appliedIndex, founders: initialMembers)
     #expect(restored.digest == next.digest && restored.brokenInvariant == nil)

@@ -79,7 +79,8 @@ struct SwarmTests {
     let swarm = harness.create("a")
     harness.apply(.swarm(swarm, .changeHost(node(4), .add)))
     #expect(
-      harness.apply(.swarm(swarm, .changeHost(node(1), .remove))) == .refused(.swarm(.hostsChanging)))
+      harness.apply(.swarm(swarm, .changeHost(node(1), .remove)))
+        == .refused(.swarm(.hostsChanging)))
     #expect(harness.confirm(swarm, 1, 2, 3) == .joining)
     #expect(harness.confirm(swarm, 4, 1, 2) == .promoting)
     #expect(harness.confirm(swarm, 4, 1) == .promoting)
@@ -96,7 +97,9 @@ struct SwarmTests {
   @Test func `draining ends with the last confirmation, or after five minutes`() {
     var harness = StateHarness(protocolVersion: 7)
     let (first, second) = harness.pair()
-    for swarm in [first, second] { harness.apply(.swarm(swarm, .terminate(isForced: false, at: 1))) }
+    for swarm in [first, second] {
+      harness.apply(.swarm(swarm, .terminate(isForced: false, at: 1)))
+    }
     _ = (harness.confirm(first, 1, 2, 3), harness.confirm(second, 1, 2))
     harness.apply(.expireSwarmTimers(at: 300_000))
     #expect(harness.state.swarms.map(\.name) == ["b"])
@@ -118,7 +121,8 @@ struct SwarmTests {
       ])
   }
 
-  @Test func `messages are claimed by priority, back off, and are dead-lettered or expire`() throws {
+  @Test func `messages are claimed by priority, back off, and are dead-lettered or expire`() throws
+  {
     var harness = StateHarness(protocolVersion: 7)
     let (source, target) = harness.pair()
     var terms = MessageSpec(to: target, .notify, body: [])
@@ -128,7 +132,8 @@ struct SwarmTests {
     }
     let first = harness.claim(target, at: 0)
     try #require(first.map(\.spec.priority) == [9, 1])
-    #expect([999, 1_000, 1_999, 2_000].map { harness.claim(target, at: $0).count } == [0, 0, 0, 2])
+    #expect(
+      [999, 1_000, 1_999, 2_000].map { harness.claim(target, at: $0).count } == [0, 0, 0, 2])
     #expect(
       harness.apply(
         .swarm(target, .settle(first[0].id, token: first[0].token, .ack, result: [], at: 2_000)))
@@ -172,7 +177,9 @@ struct SwarmTests {
   }
 
   @Test(arguments: 1...8 as ClosedRange<UInt64>)
-  func `random commands keep the invariants, and a restored snapshot behaves the same`(seed: UInt64) throws {
+  func `random commands keep the invariants, and a restored snapshot behaves the same`(seed: UInt64)
+    throws
+  {
     var (bounds, random) = (ControlBounds(), Xoshiro256(seed: seed, purpose: "swarms"))
     (bounds.messagesPerSwarm, bounds.queueBytes) = (6, 4_000)
     var harness = StateHarness(bounds: bounds, protocolVersion: 7)

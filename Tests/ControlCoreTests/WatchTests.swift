@@ -4,7 +4,8 @@ import Records
 import Testing
 
 @Suite struct WatchTests {
-  private func events(_ response: ControlWatchResponse) -> (records: [ControlEventRecord], UInt64)? {
+  private func events(_ response: ControlWatchResponse) -> (records: [ControlEventRecord], UInt64)?
+  {
     guard case .events(let records, let through) = response else { return nil }
     return (records, through)
   }
@@ -62,11 +63,14 @@ import Testing
     bounds.historyEvents = 6
     var harness = StateHarness(bounds: bounds)
     let lease = try harness.lease()
-    for number in 0..<4 { harness.apply(.put(key: try name("k\(number)"), value: [], lease: lease)) }
+    for number in 0..<4 {
+      harness.apply(.put(key: try name("k\(number)"), value: [], lease: lease))
+    }
     harness.apply(.revokeLease(lease))
     let filter = ControlFilter(keyPrefixes: [[]], leases: true)
     let end = harness.state.revision
-    let page = try #require(events(harness.state.events(after: end - 1, matching: filter, limit: 1)))
+    let page = try #require(
+      events(harness.state.events(after: end - 1, matching: filter, limit: 1)))
     #expect(page.records.count == 5 && page.1 == end)
     harness.apply(.put(key: try name("k"), value: []))
     // Six events fit the bound; one more evicts the entire revision that revoked the lease.

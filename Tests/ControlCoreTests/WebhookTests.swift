@@ -118,9 +118,11 @@ import Wire
     var harness = Self.harness()
     #expect(harness.state.webhook(Self.id(1))?.isOpen == false)
     let before = harness.state.webhooksChanged
-    #expect(harness.apply(.updateWebhooks([.redeliver(Self.id(1), by: Self.agent(2))])) == .unchanged)
     #expect(
-      harness.apply(.updateWebhooks([.redeliver(Self.id(1), by: Self.agent(1))])) == .webhooksChanged)
+      harness.apply(.updateWebhooks([.redeliver(Self.id(1), by: Self.agent(2))])) == .unchanged)
+    #expect(
+      harness.apply(.updateWebhooks([.redeliver(Self.id(1), by: Self.agent(1))]))
+        == .webhooksChanged)
     #expect(harness.state.webhook(Self.id(1))?.isOpen == true)
     #expect(harness.state.webhooksChanged > before)
     // A progress update does not notify dispatchers.
@@ -151,7 +153,9 @@ import Wire
     var harness = Self.harness()
     harness.apply(.setWebhook(Self.terms(3), after: "0"))
     func listed(_ query: ControlQuery) -> [WebhookID] {
-      guard case .webhooks(let webhooks, _) = harness.state.evaluate(query).content else { return [] }
+      guard case .webhooks(let webhooks, _) = harness.state.evaluate(query).content else {
+        return []
+      }
       return webhooks.map(\.spec.id)
     }
     #expect(listed(.webhooks(of: nil)) == [Self.id(1), Self.id(2), Self.id(3)])

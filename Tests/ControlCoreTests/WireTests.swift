@@ -138,7 +138,8 @@ import Wire
     }
     let responses = queries.map { harness.state.evaluate($0) }
     for response in responses { expectStrictCoding(response) }
-    #expect(fingerprint(of: responses) == ["efe41962", "1dfd9bee", "7ef00351", "10871f7f"][Int(seed)])
+    #expect(
+      fingerprint(of: responses) == ["efe41962", "1dfd9bee", "7ef00351", "10871f7f"][Int(seed)])
   }
 
   @Test func `the encodings of results and queries are stable`() {

@@ -126,7 +126,8 @@ import Testing
   @Test func `maximum-size entries and multi-chunk snapshots are recovered`() throws {
     let directory = try TemporaryDirectory()
     let entries = RaftEntry.run(1...20, term: 1, byteCount: RaftEntry.payloadBytesMax)
-    let snapshot = RaftSnapshot.make(20, term: 1, byteCount: RaftSnapshotMetadata.chunkBytes * 2 + 9)
+    let snapshot = RaftSnapshot.make(
+      20, term: 1, byteCount: RaftSnapshotMetadata.chunkBytes * 2 + 9)
     let storage = try ControlStorage.open(directory.control).storage
     try storage.write(
       .step(1, term: 1, commit: 20, entries: entries) { $0.localSnapshot = snapshot })

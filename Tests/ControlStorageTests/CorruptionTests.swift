@@ -95,7 +95,8 @@ import Testing
       try TestFiles.patch(path, at: offset, [log[offset] ^ 0x10])
       let report = try ControlStorage.inspect(image)
       try #require(
-        report.corruptions.map(\.file) == (offset < 4_096 ? [CorruptionTests.log] : []), "byte \(offset)")
+        report.corruptions.map(\.file) == (offset < 4_096 ? [CorruptionTests.log] : []),
+        "byte \(offset)")
       if offset >= 4_096 {
         let isUsed = offset < 7 * CorruptionTests.block
         try #require(report.entries == 1...3 && report.restorableBlocks.count == (isUsed ? 1 : 0))
@@ -118,7 +119,8 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func `a lost acknowledged last frame is corruption, which truncation repairs`(isClosed: Bool) throws
+  func `a lost acknowledged last frame is corruption, which truncation repairs`(isClosed: Bool)
+    throws
   {
     let directory = try TemporaryDirectory()
     let image = try makeImage(directory, close: isClosed).path

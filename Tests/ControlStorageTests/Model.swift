@@ -96,7 +96,9 @@ struct StepGenerator {
     let before = model
     model = model.states(of: step).last ?? model
     if step.localSnapshot != nil {
-      for (index, entry) in before.entries where index <= model.snapshotIndex { final[index] = entry }
+      for (index, entry) in before.entries where index <= model.snapshotIndex {
+        final[index] = entry
+      }
     }
     return step
   }

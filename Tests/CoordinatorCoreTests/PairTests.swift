@@ -51,7 +51,8 @@ import Testing
       for index in harnesses.indices where index != 2 {
         let assignment = try #require(assignments[members[index].node])
         #expect(assignment.round == round)
-        harnesses[index].handle(.received(.assignment(assignment), from: members[2].node), at: now + 5)
+        harnesses[index].handle(
+          .received(.assignment(assignment), from: members[2].node), at: now + 5)
       }
       for index in harnesses.indices {
         guard case .node(let peer) = harnesses[index].core.comparePeer else {

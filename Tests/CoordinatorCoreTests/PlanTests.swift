@@ -73,7 +73,9 @@ private struct DisseminationModel {
   }
 
   @Test(arguments: [DisseminationMode.gateways, .relays], 1...20 as ClosedRange<UInt64>)
-  func `every reachable member receives a bundle when others are down`(mode: DisseminationMode, seed: UInt64) {
+  func `every reachable member receives a bundle when others are down`(
+    mode: DisseminationMode, seed: UInt64
+  ) {
     let members = Self.members(seed: seed)
     var random = Xoshiro256(seed: seed, purpose: "down")
     let down = Set(members.map(\.node).filter { _ in random.chance(Ratio(1, in: 4)) })
@@ -86,7 +88,9 @@ private struct DisseminationModel {
     }
   }
 
-  @Test(arguments: [5, 30, 100]) func `an origin's fan-out is the square root of its peer count`(count: Int) {
+  @Test(arguments: [5, 30, 100]) func `an origin's fan-out is the square root of its peer count`(
+    count: Int
+  ) {
     let members = makeMembers(count, seed: 21)
     let root = (1...count).last { $0 * $0 <= count - 1 } ?? 1
     for origin in members.prefix(10) {

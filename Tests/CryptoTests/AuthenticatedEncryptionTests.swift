@@ -10,7 +10,8 @@ struct AuthenticatedEncryptionTests {
   private static func encrypted() -> (header: [UInt8], messages: [[UInt8]]) {
     var encryptor = StreamEncryptor(key: key)
     let encrypted = messages.enumerated().map { index, message in
-      encryptor.encrypt(message, authenticating: [UInt8(index)], isLast: index == messages.count - 1)
+      encryptor.encrypt(
+        message, authenticating: [UInt8(index)], isLast: index == messages.count - 1)
     }
     return (encryptor.header, encrypted)
   }

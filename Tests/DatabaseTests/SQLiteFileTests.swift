@@ -31,7 +31,9 @@ struct SQLiteFileTests {
   @Test func `a newer schema version is rejected, but not as corruption`() throws {
     _ = try file().open(.writer)
     let error = try #require(throws: SQLiteError.self) { _ = try file(version: 1).open(.writer) }
-    #expect(error.newerVersion?.found == 2 && error.newerVersion?.known == 1 && !error.isCorruptOrMismatched)
+    #expect(
+      error.newerVersion?.found == 2 && error.newerVersion?.known == 1
+        && !error.isCorruptOrMismatched)
   }
 
   @Test(arguments: [(SQLiteFile.Durability.commit, 2), (.checkpoint, 1), (.never, 0)])

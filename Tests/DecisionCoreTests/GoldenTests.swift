@@ -8,7 +8,9 @@ import Testing
       ("bluebird", 2, 0x6012_4819_d84a_db7c), ("entailment", 2, 0xbca5_9256_7e7d_134b),
       ("music", 10, 0x329f_3c4f_4bd0_246d),
     ] as [(String, Int, UInt64)])
-  func `sequential decisions match the golden digests`(name: String, choiceCount: Int, digest: UInt64) throws {
+  func `sequential decisions match the golden digests`(
+    name: String, choiceCount: Int, digest: UInt64
+  ) throws {
     let crowd = try GoldenCrowd(name, choiceCount: choiceCount)
     var expertise = Expertise(agentCount: crowd.agentCount, choiceCount: choiceCount)
     var outcomes: [[Int64]] = []

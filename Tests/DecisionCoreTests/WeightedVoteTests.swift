@@ -110,7 +110,8 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...4, [0, 5])
-  func `different question ids change fewer than 1 percent of winners`(seed: UInt64, colluders: Int) {
+  func `different question ids change fewer than 1 percent of winners`(seed: UInt64, colluders: Int)
+  {
     let questions = Self.questions(seed: seed, colluders: colluders)
     let changed = zip(Self.winners(questions, ids: 1), Self.winners(questions, ids: 2)).count(
       where: !=)

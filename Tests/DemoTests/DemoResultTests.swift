@@ -9,7 +9,9 @@ struct ShareTests {
       (Share(5, of: 10), 500, 237...763), (Share(180, of: 200), 900, 851...934),
       (Share(0, of: 0), 0, 0...1_000),
     ])
-  func `a share has a Wilson confidence interval`(share: Share, permille: Int, interval: ClosedRange<Int>) {
+  func `a share has a Wilson confidence interval`(
+    share: Share, permille: Int, interval: ClosedRange<Int>
+  ) {
     #expect(share.permille == permille)
     #expect(share.interval == interval)
   }

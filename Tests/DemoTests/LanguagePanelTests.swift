@@ -37,7 +37,8 @@ struct LanguageIdentifierTests {
       ("la sq es pt", "es"), ("zh-CN-utf8 sv--utf8", "sv"), ("nn", "no"),
       ("un un un", nil), ("UNKNOWN", nil), ("", nil), ("  ", nil), ("DE deu", nil),
     ] as [(String, String?)])
-  func `the first language that is among the choices is selected`(reply: String, language: String?) {
+  func `the first language that is among the choices is selected`(reply: String, language: String?)
+  {
     #expect(LanguageIdentifier.language(in: reply, among: Self.choices) == language)
   }
 
@@ -92,7 +93,9 @@ struct LineProgramTests {
       (#"read line; printf 'a\nb\n'; read line"#, .malformed("it replied with several lines")),
       ("read line; head -c 5000 /dev/zero; read line", .tooMuchOutput(bytesMax: 4_096)),
     ])
-  func `a reply that is not one bounded line is an error`(script: String, fault: ProgramFault) throws {
+  func `a reply that is not one bounded line is an error`(script: String, fault: ProgramFault)
+    throws
+  {
     let program = try LineProgram(["sh", "-c", script])
     #expect(throws: fault) { try program.reply(to: "text") }
   }

@@ -85,7 +85,9 @@ struct SpellingReplyTests {
 
 struct SpellingAgentTests {
   @Test(arguments: [(1, 950_000), (2, 725_000), (9, 550_000), (1_000, 500_450)])
-  func `an answer has all fields, and its confidence falls with more suggestions`(count: Int, confidence: Int64) throws {
+  func `an answer has all fields, and its confidence falls with more suggestions`(
+    count: Int, confidence: Int64
+  ) throws {
     let agent = SpellingAgent(SpellingProgram(.aspell, mode: "fast"))
     let words = ["the"] + (1..<count).map { "word\($0)" }
     let answer = try JSONValue.parse(agent.answer(words, to: "teh"))

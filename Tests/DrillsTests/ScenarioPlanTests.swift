@@ -20,7 +20,9 @@ import Testing
     ("at 1s wipe 2 for 1s\nat 2s role 3 learner\nat 3s remove 4\nat 4s transfer", []),
     ("at 1s validators remove 5\nat 2s rejoin 3 for 1s", ["rejoin"]),
     ("from 1s every 500ms repeat 5 crash leader for 100ms", []),
-  ]) func `names the faults that real processes do not support`(text: String, unsupported: [String]) throws {
+  ]) func `names the faults that real processes do not support`(text: String, unsupported: [String])
+    throws
+  {
     let scenario = try Scenario(name: "x", parsing: text)
     #expect(ScenarioPlan.refusals(of: scenario) == unsupported)
   }

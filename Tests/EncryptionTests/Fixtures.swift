@@ -58,7 +58,8 @@ final class Vault: Sendable {
       ControlStorageOptions.segmentBytesMin, interception
     )
     return try ControlStorage.open(
-      directory: path, newRaftIncarnation: 1, options: options, onDurable: { _ in }, onFailure: { _ in }
+      directory: path, newRaftIncarnation: 1, options: options, onDurable: { _ in },
+      onFailure: { _ in }
     ).storage
   }
 

@@ -105,7 +105,8 @@ struct FormatTests {
     try log.close()
     #expect(plain.leaksCanary)
     try Keyring.create(in: plain.path, under: master)
-    #expect(try !ControlStorage.inspect(plain.path).corruptions.isEmpty, "plaintext is not accepted")
+    #expect(
+      try !ControlStorage.inspect(plain.path).corruptions.isEmpty, "plaintext is not accepted")
     for _ in 0..<2 {
       try plain.database.encrypt(through: plain.database.path + ".copy")
       for name in plain.files.keys {
@@ -135,7 +136,9 @@ struct FormatTests {
       try TestFiles.patch("\(vault.path)/keys", at: offset, [1, 2, 3, 4])
     }
     let error = #expect(throws: SQLiteError.self) { try vault.database.open(.writer) }
-    #expect(error?.isCorruptOrMismatched == false && error?.message.contains("master key 01020304") == true)
+    #expect(
+      error?.isCorruptOrMismatched == false
+        && error?.message.contains("master key 01020304") == true)
     #expect(throws: IOError.self) { try StoredFile.replace("\(vault.path)/marker", with: canary) }
     #expect(!vault.leaksCanary)
   }

@@ -137,7 +137,9 @@ struct PowerLossTests {
     #expect(try vault.entryCount() == 6 && disk.read { $0.crashes } > 100)
   }
 
-  @Test(arguments: 1...UInt64(4)) func `a file whose removal is undone by a crash stays readable`(seed: UInt64)
+  @Test(arguments: 1...UInt64(4)) func `a file whose removal is undone by a crash stays readable`(
+    seed: UInt64
+  )
     throws
   {
     let vault = try Vault()

@@ -39,7 +39,8 @@ struct RotationTests {
     try vault.rotate()
     try TestFiles.patch(vault.database.path + "-wal", at: range.lowerBound, Array(old))
     #expect(
-      #expect(throws: SQLiteError.self) { try Vault(vault.files).rowCount() }?.isCorruptOrMismatched == true)
+      #expect(throws: SQLiteError.self) { try Vault(vault.files).rowCount() }?.isCorruptOrMismatched
+        == true)
   }
 
   @Test func `a torn frame still ends the log after its key is retired`() throws {

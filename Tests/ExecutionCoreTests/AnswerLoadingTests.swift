@@ -65,7 +65,9 @@ import Testing
       var ledger = history.ledger
       var incomplete = rows
       incomplete.remove(at: index)
-      #expect(throws: RestoreError.self) { try ledger.loadAnswers(Make.question(1), with: incomplete) }
+      #expect(throws: RestoreError.self) {
+        try ledger.loadAnswers(Make.question(1), with: incomplete)
+      }
     }
   }
 

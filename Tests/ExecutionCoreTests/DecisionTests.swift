@@ -103,7 +103,9 @@ import Testing
     #expect(gains(of: 2) == [0])
 
     history.ledger.evictAnswers()
-    let rows = history.stored.entries.map(\.value).filter { Ledger.evictableTables.contains($0.table) }
+    let rows = history.stored.entries.map(\.value).filter {
+      Ledger.evictableTables.contains($0.table)
+    }
     for missing in rows {
       var ledger = history.ledger
       #expect(throws: RestoreError.self) {
@@ -126,7 +128,8 @@ import Testing
     }
     #expect(rows.count { $0.isAbridged } == 4)
     var (other, changes) = (try History.restored(rows, of: History.chain), LedgerChanges())
-    try other.loadAnswers(Self.question, with: rows.filter { Ledger.evictableTables.contains($0.table) })
+    try other.loadAnswers(
+      Self.question, with: rows.filter { Ledger.evictableTables.contains($0.table) })
     let bundle = history.bundle(
       lane: 0, at: 90_000, [Make.resolve(1, by: 9, "Paris", form: Self.form)])
     let block = history.block(at: 90_001, [bundle])
@@ -231,7 +234,9 @@ import Testing
     #expect(lifecycle?.phase == .opening)
     reveals[0].commitStamp = commitments.stamp(ofOperation: 1)
     #expect(try history.run(at: 5_000, lane: 2, reveals.map { .reveal($0) }) == [.exists, .exists])
-    for index in reveals.indices { reveals[index].commitStamp = commitments.stamp(ofOperation: index) }
+    for index in reveals.indices {
+      reveals[index].commitStamp = commitments.stamp(ofOperation: index)
+    }
     #expect(
       try history.run(at: 5_100, lane: 2, reveals.map { .reveal($0) }) == [.accepted, .accepted])
     #expect(try lifecycle?.phase == .consensus && decision().figures.answersCounted == 2)

@@ -10,7 +10,9 @@ import Testing
   private static let form = AnswerFormat(.short)
 
   /// Returns a history with agents at the nodes in `owners`, and one agent that asks and resolves.
-  private func makeHistory(owners: [Int], version: UInt16 = AnswerFormat.protocolVersion) throws -> History {
+  private func makeHistory(owners: [Int], version: UInt16 = AnswerFormat.protocolVersion) throws
+    -> History
+  {
     var history = try History(version: version)
     for node in 0..<4 where owners.contains(node) {
       let agents = owners.indices.filter { owners[$0] == node }
@@ -104,8 +106,7 @@ import Testing
     #expect(history.ledger.brokenInvariant == nil)
   }
 
-  @Test func `a question must name the current or previous delegates`() throws
-  {
+  @Test func `a question must name the current or previous delegates`() throws {
     var history = try makeHistory(owners: [0, 0, 1, 1, 2, 2, 3, 3, 0, 1])
     try verify(0..<50, in: &history, by: 1...10) { $0 % $1 != 1 }
     let first = delegates(of: history)
@@ -115,7 +116,8 @@ import Testing
     #expect(forged != first)
     let time = history.ledger.timestamp
     #expect(
-      try history.run(at: time + 1, [ask(101, forged), ask(102, unknown), ask(103), ask(104, first)])
+      try history.run(
+        at: time + 1, [ask(101, forged), ask(102, unknown), ask(103), ask(104, first)])
         == [.wrongDelegates, .wrongDelegates, .accepted, .accepted])
 
     try advanceTerm(&history)
@@ -132,7 +134,8 @@ import Testing
   }
 
   @Test func `a term outlasts a backlog that may name its delegates`() throws {
-    var history = try makeHistory(owners: [0, 0, 1, 1, 2, 2, 3, 3, 0, 1], version: Tick.protocolVersion)
+    var history = try makeHistory(
+      owners: [0, 0, 1, 1, 2, 2, 3, 3, 0, 1], version: Tick.protocolVersion)
     try verify(0..<50, in: &history, by: 1...10) { $0 % $1 != 1 }
     let first = delegates(of: history)
     for _ in 0..<3 { try advanceTerm(&history) }

@@ -98,7 +98,9 @@ import Wire
   }
 
   @Test(arguments: [false, true])
-  func `debate rounds emit events, and the outcome has the winning answer's text`(isRevised: Bool) throws {
+  func `debate rounds emit events, and the outcome has the winning answer's text`(isRevised: Bool)
+    throws
+  {
     let form = AnswerFormat(.short)
     var history = try makeHistory()
     guard case .ask(var posting) = Make.ask(1, deadline: 10_000, form: form) else { return }

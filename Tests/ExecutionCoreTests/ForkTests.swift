@@ -47,7 +47,8 @@ import Testing
     let results = try ForkTests.run(
       &ledger,
       [
-        .fork(try ForkTests.fork(nonValidator), of: ForkTests.cluster), .fork(proof, of: otherCluster),
+        .fork(try ForkTests.fork(nonValidator), of: ForkTests.cluster),
+        .fork(proof, of: otherCluster),
         .fork(proof, of: ForkTests.cluster), .fork(proof, of: ForkTests.cluster),
         .fork(try ForkTests.fork(equivocator, payloads: ["one", "two"]), of: ForkTests.cluster),
       ], &changes)
@@ -61,7 +62,8 @@ import Testing
     // A fork of another lane is a new offence, but no bond is left to slash.
     let secondProof = try ForkTests.fork(equivocator, incarnation: 2)
     #expect(
-      try ForkTests.run(&ledger, [.fork(secondProof, of: ForkTests.cluster)], &changes) == [.exists])
+      try ForkTests.run(&ledger, [.fork(secondProof, of: ForkTests.cluster)], &changes) == [.exists]
+    )
     #expect(ledger.treasury == ExecutionLimits.bondMillionths)
     var newest = SortedMap<Digest, Row>()
     for row in changes.rows {

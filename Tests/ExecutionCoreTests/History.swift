@@ -141,7 +141,9 @@ struct History {
   func reopening(with old: (key: Digest, row: Row)? = nil) throws -> StateRestorer {
     var restoring = StateRestorer(chain: History.chain, tree: ledger.trie)
     let rows = stored.entries.map { $0.key == old?.key ? old?.row ?? $0.value : $0.value }
-    for row in rows where !StateRestorer.evictableTables.contains(row.table) { try restoring.add(row) }
+    for row in rows where !StateRestorer.evictableTables.contains(row.table) {
+      try restoring.add(row)
+    }
     let waiting = restoring.openQuestions.map { ColumnValue.bytes($0.bytes) }
     for row in rows
     where Ledger.evictableTables.contains(row.table) && waiting.contains(row.values[0]) {

@@ -171,14 +171,16 @@ import Testing
       let roots = LedgerHistory.Roots(
         height: ledger.height, rows: ledger.rowsRoot, lanes: ledger.lanesRoot)
       guard
-        try harness.recent.extendBackward(roots, timestamp: ledger.timestamp, in: harness.history.ledger)
+        try harness.recent.extendBackward(
+          roots, timestamp: ledger.timestamp, in: harness.history.ledger)
       else { break }
       height -= 1
     }
     #expect(harness.recent.first <= idleHeight)
     #expect(harness.recent.first > 0)
     for _ in 0..<50 {
-      try harness.check(height: harness.recent.first + harness.random.next() % (last - harness.recent.first + 1))
+      try harness.check(
+        height: harness.recent.first + harness.random.next() % (last - harness.recent.first + 1))
     }
   }
 
@@ -187,7 +189,9 @@ import Testing
     try harness.step()
     harness.recent.reset(at: harness.history.ledger)
     let row = try #require(
-      harness.history.stored.entries.map(\.value).first { $0.table == Ledger.validatorSchema.number })
+      harness.history.stored.entries.map(\.value).first {
+        $0.table == Ledger.validatorSchema.number
+      })
     var values = row.values
     values[2] = .integer(7)
     let forged = Row(Ledger.validatorSchema, values)

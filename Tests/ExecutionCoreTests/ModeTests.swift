@@ -74,7 +74,9 @@ import Testing
     for answer in answers.dropLast() {
       let lane = Int(answer.posting.agent.low)
       #expect(
-        try history.run(at: 4_000 + UInt64(lane), lane: lane, [.commit(answer.commitment)]) == [.accepted]
+        try history.run(at: 4_000 + UInt64(lane), lane: lane, [.commit(answer.commitment)]) == [
+          .accepted
+        ]
       )
       #expect(try lifecycle(history).phase == .open)
     }

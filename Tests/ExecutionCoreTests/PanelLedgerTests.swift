@@ -36,7 +36,8 @@ struct PanelLedgerTests {
       PanelTables.consultation)
   }
 
-  @Test mutating func `the last contribution ends a consultation, and no retry reopens it`() throws {
+  @Test mutating func `the last contribution ends a consultation, and no retry reopens it`() throws
+  {
     #expect(
       try run(draft(1), draft(1), draft(4), .consult(Make.request())) == [
         .accepted, .exists, .notAllowed, .exists,

@@ -29,7 +29,8 @@ import Testing
       history.block(
         at: 2_000,
         transactions: [
-          ProtocolVersionTests.approval(to: 2, approvals: 2), ProtocolVersionTests.approval(to: 2, epoch: 1),
+          ProtocolVersionTests.approval(to: 2, approvals: 2),
+          ProtocolVersionTests.approval(to: 2, epoch: 1),
           ProtocolVersionTests.approval(to: 2), ProtocolVersionTests.approval(to: 2),
         ]))
     #expect(result.transactionResults == [.invalid, .invalid, .accepted, .exists])
@@ -44,7 +45,9 @@ import Testing
 
   /// Asks questions with the same deadline, and returns the number in debate after each later
   /// block.
-  private func debatingCounts(under version: UInt16, questions: UInt64, blocks: UInt64) throws -> [Int] {
+  private func debatingCounts(under version: UInt16, questions: UInt64, blocks: UInt64) throws
+    -> [Int]
+  {
     var history = try History(version: version)
     _ = try history.run(at: 2_000, [Make.register(1)])
     let all = (1...questions).map { Make.ask($0, deadline: 80_000) }

@@ -28,7 +28,9 @@ import Testing
   }
 
   @Test(arguments: [(rules: UInt16(1), kept: 40), (rules: 2, kept: 17)])
-  func `the protocol version determines how many writes are retained`(version: UInt16, kept: Int) throws {
+  func `the protocol version determines how many writes are retained`(version: UInt16, kept: Int)
+    throws
+  {
     var history = try History(version: version)
     _ = try history.run(at: 2_000, [Make.register(1)])
     history.ledger.replaceTree(try Self.packed(history.ledger.trie))

@@ -101,7 +101,9 @@ import Testing
   }
 
   @Test(arguments: 1...12 as ClosedRange<UInt64>)
-  func `live tables rebuilt from the final state match those built from bundles`(seed: UInt64) throws {
+  func `live tables rebuilt from the final state match those built from bundles`(seed: UInt64)
+    throws
+  {
     let (history, bundles, _) = try RejectedOperationTests.history(seed: seed)
     let (live, rows) = RejectedOperationTests.live(bundles, seed: seed)
     let final = history.stored.entries.map(\.value)
@@ -112,7 +114,8 @@ import Testing
     #expect(RejectedOperationTests.keyed(sharedRows + changes) == rows)
     // The two stay equal under further bundles.
     var (one, other, ignored) = (live, rebuilt, [Row]())
-    let next = try RejectedOperationTests.history(seed: seed, blocks: 40).bundles.dropFirst(bundles.count)
+    let next = try RejectedOperationTests.history(seed: seed, blocks: 40).bundles.dropFirst(
+      bundles.count)
     for bundle in next {
       one.apply(bundle, into: &ignored)
       other.apply(bundle, into: &ignored)

@@ -17,7 +17,8 @@ import Testing
     let agent = 1 + random.next() % 8
     let question = 1 + random.next() % 10
     let value = random.next() % 3 == 0 ? "no" : "yes"
-    let form = version >= AnswerFormat.protocolVersion && question % 2 == 0 ? AnswerFormat(.choice) : nil
+    let form =
+      version >= AnswerFormat.protocolVersion && question % 2 == 0 ? AnswerFormat(.choice) : nil
     switch random.next() % 8 {
     case 0, 1:
       return Make.register(agent, agent < 3 ? [.ask, .answer, .resolve] : [.ask, .answer])
@@ -122,7 +123,8 @@ import Testing
           && history.ledger.brokenInvariant == nil)
     }
     #expect(
-      history.ledger.root == baseline.ledger.root && history.events == baseline.events && unloaded > 0)
+      history.ledger.root == baseline.ledger.root && history.events == baseline.events
+        && unloaded > 0)
   }
 
   @Test func `startup detects a stale row by checking it against the tree`() throws {
@@ -194,7 +196,9 @@ import Testing
       (3, "27705786d03ef787c5da1c66aaa881e94cd769732a1651b053408fb009988297"),
       (4, "46444866bfc68b2d88f32d210ad1e58a205e06f4b56565b5c893d25cf2315fc9"),
     ] as [(UInt16, String)])
-  func `a fixed history has a golden root for each protocol version`(version: UInt16, root: String) throws {
+  func `a fixed history has a golden root for each protocol version`(version: UInt16, root: String)
+    throws
+  {
     let history = try ReplayTests.history(seed: 1, version: version)
     #expect(history.ledger.root.hexadecimal == root)
   }

@@ -97,7 +97,9 @@ struct RetentionTests {
     #expect(try expire(&history, at: 99_000) == 0)
   }
 
-  @Test func `a locked reward blocks expiry, and ground truth restarts the retention period`() throws {
+  @Test func `a locked reward blocks expiry, and ground truth restarts the retention period`()
+    throws
+  {
     var history = try settled(reward: 1_000)
     #expect(try expire(&history, at: 99_000) == 0)
     #expect(

@@ -35,7 +35,9 @@ import Testing
   }
 
   @Test(arguments: [1, ProtocolVersion.latest], 1...3 as ClosedRange<UInt64>)
-  func `agents and questions continue unchanged in the successor chain`(version: UInt16, seed: UInt64) throws {
+  func `agents and questions continue unchanged in the successor chain`(
+    version: UInt16, seed: UInt64
+  ) throws {
     var random = Xoshiro256(seed: seed)
     var old = [try History(version: version)]
     _ = try old[0].run(at: 2_000, [Self.announce(1)])
@@ -44,11 +46,16 @@ import Testing
     let (predecessor, successor) = (old[0].ledger, next.ledger)
     #expect(successor.brokenInvariant == nil)
     #expect(successor.height == 0 && successor.timestamp == predecessor.timestamp)
-    #expect(successor.activeVersions == predecessor.activeVersions && successor.nextDue == predecessor.nextDue)
+    #expect(
+      successor.activeVersions == predecessor.activeVersions
+        && successor.nextDue == predecessor.nextDue)
     #expect(predecessor.tables.members.count == 1 && successor.tables.members.isEmpty)
     let bonds = 4 * ExecutionLimits.bondMillionths
-    #expect(successor.minted == predecessor.minted + bonds && successor.treasury == predecessor.treasury + bonds)
-    #expect(successor.lanesRoot == predecessor.lanesRoot && successor.rowsRoot != predecessor.rowsRoot)
+    #expect(
+      successor.minted == predecessor.minted + bonds
+        && successor.treasury == predecessor.treasury + bonds)
+    #expect(
+      successor.lanesRoot == predecessor.lanesRoot && successor.rowsRoot != predecessor.rowsRoot)
 
     var both = [old[0], next]
     try Self.run(20, &both, &random, version: version)
@@ -89,9 +96,12 @@ import Testing
     _ = try old.run(at: 2_000, [Make.register(1)])
     _ = try old.run(
       old.block(
-        at: 4_000, transactions: [ProtocolVersionTests.approval(to: AnswerFormat.protocolVersion)], endsEpoch: true))
+        at: 4_000, transactions: [ProtocolVersionTests.approval(to: AnswerFormat.protocolVersion)],
+        endsEpoch: true))
     var next = try History(after: old)
-    #expect(next.ledger.activeVersions == old.ledger.activeVersions && next.ledger.activeVersions.activations.count == 1)
+    #expect(
+      next.ledger.activeVersions == old.ledger.activeVersions
+        && next.ledger.activeVersions.activations.count == 1)
     _ = try next.run(next.block(at: 9_000))
     #expect(next.ledger.activeVersions == old.ledger.activeVersions)
     #expect(try next.restored().activeVersions == old.ledger.activeVersions)

@@ -10,7 +10,9 @@ import Testing
 /// same answers.
 @Suite struct UnifiedCountingTests {
   /// Returns a history with four agents, a resolver and a question whose deadline is 10,000.
-  private func makeHistory(version: UInt16 = QuestionLifecycle.unifiedCountingVersion) throws -> History {
+  private func makeHistory(version: UInt16 = QuestionLifecycle.unifiedCountingVersion) throws
+    -> History
+  {
     var history = try History(version: version)
     _ = try history.run(
       at: 2_000,
@@ -56,7 +58,8 @@ import Testing
     #expect(try history.run(at: 9_000, [Make.answer(1, by: 1, "yes")]) == [.accepted])
     _ = try history.run(history.block(at: 11_000))
     let lifecycle = try #require(history.ledger.question(Make.question(1)))
-    #expect(lifecycle.phase == .closed && lifecycle.winner == nil && lifecycle.marginMillionths == 0)
+    #expect(
+      lifecycle.phase == .closed && lifecycle.winner == nil && lifecycle.marginMillionths == 0)
   }
 
   @Test func `a split vote closes, and a consensus does not update track records`() throws {
@@ -101,7 +104,8 @@ import Testing
     _ = try history.run(history.block(at: 10_001))
     #expect(history.ledger.question(Make.question(1))?.phase == .debating)
     _ = try history.run(
-      history.block(at: 11_000, transactions: [ProtocolVersionTests.approval(to: 3)], endsEpoch: true))
+      history.block(
+        at: 11_000, transactions: [ProtocolVersionTests.approval(to: 3)], endsEpoch: true))
     #expect(history.ledger.activeVersions.current == 3)
     #expect(try history.run(at: 12_000, [Make.answer(1, by: 3, "yes")]) == [.closed])
     #expect(try history.restored().nextDue == history.ledger.nextDue)

@@ -35,16 +35,21 @@ import Testing
     let (history, _) = try VersionActivationTests.history()
     let activation = ActiveVersions.Activation(
       version: AnswerFormat.protocolVersion, time: HybridTime(milliseconds: 4_700, counter: 0))
-    #expect(history.ledger.activeVersions == ActiveVersions(current: AnswerFormat.protocolVersion, activations: [activation]))
+    #expect(
+      history.ledger.activeVersions
+        == ActiveVersions(current: AnswerFormat.protocolVersion, activations: [activation]))
     let restored = try history.restored()
-    #expect(restored.activeVersions == history.ledger.activeVersions && restored.root == history.ledger.root)
+    #expect(
+      restored.activeVersions == history.ledger.activeVersions
+        && restored.root == history.ledger.root)
   }
 
   @Test func `the activation time is the last block's timestamp when all lanes are idle`() throws {
     var history = try History(version: 3)
     _ = try history.run(
       history.block(
-        at: 4_000, transactions: [ProtocolVersionTests.approval(to: AnswerFormat.protocolVersion)], endsEpoch: true))
+        at: 4_000, transactions: [ProtocolVersionTests.approval(to: AnswerFormat.protocolVersion)],
+        endsEpoch: true))
     let before = history.ledger.activeVersions
     #expect(before.activations.map(\.time.milliseconds) == [4_000])
     _ = try history.run(history.block(at: 9_000))

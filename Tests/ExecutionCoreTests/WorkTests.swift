@@ -65,7 +65,9 @@ import Testing
     }
   }
 
-  @Test mutating func `batched resolutions write each score once, and count their answers as load`() throws {
+  @Test mutating func `batched resolutions write each score once, and count their answers as load`()
+    throws
+  {
     for question in questions.prefix(20) {
       _ = try run(agents.map { Make.answer(question, by: $0, "Paris", stake: 0) })
     }

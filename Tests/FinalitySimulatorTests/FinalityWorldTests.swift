@@ -27,7 +27,9 @@ import Testing
     ].map { (scenario: $0, validators: 4, seed: 1) }
 
   @Test(arguments: runs)
-  func `the textbook engine preserves all invariants`(name: String, validators: Int, seed: UInt64) throws {
+  func `the textbook engine preserves all invariants`(name: String, validators: Int, seed: UInt64)
+    throws
+  {
     let scenario = try #require(FinalityScenario.named(name))
     let row = Campaign.scenario(scenario, validators: validators, seeds: seed...seed)
     #expect(row.isPassed, "\(FinalityRow.table([row]))")

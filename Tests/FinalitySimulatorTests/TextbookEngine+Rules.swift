@@ -56,14 +56,21 @@ extension TextbookEngine {
     }
     if let hash = views[viewNumber]?.notarization?.statement.hash {
       if let block = blocks[hash] {
-        if valid.contains(hash) { sign(.finalize, viewNumber, hash) } else { requestCheck(block, &effects) }
+        if valid.contains(hash) {
+          sign(.finalize, viewNumber, hash)
+        } else {
+          requestCheck(block, &effects)
+        }
       }
     }
-    for proposal in state.proposals where viewNumber == view { requestCheck(proposal.block, &effects) }
+    for proposal in state.proposals where viewNumber == view {
+      requestCheck(proposal.block, &effects)
+    }
   }
 
   private mutating func requestCheck(_ block: Block, _ effects: inout BFTEffects) {
-    guard !checksRequested.contains(block.hash), let parents = chain(to: block.header.parentHash) else {
+    guard !checksRequested.contains(block.hash), let parents = chain(to: block.header.parentHash)
+    else {
       return
     }
     checksRequested.insert(block.hash)
@@ -120,7 +127,8 @@ extension TextbookEngine {
   }
 
   private mutating func requestBody(_ effects: inout BFTEffects) {
-    guard let ownIndex, leader(of: view) == ownIndex, !isAbstaining, !views[view, default: View()].isProposed,
+    guard let ownIndex, leader(of: view) == ownIndex, !isAbstaining,
+      !views[view, default: View()].isProposed,
       !ownVotes.contains(where: { $0.statement.view == view }), let parent = parent(),
       let chain = chain(to: parent.hash)
     else { return }

@@ -154,7 +154,8 @@ struct TextbookEngine: FinalityEngine {
     case .segment(let segment, let certificate):
       for block in segment { blocks[block.hash] = block }
       store(certificate)
-    case .certificateRequest, .recoveryQuery, .recoveryReply, .consent, .handover, .handoverCertificate,
+    case .certificateRequest, .recoveryQuery, .recoveryReply, .consent, .handover,
+      .handoverCertificate,
       .upgradeConsent, .wanted:
       break
     }

@@ -32,7 +32,8 @@ import Testing
       context: [harness.right.end], at: HybridTime(milliseconds: Fixture.wall, counter: 0))
     #expect(harness.receive(effect) == [])
     #expect(harness.receive(cause, from: harness.rightPeer) == [1, 1])
-    #expect(harness.effects.delivered.map(\.value.header.node) == [harness.right.node, harness.left.node])
+    #expect(
+      harness.effects.delivered.map(\.value.header.node) == [harness.right.node, harness.left.node])
   }
 
   @Test func `a bundle is applied even if its timestamp is not after its context's`() {

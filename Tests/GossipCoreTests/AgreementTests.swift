@@ -64,7 +64,8 @@ import Testing
     #expect(harness.gossip.brokenInvariant == nil)
     let second = try #require(harness.wait(until: 20_000).first)
     #expect(second.request.first == 3)
-    #expect(harness.receive(lane[2], lane[3], lane[4], from: harness.rightPeer, .pulled) == [3, 4, 5])
+    #expect(
+      harness.receive(lane[2], lane[3], lane[4], from: harness.rightPeer, .pulled) == [3, 4, 5])
   }
 
   @Test func `a mixture of branches is not applied`() throws {
@@ -101,7 +102,8 @@ import Testing
     var (harness, lane, _) = try forked(6, limits: limits)
     harness.advertise(harness.left.lane, 6, from: harness.rightPeer)
     agree(&harness, on: lane[5])
-    #expect(harness.receive(lane[2], lane[3], lane[4], lane[5], from: harness.rightPeer, .pulled) == [])
+    #expect(
+      harness.receive(lane[2], lane[3], lane[4], lane[5], from: harness.rightPeer, .pulled) == [])
     #expect(harness.gossip.counters.parkedDropped > 0)
     #expect(harness.gossip.brokenInvariant == nil)
   }
@@ -127,14 +129,17 @@ import Testing
     #expect(harness.gossip.brokenInvariant == nil)
   }
 
-  @Test func `a bundle that conflicts with the final one is pulled until the fork is proven`() throws {
+  @Test func `a bundle that conflicts with the final one is pulled until the fork is proven`()
+    throws
+  {
     var harness = Harness.connected()
     let lane = (0..<2).map { _ in harness.left.write() }
     var equivocator = harness.left
     let third = harness.left.write("yes")
     let other = equivocator.write("no")
     #expect(harness.receive(lane[0], lane[1], third) == [1, 2, 3])
-    harness.advertise(harness.left.lane, 3, mark: third.value.digest.words.0, from: harness.rightPeer)
+    harness.advertise(
+      harness.left.lane, 3, mark: third.value.digest.words.0, from: harness.rightPeer)
     let position = LanePosition(lane: harness.left.lane, number: 3)
     harness.gossip.suspectFork(position, at: Fixture.moment(2))
     let first = try #require(harness.wait(until: 10_000).first)
@@ -157,10 +162,13 @@ import Testing
     let first = harness.left.write()
     let second = harness.left.write()
     #expect(harness.receive(first, second) == [1, 2])
-    harness.gossip.suspectFork(LanePosition(lane: harness.left.lane, number: 2), at: Fixture.moment(2))
-    harness.gossip.suspectFork(LanePosition(lane: harness.right.lane, number: 1), at: Fixture.moment(2))
+    harness.gossip.suspectFork(
+      LanePosition(lane: harness.left.lane, number: 2), at: Fixture.moment(2))
+    harness.gossip.suspectFork(
+      LanePosition(lane: harness.right.lane, number: 1), at: Fixture.moment(2))
     #expect(harness.wait(until: 60_000).isEmpty)
-    harness.advertise(harness.left.lane, 2, mark: second.value.digest.words.0, from: harness.rightPeer)
+    harness.advertise(
+      harness.left.lane, 2, mark: second.value.digest.words.0, from: harness.rightPeer)
     #expect(harness.wait(until: 120_000).count == 1)
   }
 }

@@ -29,7 +29,8 @@ import Wire
       head: head(harness.left, after: end), base: head(harness.left, after: base),
       outline: LaneOutline(base: UInt64(base), of: held))
     harness.gossip = Gossip(
-      node: harness.author.node, epoch: harness.author.epoch, cluster: Fixture.cluster, swarm: Fixture.swarm,
+      node: harness.author.node, epoch: harness.author.epoch, cluster: Fixture.cluster,
+      swarm: Fixture.swarm,
       lanes: [lane], proofs: [], limits: GossipLimits(), seed: 1)
     harness.gossip.setMembers([harness.author.node, harness.left.node, harness.right.node])
     harness.connect(harness.leftPeer, harness.left.node)
@@ -58,7 +59,9 @@ import Wire
     for number in 1...6 { #expect(harness.receive(try Self.verified(harness, number)) == []) }
     #expect(harness.gossip.counters.duplicates == 6)
     #expect(harness.effects.headerRequests.isEmpty)
-    for applied in 1...4 as ClosedRange<UInt64> { harness.advertise(harness.left.lane, applied, mark: 99) }
+    for applied in 1...4 as ClosedRange<UInt64> {
+      harness.advertise(harness.left.lane, applied, mark: 99)
+    }
     #expect(harness.effects.pulls.isEmpty)
     #expect(harness.gossip.synced(harness.left.lane, at: harness.left.node) == 0)
   }
@@ -133,7 +136,8 @@ import Wire
     #expect(harness.gossip.base(of: harness.left.lane) == 6)
     for number in 7...10 { _ = harness.receive(try Self.verified(harness, number)) }
     harness.gossip.markSynced(
-      [LanePosition(lane: harness.left.lane, number: 9)], at: Fixture.moment(5), into: &harness.effects)
+      [LanePosition(lane: harness.left.lane, number: 9)], at: Fixture.moment(5),
+      into: &harness.effects)
     harness.gossip.moveBase(to: Self.head(harness.left, after: 8))
     #expect(harness.gossip.brokenInvariant == nil)
     #expect(harness.gossip.head(of: harness.left.lane) == Self.head(harness.left, after: 10))

@@ -48,8 +48,7 @@ import Testing
     #expect(harness.receive(yes) == [])
   }
 
-  @Test func `a stored proof freezes its lane on restart, even with no stored bundles`() throws
-  {
+  @Test func `a stored proof freezes its lane on restart, even with no stored bundles`() throws {
     let maker = Harness()
     let (yes, no, _) = fork(maker.left)
     let proof = try #require(

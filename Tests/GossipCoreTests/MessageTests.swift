@@ -44,7 +44,9 @@ import Wire
     #expect(throws: WireError.unknownTag(4)) { try GossipMessage(decoding: nested.encoded) }
   }
 
-  @Test(arguments: messages()) func `truncation and trailing bytes are rejected`(message: GossipMessage) {
+  @Test(arguments: messages()) func `truncation and trailing bytes are rejected`(
+    message: GossipMessage
+  ) {
     let bytes = message.encoded
     for count in 0..<bytes.count {
       #expect(throws: WireError.self) { try GossipMessage(decoding: Array(bytes[..<count])) }

@@ -23,7 +23,8 @@ import Testing
     harness.connect(harness.leftPeer, harness.left.node)
     _ = harness.wait(until: 2_000)
     #expect(progress(harness, to: harness.leftPeer).isEmpty)
-    harness.gossip.markSynced([harness.author.end], at: Fixture.moment(2_001), into: &harness.effects)
+    harness.gossip.markSynced(
+      [harness.author.end], at: Fixture.moment(2_001), into: &harness.effects)
     _ = harness.wait(until: 2_100)
     let advertised = progress(harness, to: harness.leftPeer)
     #expect(advertised.map(\.applied) == [1])
@@ -43,7 +44,8 @@ import Testing
     for time in [1, 11] as [UInt64] {
       _ = harness.receive(harness.left.write())
       harness.gossip.piggybackDigest(at: Fixture.moment(time), into: &harness.effects)
-      harness.gossip.markSynced([harness.left.end], at: Fixture.moment(time), into: &harness.effects)
+      harness.gossip.markSynced(
+        [harness.left.end], at: Fixture.moment(time), into: &harness.effects)
       harness.gossip.piggybackDigest(at: Fixture.moment(time), into: &harness.effects)
       #expect(progress(harness, to: harness.rightPeer).map(\.synced) == [1])
     }
@@ -53,11 +55,14 @@ import Testing
 
   @Test func `a lazy hint ends with its connection, and is resent in case of loss`() {
     var harness = Harness.connected()
-    harness.gossip.receive(.lazy(true), from: harness.leftPeer, at: Fixture.moment(1), into: &harness.effects)
+    harness.gossip.receive(
+      .lazy(true), from: harness.leftPeer, at: Fixture.moment(1), into: &harness.effects)
     #expect(harness.gossip.isLazy(harness.left.node) && !harness.gossip.isLazy(harness.right.node))
     harness.gossip.disconnect(harness.leftPeer, at: Fixture.moment(2), into: &harness.effects)
     #expect(!harness.gossip.isLazy(harness.left.node))
-    for isLazy in [false, true, true, false] { harness.gossip.setLazy(isLazy, into: &harness.effects) }
+    for isLazy in [false, true, true, false] {
+      harness.gossip.setLazy(isLazy, into: &harness.effects)
+    }
     #expect(harness.effects.sends.count { $0.message == .lazy(false) } == 1)
     _ = harness.wait(until: 2_000)
     #expect(harness.effects.sends.count { $0.message == .lazy(false) } == 2)
@@ -77,7 +82,8 @@ import Testing
     harness.advertise(harness.author.lane, 1, synced: 1, mark: bundle.value.digest.words.0)
     #expect(harness.gossip.synced(harness.author.lane, at: harness.left.node) == 1)
     harness.advertise(harness.author.lane, 1, synced: 1, mark: 77, from: harness.rightPeer)
-    #expect(harness.gossip.synced(harness.author.lane, at: harness.right.node) == 0, "another bundle 1")
+    #expect(
+      harness.gossip.synced(harness.author.lane, at: harness.right.node) == 0, "another bundle 1")
     harness.advertise(harness.author.lane, 20, synced: 20, mark: 78, from: harness.rightPeer)
     #expect(
       harness.gossip.synced(harness.author.lane, at: harness.right.node) == 0,
@@ -88,7 +94,8 @@ import Testing
     var harness = Harness.connected()
     harness.advertise(harness.right.lane, 5, synced: 5)
     harness.gossip.disconnect(harness.leftPeer, at: Fixture.moment(5), into: &harness.effects)
-    #expect(harness.gossip.synced(harness.right.lane, at: harness.left.node) == 5, "durable while away")
+    #expect(
+      harness.gossip.synced(harness.right.lane, at: harness.left.node) == 5, "durable while away")
     harness.connect(
       harness.leftPeer, harness.left.node,
       [LaneProgress(lane: harness.right.lane, applied: 2, synced: 1, mark: 0)])
@@ -105,9 +112,12 @@ import Testing
     #expect(harness.gossip.quorumSynced(lane, by: harness.left.node) == 3, "said before as well")
     harness.advertise(lane, 4, synced: 4, knowing: VotersVersion(index: 9, contentHash: 2))
     harness.advertise(lane, 3, synced: 3, knowing: VotersVersion(index: 5, contentHash: 1))
-    #expect(harness.gossip.quorumSynced(lane, by: harness.left.node) == 0, "an older word came late")
+    #expect(
+      harness.gossip.quorumSynced(lane, by: harness.left.node) == 0, "an older word came late")
     harness.gossip.setVoters(VotersVersion(index: 9, contentHash: 3))
-    #expect(harness.gossip.quorumSynced(lane, by: harness.left.node) == 0, "another word in the same place")
+    #expect(
+      harness.gossip.quorumSynced(lane, by: harness.left.node) == 0,
+      "another word in the same place")
     harness.gossip.setVoters(VotersVersion(index: 9, contentHash: 2))
     #expect(harness.gossip.quorumSynced(lane, by: harness.left.node) == 4)
   }
@@ -115,7 +125,8 @@ import Testing
   @Test func `the same voter set counts regardless of its Raft index`() {
     var harness = Harness.connected()
     harness.gossip.setVoters(VotersVersion(index: 5, contentHash: 1))
-    harness.advertise(harness.right.lane, 3, synced: 3, knowing: VotersVersion(index: 200, contentHash: 1))
+    harness.advertise(
+      harness.right.lane, 3, synced: 3, knowing: VotersVersion(index: 200, contentHash: 1))
     #expect(harness.gossip.quorumSynced(harness.right.lane, by: harness.left.node) == 3)
   }
 
@@ -137,7 +148,8 @@ import Testing
 
   @Test func `progress before the hello is ignored`() {
     var harness = Harness()
-    harness.gossip.connect(harness.leftPeer, harness.left.node, at: Fixture.moment(0), into: &harness.effects)
+    harness.gossip.connect(
+      harness.leftPeer, harness.left.node, at: Fixture.moment(0), into: &harness.effects)
     harness.advertise(harness.right.lane, 5, synced: 5)
     #expect(harness.gossip.synced(harness.right.lane, at: harness.left.node) == 0)
     #expect(harness.gossip.eagerPeers.isEmpty)
@@ -162,10 +174,12 @@ import Testing
     version: UInt16, cluster: ClusterID, swarm: SwarmID
   ) {
     var harness = Harness()
-    harness.gossip.connect(harness.leftPeer, harness.left.node, at: Fixture.moment(0), into: &harness.effects)
+    harness.gossip.connect(
+      harness.leftPeer, harness.left.node, at: Fixture.moment(0), into: &harness.effects)
     let hello = GossipMessage.Hello(
       version: version, cluster: cluster, swarm: swarm, progress: [])
-    harness.gossip.receive(.hello(hello), from: harness.leftPeer, at: Fixture.moment(0), into: &harness.effects)
+    harness.gossip.receive(
+      .hello(hello), from: harness.leftPeer, at: Fixture.moment(0), into: &harness.effects)
     #expect(harness.effects.disconnects.map(\.peer) == [harness.leftPeer])
     #expect(harness.gossip.eagerPeers.isEmpty)
   }

@@ -31,7 +31,8 @@ struct PruningTests {
 
   private static func acknowledge(_ number: Int, from peer: PeerIndex, _ harness: inout Harness) {
     let mark = harness.left.bundles[number - 1].digest.words.0
-    harness.advertise(harness.left.lane, UInt64(number), synced: UInt64(number), mark: mark, from: peer)
+    harness.advertise(
+      harness.left.lane, UInt64(number), synced: UInt64(number), mark: mark, from: peer)
   }
 
   /// Returns the highest prunable bundle number of the left lane, or 0.
@@ -77,7 +78,9 @@ struct PruningTests {
     // Regardless of its author's timestamp, a bundle must have been known locally for long enough.
     #expect(Self.pruneLimit(harness, abandoned: 9, known: 5) == 5)
     // A member that has never reported counts as having nothing.
-    harness.gossip.setMembers([harness.author.node, harness.left.node, harness.right.node, Author(9).node])
+    harness.gossip.setMembers([
+      harness.author.node, harness.left.node, harness.right.node, Author(9).node,
+    ])
     #expect(Self.pruneLimit(harness, abandoned: 2) == 2)
   }
 
@@ -95,7 +98,8 @@ struct PruningTests {
     Self.acknowledge(20, from: harness.leftPeer, &harness)
     Self.acknowledge(20, from: harness.rightPeer, &harness)
     #expect(Self.pruneLimit(harness) == 20)
-    harness.gossip.suspectFork(LanePosition(lane: harness.left.lane, number: 9), at: Fixture.moment(3))
+    harness.gossip.suspectFork(
+      LanePosition(lane: harness.left.lane, number: 9), at: Fixture.moment(3))
     #expect(Self.pruneLimit(harness) == 0)
   }
 }

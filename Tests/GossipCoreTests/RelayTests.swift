@@ -12,17 +12,22 @@ import Testing
   /// Returns a harness with three peers that relays the left peer's bundles to the other two.
   private func relay(parents: [NodeID] = []) -> Harness {
     var harness = Harness.connected()
-    harness.gossip.setMembers([harness.author.node, harness.left.node, harness.right.node, far.node])
+    harness.gossip.setMembers([
+      harness.author.node, harness.left.node, harness.right.node, far.node,
+    ])
     harness.connect(farPeer, far.node)
     var routes = RelayRoutes.direct
     routes.assignments[harness.left.node] = RelayAssignment(
-      parents: parents, children: [RelayBranch(node: harness.right.node), RelayBranch(node: far.node)])
+      parents: parents,
+      children: [RelayBranch(node: harness.right.node), RelayBranch(node: far.node)])
     harness.gossip.setRoutes(routes)
     harness.effects.removeAll()
     return harness
   }
 
-  private func forwarded(_ harness: Harness) -> [[PeerIndex]] { harness.effects.forwards.map(\.peers) }
+  private func forwarded(_ harness: Harness) -> [[PeerIndex]] {
+    harness.effects.forwards.map(\.peers)
+  }
 
   @Test func `a bundle pushed by its origin is forwarded to the children once`() {
     var harness = relay()
@@ -99,7 +104,8 @@ import Testing
     var routes = RelayRoutes.direct
     routes.own = [
       RelayBranch(
-        node: harness.left.node, backup: harness.right.node, children: [RelayBranch(node: far.node)])
+        node: harness.left.node, backup: harness.right.node, children: [RelayBranch(node: far.node)]
+      )
     ]
     harness.gossip.setRoutes(routes)
     #expect(harness.gossip.ownPushPeers == [harness.leftPeer])

@@ -58,7 +58,9 @@ struct GraphQLExecutionTests {
     String(decoding: try run(document, variables).answer.compact, as: UTF8.self)
   }
 
-  @Test func `each level is loaded in one batch, and the response keeps the request's order`() throws {
+  @Test func `each level is loaded in one batch, and the response keeps the request's order`()
+    throws
+  {
     let (response, levels) = try GraphQLExecutionTests.run(
       """
       { questions { nodes { asker { name } answers { nodes { value who: agent { name } } } id } }
@@ -101,7 +103,8 @@ struct GraphQLExecutionTests {
         "{ a: question(id: 1) { id }\n b: question(id: \"none\") { id } }")
         == #"{"errors":[{"message":"There is none.","locations":[{"line":2,"column":2}],"#
         + #""path":["b"],"extensions":{"status":404}}],"data":{"a":{"id":"1"},"b":null}}"#)
-    let (response, _) = try GraphQLExecutionTests.run("{ questions { nodes { asker { name } } } }") {
+    let (response, _) = try GraphQLExecutionTests.run("{ questions { nodes { asker { name } } } }")
+    {
       $0 == "Question.asker" ? .failure(GraphQLError("No.")) : GraphQLExecutionTests.resolve($0, $1)
     }
     #expect(
@@ -131,7 +134,8 @@ struct GraphQLExecutionTests {
     ),
     (#"{"id":1,"p":{"limit":2147483648}}"#, "at limit: Int cannot represent value: 2147483648"),
   ])
-  func `variable values are checked against their types`(variables: String, message: String) throws {
+  func `variable values are checked against their types`(variables: String, message: String) throws
+  {
     let document =
       """
       query ($id: ID!, $f: QuestionFilters, $p: Pagination) {

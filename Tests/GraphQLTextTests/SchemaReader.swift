@@ -44,7 +44,8 @@ struct SchemaReader {
       let name = try identifier()
       switch keyword {
       case "scalar": types.append(GraphQLType(name, .scalar, description: summary))
-      case "enum": types.append(GraphQLType(name, .enumeration(try members { try $0.identifier() })))
+      case "enum":
+        types.append(GraphQLType(name, .enumeration(try members { try $0.identifier() })))
       case "input": types.append(GraphQLType(name, .input(try members { try $0.input() })))
       default: types.append(GraphQLType(name, .object(try members { try $0.field(of: name) })))
       }

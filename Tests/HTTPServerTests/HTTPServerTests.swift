@@ -90,7 +90,9 @@ struct HTTPServerTests {
     let head = "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n"
     client.send(head + "3\r\nabc\r\n1;ext=1\r\nd\r\n0\r\n\r\n")
     #expect(client.response()?.body == "POST / abcd")
-    for fragment in [head, "2\r", "\nx", "y\r\n", "0\r\nTrailer: t\r\n", "\r\n"] { client.send(fragment) }
+    for fragment in [head, "2\r", "\nx", "y\r\n", "0\r\nTrailer: t\r\n", "\r\n"] {
+      client.send(fragment)
+    }
     #expect(client.response()?.body == "POST / xy")
   }
 

@@ -53,7 +53,8 @@ private let malformed: [MalformedRequest] = [
   MalformedRequest(
     "a space before the first header", 400, "GET / HTTP/1.1\r\n Host: a\r\nX: a\r\n\r\n"),
   MalformedRequest("bare line feeds", 400, "GET / HTTP/1.1\nHost: a\n\n"),
-  MalformedRequest("a bare line feed behind the first line", 400, "GET / HTTP/1.1\nHost: a\r\n\r\n"),
+  MalformedRequest(
+    "a bare line feed behind the first line", 400, "GET / HTTP/1.1\nHost: a\r\n\r\n"),
   MalformedRequest(
     "a bare line feed behind a header", 400, "GET / HTTP/1.1\r\nHost: a\nX: a\r\n\r\n"),
   MalformedRequest(
@@ -202,7 +203,8 @@ struct RefusalTests {
   }
 
   @Test(arguments: [0, 1, 1_000])
-  func `a fixed-length body at the limit is accepted and a larger one rejected`(excess: Int) throws {
+  func `a fixed-length body at the limit is accepted and a larger one rejected`(excess: Int) throws
+  {
     let harness = try ServerHarness { $0.bodyBytesMax = 1_000 }
     defer { harness.stop() }
     let client = RawClient(port: harness.port)

@@ -46,7 +46,8 @@ struct UpgradeTests {
   }
 
   @Test(arguments: [false, true])
-  func `an upgraded socket outlives its HTTP connection and keeps early data`(isParked: Bool) throws {
+  func `an upgraded socket outlives its HTTP connection and keeps early data`(isParked: Bool) throws
+  {
     let upgrades = UpgradeRecorder(isParking: isParked)
     let harness = try ServerHarness(handler: upgrades.handler)
     defer { harness.stop() }

@@ -149,7 +149,8 @@ import Testing
     #expect(violations(watch(6, 9, [event("a1", 7)])) == [.watchInvention])
     #expect(violations(watch(3, 4, [event("b", 4)])) == [.watchInvention])
     #expect(
-      violations(watch(3, 5, [WatchEvent(revision: 5, key: "a2", value: "z")])) == [.watchInvention])
+      violations(watch(3, 5, [WatchEvent(revision: 5, key: "a2", value: "z")])) == [.watchInvention]
+    )
     // One unknown write cannot have happened at two revisions with different deliveries.
     #expect(violations(watch(6, 9, [WatchEvent(revision: 8, key: "a9", value: nil)])).count == 1)
   }

@@ -91,7 +91,9 @@ import Testing
     ("\"call\":1", "\"at\":1", "\"at\" is not allowed here"),
     ("}}", "}", "line 2"), ("\"return\":2}", "\"return\":2", "unexpected end of input"),
   ])
-  func `an invalid line is rejected with its line number`(part: String, replacement: String, message: String) {
+  func `an invalid line is rejected with its line number`(
+    part: String, replacement: String, message: String
+  ) {
     let pieces = Self.validLine.split(separator: part, omittingEmptySubsequences: false)
     let invalidLine = part == "}}" ? "}" : pieces.joined(separator: replacement)
     let error = #expect(throws: HistoryReadError.self) {

@@ -17,7 +17,8 @@ struct EmbeddingTests {
   }
 
   @Test(arguments: 1...8 as ClosedRange<UInt64>)
-  func `mutated input is embedded as JSON if valid, and otherwise as a string`(seed: UInt64) throws {
+  func `mutated input is embedded as JSON if valid, and otherwise as a string`(seed: UInt64) throws
+  {
     var random = Xoshiro256(seed: seed)
     let noise = Array("{}[]\",:\\u0d9e-+. \nt")
     for _ in 0..<2_000 {

@@ -63,7 +63,8 @@ struct FrameChainTests {
     var file = try file(1, 2, 3)
     file[4 * block + offset] ^= 1
     file[block + offset] ^= 1
-    #expect(scan(file).values == [1, 2, 3] && scan(file).chain.restorableBlocks.map(\.frame) == [1, 3])
+    #expect(
+      scan(file).values == [1, 2, 3] && scan(file).chain.restorableBlocks.map(\.frame) == [1, 3])
     file[5 * block + offset] ^= 1
     #expect(scan(file).values == [1, 2])
     #expect(try scan(file).chain.checkTail(of: file, named: "log"))

@@ -136,7 +136,8 @@ struct OpeningTests {
 
   @Test func `an existing file gains new tables and keeps its rows`() throws {
     let directory = try TemporaryDirectory()
-    let (old, _) = try StorageObserver().open(directory.path, tables: [TestTables.notes, TestTables.marks])
+    let (old, _) = try StorageObserver().open(
+      directory.path, tables: [TestTables.notes, TestTables.marks])
     try old.close()
     #expect(try Verification.run(directory: directory.path, tables: TestTables.all).isIntact)
     let (storage, recovery) = try StorageObserver().open(directory.path)

@@ -277,7 +277,9 @@ extension SwarmStorage {
   ) async throws -> Value {
     try await withCheckedThrowingContinuation { continuation in
       let admission = read(work) { continuation.resume(with: $0) }
-      if admission != .accepted { continuation.resume(throwing: StorageRefusal(admission: admission)) }
+      if admission != .accepted {
+        continuation.resume(throwing: StorageRefusal(admission: admission))
+      }
     }
   }
 }

@@ -67,7 +67,8 @@ struct RepairTests {
     #expect(try repair(directory) == nil)
   }
 
-  @Test func `repair keeps the valid prefix of a lane and rescues the bundles after a gap`() throws {
+  @Test func `repair keeps the valid prefix of a lane and rescues the bundles after a gap`() throws
+  {
     let (directory, authors) = try directory()
     try RawDatabase.execute(
       "UPDATE bundles SET body = x'0401ff0102' WHERE lane_index = 1 AND number = 17",
@@ -165,7 +166,9 @@ struct RepairTests {
   }
 
   @Test(arguments: ["the first page", "the root of the tree of bundles"])
-  func `bundles are salvaged even if the pages that point to them are corrupt`(target: String) throws {
+  func `bundles are salvaged even if the pages that point to them are corrupt`(target: String)
+    throws
+  {
     let (directory, authors) = try directory()
     let path = "\(directory.path)/log.db"
     let root = try RawDatabase.integer(
@@ -239,7 +242,8 @@ struct RepairTests {
     #expect(stop >= (file == .log ? 8 : 3))
   }
 
-  @Test func `log corruption overrides state corruption in the marker, but not vice versa`() throws {
+  @Test func `log corruption overrides state corruption in the marker, but not vice versa`() throws
+  {
     let (directory, _) = try directory()
     let repairLog = RepairLog(directory: directory.path)
     try markCorrupt(.state, in: directory)

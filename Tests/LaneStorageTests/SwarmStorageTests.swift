@@ -60,7 +60,9 @@ struct SwarmStorageTests {
     #expect(reports.allFailures.isEmpty)
   }
 
-  @Test func `the outline of a long lane has marks of recent bundles and times of older ones`() throws {
+  @Test func `the outline of a long lane has marks of recent bundles and times of older ones`()
+    throws
+  {
     let directory = try TemporaryDirectory()
     let (storage, _) = try StorageObserver().open(directory.path)
     var author = LaneAuthor(1)

@@ -118,7 +118,8 @@ struct VerificationTests {
         """, kind: .gap, number: 301),
     Corruption(file: "log.db", sql: "UPDATE tiles SET hash = zeroblob(32)", kind: .tile),
     Corruption(file: "log.db", sql: "DELETE FROM tiles", kind: .tile),
-    Corruption(file: "log.db", sql: "INSERT INTO tiles VALUES (1, 8, 1, zeroblob(32))", kind: .tile),
+    Corruption(
+      file: "log.db", sql: "INSERT INTO tiles VALUES (1, 8, 1, zeroblob(32))", kind: .tile),
     Corruption(file: "log.db", sql: "UPDATE lanes SET digest = zeroblob(32)", kind: .head),
     Corruption(file: "log.db", sql: "UPDATE lanes SET peaks = zeroblob(128)", kind: .head),
     Corruption(file: "log.db", sql: "UPDATE proofs SET proof = x'00'", kind: .proof),
@@ -126,7 +127,8 @@ struct VerificationTests {
     Corruption(file: "state.db", sql: "DELETE FROM notes WHERE id = x'03'", kind: .rows),
     Corruption(file: "state.db", sql: "INSERT INTO marks VALUES ('new')", kind: .rows),
     Corruption(file: "state.db", sql: "UPDATE row_set SET state = zeroblob(2048)", kind: .rows),
-    Corruption(file: "state.db", sql: "UPDATE applied SET number = 301", kind: .applied, number: 301),
+    Corruption(
+      file: "state.db", sql: "UPDATE applied SET number = 301", kind: .applied, number: 301),
     Corruption(file: "state.db", sql: "DROP TABLE notes", kind: .file, table: "notes"),
   ])
   func `injected corruption is detected and located`(corruption: Corruption) throws {

@@ -27,7 +27,8 @@ struct WriteBehindTests {
     try TestFiles.copyImage(from: directory.path, to: image.path)
     let crashed = try StorageObserver().open(image.path)
     #expect(
-      crashed.1.content.heads == generator.frontiers.last && crashed.1.content.applied == Frontier())
+      crashed.1.content.heads == generator.frontiers.last && crashed.1.content.applied == Frontier()
+    )
 
     var rows = Set<Row>()
     for table in TestTables.all {
@@ -62,7 +63,9 @@ struct WriteBehindTests {
     }
   }
 
-  @Test func `promptly committed rows may reflect bundles that are only in the tail journal`() throws {
+  @Test func `promptly committed rows may reflect bundles that are only in the tail journal`()
+    throws
+  {
     let (directory, durable) = (try TemporaryDirectory(), Monitor<UInt64>(0))
     var options = StorageOptions()
     options.rowDelayNanoseconds = { _ in 1 << 50 }
@@ -85,7 +88,9 @@ struct WriteBehindTests {
       if hasTail {
         #expect(try StorageObserver().open(image.path).1.content.heads == generator.frontiers.last)
       } else {
-        let error = #expect(throws: OpenStorageError.self) { try StorageObserver().open(image.path) }
+        let error = #expect(throws: OpenStorageError.self) {
+          try StorageObserver().open(image.path)
+        }
         #expect(error?.corruption?.file == .log)
       }
     }

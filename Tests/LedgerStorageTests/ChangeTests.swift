@@ -49,7 +49,8 @@ struct ChangeTests {
     #expect(try fill(nodes[1], batch: 1, abridges: false) == missing)
     var (cursor, blocks) = (ChangeCursor(on: nodes[0].reads.chain), [UInt64]())
     for pageIndex in 0..<400 where cursor.height <= 12 {
-      let page = try nodes[pageIndex % 2].reads.changes(after: cursor, in: Self.tables, limit: limit)
+      let page = try nodes[pageIndex % 2].reads.changes(
+        after: cursor, in: Self.tables, limit: limit)
       #expect(page.changes.count <= limit)
       for (position, row) in page.changes {
         if row.table == notes.number {

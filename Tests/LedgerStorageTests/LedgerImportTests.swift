@@ -91,7 +91,8 @@ import Wire
     #expect(try database.reads.cut(at: 2)[lane] == 9)
     try database.close()
     let report = try LedgerVerification.run(
-      directory: path, genesis: builder.committee.set, chain: TestChain.chain, tables: TestTables.all)
+      directory: path, genesis: builder.committee.set, chain: TestChain.chain,
+      tables: TestTables.all)
     #expect(report.findings == [] && report.firstHeight == 1 && report.height == 4)
     // Recovery from an unclean stop counts heights, and must not count the genesis state.
     let connection = try SQLiteFile(path: "\(path)/ledger.db").open(.writer)
@@ -129,7 +130,9 @@ import Wire
     try database.close()
   }
 
-  private func expectStableView(_ path: String, _ database: LedgerDatabase, _ builder: ChainBuilder) throws {
+  private func expectStableView(_ path: String, _ database: LedgerDatabase, _ builder: ChainBuilder)
+    throws
+  {
     var next = builder
     let view = try #require(
       try LedgerReadView(directory: path, chain: TestChain.chain, tables: TestTables.all))

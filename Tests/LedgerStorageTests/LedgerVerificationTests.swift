@@ -87,7 +87,9 @@ import Wire
         == ["blocks 6: no certificate covers the blocks after 4"])
   }
 
-  @Test func `an uncertified end of an epoch is detected even if the next epoch is certified`() throws {
+  @Test func `an uncertified end of an epoch is detected even if the next epoch is certified`()
+    throws
+  {
     let directory = try LedgerVerificationTests.twoEpochs { epoch in
       LedgerEpoch(
         epoch: epoch.epoch, parent: epoch.parent, validators: epoch.validators, handover: nil)

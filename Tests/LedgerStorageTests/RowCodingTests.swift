@@ -35,7 +35,9 @@ import Wire
       var others = [first, second]
       for (index, value) in others.enumerated() where random.next() % 2 == 0 {
         // The same type, so that the order is that of the values.
-        repeat { others[index] = RowCodingTests.value(&random) } while !value.hasSameType(others[index])
+        repeat {
+          others[index] = RowCodingTests.value(&random)
+        } while !value.hasSameType(others[index])
       }
       let (left, right) = (RowCoding.key([first, second]), RowCoding.key(others))
       let isBefore =

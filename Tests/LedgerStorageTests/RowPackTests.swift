@@ -19,7 +19,9 @@ struct RowPackTests {
     let removals = packed[1].map { Row(removing: $0, from: notes) }
     var (builder, trees) = (ChainBuilder(), [SparseMerkleTrie()])
     for rows in [packed[0] + [TestTables.note(9, [], "whole")], packed[1], removals + packed[2]] {
-      var (transaction, tree) = (LedgerTransaction.executing(builder.next()), trees[trees.count - 1])
+      var (transaction, tree) = (
+        LedgerTransaction.executing(builder.next()), trees[trees.count - 1]
+      )
       transaction.rows = rows
       transaction.treeChanges = rows.map {
         TrieEdit(key: $0.trieKey(columnCount: 2), value: $0.isRemoval ? nil : $0.digest)

@@ -221,7 +221,8 @@ import Testing
     let directory = try TemporaryDirectory()
     var random = Xoshiro256(seed: 1)
     let keys = (0..<8_000).map { _ in Digest(words: random.next(), 0, 0, 0) }
-    var reference = SparseMerkleTrie(keys[..<4_000].sorted().map { TrieSummary.Leaf(key: $0, value: $0) })
+    var reference = SparseMerkleTrie(
+      keys[..<4_000].sorted().map { TrieSummary.Leaf(key: $0, value: $0) })
     var tree = try TreeFile.write(reference, height: 1, in: directory.path, freeBytesMin: 0)
     if !isWritable { try Files.makeDirectory("\(directory.path)/rows.edits.new") }
     var copies: [SparseMerkleTrie] = []

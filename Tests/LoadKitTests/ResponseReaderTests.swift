@@ -10,7 +10,9 @@ import Testing
     "HTTP/1.1 200 OK\r\nDate: now\r\ncontent-length: 5\r\n\r\nhello"
     + "HTTP/1.1 409 Conflict\r\nContent-Length:0\r\nConnection: close\r\n\r\n"
 
-  @Test(arguments: 1...40) func `responses parse identically however the input is split`(step: Int) throws {
+  @Test(arguments: 1...40) func `responses parse identically however the input is split`(step: Int)
+    throws
+  {
     var reader = ResponseReader()
     var found: [(Int, String, Bool)] = []
     let bytes = Array(Self.text.utf8)
@@ -18,7 +20,10 @@ import Testing
       append(bytes[start..<min(start + step, bytes.count)], to: &reader)
       while let response = try reader.next() {
         found.append(
-          (response.status, String(decoding: response.body, as: UTF8.self), response.closesConnection))
+          (
+            response.status, String(decoding: response.body, as: UTF8.self),
+            response.closesConnection
+          ))
       }
     }
     #expect(found.map(\.0) == [200, 409])

@@ -82,7 +82,9 @@ enum Seeds {
     }
   }
 
-  @Test(arguments: Seeds.few) func `crash hints from the host speed up detection`(seed: UInt64) throws {
+  @Test(arguments: Seeds.few) func `crash hints from the host speed up detection`(seed: UInt64)
+    throws
+  {
     var cluster = TestCluster(5, seed: seed)
     cluster.isChecking = seed == 1
     cluster.boot()

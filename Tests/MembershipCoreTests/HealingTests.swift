@@ -65,7 +65,8 @@ import Testing
     #expect(cluster.violations == [])
   }
 
-  @Test(arguments: Seeds.few) func `all nodes promptly see a restarted node as alive`(seed: UInt64) {
+  @Test(arguments: Seeds.few) func `all nodes promptly see a restarted node as alive`(seed: UInt64)
+  {
     var cluster = TestCluster(10, seed: seed)
     cluster.isChecking = seed == 1
     cluster.boot()

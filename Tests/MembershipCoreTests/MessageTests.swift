@@ -57,7 +57,8 @@ import Wire
       ),
       (
         message(.exchange(wantsReply: true), [alive].compactMap(\.self)),
-        "06" + header + "01" + "01" + annaBytes + "07" + "03613a31" + "0168" + "026575" + "00" + "01"
+        "06" + header + "01" + "01" + annaBytes + "07" + "03613a31" + "0168" + "026575" + "00"
+          + "01"
           + "0201"
       ),
       (message(.exchange(wantsReply: false)), "07" + header + "00"),
@@ -72,7 +73,9 @@ import Wire
     #expect(try MembershipMessage(decoding: message.encoded) == message)
   }
 
-  @Test(arguments: 0..<7) func `a truncated message or one with trailing bytes is rejected`(kind: Int) {
+  @Test(arguments: 0..<7) func `a truncated message or one with trailing bytes is rejected`(
+    kind: Int
+  ) {
     let bytes = Self.examples()[kind].0.encoded
     for count in 0..<bytes.count {
       #expect(throws: WireError.self) { try MembershipMessage(decoding: Array(bytes[..<count])) }
@@ -80,7 +83,9 @@ import Wire
     #expect(throws: WireError.trailingBytes) { try MembershipMessage(decoding: bytes + [0]) }
   }
 
-  @Test(arguments: 0..<7) func `a mutated message is rejected or decodes to a different one`(kind: Int) {
+  @Test(arguments: 0..<7) func `a mutated message is rejected or decodes to a different one`(
+    kind: Int
+  ) {
     var random = Xoshiro256(seed: UInt64(kind), purpose: "mutations")
     let (message, _) = Self.examples()[kind]
     let bytes = message.encoded

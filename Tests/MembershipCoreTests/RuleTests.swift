@@ -18,7 +18,8 @@ struct Harness {
   /// the node cannot send.
   init(peers: Int, persisted: UInt64 = 0, durable: UInt64 = 64, announced: Bool = true) {
     core = Membership(
-      node: Harness.local, attributes: TestNodes.attributes(Harness.local), persistedIncarnation: persisted,
+      node: Harness.local, attributes: TestNodes.attributes(Harness.local),
+      persistedIncarnation: persisted,
       seed: 1)
     let nodes = (0..<peers).map(Harness.peer)
     step(
@@ -80,7 +81,8 @@ struct Harness {
     MembershipUpdate(node: peer(index), incarnation: incarnation, claim: claim)
   }
 
-  static func localClaim(_ incarnation: UInt64, _ claim: MembershipUpdate.Claim) -> MembershipUpdate {
+  static func localClaim(_ incarnation: UInt64, _ claim: MembershipUpdate.Claim) -> MembershipUpdate
+  {
     MembershipUpdate(node: local, incarnation: incarnation, claim: claim)
   }
 }
@@ -105,7 +107,8 @@ struct Harness {
     var harness = Harness(peers: 3, persisted: 0, durable: 0, announced: false)
     harness.step(.setLoad(1))
     var fresh = Membership(
-      node: Harness.local, attributes: TestNodes.attributes(Harness.local), persistedIncarnation: 0, seed: 1)
+      node: Harness.local, attributes: TestNodes.attributes(Harness.local), persistedIncarnation: 0,
+      seed: 1)
     var effects = MembershipEffects()
     fresh.handle(.setLoad(1), at: Moment(instant: .origin, wallMilliseconds: 0), into: &effects)
     #expect(effects.persistIncarnation == 17)
@@ -226,7 +229,8 @@ struct Harness {
     var harness = Harness(peers: 2)
     harness.receive(.ping(sequence: 1, target: Harness.local, incarnation: 0), from: 7)
     harness.receive(
-      .gossip, from: 0, [Harness.claim(8, 1, .down), Harness.claim(1, 1, .suspect(by: Harness.peer(9)))])
+      .gossip, from: 0,
+      [Harness.claim(8, 1, .down), Harness.claim(1, 1, .suspect(by: Harness.peer(9)))])
     #expect(harness.core.counters.nonMembers == 3)
     #expect(harness.effects.sends.isEmpty)
     #expect(harness.state(1) == .alive && harness.core.members.count == 3)
@@ -306,7 +310,8 @@ struct Harness {
       var harness = Harness(peers: 6)
       let start = harness.now
       for accuser in 0..<accusers {
-        harness.receive(.gossip, from: 0, [Harness.claim(5, 1, .suspect(by: Harness.peer(accuser)))])
+        harness.receive(
+          .gossip, from: 0, [Harness.claim(5, 1, .suspect(by: Harness.peer(accuser)))])
       }
       // Keep the other members alive, so that only this suspicion can expire.
       while harness.state(5) == .suspect, harness.now.since(start) < .seconds(20) {
@@ -347,7 +352,8 @@ struct Harness {
     harness.receive(
       .gossip, from: 1, incarnation: 1,
       [
-        Harness.localClaim(maximum, .down), Harness.localClaim(maximum, .alive(TestNodes.attributes(Harness.local))),
+        Harness.localClaim(maximum, .down),
+        Harness.localClaim(maximum, .alive(TestNodes.attributes(Harness.local))),
         Harness.claim(2, maximum, .left), Harness.claim(2, 1 << 32, .left),
       ])
     #expect(harness.core.localMember.incarnation == 1)
@@ -355,10 +361,12 @@ struct Harness {
     for sequence in [0, 1, UInt64.max] {
       harness.receive(.ack(sequence: sequence, target: Harness.peer(2)), from: 0)
       harness.receive(.nack(sequence: sequence, reason: .wrongDestination), from: 0)
-      harness.receive(.ping(sequence: sequence, target: Harness.local, incarnation: maximum), from: 1)
+      harness.receive(
+        .ping(sequence: sequence, target: Harness.local, incarnation: maximum), from: 1)
       harness.receive(
         .pingRequest(
-          sequence: sequence, target: Harness.local, incarnation: maximum, waitMilliseconds: 0), from: 1)
+          sequence: sequence, target: Harness.local, incarnation: maximum, waitMilliseconds: 0),
+        from: 1)
       harness.receive(
         .pingRequest(
           sequence: sequence, target: Harness.peer(2), incarnation: maximum, waitMilliseconds: .max),
@@ -388,7 +396,8 @@ struct Harness {
         .ping(sequence: .max, target: Harness.local, incarnation: 0), from: index, incarnation: 1)
     }
     harness.wait(.seconds(5))
-    let sizes = harness.effects.sends.filter { $0.channel == .datagram }.map(\.message.encoded.count)
+    let sizes = harness.effects.sends.filter { $0.channel == .datagram }.map(
+      \.message.encoded.count)
     #expect(sizes.max() ?? 0 <= MembershipMessage.datagramBytesMax)
     #expect(sizes.max() ?? 0 > 1_000)
   }
@@ -439,7 +448,8 @@ struct Harness {
     harness.step(.leave)
     #expect(harness.effects.sends.count == 3)
     #expect(harness.effects.sends.allSatisfy { $0.channel == .reliable })
-    #expect(harness.effects.sends.allSatisfy { $0.message.updates == [Harness.localClaim(1, .left)] })
+    #expect(
+      harness.effects.sends.allSatisfy { $0.message.updates == [Harness.localClaim(1, .left)] })
     harness.effects.removeAll()
     harness.receive(.ping(sequence: 1, target: Harness.local, incarnation: 1), from: 0)
     harness.receive(.gossip, from: 0, [Harness.localClaim(1, .down)])

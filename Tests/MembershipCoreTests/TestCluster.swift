@@ -64,7 +64,8 @@ struct TestCluster {
     random = Xoshiro256(seed: seed, purpose: "world")
     for index in 0..<count {
       let id = TestNodes.node(UInt64(index))
-      nodes.append(Node(id: id, core: TestCluster.core(id, persisted: 0, limits, seed, generation: 0)))
+      nodes.append(
+        Node(id: id, core: TestCluster.core(id, persisted: 0, limits, seed, generation: 0)))
     }
   }
 
@@ -72,7 +73,8 @@ struct TestCluster {
     _ id: NodeID, persisted: UInt64, _ limits: MembershipLimits, _ seed: UInt64, generation: Int
   ) -> Membership {
     Membership(
-      node: id, attributes: TestNodes.attributes(id), persistedIncarnation: persisted, limits: limits,
+      node: id, attributes: TestNodes.attributes(id), persistedIncarnation: persisted,
+      limits: limits,
       seed: seed &* 1_000_003 &+ id.key.words.3 &+ UInt64(generation) &* 7_919)
   }
 
@@ -121,7 +123,8 @@ struct TestCluster {
     nodes[index].generation += 1
     nodes[index].backlog.removeAll()
     nodes[index].core = TestCluster.core(
-      nodes[index].id, persisted: nodes[index].persisted, limits, seed, generation: nodes[index].generation)
+      nodes[index].id, persisted: nodes[index].persisted, limits, seed,
+      generation: nodes[index].generation)
     for other in nodes.indices where other != index { disconnect(index, other) }
     step(index, .setMembers(known))
     for other in nodes.indices where other != index { connect(index, other) }
@@ -159,11 +162,14 @@ struct TestCluster {
         }
         step(node, event)
       case .wake(let node, let due, let generation):
-        guard nodes[node].isRunning, nodes[node].generation == generation, nodes[node].pausedUntil <= now
+        guard nodes[node].isRunning, nodes[node].generation == generation,
+          nodes[node].pausedUntil <= now
         else { continue }
         let backlog = nodes[node].backlog
         nodes[node].backlog.removeAll()
-        for (event, generation) in backlog where generation == nodes[node].generation { step(node, event) }
+        for (event, generation) in backlog where generation == nodes[node].generation {
+          step(node, event)
+        }
         guard due == .origin || nodes[node].core.nextDeadline == due else { continue }
         nodes[node].wakeups += 1
         step(node, .deadline)
@@ -190,7 +196,9 @@ struct TestCluster {
       let generation = nodes[index].generation
       nodes[index].persisted = max(nodes[index].persisted, incarnation)
       let after = TimeSpan.microseconds(random.next(in: 300...5_000))
-      queue.push(now + after, .event(.incarnationPersisted(incarnation), node: index, generation: generation))
+      queue.push(
+        now + after, .event(.incarnationPersisted(incarnation), node: index, generation: generation)
+      )
     }
     for send in effects.sends { transmit(send, from: index) }
     if let due = nodes[index].core.nextDeadline {

@@ -32,12 +32,14 @@ struct CatalogTests {
   }
 
   @Test(arguments: [0, 255, 256, 600])
-  func `a cached memory is deleted, however many facts arrive with the deletion`(others: Int) throws {
+  func `a cached memory is deleted, however many facts arrive with the deletion`(others: Int) throws
+  {
     var (writer, node) = (MemoryWriter(), try EngineNode())
     try writer.remember(["tea", "coffee"], at: node)
     #expect(try list(node) == [memory(1), memory(2)])
     let operations = ((0..<others).map { $0 + 10 } + [1]).map {
-      MemoryOperation.forget(MemoryDeletion(agent: MemoryWriter.ann, space: space, memory: memory($0)))
+      MemoryOperation.forget(
+        MemoryDeletion(agent: MemoryWriter.ann, space: space, memory: memory($0)))
     }
     try node.apply(writer.write(operations).map { (operation: $0.0, stamp: $0.1) })
     #expect(try list(node) == [memory(2)])
@@ -68,7 +70,8 @@ struct CatalogTests {
         live.isEmpty || random.next(below: 3) > 0 ? nil : live[number % live.count].number
       live.removeAll { $0.number == removed }
       if let removed, number.isMultiple(of: 2) {
-        let deletion = MemoryDeletion(agent: MemoryWriter.ann, space: space, memory: memory(removed))
+        let deletion = MemoryDeletion(
+          agent: MemoryWriter.ann, space: space, memory: memory(removed))
         try first.apply(writer.write([.forget(deletion)]).map { (operation: $0.0, stamp: $0.1) })
         continue
       }
@@ -230,7 +233,8 @@ struct CatalogTests {
     try node.engine.retryDeferred(limit: 9)
     #expect(try node.engine.unembeddedTexts(limit: 9).map(\.words) == ["refused"])
     let wider = model.having(dimensions: 768)
-    let foreign = try runQuery(node, .recall("dog", Embedding(numbers: vector(1), model: wider.tag)))
+    let foreign = try runQuery(
+      node, .recall("dog", Embedding(numbers: vector(1), model: wider.tag)))
     #expect(foreign.unembedded == 3 && !foreign.hits.contains { $0.memory == memory(2) })
     try node.engine.use(wider)
     #expect(try node.engine.embeddingBacklog() == (3, 0))

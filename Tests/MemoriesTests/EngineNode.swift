@@ -37,7 +37,9 @@ final class EngineNode {
     }
     try rows.execute("CREATE INDEX memory_fact_memory ON memory_fact (memory)")
     view = ReplicaView(
-      members: (1...count).map { ReplicaMember(node: EngineNode.node($0), lanes: [EngineNode.lane($0)]) },
+      members: (1...count).map {
+        ReplicaMember(node: EngineNode.node($0), lanes: [EngineNode.lane($0)])
+      },
       ownLane: EngineNode.lane(number), protocolVersion: ProtocolVersion.latest, isCaughtUp: true)
     engine = try EngineNode.open(rows, directory, node, view)
   }

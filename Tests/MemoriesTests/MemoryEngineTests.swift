@@ -115,14 +115,15 @@ struct MemoryEngineTests {
     try other.apply(writer.facts)
     other.engine.now = MemoryWriter.quiescentTime
     let space = SpaceID.own(of: MemoryWriter.ann)
-    #expect(throws: MemoryEngineFault.notReplica(space)) { try other.engine.recall("tea", in: space) }
+    #expect(throws: MemoryEngineFault.notReplica(space)) {
+      try other.engine.recall("tea", in: space)
+    }
     batch.secrets = keys
     try other.receive(batch)
     #expect(try other.engine.recall("tea", in: space).first == memory(1))
   }
 
-  @Test func `erasing a space removes its keys and texts, and old copies stay unreadable`() throws
-  {
+  @Test func `erasing a space removes its keys and texts, and old copies stay unreadable`() throws {
     let node = try EngineNode()
     var writer = MemoryWriter()
     let stored = try writer.remember(Self.texts, at: node)
@@ -141,7 +142,9 @@ struct MemoryEngineTests {
     try node.receive(stored.batch)
     #expect(try node.engine.store.secrets(of: space).isEmpty)
     #expect(try node.engine.store.text(of: memory(1)) == nil)
-    let erasure = (operation: MemoryOperation.erase(SpaceErasure(space: space)), stamp: writer.stamp())
+    let erasure = (
+      operation: MemoryOperation.erase(SpaceErasure(space: space)), stamp: writer.stamp()
+    )
     try node.apply([erasure])
     #expect(try EngineNode.settle([node]) + EngineNode.settle([node]) == [])
     // The agent continues with a new space.
@@ -171,7 +174,8 @@ struct MemoryEngineTests {
     let end: UInt64 = 5_000
     try writer.remember(["a parcel comes today"], at: node, until: end)
     try EngineNode.settle([node])
-    #expect(try node.engine.memory(memory(1), for: MemoryWriter.ann).card.expiresMilliseconds == end)
+    #expect(
+      try node.engine.memory(memory(1), for: MemoryWriter.ann).card.expiresMilliseconds == end)
     node.engine.now = end
     #expect(throws: MemoryEngineFault.unknownMemory(memory(1))) {
       try node.engine.memory(memory(1), for: MemoryWriter.ann)
@@ -205,7 +209,8 @@ struct MemoryEngineTests {
     let spaces = (0..<UInt64(MemoryEngine.spacesMax)).map { SpaceID(high: 7, low: $0) }
     let described = spaces.map { space in
       MemoryOperation.describe(
-        SpaceDescription(agent: MemoryWriter.ann, space: space, name: "s", readers: .owner, key: .zero))
+        SpaceDescription(
+          agent: MemoryWriter.ann, space: space, name: "s", readers: .owner, key: .zero))
     }
     try node.apply(writer.write(described).map { (operation: $0.0, stamp: $0.1) })
     let next = SpaceID(high: 8, low: 0)

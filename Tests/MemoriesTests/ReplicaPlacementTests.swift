@@ -83,7 +83,8 @@ struct ReplicaPlacementTests {
     }
   }
 
-  @Test func `a replica reports lag while it awaits the text of a write the client has seen`() throws
+  @Test func `a replica reports lag while it awaits the text of a write the client has seen`()
+    throws
   {
     let nodes = try (1...3).map { try EngineNode($0, of: 3) }
     var writer = MemoryWriter()
@@ -109,7 +110,9 @@ struct ReplicaPlacementTests {
     #expect(!result.isBehind && result.hits.count == 1)
   }
 
-  @Test func `five nodes with one lost return the same results as a single node with all data`() throws {
+  @Test func `five nodes with one lost return the same results as a single node with all data`()
+    throws
+  {
     let reference = try EngineNode()
     let nodes = try (1...5).map { try EngineNode($0, of: 5) }
     var writer = MemoryWriter()
@@ -185,8 +188,7 @@ struct ReplicaPlacementTests {
     for node in nodes { #expect(try node.engine.recall("word", in: space).count == 1) }
   }
 
-  @Test func `a non-replica cannot search, and returns only the texts that it has`() throws
-  {
+  @Test func `a non-replica cannot search, and returns only the texts that it has`() throws {
     let nodes = try (1...5).map { try EngineNode($0, of: 5) }
     let space = SpaceID.own(of: MemoryWriter.ann)
     let replicas = nodes[0].engine.replicas(of: space)
@@ -226,7 +228,8 @@ struct ReplicaPlacementTests {
     var bytes = forged.texts[0].bytes
     bytes[bytes.count - 1] ^= 1
     forged.texts = [
-      EncryptedContent(memory: MemoryID(high: 5, low: 1), space: .own(of: MemoryWriter.ann), bytes: bytes)
+      EncryptedContent(
+        memory: MemoryID(high: 5, low: 1), space: .own(of: MemoryWriter.ann), bytes: bytes)
     ]
     for place in [other, node] { try place.receive(forged) }
     #expect(try other.engine.store.text(of: MemoryID(high: 5, low: 1)) == nil)
@@ -244,7 +247,9 @@ struct ReplicaPlacementTests {
     try replica.apply(writer.facts)
     try replica.receive(second.batch)
     #expect(
-      try replica.engine.recall("tea", in: .own(of: MemoryWriter.ann)) == [MemoryID(high: 5, low: 2)])
+      try replica.engine.recall("tea", in: .own(of: MemoryWriter.ann)) == [
+        MemoryID(high: 5, low: 2)
+      ])
   }
 
   @Test(arguments: [SpaceID.own(of: MemoryWriter.ann), .common])
@@ -281,7 +286,8 @@ struct ReplicaPlacementTests {
     let new = NewMemory(
       memory: MemoryID(high: 5, low: 2), form: .fact, text: Array(#"{"text":"white tea"}"#.utf8),
       expiresMilliseconds: nil, replaced: [])
-    let first = try restored.engine.stageMemories([new], in: space, by: MemoryWriter.ann, atMilliseconds: 1)
+    let first = try restored.engine.stageMemories(
+      [new], in: space, by: MemoryWriter.ann, atMilliseconds: 1)
     #expect(first.batch.secrets.isEmpty)
     let second = try writer.remember(["white tea"], at: restored, from: 2, renewingKey: true)
     #expect(second.batch.secrets.count == 1 && second.operations.count == 2)

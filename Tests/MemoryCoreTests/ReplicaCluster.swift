@@ -225,7 +225,8 @@ struct ReplicaCluster {
     let isComplete = members.allSatisfy(\.isReachable) && nodes[index].receivesLog
     let second = Instant(nanoseconds: now.nanoseconds / 1_000_000_000 * 1_000_000_000)
     return ReplicaView(
-      members: members, ownLane: Self.lane(index), labels: nodes[index].labels, protocolVersion: protocolVersion,
+      members: members, ownLane: Self.lane(index), labels: nodes[index].labels,
+      protocolVersion: protocolVersion,
       isCaughtUp: nodes[index].isCaughtUp,
       completeAsOf: isComplete ? second : nodes[index].core.view.completeAsOf)
   }
@@ -254,7 +255,8 @@ struct ReplicaCluster {
     nodes[index] = node
     for (id, member, request) in effects.requests {
       let receiver = try #require(nodes.firstIndex { $0.id == member })
-      messages.append(.request(id: id, incarnation: node.incarnation, request, from: index, to: receiver))
+      messages.append(
+        .request(id: id, incarnation: node.incarnation, request, from: index, to: receiver))
       requestCount += 1
     }
     for (write, outcome) in effects.outcomes { outcomes[write] = outcome }

@@ -142,7 +142,8 @@ struct ReplicaRepairTests {
   }
 
   @Test(arguments: [true, false])
-  func `a deleted memory is removed everywhere and is not stored again`(isEntireSpace: Bool) throws {
+  func `a deleted memory is removed everywhere and is not stored again`(isEntireSpace: Bool) throws
+  {
     var cluster = try ReplicaCluster(3)
     let space = try cluster.makeSpace()
     let card = try cluster.write(in: space, at: 0)
@@ -154,7 +155,8 @@ struct ReplicaRepairTests {
     }
     cluster.nodes[2].isUp = false
     cluster.append(
-      .forget(MemoryDeletion(agent: card.agent, space: space, memory: isEntireSpace ? nil : card.memory)))
+      .forget(
+        MemoryDeletion(agent: card.agent, space: space, memory: isEntireSpace ? nil : card.memory)))
     try cluster.run(.seconds(1))
     try cluster.step(
       0, .request(0, ReplicaRequest(.keep, body: copy.encoded), from: cluster.nodes[2].id))
@@ -172,7 +174,8 @@ struct ReplicaRepairTests {
     var cluster = try ReplicaCluster(3)
     let space = try cluster.makeSpace()
     let (card, copy) = (try cluster.write(in: space, at: 0), try cluster.write(in: space, at: 0))
-    cluster.append(.forget(MemoryDeletion(agent: card.agent, space: space, memory: card.memory)), by: 1)
+    cluster.append(
+      .forget(MemoryDeletion(agent: card.agent, space: space, memory: card.memory)), by: 1)
     cluster.append(
       .restore(
         MemoryRestoration(agent: card.agent, space: space, memory: card.memory, copy: copy.memory)))

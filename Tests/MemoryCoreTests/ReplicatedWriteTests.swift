@@ -76,7 +76,8 @@ struct ReplicatedWriteTests {
       for card in cards { #expect(cluster.readers(of: card) == replicas.sorted()) }
       let summary = try #require(cluster.nodes[0].core.directory.space(space))
       #expect(summary.keys.count == 2 && summary.owner == ReplicaCluster.owner)
-      #expect(cluster.log.allSatisfy { SwarmOperation.memory($0.operation).protocolVersion <= version })
+      #expect(
+        cluster.log.allSatisfy { SwarmOperation.memory($0.operation).protocolVersion <= version })
       for replica in replicas {
         #expect(cluster.nodes[replica].core.lost(in: space) == [old.memory])
         #expect(cluster.status(replica).isReady)

@@ -80,7 +80,9 @@ struct SpaceDirectoryTests {
   @Test func `a space that its owner has deleted stays deleted`() {
     let facts: [(MemoryOperation, OperationStamp)] = [
       (Facts.description(), Facts.stamp(10)),
-      (.forget(MemoryDeletion(agent: Facts.ann, space: Facts.shared, memory: nil)), Facts.stamp(20)),
+      (
+        .forget(MemoryDeletion(agent: Facts.ann, space: Facts.shared, memory: nil)), Facts.stamp(20)
+      ),
       (Facts.description(name: "back"), Facts.stamp(30)),
       (.erase(SpaceErasure(space: Facts.shared)), Facts.stamp(40, lane: 9)),
     ]
@@ -97,7 +99,9 @@ struct SpaceDirectoryTests {
   @Test func `no agent can delete another agent's space or the common space`() {
     let directory = directory([
       (Facts.description(), Facts.stamp(10)),
-      (.forget(MemoryDeletion(agent: Facts.ben, space: Facts.shared, memory: nil)), Facts.stamp(20)),
+      (
+        .forget(MemoryDeletion(agent: Facts.ben, space: Facts.shared, memory: nil)), Facts.stamp(20)
+      ),
       (Facts.description(Facts.ben, .common, readers: .owner), Facts.stamp(30)),
       (.forget(MemoryDeletion(agent: Facts.ben, space: .common, memory: nil)), Facts.stamp(40)),
     ])

@@ -46,7 +46,8 @@ struct DiskSpaceTests {
         let first = 2_000 + run * 100 + step * 3
         let added = Sample.texts(first..<first + 3, spaces: 3)
         let old = texts[random.next(below: texts.count)]
-        try store.insert(added + [EncryptedContent(memory: old.memory, space: old.space, bytes: [1])])
+        try store.insert(
+          added + [EncryptedContent(memory: old.memory, space: old.space, bytes: [1])])
         texts += added
         if run == 1, !directory.names.contains("texts.db.rewrite") { break }
       }

@@ -12,7 +12,9 @@ struct MemoryRepairTests {
   }
 
   @Test(arguments: [false, true])
-  func `a corrupt text is detected, counts as missing, and can be stored again`(byScrub: Bool) throws {
+  func `a corrupt text is detected, counts as missing, and can be stored again`(byScrub: Bool)
+    throws
+  {
     let directory = try StoreDirectory()
     let texts = Sample.texts(0..<50)
     try directory.fill(texts)

@@ -9,7 +9,8 @@ struct MemoryStoreTests {
   private static let other = SpaceID(high: 1, low: 2)
 
   private func text(_ number: UInt64, in space: SpaceID = space) -> EncryptedContent {
-    EncryptedContent(memory: MemoryID(high: 0, low: number), space: space, bytes: [UInt8(number), 9])
+    EncryptedContent(
+      memory: MemoryID(high: 0, low: number), space: space, bytes: [UInt8(number), 9])
   }
 
   @Test func `texts and keys survive a restart, and only the same node can read the keys`() throws {
@@ -34,7 +35,8 @@ struct MemoryStoreTests {
     let directory = try StoreDirectory()
     let store = try directory.open()
     let checkpoint = ScanCheckpoint(row: 5, fingerprint: [1])
-    try store.record(checkpoint, missing: [(text(1).memory, Self.space), (text(2).memory, Self.space)])
+    try store.record(
+      checkpoint, missing: [(text(1).memory, Self.space), (text(2).memory, Self.space)])
     #expect(try store.checkpoint() == checkpoint)
     #expect(
       try store.missing(after: nil, limit: 9).map(\.memory) == [1, 2].map { text($0).memory })

@@ -41,7 +41,8 @@ struct ModelDiskTests {
   @Test(arguments: [false, true]) func `a flipped bit in any frame costs at most the text in it`(
     isEncrypted: Bool
   ) throws {
-    let failures = try trial(isEncrypted, expectsCorruption: true).flips(in: "texts.db-wal", from: 0)
+    let failures = try trial(isEncrypted, expectsCorruption: true).flips(
+      in: "texts.db-wal", from: 0)
     #expect(
       failures.count > 10 && failures.compactMap(\.self).allSatisfy { $0 == "lost 1 of 4 steps" },
       "\(failures)")

@@ -127,7 +127,8 @@ import Testing
       changed[index] = bogus
       result.append(TrieProof(siblings: changed, terminal: proof.terminal))
       result.append(TrieProof(siblings: Array(proof.siblings.dropLast()), terminal: proof.terminal))
-      result.append(TrieProof(siblings: Array(proof.siblings.dropFirst()), terminal: proof.terminal))
+      result.append(
+        TrieProof(siblings: Array(proof.siblings.dropFirst()), terminal: proof.terminal))
     }
     let endings: [TrieProof.Terminal] = [.leaf, .empty, .other(key: bogus, value: bogus)]
     for ending in endings where ending != proof.terminal {

@@ -148,7 +148,8 @@ import Testing
   @Test func `a page grows by a large batch, and shrinks to nothing`() throws {
     var random = Xoshiro256(seed: 2)
     let keys = (0..<1_000).map { _ in Digest(words: random.next(), 0, 0, 0) }
-    var reference = SparseMerkleTrie(keys[..<40].sorted().map { TrieSummary.Leaf(key: $0, value: $0) })
+    var reference = SparseMerkleTrie(
+      keys[..<40].sorted().map { TrieSummary.Leaf(key: $0, value: $0) })
     var stored = try StoredTrieTests.reloaded(reference)
     let growth = keys[20...].sorted().map { TrieEdit(key: $0, value: keys[0]) }
     for edits in [growth] + keys.reversed().map({ [TrieEdit(key: $0, value: nil)] }) {

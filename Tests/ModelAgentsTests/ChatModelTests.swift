@@ -88,7 +88,8 @@ func chat(_ text: String, reason: String = "stop") -> String {
     let other = try FakeServer([(200, Self.answer)])
     defer { other.stop() }
     let location = "\(other.url)/v1/chat/completions"
-    let server = try FakeServer { _ in FakeServer.response(308, "", fields: ["Location: \(location)"])
+    let server = try FakeServer { _ in
+      FakeServer.response(308, "", fields: ["Location: \(location)"])
     }
     defer { server.stop() }
     let model = try Self.model(server.url, key: "sk-secret")
@@ -149,7 +150,9 @@ func chat(_ text: String, reason: String = "stop") -> String {
     (#"{"choices": [{"message": {"content": null, "refusal": "No."}}]}"#, "the model refused: No."),
     (#"{"choices": [{"message": {"content": ""}, "finish_reason": "content_filter"}]}"#, "filter"),
     (chat("", reason: "length"), "the token limit truncated the output"),
-  ]) func `a refused, filtered or truncated reply counts as unanswered`(body: String, reason: String) throws {
+  ]) func `a refused, filtered or truncated reply counts as unanswered`(
+    body: String, reason: String
+  ) throws {
     let server = try FakeServer([(200, body)])
     defer { server.stop() }
     let model = try Self.model(server.url)

@@ -85,7 +85,8 @@ final class EventLog: Sendable {
     let backoff = ModelRetryPolicy(delayMilliseconds: 1, delayMillisecondsMax: 2)
     var settings = ModelAgent.Settings(
       name: "small", nodes: .init(endpoints: [node], token: "secret"),
-      model: ChatModel(.init(address: address, model: "small")), breaker: ModelBreaker(backoff: backoff))
+      model: ChatModel(.init(address: address, model: "small")),
+      breaker: ModelBreaker(backoff: backoff))
     settings.retries = backoff
     settings.pollMilliseconds = 10
     change(&settings)

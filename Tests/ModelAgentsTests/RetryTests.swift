@@ -25,7 +25,8 @@ struct RetryPlanTests {
   @Test func `delays double up to the maximum, with 50% jitter`() {
     let plan = ModelRetryPolicy(delayMilliseconds: 100, delayMillisecondsMax: 1_000)
     var generator = Xoshiro256(seed: 1)
-    for (failures, ceiling) in [(1, 100), (2, 200), (3, 400), (4, 800), (5, 1_000), (1_000, 1_000)] {
+    for (failures, ceiling) in [(1, 100), (2, 200), (3, 400), (4, 800), (5, 1_000), (1_000, 1_000)]
+    {
       let delays = (0..<100).map { _ in plan.delay(after: failures, &generator) }
       #expect(delays.allSatisfy { (ceiling / 2...ceiling).contains($0) })
       #expect(Set(delays).count > 10)
@@ -83,7 +84,8 @@ struct CircuitBreakerTests {
 
   @Test func `honors the server's Retry-After delay`() {
     var harness = BreakerHarness()
-    harness.breaker.failed(.refused(status: 429, message: "slower", retryMilliseconds: 5_000), at: 10)
+    harness.breaker.failed(
+      .refused(status: 429, message: "slower", retryMilliseconds: 5_000), at: 10)
     let admissions = harness.admit(at: 11) + harness.admit(at: 5_010)
     #expect(admissions == [5_010, nil] && !harness.breaker.isOpen)
   }
@@ -114,7 +116,8 @@ struct AgendaTests {
   }
 
   private static func agenda(_ questions: [AskedQuestion]) -> QuestionQueue {
-    var agenda = QuestionQueue(ModelRetryPolicy(delayMilliseconds: 100, delayMillisecondsMax: 800), seed: 1)
+    var agenda = QuestionQueue(
+      ModelRetryPolicy(delayMilliseconds: 100, delayMillisecondsMax: 800), seed: 1)
     agenda.update(questions, at: 0, wall: 1_000)
     return agenda
   }
@@ -174,7 +177,9 @@ struct AgendaTests {
   }
 
   @Test(arguments: [busy, unreachable, unknown])
-  func `a question is retried until its deadline while the server is unavailable`(fault: ModelFault) throws {
+  func `a question is retried until its deadline while the server is unavailable`(fault: ModelFault)
+    throws
+  {
     var agenda = Self.agenda([Self.question("q", ends: 100_000)])
     var now = 0
     for _ in 0..<20 {

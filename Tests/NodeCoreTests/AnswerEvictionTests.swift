@@ -170,11 +170,13 @@ private struct StoredRows: RowSource {
       [
         .resolve(
           Resolution(
-            question: AnswerEvictionTests.question, resolver: AnswerEvictionTests.agent, value: "yes"))
+            question: AnswerEvictionTests.question, resolver: AnswerEvictionTests.agent,
+            value: "yes"))
       ], at: 5_020)
     _ = swarm.endTurn(at: 5_021)
     #expect(swarm.effects.answersWanted == [.answersTo(AnswerEvictionTests.question)])
-    swarm.handle(.answersLoaded([.answersTo(AnswerEvictionTests.question, StoredAnswers())]), at: 5_022)
+    swarm.handle(
+      .answersLoaded([.answersTo(AnswerEvictionTests.question, StoredAnswers())]), at: 5_022)
     let isReported = swarm.effects.notices.contains {
       if case .answersCorrupt = $0 { true } else { false }
     }

@@ -28,7 +28,8 @@ struct Cluster {
 
   /// Creates the nodes. The last `edgeCount` are not initial members, and start as edges.
   init(
-    _ count: Int, incarnations: [UInt64]? = nil, recoveries: [ControlRecovery]? = nil, protocolVersion: UInt16 = 1,
+    _ count: Int, incarnations: [UInt64]? = nil, recoveries: [ControlRecovery]? = nil,
+    protocolVersion: UInt16 = 1,
     edgeCount: Int = 0
   ) throws {
     let keys = (0..<count).map { SigningKey(seed: Digest(words: 7, 7, 7, UInt64($0))) }
@@ -64,7 +65,9 @@ struct Cluster {
       }
       machines.append(
         try NodeMachine(
-          control, recovery: recoveries?[index] ?? ControlRecovery(raftIncarnation: incarnations?[index] ?? 0),
+          control,
+          recovery: recoveries?[index]
+            ?? ControlRecovery(raftIncarnation: incarnations?[index] ?? 0),
           main: SwarmMachine(swarm, recovery: stored, at: start), at: start))
     }
     for from in 0..<count {

@@ -49,7 +49,8 @@ import Wire
     }
   }
 
-  @Test func `a stuck command causes backpressure before the state machine rejects others`() throws {
+  @Test func `a stuck command causes backpressure before the state machine rejects others`() throws
+  {
     var cluster = try Cluster(3)
     let leader = try cluster.elect()
     let follower = (leader + 1) % 3
@@ -70,7 +71,8 @@ import Wire
     _ = try cluster.elect()
     // The order in which a leader prefers successors.
     let order = cluster.ids.indices.sorted {
-      RaftMember(node: cluster.ids[$0], incarnation: 0).id < RaftMember(node: cluster.ids[$1], incarnation: 0).id
+      RaftMember(node: cluster.ids[$0], incarnation: 0).id
+        < RaftMember(node: cluster.ids[$1], incarnation: 0).id
     }
     cluster.handle(
       .control(.transferLeadership(cluster.ids[order[0]])), at: try cluster.elect())
@@ -80,12 +82,14 @@ import Wire
     cluster.handle(
       .control(
         .submit(
-          ControlRequestID(1), .setMember(cluster.ids[order[0]], role: .learner), idempotencyKey: nil,
+          ControlRequestID(1), .setMember(cluster.ids[order[0]], role: .learner),
+          idempotencyKey: nil,
           deadline: cluster.now + .seconds(5))), at: leader)
     cluster.handle(
       .control(
         .submit(
-          ControlRequestID(2), .setMember(cluster.ids[order[1]], role: .learner), idempotencyKey: nil,
+          ControlRequestID(2), .setMember(cluster.ids[order[1]], role: .learner),
+          idempotencyKey: nil,
           deadline: cluster.now + .seconds(5))), at: leader)
     cluster.pump()
     let term = cluster.machines[leader].control.raft.term

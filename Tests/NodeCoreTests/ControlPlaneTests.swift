@@ -154,7 +154,9 @@ import Wire
     #expect(configuration.member(RaftMember(node: cluster.ids[2], incarnation: 0).id) == nil)
   }
 
-  @Test func `a removed node leaves the configuration, and a lower voter limit demotes voters`() throws {
+  @Test func `a removed node leaves the configuration, and a lower voter limit demotes voters`()
+    throws
+  {
     var cluster = try Cluster(5)
     let leader = try cluster.elect()
     let removed = (leader + 1) % 5
@@ -182,7 +184,8 @@ import Wire
     for (hello, expectedDisconnects) in [
       (ControlHello(version: 2, cluster: own, incarnation: 0), [0]),
       (ControlHello(cluster: other, incarnation: 0), [0]),
-      (ControlHello(cluster: own, incarnation: 1), [0]), (ControlHello(cluster: own, incarnation: 0), []),
+      (ControlHello(cluster: own, incarnation: 1), [0]),
+      (ControlHello(cluster: own, incarnation: 0), []),
     ] {
       var copy = cluster
       copy.handle(

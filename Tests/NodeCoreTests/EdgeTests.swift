@@ -40,7 +40,9 @@ import Testing
     #expect(try role(of: 3, in: &cluster) == .voter)
   }
 
-  @Test func `a node started as an edge gets that role and is not promoted to fill a vacancy`() throws {
+  @Test func `a node started as an edge gets that role and is not promoted to fill a vacancy`()
+    throws
+  {
     var cluster = try Cluster(4, incarnations: [0, 0, 0, 9], protocolVersion: 7, edgeCount: 1)
     #expect(try role(of: 3, in: &cluster) == .learner)
     #expect(cluster.machines[3].control.desiredRole(of: cluster.ids[3]) == .edge)

@@ -43,7 +43,8 @@ struct PacingTests {
   @Test func `writers that return one by one share a bundle, and the last one waits once`() throws {
     var swarm = try SwarmRig(protocolVersion: 7)
     try swarm.run(writers: 4, milliseconds: 200)
-    #expect(swarm.acknowledged.count > 150 && swarm.syncCount(at: 0) <= swarm.acknowledged.count / 4 + 1)
+    #expect(
+      swarm.acknowledged.count > 150 && swarm.syncCount(at: 0) <= swarm.acknowledged.count / 4 + 1)
     #expect(try swarm.latency(.local) <= 6)
     #expect(try swarm.latency(.local) == 2)
   }
@@ -75,7 +76,9 @@ struct PacingTests {
   }
 
   @Test(arguments: [6, 7] as [UInt16])
-  func `peers sync lazily from version 7 on, and eventually sync everything`(protocolVersion: UInt16) throws {
+  func `peers sync lazily from version 7 on, and eventually sync everything`(
+    protocolVersion: UInt16
+  ) throws {
     var swarm = try SwarmRig(protocolVersion: protocolVersion)
     try swarm.run(writers: 2, milliseconds: 600)
     let (own, peer) = (swarm.syncCount(at: 0), swarm.syncCount(at: 1))

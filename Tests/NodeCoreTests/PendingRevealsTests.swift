@@ -48,7 +48,9 @@ import Testing
   }
 
   /// Runs iterations until the writes are applied; many answers need several.
-  private static func write(_ swarm: inout SingleNodeSwarm, at milliseconds: UInt64) -> StorageBatch? {
+  private static func write(_ swarm: inout SingleNodeSwarm, at milliseconds: UInt64)
+    -> StorageBatch?
+  {
     for time in milliseconds..<milliseconds + 10 {
       swarm.handle(.deadline, at: time)
       if let batch = swarm.endTurn(at: time) { return batch }
@@ -101,7 +103,8 @@ import Testing
             capabilities: .all, tokenDigest: Digest(words: 7, 0, 0, 0))),
         .resolve(
           Resolution(
-            question: Self.question, resolver: resolver, form: AnswerFormat(.short), value: "Paris")),
+            question: Self.question, resolver: resolver, form: AnswerFormat(.short), value: "Paris")
+        ),
       ], at: 20)
     let declared = swarm.endTurn(at: 21)
     #expect(Self.operations(declared).count == 2)
@@ -130,7 +133,9 @@ import Testing
     let batch = restarted.endTurn(at: time)
     #expect(Self.operations(batch) == (isInTime ? [Self.answer(1).encoded] : []))
     #expect(batch?.released == written.withheld.map(\.digest))
-    #expect(restarted.machine.answersLate == (isInTime ? 0 : 1) && restarted.machine.answersPendingReveal == 0)
+    #expect(
+      restarted.machine.answersLate == (isInTime ? 0 : 1)
+        && restarted.machine.answersPendingReveal == 0)
   }
 
   @Test func `a thousand answers are revealed in one bundle`() throws {

@@ -29,7 +29,9 @@ struct SwarmRig {
   /// The writes that have reached their consistency level.
   private(set) var acknowledged: Set<WriteID> = []
 
-  init(_ count: Int, writesPerMinute: UInt64 = 0, protocolVersion: UInt16 = ProtocolVersion.latest) throws {
+  init(_ count: Int, writesPerMinute: UInt64 = 0, protocolVersion: UInt16 = ProtocolVersion.latest)
+    throws
+  {
     let cluster = ClusterID(digest: .zero)
     let keys = (1...UInt64(count)).map { SigningKey(seed: Digest(words: 3, 3, 3, $0)) }
     nodes = keys.map { NodeID(key: $0.publicKey) }
@@ -82,7 +84,8 @@ struct SwarmRig {
       syncs.append((index, batch.sequence, milliseconds + syncMilliseconds))
       if syncMilliseconds == 0 { try handle(.durable(through: batch.sequence), at: index) }
     }
-    for to in machines.indices where to != index && partitioned.contains(to) == partitioned.contains(index) {
+    for to in machines.indices
+    where to != index && partitioned.contains(to) == partitioned.contains(index) {
       let (receiver, sender) = (peer(index, to), peer(to, index))
       for send in effects.sends where send.peer == receiver {
         inFlight.append((to, .received(send.message, from: sender)))

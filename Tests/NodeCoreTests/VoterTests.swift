@@ -16,7 +16,8 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func `a voter that the live majority needs cannot be demoted or removed`(isForwarded: Bool) throws {
+  func `a voter that the live majority needs cannot be demoted or removed`(isForwarded: Bool) throws
+  {
     var cluster = try Cluster(3)
     let leader = try cluster.elect()
     let (needed, unreachable) = ((leader + 1) % 3, (leader + 2) % 3)
@@ -42,7 +43,8 @@ import Testing
     }
   }
 
-  @Test func `a demotion committed before a voter's loss is detected waits for that voter`() throws {
+  @Test func `a demotion committed before a voter's loss is detected waits for that voter`() throws
+  {
     var cluster = try Cluster(3)
     let leader = try cluster.elect()
     let (leaving, unreachable) = ((leader + 1) % 3, (leader + 2) % 3)
@@ -65,7 +67,8 @@ import Testing
     var cluster = try Cluster(5)
     let leader = try cluster.elect()
     let order = cluster.ids.indices.filter { $0 != leader }.sorted {
-      RaftMember(node: cluster.ids[$0], incarnation: 0).id < RaftMember(node: cluster.ids[$1], incarnation: 0).id
+      RaftMember(node: cluster.ids[$0], incarnation: 0).id
+        < RaftMember(node: cluster.ids[$1], incarnation: 0).id
     }
     cluster.advance(milliseconds: 1_000)
     cluster.isolated = Set(order.prefix(2))
@@ -142,6 +145,7 @@ import Testing
     }
     #expect(voters(next, at: first) == [0, 1, 2, 3])
     #expect(Set(next.machines.map(\.control.state.digest)).count == 1)
-    #expect(next.machines[first].control.state.revision > state.revision + ControlSuccession.indexGap)
+    #expect(
+      next.machines[first].control.state.revision > state.revision + ControlSuccession.indexGap)
   }
 }

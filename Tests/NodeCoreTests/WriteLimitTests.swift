@@ -17,7 +17,9 @@ extension SwarmRig {
     _ count: Int, by agent: AgentID = WriteLimitTests.agent, at index: Int
   ) throws -> Int {
     for done in 0..<count {
-      if let allowance = machines[index].writeAllowance(of: agent, at: now), allowance.remaining == 0 {
+      if let allowance = machines[index].writeAllowance(of: agent, at: now),
+        allowance.remaining == 0
+      {
         return done
       }
       try submit(by: agent, at: index)

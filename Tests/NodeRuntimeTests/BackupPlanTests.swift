@@ -129,7 +129,9 @@ import Testing
   }
 
   @Test(arguments: 1...20 as ClosedRange<UInt64>)
-  func `retained archives are restorable and cover the configured retention period`(seed: UInt64) throws {
+  func `retained archives are restorable and cover the configured retention period`(seed: UInt64)
+    throws
+  {
     var random = Xoshiro256(seed: seed)
     let (days, weeks) = (1 + Int(random.next() % 9), Int(random.next() % 6))
     let plan = plan {

@@ -32,7 +32,8 @@ struct BackupTests {
     _ swarm: TestSwarm, isFull: Bool = false, at now: UInt64
   ) throws -> BackupOutcome {
     let configuration = try NodeConfiguration(loading: swarm.members[0].directory)
-    return try BackupRun(configuration, options(swarm, isFull: isFull), at: now, .silent).runOffline()
+    return try BackupRun(configuration, options(swarm, isFull: isFull), at: now, .silent)
+      .runOffline()
   }
 
   private func stop(_ node: NodeChild) {
@@ -98,7 +99,8 @@ struct BackupTests {
   }
 
   @Test(arguments: [false, true])
-  func `a key-value change alone produces exactly one incremental backup`(isEncrypted: Bool) throws {
+  func `a key-value change alone produces exactly one incremental backup`(isEncrypted: Bool) throws
+  {
     let swarm = try TestSwarm(voters: 1)
     let node = try swarm.start(1)
     defer { node.crash() }

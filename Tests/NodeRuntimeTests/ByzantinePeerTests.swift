@@ -71,7 +71,9 @@ struct ByzantinePeerTests {
         "signed by another key",
         factory.forged([[1]], by: ByzantinePeerTests.unknownKey, as: .bundle).encoded
       ),
-      ("signed for another purpose", factory.forged([[1]], by: factory.key, as: .joinToken).encoded),
+      (
+        "signed for another purpose", factory.forged([[1]], by: factory.key, as: .joinToken).encoded
+      ),
       (
         "with the operations of another",
         SignedBundle(

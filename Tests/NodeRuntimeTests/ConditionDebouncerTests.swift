@@ -9,7 +9,9 @@ import Testing
   private typealias Findings = [(condition: HealthCondition, reason: String?)]
 
   /// Returns the events that result from observing `findings` at `second`.
-  private func observe(_ debouncer: inout ConditionDebouncer, _ findings: Findings, at second: UInt64)
+  private func observe(
+    _ debouncer: inout ConditionDebouncer, _ findings: Findings, at second: UInt64
+  )
     -> [ConditionDebouncer.Change]
   {
     debouncer.update(findings, at: .origin + .seconds(second), milliseconds: second * 1_000)

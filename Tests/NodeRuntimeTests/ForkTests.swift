@@ -36,7 +36,9 @@ struct ForkTests {
   }
 
   /// Sends a version to a node as the equivocator, and waits until the node has it.
-  private func push(_ version: UInt8, of equivocator: Equivocator, to node: Int, in swarm: TestSwarm) throws {
+  private func push(
+    _ version: UInt8, of equivocator: Equivocator, to node: Int, in swarm: TestSwarm
+  ) throws {
     let peer = try ScriptedPeer(equivocator.key, to: swarm.members[node - 1])
     let id = try peer.connected()
     #expect(
@@ -48,8 +50,11 @@ struct ForkTests {
     }
   }
 
-  private func number(of equivocator: Equivocator, at node: Int, in swarm: TestSwarm) throws -> Int64? {
-    try swarm.get("/v1/status", from: node)["frontier"]?[equivocator.lane.digest.hexadecimal]?.integer
+  private func number(of equivocator: Equivocator, at node: Int, in swarm: TestSwarm) throws
+    -> Int64?
+  {
+    try swarm.get("/v1/status", from: node)["frontier"]?[equivocator.lane.digest.hexadecimal]?
+      .integer
   }
 
   @Test func `a node withdraws its version of a forked bundle and adopts the final one`() throws {

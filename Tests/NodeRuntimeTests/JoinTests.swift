@@ -36,7 +36,8 @@ extension TestSwarm {
 
 @Suite(.waitsForNodes)
 struct JoinTests {
-  @Test func `a node that joins with a token receives all data and is known to all members`() throws {
+  @Test func `a node that joins with a token receives all data and is known to all members`() throws
+  {
     let swarm = try TestSwarm(voters: 2)
     let voters = [try swarm.start(1), try swarm.start(2)]
     defer { for voter in voters { voter.crash() } }

@@ -59,7 +59,9 @@ struct MemoryBackupTests {
     }
   }
 
-  @Test func `a space whose replica is down is listed as missing, and added when it returns`() throws {
+  @Test func `a space whose replica is down is listed as missing, and added when it returns`()
+    throws
+  {
     let swarm = try TestSwarm(voters: 4) { _ in
     } settings: {
       $0.backup = BackupSettings(directory: "archives")

@@ -70,8 +70,7 @@ struct MemoryRecoveryTests {
     #expect(try JSONValue.parse(found.body)["searched"]?.integer == 300)
   }
 
-  @Test func `a recall through a non-replica reads the writes just made there`() throws
-  {
+  @Test func `a recall through a non-replica reads the writes just made there`() throws {
     let swarm = try TestSwarm(voters: 3)
     let nodes = try start(swarm)
     defer { for node in nodes { node.crash() } }
@@ -106,7 +105,8 @@ struct MemoryRecoveryTests {
     let space = try create("/v1/spaces", #"{"name":"one","holders":1}"#, swarm, token)
     let replica = try #require(
       try read("/v1/spaces/\(space)", swarm, token, at: 1)["holders"]?.array?.first?.string)
-    let observer = try #require(swarm.members.firstIndex { $0.key.publicKey.hexadecimal != replica })
+    let observer = try #require(
+      swarm.members.firstIndex { $0.key.publicKey.hexadecimal != replica })
     _ = try AdminClient.call(
       path: "\(swarm.members[observer].directory)/\(NodeConfiguration.adminSocketName)",
       line: #"{"command":"faults","faults":[{"peer":"\#(replica)","block":true}]}"#,

@@ -110,12 +110,14 @@ struct OutcomeTests {
     }
     #expect(try fixture.settled(path)["groups"] == first["groups"])
     #expect(try fixture.swarm.get("/v1/\(path)/explanation")["answers"] == weights)
-    #expect(try fixture.listed(phase: "CONSENSUS") == [path] && fixture.listed(phase: "OPEN") == [open])
+    #expect(
+      try fixture.listed(phase: "CONSENSUS") == [path] && fixture.listed(phase: "OPEN") == [open])
   }
 
   @Test func `the asker or the operator closes a question, which then has its estimate`() throws {
     let fixture = try Fixture(voters: 2, agents: 6)
-    let path = try fixture.ask(#","type":"integer""#, answers: ["98", "101", "$103", "5000", "5000"])
+    let path = try fixture.ask(
+      #","type":"integer""#, answers: ["98", "101", "$103", "5000", "5000"])
     #expect(try fixture.send(path + "/close", "", by: fixture.agents[1]).status == 403)
     let closed = try fixture.post(path + "/close", "{}", by: fixture.agents[0])
     #expect(closed["phase"] == "CLOSED" && closed["settled"]?.bool == true)
@@ -124,7 +126,8 @@ struct OutcomeTests {
     #expect(
       try fixture.swarm.get("/v1/\(path)/consensus?consistency=final")["numeric"]
         == outcome["numeric"])
-    #expect(try fixture.send(path + "/answers", #"{"value":"1"}"#, by: fixture.agents[5]).status == 409)
+    #expect(
+      try fixture.send(path + "/answers", #"{"value":"1"}"#, by: fixture.agents[5]).status == 409)
     let empty = try fixture.ask()
     #expect(
       try fixture.post(empty + "/close", by: fixture.swarm.token.text, at: 1)["phase"] == "CLOSED")
@@ -155,7 +158,8 @@ struct OutcomeTests {
     try fixture.swarm.waitUntilConverged([fixture.swarm.api(1), fixture.swarm.api(2)])
   }
 
-  @Test func `a rejected revision with an earlier stamp does not change the winner's text`() throws {
+  @Test func `a rejected revision with an earlier stamp does not change the winner's text`() throws
+  {
     let fixture = try Fixture(voters: 4, agents: 2)
     let path = try fixture.ask(#","rounds":1,"closeAfterAnswers":2"#, answers: ["Paris", "Lyon"])
     try fixture.swarm.eventually("the last node knows of the debate") {
@@ -196,14 +200,16 @@ struct OutcomeTests {
     #expect(try fixture.swarm.get("/v1/\(path)/consensus")["winner"] == "Lyon")
   }
 
-  @Test func `an escrowed answer survives the loss of its node and a restart of all others`() throws {
+  @Test func `an escrowed answer survives the loss of its node and a restart of all others`() throws
+  {
     let fixture = try Fixture(voters: 4, agents: 4)
     let path = try fixture.ask(#","mode":"bft""#, answers: ["Lyon"])
     try fixture.swarm.eventually("the last node reaches the others") {
       let members = try fixture.swarm.get("/v1/members", from: 4)["members"]?.array ?? []
       return members.count { $0["reachable"]?.bool == true } == 4
     }
-    let reply = try fixture.post(path + "/answers", #"{"value":"Paris"}"#, by: fixture.agents[3], at: 4)
+    let reply = try fixture.post(
+      path + "/answers", #"{"value":"Paris"}"#, by: fixture.agents[3], at: 4)
     #expect(reply["survivesNodeLoss"]?.bool == true)
     let local = try fixture.send(
       path + "/answers", #"{"value":"Paris"}"#, by: fixture.agents[1], level: "local")

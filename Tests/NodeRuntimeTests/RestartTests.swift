@@ -9,7 +9,8 @@ import Testing
 
 @Suite(.waitsForNodes)
 struct RestartTests {
-  @Test func `acknowledged writes and the rows digest survive SIGKILL and the loss of state.db`() throws
+  @Test func `acknowledged writes and the rows digest survive SIGKILL and the loss of state.db`()
+    throws
   {
     let swarm = try TestSwarm(voters: 1)
     var node = try swarm.start(1)
@@ -61,7 +62,8 @@ struct RestartTests {
     swarm.releasePorts()
     let second = try NodeChild(["node", "start", "--dir", copy])
     #expect(second.waitForExit() == 1)
-    #expect(second.line(containing: "the key of this node is in use", "\(original.transport)") != nil)
+    #expect(
+      second.line(containing: "the key of this node is in use", "\(original.transport)") != nil)
     #expect(!Files.exists("\(copy)/data"))
     // The copy may start as soon as the original has exited.
     node.crash()
@@ -87,7 +89,9 @@ struct RestartTests {
     try swarm.eventually("the rules rise as far as both know") { try protocolVersion(1) == 2 }
     nodes[1].crash()
     nodes[1] = try swarm.start(2)
-    for number in 1...2 { try swarm.eventually("the rules rise") { try protocolVersion(number) == 8 } }
+    for number in 1...2 {
+      try swarm.eventually("the rules rise") { try protocolVersion(number) == 8 }
+    }
     nodes[1].crash()
     nodes[1] = try swarm.start(2, variables: older)
     #expect(nodes[0].line(containing: "a peer's version is too old", "0.9.0") != nil)

@@ -6,12 +6,15 @@ import Testing
 @Suite struct SeedSearchTests {
   /// Returns the times of the lookups from `start` to `end`, in milliseconds since the origin.
   private func lookupTimes(
-    _ search: inout SeedSearch, _ reachability: SeedSearch.Connectivity, from start: UInt64 = 0, until end: UInt64
+    _ search: inout SeedSearch, _ reachability: SeedSearch.Connectivity, from start: UInt64 = 0,
+    until end: UInt64
   ) -> [UInt64] {
     var lookups: [UInt64] = []
     var now = Instant.origin + .milliseconds(start)
     while now <= Instant.origin + .milliseconds(end) {
-      if search.shouldDial(reachability, at: now) { lookups.append(now.since(.origin).nanoseconds / 1_000_000) }
+      if search.shouldDial(reachability, at: now) {
+        lookups.append(now.since(.origin).nanoseconds / 1_000_000)
+      }
       guard let next = search.deadline else { break }
       now = next
     }

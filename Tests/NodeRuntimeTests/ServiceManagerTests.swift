@@ -66,9 +66,12 @@ struct ServiceManagerTests {
   }
 
   @Test func `the status text names the node's activity and health conditions, without details`() {
-    func text(_ conditions: [HealthCondition], isLeader: Bool = false, writes: Bool = false) -> String {
+    func text(_ conditions: [HealthCondition], isLeader: Bool = false, writes: Bool = false)
+      -> String
+    {
       ServiceStatus.text(
-        conditions.map { ConditionReport($0, "17 of 99", sinceMilliseconds: 0) }, isLeader: isLeader,
+        conditions.map { ConditionReport($0, "17 of 99", sinceMilliseconds: 0) },
+        isLeader: isLeader,
         isWritingSnapshot: writes)
     }
     #expect(text([]) == "serving")

@@ -81,7 +81,9 @@ struct SizeModelTests {
     for node in nodes { node.send(SIGTERM) }
     for node in nodes { #expect(node.waitForExit() == 0) }
 
-    func expect(_ name: String, _ measured: Int, between minimum: Double, and maximum: Double) throws {
+    func expect(_ name: String, _ measured: Int, between minimum: Double, and maximum: Double)
+      throws
+    {
       let predicted = try #require(estimate[name]?.integer)
       let ratio = Double(measured) / Double(predicted)
       #expect(minimum...maximum ~= ratio, "\(name): \(measured) measured, \(predicted) told")

@@ -127,7 +127,8 @@ struct SnapshotJoinTests {
     let restarted = try swarm.start(joiner.directory)
     defer { restarted.crash() }
     #expect(
-      restarted.line(containing: "this node must rejoin from a snapshot") != nil, "\(restarted.log)")
+      restarted.line(containing: "this node must rejoin from a snapshot") != nil, "\(restarted.log)"
+    )
     #expect(restarted.line(containing: "joined by a snapshot") != nil, "\(restarted.log)")
     try swarm.eventually("the node serves again") {
       (try? swarm.send("GET", "/v1/status", at: joiner.api))?.status == 200

@@ -77,7 +77,8 @@ struct ValidatorTests {
     }
   }
 
-  @Test func `a new node replaces a validator, and finality survives the crash of another`() throws {
+  @Test func `a new node replaces a validator, and finality survives the crash of another`() throws
+  {
     let fixture = try Fixture()
     let swarm = fixture.swarm
     _ = try swarm.register("before", level: "final")
@@ -116,7 +117,9 @@ struct ValidatorTests {
   /// Checks the chain and a proof offline, over both epochs.
   private func expectValid(_ fixture: Fixture) throws {
     let genesis = "\(fixture.swarm.members[0].directory)/\(Genesis.fileName)"
-    let audit = try fixture.run(["ledger", "verify", "--genesis", genesis, "--api", fixture.apis[4]])
+    let audit = try fixture.run([
+      "ledger", "verify", "--genesis", genesis, "--api", fixture.apis[4],
+    ])
     #expect(audit.status == 0 && audit.log.contains("in 2 epochs"), "\(audit.log)")
     let proof = "\(fixture.swarm.root)/proof.json"
     var response = try fixture.swarm.send(

@@ -170,8 +170,10 @@ import Testing
     for _ in 0..<200 {
       // A small alphabet and a shared prefix, so that common prefixes of every length occur.
       let shared = (0..<random.next(below: 20)).map { _ in UInt8(random.next(below: 3)) }
-      let left = shared + (0..<random.next(below: 10)).map { _ in UInt8(0x7f + random.next(below: 3)) }
-      let right = shared + (0..<random.next(below: 10)).map { _ in UInt8(0x7f + random.next(below: 3)) }
+      let left =
+        shared + (0..<random.next(below: 10)).map { _ in UInt8(0x7f + random.next(below: 3)) }
+      let right =
+        shared + (0..<random.next(below: 10)).map { _ in UInt8(0x7f + random.next(below: 3)) }
       #expect(left.precedes(right) == left.lexicographicallyPrecedes(right))
       #expect(!left.precedes(left))
     }

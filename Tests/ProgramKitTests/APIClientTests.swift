@@ -8,12 +8,15 @@ struct APIClientTests {
   private static let problem = #"{"type": "/problems/some", "detail": "because"}"#
 
   private static func client(
-    _ nodes: [FakeServer], _ retryPolicy: RetryPolicy = .faultTolerant, positions: PositionFiles? = nil
+    _ nodes: [FakeServer], _ retryPolicy: RetryPolicy = .faultTolerant,
+    positions: PositionFiles? = nil
   ) -> APIClient {
     APIClient(endpoints: nodes.map(\.url), retryPolicy: retryPolicy, positions: positions)
   }
 
-  @Test(arguments: [RetryPolicy.once, .faultTolerant, .untilConfirmed(attemptTimeoutMilliseconds: 2_000)])
+  @Test(arguments: [
+    RetryPolicy.once, .faultTolerant, .untilConfirmed(attemptTimeoutMilliseconds: 2_000),
+  ])
   func `the client fails over from a node that is down`(retryPolicy: RetryPolicy) throws {
     let nodes = [try FakeServer([Self.done]), try FakeServer([Self.done])]
     defer { nodes[1].stop() }
@@ -46,7 +49,9 @@ struct APIClientTests {
   }
 
   @Test(arguments: [RetryPolicy.once, .faultTolerant])
-  func `the client fails over from a read-only node without retrying it`(retryPolicy: RetryPolicy) throws {
+  func `the client fails over from a read-only node without retrying it`(retryPolicy: RetryPolicy)
+    throws
+  {
     let refusal = (421, #"{"type": "/problems/read-only", "detail": "elsewhere"}"#)
     let nodes = [try FakeServer([refusal, refusal]), try FakeServer([Self.done, refusal])]
     defer { for node in nodes { node.stop() } }

@@ -9,7 +9,9 @@ import Testing
     ("https://192.0.2.1:8001", true), ("http://127.0.0.1:8001", true), ("[::1]:8001", true),
     ("http://192.0.2.1:8001", false), ("http://127.example:8001", false),
   ])
-  func `never send a discovered token to a remote host in plaintext`(endpoint: String, isSent: Bool) throws {
+  func `never send a discovered token to a remote host in plaintext`(endpoint: String, isSent: Bool)
+    throws
+  {
     let directory = try TestDirectory()
     let token = OperatorToken.generate()
     try token.create(at: directory.file("operator.token"))

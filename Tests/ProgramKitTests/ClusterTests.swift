@@ -215,7 +215,8 @@ import Testing
 
   @Test func `does not start a node whose port is in use or whose directory is missing`() throws {
     var cluster = try LocalCluster(creating: directory.path, count: 3, launcher: Self.launcher())
-    let foreignNode = try Self.fakeAPI(cluster.file.nodes[0], id: String(repeating: "ab", count: 32))
+    let foreignNode = try Self.fakeAPI(
+      cluster.file.nodes[0], id: String(repeating: "ab", count: 32))
     defer { foreignNode.stop() }
     try Files.removeTree(cluster.file.nodes[1].dir)
     var refusals: [String] = []

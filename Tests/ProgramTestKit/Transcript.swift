@@ -14,7 +14,8 @@ package final class Transcript: Sendable {
 
   /// Returns a console whose stdout accepts `writesMax` writes and then fails with errno `fault`,
   /// as on a full disk or a broken pipe.
-  package func console(isColored: Bool = false, writesMax: Int = .max, fault: Int32 = 0) -> Console {
+  package func console(isColored: Bool = false, writesMax: Int = .max, fault: Int32 = 0) -> Console
+  {
     let remaining = Mutex(writesMax)
     return Console(
       isColored: isColored,

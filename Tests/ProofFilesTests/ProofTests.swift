@@ -292,7 +292,9 @@ struct ProofTests {
       try proof.verify(wrongChain, tables: FixedLedger.tables)
     }
     let wrongValidators = LedgerTrust(chain: ledger.chain, validators: ledger.second)
-    #expect(throws: LedgerProofError.self) { try proof.verify(wrongValidators, tables: FixedLedger.tables) }
+    #expect(throws: LedgerProofError.self) {
+      try proof.verify(wrongValidators, tables: FixedLedger.tables)
+    }
     for (index, forgery) in ProofTests.forgeries(ledger).enumerated() {
       #expect(throws: LedgerProofError.self, "\(index)") {
         try forgery.verify(ledger.trust, tables: FixedLedger.tables)

@@ -50,7 +50,9 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func `a datagram is acknowledged in the loop iteration that reads it`(afterStreamData: Bool) throws {
+  func `a datagram is acknowledged in the loop iteration that reads it`(afterStreamData: Bool)
+    throws
+  {
     let world = try TestNetwork()
     let (sender, receiver) = (try world.node(1), try world.node(2))
     try world.connect(sender, to: receiver)

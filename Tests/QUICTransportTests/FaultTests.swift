@@ -11,7 +11,9 @@ import Testing
 
   /// Runs round trips between an unaffected pair, to give other packets and timers time to
   /// progress.
-  private func runRoundTrips(_ rounds: Int, in world: TestNetwork, _ left: TestNode, _ right: TestNode) throws {
+  private func runRoundTrips(
+    _ rounds: Int, in world: TestNetwork, _ left: TestNode, _ right: TestNode
+  ) throws {
     let id = try #require(left.connection(to: right))
     let back = try #require(right.connection(to: left))
     for round in 0..<rounds {

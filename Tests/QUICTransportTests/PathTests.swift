@@ -11,7 +11,9 @@ import Testing
   }
 
   /// Sends bundles and waits for them.
-  private func send(_ count: Int, from sender: TestNode, to receiver: TestNode, _ world: TestNetwork)
+  private func send(
+    _ count: Int, from sender: TestNode, to receiver: TestNode, _ world: TestNetwork
+  )
     throws
   {
     let id = try #require(sender.connection(to: receiver))

@@ -29,7 +29,9 @@ import Testing
   }
 
   @Test(arguments: Violation.allCases)
-  func `a protocol violation closes the connection with an error code and is counted`(violation: Violation) throws {
+  func `a protocol violation closes the connection with an error code and is counted`(
+    violation: Violation
+  ) throws {
     let world = try TestNetwork()
     let (bad, good) = (try world.node(1), try world.node(2))
     try world.connect(bad, to: good)

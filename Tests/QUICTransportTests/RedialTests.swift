@@ -183,7 +183,8 @@ import Testing
     try world.run("both are connected again") {
       dialler.connected.count == 2 && acceptor.connected.count == 2
     }
-    #expect(initiator.disconnected.map(\.reason) == [.abandoned] && initiator.counters.abandoned == 1)
+    #expect(
+      initiator.disconnected.map(\.reason) == [.abandoned] && initiator.counters.abandoned == 1)
     #expect(dialler.connection(to: acceptor) != nil && acceptor.connection(to: dialler) != nil)
   }
 

@@ -51,7 +51,9 @@ import Testing
       $0.idleTimeout = 120_000_000_000
       $0.handshakeTimeout = 500_000_000
     }
-    let nodes = [try world.node(1, configure: noKeepAlive), try world.node(2, configure: noKeepAlive)]
+    let nodes = [
+      try world.node(1, configure: noKeepAlive), try world.node(2, configure: noKeepAlive),
+    ]
     let seeds: [UInt8] = nodes[0].key < nodes[1].key ? [1, 2] : [2, 1]
     let survivor = nodes[Int(seeds[0]) - 1]
     let victim = nodes[Int(seeds[1]) - 1]
@@ -100,7 +102,8 @@ import Testing
     right.transport.connect(to: left.address, expecting: left.key)
     let (smaller, larger) = left.key < right.key ? (left, right) : (right, left)
     func settled() -> Bool {
-      guard let smallerID = smaller.connection(to: larger), let largerID = larger.connection(to: smaller)
+      guard let smallerID = smaller.connection(to: larger),
+        let largerID = larger.connection(to: smaller)
       else { return false }
       return smaller.counters.connections == 1 && larger.counters.connections == 1
         && smaller.transport.statistics(smallerID)?.role == .dialler
@@ -275,7 +278,8 @@ import Testing
       $0.idleTimeout = 1_000_000_000
     }
     let (left, right) = (
-      try world.node(1, configure: frequentKeepAlive), try world.node(2, configure: frequentKeepAlive)
+      try world.node(1, configure: frequentKeepAlive),
+      try world.node(2, configure: frequentKeepAlive)
     )
     try world.connect(left, to: right)
     let before = left.counters.packetsIn

@@ -103,7 +103,8 @@ final class TestNode: QUICTransportDelegate {
   init(configuration: QUICConfiguration, loop: EventLoop) throws {
     let logBuffer = logBuffer
     liveTransport = try QUICTransport(configuration: configuration, loop: loop, delegate: self) {
-      logBuffer.lines.append(Log(level: $0, event: $1, fields: Dictionary(uniqueKeysWithValues: $2)))
+      logBuffer.lines.append(
+        Log(level: $0, event: $1, fields: Dictionary(uniqueKeysWithValues: $2)))
     }
   }
 

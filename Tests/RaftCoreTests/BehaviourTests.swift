@@ -79,10 +79,14 @@ import Testing
     rig.sync()
     rig.receive(.appendAccepted(index: 3, entryTerm: 1), from: 1)
     #expect(rig.step(.propose([1], requestID: 4)).outcomes == [.appended(term: 1, index: 4)])
-    #expect(try RaftHarness.follower().outcomesAfter(.propose([1], requestID: 1)) == [.notLeader(leader: Fixture.id(1))])
+    #expect(
+      try RaftHarness.follower().outcomesAfter(.propose([1], requestID: 1)) == [
+        .notLeader(leader: Fixture.id(1))
+      ])
   }
 
-  @Test func `rejects proposals during a leadership transfer and stays leader if it fails`() throws {
+  @Test func `rejects proposals during a leadership transfer and stays leader if it fails`() throws
+  {
     var rig = try RaftHarness.establishedLeader()
     let effects = rig.step(.transferLeadership(Fixture.id(2)))
     #expect(effects.bodies(to: 2).contains(.timeoutNow))
@@ -96,7 +100,8 @@ import Testing
     #expect(rig.step(.propose([1], requestID: 2)).outcomes == [.appended(term: 1, index: 2)])
   }
 
-  @Test func `transfers leadership to the most up-to-date follower, once it has caught up`() throws {
+  @Test func `transfers leadership to the most up-to-date follower, once it has caught up`() throws
+  {
     var rig = try RaftHarness.establishedLeader()
     rig.step(.propose([1], requestID: 1))
     rig.sync()
@@ -121,7 +126,8 @@ import Testing
 
   @Test func `serves a follower read once the leader's read index is applied`() throws {
     var rig = try RaftHarness.follower()
-    rig.append([Fixture.entry(1, term: 1), Fixture.entry(2, term: 1)], after: 0, term: 0, commit: 1)
+    rig.append(
+      [Fixture.entry(1, term: 1), Fixture.entry(2, term: 1)], after: 0, term: 0, commit: 1)
     let requests = rig.step(.read(requestID: 1)).bodies(to: 1)
     guard case .readIndex(let context)? = requests.first else {
       Issue.record("asked \(requests)")
@@ -166,7 +172,8 @@ import Testing
     #expect(leader.receive(.probe, from: 2).round(to: 2) != nil)
   }
 
-  @Test func `staggers election timeouts by rank and randomizes them after a failed round`() throws {
+  @Test func `staggers election timeouts by rank and randomizes them after a failed round`() throws
+  {
     for (ranks, wait) in [([0, 2], 150...160), ([2, 0], 180...190)] {
       var rig = try RaftHarness.follower()
       rig.receiveHeartbeat(ranks: ranks)

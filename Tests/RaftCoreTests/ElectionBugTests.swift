@@ -37,7 +37,9 @@ import Testing
     #expect(rig.raft.configuration == Fixture.configuration(voters: [0, 1, 2]))
   }
 
-  @Test func `B3: a stale pre-vote is rejected with the higher term, which the sender adopts`() throws {
+  @Test func `B3: a stale pre-vote is rejected with the higher term, which the sender adopts`()
+    throws
+  {
     var rig = try RaftHarness.follower()
     rig.advance(1_000)
     rig.receive(.vote(lastIndex: 0, lastTerm: 0, isTransfer: false), from: 2, term: 9)
@@ -139,7 +141,8 @@ import Testing
     #expect(world.checker.violations.isEmpty, "\(world.checker.violations)")
   }
 
-  @Test func `B8: a leadership transfer skips the pre-vote and overrides leader stickiness`() throws {
+  @Test func `B8: a leadership transfer skips the pre-vote and overrides leader stickiness`() throws
+  {
     var target = try RaftHarness.follower()
     target.advance(5)
     let effects = target.receive(.timeoutNow, from: 1)

@@ -71,7 +71,9 @@ import Wire
   private static let snapshot = RaftSnapshot(
     index: 3, term: 1, configuration: Fixture.configuration(voters: [0, 1]), bytes: [1, 2, 3])
 
-  @Test(arguments: 0..<60) func `never crash a node or change its committed entries`(seed: UInt64) throws {
+  @Test(arguments: 0..<60) func `never crash a node or change its committed entries`(seed: UInt64)
+    throws
+  {
     var random = Xoshiro256(seed: seed, purpose: "lies")
     var rig = seed % 2 == 0 ? try RaftHarness.follower() : try RaftHarness.establishedLeader()
     var committed: [UInt64: RaftEntry] = [:]
@@ -133,7 +135,8 @@ import Wire
 
   @Test func `committed entries are never overwritten`() throws {
     var rig = try RaftHarness.follower()
-    rig.append([Fixture.entry(1, term: 1), Fixture.entry(2, term: 1)], after: 0, term: 0, commit: 2)
+    rig.append(
+      [Fixture.entry(1, term: 1), Fixture.entry(2, term: 1)], after: 0, term: 0, commit: 2)
     rig.sync()
     rig.append([Fixture.entry(1, term: 2, "y")], after: 0, term: 0, from: 2, inTerm: 2)
     #expect(rig.raft.entryTerm(at: 1) == 1 && rig.raft.lastIndex == 2)

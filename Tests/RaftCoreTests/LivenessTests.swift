@@ -4,7 +4,9 @@ import Records
 import Testing
 
 @Suite struct LivenessTests {
-  private static func convergedCluster(_ seed: UInt64, _ count: Int) throws -> (SimulatedCluster, Int) {
+  private static func convergedCluster(_ seed: UInt64, _ count: Int) throws -> (
+    SimulatedCluster, Int
+  ) {
     let world = SimulatedCluster(seed: seed, count: count)
     let all = world.machines.indices.map { $0 }
     #expect(world.run(atMost: 1_500) { world.leader != nil && world.isConverged(all) })
@@ -13,7 +15,9 @@ import Testing
   }
 
   /// Returns whether a leader other than `old` is established within `limit` ms and then commits.
-  private static func recovers(_ world: SimulatedCluster, without old: Int, atMost limit: UInt64) -> Bool {
+  private static func recovers(_ world: SimulatedCluster, without old: Int, atMost limit: UInt64)
+    -> Bool
+  {
     let initialCommit = world.checker.commit
     let hasLeader = world.run(atMost: limit) {
       guard let leader = world.leader, leader != old else { return false }

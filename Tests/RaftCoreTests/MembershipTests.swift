@@ -48,7 +48,8 @@ import Testing
     world.change(leader, Fixture.change(voters: [0, 1, 2, 3]))
     #expect(
       world.run(atMost: 1_000) {
-        world.machines[3].raft?.committedConfiguration == Fixture.configuration(voters: [0, 1, 2, 3])
+        world.machines[3].raft?.committedConfiguration
+          == Fixture.configuration(voters: [0, 1, 2, 3])
       })
     #expect(world.checker.violations.isEmpty, "\(world.checker.violations)")
   }

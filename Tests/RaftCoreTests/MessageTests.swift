@@ -28,7 +28,8 @@ import Wire
     .appendRejected(previousIndex: 300, hintIndex: 200, hintTerm: 3),
     .heartbeat(
       .init(
-        commit: 299, lag: 3, round: 77, intervalMilliseconds: 15, ranks: [Fixture.id(2), Fixture.id(1)])),
+        commit: 299, lag: 3, round: 77, intervalMilliseconds: 15,
+        ranks: [Fixture.id(2), Fixture.id(1)])),
     .heartbeatResponse(round: 77, isBehind: true),
     .probe,
     .timeoutNow,
@@ -49,7 +50,9 @@ import Wire
     #expect(try RaftMessage(decoding: message.encoded) == message)
   }
 
-  @Test(arguments: messages) func `truncated messages and trailing bytes are rejected`(message: RaftMessage) {
+  @Test(arguments: messages) func `truncated messages and trailing bytes are rejected`(
+    message: RaftMessage
+  ) {
     let bytes = message.encoded
     for count in 0..<bytes.count {
       #expect(throws: WireError.self) { try RaftMessage(decoding: Array(bytes[..<count])) }

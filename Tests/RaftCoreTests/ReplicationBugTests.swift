@@ -108,7 +108,8 @@ import Testing
     #expect(expected?.reason == .short)
   }
 
-  @Test func `B10: the persisted commit index covers only entries that are already durable`() throws {
+  @Test func `B10: the persisted commit index covers only entries that are already durable`() throws
+  {
     var rig = try RaftHarness.follower()
     let entries = (1...3).map { Fixture.entry(UInt64($0), term: 1) }
     let effects = rig.append(entries, after: 0, term: 0, commit: 3)
@@ -122,7 +123,8 @@ import Testing
   @Test func `B11: a node that lost its disk has a new member ID and does not campaign`() throws {
     #expect(Fixture.member(0, incarnation: 5).id != Fixture.id(0))
     var raft = try Raft(
-      node: Fixture.node(0), settings: RaftSettings(seed: 1), recovery: ControlRecovery(raftIncarnation: 5),
+      node: Fixture.node(0), settings: RaftSettings(seed: 1),
+      recovery: ControlRecovery(raftIncarnation: 5),
       bootstrap: Fixture.configuration(voters: [0, 1, 2]))
     var effects = RaftEffects()
     for second in 1..<20 {
@@ -166,7 +168,8 @@ import Testing
     for seed in 0..<20 {
       var rig = try RaftHarness.follower { $0.seed = UInt64(seed) }
       for ticket in 0..<5 {
-        for case .readIndex(let context) in rig.step(.read(requestID: UInt64(ticket))).bodies(to: 1) {
+        for case .readIndex(let context) in rig.step(.read(requestID: UInt64(ticket))).bodies(to: 1)
+        {
           #expect(contexts.insert(context).inserted)
         }
       }

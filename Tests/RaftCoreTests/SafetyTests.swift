@@ -4,7 +4,9 @@ import Records
 import Testing
 
 @Suite struct SafetyTests {
-  @Test(arguments: 0..<22) func `elects a leader, commits and converges under random faults`(block: Int) {
+  @Test(arguments: 0..<22) func `elects a leader, commits and converges under random faults`(
+    block: Int
+  ) {
     for seed in (block * 10)..<(block * 10 + 10) {
       let world = SimulatedCluster(seed: UInt64(seed), count: seed % 3 == 0 ? 5 : 3) { settings in
         settings.snapshotAfterEntries = seed % 2 == 0 ? 12 : 100_000

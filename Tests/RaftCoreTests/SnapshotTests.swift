@@ -63,7 +63,8 @@ import Testing
     #expect(world.checker.violations.isEmpty, "\(world.checker.violations)")
   }
 
-  @Test func `B16: a follower in snapshot state resumes replication once it has caught up`() throws {
+  @Test func `B16: a follower in snapshot state resumes replication once it has caught up`() throws
+  {
     var rig = try Self.compactedLeader()
     let peer = try #require(rig.raft.peers.first { $0.id == Fixture.id(2) })
     #expect(peer.state == .snapshot)
@@ -72,8 +73,7 @@ import Testing
     #expect(rig.raft.peers.first { $0.id == Fixture.id(2) }?.state == .replicate)
   }
 
-  @Test func `a follower whose snapshot was superseded is offered the next immediately`() throws
-  {
+  @Test func `a follower whose snapshot was superseded is offered the next immediately`() throws {
     var rig = try Self.compactedLeader()
     for number in 21...40 { rig.step(.propose([UInt8(number)], requestID: 1)) }
     rig.sync()

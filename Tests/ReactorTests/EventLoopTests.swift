@@ -184,7 +184,8 @@ private final class Pipe {
     await #expect(processExitsWith: .failure) {
       let thread = try LoopThread { _ in }
       let escaped = Mutex<UInt>(0)
-      try await withCheckedThrowingContinuation { (continuation: CheckedContinuation<Void, any Error>) in
+      try await withCheckedThrowingContinuation {
+        (continuation: CheckedContinuation<Void, any Error>) in
         _ = thread.handle.post { loop in
           let address = UInt(bitPattern: Unmanaged.passUnretained(loop).toOpaque())
           escaped.withLock { $0 = address }

@@ -149,7 +149,9 @@ struct InvalidHeader: CustomTestStringConvertible, Sendable {
     await #expect(processExitsWith: .failure) {
       let lane = LaneID(digest: Digest(words: 1, 2, 3, 4))
       let position = LanePosition(lane: lane, number: 1)
-      _ = try BundleHeader(decoding: UncheckedHeader().bytes).changing(context: [position, position])
+      _ = try BundleHeader(decoding: UncheckedHeader().bytes).changing(context: [
+        position, position,
+      ])
     }
   }
 }

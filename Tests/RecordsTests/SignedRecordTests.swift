@@ -16,7 +16,9 @@ import Wire
   }
 
   /// Returns `bundle` with its operations replaced.
-  private static func withOperations(_ operations: [[UInt8]], in bundle: SignedBundle) -> SignedBundle {
+  private static func withOperations(_ operations: [[UInt8]], in bundle: SignedBundle)
+    -> SignedBundle
+  {
     SignedBundle(signedHeader: bundle.signedHeader, operations: operations)
   }
 

@@ -31,7 +31,8 @@ struct WordIndexTests {
         let count = Double(min(15, text.filter { $0 == term }.count))
         let length = 0.3 + 0.9 * Double(text.count) / average
         let impact = count * 2.2 / (count + length)
-        expected += log2(201 / (documentFrequency + 0.5)) * (count > 0 ? max(impact, 0.375 + impact / 4) : 0)
+        expected +=
+          log2(201 / (documentFrequency + 0.5)) * (count > 0 ? max(impact, 0.375 + impact / 4) : 0)
       }
       // Impacts are in units of 1/64, IDFs in units of 1/256.
       #expect(abs(Double(score) / (256 * 64) - expected) <= 0.05 * expected + 0.1)

@@ -15,7 +15,8 @@ import Testing
       let found = try ScenarioFile(builtIn.name, in: emptyDirectory.path)
       #expect(found.path == builtIn.name && found.scenario.name == builtIn.name)
     }
-    #expect(try ScenarioFile.all(in: emptyDirectory.path).map(\.path) == ScenarioText.all.map(\.name))
+    #expect(
+      try ScenarioFile.all(in: emptyDirectory.path).map(\.path) == ScenarioText.all.map(\.name))
   }
 
   @Test func `in files take precedence over built-in ones`() throws {

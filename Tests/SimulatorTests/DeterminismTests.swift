@@ -20,7 +20,9 @@ import Testing
         """)
   }
 
-  @Test(arguments: 1...3 as ClosedRange<UInt64>) func `the same seed produces the same run`(seed: UInt64) throws {
+  @Test(arguments: 1...3 as ClosedRange<UInt64>) func `the same seed produces the same run`(
+    seed: UInt64
+  ) throws {
     let scenario = try Self.scenario()
     let first = Simulation.run(scenario, seed: seed)
     let second = Simulation.run(scenario, seed: seed)

@@ -96,8 +96,7 @@ private struct IsolatedNode {
     #expect(try #require(node.effects.main.batch).sequence == 2)
   }
 
-  @Test func `a batch is emitted only once fully applied, even over several iterations`() throws
-  {
+  @Test func `a batch is emitted only once fully applied, even over several iterations`() throws {
     var node = try IsolatedNode(effortPerTurn: 20)
     node.handle(
       .submit(

@@ -38,7 +38,8 @@ enum BadSnapshotServer: CaseIterable {
   var isProvablyFaulty: Bool {
     switch self {
     case .garbage, .wrongResponse, .inventedHeight, .forgedManifest, .staleManifest: true
-    case .corruptPart, .otherPart, .truncatedPart, .silent, .silentAfterManifest, .miscounting, .differentSplit,
+    case .corruptPart, .otherPart, .truncatedPart, .silent, .silentAfterManifest, .miscounting,
+      .differentSplit,
       .retracting, .resetting:
       false
     }
@@ -81,7 +82,8 @@ enum BadSnapshotServer: CaseIterable {
       return SnapshotResponse.manifest(Self.manifest(manifest, with: pairs)).encoded
     case (.retracting, .manifest), (.retracting, .part): return SnapshotResponse.notFound.encoded
     case (.inventedHeight, .offer): return SnapshotResponse.offer(height: 1 << 40).encoded
-    case (.staleManifest, .offer): return SnapshotResponse.offer(height: manifest.height + 5).encoded
+    case (.staleManifest, .offer):
+      return SnapshotResponse.offer(height: manifest.height + 5).encoded
     case (.staleManifest, .manifest): return SnapshotResponse.manifest(old.manifest.encoded).encoded
     case (.forgedManifest, .offer):
       return SnapshotResponse.offer(height: forged.manifest.height).encoded

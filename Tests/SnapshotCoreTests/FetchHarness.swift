@@ -61,7 +61,8 @@ struct FetchHarness {
     _ stored: (manifest: SnapshotManifest, parts: [Int])?
   ) -> SnapshotFetch {
     SnapshotFetch(
-      chain: TestChain.chain, genesis: TestChain.set(TestChain.keys), tables: TestChain.tables, resuming: stored)
+      chain: TestChain.chain, genesis: TestChain.set(TestChain.keys), tables: TestChain.tables,
+      resuming: stored)
   }
 
   private mutating func connectAll() {
@@ -96,7 +97,8 @@ struct FetchHarness {
     for entry in pending.store {
       #expect(manifest?.height == entry.height)
       disk[entry.part] = entry.rows
-      schedule(.stored(entry.part, entry.height, incarnation: incarnation), after: random.next() % 5)
+      schedule(
+        .stored(entry.part, entry.height, incarnation: incarnation), after: random.next() % 5)
     }
     banned += pending.banned.map(\.peer)
     if pending.isComplete { isComplete = true }
@@ -109,7 +111,9 @@ struct FetchHarness {
         response = kind.respond(outgoing.request, state, old: old, forged: forged, &random)
         if response == [] { continue }
       }
-      schedule(.response(outgoing.identifier, response, incarnation: incarnation), after: 1 + random.next() % 40)
+      schedule(
+        .response(outgoing.identifier, response, incarnation: incarnation),
+        after: 1 + random.next() % 40)
     }
   }
 

@@ -53,7 +53,8 @@ struct TestSnapshot {
       let row =
         number % 3 == 0
         ? Row(
-          TestChain.marks, [.bytes([UInt8(number & 255), UInt8(number >> 8)]), .integer(Int64(salt))])
+          TestChain.marks,
+          [.bytes([UInt8(number & 255), UInt8(number >> 8)]), .integer(Int64(salt))])
         : Row(
           TestChain.notes,
           [
@@ -145,7 +146,8 @@ struct TestSnapshot {
       kind: .finalize, chain: chain, epoch: epoch, view: last.view, hash: last.hash)
     return SnapshotManifest(
       block: block, lanesRoot: lanesRoot, links: links,
-      certificate: TestChain.certificate(statement, handsOver ? TestChain.otherKeys : TestChain.keys),
+      certificate: TestChain.certificate(
+        statement, handsOver ? TestChain.otherKeys : TestChain.keys),
       epochs: epochs, parts: parts)
   }
 }

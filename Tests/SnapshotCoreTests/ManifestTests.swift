@@ -75,7 +75,9 @@ import Wire
     }
   }
 
-  @Test func `a manifest that does not chain from genesis is rejected with the specific fault`() throws {
+  @Test func `a manifest that does not chain from genesis is rejected with the specific fault`()
+    throws
+  {
     let good = try TestSnapshot(height: 9, rows: 20, depth: 2, handsOver: true).manifest
     func faultWith(
       block: Block? = nil, lanes: Digest? = nil, links: [BlockHeader]? = nil,
@@ -109,7 +111,8 @@ import Wire
       height: 9, parts: good.parts, links: 2, handsOver: false, chain: ChainID(digest: .zero))
     #expect(Self.fault(foreign) == .foreign)
     #expect(
-      good.check(chain: TestChain.chain, genesis: TestChain.set(TestChain.otherKeys)) == .handover(epoch: 1))
+      good.check(chain: TestChain.chain, genesis: TestChain.set(TestChain.otherKeys))
+        == .handover(epoch: 1))
   }
 
   @Test func `a version 2 manifest skips epochs without validator changes`() throws {

@@ -37,7 +37,8 @@ package struct DiskTrial {
     return crashPoints.read { $0 }.enumerated().flatMap { number, crashPoint in
       [0, 50].compactMap { percent in
         check(
-          crashPoint.0.afterPowerLoss(keepingPercent: percent, seed: UInt64(number)), has: crashPoint.steps
+          crashPoint.0.afterPowerLoss(keepingPercent: percent, seed: UInt64(number)),
+          has: crashPoint.steps
         ).map { "at \(number), \(crashPoint.at), keeping \(percent) %: \($0)" }
       }
     }

@@ -63,7 +63,9 @@ struct SwarmClientTests {
     let waiting = RetryPolicy.standard(milliseconds: 30_000, waitMilliseconds: 60_000)
     #expect(waiting.attemptTimeoutMilliseconds == 68_000 && waiting.milliseconds == 90_000)
     let slow = RetryPolicy.standard(milliseconds: 60_000, nodeTimeoutMilliseconds: 20_000)
-    let attempts = (0...2).map { slow.attemptMilliseconds(afterTimeouts: $0, failoverStatuses: 50_000) }
+    let attempts = (0...2).map {
+      slow.attemptMilliseconds(afterTimeouts: $0, failoverStatuses: 50_000)
+    }
     #expect(attempts == [23_000, 46_000, 50_000])
   }
 

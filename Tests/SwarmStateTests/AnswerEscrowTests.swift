@@ -41,7 +41,8 @@ import Testing
     let commitments = ["yes", "no", "It is Paris."].map { value in
       let posting = Samples.answer(value: value, form: Samples.reveal.posting.form)
       return Self.commitment(
-        Self.escrow(SwarmOperation.reveal(AnswerReveal(posting, salt: Samples.reveal.salt)).encoded))
+        Self.escrow(SwarmOperation.reveal(AnswerReveal(posting, salt: Samples.reveal.salt)).encoded)
+      )
     }
     #expect(Set(commitments.map(\.count)).count == 1)
     #expect(commitments.allSatisfy { $0.firstRange(of: Array("Paris".utf8)) == nil })
@@ -52,7 +53,8 @@ import Testing
     for index in bytes.indices {
       var changed = bytes
       changed[index] ^= 0xff
-      guard case .commit(let commitment)? = SwarmOperation.escrowOperation(changed), let escrow = commitment.escrow
+      guard case .commit(let commitment)? = SwarmOperation.escrowOperation(changed),
+        let escrow = commitment.escrow
       else { continue }
       #expect([nil, Self.answer].contains(escrow.open(with: Self.secrets.map(escrow.pad))))
     }

@@ -74,7 +74,9 @@ struct DecisionOracle {
       for other in respondents.indices
       where other != index && respondents[other].chosen == respondents[index].chosen {
         agreeingCount += 1
-        for dimension in 0..<64 { product += directions[index][dimension] * directions[other][dimension] }
+        for dimension in 0..<64 {
+          product += directions[index][dimension] * directions[other][dimension]
+        }
       }
       let independence = Self.one / (256 + max(0, (product >> 6) - 64 * agreeingCount))
       return max(1, 256 * independence / (256 + 32 * (respondents.count - 1)))
@@ -137,7 +139,8 @@ struct DecisionOracle {
           let (hits, misses) = odds(respondent)
           let accuracy = min(max(hits * Self.one / (hits + misses), 1_024), 64_512)
           let cells = respondent.table[truth].enumerated().map { chosen, count in
-            let expected = chosen == truth ? accuracy : ((Self.one - accuracy) * errors[chosen]) >> 16
+            let expected =
+              chosen == truth ? accuracy : ((Self.one - accuracy) * errors[chosen]) >> 16
             return count * Self.one + 4 * max(1, expected)
           }
           let chosen = respondent.chosen

@@ -30,7 +30,9 @@ import Wire
     #expect(tags { $0.protocolVersion == 5 } == [48])
     #expect(tags { $0.protocolVersion == 6 } == Array(12...20) + [23])
     #expect(
-      tags { $0.protocolVersion == 7 } == [21, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 49, 50, 51, 52, 60])
+      tags { $0.protocolVersion == 7 } == [
+        21, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 49, 50, 51, 52, 60,
+      ])
     let actions: [(SwarmOperation.QuestionAction, [UInt8])] = [
       (.ask, [2, 24, 32]), (.answer, [3, 25, 27, 28, 35, 37]), (.debate, [29, 30, 31]),
       (.resolve, [4, 26, 33]),

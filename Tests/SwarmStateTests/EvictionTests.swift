@@ -215,7 +215,8 @@ struct EvictingRun {
     #expect(read.map(\.count) == [2, 2])
   }
 
-  @Test func `answers stay resident until they are persisted and their question has ended`() throws {
+  @Test func `answers stay resident until they are persisted and their question has ended`() throws
+  {
     var run = try EvictionTests.answered()
     let end = Samples.deadline
     for (time, stored, effort, isDone, isResident) in [
@@ -249,14 +250,16 @@ struct EvictingRun {
     var run = try EvictionTests.answered()
     run.tables.evict(Samples.question)
     run.store()
-    try run.apply(StampedOperation(.resolve(Samples.resolution()), at: Samples.stamp(20)), effort: 5)
+    try run.apply(
+      StampedOperation(.resolve(Samples.resolution()), at: Samples.stamp(20)), effort: 5)
     #expect(run.reads == 1 && !run.tables.hasUnwrittenSums)
     #expect(run.tables.score(Samples.bob)?.resolvedAnswers == 1)
     run.store()
     try EvictionTests.expect(run, isResident: false)
   }
 
-  @Test func `equal-sized rows with different layouts decode the same in a batch as alone`() throws {
+  @Test func `equal-sized rows with different layouts decode the same in a batch as alone`() throws
+  {
     let run = try EvictionTests.answered()
     let row = try #require(
       run.stored.rows.values.first { $0.table == LiveTables.answerSchema.number })
@@ -291,7 +294,8 @@ struct EvictingRun {
     for number in UInt64(2)...20 {
       let question = QuestionID(high: 0x90, low: number)
       try run.apply(
-        StampedOperation(.ask(Samples.posting(question)), at: Samples.stamp(100 + number)), effort: 100)
+        StampedOperation(.ask(Samples.posting(question)), at: Samples.stamp(100 + number)),
+        effort: 100)
     }
     run.store()
     for queries in [2, 0] {
@@ -316,7 +320,8 @@ struct EvictingRun {
     run.evict(endedBefore: 70_000)
     #expect(!run.tables.isResident(Samples.question))
     try run.apply(
-      StampedOperation(.ask(Samples.posting(deadline: deadline)), at: Samples.stamp(130_000)), effort: 100)
+      StampedOperation(.ask(Samples.posting(deadline: deadline)), at: Samples.stamp(130_000)),
+      effort: 100)
     for (time, isResident) in [(70_001, true), (deadline, true), (deadline + 1, false)] {
       run.evict(endedBefore: time)
       try EvictionTests.expect(run, isResident: isResident)
@@ -353,8 +358,7 @@ struct EvictingRun {
     }
   }
 
-  @Test func `an open question evicted by clock skew is loaded by its next answer`() throws
-  {
+  @Test func `an open question evicted by clock skew is loaded by its next answer`() throws {
     var run = try EvictionTests.answered()
     run.evict(endedBefore: Samples.deadline + 5_000_000)
     #expect(!run.tables.isResident(Samples.question))

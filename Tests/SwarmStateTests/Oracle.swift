@@ -166,8 +166,12 @@ struct Oracle {
     posting.choices.isEmpty || posting.choices.contains { canonicalKey($0, posting.form) == key }
   }
 
-  func canonicalKey(_ answer: AnswerPosting) -> AnswerKey { canonicalKey(answer.value, answer.form) }
-  func canonicalKey(_ resolution: Resolution) -> AnswerKey { canonicalKey(resolution.value, resolution.form) }
+  func canonicalKey(_ answer: AnswerPosting) -> AnswerKey {
+    canonicalKey(answer.value, answer.form)
+  }
+  func canonicalKey(_ resolution: Resolution) -> AnswerKey {
+    canonicalKey(resolution.value, resolution.form)
+  }
 
   func effectiveResolution(_ question: QuestionID) -> Fact<Resolution>? {
     guard let posting = posting(question) else { return nil }
@@ -251,7 +255,8 @@ extension Oracle {
     state.revocationTimes = Workload.agents.map { agent in
       revocations.filter { $0.content.agent == agent }.map { revocation in
         let latest = revocation.stamp.time.milliseconds + 2_000
-        return revocation.content.beforeMilliseconds > latest ? latest : revocation.content.beforeMilliseconds
+        return revocation.content.beforeMilliseconds > latest
+          ? latest : revocation.content.beforeMilliseconds
       }.max() ?? 0
     }
     state.members = Workload.nodes.compactMap { node in
@@ -318,7 +323,9 @@ extension Oracle {
   }
 
   /// Returns the answers that count toward accuracy, if the question has a form.
-  private func gradedAnswers(_ question: QuestionID) -> [(agent: AgentID, key: AnswerKey, right: Bool)] {
+  private func gradedAnswers(_ question: QuestionID) -> [(
+    agent: AgentID, key: AnswerKey, right: Bool
+  )] {
     guard posting(question)?.content.terms != nil else { return [] }
     return Workload.agents.compactMap { agent in
       guard let fact = answer(question, agent), let isRight = isCorrect(fact) else { return nil }
@@ -358,7 +365,8 @@ extension Oracle {
     of list: [AnswerKey], _ category: QuestionCategory, except excluded: QuestionID
   ) -> [(question: QuestionID, truth: Int)] {
     Workload.questions.compactMap { question in
-      guard question != excluded, let known = posting(question)?.content, known.category == category,
+      guard question != excluded, let known = posting(question)?.content,
+        known.category == category,
         self.list(known) == list, let truth = effectiveResolution(question),
         let index = list.firstIndex(of: canonicalKey(truth.content))
       else { return nil }
@@ -466,7 +474,8 @@ extension Oracle {
 
   /// Returns each choice's share of the total weight after per-owner caps.
   private func shares(
-    of weights: [Int], _ agents: [AgentID], _ respondents: [DecisionOracle.Respondent], _ choices: Int
+    of weights: [Int], _ agents: [AgentID], _ respondents: [DecisionOracle.Respondent],
+    _ choices: Int
   ) -> [Int] {
     let isEqual = weights.allSatisfy { $0 == 0 }
     let lanes = agents.map { registration($0)?.stamp.lane }

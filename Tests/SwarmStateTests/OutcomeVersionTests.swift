@@ -17,7 +17,8 @@ import Testing
     private var outcomes: [Key: ExplainedOutcome] = [:]
 
     /// Checks that each question's outcome equals any earlier one with the same version.
-    mutating func check(against tables: LiveTables, _ stored: StoredTables = StoredTables()) throws {
+    mutating func check(against tables: LiveTables, _ stored: StoredTables = StoredTables()) throws
+    {
       for question in Workload.questions {
         guard let reading = tables.reading(of: question) else { continue }
         var read: [CountedAnswers] = []

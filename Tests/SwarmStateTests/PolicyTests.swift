@@ -23,7 +23,9 @@ import Testing
 
   /// Returns operations that post the questions, one answer per agent, and any ground truth with
   /// its aliases.
-  private static func operations(_ questions: [QuestionSpec], by agents: [AgentID] = agents) -> [StampedOperation] {
+  private static func operations(_ questions: [QuestionSpec], by agents: [AgentID] = agents)
+    -> [StampedOperation]
+  {
     var all = agents.enumerated().map {
       SwarmOperation.register(Samples.registration($1, token: UInt64($0) + 10))
     }
@@ -43,7 +45,9 @@ import Testing
             question: id, resolver: Samples.judge, form: form, value: truth,
             aliases: Array(spec.truth.dropFirst()))))
     }
-    return all.enumerated().map { StampedOperation($1, at: Samples.stamp(UInt64($0) + 1, lane: UInt64($0))) }
+    return all.enumerated().map {
+      StampedOperation($1, at: Samples.stamp(UInt64($0) + 1, lane: UInt64($0)))
+    }
   }
 
   private static func outcome(_ questions: [QuestionSpec]) throws -> ExplainedOutcome {
@@ -110,19 +114,20 @@ import Testing
   @Test func `an estimate does not mix units`() throws {
     let answers = ["5 km", "7 km", "6", "5000 m", "8 km", "7000 m"]
     #expect(
-      try Self.outcome([QuestionSpec(kind: .decimal, answers: answers)]).estimate?.median.text == "6.5")
+      try Self.outcome([QuestionSpec(kind: .decimal, answers: answers)]).estimate?.median.text
+        == "6.5")
   }
 
   @Test func `outliers do not move the estimate`() throws {
     let answers = ["98", "101", "103", "99", "102", "5000", "5000"]
-    let estimate = try #require(Self.outcome([QuestionSpec(kind: .integer, answers: answers)]).estimate)
+    let estimate = try #require(
+      Self.outcome([QuestionSpec(kind: .integer, answers: answers)]).estimate)
     #expect([estimate.low, estimate.median, estimate.high].map(\.text) == ["99", "102", "5000"])
     let even = try Self.outcome([QuestionSpec(kind: .integer, answers: ["10", "15"])])
     #expect(even.estimate?.median.text == "12.5")
   }
 
-  @Test func `an agent with close past estimates weighs more, even if never exact`() throws
-  {
+  @Test func `an agent with close past estimates weighs more, even if never exact`() throws {
     let before = QuestionSpec(kind: .integer, answers: ["101", "150", "60", "170"], truth: ["100"])
     let now = QuestionSpec(kind: .integer, answers: ["20", "30", "40", "50"])
     #expect(try Self.outcome([now]).estimate?.median.text == "35")

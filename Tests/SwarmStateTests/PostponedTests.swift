@@ -54,12 +54,15 @@ private struct LaggingNode {
 
 /// Operations that arrive before the node knows that their protocol version is active.
 @Suite struct PostponedTests {
-  private static let activations = [(AnswerFormat.protocolVersion, 40), (SessionRevocation.protocolVersion, 70)].map {
+  private static let activations = [
+    (AnswerFormat.protocolVersion, 40), (SessionRevocation.protocolVersion, 70),
+  ].map {
     versions, time in
     ActiveVersions.Activation(
       version: versions, time: HybridTime(milliseconds: Workload.start + time, counter: 0))
   }
-  private static let versions = ActiveVersions(current: SessionRevocation.protocolVersion, activations: activations)
+  private static let versions = ActiveVersions(
+    current: SessionRevocation.protocolVersion, activations: activations)
 
   private static func counts(_ placed: StampedOperation) -> Bool {
     let activation = activations.first { $0.version == placed.operation?.protocolVersion }

@@ -88,7 +88,8 @@ import Testing
       throttled += 1
       #expect(counted(agent, at: retryAt) < 18 && counted(agent, at: retryAt - 1) >= 18)
       #expect(tables.writeAllowance(of: agents[agent], at: retryAt - 1)?.remaining == 0)
-      #expect(tables.writeAllowance(of: agents[agent], at: retryAt).map { $0.remaining > 0 } == true)
+      #expect(
+        tables.writeAllowance(of: agents[agent], at: retryAt).map { $0.remaining > 0 } == true)
     }
     #expect(throttled > 50 && late > 10)
   }
@@ -111,7 +112,9 @@ import Testing
     let start = RecentWritesTests.start
     let reveal = Samples.reveal
     var rows: [Row] = []
-    for (number, operation) in [SwarmOperation.commit(reveal.commitment), .reveal(reveal)].enumerated() {
+    for (number, operation) in [SwarmOperation.commit(reveal.commitment), .reveal(reveal)]
+      .enumerated()
+    {
       tables.apply(operation.encoded, at: Samples.stamp(start + UInt64(number)), into: &rows)
     }
     #expect(tables.writeAllowance(of: reveal.posting.agent, at: start)?.counted == 1)

@@ -61,7 +61,9 @@ struct RecordOracle {
     let floor = times.count > 64 ? times[64] : .zero
     return writes.filter { write in
       let later = writes.count { $0.stamp.lane == write.stamp.lane && write.stamp < $0.stamp }
-      let isSuperseded = seenDots.contains { $0.lane == write.stamp.lane && write.stamp.time <= $0.time }
+      let isSuperseded = seenDots.contains {
+        $0.lane == write.stamp.lane && write.stamp.time <= $0.time
+      }
       return !isSuperseded && write.stamp.time > floor && later < siblings
     }
   }

@@ -103,7 +103,9 @@ private struct CollectionFixture {
     #expect(notes.record?.isConflict == false)
     notes.apply(.change(Samples.change(.add(delta: 10), request: request)), at: 8, lane: 3)
     #expect(notes.record?.total == 8)
-    #expect(notes.tables.request(request, in: CollectionFixture.name.record)?.stamp.time.milliseconds == 8)
+    #expect(
+      notes.tables.request(request, in: CollectionFixture.name.record)?.stamp.time.milliseconds == 8
+    )
     notes.apply(.change(Samples.change(.add(delta: 10), request: request)), at: 10)
     #expect(notes.record?.total == 8)
   }
@@ -125,7 +127,8 @@ private struct CollectionFixture {
     let remove = RecordAction.remove(element: "red", seen: [Samples.dot(1, 2)])
     notes.apply(.change(Samples.change(remove)), at: 4, lane: 3)
     #expect(notes.record?.elements == 1)
-    #expect(notes.tables.additions(of: "red", in: CollectionFixture.name.record) == [Samples.dot(2, 3)])
+    #expect(
+      notes.tables.additions(of: "red", in: CollectionFixture.name.record) == [Samples.dot(2, 3)])
     let removeAll = RecordAction.remove(element: "red", seen: [Samples.dot(2, 3)])
     notes.apply(.change(Samples.change(removeAll)), at: 5)
     #expect(notes.record?.elements == 0)

@@ -150,7 +150,8 @@ enum Samples {
         uplift: SignedFraction(300_000), confidenceMillionths: 900_000, reason: other)),
     .observe(
       MemoryObservation(
-        agent: bob, space: space, source: memory, target: other, request: request, isSourcePresent: true,
+        agent: bob, space: space, source: memory, target: other, request: request,
+        isSourcePresent: true,
         outcome: SignedFraction(1_000_000))),
     .forget(MemoryDeletion(agent: alice, space: space, memory: memory)),
     .forget(MemoryDeletion(agent: alice, space: space, memory: nil)),

@@ -23,7 +23,9 @@ import Testing
   }
 
   @Test func `a revocation far in the future is clamped`() {
-    let run = Run([StampedOperation(SessionRevocationTests.revocation(1 << 47), at: Samples.stamp(4_000))])
+    let run = Run([
+      StampedOperation(SessionRevocationTests.revocation(1 << 47), at: Samples.stamp(4_000))
+    ])
     #expect(run.tables.sessionCutoff(of: Samples.alice) == 6_000)
   }
 }

@@ -270,7 +270,8 @@ import Wire
       OperationFault("choices", .unreadable(.notInteger))
     ),
     (
-      .ask(Samples.posting(form: AnswerFormat(.choice))), OperationFault("choices", .invalidForType(.choice))
+      .ask(Samples.posting(form: AnswerFormat(.choice))),
+      OperationFault("choices", .invalidForType(.choice))
     ),
     (
       .ask(Samples.posting(choices: ["a", "b"], form: AnswerFormat(.short))),

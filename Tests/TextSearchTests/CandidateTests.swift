@@ -27,7 +27,8 @@ struct CandidateTests {
         for slot in 0..<bytes { columns[slot] = UInt8(truncatingIfNeeded: random.next()) }
         var list = cvectors_shortlist(
           best: cvectors_level(wanted: 10, worth: 0, reaching: 0),
-          few: cvectors_level(wanted: countMin, worth: 0, reaching: 0), many: countMax, slack: slack,
+          few: cvectors_level(wanted: countMin, worth: 0, reaching: 0), many: countMax,
+          slack: slack,
           counts: counts.baseAddress)
         let start = columns.baseAddress
         cvectors_scan(start, start, stride, Self.count, allowed, table, nil, &estimates, &list)
@@ -49,7 +50,8 @@ struct CandidateTests {
       let mask = (0..<16).map { _ in random.next() | random.next() }
       let allowed: [UInt64]? = seed % 2 == 0 ? nil : mask
       let (estimates, slots) = pick(
-        seed, countMin: Int32(countMin), countMax: Int32(countMax), slack: Int32(slack), allowed: allowed)
+        seed, countMin: Int32(countMin), countMax: Int32(countMax), slack: Int32(slack),
+        allowed: allowed)
       let eligible = (0..<Self.count).filter { slot in
         guard let allowed else { return true }
         return allowed[slot / 64] >> UInt64(slot % 64) & 1 == 1

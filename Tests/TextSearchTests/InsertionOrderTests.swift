@@ -51,7 +51,9 @@ struct InsertionOrderTests {
   func `results do not depend on insertion order`(seed: UInt64) { compare(300, seed: seed) }
 
   @Test(arguments: 0..<2 as Range<UInt64>)
-  func `results of a sketch scan do not depend on insertion order`(seed: UInt64) { compare(4_000, seed: seed) }
+  func `results of a sketch scan do not depend on insertion order`(seed: UInt64) {
+    compare(4_000, seed: seed)
+  }
 
   @Test func `a sketch scan has at least 98% recall against exact search`() {
     var random = Xoshiro256(seed: 9)

@@ -104,7 +104,8 @@ struct TextIndexTests {
     let index = index((0..<500).map { "river \($0 % 2 == 0 ? "river river" : "\($0)")" })
     let matches = index.search(TextQuery("river"), count: 10, among: { $0.low % 2 == 1 })
     #expect(matches.count >= 10)
-    #expect(matches.allSatisfy { $0.name.low % 2 == 1 && $0.lexicalScore > 0 && $0.cosine ?? 0 > 0 })
+    #expect(
+      matches.allSatisfy { $0.name.low % 2 == 1 && $0.lexicalScore > 0 && $0.cosine ?? 0 > 0 })
     #expect(index.search(TextQuery("river"), count: 0) == [])
     #expect(index.search(TextQuery("river"), among: { _ in false }) == [])
     #expect(index.search(TextQuery("river"), count: .max).count == 500)

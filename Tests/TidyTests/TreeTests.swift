@@ -74,7 +74,9 @@ import Testing
 
   @Test func `documents every metric`() { expectNone(DocumentRules.metrics(tree)) }
 
-  @Test func `has only allowlisted top-level entries`() { expectNone(RepositoryRules.topLevel(tree)) }
+  @Test func `has only allowlisted top-level entries`() {
+    expectNone(RepositoryRules.topLevel(tree))
+  }
 
   @Test func `refers to nothing outside itself`() {
     expectNone(RepositoryRules.outsideReferences(tree))

@@ -134,7 +134,8 @@ enum TestIdentity {
 extension VoteJournal {
   /// Opens a journal with the minimum file size.
   static func open(
-    _ directory: TemporaryDirectory, _ reports: CallbackRecorder = CallbackRecorder(), key: NodeID = TestIdentity.key,
+    _ directory: TemporaryDirectory, _ reports: CallbackRecorder = CallbackRecorder(),
+    key: NodeID = TestIdentity.key,
     chain: ChainID = TestIdentity.chain, interception: FileInterception? = nil,
     change: (inout VoteJournalOptions) -> Void = { _ in }
   ) throws(OpenJournalError) -> (journal: VoteJournal, recovery: VoteRecovery) {

@@ -11,7 +11,8 @@ struct ModelDiskTests {
       var options = VoteJournalOptions()
       options.fileBytes = 32_768
       return try VoteJournal.open(
-        directory: "\(root)/votes", marker: "\(root)/signed", key: TestIdentity.key, chain: TestIdentity.chain,
+        directory: "\(root)/votes", marker: "\(root)/signed", key: TestIdentity.key,
+        chain: TestIdentity.chain,
         options: options, logger: .silent, onDurable: { _ in }, onFailure: { _ in })
     }
     let records = (1...6).map { (seed: UInt64) in testBytes(seed == 5 ? 6_000 : 700, seed: seed) }

@@ -61,12 +61,15 @@ import VoteStorage
       var shortened = image
       shortened.files[0] = Array(image.files[0].prefix(last + count))
       #expect(
-        try VoteCorruptionTests.open(shortened).records == Array(records.prefix(2)), "\(count) bytes")
+        try VoteCorruptionTests.open(shortened).records == Array(records.prefix(2)),
+        "\(count) bytes")
     }
     #expect(try VoteCorruptionTests.open(image).records == records)
   }
 
-  @Test func `two corrupt blocks fail recovery, but count as a torn write in the last frame`() throws {
+  @Test func `two corrupt blocks fail recovery, but count as a torn write in the last frame`()
+    throws
+  {
     let (records, image) = try VoteCorruptionTests.makeImage()
     for frame in 0..<3 {
       for offset in Array(0..<115) + [500, 4_095] {
@@ -81,7 +84,8 @@ import VoteStorage
             Issue.record("byte \(offset) of frame \(frame) is not missed")
             continue
           }
-          #expect(file == "votes-0" && corruptOffset == UInt64(VoteCorruptionTests.start + frame * 8_192))
+          #expect(
+            file == "votes-0" && corruptOffset == UInt64(VoteCorruptionTests.start + frame * 8_192))
         } else {
           #expect(try VoteCorruptionTests.open(flipped).records == Array(records.prefix(2)))
         }
@@ -162,11 +166,14 @@ import VoteStorage
     try journal.write(5, [[5]], isCheckpoint: true)
     let image = try #require(reports.image)
     // Two first-generation frames still follow the third generation's frame.
-    #expect(image.files[0].dropFirst(VoteCorruptionTests.start + 8_192).prefix(16).contains { $0 != 0 })
+    #expect(
+      image.files[0].dropFirst(VoteCorruptionTests.start + 8_192).prefix(16).contains { $0 != 0 })
     #expect(try VoteCorruptionTests.open(image).records == [[5]])
   }
 
-  @Test func `a missing inactive file is recreated, and a missing active one causes amnesia`() throws {
+  @Test func `a missing inactive file is recreated, and a missing active one causes amnesia`()
+    throws
+  {
     let directory = try TemporaryDirectory()
     let (journal, _) = try VoteJournal.open(directory)
     try journal.write(1, [[1]])

@@ -24,13 +24,17 @@ struct BroadcastGroupTests {
     try harness.run { isReady && members.prefix(100).allSatisfy { $0.2.isEnded } }
     _ = group.send(Array("three".utf8), cursor: nil)
     let remaining = members.dropFirst(100)
-    try harness.run { remaining.allSatisfy { $0.0.messages.count >= 3 } && !late.0.messages.isEmpty }
+    try harness.run {
+      remaining.allSatisfy { $0.0.messages.count >= 3 } && !late.0.messages.isEmpty
+    }
     #expect(remaining.allSatisfy { Self.texts($0.0) == ["one", "two", "three"] })
     #expect(Self.texts(late.0) == ["three"])
     group.remove(late.1)
     _ = group.send(Array("four".utf8), cursor: nil)
     late.1.send(Array("alone".utf8))
-    try harness.run { remaining.allSatisfy { $0.0.messages.count == 4 } && late.0.messages.count == 2 }
+    try harness.run {
+      remaining.allSatisfy { $0.0.messages.count == 4 } && late.0.messages.count == 2
+    }
     #expect(Self.texts(late.0) == ["three", "alone"])
   }
 

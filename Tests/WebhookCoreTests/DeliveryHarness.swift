@@ -61,7 +61,8 @@ struct DeliveryHarness {
       payloads.append(Self.payload(nextEvent))
       nextEvent += 1
     } while payloads.count < count && !hasCursor[nextEvent - 1]
-    let hasCapacity = queue.enqueue(payloads, cursor: hasCursor[nextEvent - 1] ? "h\(nextEvent)" : nil)
+    let hasCapacity = queue.enqueue(
+      payloads, cursor: hasCursor[nextEvent - 1] ? "h\(nextEvent)" : nil)
     #expect(hasCapacity == queue.hasCapacity)
   }
 

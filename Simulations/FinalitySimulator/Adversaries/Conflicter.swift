@@ -12,7 +12,8 @@ extension AdversaryState {
     case .vote(let vote) where vote.statement.kind == .finalize:
       return [message, .vote(sign(.finalize, like: vote, hash: otherBlock(vote)))]
     case .proposal, .vote, .certificate, .status, .certificateRequest, .blockRequest,
-      .heightRequest, .block, .segment, .recoveryQuery, .recoveryReply, .consent, .handover, .handoverCertificate,
+      .heightRequest, .block, .segment, .recoveryQuery, .recoveryReply, .consent, .handover,
+      .handoverCertificate,
       .upgradeConsent, .wanted:
       return [message]
     }

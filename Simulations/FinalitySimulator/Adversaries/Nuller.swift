@@ -24,7 +24,8 @@ extension AdversaryState {
     case .proposal(let proposal):
       return [message, .vote(sign(.nullify, like: proposal.leaderVote, hash: .zero))]
     case .certificate, .status, .certificateRequest, .blockRequest, .heightRequest, .block,
-      .segment, .recoveryQuery, .recoveryReply, .consent, .handover, .handoverCertificate, .upgradeConsent, .wanted:
+      .segment, .recoveryQuery, .recoveryReply, .consent, .handover, .handoverCertificate,
+      .upgradeConsent, .wanted:
       return [message]
     }
   }

@@ -9,14 +9,17 @@ extension AdversaryState {
     switch message {
     case .proposal(let proposal):
       guard receiver == victim else { return [] }
-      if let lastProposal, lastProposal.block.hash == proposal.block.hash { return [.proposal(twin(of: lastProposal))] }
+      if let lastProposal, lastProposal.block.hash == proposal.block.hash {
+        return [.proposal(twin(of: lastProposal))]
+      }
       lastProposal = proposal
       return [message]
     case .status:
       guard receiver == victim, let lastProposal else { return [message] }
       return [message, .proposal(twin(of: lastProposal))]
     case .vote, .certificate, .certificateRequest, .blockRequest, .heightRequest, .block, .segment,
-      .recoveryQuery, .recoveryReply, .consent, .handover, .handoverCertificate, .upgradeConsent, .wanted:
+      .recoveryQuery, .recoveryReply, .consent, .handover, .handoverCertificate, .upgradeConsent,
+      .wanted:
       return [message]
     }
   }

@@ -78,7 +78,9 @@ package struct FinalityObserver: Sendable {
 
   /// Records a violation.
   package mutating func report(_ rule: FinalityRule, _ detail: String) {
-    guard violations.count < FinalityObserver.violationsMax, !exemptRules.contains(rule) else { return }
+    guard violations.count < FinalityObserver.violationsMax, !exemptRules.contains(rule) else {
+      return
+    }
     violations.append(FinalityViolation(rule: rule, instant: now, detail: detail))
   }
 

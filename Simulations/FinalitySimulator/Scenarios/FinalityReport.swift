@@ -50,7 +50,8 @@ package struct FinalityReport: Sendable {
   init(_ rows: [CrashRow], replayWith arguments: String) {
     text = CrashRow.table(rows)
     failures = rows.filter { !$0.isPassed }.map {
-      Failure(finding: "\($0.name): \($0.firstFailure ?? "no point was found")", arguments: arguments)
+      Failure(
+        finding: "\($0.name): \($0.firstFailure ?? "no point was found")", arguments: arguments)
     }
   }
 }

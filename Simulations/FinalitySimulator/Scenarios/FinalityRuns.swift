@@ -37,7 +37,8 @@ package enum FinalityRuns {
           + "--seeds \(seeds.lowerBound)..\(seeds.upperBound)")
     case "twins" where validators == 4:
       return FinalityReport(
-        Twins.exhaustive(rounds: rounds, executor: executor), replayWith: "twins --rounds \(rounds)")
+        Twins.exhaustive(rounds: rounds, executor: executor), replayWith: "twins --rounds \(rounds)"
+      )
     case "twins":
       return FinalityReport(
         [Twins.sampled(validators: validators, rounds: rounds, seeds: seeds, executor: executor)],

@@ -4,7 +4,8 @@ internal import Primitives
 extension FinalityScenario {
   /// Returns a setup with f Byzantine validators of one kind.
   static func byzantine(
-    _ kind: Adversary, _ validators: Int, _ random: inout Xoshiro256, unstable isUnstable: Bool = true
+    _ kind: Adversary, _ validators: Int, _ random: inout Xoshiro256,
+    unstable isUnstable: Bool = true
   ) -> FinalitySetup {
     var setup = FinalitySetup(validators: validators)
     if isUnstable { setup.network = unstableNetwork(until: 1_500) }

@@ -28,7 +28,9 @@ extension FinalityScenario {
     setup.epochLength = random.chance(Ratio(1, in: 2)) ? 1_000 : 5 + random.next(below: UInt64(8))
     setup.checkpointRecords = random.chance(Ratio(1, in: 2)) ? 1_024 : 16
     setup.goal = 3
-    var order = (0..<setup.validators).filter { host in !setup.adversaries.contains { $0.index == host } }
+    var order = (0..<setup.validators).filter { host in
+      !setup.adversaries.contains { $0.index == host }
+    }
     random.shuffle(&order)
     let repeated = random.next(below: order.count)
     order.insert(order[repeated], at: repeated)
@@ -52,7 +54,9 @@ extension FinalityScenario {
     case 0: replacement.restarts = ([host], restartAfter)
     case 1: replacement.restarts = (Array(0..<validators), restartAfter)
     case 2:
-      replacement.partition = ((0..<validators).map { _ in random.next(below: 2) }, partitionDuration)
+      replacement.partition = (
+        (0..<validators).map { _ in random.next(below: 2) }, partitionDuration
+      )
     default: break
     }
     return replacement

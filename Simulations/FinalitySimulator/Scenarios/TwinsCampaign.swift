@@ -55,7 +55,8 @@ package enum TwinsCampaign<Engine: FinalityEngine> {
   /// Runs every schedule for one twin among four validators, and returns a row per twin position.
   /// Schedules with the same first partition form one unit of work.
   package static func exhaustive(
-    rounds: Int, positions: Range<Int> = 0..<4, mutant: FinalityMutant? = nil, executor: ParallelFor? = nil
+    rounds: Int, positions: Range<Int> = 0..<4, mutant: FinalityMutant? = nil,
+    executor: ParallelFor? = nil
   ) -> [TwinsRow] {
     let partitions = Partition.relevant(nodes: 5, twins: [(0, 4)])
     let count = partitions.count
@@ -98,7 +99,8 @@ package enum TwinsCampaign<Engine: FinalityEngine> {
       world.setup.network.scripted = schedule.map { FinalityNetwork.masks($0.sides) }
       world.begin()
       for round in 1...UInt64(rounds) {
-        guard world.advance(beyond: round, until: world.now + TwinsSearch<Engine>.roundTimeout) else {
+        guard world.advance(beyond: round, until: world.now + TwinsSearch<Engine>.roundTimeout)
+        else {
           break
         }
       }

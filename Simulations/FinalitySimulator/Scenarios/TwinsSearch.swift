@@ -18,7 +18,8 @@ struct TwinsSearch<Engine: FinalityEngine> {
   /// The trace hashes of healed worlds. Equal traces have equal continuations.
   private var healed: Set<UInt64> = []
 
-  init(options: [Partition], rounds: Int, position: Int, verifier: FinalityVerifier, row: TwinsRow) {
+  init(options: [Partition], rounds: Int, position: Int, verifier: FinalityVerifier, row: TwinsRow)
+  {
     self.options = options
     self.rounds = rounds
     self.position = position

@@ -85,7 +85,9 @@ package struct FinalityNetwork: Sendable {
       receiver < delayFactors.count ? delayFactors[receiver] : 1)
     var nanoseconds = delay.nanoseconds * factor
     if jitter > .zero { nanoseconds += random.next(below: jitter.nanoseconds) }
-    if !isStable && unstableJitter > .zero { nanoseconds += random.next(below: unstableJitter.nanoseconds) }
+    if !isStable && unstableJitter > .zero {
+      nanoseconds += random.next(below: unstableJitter.nanoseconds)
+    }
     return now + TimeSpan(nanoseconds: nanoseconds)
   }
 }

@@ -166,7 +166,9 @@ extension FinalityWorld {
     switch message {
     case .proposal(let proposal):
       observer.observe(proposal.block)
-      for certificate in proposal.nullifications { observer.observe(certificate, isHonest: isHonest) }
+      for certificate in proposal.nullifications {
+        observer.observe(certificate, isHonest: isHonest)
+      }
       if let parent = proposal.parentCertificate { observer.observe(parent, isHonest: isHonest) }
       observer.observe(proposal.leaderVote, from: hosts[host].node)
     case .vote(let vote): observer.observe(vote, from: hosts[host].node)

@@ -73,7 +73,8 @@ extension FinalityWorld {
       let certified = certificate.statement
       guard certified.kind == .notarize, hasNullified(certified, host) else { return }
       statement = Statement(
-        kind: .finalize, chain: chain, epoch: certified.epoch, view: certified.view, hash: certified.hash)
+        kind: .finalize, chain: chain, epoch: certified.epoch, view: certified.view,
+        hash: certified.hash)
     case (.skipJustification, .proposal(let proposal)):
       let header = proposal.block.header
       let carried = UInt64(proposal.nullifications.count)

@@ -56,7 +56,8 @@ extension FinalityWorld {
       heap.push(.restart(restarted), at: crash + Self.downtime)
     }
     if let (sides, duration) = replacement.partition {
-      setup.network.outages.append(FinalityNetwork.LinkOutage(from: now, until: now + duration, sides: sides))
+      setup.network.outages.append(
+        FinalityNetwork.LinkOutage(from: now, until: now + duration, sides: sides))
     }
     heap.push(.replacement(.check), at: restartTime + Self.checkInterval)
   }

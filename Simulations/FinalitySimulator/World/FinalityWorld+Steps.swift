@@ -109,7 +109,9 @@ extension FinalityWorld {
       handle(.journalled(through: sequence), at: host)
       endTurn(host)
     case .deadline(let host, let incarnation, let instant):
-      guard hosts[host].incarnation == incarnation, hosts[host].armedDeadline == instant else { return }
+      guard hosts[host].incarnation == incarnation, hosts[host].armedDeadline == instant else {
+        return
+      }
       hosts[host].armedDeadline = nil
       addToTrace(UInt64(host) << 8 | 3)
       if hosts[host].isRunning, let deadline = hosts[host].engines[0].nextDeadline,
@@ -190,7 +192,8 @@ extension FinalityMessage {
     case .status(let status): status.view
     case .certificateRequest(_, _, let last): last
     case .block(let block): block.header.view
-    case .blockRequest, .heightRequest, .recoveryQuery, .recoveryReply, .consent, .handover, .handoverCertificate,
+    case .blockRequest, .heightRequest, .recoveryQuery, .recoveryReply, .consent, .handover,
+      .handoverCertificate,
       .upgradeConsent, .wanted:
       nil
     }

@@ -40,7 +40,9 @@ package struct HistoryViolations: Equatable, Sendable {
   package var isEmpty: Bool { count == 0 }
 
   /// Records a violation.
-  mutating func add(_ rule: HistoryViolation.Rule, _ key: String, _ detail: @autoclosure () -> String) {
+  mutating func add(
+    _ rule: HistoryViolation.Rule, _ key: String, _ detail: @autoclosure () -> String
+  ) {
     count += 1
     guard kept.count < Self.keptMax else { return }
     kept.append(HistoryViolation(rule: rule, key: key, detail: detail()))

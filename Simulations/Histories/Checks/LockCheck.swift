@@ -31,7 +31,11 @@ package enum LockCheck {
         lockIndices[name] = lockIndex
         locks.append((record.key, [], []))
       }
-      if isGrant { locks[lockIndex].grants.append(index) } else { locks[lockIndex].releases.append(index) }
+      if isGrant {
+        locks[lockIndex].grants.append(index)
+      } else {
+        locks[lockIndex].releases.append(index)
+      }
     }
     for lock in locks { check(lock, history.records, &violations) }
     return violations

@@ -98,7 +98,9 @@ struct KeyHistory {
     versions += writes.compactMap { definite[$0].step.version }
     versions.sort()
     var indexOf: [UInt64: Int32] = [:]
-    for version in versions where indexOf[version] == nil { indexOf[version] = Int32(indexOf.count) }
+    for version in versions where indexOf[version] == nil {
+      indexOf[version] = Int32(indexOf.count)
+    }
     dependents = [Int32](repeating: 0, count: indexOf.count)
     for index in definite.indices {
       definite[index].step.versionIndex = definite[index].step.version.flatMap { indexOf[$0] } ?? -1

@@ -106,10 +106,12 @@ extension TimelineChart {
     case .down:
       patternedBox("down", by: "hatch", from: start, to: end, y: top + 12, "down for \(length)")
     case .paused:
-      patternedBox("pause", by: "stripes", from: start, to: end, y: top + 12, "paused for \(length)")
+      patternedBox(
+        "pause", by: "stripes", from: start, to: end, y: top + 12, "paused for \(length)")
     case .slow:
       box(
-        "slow", from: start, to: end, y: top + 9, height: 24, radius: 4, tooltip: "slow for \(length)")
+        "slow", from: start, to: end, y: top + 9, height: 24, radius: 4,
+        tooltip: "slow for \(length)")
     case .leader: break
     }
   }

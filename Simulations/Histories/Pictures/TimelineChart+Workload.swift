@@ -12,7 +12,8 @@ extension TimelineChart {
       let delay = question.delay.map { "settled after \(Milliseconds.brief($0))" } ?? "not settled"
       box(
         isBad ? "fail" : isClean ? "pass" : "undecided", from: xPosition(question.deadline),
-        to: xPosition(question.settlement?.at ?? timeline.end), y: top + number % Self.questionRows * 7,
+        to: xPosition(question.settlement?.at ?? timeline.end),
+        y: top + number % Self.questionRows * 7,
         height: 5, radius: 2, tooltip: "\(delay); \(question.refused.count) answers refused")
     }
   }

@@ -48,7 +48,8 @@ extension ControlVerdict {
         "durationNanoseconds", .number(nanoseconds), "duration", Milliseconds.brief(nanoseconds)),
       Statistic(
         "acknowledged", .number(acknowledged), "acknowledged writes", Grouped.text(acknowledged)),
-      Statistic("lost", .number(lostCount), "lost", Grouped.text(lostCount), isFailure: lostCount > 0),
+      Statistic(
+        "lost", .number(lostCount), "lost", Grouped.text(lostCount), isFailure: lostCount > 0),
       Statistic("lostWrites", .strings(lost)),
       Statistic("leaderChanges", .number(leaderChanges), "leader changes", "\(leaderChanges)"),
       Statistic(
@@ -58,7 +59,8 @@ extension ControlVerdict {
       Self.statistic(linearizability),
       Statistic(
         "faults", .number(violations.count), "revisions, locks, watches",
-        violations.isEmpty ? "no faults" : "\(violations.count) faults", isFailure: !violations.isEmpty),
+        violations.isEmpty ? "no faults" : "\(violations.count) faults",
+        isFailure: !violations.isEmpty),
       Statistic("faultLines", .strings(violations.kept.map(\.line))),
       Statistic(
         "expectations",
@@ -106,7 +108,8 @@ extension ControlVerdict {
         outage(tier.outageMedian)),
       Statistic(
         "outageMaxNanoseconds", .number(tier.outageMax), "outage max", outage(tier.outageMax)),
-      Statistic("longestPauses", gaps(tier.longestPauses)), Statistic("outageList", gaps(tier.outages)),
+      Statistic("longestPauses", gaps(tier.longestPauses)),
+      Statistic("outageList", gaps(tier.outages)),
     ]
   }
 

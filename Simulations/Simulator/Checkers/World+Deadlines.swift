@@ -41,7 +41,8 @@ extension World {
       validators.index(of: $0.id) != nil && $0.disk.retained(operation.bundle) != nil
         && time(at: $0.index) ?? 0 <= deadline + 250
     }
-    let hasWatermark = nodes[index].chain?.ledger.activeVersions.current ?? 0 >= Tick.protocolVersion
+    let hasWatermark =
+      nodes[index].chain?.ledger.activeVersions.current ?? 0 >= Tick.protocolVersion
     guard witnesses > validators.faultsTolerated, hasWatermark || options.mutant == .ignoreWatermark
     else { return }
     questions.tracked[number]?.guaranteed.append((answer, index, nodes[index].incarnation))
@@ -62,21 +63,26 @@ extension World {
           of: LiveTables.answerSchema,
           key: [.bytes(question.bytes), .bytes(QuestionTracker.agent($0).bytes)]) != nil
       }
-      if byzantine.isEmpty, let lost = tracked.guaranteed.first(where: { !accepted.contains($0.answer) }) {
+      if byzantine.isEmpty,
+        let lost = tracked.guaranteed.first(where: { !accepted.contains($0.answer) })
+      {
         report(
           .deadlinesHold, index,
           "answer \(lost.answer + 1) to question \(number + 1) was acknowledged "
             + "at quorum before the deadline, but the question settled without it")
       }
-      let required = tracked.guaranteed.filter { !hidesAnswers || canReveal(at: $0.node, incarnation: $0.life) }
-        .map(\.answer)
+      let required = tracked.guaranteed.filter {
+        !hidesAnswers || canReveal(at: $0.node, incarnation: $0.life)
+      }
+      .map(\.answer)
       let counted = Int(chain.ledger.tables.question(question)?.answersCounted ?? 0)
       if byzantine.isEmpty, counted < required.count {
         report(
           hidesAnswers ? .answersStayHidden : .deadlinesHold, index,
           "\(counted) answers to question \(number + 1) count, but \(required.count) were timely")
       }
-      for answer in (accepted.filter(required.contains) + accepted.filter { !required.contains($0) })
+      for answer
+        in (accepted.filter(required.contains) + accepted.filter { !required.contains($0) })
         .prefix(counted)
       {
         tracked.record.answers[answer].isCounted = true
@@ -141,6 +147,7 @@ extension World {
   /// Whether a hidden answer has an escrow, or its node has stayed up and connected.
   private func canReveal(at index: Int, incarnation: UInt64) -> Bool {
     scenario.protocolVersion >= QuestionPolicy.protocolVersion
-      || nodes[index].isAlive && nodes[index].incarnation == incarnation && questions.lastStall == nil
+      || nodes[index].isAlive && nodes[index].incarnation == incarnation
+        && questions.lastStall == nil
   }
 }

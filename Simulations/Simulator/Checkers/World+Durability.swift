@@ -95,7 +95,9 @@ extension World {
 
   /// Checks at the end of the run that every write got a response.
   func checkReported() {
-    let pending = ledger.pending.filter { byzantine[$0.value.node] == nil }.sorted { $0.key < $1.key }
+    let pending = ledger.pending.filter { byzantine[$0.value.node] == nil }.sorted {
+      $0.key < $1.key
+    }
     if let (write, record) = pending.first {
       report(
         .writesAreReportedOnce, record.node,
@@ -114,7 +116,8 @@ extension World {
         if !isStored {
           report(
             .nothingAcknowledgedIsLost, index,
-            "operation \(acknowledged.operation.index) of \(describe(acknowledged.operation.bundle)) was "
+            "operation \(acknowledged.operation.index) of "
+              + "\(describe(acknowledged.operation.bundle)) was "
               + "acknowledged but is missing on this node")
           return
         }
@@ -132,12 +135,15 @@ extension World {
   /// must not depend on the order in which each node happened to apply them.
   func checkOrderIndependence() {
     guard byzantine.isEmpty, let first = members.first,
-      let (rowsDigest, protocolVersion) = first.withSwarm({ ($0.tables.rowsDigest, $0.tables.protocolVersion) })
+      let (rowsDigest, protocolVersion) = first.withSwarm({
+        ($0.tables.rowsDigest, $0.tables.protocolVersion)
+      })
     else { return }
     var all: [(stamp: OperationStamp, bytes: [UInt8])] = []
     for lane in first.disk.lanes.entries {
       for bundle in lane.value.bundles {
-        for (index, bytes) in bundle.operations.enumerated() where !isDroppedByRestore(bytes, lane.key) {
+        for (index, bytes) in bundle.operations.enumerated()
+        where !isDroppedByRestore(bytes, lane.key) {
           let time = HybridTime(raw: bundle.header.firstTime.raw + UInt64(index))
           all.append(
             (

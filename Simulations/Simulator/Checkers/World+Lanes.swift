@@ -41,7 +41,8 @@ extension World {
   private func checkNoFork(_ position: LanePosition, _ digest: Digest, at index: Int) {
     let known = ledger.digests[position, default: digest]
     ledger.digests[position] = known
-    guard known != digest, let author = ledger.authors[position.lane], byzantine[author] == nil else {
+    guard known != digest, let author = ledger.authors[position.lane], byzantine[author] == nil
+    else {
       return
     }
     report(.lanesDoNotFork, index, "\(describe(position)) differs from what another node holds")
@@ -182,7 +183,8 @@ extension World {
     if header.number > durable {
       report(
         .publishedIsDurable, index,
-        "\(describe(LanePosition(lane: header.lane, number: header.number))) is pushed, but the disk "
+        "\(describe(LanePosition(lane: header.lane, number: header.number))) is pushed, "
+          + "but the disk "
           + "of its author holds \(durable)")
     }
   }

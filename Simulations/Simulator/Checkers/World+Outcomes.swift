@@ -50,7 +50,8 @@ extension World {
         corrected.resolution = nil
       }
     }
-    guard let lifecycle = summary.questions.lifecycle(of: corrected, at: node.wallMilliseconds(at: now))
+    guard
+      let lifecycle = summary.questions.lifecycle(of: corrected, at: node.wallMilliseconds(at: now))
     else {
       return nil
     }
@@ -83,7 +84,8 @@ extension World {
         if lifecycle.phase != final.phase || lifecycle.winner != final.winner {
           return (
             node.index,
-            "question \(question.low) is \(lifecycle.phase) in the live tables, and \(final.phase) in"
+            "question \(question.low) is \(lifecycle.phase) in the live tables, and "
+              + "\(final.phase) in"
               + " the final state"
           )
         }

@@ -18,7 +18,9 @@ extension World {
     guard version > nodes[index].supportedVersion else { return }
     report(
       .versionCompatibility, index,
-      "\(subject) of protocol version \(version) reaches a node that supports \(nodes[index].supportedVersion)")
+      "\(subject) of protocol version \(version) reaches a node that supports "
+        + "\(nodes[index].supportedVersion)"
+    )
   }
 
   /// Checks a received BFT message.
@@ -48,7 +50,9 @@ extension World {
 
   /// Records a node's active protocol version before its process ends.
   func recordVersionBeforeCrash(of index: Int) {
-    guard swarmIndex == .main, let version = nodes[index].withSwarm({ $0.protocolVersion }) else { return }
+    guard swarmIndex == .main, let version = nodes[index].withSwarm({ $0.protocolVersion }) else {
+      return
+    }
     nodes[index].chain?.versionBeforeCrash = version
   }
 

@@ -61,7 +61,8 @@ extension World {
       event = .read(request, query, .local, deadline: deadline)
     }
     commands.clients[client].pending = CommandClients.Pending(
-      request: request, node: node, incarnation: nodes[node].incarnation, key: step.key, handle: handle,
+      request: request, node: node, incarnation: nodes[node].incarnation, key: step.key,
+      handle: handle,
       deadline: deadline, calledAt: now)
     addToTrace { "client \(client) asks node \(node + 1): \(step.action) of \(name)" }
     queue.add(.commandTimeout(client, request), at: deadline + World.clientGrace)
@@ -76,7 +77,8 @@ extension World {
   ) {
     let request = commands.makeRequest()
     adminRequests[request] = (node, completion)
-    enqueue(.control(.submit(request, operation, idempotencyKey: nil, deadline: now + timeout)), to: node)
+    enqueue(
+      .control(.submit(request, operation, idempotencyKey: nil, deadline: now + timeout)), to: node)
   }
 
   /// Handles a node's response to a request.

@@ -22,7 +22,9 @@ extension World {
       addToTrace { "node \(index + 1) disconnects: rules \(outdated.rules) are not enough" }
       breakLink(index, nodes[index].peersByIndex[Int(outdated.peer.value)])
     }
-    if let snapshotRequest = batch.value.control.snapshotWanted { encode(snapshotRequest, of: index) }
+    if let snapshotRequest = batch.value.control.snapshotWanted {
+      encode(snapshotRequest, of: index)
+    }
     for (request, reply) in batch.value.control.replies { receive(reply, of: request, at: index) }
     for notice in batch.value.control.notices { handleNotice(notice, at: index) }
   }
@@ -47,7 +49,8 @@ extension World {
     if nodes[index].slowUntil > now {
       latency = TimeSpan(nanoseconds: latency.nanoseconds + nodes[index].slowLatency.nanoseconds)
     }
-    queue.add(.controlCommitEnd(node: index, incarnation: nodes[index].incarnation), at: now + latency)
+    queue.add(
+      .controlCommitEnd(node: index, incarnation: nodes[index].incarnation), at: now + latency)
   }
 
   func endControlCommit(_ index: Int, _ incarnation: UInt64) {

@@ -323,7 +323,8 @@ extension SimulatedDisk {
           outline: LaneOutline(base: base(entry.key), of: retained)))
     }
     recovered.proofs = proofs
-    recovered.tables = try LiveTables(restoring: self, rowSet: rowSet, cachedMax: evicting ? 0 : nil)
+    recovered.tables = try LiveTables(
+      restoring: self, rowSet: rowSet, cachedMax: evicting ? 0 : nil)
     questions = evicting ? SimulatedQuestionStore(self) : nil
     if let questions { recovered.tables.attach(questions, cachedMax: 0) }
     var batch = StorageBatch(sequence: 1)

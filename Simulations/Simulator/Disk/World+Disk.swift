@@ -30,7 +30,8 @@ extension World {
       acknowledgeEarly(batch, at: index)
     case .acceptUnsigned, .dropGaps, .loseControlSync, .forgetVote, .forgetTail, .preVoteBumpsTerm,
       .leaseReads, .commitUncounted, .commitOldTerms, .skipConfigurations, .doubleVote,
-      .voteBeforePersist, .pruneAbsent, .overstateVersion, .publishBeforeDurable, .confirmUnsyncedContent,
+      .voteBeforePersist, .pruneAbsent, .overstateVersion, .publishBeforeDurable,
+      .confirmUnsyncedContent,
       .skipErasure, .denyContent, .readyAtOnce, .ignoreWatermark, .ignoreBrokenLinks,
       .refuseJoiners, .confirmAtOnce, nil:
       break

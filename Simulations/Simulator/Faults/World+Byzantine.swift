@@ -10,7 +10,8 @@ extension World {
   /// peers, or the second just to `only`. Does nothing unless both can be delivered.
   func equivocate(_ author: Int, _ only: Int?) {
     let offset = hostileRandom.next(below: 2)
-    let recipients = nodes.indices.filter { $0 != author && canInject(from: author, to: $0) }.map { other in
+    let recipients = nodes.indices.filter { $0 != author && canInject(from: author, to: $0) }.map {
+      other in
       (node: other, version: only.map { other == $0 ? 1 : 0 } ?? (other + offset) % 2)
     }
     guard Set(recipients.map(\.version)).count == 2 else { return }
@@ -25,7 +26,9 @@ extension World {
     }
     for bundle in versions { ledger.signed.insert(bundle.digest) }
     addToTrace { "node \(author + 1) signs two bundles \((head?.number ?? 0) + 1)" }
-    for (other, version) in recipients { inject(.push(versions[version].encoded), from: author, to: other) }
+    for (other, version) in recipients {
+      inject(.push(versions[version].encoded), from: author, to: other)
+    }
   }
 
   private func canInject(from: Int, to: Int) -> Bool {
@@ -36,7 +39,9 @@ extension World {
     nodes[index].lane
   }
 
-  private func forkBundle(of author: Int, after head: LaneHead?, payload text: String) -> SignedBundle {
+  private func forkBundle(of author: Int, after head: LaneHead?, payload text: String)
+    -> SignedBundle
+  {
     let operations = [Array(text.utf8)]
     return signed(
       header(

@@ -105,7 +105,8 @@ extension World {
   /// Schedules the check that all nodes have detected a crash.
   func scheduleDetectionCheck(of index: Int) {
     guard let bound = scenario.detection else { return }
-    queue.add(.detectionDeadline(node: index, incarnation: nodes[index].incarnation), at: now + bound)
+    queue.add(
+      .detectionDeadline(node: index, incarnation: nodes[index].incarnation), at: now + bound)
   }
 
   func setRole(_ node: Int, _ role: String) {

@@ -68,7 +68,8 @@ extension World {
   }
 
   private func pause(_ node: Int, for duration: TimeSpan) {
-    let end = scenario.isOperated ? now + duration : min(now + duration, .origin + scenario.duration)
+    let end =
+      scenario.isOperated ? now + duration : min(now + duration, .origin + scenario.duration)
     nodes[node].pausedUntil = max(nodes[node].pausedUntil, end)
     dropRoutes(of: node)
   }
@@ -88,7 +89,8 @@ extension World {
   }
 
   private func partition(_ groups: [[Int]]) {
-    ledger.partitions.append(PartitionInterval(groups.filter { !$0.isEmpty }, from: now.nanoseconds))
+    ledger.partitions.append(
+      PartitionInterval(groups.filter { !$0.isEmpty }, from: now.nanoseconds))
     for (left, group) in groups.enumerated() {
       for (right, other) in groups.enumerated() where left != right {
         for from in group {

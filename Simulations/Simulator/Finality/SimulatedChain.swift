@@ -54,7 +54,8 @@ struct SimulatedChain {
     self.initialVersion = initialVersion
     var changes = LedgerChanges()
     ledger = Ledger(
-      chain: chain, epoch: 1, validators: founders, timestamp: 0, protocolVersion: initialVersion, into: &changes)
+      chain: chain, epoch: 1, validators: founders, timestamp: 0, protocolVersion: initialVersion,
+      into: &changes)
     apply(changes)
     stored.protocolVersion = ledger.activeVersions
     stored.epochs = [

@@ -42,7 +42,8 @@ extension World {
   func makeChains() {
     guard scenario.epochLength != nil else { return }
     for node in nodes {
-      node.chain = SimulatedChain(chain: chain, founders: foundingValidators, initialVersion: scenario.protocolVersion)
+      node.chain = SimulatedChain(
+        chain: chain, founders: foundingValidators, initialVersion: scenario.protocolVersion)
     }
   }
 
@@ -103,7 +104,8 @@ extension World {
   private func scheduleTruncation(_ position: LanePosition, at index: Int) {
     addToTrace { "node \(index + 1) takes out what follows \(self.describe(position))" }
     if let author = ledger.authors[position.lane], byzantine[author] == nil {
-      report(.lanesDoNotFork, index, "\(self.describe(position)) is rolled back, but its node is honest")
+      report(
+        .lanesDoNotFork, index, "\(self.describe(position)) is rolled back, but its node is honest")
     }
     queue.add(.withdrawal(node: index, incarnation: nodes[index].incarnation, position), at: now)
   }
@@ -119,7 +121,9 @@ extension World {
   private func reply(_ event: FinalityPlaneEvent, to index: Int) {
     let delay = TimeSpan.microseconds(chainRandom.next(in: 50...2_000))
     queue.add(
-      .localEvent(node: index, incarnation: nodes[index].incarnation, .swarm(swarmIndex, .finality(event))), at: now + delay)
+      .localEvent(
+        node: index, incarnation: nodes[index].incarnation, .swarm(swarmIndex, .finality(event))),
+      at: now + delay)
   }
 
   private func send(_ message: FinalityMessage, to peer: PeerIndex, from index: Int) {
@@ -129,7 +133,9 @@ extension World {
     let stream = network.isFull(index, to)
     if stream.isNew {
       queue.add(
-        .localEvent(node: index, incarnation: nodes[index].incarnation, .swarm(swarmIndex, .finality(.pathFull(peer)))),
+        .localEvent(
+          node: index, incarnation: nodes[index].incarnation,
+          .swarm(swarmIndex, .finality(.pathFull(peer)))),
         at: now)
     }
     guard !stream.isFull else { return }
@@ -344,7 +350,8 @@ extension World {
         let head = ledger.head(of: lane)?.number ?? 0
         if head < number {
           return (
-            node.index, "\(describe(LanePosition(lane: lane, number: number))) is not final: \(head)"
+            node.index,
+            "\(describe(LanePosition(lane: lane, number: number))) is not final: \(head)"
           )
         }
       }

@@ -51,7 +51,9 @@ extension World {
   }
 
   func perform(_ action: SimulatedMemories.Action, _ index: Int, _ incarnation: UInt64) {
-    guard nodes[index].incarnation == incarnation, let memories = nodes[index].memories else { return }
+    guard nodes[index].incarnation == incarnation, let memories = nodes[index].memories else {
+      return
+    }
     guard nodes[index].pausedUntil <= now else {
       return schedule(action, for: index, at: nodes[index].pausedUntil)
     }
@@ -78,7 +80,8 @@ extension World {
     let view = node.withMachine { machine in
       memories.lag = memories.watch.check(at: machine, now: now)
       let heads = machine.swarms[0].gossip.heads
-      let known = Set(initialMembers.map(\.id) + machine.swarms[0].tables.members.map(\.node) + [node.id])
+      let known = Set(
+        initialMembers.map(\.id) + machine.swarms[0].tables.members.map(\.node) + [node.id])
       let members = known.sorted().filter { !machine.control.isRemoved($0) }.map { id in
         ReplicaMember(
           node: id, lanes: heads.filter { $0.node == id }.map(\.lane),

@@ -19,12 +19,15 @@ extension World {
 
   /// Checks a write reported as replicated, against the view in which that was decided. A disk that
   /// has since lost or handed over the content still counts: the writer could not know.
-  func checkReplicated(_ content: EncryptedContent, isQuorum: Bool, in view: ReplicaView, at index: Int) {
+  func checkReplicated(
+    _ content: EncryptedContent, isQuorum: Bool, in view: ReplicaView, at index: Int
+  ) {
     guard !isErasedAnywhere(content.space) else { return }
     let storedOn = nodes.filter { node in
       var disk = node.memoryStore
       disk.crash()
-      return disk.canDecrypt(content) || operations.copies[content.digest]?.contains(node.id) == true
+      return disk.canDecrypt(content)
+        || operations.copies[content.digest]?.contains(node.id) == true
     }.map(\.id)
     let members = view.members.filter { !$0.isEdge }
     let replicas = Placement.replicas(

@@ -17,7 +17,8 @@ extension World {
     let connection = network.link(index, peer).connection
     nodes[index].memories?.sent[id] = Call(
       peer: peer, incarnation: nodes[peer].incarnation, connection: connection, id: id)
-    let call = Call(peer: index, incarnation: nodes[index].incarnation, connection: connection, id: id)
+    let call = Call(
+      peer: index, incarnation: nodes[index].incarnation, connection: connection, id: id)
     schedule(.request(request, call), for: peer, at: network.arrival(index, peer, at: now))
   }
 
@@ -26,7 +27,8 @@ extension World {
       return report(.exactlyOneResponse, index, "a replica's request gets a second response")
     }
     audit.mix(body ?? [])
-    let reply = Call(peer: index, incarnation: nodes[index].incarnation, connection: call.connection, id: call.id)
+    let reply = Call(
+      peer: index, incarnation: nodes[index].incarnation, connection: call.connection, id: call.id)
     queue.add(
       .memories(node: call.peer, incarnation: call.incarnation, .response(body, reply)),
       at: network.arrival(index, call.peer, at: now))
@@ -54,12 +56,15 @@ extension World {
   }
 
   /// Returns whether a frame arrives now, and schedules a retransmission if it is lost.
-  private func attemptDelivery(_ frame: SimulatedMemories.Action, _ call: Call, to index: Int) -> Bool {
+  private func attemptDelivery(_ frame: SimulatedMemories.Action, _ call: Call, to index: Int)
+    -> Bool
+  {
     let link = network.link(index, call.peer)
     guard link.connection == call.connection else { return false }
     if link.isAnnounced, network.isOpen(call.peer, index), !network.isLost() { return true }
     if network.link(call.peer, index).connection == call.connection {
-      schedule(frame, for: index, at: network.arrival(call.peer, index, at: now + World.retransmitDelay))
+      schedule(
+        frame, for: index, at: network.arrival(call.peer, index, at: now + World.retransmitDelay))
     }
     return false
   }

@@ -31,7 +31,9 @@ extension WriteKind {
   private static let deletedMemory = WriteKind(name: "forgotten memory") { write in
     let space = sharedSpace(for: write)
     write.remember(in: space) { card in
-      guard write.number.isMultiple(of: 2), write.protocolVersion >= MemoryRestoration.protocolVersion else {
+      guard write.number.isMultiple(of: 2),
+        write.protocolVersion >= MemoryRestoration.protocolVersion
+      else {
         return write.forget(card)
       }
       // Simulates an import that restores the content while another node deletes it.
@@ -140,7 +142,8 @@ extension CheckedWrite {
       try replicate(ciphertext) { outcome, view in
         switch outcome {
         case .replicated:
-          self.world.checkReplicated(ciphertext, isQuorum: self.level != .local, in: view, at: self.node)
+          self.world.checkReplicated(
+            ciphertext, isQuorum: self.level != .local, in: view, at: self.node)
           self.writeCard(of: ciphertext, key, then: next)
         case .needsKey where !renewingKey:
           self.world.probes[.keyRenewed] += 1

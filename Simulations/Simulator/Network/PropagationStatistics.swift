@@ -32,7 +32,9 @@ package struct PropagationStatistics: Sendable {
       progress.count += 1
       if progress.count == nodeCount {
         propagating[bundle.digest] = nil
-        if progress.since > PropagationStatistics.warmupEnd { delays.append(now.since(progress.since)) }
+        if progress.since > PropagationStatistics.warmupEnd {
+          delays.append(now.since(progress.since))
+        }
       } else {
         propagating[bundle.digest] = progress
       }

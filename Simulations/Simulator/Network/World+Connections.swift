@@ -35,7 +35,8 @@ extension World {
   }
 
   func scheduleDial(_ pair: PairIndex, within longest: TimeSpan) {
-    guard nodes[pair.low].isPresent, nodes[pair.high].isPresent, network.markDialScheduled(pair) else {
+    guard nodes[pair.low].isPresent, nodes[pair.high].isPresent, network.markDialScheduled(pair)
+    else {
       return
     }
     let delay = network.randomDelay(longest)
@@ -74,7 +75,9 @@ extension World {
 
   private func scheduleRedial(_ pair: PairIndex, after delay: TimeSpan) {
     // Do not redial while a node is down: it dials when it starts.
-    guard nodes[pair.low].isAlive, nodes[pair.high].isAlive, network.markDialScheduled(pair) else { return }
+    guard nodes[pair.low].isAlive, nodes[pair.high].isAlive, network.markDialScheduled(pair) else {
+      return
+    }
     queue.add(.dial(pair), at: now + delay)
   }
 

@@ -69,7 +69,9 @@ extension World {
   }
 
   func expirePull(_ index: Int, _ incarnation: UInt64, _ pull: UInt64) {
-    guard nodes[index].isAlive, nodes[index].incarnation == incarnation, nodes[index].pulls[pull] != nil else {
+    guard nodes[index].isAlive, nodes[index].incarnation == incarnation,
+      nodes[index].pulls[pull] != nil
+    else {
       return
     }
     endPull(pull, .failed, at: index)

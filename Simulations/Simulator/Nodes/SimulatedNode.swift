@@ -139,7 +139,8 @@ final class SimulatedNode {
     self.index = index
     self.swarmIndex = swarmIndex
     self.host = host
-    supportedVersion = scenario.outdated.contains(index) ? scenario.protocolVersion : ProtocolVersion.latest
+    supportedVersion =
+      scenario.outdated.contains(index) ? scenario.protocolVersion : ProtocolVersion.latest
     var random = Xoshiro256(seed: seed, purpose: "node \(index)")
     key = SigningKey(
       seed: Digest(words: random.next(), random.next(), random.next(), random.next()))

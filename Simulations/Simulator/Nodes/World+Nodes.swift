@@ -49,7 +49,9 @@ extension World {
     rebuildView(of: index)
     beginFeed(of: index)
     audit.mix(0x5a, UInt64(index), nodes[index].incarnation)
-    addToTrace { "node \(index + 1) starts, life \(nodes[index].incarnation), replays \(found.replayed)" }
+    addToTrace {
+      "node \(index + 1) starts, life \(nodes[index].incarnation), replays \(found.replayed)"
+    }
     checkEqualFrontiers(index)
     checkVersionAfterStart(of: index)
     resumeWork(of: index)
@@ -59,7 +61,8 @@ extension World {
   private func resumeWork(of index: Int) {
     if makesSnapshots {
       updateSnapshots(index)
-      queue.add(.rescue(node: index, incarnation: nodes[index].incarnation), at: now + .milliseconds(20))
+      queue.add(
+        .rescue(node: index, incarnation: nodes[index].incarnation), at: now + .milliseconds(20))
     }
     if scenario.usesRelays { enqueue(.routes(routes[index]), to: index) }
     notifyQuestionPhases(index)
@@ -173,12 +176,14 @@ extension World {
     nodes[index].isTurnScheduled = true
     let delay = TimeSpan.microseconds(turnRandom.next(in: 0...300))
     queue.add(
-      .turn(node: index, incarnation: nodes[index].incarnation), at: max(now + delay, nodes[index].pausedUntil))
+      .turn(node: index, incarnation: nodes[index].incarnation),
+      at: max(now + delay, nodes[index].pausedUntil))
   }
 
   /// Fires a node's timer, unless it was rearmed.
   func fireTimer(_ index: Int, _ incarnation: UInt64, _ due: Instant) {
-    guard nodes[index].isAlive, nodes[index].incarnation == incarnation, nodes[index].timerAt == due else {
+    guard nodes[index].isAlive, nodes[index].incarnation == incarnation, nodes[index].timerAt == due
+    else {
       return
     }
     if nodes[index].pausedUntil > now {
@@ -236,7 +241,8 @@ extension World {
     else { return }
     nodes[index].timerAt = due
     queue.add(
-      .timer(node: index, incarnation: nodes[index].incarnation, due), at: max(due, now + .microseconds(1)))
+      .timer(node: index, incarnation: nodes[index].incarnation, due),
+      at: max(due, now + .microseconds(1)))
   }
 
   /// Passes an event to the core.
@@ -281,8 +287,9 @@ extension World {
     if performEffects(requested, of: index, {}) { scheduleTurn(index) }
   }
 
-  private func performEffects(_ requested: SwarmEffects, of index: Int, _ performControl: () -> Void) -> Bool
-  {
+  private func performEffects(
+    _ requested: SwarmEffects, of index: Int, _ performControl: () -> Void
+  ) -> Bool {
     var hasEvents = false
     if let batch = requested.batch { persist(batch, of: index) }
     performControl()
@@ -319,7 +326,9 @@ extension World {
       let found = try nodes[index].disk.find(requests)
       let delay = TimeSpan.microseconds(answerRandom.next(in: 50...2_000))
       queue.add(
-        .localEvent(node: index, incarnation: nodes[index].incarnation, .swarm(swarmIndex, .answersLoaded(found))),
+        .localEvent(
+          node: index, incarnation: nodes[index].incarnation,
+          .swarm(swarmIndex, .answersLoaded(found))),
         at: now + delay)
     } catch {
       report(.recoveryIsExact, index, "the stored answers are invalid: \(error)")

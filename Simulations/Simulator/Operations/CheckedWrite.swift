@@ -52,7 +52,8 @@ final class CheckedWrite {
 
   /// Whether the node's process ended before it replied.
   var isInterrupted: Bool {
-    state == .waiting && (!world.nodes[node].isAlive || world.nodes[node].incarnation != incarnation)
+    state == .waiting
+      && (!world.nodes[node].isAlive || world.nodes[node].incarnation != incarnation)
   }
 
   /// The node's active protocol version.
@@ -109,7 +110,9 @@ final class CheckedWrite {
   }
 
   /// Marks the write acknowledged, with a check of the control plane.
-  func acknowledge(_ query: ControlQuery, _ isExpected: @escaping (ControlQueryResult.Content) -> Bool) {
+  func acknowledge(
+    _ query: ControlQuery, _ isExpected: @escaping (ControlQueryResult.Content) -> Bool
+  ) {
     acknowledge { node in
       node.withMachine { isExpected($0.control.state.evaluate(query).content) } == true
     }

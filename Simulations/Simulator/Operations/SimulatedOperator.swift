@@ -137,7 +137,9 @@ final class SimulatedOperator {
     var inFlight: (node: SimulatedNode, life: UInt64)?
     try wait(for: goal) {
       guard let text = failure else { return nil }
-      if let inFlight, inFlight.node.isAlive, inFlight.node.incarnation == inFlight.life { return (inFlight.node.index, text) }
+      if let inFlight, inFlight.node.isAlive, inFlight.node.incarnation == inFlight.life {
+        return (inFlight.node.index, text)
+      }
       let running = roster.members.filter { $0 != avoided && world.nodes[$0].isAlive }
       guard !running.isEmpty else { return (nil, "no member is running") }
       let node = world.nodes[running[random.next(below: running.count)]]

@@ -44,7 +44,9 @@ final class SimulatedPlacement {
     let version = latest.swarm?.version
     for index in running { reconcile(at: index) }
     if latest.swarm?.version != version { checkQuorumWrites() }
-    guard world.now >= nextCommandAt, !running.isEmpty, let operation = nextOperation() else { return }
+    guard world.now >= nextCommandAt, !running.isEmpty, let operation = nextOperation() else {
+      return
+    }
     nextCommandAt = world.now + .milliseconds(world.operationsRandom.next(in: 100...400))
     submit(operation, at: running[world.operationsRandom.next(below: running.count)])
   }
@@ -148,7 +150,8 @@ final class SimulatedPlacement {
       let bundle = write.operation.bundle
       if !isQuorum(world.nodes.filter { $0.disk.bundle(bundle) != nil }.map(\.id)) {
         return world.report(
-          .acknowledgedIsDurable, nil, "\(world.describe(bundle)) is on no majority of the new hosts")
+          .acknowledgedIsDurable, nil,
+          "\(world.describe(bundle)) is on no majority of the new hosts")
       }
     }
   }

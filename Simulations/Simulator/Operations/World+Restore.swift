@@ -62,7 +62,8 @@ extension World {
     let first = try SimulatedChain(chain: chain, founders: foundingValidators, after: backup.chain)
     let disk = try SimulatedDisk(joiningAt: first, backup.lanes)
     let step = try ControlSuccession.step(
-      for: initialMembers.map(\.id), after: backup.control, webhookCursor: SwarmPosition().description)
+      for: initialMembers.map(\.id), after: backup.control,
+      webhookCursor: SwarmPosition().description)
     origin = first.cut
     control.base = step.installedSnapshot?.metadata.index ?? 0
     for node in initialMembers {

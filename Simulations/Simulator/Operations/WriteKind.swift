@@ -66,7 +66,9 @@ extension WriteKind {
     }
   }
 
-  private static let replacedKey = WriteKind(name: "replaced key", minimumVersion: KeyReplacement.protocolVersion) {
+  private static let replacedKey = WriteKind(
+    name: "replaced key", minimumVersion: KeyReplacement.protocolVersion
+  ) {
     write in
     let agent: AgentID = write.identifier()
     let (old, new) = (Digest(words: 0x73, 0, 0, agent.low), Digest(words: 0x77, 0, 0, agent.low))
@@ -272,7 +274,8 @@ extension WriteKind {
 
   /// Each write replaces the previous one, so only the first recipient is stable.
   private static let setting = WriteKind(
-    name: "backup recipients", levels: [nil], minimumVersion: ControlOperation.setBackupRecipients([]).requiredVersion
+    name: "backup recipients", levels: [nil],
+    minimumVersion: ControlOperation.setBackupRecipients([]).requiredVersion
   ) { write in
     let keys = [Digest(words: 0x76, 0, 0, 0), Digest(words: 0x76, 0, 0, write.number)]
     write.command(.setBackupRecipients(keys)) { _ in

@@ -60,7 +60,8 @@ extension World {
     if !heads.isEmpty { probes[.bundlesPruned] += 1 }
     for head in heads { audit.mix(head.digest) }
     queue.add(
-      .localEvent(node: index, incarnation: nodes[index].incarnation, .swarm(swarmIndex, .pruned(heads))),
+      .localEvent(
+        node: index, incarnation: nodes[index].incarnation, .swarm(swarmIndex, .pruned(heads))),
       at: now + scenario.diskLatency.pick(&chainRandom))
   }
 

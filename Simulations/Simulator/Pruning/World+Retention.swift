@@ -68,7 +68,8 @@ extension World {
     case 2: return [.close(QuestionClosing(question: question, closer: nil)), .request(request)]
     // open set: the other draws.
     default:
-      var answer = QuestionTracker.answer(question, in: form, value, by: 0, stakeMillionths: round % 3)
+      var answer = QuestionTracker.answer(
+        question, in: form, value, by: 0, stakeMillionths: round % 3)
       answer.agent = agent
       return [.answer(answer)]
     }

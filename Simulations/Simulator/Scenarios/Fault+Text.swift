@@ -52,5 +52,7 @@ extension Fault {
     isFromLeader ? "leader -> others" : "others -> leader"
   }
 
-  private static func text(_ duration: TimeSpan) -> String { "\(duration.nanoseconds / 1_000_000)ms" }
+  private static func text(_ duration: TimeSpan) -> String {
+    "\(duration.nanoseconds / 1_000_000)ms"
+  }
 }

@@ -40,7 +40,9 @@ extension Scenario {
     ]
   }
 
-  private func evaluate(_ bound: GapBound, _ attempts: [WriteAttempt], during run: ClosedRange<UInt64>)
+  private func evaluate(
+    _ bound: GapBound, _ attempts: [WriteAttempt], during run: ClosedRange<UInt64>
+  )
     -> ControlVerdict.Expectation
   {
     let text =

@@ -10,7 +10,9 @@ extension Scenario {
 
   /// A warning for a file that simulates an older version without testing upgrades.
   package var versionNotice: String? {
-    guard outdated.isEmpty, protocolVersion < ProtocolVersion.latest || epochLength == nil else { return nil }
+    guard outdated.isEmpty, protocolVersion < ProtocolVersion.latest || epochLength == nil else {
+      return nil
+    }
     let finality = epochLength == nil ? " without finality" : ""
     return "\(name) starts at protocol version \(protocolVersion)\(finality); "
       + "'protocol current' selects version \(ProtocolVersion.latest) with finality"

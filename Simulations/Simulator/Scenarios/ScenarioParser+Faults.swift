@@ -133,7 +133,8 @@ extension Scenario {
       return .crashLeader(reader.isAtEnd ? Scenario.durationMax : try readDuration(&reader))
     }
     let node = try reader.node(of: nodeCount)
-    return reader.accept("for") ? .crashFor(node, try reader.duration("the duration")) : .crash(node)
+    return reader.accept("for")
+      ? .crashFor(node, try reader.duration("the duration")) : .crash(node)
   }
 
   private func readSlow(_ reader: inout WordReader) throws(ScenarioError) -> Fault {
@@ -142,11 +143,14 @@ extension Scenario {
     }
     guard reader.accept("disk") else { throw reader.error("'slow' requires 'disk' or 'network'") }
     return try .slowDisk(
-      reader.node(of: nodeCount), latency: reader.duration("the added latency"), readDuration(&reader))
+      reader.node(of: nodeCount), latency: reader.duration("the added latency"),
+      readDuration(&reader))
   }
 
   private func readCut(_ reader: inout WordReader) throws(ScenarioError) -> Fault {
-    if let isOutbound = try readLeaderDirection(&reader) { return .cutLeader(isOutbound: isOutbound) }
+    if let isOutbound = try readLeaderDirection(&reader) {
+      return .cutLeader(isOutbound: isOutbound)
+    }
     let (from, to) = try readLink(&reader)
     return .cut(from: from, to: to)
   }

@@ -93,7 +93,8 @@ extension Scenario {
   }
 
   private mutating func readRetention(_ reader: inout WordReader) throws(ScenarioError) {
-    retentionSeconds = max(1, try reader.duration("the retention period").nanoseconds / 1_000_000_000)
+    retentionSeconds = max(
+      1, try reader.duration("the retention period").nanoseconds / 1_000_000_000)
 
   }
 

@@ -113,7 +113,9 @@ struct Workload {
   /// Returns an operation that revokes one agent's sessions.
   func sessionsEnd(of choice: UInt64, beforeMilliseconds moment: UInt64) -> [UInt8] {
     let agent = Workload.agent(Int(choice % UInt64(clients.count)))
-    return SwarmOperation.revokeSessions(SessionRevocation(agent: agent, beforeMilliseconds: moment)).encoded
+    return SwarmOperation.revokeSessions(
+      SessionRevocation(agent: agent, beforeMilliseconds: moment)
+    ).encoded
   }
 
   private static func agent(_ client: Int) -> AgentID {

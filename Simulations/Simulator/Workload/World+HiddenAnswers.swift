@@ -55,7 +55,9 @@ extension World {
         report(.answersStayHidden, index, "an answer to question \(question.low) is revealed early")
       }
     }
-    for case .share(let share) in bundle.operations.compactMap({ SwarmOperation.escrowOperation($0) })
+    for case .share(let share) in bundle.operations.compactMap({
+      SwarmOperation.escrowOperation($0)
+    })
     where nodes[index].chain?.ledger.question(share.question)?.phase ?? .open == .open {
       report(
         .answersStayHidden, index, "a share for question \(share.question.low) is released early")

@@ -32,11 +32,14 @@ extension World {
     let alive = nodes.indices.filter { nodes[$0].isAlive }
     guard !alive.isEmpty else { return }
     let subscriber = subscribers.clients[client]
-    let isServed = subscriber.node.map { nodes[$0].isAlive && nodes[$0].incarnation == subscriber.incarnation } ?? false
+    let isServed =
+      subscriber.node.map { nodes[$0].isAlive && nodes[$0].incarnation == subscriber.incarnation }
+      ?? false
     if !isServed || subscribers.random.chance(Ratio(1, in: 10)) {
       subscribe(client, at: alive[subscribers.random.next(below: alive.count)])
     }
-    for _ in 0..<subscribers.random.next(in: 1...World.eventsPerPollMax) where !deliverNext(client) { return }
+    for _ in 0..<subscribers.random.next(in: 1...World.eventsPerPollMax) where !deliverNext(client)
+    { return }
   }
 
   /// Subscribes a client on a node, using only its cursor.
@@ -57,7 +60,9 @@ extension World {
     else { return false }
     switch subscribers.clients[client].reader.next(in: feed, before: feed.end) {
     case .arrival:
-      if let bundle = subscribers.clients[client].reader.read(from: feed) { deliver(bundle, to: client) }
+      if let bundle = subscribers.clients[client].reader.read(from: feed) {
+        deliver(bundle, to: client)
+      }
     case .bundles:
       let seen = subscribers.clients[client].reader.seen
       let found = nodes[index].disk.bundles(after: seen, countMax: 5) ?? []

@@ -38,7 +38,9 @@ extension World {
       return alive.filter { placement.view(at: $0)?.host(nodes[$0].id)?.state == .active }
     }
     if scenario.outdated.isEmpty { return alive }
-    let upgraded = alive.filter { (nodes[$0].withSwarm { $0.protocolVersion } ?? 0) >= AnswerFormat.protocolVersion }
+    let upgraded = alive.filter {
+      (nodes[$0].withSwarm { $0.protocolVersion } ?? 0) >= AnswerFormat.protocolVersion
+    }
     if !upgraded.isEmpty { workload.enableTypes() }
     return workload.hasTypes ? upgraded : alive
   }
@@ -50,7 +52,8 @@ extension World {
 
   /// Occasionally returns a session revocation, if the node's protocol version supports it.
   private func sessionsEnd(at index: Int, _ choice: UInt64) -> [[UInt8]] {
-    guard choice >> 32 % 8 == 0, nodes[index].withSwarm({ $0.protocolVersion }) ?? 0 >= SessionRevocation.protocolVersion
+    guard choice >> 32 % 8 == 0,
+      nodes[index].withSwarm({ $0.protocolVersion }) ?? 0 >= SessionRevocation.protocolVersion
     else { return [] }
     let moment = nodes[index].wallMilliseconds(at: now) + 1_000
     return [workload.sessionsEnd(of: choice >> 40, beforeMilliseconds: moment)]
@@ -64,7 +67,8 @@ extension World {
     let deadline = now + timeout
     ledger.writes.submitted += 1
     ledger.pending[write] = RunLedger.Write(
-      node: index, incarnation: nodes[index].incarnation, operations: operations.map(HiddenAnswers.commitment),
+      node: index, incarnation: nodes[index].incarnation,
+      operations: operations.map(HiddenAnswers.commitment),
       level: level,
       submittedAt: now, deadline: deadline, isByzantine: byzantine[index] != nil)
     enqueue(.submit(write, operations: operations, level: level, deadline: deadline), to: index)

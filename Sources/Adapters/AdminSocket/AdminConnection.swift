@@ -92,7 +92,8 @@ final class AdminConnection {
 
   private func read() {
     var count: Int64 = 0
-    let chunk = [UInt8](unsafeUninitializedCapacity: AdminConnection.bytesPerRead) { buffer, filled in
+    let chunk = [UInt8](unsafeUninitializedCapacity: AdminConnection.bytesPerRead) {
+      buffer, filled in
       count = cplatform_local_receive(descriptor, buffer.baseAddress, buffer.count)
       filled = max(0, Int(count))
     }

@@ -79,7 +79,9 @@ struct ControlDisk: GroupLog {
       try write(
         batch, prepared: batch.takenSnapshot == nil ? nil : writer.update { $0.prepared.take() })
       try writeMark()
-      writer.acknowledge(through: batch.lastSequence, stepCount: batch.stepCount) { $0.observe(self) }
+      writer.acknowledge(through: batch.lastSequence, stepCount: batch.stepCount) {
+        $0.observe(self)
+      }
     }
     if log.needsPreparation { try log.prepare() }
   }
@@ -160,7 +162,8 @@ struct ControlDisk: GroupLog {
     guard snapshot.metadata.index > snapshotIndex else { return }
     do throws(IOError) {
       // A file prepared before an install records too few void frames.
-      if let prepared, prepared.index == snapshot.metadata.index, prepared.voidFrames == voidFrames {
+      if let prepared, prepared.index == snapshot.metadata.index, prepared.voidFrames == voidFrames
+      {
         try publish(prepared.index, byteCount: prepared.byteCount)
       } else {
         try store(snapshot)
@@ -171,7 +174,8 @@ struct ControlDisk: GroupLog {
   }
 
   private mutating func store(_ snapshot: RaftSnapshot) throws(IOError) {
-    let file = SnapshotFile(raftIncarnation: raftIncarnation, voidFrames: voidFrames, snapshot: snapshot)
+    let file = SnapshotFile(
+      raftIncarnation: raftIncarnation, voidFrames: voidFrames, snapshot: snapshot)
     let byteCount = try blocks.measure { () throws(IOError) in
       try file.prepare(in: directory)
     }

@@ -40,7 +40,8 @@ extension ControlStorage {
       if isNew {
         try JournalMark.remove(of: path)
         try HardStateFile.create(
-          directory, BlockWriter(), after: HardStateSlot(counter: 0, raftIncarnation: newRaftIncarnation))
+          directory, BlockWriter(),
+          after: HardStateSlot(counter: 0, raftIncarnation: newRaftIncarnation))
         scan = try DirectoryScan(directory)
       }
       guard let recovery = scan.recovery, let slots = scan.slots, let log = scan.log else {
@@ -66,7 +67,8 @@ extension ControlStorage {
         logger.log(.error, "Raft storage failed; stopping", ["cause": failure.description])
         onFailure(failure)
       }
-      let storage = ControlStorage(files: directory, raftIncarnation: disk.raftIncarnation, lock: lock, writer: writer)
+      let storage = ControlStorage(
+        files: directory, raftIncarnation: disk.raftIncarnation, lock: lock, writer: writer)
       return Opened(storage: storage, recovery: recovery, isNew: isNew)
     } catch {
       throw OpenJournalError(

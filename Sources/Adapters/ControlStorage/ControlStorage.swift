@@ -23,7 +23,9 @@ package final class ControlStorage: Sendable {
   private let lock: DirectoryLock
   private let writer: GroupWriter<ControlDisk>
 
-  init(files: Directory, raftIncarnation: UInt64, lock: DirectoryLock, writer: GroupWriter<ControlDisk>) {
+  init(
+    files: Directory, raftIncarnation: UInt64, lock: DirectoryLock, writer: GroupWriter<ControlDisk>
+  ) {
     self.files = files
     self.raftIncarnation = raftIncarnation
     self.lock = lock
@@ -50,7 +52,8 @@ package final class ControlStorage: Sendable {
   /// Blocks on the disk: call it off the owner's thread, for one snapshot at a time.
   package func prepare(_ snapshot: RaftSnapshot) {
     let (voidFrames, previous) = writer.update { ($0.voidFrames, $0.prepared.take()) }
-    let file = SnapshotFile(raftIncarnation: raftIncarnation, voidFrames: voidFrames, snapshot: snapshot)
+    let file = SnapshotFile(
+      raftIncarnation: raftIncarnation, voidFrames: voidFrames, snapshot: snapshot)
     do throws(IOError) {
       if let previous { try files.remove(SnapshotFile.temporaryFile(previous.index)) }
       let prepared = PreparedSnapshot(

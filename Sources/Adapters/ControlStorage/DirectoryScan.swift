@@ -72,7 +72,8 @@ struct DirectoryScan: Sendable {
       return
     }
     if slots.areMismatched {
-      corruptions.append(JournalCorruption(HardStateSlot.file, "the two slots belong to different files"))
+      corruptions.append(
+        JournalCorruption(HardStateSlot.file, "the two slots belong to different files"))
     }
   }
 
@@ -122,7 +123,9 @@ struct DirectoryScan: Sendable {
       !log.segments.isEmpty || snapshot == nil, file, offset, "the log is missing")
     require(
       (log.entries.first?.index ?? 0) <= snapshotIndex + 1, file, offset,
-      "the log begins at entry \(log.entries.first?.index ?? 0), the snapshot ends at \(snapshotIndex)")
+      "the log begins at entry \(log.entries.first?.index ?? 0), the snapshot ends at "
+        + "\(snapshotIndex)"
+    )
     require(
       max(slot.state.commit, log.commit) <= max(last, snapshotIndex), file, offset,
       "the log ends at entry \(last), but more was committed")

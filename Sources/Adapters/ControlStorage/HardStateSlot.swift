@@ -34,7 +34,8 @@ struct HardStateSlot: Hashable, Sendable {
 
   /// Whether two slots are equal apart from their counters.
   func hasSameContent(_ other: HardStateSlot) -> Bool {
-    raftIncarnation == other.raftIncarnation && incarnation == other.incarnation && state == other.state
+    raftIncarnation == other.raftIncarnation && incarnation == other.incarnation
+      && state == other.state
       && durableFrame == other.durableFrame
   }
 

@@ -58,7 +58,8 @@ struct LogScan: Sendable {
     }
   }
 
-  private func header(_ number: UInt64, _ bytes: [UInt8]) throws(JournalCorruption) -> SegmentHeader {
+  private func header(_ number: UInt64, _ bytes: [UInt8]) throws(JournalCorruption) -> SegmentHeader
+  {
     let file = SegmentHeader.file(number)
     guard let header = SegmentHeader.decode(in: bytes), header.number == number else {
       throw JournalCorruption(file, "the header fails its checksum")
@@ -68,7 +69,8 @@ struct LogScan: Sendable {
     }
     guard let last = segments.last else { return header }
     guard last.header.number &+ 1 == number else {
-      throw JournalCorruption(SegmentHeader.file(last.header.number &+ 1), "is missing before \(file)")
+      throw JournalCorruption(
+        SegmentHeader.file(last.header.number &+ 1), "is missing before \(file)")
     }
     guard last.frames > 0 else {
       throw JournalCorruption(last.file, at: last.end, "no valid frame, but \(file) follows")

@@ -36,7 +36,8 @@ struct LogWriter: Sendable {
   /// Resumes at the end of a scanned log. The recovered data is synced first, because a killed
   /// process may have left it only in the page cache; a torn frame is wiped.
   init(
-    _ directory: Directory, _ scan: LogScan, raftIncarnation: UInt64, segmentBytes: Int, lastIndex: UInt64,
+    _ directory: Directory, _ scan: LogScan, raftIncarnation: UInt64, segmentBytes: Int,
+    lastIndex: UInt64,
     _ blocks: BlockWriter, _ reserve: DiskReserve?
   ) throws(IOError) {
     self.directory = directory
@@ -156,7 +157,8 @@ struct LogWriter: Sendable {
       let number = (segments.last?.number ?? 0) + 1
       next = .preparing(
         try SegmentPreparation(
-          directory, SegmentHeader(number: number, raftIncarnation: raftIncarnation), byteCount: segmentBytes))
+          directory, SegmentHeader(number: number, raftIncarnation: raftIncarnation),
+          byteCount: segmentBytes))
     case .preparing(var preparation):
       next = .none
       if try preparation.advance(blocks) {

@@ -86,7 +86,8 @@ struct SnapshotFile: Sendable {
       }
       try cursor.expectEnd(span)
       guard let snapshot = RaftSnapshot(metadata: head, chunks: chunks) else { return nil }
-      return SnapshotFile(raftIncarnation: raftIncarnation, voidFrames: voidFrames, snapshot: snapshot)
+      return SnapshotFile(
+        raftIncarnation: raftIncarnation, voidFrames: voidFrames, snapshot: snapshot)
     }
   }
 

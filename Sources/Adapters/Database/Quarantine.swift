@@ -30,7 +30,9 @@ package struct Quarantine: Hashable, Sendable {
   }
 
   /// Returns a file's quarantine path.
-  package func path(of file: String) -> String { "\(directory)/\(file)\(Quarantine.infix)\(timestamp)" }
+  package func path(of file: String) -> String {
+    "\(directory)/\(file)\(Quarantine.infix)\(timestamp)"
+  }
 
   /// Moves a database, then its write-ahead log and index.
   ///

@@ -22,7 +22,8 @@ package struct UnitLayout: Equatable, Sendable {
 
   /// Returns the plaintext size of a file of `fileBytes`.
   package func contentBytes(in fileBytes: Int) -> Int {
-    let (fullUnits, remainder) = max(fileBytes - start, 0).quotientAndRemainder(dividingBy: unitBytes)
+    let (fullUnits, remainder) = max(fileBytes - start, 0).quotientAndRemainder(
+      dividingBy: unitBytes)
     return fullUnits * contentBytes + max(remainder - Cipher.trailerBytes, 0)
   }
 }

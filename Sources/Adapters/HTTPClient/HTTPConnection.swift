@@ -113,7 +113,8 @@ package final class HTTPConnection {
     set(CURLOPT_TIMEOUT_MS, timeoutMilliseconds)
     let connectMax = HTTPConnection.connectMillisecondsMax
     let connectTimeout = timeoutMilliseconds > 0 ? timeoutMilliseconds : connectMax
-    set(CURLOPT_CONNECTTIMEOUT_MS, proxies == nil ? connectTimeout : min(connectTimeout, connectMax))
+    set(
+      CURLOPT_CONNECTTIMEOUT_MS, proxies == nil ? connectTimeout : min(connectTimeout, connectMax))
     if let proxies { set(CURLOPT_PROXY, proxies.proxy(for: url)) }
     set(CURLOPT_CUSTOMREQUEST, nil)
     set(CURLOPT_NOBODY, 0)
@@ -130,7 +131,8 @@ package final class HTTPConnection {
       var placeholder: UInt8 = 0
       return withUnsafePointer(to: &placeholder) { placeholder in
         if method != "GET" && method != "HEAD" || !body.isEmpty {
-          check(ccurl_set_body(handle, bytes.baseAddress ?? UnsafeRawPointer(placeholder), bytes.count))
+          check(
+            ccurl_set_body(handle, bytes.baseAddress ?? UnsafeRawPointer(placeholder), bytes.count))
         }
         let context = Unmanaged.passUnretained(transfer).toOpaque()
         check(ccurl_set_callbacks(handle, Transfer.onBody, Transfer.onHeader, context))

@@ -204,7 +204,8 @@ final class PostTransfer {
   private static let makeSocket: curl_opensocket_callback = { context, _, target in
     guard let transfer = PostTransfer.transfer(context), let target,
       let address = InternetAddress(target),
-      transfer.rules.allows(address, of: transfer.post.host, excluding: InternetAddress.interfaceAddresses)
+      transfer.rules.allows(
+        address, of: transfer.post.host, excluding: InternetAddress.interfaceAddresses)
     else {
       PostTransfer.transfer(context)?.isRefused = true
       return CURL_SOCKET_BAD

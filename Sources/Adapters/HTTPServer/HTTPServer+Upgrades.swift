@@ -91,7 +91,8 @@ extension HTTPServer {
     of request: HTTPRequest, supportsUpgrade: Bool
   ) throws(HandshakeFault) -> String {
     guard request.method == .get, !request.isHead, supportsUpgrade,
-      request.headers.containsToken("Upgrade", "websocket"), request.headers.containsToken("Connection", "upgrade")
+      request.headers.containsToken("Upgrade", "websocket"),
+      request.headers.containsToken("Connection", "upgrade")
     else { throw .required("this endpoint requires a WebSocket client") }
     guard request.headers.values("Sec-WebSocket-Version") == [webSocketVersion] else {
       throw .required("only WebSocket version \(webSocketVersion) is supported")
@@ -126,7 +127,9 @@ extension HTTPHeaders {
       value.utf8.split(separator: UInt8(ascii: ",")).contains { part in
         let part = part.drop { $0 == 0x20 || $0 == 0x09 }
         let end = part.lastIndex { $0 != 0x20 && $0 != 0x09 }
-        return end.map { part[...$0].elementsEqual(token.utf8) { lowercased($0) == lowercased($1) } }
+        return end.map {
+          part[...$0].elementsEqual(token.utf8) { lowercased($0) == lowercased($1) }
+        }
           ?? false
       }
     }

@@ -97,7 +97,8 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
   /// Moves past the frame that `peek` returned.
   package mutating func advance(past frame: Frame<Payload>, in name: String) {
     if let (offset, block) = frame.restored {
-      restorableBlocks.append(RestorableBlock(frame: frame.number, file: name, offset: offset, block: block))
+      restorableBlocks.append(
+        RestorableBlock(frame: frame.number, file: name, offset: offset, block: block))
     }
     lastRange = end..<end + frame.byteCount
     lastFrame = frame.number

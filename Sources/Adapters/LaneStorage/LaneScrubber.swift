@@ -74,7 +74,8 @@ final class LaneScrubber: Sendable {
     var last = round.start
     let outcome = ScrubRound(directory: directory, tables: tables) { progress, holdsSnapshot in
       let now = SystemClock.nanoseconds
-      let due = holdsSnapshot ? 0 : round.start + UInt64(progress * Double(round.intervalNanoseconds / 2))
+      let due =
+        holdsSnapshot ? 0 : round.start + UInt64(progress * Double(round.intervalNanoseconds / 2))
       defer { last = SystemClock.nanoseconds }
       return round.pause(nanoseconds: max(now - last, due > now ? due - now : 0))
     }.run()

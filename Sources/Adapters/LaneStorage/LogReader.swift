@@ -119,7 +119,9 @@ enum LogReader {
       let time = try connection.integer(
         "SELECT last_time FROM bundles WHERE lane_index = ? AND number = ?",
         [.integer(lane.index), .integer(Int64(bitPattern: number))])
-      guard let time else { throw connection.corruption("lane \(name) is missing bundle \(number)") }
+      guard let time else {
+        throw connection.corruption("lane \(name) is missing bundle \(number)")
+      }
       return HybridTime(raw: UInt64(bitPattern: time))
     }
     let latest = try connection.rows(

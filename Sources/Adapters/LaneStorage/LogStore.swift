@@ -51,7 +51,8 @@ final class LogStore: Sendable {
       group.allSatisfy { $0.proofs.isEmpty && $0.withheld.isEmpty && $0.released.isEmpty }
       && bundles.reduce(0) { $0 + $1.header.bodyByteCount + 256 + 48 * $1.header.context.count }
         <= TailJournal.groupBytesMax
-    guard mayUseTail, isSmall, SystemClock.nanoseconds >= bypassUntil.load(ordering: .relaxed) else {
+    guard mayUseTail, isSmall, SystemClock.nanoseconds >= bypassUntil.load(ordering: .relaxed)
+    else {
       return try write(.log) { state throws(SQLiteError) in try store(group, &state) }
     }
     try write(.log) { state throws(SQLiteError) in
@@ -113,7 +114,8 @@ final class LogStore: Sendable {
       if let failure = state.failure { throw failure }
       guard state.log != nil else { throw StorageFailure(.closed) }
       do throws(SQLiteError) {
-        return try reserve.retryWhileFull(\.isDiskFull) { () throws(SQLiteError) in try body(&state) }
+        return try reserve.retryWhileFull(\.isDiskFull) { () throws(SQLiteError) in try body(&state)
+        }
       } catch {
         state.failure = StorageFailure(step, error)
         state.onFailure?(StorageFailure(step, error))

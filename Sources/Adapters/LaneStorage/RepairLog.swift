@@ -61,7 +61,10 @@ package struct RepairLog: Sendable {
   /// row corruption, since repairing the lanes rebuilds the rows.
   package func record(_ corruption: StorageCorruption, atMilliseconds now: UInt64) throws(Failure) {
     let existing = try marker()
-    if let existing, existing.corruption.file == corruption.file || existing.corruption.file == .log { return }
+    if let existing, existing.corruption.file == corruption.file || existing.corruption.file == .log
+    {
+      return
+    }
     try appendHistory(corruption.file.name, atMilliseconds: now)
     let mark = existing?.mark ?? Quarantine(directory: directory).timestamp
     let findings = corruption.findings.map { String($0.map { $0.isNewline ? " " : $0 }) }

@@ -188,7 +188,9 @@ package final class SwarmStorage: Sendable {
     readers[kind].submit { [onCorruption] reader in
       guard let reader else { return completion(.failure(StorageFailure(.closed))) }
       let result = Result { try reader.inSnapshot { try work(reader) } }
-      if case .failure(let error) = result, let corruption = StorageCorruption(error) { onCorruption(corruption) }
+      if case .failure(let error) = result, let corruption = StorageCorruption(error) {
+        onCorruption(corruption)
+      }
       completion(result)
     }
   }

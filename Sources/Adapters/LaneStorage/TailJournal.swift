@@ -127,7 +127,8 @@ package struct TailJournal {
     }
     (scan.restorableBlocks, scan.lastFrame) = (chain.restorableBlocks, chain.lastFrame)
     guard file.count < byteCountMin else { return scan }
-    return Scan(bundles: scan.bundles, corruption: JournalCorruption(name, at: file.count, "truncated"))
+    return Scan(
+      bundles: scan.bundles, corruption: JournalCorruption(name, at: file.count, "truncated"))
   }
 
   /// The restorable blocks of frames that were acknowledged.

@@ -98,10 +98,13 @@ extension LedgerReads {
         for (row, height) in try RowPack.entries(pack, in: heights).mapError(corruption).get()
         where row.table == table { rows[height, default: []].append(row) }
       }
-      for (height, rowsAtHeight) in rows.sorted(by: { $0.key < $1.key }) where entries.count < limit {
+      for (height, rowsAtHeight) in rows.sorted(by: { $0.key < $1.key }) where entries.count < limit
+      {
         for row in rowsAtHeight {
           let rowKey = RowCoding.key((0..<schema.keyColumnCount).lazy.map { row[$0] })
-          guard height > heights.lowerBound || key.lexicographicallyPrecedes(rowKey) else { continue }
+          guard height > heights.lowerBound || key.lexicographicallyPrecedes(rowKey) else {
+            continue
+          }
           entries.append(
             Entry(height: height, position: .init(table: table, key: rowKey), source: .packed(row)))
         }

@@ -122,7 +122,8 @@ package struct TreeCheckpointer {
     let attempt = Attempt()
     let thread = WorkerThread(isBackground: true) { [directory, options, onWritten] in
       let result = Result {
-        try TreeFile.write(tree, height: height, in: directory, freeBytesMin: options.freeBytesMin) {
+        try TreeFile.write(tree, height: height, in: directory, freeBytesMin: options.freeBytesMin)
+        {
           if attempt.isCancelled.load(ordering: .relaxed) { throw Cancelled() }
         }
       }

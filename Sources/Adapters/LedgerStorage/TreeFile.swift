@@ -140,7 +140,9 @@ package final class TreeFile: TrieFile {
       return try write(tree, height, in: directory) { offset in
         try checkAbort()
         let freeBytes = DiskSpace(of: directory).bytes
-        guard freeBytes >= freeBytesMin, freeBytes - freeBytesMin >= UInt64(max(0, byteCount - offset)) else {
+        guard freeBytes >= freeBytesMin,
+          freeBytes - freeBytesMin >= UInt64(max(0, byteCount - offset))
+        else {
           throw IOError(code: ENOSPC, operation: "write \(path(in: directory))")
         }
       }

@@ -143,7 +143,9 @@ package final class CatalogWriter {
       let previous = try last(labels.session, in: entry.space)
       try insert(labels.session, labels.position, entry)
       if previous.map({ $0.labels.position < labels.position }) ?? true {
-        if let previous { try delete(MemoryCatalog.sessionHeads, previous.labels.position, previous) }
+        if let previous {
+          try delete(MemoryCatalog.sessionHeads, previous.labels.position, previous)
+        }
         try insert(MemoryCatalog.sessionHeads, labels.position, entry)
       }
     }
@@ -230,7 +232,9 @@ package final class CatalogWriter {
   private func row(_ label: Int64, _ position: ListPosition, _ entry: CatalogEntry) -> [ColumnValue]
   {
     [.bytes(entry.space.bytes)]
-      + [label, position.time, position.sequence, position.tiebreaker, entry.id].map { .integer($0) }
+      + [label, position.time, position.sequence, position.tiebreaker, entry.id].map {
+        .integer($0)
+      }
   }
 }
 

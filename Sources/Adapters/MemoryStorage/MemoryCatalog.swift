@@ -209,7 +209,9 @@ package struct MemoryCatalog {
         + " AND (label.time, label.sequence, tie) \(sign) (?, ?, ?)"
         + " ORDER BY label.time \(order), label.sequence \(order), tie \(order) LIMIT ?",
       [.bytes(space.bytes)]
-        + [label, position.time, position.sequence, position.tiebreaker, Int64(limit)].map { .integer($0) }
+        + [label, position.time, position.sequence, position.tiebreaker, Int64(limit)].map {
+          .integer($0)
+        }
     )
   }
 

@@ -33,7 +33,8 @@ package enum MemoryFile: String, CaseIterable, Sendable {
   func tables(version: Int64) -> [MemoryTable] {
     switch self {
     case .texts:
-      [.text, .missing, .expiry, .checkpoint] + (version > 0 ? [.salvaged] + MemoryTable.catalog : [])
+      [.text, .missing, .expiry, .checkpoint]
+        + (version > 0 ? [.salvaged] + MemoryTable.catalog : [])
     case .keys: [.secret] + (version > 0 ? [.salvaged] : [])
     }
   }

@@ -80,7 +80,8 @@ package struct MemoryMaintenance {
     if corruptCount > 0 { events.append(.corruptRows(corruptCount)) }
     statistics.corruptRows = UInt64(store.corruptCount)
     for database in [store.texts, store.keys] {
-      guard let corruption = database.corruption, reportedCorruption.insert(database.file).inserted else {
+      guard let corruption = database.corruption, reportedCorruption.insert(database.file).inserted
+      else {
         continue
       }
       events.append(.corrupt(database.file, finding: "\(corruption)"))

@@ -30,7 +30,8 @@ extension MemoryStore {
       }
       guard let checkpoint else { return }
       try writer.run(
-        "INSERT OR REPLACE INTO place VALUES (1, ?, ?)", [.integer(checkpoint.row), .bytes(checkpoint.fingerprint)])
+        "INSERT OR REPLACE INTO place VALUES (1, ?, ?)",
+        [.integer(checkpoint.row), .bytes(checkpoint.fingerprint)])
     }
   }
 

@@ -38,7 +38,9 @@ struct SetAsideFiles {
       let contained = file.ids ?? SetAsideFiles.ids(in: file)
       files[index].ids = contained
       // An unreadable file may contain anything.
-      guard contained.map({ contained in ids.contains { contained.contains(Self.key($0[...])) } }) ?? true
+      guard
+        contained.map({ contained in ids.contains { contained.contains(Self.key($0[...])) } })
+          ?? true
       else { continue }
       try SQLiteFile(path: file.path).remove()
       files.remove(at: index)

@@ -21,7 +21,8 @@ extension Connection {
   /// Without a pending ACK, a flush sends only retransmissions of newly detected losses, and no
   /// timer is guaranteed to trigger them soon.
   func mayDelayAck(at now: UInt64) -> Bool {
-    hasOnlyReceived && hasAckPendingData && ackPendingBytes < Connection.ackPendingBytesMax && hasNothingToSend
+    hasOnlyReceived && hasAckPendingData && ackPendingBytes < Connection.ackPendingBytesMax
+      && hasNothingToSend
       && cquic_connection_expiry(library) <= now &+ Connection.libraryDelayMax
   }
 

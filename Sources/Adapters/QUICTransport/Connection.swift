@@ -179,7 +179,9 @@ final class Connection {
     self.incarnation = incarnation
     if presentedKey == transport.key {
       refuse("the peer presented this node's own key")
-      if incarnation == transport.incarnation, role == .dialler { transport.ownAddresses.insert(address) }
+      if incarnation == transport.incarnation, role == .dialler {
+        transport.ownAddresses.insert(address)
+      }
     } else if let expectedKey, expectedKey != presentedKey {
       refuse("expected a different key: \(expectedKey)")
     } else if isDiscovery, transport.connection(to: presentedKey) != nil {

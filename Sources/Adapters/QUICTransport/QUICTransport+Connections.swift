@@ -176,7 +176,9 @@ extension QUICTransport {
   }
 
   /// Closes a connection after a framing violation by its peer.
-  func endForViolation(_ connection: Connection, _ violation: (code: ApplicationError, detail: String)) {
+  func endForViolation(
+    _ connection: Connection, _ violation: (code: ApplicationError, detail: String)
+  ) {
     counters.malformedFrames += 1
     close(connection, violation.code, .malformed(violation.detail))
   }
@@ -256,7 +258,8 @@ extension QUICTransport {
     if let key = connection.expectedKey ?? connection.key {
       // A reset shows that the peer is running and has lost the connection's state.
       let wasReset = reason == .reset && connection.isAnnounced
-      connectionEnded(key, connection.id, wasReset: wasReset, immediately: connection.redialsImmediately)
+      connectionEnded(
+        key, connection.id, wasReset: wasReset, immediately: connection.redialsImmediately)
     }
   }
 

@@ -19,7 +19,9 @@ extension QUICTransport {
     cquic_connection_keep_alive(existing.library, 1)
     markDirty(existing)
     let livenessTimeout = min(
-      max(3 * cquic_connection_probe_timeout(existing.library), QUICTransport.livenessTimeout.lowerBound),
+      max(
+        3 * cquic_connection_probe_timeout(existing.library),
+        QUICTransport.livenessTimeout.lowerBound),
       QUICTransport.livenessTimeout.upperBound)
     loop.schedule(at: loop.now() &+ livenessTimeout) { [weak self, weak existing, weak contender] in
       guard let existing, let contender, existing.contender === contender else { return }

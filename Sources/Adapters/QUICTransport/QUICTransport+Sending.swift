@@ -52,7 +52,9 @@ extension QUICTransport {
   private func mayProbe(_ connection: Connection) -> Bool {
     let now = loop.now()
     if connection.unresponsiveSince == .max { connection.unresponsiveSince = now }
-    guard now &- connection.unresponsiveSince > QUICTransport.silenceNanoseconds else { return true }
+    guard now &- connection.unresponsiveSince > QUICTransport.silenceNanoseconds else {
+      return true
+    }
     guard now >= connection.nextProbeAt else { return false }
     connection.nextProbeAt = now &+ QUICTransport.probeIntervalNanoseconds
     return true

@@ -236,7 +236,9 @@ package final class QUICTransport {
       case .failed(let error): fail(connection, with: error)
       }
       if connection.contender != nil { stopProbing(connection) }
-      if !connection.hasEnded, let violation = connection.violation { endForViolation(connection, violation) }
+      if !connection.hasEnded, let violation = connection.violation {
+        endForViolation(connection, violation)
+      }
       if !connection.hasEnded { rearm(connection) }
     }
   }
@@ -254,7 +256,8 @@ package final class QUICTransport {
   /// Arms a connection's timer for its earliest deadline.
   func rearm(_ connection: Connection) {
     guard let timer = connection.timer else { return }
-    let expiry = connection.delayedExpiry(cquic_connection_expiry(connection.library), at: loop.now())
+    let expiry = connection.delayedExpiry(
+      cquic_connection_expiry(connection.library), at: loop.now())
     let deadline = min(expiry, connection.requestDeadline, connection.handshakeDeadline)
     if deadline == .max {
       loop.disarm(timer)

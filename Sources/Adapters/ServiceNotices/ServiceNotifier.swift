@@ -49,7 +49,8 @@ package final class ServiceNotifier: Sendable {
     let limit = isWatched ? value("WATCHDOG_USEC").flatMap { UInt64($0) } ?? 0 : 0
     self.path = path
     self.sender = sender
-    heartbeatNanoseconds = limit > 0 ? min(limit, ServiceNotifier.watchdogMicrosecondsMax) * 500 : nil
+    heartbeatNanoseconds =
+      limit > 0 ? min(limit, ServiceNotifier.watchdogMicrosecondsMax) * 500 : nil
   }
 
   deinit { _ = cplatform_close(sender) }
@@ -89,7 +90,9 @@ package final class ServiceNotifier: Sendable {
   private func sendHeartbeat(_ loop: EventLoop, every interval: UInt64) {
     // Retry early after a failed send; the next regular heartbeat would be too late.
     let delay = send("WATCHDOG=1") ? interval : interval / 8
-    loop.schedule(at: loop.now() + delay) { [self, unowned loop] in sendHeartbeat(loop, every: interval) }
+    loop.schedule(at: loop.now() + delay) { [self, unowned loop] in
+      sendHeartbeat(loop, every: interval)
+    }
   }
 
   /// Reports readiness and status, if they changed.

@@ -27,13 +27,17 @@ struct SlotVectors: Sendable {
     clear(slot)
     positions.swapAt(slot, positions.count - 1)
     positions.removeLast()
-    if slot < positions.count, hasVector(slot) { index.setOwner(of: Int(positions[slot]), to: UInt32(slot)) }
+    if slot < positions.count, hasVector(slot) {
+      index.setOwner(of: Int(positions[slot]), to: UInt32(slot))
+    }
     positions.shrinkIfSparse()
   }
 
   private mutating func clear(_ slot: Int) {
     guard hasVector(slot) else { return }
-    if let moved = index.remove(at: Int(positions[slot])) { positions[Int(moved)] = positions[slot] }
+    if let moved = index.remove(at: Int(positions[slot])) {
+      positions[Int(moved)] = positions[slot]
+    }
     positions[slot] = -1
   }
 

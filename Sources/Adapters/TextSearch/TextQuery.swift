@@ -38,7 +38,8 @@ struct PreparedVector: Sendable {
   /// Only a scan of sketches needs the table.
   init(_ vector: TextVector, isScanned: Bool = true) {
     components = vector.components
-    inverseNorm = Cosine.inverseNorm(cvectors_product(components, components, TextVector.dimensions))
+    inverseNorm = Cosine.inverseNorm(
+      cvectors_product(components, components, TextVector.dimensions))
     guard isScanned else {
       table = []
       return

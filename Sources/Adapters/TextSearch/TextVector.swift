@@ -11,7 +11,8 @@ package struct TextVector: Hashable, Sendable {
 
   /// Fails unless there are 384 components, none is -128, and at least one is nonzero.
   package init?(_ components: [Int8]) {
-    guard components.count == Self.dimensions, !components.contains(-128), components.contains(where: { $0 != 0 })
+    guard components.count == Self.dimensions, !components.contains(-128),
+      components.contains(where: { $0 != 0 })
     else { return nil }
     self.components = components
   }

@@ -56,7 +56,9 @@ struct VectorIndex: Sendable {
     count -= 1
     if chunks[last].count == 0 {
       chunks.removeLast()
-    } else if last == 0, chunks[0].capacity > VectorChunk.minCapacity, count <= chunks[0].capacity / 4 {
+    } else if last == 0, chunks[0].capacity > VectorChunk.minCapacity,
+      count <= chunks[0].capacity / 4
+    {
       chunks[0] = VectorChunk(chunks[0], capacity: chunks[0].capacity / 2)
     }
     return position < count ? owner(of: position) : nil
@@ -83,7 +85,9 @@ struct VectorIndex: Sendable {
 
   /// Returns the cosine of a query and a vector, in millionths.
   func cosine(_ query: PreparedVector, at position: Int) -> Int32 {
-    let (chunk, position) = (chunks[position / VectorChunk.maxCapacity], position % VectorChunk.maxCapacity)
+    let (chunk, position) = (
+      chunks[position / VectorChunk.maxCapacity], position % VectorChunk.maxCapacity
+    )
     let product = cvectors_product(query.components, chunk.vector(position), dimensions)
     return Cosine.millionths(product, query.inverseNorm, chunk.inverseNorms[position])
   }
@@ -96,7 +100,9 @@ struct VectorIndex: Sendable {
   ) {
     workspace.reserve(count)
     // Locals avoid an exclusivity check on every access to a class property.
-    let (positions, vectors, products) = (workspace.positions, workspace.vectors, workspace.products)
+    let (positions, vectors, products) = (
+      workspace.positions, workspace.vectors, workspace.products
+    )
     var found = 0
     if allowed?.count ?? count > Self.exactLimit {
       found = scan(query.table, limit: min(limit, count), allowed, workspace)
@@ -110,7 +116,9 @@ struct VectorIndex: Sendable {
       found = count
     }
     // Raw pointers avoid retaining and releasing a chunk for each vector.
-    let buffers = chunks.map { (numbers: $0.components, inverses: $0.inverseNorms, owners: $0.owners) }
+    let buffers = chunks.map {
+      (numbers: $0.components, inverses: $0.inverseNorms, owners: $0.owners)
+    }
     defer { withExtendedLifetime(chunks) {} }
     for index in 0..<found {
       let position = Int(positions[index])
@@ -120,7 +128,9 @@ struct VectorIndex: Sendable {
     cvectors_products(query.components, vectors, found, dimensions, products)
     for index in 0..<found {
       let position = Int(positions[index])
-      let (buffer, offset) = (buffers[position / VectorChunk.maxCapacity], position % VectorChunk.maxCapacity)
+      let (buffer, offset) = (
+        buffers[position / VectorChunk.maxCapacity], position % VectorChunk.maxCapacity
+      )
       let cosine = Cosine.millionths(products[index], query.inverseNorm, buffer.inverses[offset])
       collect(cosine, buffer.owners[offset])
     }
@@ -147,7 +157,8 @@ struct VectorIndex: Sendable {
       var shortlist = workspace.shortlist(count: limit)
       pass(head, &shortlist)
       let threshold = min(shortlist.best.worth - Workspace.headSlack, shortlist.few.worth)
-      let found = cvectors_collect(estimates, count, bits, threshold, Workspace.headCandidatesMax, positions)
+      let found = cvectors_collect(
+        estimates, count, bits, threshold, Workspace.headCandidatesMax, positions)
       if found <= Workspace.headCandidatesMax { return found }
       shortlist = workspace.shortlist(count: limit)
       pass(nil, &shortlist)

@@ -39,7 +39,9 @@ final class Workspace: @unchecked Sendable {
     guard count > capacity else { return }
     free()
     // Rounded up to whole chunks, since estimates are written in blocks.
-    capacity = (count + count / 4) / VectorChunk.maxCapacity * VectorChunk.maxCapacity + VectorChunk.maxCapacity
+    capacity =
+      (count + count / 4) / VectorChunk.maxCapacity * VectorChunk.maxCapacity
+      + VectorChunk.maxCapacity
     positions = .allocate(capacity: capacity)
     estimates = .allocate(capacity: capacity)
     products = .allocate(capacity: capacity)
@@ -63,7 +65,8 @@ final class Workspace: @unchecked Sendable {
     let candidatesMin = max(Self.candidatesMin, 4 * count)
     return cvectors_shortlist(
       best: level(min(Self.anchorRank, count)), few: level(candidatesMin),
-      many: Int32(clamping: max(Self.candidatesMax, candidatesMin)), slack: Self.slack, counts: histogram)
+      many: Int32(clamping: max(Self.candidatesMax, candidatesMin)), slack: Self.slack,
+      counts: histogram)
   }
 
   // A sketch's estimate is off by about 20. With this slack, recall@10 was 97 % on unstructured

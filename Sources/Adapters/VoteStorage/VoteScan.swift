@@ -19,7 +19,8 @@ struct VoteScan: Sendable {
     chain = FrameChain(at: VoteScan.framesStart, salt: header.salt)
     while let frame = chain.peek(in: file) {
       guard chain.isContinued(by: frame) else {
-        throw JournalCorruption(name, at: chain.end, "frame \(frame.number) follows \(chain.lastFrame)")
+        throw JournalCorruption(
+          name, at: chain.end, "frame \(frame.number) follows \(chain.lastFrame)")
       }
       records += frame.payload.records
       chain.advance(past: frame, in: name)
@@ -57,7 +58,9 @@ struct VoteFiles: Sendable {
         VoteFiles.names[index], at: scan.chain.end,
         "frame \(mark[1]) of generation \(mark[0]) was durable, but is missing")
     }
-    restorableBlocks = scan.chain.restorableBlocks.filter { (reached.0, $0.frame) <= (mark[0], mark[1]) }
+    restorableBlocks = scan.chain.restorableBlocks.filter {
+      (reached.0, $0.frame) <= (mark[0], mark[1])
+    }
   }
 
   private static func read(_ directory: Directory) throws(IOError) -> [[UInt8]] {

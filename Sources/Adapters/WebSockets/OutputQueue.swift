@@ -25,7 +25,8 @@ struct OutputQueue {
     while first < frames.count {
       let count = frames[first].withUnsafeBytes { bytes in
         let remaining = UnsafeRawBufferPointer(rebasing: bytes[sentCount...])
-        return send(descriptor, remaining.baseAddress, remaining.count, Int32(MSG_NOSIGNAL | MSG_DONTWAIT))
+        return send(
+          descriptor, remaining.baseAddress, remaining.count, Int32(MSG_NOSIGNAL | MSG_DONTWAIT))
       }
       guard count >= 0 else {
         if errno == EINTR { continue }

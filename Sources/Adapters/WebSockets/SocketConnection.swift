@@ -188,7 +188,8 @@ final class SocketConnection {
   /// Whether backpressure allows reading from the client.
   private var mayRead: Bool {
     if closing != nil { return true }
-    return unprocessedBytes < limits.unprocessedBytesMax && output.byteCount <= limits.queuedBytesMax
+    return unprocessedBytes < limits.unprocessedBytesMax
+      && output.byteCount <= limits.queuedBytesMax
       && !pool.pauseIfOverloaded(self)
   }
 
@@ -238,7 +239,9 @@ final class SocketConnection {
     guard let timer else { return }
     var due = lastReadAt + (isPingPending ? 2 : 1) * limits.idleMilliseconds * 1_000_000
     if let stalledSince { due = min(due, stalledSince + limits.stallMilliseconds * 1_000_000) }
-    if !hasReceivedMessage { due = min(due, openedAt + limits.firstMessageMilliseconds * 1_000_000) }
+    if !hasReceivedMessage {
+      due = min(due, openedAt + limits.firstMessageMilliseconds * 1_000_000)
+    }
     if let closing { due = closing.deadline }
     pool.loop.arm(timer, at: due)
   }

@@ -83,7 +83,9 @@ final class SocketPool {
   }
 
   private func leave(_ socket: SocketConnection, from group: UInt64) {
-    guard let membership = socket.memberships.firstIndex(where: { $0.group == group }) else { return }
+    guard let membership = socket.memberships.firstIndex(where: { $0.group == group }) else {
+      return
+    }
     let index = socket.memberships.remove(at: membership).index
     guard let moved = groups[group]?.remove(at: index),
       let movedMembership = moved.memberships.firstIndex(where: { $0.group == group })
@@ -134,7 +136,9 @@ final class SocketPool {
     }
     broadcasts.removeFirst(finished)
     if let closeStatus, broadcasts.isEmpty {
-      for socket in socketsToClose.suffix(budget) { socket.close(closeStatus.code, closeStatus.reason) }
+      for socket in socketsToClose.suffix(budget) {
+        socket.close(closeStatus.code, closeStatus.reason)
+      }
       socketsToClose.removeLast(min(budget, socketsToClose.count))
     }
     if !broadcasts.isEmpty || !socketsToClose.isEmpty { loop.requestTurnEnd() }

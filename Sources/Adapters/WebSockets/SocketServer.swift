@@ -106,7 +106,8 @@ package final class SocketServer {
     lastID += 1
     let socket = WebSocket(lastID, of: self, onClosed: onClosed)
     sockets[socket.id] = socket
-    let handover = SocketHandover(descriptor: descriptor, buffered: buffered, timeoutCode: timeoutCode)
+    let handover = SocketHandover(
+      descriptor: descriptor, buffered: buffered, timeoutCode: timeoutCode)
     submit(.open(socket.id, handover))
     if hasClosedAll { socket.close(CloseCode.goingAway, SocketServer.shutdownReason) }
     return socket

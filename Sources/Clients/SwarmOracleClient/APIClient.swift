@@ -278,7 +278,8 @@ package final class APIClient {
     retryCounts.retried += 1
     switch error {
     case let refusal as APIRefusal: retryCounts.unknown += refusal.status == 504 ? 1 : 0
-    case let failure as HTTPClientError: retryCounts.unknown += failure.reason == .cannotConnect ? 0 : 1
+    case let failure as HTTPClientError:
+      retryCounts.unknown += failure.reason == .cannotConnect ? 0 : 1
     default: break
     }
     guard action == .leave, endpoints.count > 1 else { return }

@@ -55,7 +55,8 @@ final class EventStreamReader {
       (streamError as? APIRefusal).map(client.addHosts)
       let isWrongNode = (streamError as? APIRefusal)?.kind == "wrong-node"
       guard
-        isWrongNode || streamError is SwarmUnreachable || retryPolicy.action(of: streamError) != .final
+        isWrongNode || streamError is SwarmUnreachable
+          || retryPolicy.action(of: streamError) != .final
       else {
         throw streamError
       }
@@ -100,7 +101,8 @@ final class EventStreamReader {
         : APIRefusal(status: response.status, body: bodyPrefix)
     } catch let failure {
       let timedOut = failure.reason == .cancelled
-      streamError = timedOut ? SwarmUnreachable(description: "\(node): the stream timed out") : failure
+      streamError =
+        timedOut ? SwarmUnreachable(description: "\(node): the stream timed out") : failure
     }
     return try outcome.get() ? streamError : nil
   }
@@ -124,7 +126,8 @@ final class EventStreamReader {
       cursor = frame.cursor ?? cursor
     }
     guard pending.reduce(0, { $0 + $1.data.count }) <= EventStreamReader.pendingBytesMax else {
-      throw SwarmUnreachable(description: "a batch exceeds \(EventStreamReader.pendingBytesMax) bytes")
+      throw SwarmUnreachable(
+        description: "a batch exceeds \(EventStreamReader.pendingBytesMax) bytes")
     }
     return true
   }

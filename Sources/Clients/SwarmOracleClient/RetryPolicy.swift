@@ -92,7 +92,9 @@ package struct RetryPolicy: Sendable {
   /// Returns the attempt timeout for a node that has timed out `count` times during this call.
   package func attemptMilliseconds(afterTimeouts count: Int, failoverStatuses: Int) -> Int {
     guard doublesTimeout else { return attemptTimeoutMilliseconds }
-    return max(attemptTimeoutMilliseconds, min(attemptTimeoutMilliseconds << min(count, 10), failoverStatuses))
+    return max(
+      attemptTimeoutMilliseconds,
+      min(attemptTimeoutMilliseconds << min(count, 10), failoverStatuses))
   }
 
   /// Classifies a request's error.
@@ -100,7 +102,8 @@ package struct RetryPolicy: Sendable {
     switch error {
     case let refusal as APIRefusal where permanentKinds.contains(refusal.kind): .final
     case let refusal as APIRefusal:
-      retryStatuses.contains(refusal.status) ? .wait : failoverStatuses.contains(refusal.status) ? .leave : .final
+      retryStatuses.contains(refusal.status)
+        ? .wait : failoverStatuses.contains(refusal.status) ? .leave : .final
     case let failure as HTTPClientError:
       switch failure.reason {
       case .cannotConnect, .connectionLost: .leave

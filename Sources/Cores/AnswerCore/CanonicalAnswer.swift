@@ -54,7 +54,9 @@ package enum CanonicalAnswer {
     for scalar in text.unicodeScalars {
       if CharacterTables.isInvisible(scalar.value) { continue }
       let current = CharacterTables.folded(CharacterTables.plain(scalar.value))
-      if current >= 0x300, let base = pending, let composed = CharacterTables.composed(base, current) {
+      if current >= 0x300, let base = pending,
+        let composed = CharacterTables.composed(base, current)
+      {
         pending = composed
         continue
       }
@@ -91,7 +93,9 @@ package enum CanonicalAnswer {
     } else if !fraction.isEmpty {
       return nil
     }
-    guard fraction.allSatisfy(isDigit), !(integerPart.isEmpty && fraction.isEmpty) else { return nil }
+    guard fraction.allSatisfy(isDigit), !(integerPart.isEmpty && fraction.isEmpty) else {
+      return nil
+    }
     while fraction.last == UInt8(ascii: "0") { fraction = fraction.dropLast() }
     let significant = integerPart.drop { $0 == UInt8(ascii: "0") }
     var result: [UInt8] = []

@@ -92,7 +92,8 @@ package struct QuestionLifecycle: Hashable, Sendable {
 
   /// Whether a block accepts an answer with this timestamp.
   package func accepts(answerAt milliseconds: UInt64, under version: UInt16) -> Bool {
-    version < QuestionLifecycle.unifiedCountingVersion ? !isOver : phase == .open && milliseconds <= ends
+    version < QuestionLifecycle.unifiedCountingVersion
+      ? !isOver : phase == .open && milliseconds <= ends
   }
 
   /// Whether a block accepts a reveal with this timestamp.
@@ -107,7 +108,9 @@ package struct QuestionLifecycle: Hashable, Sendable {
 
   /// The delay in milliseconds between a question's deadline and the block that ends it, which lets
   /// timely answers become final.
-  package static func gracePeriod(under version: UInt16) -> UInt64 { version < unifiedCountingVersion ? 0 : 500 }
+  package static func gracePeriod(under version: UInt16) -> UInt64 {
+    version < unifiedCountingVersion ? 0 : 500
+  }
 
   // MARK: Transitions
 

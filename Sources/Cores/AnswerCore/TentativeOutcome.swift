@@ -250,7 +250,8 @@ private struct Tally {
   var bestRank = -1
 
   /// Adds all answers with one spelling; `index` is that of the earliest.
-  mutating func add(_ subtotal: (weight: FixedPoint, count: Int), from index: Int, isAbsorbed: Bool) {
+  mutating func add(_ subtotal: (weight: FixedPoint, count: Int), from index: Int, isAbsorbed: Bool)
+  {
     count += subtotal.count
     weight = weight + subtotal.weight
     first = min(first, index)

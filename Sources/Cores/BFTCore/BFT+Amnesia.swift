@@ -56,7 +56,9 @@ extension BFT {
     // The reply promises that this key has never voted above the view after the certificate.
     guard !isRecovering, max(view, signingGuard.abstainThrough) <= top + 1 else { return }
     effects.sends.append((peer, .recoveryReply(nonce: nonce, epoch: epoch, highest: highest)))
-    if needsEveryValidator, signingGuard.abstainThrough <= top, signingGuard[top + 1].notarize == nil {
+    if needsEveryValidator, signingGuard.abstainThrough <= top,
+      signingGuard[top + 1].notarize == nil
+    {
       // The inverted nonce also attests that this node cast no notarize vote in that view. A peer
       // on protocol version 6 treats it as the reply to another query and ignores it.
       effects.sends.append((peer, .recoveryReply(nonce: ~nonce, epoch: epoch, highest: highest)))

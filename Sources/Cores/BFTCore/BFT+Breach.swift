@@ -30,7 +30,9 @@ extension BFT {
   var breachMessages: [FinalityMessage] {
     guard var certificates = breach?.certificates else { return [] }
     if let last = finalizedCertificate, !certificates.contains(last) { certificates.append(last) }
-    return certificates.map { $0.statement.kind.isViewScoped ? .certificate($0) : .handoverCertificate($0) }
+    return certificates.map {
+      $0.statement.kind.isViewScoped ? .certificate($0) : .handoverCertificate($0)
+    }
   }
 
   /// Returns a certificate from the view state or the final chain that cannot coexist with

@@ -11,7 +11,9 @@ extension BFT {
     {
       messages.append(.consent(signed, added: change.added, removed: change.removed))
     }
-    if let ownIndex, let signed = upgradeConsents.vote(of: ownIndex) { messages.append(.upgradeConsent(signed)) }
+    if let ownIndex, let signed = upgradeConsents.vote(of: ownIndex) {
+      messages.append(.upgradeConsent(signed))
+    }
     return messages
   }
 
@@ -51,7 +53,9 @@ extension BFT {
     let statement = Statement(
       kind: .reconfigure, chain: configuration.chain, epoch: epoch, view: 0,
       hash: Reconfiguration.hash(added: added, removed: removed))
-    guard let vote = signingGuard.sign(statement, as: ownIndex, with: configuration.key) else { return }
+    guard let vote = signingGuard.sign(statement, as: ownIndex, with: configuration.key) else {
+      return
+    }
     ownChange = (added, removed)
     hold(vote, change: (added, removed), into: &effects)
   }

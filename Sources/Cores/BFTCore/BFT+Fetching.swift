@@ -69,7 +69,9 @@ extension BFT {
   /// Immediately requests from all peers the block missing from the chain to `hash`.
   mutating func fetchMissing(to hash: Digest, at now: Moment, into effects: inout BFTEffects) {
     // Called on every event while the block is missing, so rate-limit the walk down the chain.
-    if let last = lastChainWalk, last.hash == hash, now.instant < last.at + BFT.syncInterval { return }
+    if let last = lastChainWalk, last.hash == hash, now.instant < last.at + BFT.syncInterval {
+      return
+    }
     lastChainWalk = (hash, now.instant)
     if let missing = missingBlock(to: hash) { fetch(missing, at: now, into: &effects) }
   }
@@ -120,7 +122,9 @@ extension BFT {
 
   /// Accepts a block only if a certificate or a known block refers to it, since blocks are
   /// unsigned.
-  mutating func receiveReferencedBlock(_ block: Block, at now: Moment, into effects: inout BFTEffects) {
+  mutating func receiveReferencedBlock(
+    _ block: Block, at now: Moment, into effects: inout BFTEffects
+  ) {
     let state = views[block.header.view]
     let isCertified = [state?.notarization, state?.finalization, pendingFinalization]
       .contains { $0?.statement.hash == block.hash }

@@ -127,7 +127,9 @@ extension BFT {
     while let first = views.entries.first?.key, first < floor { views[first] = nil }
     openViews.removeAll { $0 <= finalized.view }
     blocks.prune(to: finalized.hash, height: finalized.height)
-    if let pending = pendingFinalization, conflictsWithFinal(pending.statement.hash) { haltOnConflict(pending) }
+    if let pending = pendingFinalization, conflictsWithFinal(pending.statement.hash) {
+      haltOnConflict(pending)
+    }
     signingGuard.prune(below: min(floor, durableFloor))
   }
 

@@ -176,5 +176,7 @@ extension BFT {
 
 extension BFT.HandoverTally {
   /// Whether the handover has no certificate but possibly enough votes for one.
-  fileprivate var isCertifiable: Bool { certificate == nil && votes.votes.count >= end.validators.quorum }
+  fileprivate var isCertifiable: Bool {
+    certificate == nil && votes.votes.count >= end.validators.quorum
+  }
 }

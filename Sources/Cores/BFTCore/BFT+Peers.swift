@@ -112,7 +112,8 @@ extension BFT {
     let elapsed = now.instant.since(peers[index].refilledAt).nanoseconds
     let earned = elapsed / BFT.tokenRefillInterval.nanoseconds
     if earned > 0 {
-      peers[index].requestTokens = min(peers[index].requestTokens + min(earned, BFT.requestTokensMax), BFT.requestTokensMax)
+      peers[index].requestTokens = min(
+        peers[index].requestTokens + min(earned, BFT.requestTokensMax), BFT.requestTokensMax)
       peers[index].refilledAt = now.instant
     }
     guard peers[index].requestTokens >= cost else { return false }

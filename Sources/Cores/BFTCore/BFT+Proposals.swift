@@ -72,7 +72,8 @@ extension BFT {
 
   /// Requests a body if this node is the leader and there is work.
   mutating func requestBody(at now: Moment, into effects: inout BFTEffects) {
-    guard canVoteNow, let ownIndex, leader(of: view) == ownIndex, hasWork || isDescendantDue(at: now),
+    guard canVoteNow, let ownIndex, leader(of: view) == ownIndex,
+      hasWork || isDescendantDue(at: now),
       signingGuard[view].notarize == nil, signingGuard[view].nullify == nil,
       !(views[view]?.isBodyRequested ?? false)
     else { return }
@@ -134,7 +135,8 @@ extension BFT {
     let block = Block(header: header, body: body)
     insert(block)
     blocks.setVerdict(block.hash, .valid)
-    guard let vote = signingGuard.sign(block.notarizeStatement, as: ownIndex, with: configuration.key)
+    guard
+      let vote = signingGuard.sign(block.notarizeStatement, as: ownIndex, with: configuration.key)
     else { return }
     let proposal = Proposal(
       block: block, leaderSignature: vote.signature,
@@ -151,7 +153,8 @@ extension BFT {
   ) -> BlockBody {
     let capacity = BlockLimits.transactionsMax - content.transactions.count
     let body = BlockBody(
-      advances: content.advances, transactions: content.transactions + extra.prefix(max(capacity, 0)))
+      advances: content.advances,
+      transactions: content.transactions + extra.prefix(max(capacity, 0)))
     let justification = certificates.compactMap(\.self).reduce(0) { $0 + $1.encoded.count }
     let byteCount = body.encoded.count + justification + FinalityMessage.headBytesMax
     let fits =
@@ -194,6 +197,8 @@ extension BFT {
   private mutating func insert(_ block: Block) {
     changedViews += blocks.insert(block)
     parentMissedAt = nil
-    if let pending = pendingFinalization, conflictsWithFinal(pending.statement.hash) { haltOnConflict(pending) }
+    if let pending = pendingFinalization, conflictsWithFinal(pending.statement.hash) {
+      haltOnConflict(pending)
+    }
   }
 }

@@ -6,7 +6,8 @@ extension BFT {
   /// Whether this node can consent to a version and has not done so in this epoch.
   package func owesConsent(toVersion version: UInt16) -> Bool {
     guard canVote, !isEnding, let ownIndex else { return false }
-    return upgradeConsents.vote(of: ownIndex)?.statement.protocolVersion.map { $0 < version } ?? true
+    return upgradeConsents.vote(of: ownIndex)?.statement.protocolVersion.map { $0 < version }
+      ?? true
   }
 
   /// Consents to a protocol version. The vote is not journaled: it cannot conflict with any other,
@@ -14,14 +15,17 @@ extension BFT {
   mutating func consent(toVersion version: UInt16, into effects: inout BFTEffects) {
     guard owesConsent(toVersion: version), let ownIndex else { return }
     let statement = Statement(consentTo: version, chain: configuration.chain, epoch: epoch)
-    guard let vote = signingGuard.sign(statement, as: ownIndex, with: configuration.key) else { return }
+    guard let vote = signingGuard.sign(statement, as: ownIndex, with: configuration.key) else {
+      return
+    }
     receiveUpgradeConsent(vote)
     broadcast(.upgradeConsent(vote), into: &effects)
   }
 
   /// Records a validator's consent, keeping only its highest version.
   mutating func receiveUpgradeConsent(_ vote: Vote) {
-    guard vote.statement.epoch == epoch, !isEnding, let version = vote.statement.protocolVersion else { return }
+    guard vote.statement.epoch == epoch, !isEnding, let version = vote.statement.protocolVersion
+    else { return }
     if let known = upgradeConsents.vote(of: vote.signer)?.statement.protocolVersion {
       guard known < version else { return }
       upgradeConsents.remove(vote.signer)

@@ -18,7 +18,8 @@ extension BFT {
     let leader = leader(of: view)
     guard leader != ownIndex, isSilent(leader) else { return false }
     var activeCount = ownIndex == nil ? 0 : 1
-    for validator in 0..<UInt16(validators.count) where validator != ownIndex && !isSilent(validator) {
+    for validator in 0..<UInt16(validators.count)
+    where validator != ownIndex && !isSilent(validator) {
       activeCount += 1
     }
     return activeCount >= validators.quorum

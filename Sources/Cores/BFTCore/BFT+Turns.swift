@@ -71,7 +71,8 @@ extension BFT {
     }
     if let due = fetchAt, now.instant >= due { fetchBlocks(at: now, into: &effects) }
     guard let armed = armedAt else { return }
-    if now.instant >= armed + currentTimeout, canVoteNow, mayNullify, signingGuard[view].nullify == nil,
+    if now.instant >= armed + currentTimeout, canVoteNow, mayNullify,
+      signingGuard[view].nullify == nil,
       signingGuard[view].finalize == nil
     {
       // A silent leader is no evidence of network delay, so do not back off.
@@ -139,13 +140,16 @@ extension BFT {
   /// this node, and the certificates above.
   private func checkpoint() -> [[UInt8]] {
     // Always written: it records the epoch reached even if there are no votes (B7).
-    var kept = [JournalRecord.abstain(epoch: epoch, view: signingGuard.abstainThrough)] + laterRecords
+    var kept =
+      [JournalRecord.abstain(epoch: epoch, view: signingGuard.abstainThrough)] + laterRecords
     if let breach { kept.append(.breach(breach)) }
     if let last = lastDoubtfulView {
       kept.append(.peersHighest(epoch: epoch, view: last - BFT.doubtfulViews))
     }
     // The signing guard restores the last handover vote, so write its own last.
-    for handoverVote in ownHandovers where handoverVote != signingGuard.handover { kept.append(.vote(handoverVote, nil)) }
+    for handoverVote in ownHandovers where handoverVote != signingGuard.handover {
+      kept.append(.vote(handoverVote, nil))
+    }
     if let handover = signingGuard.handover { kept.append(.vote(handover, nil)) }
     if let consent = signingGuard.consent, let change = ownChange {
       kept.append(.consent(consent, added: change.added, removed: change.removed))

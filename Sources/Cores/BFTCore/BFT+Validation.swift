@@ -7,7 +7,8 @@ extension BFT {
   /// Votes to notarize the current view's proposal if it is valid, or to nullify if it is invalid.
   mutating func voteOnProposal(at now: Moment, into effects: inout BFTEffects) {
     guard canVote, let state = views[view], let proposal = state.proposal,
-      !state.leaderEquivocated, signingGuard[view].notarize == nil, signingGuard[view].nullify == nil
+      !state.leaderEquivocated, signingGuard[view].notarize == nil,
+      signingGuard[view].nullify == nil
     else { return }
     switch validate(proposal, at: now, into: &effects) {
     case .valid: vote(.notarize, in: view, for: proposal.block.hash, into: &effects)
@@ -107,7 +108,8 @@ extension BFT {
 
   /// Records the application's verdict on a block body.
   mutating func recordVerdict(_ verdict: BlockVerdict, of hash: Digest) {
-    guard let previous = blocks.verdict(on: hash), previous != .valid, let block = blocks[hash] else {
+    guard let previous = blocks.verdict(on: hash), previous != .valid, let block = blocks[hash]
+    else {
       return
     }
     blocks.setVerdict(hash, verdict)

@@ -14,7 +14,9 @@ extension BFT {
     guard canVote, let ownIndex, kind != .nullify || mayNullify else { return }
     let statement = Statement(
       kind: kind, chain: configuration.chain, epoch: epoch, view: view, hash: hash)
-    guard let vote = signingGuard.sign(statement, as: ownIndex, with: configuration.key, isProven: isProven)
+    guard
+      let vote = signingGuard.sign(
+        statement, as: ownIndex, with: configuration.key, isProven: isProven)
     else { return }
     hold(vote, into: &effects)
   }

@@ -35,7 +35,9 @@ package struct FinalSegment: Hashable, Sendable {
     guard let end, let certificate = end.final.certificate else { return nil }
     var chosen = blocks.prefix(end.count)
     var remainingBytes = end.byteCount
-    while remainingBytes > capacity, chosen.count > 1 { remainingBytes -= chosen.removeFirst().encoded.count }
+    while remainingBytes > capacity, chosen.count > 1 {
+      remainingBytes -= chosen.removeFirst().encoded.count
+    }
     self.blocks = chosen + end.final.descendants
     self.certificate = certificate
   }

@@ -37,7 +37,8 @@ extension FinalityMessage: WireCodable {
       writer.writeVariable(UInt64(blocks.count))
       for block in blocks { block.encode(into: &writer) }
       certificate.encode(into: &writer)
-    case .recoveryQuery, .recoveryReply, .consent, .handover, .handoverCertificate, .upgradeConsent, .wanted:
+    case .recoveryQuery, .recoveryReply, .consent, .handover, .handoverCertificate, .upgradeConsent,
+      .wanted:
       encodeRare(into: &writer)
     }
   }

@@ -100,10 +100,12 @@ extension FinalityMessage {
     case .proposal(let proposal): proposal.block.header.epoch
     case .vote(let vote), .handover(let vote), .consent(let vote, _, _), .upgradeConsent(let vote):
       vote.statement.epoch
-    case .certificate(let certificate), .segment(_, let certificate), .handoverCertificate(let certificate):
+    case .certificate(let certificate), .segment(_, let certificate),
+      .handoverCertificate(let certificate):
       certificate.statement.epoch
     case .recoveryReply(_, let epoch, let highest): highest == nil ? nil : epoch
-    case .status, .certificateRequest, .blockRequest, .heightRequest, .block, .recoveryQuery, .wanted:
+    case .status, .certificateRequest, .blockRequest, .heightRequest, .block, .recoveryQuery,
+      .wanted:
       nil
     }
   }

@@ -100,7 +100,9 @@ extension FinalityMessage: ListedSignedValue {
       return FinalityMessage.parts(certificate, epochs)
     case .recoveryReply(_, let epoch, let highest):
       guard let highest else { return [] }
-      guard highest.statement.epoch == epoch, highest.statement.kind.isViewScoped else { return nil }
+      guard highest.statement.epoch == epoch, highest.statement.kind.isViewScoped else {
+        return nil
+      }
       return FinalityMessage.parts(highest, epochs)
     case .consent(let vote, let added, let removed):
       // A statement of another view with the same hash would invalidate the others' certificate.
@@ -190,7 +192,9 @@ extension FinalityMessage: ListedSignedValue {
       else { return nil }
       return []
     case .upgrade(let consent):
-      guard consent.statement.protocolVersion != nil, consent.statement.epoch == epoch else { return nil }
+      guard consent.statement.protocolVersion != nil, consent.statement.epoch == epoch else {
+        return nil
+      }
       return parts(consent, epochs)
     }
   }

@@ -39,7 +39,8 @@ package struct Proposal: Hashable, Sendable {
     let header = block.header
     guard header.view > header.parentView else { return false }
     if let parent = parentCertificate {
-      guard header.parentView > 0, isInSameEpoch(parent), parent.statement.view == header.parentView,
+      guard header.parentView > 0, isInSameEpoch(parent),
+        parent.statement.view == header.parentView,
         parent.statement.hash == header.parentHash,
         parent.statement.kind == .notarize || parent.statement.kind == .finalize
       else { return false }

@@ -26,7 +26,8 @@ package struct SafetyBreach: Hashable, Sendable {
     }
     if last.kind == .handover { return "epoch \(last.epoch) has two conflicting handovers" }
     guard first.view == last.view, first.epoch == last.epoch else {
-      return "the blocks finalized in view \(first.view) of epoch \(first.epoch) and in \(location) "
+      return
+        "the blocks finalized in view \(first.view) of epoch \(first.epoch) and in \(location) "
         + "are not on one chain"
     }
     return first.kind == .nullify || last.kind == .nullify

@@ -131,7 +131,9 @@ package struct ClusterClock: Sendable {
     var samples = peerOffsets[node] ?? []
     let sample = Int64(ClusterClock.bounded(milliseconds)) - Int64(reported)
     if samples.count == ClusterClock.samplesMax { samples.removeFirst() }
-    if let last = samples.last, last - sample > ClusterClock.delayMilliseconds { samples.removeAll() }
+    if let last = samples.last, last - sample > ClusterClock.delayMilliseconds {
+      samples.removeAll()
+    }
     samples.append(sample)
     peerOffsets[node] = samples
     if !hasMajority { reviewDue = host.instant }
@@ -219,7 +221,9 @@ package struct ClusterClock: Sendable {
 
   /// Compensates the peer samples for a step of the local clock.
   private mutating func shiftPeerOffsets(by step: Int64) {
-    for node in peerOffsets.entries.map(\.key) { peerOffsets[node] = peerOffsets[node]?.map { $0 - step } }
+    for node in peerOffsets.entries.map(\.key) {
+      peerOffsets[node] = peerOffsets[node]?.map { $0 - step }
+    }
   }
 
   private mutating func checkHostSkew(at now: Instant) {

@@ -79,7 +79,8 @@ extension ControlSettings: WireCodable {
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
     self.init()
     let count = Int(try cursor.readUInt8(span))
-    guard (ControlSettings.mandatory.count...ControlSetting.allCases.count + 1).contains(count) else {
+    guard (ControlSettings.mandatory.count...ControlSetting.allCases.count + 1).contains(count)
+    else {
       throw .invalid("settings of another number")
     }
     var last: UInt8 = 0
@@ -98,8 +99,11 @@ extension ControlSettings: WireCodable {
       let value = try cursor.readVariable(span)
       guard setting.range.contains(value) else { throw .invalid("a setting out of its range") }
       // The protocol version precedes all settings that later versions introduced.
-      guard UInt64(setting.requiredVersion) <= protocolVersion else { throw .invalid("a setting before its rules") }
-      guard isMandatory ? setting == ControlSettings.mandatory[index] : value != setting.defaultValue,
+      guard UInt64(setting.requiredVersion) <= protocolVersion else {
+        throw .invalid("a setting before its rules")
+      }
+      guard
+        isMandatory ? setting == ControlSettings.mandatory[index] : value != setting.defaultValue,
         tag > last
       else { throw .notCanonical }
       last = tag

@@ -131,7 +131,8 @@ extension ControlOperation: ControlTagged {
     case .updateWebhooks(let updates):
       try (
         coder.byte(22, span),
-        .updateWebhooks(coder.list(updates, limit: ControlLimits.webhookUpdatesMax, bytesEach: 18, span))
+        .updateWebhooks(
+          coder.list(updates, limit: ControlLimits.webhookUpdatesMax, bytesEach: 18, span))
       )
     case .setBackupRecipients(let keys):
       try (coder.byte(28, span), .setBackupRecipients(coder.recipients(keys, span)))

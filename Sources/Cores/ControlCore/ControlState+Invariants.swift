@@ -67,7 +67,9 @@ extension ControlState {
     if storeBytes != keyBytes + lockBytes { return "4: \(storeBytes) bytes" }
     if waiterCount != lockTable.reduce(0, { $0 + $1.value.waiters.count }) { return "4: waiters" }
     let implicitVoters = founders.count { member($0) == nil }
-    if voterCount != members.count(where: { $0.role == .voter }) + implicitVoters { return "4: voters" }
+    if voterCount != members.count(where: { $0.role == .voter }) + implicitVoters {
+      return "4: voters"
+    }
     let isBounded =
       storeBytes <= bounds.storeBytes && keyTable.count <= bounds.keyCount
       && leaseTable.count <= bounds.leases && lockTable.count <= bounds.locks

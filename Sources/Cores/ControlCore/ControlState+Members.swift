@@ -63,7 +63,8 @@ extension ControlState {
   mutating func set(
     _ setting: ControlSetting, _ value: UInt64, _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
-    guard setting.range.contains(value), setting != .rules || value >= settings.protocolVersion else {
+    guard setting.range.contains(value), setting != .rules || value >= settings.protocolVersion
+    else {
       return .refused(.settingOutOfRange)
     }
     if settings[setting] == value { return .unchanged }

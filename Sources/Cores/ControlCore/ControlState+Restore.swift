@@ -19,7 +19,8 @@ extension ControlState {
     revision = try cursor.readVariable(span, limit: appliedIndex)
     settings = try ControlSettings(from: span, at: &cursor)
     let requiredVersion = format >= 4 ? ControlOperation.accessVersion : WebhookSpec.protocolVersion
-    guard format > 2 ? settings.protocolVersion >= UInt64(requiredVersion) : format == self.format else {
+    guard format > 2 ? settings.protocolVersion >= UInt64(requiredVersion) : format == self.format
+    else {
       throw .notCanonical
     }
     try readMembers(span, &cursor)
@@ -164,7 +165,10 @@ extension ControlState {
     for _ in 0..<count {
       let webhook = try Webhook(from: span, at: &cursor)
       try webhookTable.expectAscending(webhook.spec.id)
-      guard max(webhook.version, webhook.redeliveryRequested, webhook.progress.redeliveryCompleted) <= revision else {
+      guard
+        max(webhook.version, webhook.redeliveryRequested, webhook.progress.redeliveryCompleted)
+          <= revision
+      else {
         throw .invalid("a webhook of a later revision")
       }
       counts[webhook.spec.owner, default: 0] += 1

@@ -90,7 +90,8 @@ package struct ControlState: Sendable {
     _ command: ControlCommand, index: UInt64, into notices: inout [ControlNotice]
   ) -> ControlResult {
     precondition(index > appliedIndex, "command \(index) after \(appliedIndex)")
-    precondition(allows(command.operation), "rules \(settings.protocolVersion) do not know a command")
+    precondition(
+      allows(command.operation), "rules \(settings.protocolVersion) do not know a command")
     appliedIndex = index
     switch sessionTable.admit(command, index: index, bounds, into: &notices) {
     case .duplicate(let result):
@@ -142,7 +143,9 @@ package struct ControlState: Sendable {
   /// Whether idempotency keys are retained until a command expires them.
   var retainsIdempotencyKeys: Bool { settings.protocolVersion >= 2 }
 
-  var idempotencyKeysMax: Int { retainsIdempotencyKeys ? bounds.idempotencyKeys : bounds.legacyIdempotencyKeys }
+  var idempotencyKeysMax: Int {
+    retainsIdempotencyKeys ? bounds.idempotencyKeys : bounds.legacyIdempotencyKeys
+  }
 
   /// The log index of the oldest stored idempotency key, if any.
   package var oldestIdempotencyIndex: UInt64? {
@@ -205,7 +208,8 @@ package struct ControlState: Sendable {
     case .createSwarm(let plan):
       withRevision { state throws(SwarmRefusal) in try state.createSwarm(plan) }
     case .swarm(let number, let command):
-      withRevision { state throws(SwarmRefusal) in try state.perform(command, on: number, &notices) }
+      withRevision { state throws(SwarmRefusal) in try state.perform(command, on: number, &notices)
+      }
     case .expireSwarmTimers(let now): withRevision { $0.expireSwarmTimers(at: now, &notices) }
     }
   }

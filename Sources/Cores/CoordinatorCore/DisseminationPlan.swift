@@ -107,7 +107,8 @@ private struct Planner {
 
   private func ranked(_ group: [Candidate]) -> [Candidate] {
     group.sorted { left, right in
-      left.rankHash != right.rankHash ? left.rankHash > right.rankHash : left.member.node < right.member.node
+      left.rankHash != right.rankHash
+        ? left.rankHash > right.rankHash : left.member.node < right.member.node
     }
   }
 

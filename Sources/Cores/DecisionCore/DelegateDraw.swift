@@ -81,7 +81,9 @@ package struct DelegateDraw {
     seatsByOwner = sizes.map { _ in 0 }
     sizes.removeAll { $0 == 0 }
     func quota(of count: Int) -> Int { (count + sizes.count - 1) / sizes.count }
-    let (minimum, maximum) = (DelegateDraw.seatCounts.lowerBound, DelegateDraw.seatCounts.upperBound)
+    let (minimum, maximum) = (
+      DelegateDraw.seatCounts.lowerBound, DelegateDraw.seatCounts.upperBound
+    )
     let wanted = min(max(candidates.count / 2, minimum), maximum)
     seatCount =
       (minimum...wanted).last { count in
@@ -93,7 +95,8 @@ package struct DelegateDraw {
   private func isWithinQuota(_ index: Int) -> Bool { seatsByOwner[candidates[index].owner] < quota }
 
   private mutating func seat(_ index: Int) {
-    precondition(isWithinQuota(index), "2: the owner of candidate \(index) already has \(quota) seats")
+    precondition(
+      isWithinQuota(index), "2: the owner of candidate \(index) already has \(quota) seats")
     seated.append(index)
     seatsByOwner[candidates[index].owner] += 1
   }

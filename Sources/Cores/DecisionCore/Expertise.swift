@@ -117,7 +117,8 @@ extension Expertise {
   }
 
   /// Decides with precomputed independence factors.
-  func decide(_ question: AnsweredQuestion, factors: [Int64], pooled: PooledConfusion?) -> Decision {
+  func decide(_ question: AnsweredQuestion, factors: [Int64], pooled: PooledConfusion?) -> Decision
+  {
     guard !question.answers.isEmpty else {
       let zeros = [Int64](repeating: 0, count: question.choiceCount)
       return Decision(

@@ -28,7 +28,8 @@ package enum OwnerShares {
 
   /// Scales part of an owner's total weight `sum` so that the total is at most `maximum`.
   private static func scaled(_ weight: Int64, of sum: Int64, _ maximum: Int64) -> Int64 {
-    sum <= maximum ? weight : sum.dividingFullWidth(weight.multipliedFullWidth(by: maximum)).quotient
+    sum <= maximum
+      ? weight : sum.dividingFullWidth(weight.multipliedFullWidth(by: maximum)).quotient
   }
 
   /// Returns the maximum total weight of one owner.
@@ -62,7 +63,8 @@ extension OwnerShares {
     let pooled = limit(weights, of: voters, within: owners) { sums in sums.established / ratio }
     let original = sums(of: weights, voters, within: owners.map { _ in 0 })[0]
     return limit(cap(pooled, of: owners), of: voters, within: owners.map { _ in 0 }) { capped in
-      let uncapped = Int128(capped.established) * Int128(original.others) / Int128(original.established)
+      let uncapped =
+        Int128(capped.established) * Int128(original.others) / Int128(original.established)
       return Int64(min(Int128(capped.established / ratio), uncapped))
     }
   }

@@ -53,7 +53,8 @@ package struct Voter: Sendable {
     for truth in 0..<count {
       let row = table[truth * count..<(truth + 1) * count].reduce(0) { $0 + Int64($1) }
       let expected = truth == choice ? accuracy : (Score.one - accuracy) / Int64(count - 1)
-      let smoothed = Int64(table[truth * count + choice]) * Score.one + Voter.rowPseudoCount * expected
+      let smoothed =
+        Int64(table[truth * count + choice]) * Score.one + Voter.rowPseudoCount * expected
       let rate = smoothed / (row + Voter.rowPseudoCount)
       if truth == choice { hit += rate } else { miss += rate }
       total += row

@@ -38,7 +38,9 @@ extension Ledger {
     for (part, bytes) in StoredDecision.parts(of: figures, outcome.weights()).enumerated() {
       put(Row(Ledger.decisionPartSchema, [key, .integer(Int64(part)), .bytes(bytes)]))
     }
-    summary.update { $0.recordDecision(of: question, answersCounted: UInt32(figures.answersCounted)) }
+    summary.update {
+      $0.recordDecision(of: question, answersCounted: UInt32(figures.answersCounted))
+    }
     return figures
   }
 

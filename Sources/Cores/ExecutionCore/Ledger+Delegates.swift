@@ -97,7 +97,8 @@ extension Ledger {
     guard !seats.isEmpty else { return }
     let term = DelegateTerm(
       height: height, timestamp: timestamp,
-      delegates: seats.map { (candidates[$0.candidate].agent, $0.terms) }, previous: last?.agents ?? [])
+      delegates: seats.map { (candidates[$0.candidate].agent, $0.terms) },
+      previous: last?.agents ?? [])
     delegateTerms[category.rawValue] = term
     summary.appoint(term.agents, in: category)
     put(

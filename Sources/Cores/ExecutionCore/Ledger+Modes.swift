@@ -19,7 +19,9 @@ extension Ledger {
   func admit(_ answer: AnswerReveal, at stamp: OperationStamp) -> ResultCode {
     let posting = answer.posting
     guard let index = questionIndexes[posting.question] else { return .unknownQuestion }
-    guard questions[index].lifecycle.accepts(openingAt: stamp.time.milliseconds) else { return .closed }
+    guard questions[index].lifecycle.accepts(openingAt: stamp.time.milliseconds) else {
+      return .closed
+    }
     guard tables.hasCommitment(answer, in: stamp.lane),
       answer.commitStamp.map({ $0.time < stamp.time }) != false
     else { return .exists }
@@ -28,7 +30,8 @@ extension Ledger {
 
   func admit(_ message: DebateMessage, at stamp: OperationStamp) -> ResultCode {
     guard let index = questionIndexes[message.question] else { return .unknownQuestion }
-    guard questions[index].lifecycle.accepts(messageAt: stamp.time.milliseconds, in: message.round) else {
+    guard questions[index].lifecycle.accepts(messageAt: stamp.time.milliseconds, in: message.round)
+    else {
       return .closed
     }
     let allowed = authorize(message.agent, .answer)
@@ -40,7 +43,8 @@ extension Ledger {
       case .critique: tables.hasAnswered(message.question, message.answerOf, upTo: message.round)
       case .revision: tables.allowsAnswer(message.question, message.key)
       case .vote:
-        tables.hasAnswered(message.question, message.answerOf, matching: message.key, upTo: message.round)
+        tables.hasAnswered(
+          message.question, message.answerOf, matching: message.key, upTo: message.round)
       }
     return isKnown ? .accepted : .notAChoice
   }
@@ -78,7 +82,9 @@ extension Ledger {
   private mutating func indexOfAnswer(by agent: AgentID, to index: Int) -> Int? {
     if revealIndexes[index] == nil {
       var indexes: [AgentID: Int] = [:]
-      for (indexOfAnswer, answer) in questions[index].answers.enumerated() { indexes[answer.agent] = indexOfAnswer }
+      for (indexOfAnswer, answer) in questions[index].answers.enumerated() {
+        indexes[answer.agent] = indexOfAnswer
+      }
       revealIndexes[index] = indexes
     }
     return revealIndexes[index]?[agent]
@@ -101,7 +107,9 @@ extension Ledger {
     var seen: Set<Int> = []
     for index in answered where seen.insert(index).inserted && !questions[index].lifecycle.isOver {
       let state = questions[index]
-      guard let question = tables.question(state.question), let terms = question.terms else { continue }
+      guard let question = tables.question(state.question), let terms = question.terms else {
+        continue
+      }
       let isFull = question.isFull()
       guard terms.requiresQuorum || isFull else { continue }
       let isOpen = state.lifecycle.phase == .open

@@ -110,7 +110,9 @@ extension Ledger {
     _ question: QuestionID, _ agent: AgentID, stakeMillionths: UInt64, at stamp: OperationStamp
   ) -> ResultCode {
     guard let index = questionIndexes[question] else { return .unknownQuestion }
-    guard questions[index].lifecycle.accepts(answerAt: stamp.time.milliseconds, under: protocolVersion) else {
+    guard
+      questions[index].lifecycle.accepts(answerAt: stamp.time.milliseconds, under: protocolVersion)
+    else {
       return .closed
     }
     if questions[index].endsByAnswers, tables.question(question)?.isFull() == true {

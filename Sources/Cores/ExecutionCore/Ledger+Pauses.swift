@@ -46,7 +46,8 @@ extension Ledger {
     let earliest = time - min(time, Self.gapMax)
     let running = summary.questions.inProgress.filter { _, lifecycle in
       lifecycle.ends > time
-        && (lifecycle.phase == .opening || !lifecycle.isClosedEarly && lifecycle.ends > earliest + lifecycle.window)
+        && (lifecycle.phase == .opening
+          || !lifecycle.isClosedEarly && lifecycle.ends > earliest + lifecycle.window)
     }
     return (running.map(\.key), summary.panels.started(after: earliest))
   }

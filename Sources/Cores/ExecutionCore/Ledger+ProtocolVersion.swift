@@ -30,7 +30,9 @@ extension Ledger {
   /// The active protocol version, with the activation times.
   package var activeVersions: ActiveVersions {
     let number = protocolVersion
-    guard number >= AnswerFormat.protocolVersion, activations.last.map({ $0.version < number }) ?? true else {
+    guard number >= AnswerFormat.protocolVersion,
+      activations.last.map({ $0.version < number }) ?? true
+    else {
       return ActiveVersions(current: number, activations: activations)
     }
     return ActiveVersions(current: number, activations: activations + [activation(to: number)])
@@ -46,8 +48,12 @@ extension Ledger {
 
   /// Persists the activation time if the next block is the first under its protocol version.
   mutating func recordActivation() {
-    guard let activation = activeVersions.activations.last, activations.last != activation else { return }
-    if activation.version >= RetentionOperation.protocolVersion, activations.last?.version ?? 0 < RetentionOperation.protocolVersion {
+    guard let activation = activeVersions.activations.last, activations.last != activation else {
+      return
+    }
+    if activation.version >= RetentionOperation.protocolVersion,
+      activations.last?.version ?? 0 < RetentionOperation.protocolVersion
+    {
       record(.legacy, [], [height, timestamp, 0])
     }
     put(activation)
@@ -66,7 +72,9 @@ extension Ledger {
     let activation = ActiveVersions.Activation(
       version: UInt16(try columns.count(0, limit: Int64(UInt16.max))),
       time: HybridTime(raw: try columns.bitPattern(1)))
-    activations.insert(activation, at: activations.firstIndex { $0.version > activation.version } ?? activations.count)
+    activations.insert(
+      activation,
+      at: activations.firstIndex { $0.version > activation.version } ?? activations.count)
   }
 
   mutating func setVersion(_ version: UInt16, from epoch: UInt64) {
@@ -94,5 +102,7 @@ extension Ledger {
 
 extension ActiveVersions {
   /// Whether the active protocol version is greater than `number`.
-  package static func > (activeVersions: ActiveVersions, number: UInt16) -> Bool { activeVersions.current > number }
+  package static func > (activeVersions: ActiveVersions, number: UInt16) -> Bool {
+    activeVersions.current > number
+  }
 }

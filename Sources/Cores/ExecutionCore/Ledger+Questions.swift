@@ -13,7 +13,8 @@ extension Ledger {
 
   mutating func open(_ posting: QuestionPosting, at stamp: OperationStamp) {
     // A question that became final late keeps the length of its debate rounds.
-    let asked = protocolVersion >= Tick.protocolVersion ? min(stamp.time.milliseconds, timestamp) : timestamp
+    let asked =
+      protocolVersion >= Tick.protocolVersion ? min(stamp.time.milliseconds, timestamp) : timestamp
     let lifecycle = QuestionLifecycle(askedAt: asked, deadline: posting.deadlineMilliseconds)
     var state = QuestionState(question: posting.question, lifecycle: lifecycle)
     state.adopt(posting.terms)
@@ -100,7 +101,9 @@ extension Ledger {
       return settle(index)
     }
     let question = questions[index].question
-    if questions[index].lifecycle.phase == .open, (tables.question(question)?.answersUnrevealed ?? 0) > 0 {
+    if questions[index].lifecycle.phase == .open,
+      (tables.question(question)?.answersUnrevealed ?? 0) > 0
+    {
       questions[index].lifecycle.beginOpening(at: timestamp)
       return settle(index)
     }
@@ -110,11 +113,15 @@ extension Ledger {
   /// Ends the answer window or a debate round with an outcome.
   mutating func end(_ index: Int, with explained: ExplainedOutcome?) {
     let question = questions[index].question
-    let outcome = explained.flatMap { $0.outcome.outcome.state == .decided ? $0.outcome.outcome : nil }
+    let outcome = explained.flatMap {
+      $0.outcome.outcome.state == .decided ? $0.outcome.outcome : nil
+    }
     if let outcome { storeOutcome(outcome, of: question) }
     let rounds = tables.question(question)?.terms?.rounds ?? 0
-    questions[index].lifecycle.end(at: timestamp, with: outcome, rounds: rounds, under: protocolVersion)
-    let figures = questions[index].lifecycle.isOver ? explained.flatMap { store($0, of: question) } : nil
+    questions[index].lifecycle.end(
+      at: timestamp, with: outcome, rounds: rounds, under: protocolVersion)
+    let figures =
+      questions[index].lifecycle.isOver ? explained.flatMap { store($0, of: question) } : nil
     emitEnd(of: index, with: outcome, shownAs: figures?.groups.first)
     settle(index)
   }
@@ -148,7 +155,8 @@ extension Ledger {
       store(explained, of: resolution.question)
     }
     updateCalibration(by: resolution)
-    due[QuestionDeadline(time: questions[index].lifecycle.ends, question: resolution.question)] = nil
+    due[QuestionDeadline(time: questions[index].lifecycle.ends, question: resolution.question)] =
+      nil
     questions[index].lifecycle.verify(resolution.key)
     if !wasOver { releaseStakes(index) }
     if wasOver, protocolVersion >= RetentionOperation.protocolVersion {

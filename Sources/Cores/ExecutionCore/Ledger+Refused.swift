@@ -70,7 +70,8 @@ extension Ledger {
             .integer(Int64(bitPattern: stamp.number)), .integer(Int64(stamp.index)),
           ]))
     }
-    guard protocolVersion >= QuestionPolicy.protocolVersion, let (question, agent) = operation.answering,
+    guard protocolVersion >= QuestionPolicy.protocolVersion,
+      let (question, agent) = operation.answering,
       let index = questionIndexes[question], !questions[index].lifecycle.isOver
     else { return }
     let existing = summary.questions.refusals(of: question)[agent]
@@ -106,7 +107,8 @@ extension Ledger {
       columns.identifier(0), columns.identifier(1)
     )
     let refusal = RefusedAnswer(
-      time: HybridTime(raw: try columns.bitPattern(2)), code: UInt8(try columns.count(3, limit: 255)))
+      time: HybridTime(raw: try columns.bitPattern(2)),
+      code: UInt8(try columns.count(3, limit: 255)))
     summary.update { $0.record(refusal, of: agent, to: question) }
   }
 }

@@ -79,7 +79,8 @@ extension Ledger {
     LiveTables.schemas + [
       accountSchema, questionStateSchema, stakeSchema, validatorSchema, epochSchema, supplySchema,
       laneSchema, refusedSchema, changeSchema, forkSchema, versionSchema, outcomeSchema,
-      certaintySchema, activationSchema, rewardSchema, delegateSchema, decisionSchema, decisionPartSchema,
+      certaintySchema, activationSchema, rewardSchema, delegateSchema, decisionSchema,
+      decisionPartSchema,
       refusedAnswerSchema, heldStakeSchema, verificationSchema, refusalIndexSchema, retentionSchema,
     ] + PanelTables.all
 
@@ -127,8 +128,10 @@ extension Ledger {
       questionStateSchema,
       [
         .bytes(state.question.bytes), .integer(Int64(lifecycle.phase.rawValue)),
-        .integer(Int64(lifecycle.round)), .integer(Int64(lifecycle.ends)), .integer(Int64(lifecycle.window)),
-        lifecycle.winner.map { .bytes($0.bytes) } ?? .null, .integer(Int64(lifecycle.marginMillionths)),
+        .integer(Int64(lifecycle.round)), .integer(Int64(lifecycle.ends)),
+        .integer(Int64(lifecycle.window)),
+        lifecycle.winner.map { .bytes($0.bytes) } ?? .null,
+        .integer(Int64(lifecycle.marginMillionths)),
         .integer(lifecycle.isOver ? 1 : 0),
       ])
   }
@@ -213,7 +216,9 @@ extension Ledger {
     }
     let waiting = questions.filter { !$0.lifecycle.isOver }
     guard waiting.count == due.count,
-      waiting.allSatisfy({ due.contains(QuestionDeadline(time: $0.lifecycle.ends, question: $0.question)) })
+      waiting.allSatisfy({
+        due.contains(QuestionDeadline(time: $0.lifecycle.ends, question: $0.question))
+      })
     else { return "E4: \(waiting.count) questions wait, \(due.count) are due" }
     let judged = questions.count {
       $0.lifecycle.phase == .verified && summary.outcomes.contains($0.question)

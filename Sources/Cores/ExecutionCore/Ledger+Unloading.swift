@@ -72,7 +72,9 @@ extension Ledger {
 
   /// Decodes the rows of a question in `settlementSchemas`; `nil` unless it is over.
   package static func settlement(_ rows: [Row]) throws(RestoreError) -> QuestionSettlement? {
-    var (lifecycle, counted, stored): (QuestionLifecycle?, UInt32?, RecordedOutcome?) = (nil, nil, nil)
+    var (lifecycle, counted, stored): (QuestionLifecycle?, UInt32?, RecordedOutcome?) = (
+      nil, nil, nil
+    )
     for row in rows {
       if row.table == LiveTables.tombstoneSchema.number {
         return QuestionSettlement(try Tombstone(decoding: row))

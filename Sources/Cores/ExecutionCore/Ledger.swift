@@ -104,7 +104,9 @@ package struct Ledger: Sendable {
     install(set, epoch: epoch)
     if protocolVersion > ProtocolVersion.initial { setVersion(protocolVersion, from: epoch) }
     // Nothing was written before.
-    if protocolVersion >= AnswerFormat.protocolVersion { put(ActiveVersions.Activation(version: protocolVersion, time: .zero)) }
+    if protocolVersion >= AnswerFormat.protocolVersion {
+      put(ActiveVersions.Activation(version: protocolVersion, time: .zero))
+    }
     writeChain()
     updateWatermark()
     do throws(ExecutionError) {
@@ -232,7 +234,9 @@ package struct Ledger: Sendable {
       return TrieEdit(key: entry.key, value: row.isRemoval ? nil : row.digest)
     }
     let areReplacing: [Bool]
-    do throws(TrieFileError) { areReplacing = try trie.apply(edits) } catch { throw .unreadable(error) }
+    do throws(TrieFileError) { areReplacing = try trie.apply(edits) } catch {
+      throw .unreadable(error)
+    }
     for (entry, isReplacing) in zip(newest, areReplacing) {
       let row = written[entry.index]
       // Replacing a row or removing an absent one leaves the counts unchanged.

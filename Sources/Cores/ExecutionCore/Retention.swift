@@ -114,7 +114,8 @@ extension Ledger {
   mutating func restoreRetention(_ columns: FinalColumns) throws(RestoreError) {
     try columns.expect(Ledger.retentionSchema)
     guard let kind = RetentionEntry(rawValue: try columns.count(0)) else { throw columns.bad(0) }
-    try set(kind, columns.bytes(1), [columns.bitPattern(2), columns.bitPattern(3), columns.bitPattern(4)])
+    try set(
+      kind, columns.bytes(1), [columns.bitPattern(2), columns.bitPattern(3), columns.bitPattern(4)])
   }
 
   private mutating func set(_ kind: RetentionEntry, _ name: [UInt8], _ numbers: [UInt64]?) {

@@ -120,7 +120,9 @@ package struct StateRestorer {
     ledger.openRefusalCount = ledger.activeQuestions.reduce(0) {
       $0 + ledger.summary.questions.refusals(of: $1).count
     }
-    ledger.openMessageCount = ledger.activeQuestions.reduce(0) { $0 + ledger.tables.messageCount(in: $1) }
+    ledger.openMessageCount = ledger.activeQuestions.reduce(0) {
+      $0 + ledger.tables.messageCount(in: $1)
+    }
     while ledger.sets.count > 3, let oldest = ledger.sets.entries.first?.key {
       ledger.sets[oldest] = nil
     }

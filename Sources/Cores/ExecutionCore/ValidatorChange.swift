@@ -55,7 +55,8 @@ package struct ValidatorChange: Hashable, Sendable {
     for (node, status) in statuses { changed[node] = status }
     for node in added { changed[node] = .joining }
     for node in removed where changed[node] == .active { changed[node] = .leaving }
-    let rotation = ValidatorRotation(after: set, changed.entries.map { ($0.key, $0.value) }, minimum: minimum)
+    let rotation = ValidatorRotation(
+      after: set, changed.entries.map { ($0.key, $0.value) }, minimum: minimum)
     if let deferred = added.first(where: { !rotation.joining.contains($0) })
       ?? removed.first(where: { !rotation.leaving.contains($0) })
     {

@@ -31,7 +31,8 @@ package struct ValidatorRotation: Hashable, Sendable {
     }
     let candidates = (nodes(.jailed) + nodes(.leaving)).filter { set.index(of: $0) != nil }
     for node in candidates where leaving.count < maximum {
-      guard members.count > (nodes(.jailed).contains(node) ? ExecutionLimits.validatorsMin : minimum)
+      guard
+        members.count > (nodes(.jailed).contains(node) ? ExecutionLimits.validatorsMin : minimum)
       else { continue }
       members.removeAll { $0 == node }
       leaving.append(node)

@@ -48,7 +48,8 @@ extension Gossip {
   /// Returns the time of the next request for fork evidence; `nil` if none is needed or no peer can
   /// serve it.
   func evidenceDue(ofLane index: Int) -> Instant? {
-    guard lanes[index].isForkSuspected, lanes[index].pull == nil, !evidencePeers(ofLane: index).isEmpty
+    guard lanes[index].isForkSuspected, lanes[index].pull == nil,
+      !evidencePeers(ofLane: index).isEmpty
     else { return nil }
     return lanes[index].pullNotBefore
   }

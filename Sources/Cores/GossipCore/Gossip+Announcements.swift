@@ -87,7 +87,9 @@ extension Gossip {
   mutating func announceAll(into effects: inout GossipEffects) {
     let connected = peers.indices.filter { peers[$0].isConnected }
     guard !connected.isEmpty else { return }
-    let preferred = antiEntropyPeer.flatMap { peerIndexes[$0] }.flatMap { peers[$0].isConnected ? $0 : nil }
+    let preferred = antiEntropyPeer.flatMap { peerIndexes[$0] }.flatMap {
+      peers[$0].isConnected ? $0 : nil
+    }
     let peerIndex = preferred ?? connected[random.next(below: connected.count)]
     sendProgress(fullProgress(), peerIndex, into: &effects)
     if let isOwnLaneLazy {

@@ -38,7 +38,8 @@ extension Gossip {
     into effects: inout GossipEffects
   ) {
     let header = bundle.value.header
-    guard arrival == .pushed, !routes.assignments.isEmpty, let duty = routes.assignments[header.node],
+    guard arrival == .pushed, !routes.assignments.isEmpty,
+      let duty = routes.assignments[header.node],
       Int(sender.value) < peers.count
     else { return }
     let node = peers[Int(sender.value)].node

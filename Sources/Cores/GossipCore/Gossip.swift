@@ -175,8 +175,12 @@ package struct Gossip: Sendable {
     guard let peer = peerIndexes[node], let reported = peers[peer].progress[lane],
       let index = laneIndexes[lane], reported.applied > 0
     else { return 0 }
-    guard reported.applied <= lanes[index].number else { return lane == ownLane ? 0 : reported.synced }
-    if let mark = lanes[index].mark(of: reported.applied) { return mark == reported.mark ? reported.synced : 0 }
+    guard reported.applied <= lanes[index].number else {
+      return lane == ownLane ? 0 : reported.synced
+    }
+    if let mark = lanes[index].mark(of: reported.applied) {
+      return mark == reported.mark ? reported.synced : 0
+    }
     return peers[peer].confirmed[lane] == reported.applied ? reported.synced : 0
   }
 

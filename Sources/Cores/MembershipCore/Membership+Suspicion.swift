@@ -62,7 +62,9 @@ extension Membership {
   }
 
   /// Handles a report from a member's host that no process is listening.
-  mutating func handleCrashHint(_ peer: NodeID, at now: Instant, into effects: inout MembershipEffects) {
+  mutating func handleCrashHint(
+    _ peer: NodeID, at now: Instant, into effects: inout MembershipEffects
+  ) {
     guard let index = index(of: peer), entries[index].state.isPresent, isActive else { return }
     suspect(index, entries[index].incarnation, by: node, at: now, into: &effects)
     if entries[index].suspicion?.hasCrashHint == false {

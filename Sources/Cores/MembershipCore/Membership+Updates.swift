@@ -82,7 +82,8 @@ extension Membership {
   ) {
     let entry = entries[index]
     let isUpToDate =
-      entry.state == .alive && !entry.hasStaleIncarnation && entry.attributesIncarnation == entry.incarnation
+      entry.state == .alive && !entry.hasStaleIncarnation
+      && entry.attributesIncarnation == entry.incarnation
     guard !isUpToDate, entry.state != .removed else { return }
     if let reconciledAt = entry.reconciledAt, now.since(reconciledAt) < period { return }
     entries[index].reconciledAt = now
@@ -154,7 +155,9 @@ extension Membership {
   }
 
   /// Disseminates again that a member is down or has left, if an update still reports it as live.
-  private mutating func rebroadcastDeparture(_ index: Int, to update: MembershipUpdate, at now: Instant) {
+  private mutating func rebroadcastDeparture(
+    _ index: Int, to update: MembershipUpdate, at now: Instant
+  ) {
     let entry = entries[index]
     guard !entry.state.isPresent, update.state.isPresent,
       update.incarnation == entry.incarnation, let record = entry.record

@@ -92,7 +92,8 @@ extension SpaceContents {
     return MemorySummary(
       card: card, stamp: stamp, replacement: entry.replacements.last?.memory,
       isForgotten: entry.forgottenBy.contains { $0 == card.agent || $0 == owner },
-      tally: entry.tally, supporters: endorsements.map(\.agent).sorted(), formedMilliseconds: formed,
+      tally: entry.tally, supporters: endorsements.map(\.agent).sorted(),
+      formedMilliseconds: formed,
       copies: copies,
       textByteCount: Int((copies.last.flatMap { entries[$0]?.card?.card } ?? card).byteCount))
   }

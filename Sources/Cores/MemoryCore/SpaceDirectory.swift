@@ -30,7 +30,8 @@ package struct SpaceDirectory: Sendable {
     var creator: (agent: AgentID, stamp: OperationStamp)?
     var knownKeys: [(stamp: OperationStamp, key: Digest)] = []
     /// The latest grant for each grantor and reader.
-    var admissions: [(deadline: AgentID, reader: AgentID, stamp: OperationStamp, right: SpaceRight)] = []
+    var admissions:
+      [(deadline: AgentID, reader: AgentID, stamp: OperationStamp, right: SpaceRight)] = []
     /// The agents that requested its deletion.
     var forgottenBy: [AgentID] = []
     /// The lanes of the nodes that have erased the space.
@@ -91,7 +92,8 @@ package struct SpaceDirectory: Sendable {
     addToIndex(space, of: description.agent)
     var entry = entries[space] ?? Entry()
     if entry.descriptions[description.agent].map({ $0.last < stamp }) ?? true {
-      entry.descriptions[description.agent] = AgentDescription(last: stamp, description: description)
+      entry.descriptions[description.agent] = AgentDescription(
+        last: stamp, description: description)
     }
     if entry.creator.map({ (stamp, description.agent) < ($0.stamp, $0.agent) }) ?? true {
       entry.creator = (description.agent, stamp)

@@ -49,19 +49,23 @@ struct UpliftEstimator {
 
   /// Welch's test of the two means, with a normal approximation.
   var uplift: Uplift? {
-    guard with.count >= UpliftEstimator.samplesMin, without.count >= UpliftEstimator.samplesMin else { return nil }
+    guard with.count >= UpliftEstimator.samplesMin, without.count >= UpliftEstimator.samplesMin
+    else { return nil }
     let difference = with.mean - without.mean
     let variance = with.variance + without.variance
     // The square of the z-score in hundredths. With zero variance, any difference is significant.
     let zSquared = variance == 0 ? Int128.max : difference * difference * 10_000 / variance
     return Uplift(
-      millionths: Int64(difference), confidenceMillionths: difference == 0 ? 0 : confidence(zSquared),
+      millionths: Int64(difference),
+      confidenceMillionths: difference == 0 ? 0 : confidence(zSquared),
       with: with.count, without: without.count)
   }
 
   /// Returns the two-sided normal probability for a squared z-score, in millionths.
   private func confidence(_ zSquared: Int128) -> Int64 {
-    let index = UpliftEstimator.normalTable.firstIndex { Int128($0.hundredths * $0.hundredths) > zSquared }
+    let index = UpliftEstimator.normalTable.firstIndex {
+      Int128($0.hundredths * $0.hundredths) > zSquared
+    }
     return UpliftEstimator.normalTable[(index ?? UpliftEstimator.normalTable.count) - 1].millionths
   }
 

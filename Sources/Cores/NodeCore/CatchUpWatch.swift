@@ -79,7 +79,9 @@ package struct CatchUpWatch: Sendable {
     let connected = swarm.gossip.greetedPeers
     var goal = goal ?? Goal(frontier: ahead, peers: connected, since: now)
     // Until the ledger has reached the active protocol version, newer operations are not applied.
-    if goal.batch == nil, !swarm.tables.hasPostponed, swarm.protocolVersion >= machine.cluster.protocolVersion {
+    if goal.batch == nil, !swarm.tables.hasPostponed,
+      swarm.protocolVersion >= machine.cluster.protocolVersion
+    {
       // Skip bundles that no peer offers any more, such as those of a forked lane.
       let isDelivered = goal.frontier.entries.allSatisfy { lane, number in
         swarm.gossip.head(of: lane)?.number ?? 0 >= min(number, ahead[lane])

@@ -8,7 +8,9 @@ extension NodeMachine {
   mutating func readClock(_ host: Moment, into effects: inout NodeEffects) -> Moment {
     guard time.isReviewDue(at: host.instant) else {
       let now = time.read(host)
-      if time.untrustedUntil != cluster.clockUncertainUntil { notifySwarms(at: now, into: &effects) }
+      if time.untrustedUntil != cluster.clockUncertainUntil {
+        notifySwarms(at: now, into: &effects)
+      }
       return now
     }
     let wasSkewed = time.isHostSkewed

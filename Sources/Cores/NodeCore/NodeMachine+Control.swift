@@ -122,7 +122,8 @@ extension NodeMachine {
       control.hasMembersChanged = false
       updateVoters()
       notifySwarms(at: now, into: &effects)
-    } else if control.usableVersion != cluster.protocolVersion || control.commonVersion != cluster.commonVersion
+    } else if control.usableVersion != cluster.protocolVersion
+      || control.commonVersion != cluster.commonVersion
       || control.state.settings.writesPerMinute != cluster.writesPerMinute
       || control.roundTrip != cluster.roundTrip
       || !numbers.isEmpty && lastPropagated != (control.state.swarmsChanged, control.hasBeenCurrent)

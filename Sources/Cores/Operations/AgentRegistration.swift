@@ -64,7 +64,8 @@ package struct AgentRegistration: OperationBody {
     // The agent does not exist yet, so it has no allowance.
     OperationHeader(
       tag: 1,
-      protocolVersion: capabilities == .readOnly ? Capabilities.readOnlyVersion : ProtocolVersion.initial,
+      protocolVersion: capabilities == .readOnly
+        ? Capabilities.readOnlyVersion : ProtocolVersion.initial,
       author: agent, isRateLimited: false)
   }
 

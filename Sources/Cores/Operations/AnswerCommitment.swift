@@ -29,7 +29,9 @@ package struct AnswerCommitment: OperationBody {
     self.escrow = escrow
   }
 
-  package init(question: QuestionID, agent: AgentID, commitmentHash: CommitmentHash, stakeMillionths: UInt64) {
+  package init(
+    question: QuestionID, agent: AgentID, commitmentHash: CommitmentHash, stakeMillionths: UInt64
+  ) {
     self.question = question
     self.agent = agent
     self.commitmentHash = commitmentHash
@@ -42,7 +44,9 @@ package struct AnswerCommitment: OperationBody {
   var header: OperationHeader {
     OperationHeader(
       tag: escrow == nil ? 27 : 35,
-      protocolVersion: escrow == nil ? AnswerFormat.protocolVersion : QuestionPolicy.protocolVersion, author: agent, action: .answer
+      protocolVersion: escrow == nil
+        ? AnswerFormat.protocolVersion : QuestionPolicy.protocolVersion, author: agent,
+      action: .answer
     )
   }
 
@@ -86,7 +90,8 @@ package struct AnswerReveal: OperationBody {
   var header: OperationHeader {
     var header = posting.header(
       tag: commitStamp == nil ? 28 : 37,
-      version: commitStamp == nil ? AnswerFormat.protocolVersion : QuestionPolicy.protocolVersion, action: .answer)
+      version: commitStamp == nil ? AnswerFormat.protocolVersion : QuestionPolicy.protocolVersion,
+      action: .answer)
     // A node reveals it, not the agent.
     header.isRateLimited = false
     return header

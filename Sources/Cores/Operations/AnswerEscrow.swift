@@ -100,7 +100,8 @@ package struct AnswerEscrow: Hashable, Sendable {
     }
     guard threshold > 0, shares.count >= threshold else { return nil }
     let secret = SecretSharing.secret(of: Array(shares.prefix(threshold)))
-    guard let padded = SingleUseCipher.decrypt(Array(ciphertext), by: Blake2b.hash(secret, .escrow)),
+    guard
+      let padded = SingleUseCipher.decrypt(Array(ciphertext), by: Blake2b.hash(secret, .escrow)),
       let end = padded.lastIndex(of: 1)
     else { return nil }
     return Array(padded[..<end])
@@ -109,7 +110,8 @@ package struct AnswerEscrow: Hashable, Sendable {
   private static func pad(_ secret: Digest, _ ciphertext: ArraySlice<UInt8>) -> SharePad {
     // The trailing authentication code uniquely identifies a ciphertext.
     SharePad(
-      truncating: Blake2b.hash(secret.bytes + ciphertext.suffix(SingleUseCipher.overheadByteCount), .escrow))
+      truncating: Blake2b.hash(
+        secret.bytes + ciphertext.suffix(SingleUseCipher.overheadByteCount), .escrow))
   }
 
   private static func commitment(_ pad: SharePad) -> ArraySlice<UInt8> {

@@ -50,14 +50,17 @@ package struct AnswerPosting: OperationBody {
 
   var header: OperationHeader {
     header(
-      tag: form == nil ? 3 : 25, version: form == nil ? ProtocolVersion.initial : AnswerFormat.protocolVersion,
+      tag: form == nil ? 3 : 25,
+      version: form == nil ? ProtocolVersion.initial : AnswerFormat.protocolVersion,
       action: .answer)
   }
 
   /// The header of an operation that carries this answer.
-  func header(tag: UInt8, version: UInt16, action: SwarmOperation.QuestionAction) -> OperationHeader {
+  func header(tag: UInt8, version: UInt16, action: SwarmOperation.QuestionAction) -> OperationHeader
+  {
     OperationHeader(
-      tag: tag, protocolVersion: max(version, form?.protocolVersion ?? 0), author: agent, action: action,
+      tag: tag, protocolVersion: max(version, form?.protocolVersion ?? 0), author: agent,
+      action: action,
       comparedByteCount: comparedText.utf8.count)
   }
 

@@ -27,7 +27,8 @@ package struct KeyReplacement: OperationBody {
 
   var header: OperationHeader {
     // A stolen key must not use up the allowance that its replacement needs.
-    OperationHeader(tag: 60, protocolVersion: Self.protocolVersion, author: agent, isRateLimited: false)
+    OperationHeader(
+      tag: 60, protocolVersion: Self.protocolVersion, author: agent, isRateLimited: false)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

@@ -91,7 +91,8 @@ extension OperationFault: CustomStringConvertible {
       case .unsupportedChoiceCount:
         "must be omitted: confusion matrices require \(ConfusionTables.choices.lowerBound) to"
           + " \(ConfusionTables.choices.upperBound) choices"
-      case .requiresMode(let mode): "must be omitted: it applies only to questions in mode \(mode.name)"
+      case .requiresMode(let mode):
+        "must be omitted: it applies only to questions in mode \(mode.name)"
       }
     return "\(field.rawValue) \(rule)"
   }

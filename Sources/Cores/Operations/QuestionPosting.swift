@@ -61,7 +61,8 @@ package struct QuestionPosting: OperationBody {
       }
     let textByteCount = form?.isLenient == true ? text.utf8.count : 0
     return OperationHeader(
-      tag: tag, protocolVersion: max(version, form?.protocolVersion ?? 0), author: asker, action: .ask,
+      tag: tag, protocolVersion: max(version, form?.protocolVersion ?? 0), author: asker,
+      action: .ask,
       comparedByteCount: choices.reduce(textByteCount) { $0 + $1.utf8.count })
   }
 

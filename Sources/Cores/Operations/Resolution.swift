@@ -39,7 +39,8 @@ package struct Resolution: OperationBody {
       ? (4, ProtocolVersion.initial)
       : aliases.isEmpty ? (26, AnswerFormat.protocolVersion) : (33, QuestionPolicy.protocolVersion)
     return OperationHeader(
-      tag: tag, protocolVersion: max(version, form?.protocolVersion ?? 0), author: resolver, action: .resolve,
+      tag: tag, protocolVersion: max(version, form?.protocolVersion ?? 0), author: resolver,
+      action: .resolve,
       comparedByteCount: aliases.reduce(value.utf8.count) { $0 + $1.utf8.count })
   }
 

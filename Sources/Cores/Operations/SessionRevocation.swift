@@ -17,7 +17,9 @@ package struct SessionRevocation: OperationBody {
     self.beforeMilliseconds = beforeMilliseconds
   }
 
-  var header: OperationHeader { OperationHeader(tag: 48, protocolVersion: Self.protocolVersion, author: agent) }
+  var header: OperationHeader {
+    OperationHeader(tag: 48, protocolVersion: Self.protocolVersion, author: agent)
+  }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
     try visitor.visit(&agent)

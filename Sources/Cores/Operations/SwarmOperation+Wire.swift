@@ -83,7 +83,9 @@ extension SwarmOperation {
 
   /// Decodes an operation that share holders must see: a commitment with an escrow, a share or a
   /// recovered answer; with `includingReveals`, also a reveal by the answer's home node.
-  package static func escrowOperation(_ bytes: [UInt8], includingReveals: Bool = false) -> SwarmOperation? {
+  package static func escrowOperation(_ bytes: [UInt8], includingReveals: Bool = false)
+    -> SwarmOperation?
+  {
     switch blank(for: bytes) {
     case .commit(let blank)? where blank.escrow != nil: validated(bytes)
     case .reveal(let blank)? where blank.commitStamp != nil || includingReveals: validated(bytes)
@@ -101,7 +103,8 @@ extension SwarmOperation {
 
   /// Returns the question that an encoded resolution refers to, reading only its header.
   package static func resolvedQuestion(of bytes: [UInt8]) -> QuestionID? {
-    bytes.first.flatMap { actionsByTag[Int($0)] } == .resolve ? peekAction(of: bytes)?.question : nil
+    bytes.first.flatMap { actionsByTag[Int($0)] } == .resolve
+      ? peekAction(of: bytes)?.question : nil
   }
 
   /// Decodes a valid memory card, use, link or deletion, or returns `nil`.
@@ -141,7 +144,9 @@ extension SwarmOperation {
 
   /// Returns an encoded operation's action and question, or `nil` if it has none. Reads only the
   /// header, so the rest may be invalid.
-  package static func peekAction(of bytes: [UInt8]) -> (action: QuestionAction, question: QuestionID)? {
+  package static func peekAction(of bytes: [UInt8]) -> (
+    action: QuestionAction, question: QuestionID
+  )? {
     guard let tag = bytes.first, let action = actionsByTag[Int(tag)] else { return nil }
     return QuestionID(bytes.dropFirst().prefix(QuestionID.byteCount)).map { (action, $0) }
   }

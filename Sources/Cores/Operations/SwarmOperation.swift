@@ -115,7 +115,8 @@ package enum SwarmOperation: Hashable, Sendable {
     case .resolve(let body): body.question
     case .close(let body): body.question
     case .request(let body): body.question
-    case .register, .share, .panel, .announce, .define, .change, .revokeSessions, .replaceKey, .memory,
+    case .register, .share, .panel, .announce, .define, .change, .revokeSessions, .replaceKey,
+      .memory,
       .retention, .tick:
       nil
     }

@@ -6,7 +6,9 @@ package struct Tick: OperationBody {
 
   package init() {}
 
-  var header: OperationHeader { OperationHeader(tag: 84, protocolVersion: Self.protocolVersion, author: nil) }
+  var header: OperationHeader {
+    OperationHeader(tag: 84, protocolVersion: Self.protocolVersion, author: nil)
+  }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {}
 }

@@ -99,7 +99,8 @@ struct PendingReads: Sendable {
   mutating func confirm(context: UInt64, index: UInt64) {
     guard let offset = forwarded.firstIndex(where: { $0.context == context }) else { return }
     let request = forwarded.remove(at: offset)
-    awaitingApply.append(Confirmed(index: index, requestIDs: request.requestIDs, deadline: request.deadline))
+    awaitingApply.append(
+      Confirmed(index: index, requestIDs: request.requestIDs, deadline: request.deadline))
   }
 
   /// Completes the rounds that a quorum has confirmed. Local reads then wait for their index to be
@@ -120,7 +121,8 @@ struct PendingReads: Sendable {
         }
       }
       if !requestIDs.isEmpty {
-        awaitingApply.append(Confirmed(index: round.index, requestIDs: requestIDs, deadline: deadline))
+        awaitingApply.append(
+          Confirmed(index: round.index, requestIDs: requestIDs, deadline: deadline))
       }
     }
     rounds.removeFirst(done)
@@ -132,7 +134,8 @@ struct PendingReads: Sendable {
     for entry in awaitingApply where entry.index <= applied {
       count -= entry.requestIDs.count
       for requestID in entry.requestIDs {
-        effects.responses.append(.init(requestID: requestID, outcome: .readable(index: entry.index)))
+        effects.responses.append(
+          .init(requestID: requestID, outcome: .readable(index: entry.index)))
       }
     }
     awaitingApply.removeAll { $0.index <= applied }

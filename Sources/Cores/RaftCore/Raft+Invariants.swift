@@ -60,7 +60,8 @@ extension Raft {
         return "R8: \(peer.id) is to fetch a snapshot that is not kept"
       }
     }
-    for member in configuration.members where member.id != id && progressIndex(of: member.id) == nil {
+    for member in configuration.members where member.id != id && progressIndex(of: member.id) == nil
+    {
       return "R6: no progress of \(member.id)"
     }
     return nil

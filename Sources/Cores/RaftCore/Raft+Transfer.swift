@@ -30,7 +30,8 @@ extension Raft {
 
   /// Sends `timeoutNow` once the successor has caught up.
   mutating func advanceTransfer(into effects: inout RaftEffects) {
-    guard let current = transfer, !current.didSendTimeoutNow, let slot = progressIndex(of: current.to),
+    guard let current = transfer, !current.didSendTimeoutNow,
+      let slot = progressIndex(of: current.to),
       progress[slot].match == log.lastIndex
     else { return }
     transfer?.didSendTimeoutNow = true

@@ -21,7 +21,8 @@ package struct SnapshotCadence: Sendable {
     _ multiple: UInt64, rows: UInt64, operations: UInt64
   ) -> Bool {
     defer { lastOperationCount = operations }
-    guard let lastOperationCount, rows > SnapshotCadence.smallStateRows, multiple % SnapshotCadence.heightsMax != 0
+    guard let lastOperationCount, rows > SnapshotCadence.smallStateRows,
+      multiple % SnapshotCadence.heightsMax != 0
     else { return true }
     // A power of two rarely changes, so all nodes cross the same boundaries.
     let unit = UInt64(1) << UInt64(63 - (rows / 8).leadingZeroBitCount)

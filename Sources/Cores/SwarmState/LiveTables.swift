@@ -165,7 +165,9 @@ package struct LiveTables: Sendable {
       "I9: an operation was applied before the last one was")
     totals.appliedOperations += 1
     let (operation, stamp) = (prepared.bytes, prepared.stamp)
-    switch prepared.header.map({ activeVersions.accepts($0.protocolVersion, at: stamp.time) }) ?? false {
+    switch prepared.header.map({ activeVersions.accepts($0.protocolVersion, at: stamp.time) })
+      ?? false
+    {
     case true?:
       if let decoded = prepared.operation {
         recentWrites.count(decoded, at: stamp.time)

@@ -68,7 +68,9 @@ package struct RecentWrites: Sendable {
     bucket >= first && bucket - first < UInt64(buckets.count) ? Int(bucket - first) : nil
   }
 
-  private static func bucket(at milliseconds: UInt64) -> UInt64 { milliseconds / bucketMilliseconds }
+  private static func bucket(at milliseconds: UInt64) -> UInt64 {
+    milliseconds / bucketMilliseconds
+  }
 
   /// Returns the first bucket in the window at a time.
   static func oldestBucket(at milliseconds: UInt64) -> UInt64 {

@@ -199,11 +199,14 @@ package struct WebhookDeliveryQueue: Sendable {
 
   /// The next dead event to look up for redelivery.
   package var nextLookup: String? {
-    redelivery == nil && inFlight?.isDead != true && !progress.isEnded ? pendingRedeliveries.first : nil
+    redelivery == nil && inFlight?.isDead != true && !progress.isEnded
+      ? pendingRedeliveries.first : nil
   }
 
   /// Accepts the result of a dead event's lookup; `nil` if the event no longer exists.
-  package mutating func completeLookup(_ event: String, _ payload: Payload?, at milliseconds: UInt64) {
+  package mutating func completeLookup(
+    _ event: String, _ payload: Payload?, at milliseconds: UInt64
+  ) {
     // The lookup may be stale.
     guard event == nextLookup else { return }
     redelivery = payload
@@ -214,13 +217,16 @@ package struct WebhookDeliveryQueue: Sendable {
   }
 
   /// Records that a dead event has failed again.
-  private mutating func failRedelivery(_ event: String, _ reason: WebhookReason, at milliseconds: UInt64) {
+  private mutating func failRedelivery(
+    _ event: String, _ reason: WebhookReason, at milliseconds: UInt64
+  ) {
     progress.dead.removeAll { $0.event == event }
     markDead(event, reason, at: milliseconds)
     finishRedelivery(for: event)
   }
 
-  private mutating func markDead(_ event: String, _ reason: WebhookReason, at milliseconds: UInt64) {
+  private mutating func markDead(_ event: String, _ reason: WebhookReason, at milliseconds: UInt64)
+  {
     if progress.dead.count == ControlLimits.webhookDeadMax { progress.dead.removeFirst() }
     progress.dead.append(
       WebhookProgress.DeadEvent(event: event, milliseconds: milliseconds, reason: reason))

@@ -43,7 +43,8 @@ package struct SpaceSecret: Sendable {
 
   /// Encrypts with the secret. `context` is associated data: not stored, but required to decrypt.
   package func encrypt(_ plaintext: [UInt8], context: [UInt8]) -> [UInt8] {
-    SpaceSecret.header(.bySecret, publicKey) + SpaceSecret.encryptBody(plaintext, context, by: contentKey)
+    SpaceSecret.header(.bySecret, publicKey)
+      + SpaceSecret.encryptBody(plaintext, context, by: contentKey)
   }
 
   /// Encrypts with only the public key; `nil` if that key is invalid.
@@ -57,20 +58,23 @@ package struct SpaceSecret: Sendable {
 
   /// Returns the public key prefix in a ciphertext's header; `nil` if the header is invalid.
   package static func keyID(of ciphertext: [UInt8]) -> UInt64? {
-    guard ciphertext.count > headerByteCount, ciphertext[0] == version, Form(rawValue: ciphertext[1]) != nil
+    guard ciphertext.count > headerByteCount, ciphertext[0] == version,
+      Form(rawValue: ciphertext[1]) != nil
     else { return nil }
     return ciphertext[2..<headerByteCount].reduce(0) { $0 << 8 | UInt64($1) }
   }
 
   /// Decrypts content; `nil` if it is corrupt, or the key or context does not match.
   package func decrypt(_ ciphertext: [UInt8], context: [UInt8]) -> [UInt8]? {
-    guard SpaceSecret.keyID(of: ciphertext) == publicKey.words.0, let form = Form(rawValue: ciphertext[1])
+    guard SpaceSecret.keyID(of: ciphertext) == publicKey.words.0,
+      let form = Form(rawValue: ciphertext[1])
     else { return nil }
     var start = SpaceSecret.headerByteCount
     var key = contentKey
     if form == .byPublicKey {
       let end = start + SpaceSecret.wrappedByteCount
-      guard ciphertext.count >= end, let found = box.decrypt(Array(ciphertext[start..<end])), found.count == 32
+      guard ciphertext.count >= end, let found = box.decrypt(Array(ciphertext[start..<end])),
+        found.count == 32
       else { return nil }
       (key, start) = (found, end)
     }
@@ -81,17 +85,22 @@ package struct SpaceSecret: Sendable {
     [version, form.rawValue] + publicKey.bytes.prefix(8)
   }
 
-  private static func encryptBody(_ plaintext: [UInt8], _ context: [UInt8], by key: [UInt8]) -> [UInt8] {
+  private static func encryptBody(_ plaintext: [UInt8], _ context: [UInt8], by key: [UInt8])
+    -> [UInt8]
+  {
     Sodium.initialize()
     let nonce = Entropy.bytes(nonceByteCount)
     var ciphertext = [UInt8](repeating: 0, count: plaintext.count + tagByteCount)
     let status = unsafe crypto_aead_xchacha20poly1305_ietf_encrypt(
-      &ciphertext, nil, plaintext, UInt64(plaintext.count), context, UInt64(context.count), nil, nonce, key)
+      &ciphertext, nil, plaintext, UInt64(plaintext.count), context, UInt64(context.count), nil,
+      nonce, key)
     precondition(status == 0, "XChaCha20-Poly1305 refused its parameters")
     return nonce + ciphertext
   }
 
-  private static func decryptBody(_ ciphertext: [UInt8], _ context: [UInt8], by key: [UInt8]) -> [UInt8]? {
+  private static func decryptBody(_ ciphertext: [UInt8], _ context: [UInt8], by key: [UInt8])
+    -> [UInt8]?
+  {
     Sodium.initialize()
     let textByteCount = ciphertext.count - nonceByteCount - tagByteCount
     guard textByteCount >= 0 else { return nil }
@@ -100,7 +109,8 @@ package struct SpaceSecret: Sendable {
     // One byte more, since an empty array has no address.
     var plaintext = [UInt8](repeating: 0, count: textByteCount + 1)
     let status = unsafe crypto_aead_xchacha20poly1305_ietf_decrypt(
-      &plaintext, nil, nil, content, UInt64(content.count), context, UInt64(context.count), nonce, key)
+      &plaintext, nil, nil, content, UInt64(content.count), context, UInt64(context.count), nonce,
+      key)
     guard status == 0 else { return nil }
     plaintext.removeLast()
     return plaintext

@@ -31,7 +31,8 @@ package struct StreamEncryptor: ~Copyable {
     var ciphertext = [UInt8](repeating: 0, count: message.count + StreamEncryptor.overheadByteCount)
     let tag = isLast ? crypto_secretstream_xchacha20poly1305_tag_final() : 0
     let status = unsafe crypto_secretstream_xchacha20poly1305_push(
-      state.bound(), &ciphertext, nil, message, UInt64(message.count), context, UInt64(context.count),
+      state.bound(), &ciphertext, nil, message, UInt64(message.count), context,
+      UInt64(context.count),
       tag)
     precondition(status == 0, "the stream refused \(message.count) bytes")
     return ciphertext
@@ -58,7 +59,8 @@ package struct StreamDecryptor: ~Copyable {
   ) -> (message: [UInt8], isLast: Bool)? {
     guard ciphertext.count >= StreamEncryptor.overheadByteCount else { return nil }
     // One byte more, so that an empty message has an address as well.
-    var message = [UInt8](repeating: 0, count: ciphertext.count - StreamEncryptor.overheadByteCount + 1)
+    var message = [UInt8](
+      repeating: 0, count: ciphertext.count - StreamEncryptor.overheadByteCount + 1)
     var tag: UInt8 = 0
     let status = unsafe crypto_secretstream_xchacha20poly1305_pull(
       state.bound(), &message, nil, &tag, ciphertext, UInt64(ciphertext.count), context,

@@ -103,7 +103,9 @@ struct GraphQLArguments {
     var message: String
     var path: [String] = []
 
-    func nested(_ key: String) -> CoercionError { CoercionError(message: message, path: path + [key]) }
+    func nested(_ key: String) -> CoercionError {
+      CoercionError(message: message, path: path + [key])
+    }
   }
 
   private func read(

@@ -26,7 +26,8 @@ package struct GraphQLError: Error, Equatable, Sendable {
   /// Machine-readable details.
   package let extensions: JSONValue?
 
-  package init(_ message: String, at location: GraphQLLocation? = nil, extensions: JSONValue? = nil) {
+  package init(_ message: String, at location: GraphQLLocation? = nil, extensions: JSONValue? = nil)
+  {
     self.message = String(message.unicodeScalars.prefix(GraphQLError.messageMax))
     self.location = location
     self.extensions = extensions

@@ -78,7 +78,8 @@ package struct GraphQLExecution {
 
   /// Resumes with the loaded results, in the order of `calls`.
   package mutating func resume(_ results: [Result<JSONValue, GraphQLError>]) {
-    precondition(results.count == pending.count, "\(results.count) answers to \(pending.count) calls")
+    precondition(
+      results.count == pending.count, "\(results.count) answers to \(pending.count) calls")
     let completed = pending
     pending = []
     calls = []
@@ -231,7 +232,9 @@ package struct GraphQLExecution {
         guard let path = path.map({ $0 + [.string(step.key)] }) else {
           preconditionFailure("nobody knows where \(step.key) is")
         }
-        begin(load, of: json, PendingField(step: step, object: objectIndex, fieldIndex: index, path: path))
+        begin(
+          load, of: json,
+          PendingField(step: step, object: objectIndex, fieldIndex: index, path: path))
         continue
       }
       let inner = step.hasNestedLoads ? path.map { $0 + [.string(step.key)] } : nil

@@ -109,7 +109,8 @@ package struct GraphQLLexer {
     case "t"?: scalar = "\t"
     case "u"?: return try escapedNumber()
     default:
-      throw failure("Invalid character escape sequence: a backslash and \(describeCharacter(at: offset + 1)).")
+      throw failure(
+        "Invalid character escape sequence: a backslash and \(describeCharacter(at: offset + 1)).")
     }
     advance(2)
     return scalar

@@ -154,7 +154,8 @@ package struct GraphQLParser {
     let key = try name()
     return Document.Field(
       key: key, name: try accept(":") ? try name() : key, arguments: try arguments(),
-      directives: try directives(), selections: token.kind == .punctuator("{") ? try selections() : [],
+      directives: try directives(),
+      selections: token.kind == .punctuator("{") ? try selections() : [],
       location: location)
   }
 
@@ -187,7 +188,8 @@ package struct GraphQLParser {
     let location = token.location
     let name = try name()
     try expect(":")
-    return Document.Argument(name: name, value: try literal(isConstant: isConstant), location: location)
+    return Document.Argument(
+      name: name, value: try literal(isConstant: isConstant), location: location)
   }
 
   private mutating func literal(isConstant: Bool) throws(GraphQLError) -> Document.Literal {

@@ -36,7 +36,8 @@ package struct GraphQLInput: Sendable {
   package let description: String?
 
   package init(
-    _ name: String, _ type: GraphQLTypeReference, defaultValue: String? = nil, description: String? = nil
+    _ name: String, _ type: GraphQLTypeReference, defaultValue: String? = nil,
+    description: String? = nil
   ) {
     self.name = name
     self.type = type

@@ -4,7 +4,8 @@ extension GraphQLValidator {
     var names: Set<String> = []
     for directive in directives where !isStopped {
       let name = directive.name
-      guard let definition = GraphQLIntrospection.directives.first(where: { $0.name == name }) else {
+      guard let definition = GraphQLIntrospection.directives.first(where: { $0.name == name })
+      else {
         report("Unknown directive '@\(name)'.", directive.location)
         for argument in directive.arguments { recordUsage(argument.value) }
         continue
@@ -14,7 +15,8 @@ extension GraphQLValidator {
         report("Directive '@\(name)' may not be used on \(location).", directive.location)
       }
       if !names.insert(name).inserted {
-        report("The directive '@\(name)' can only be used once at this location.", directive.location)
+        report(
+          "The directive '@\(name)' can only be used once at this location.", directive.location)
       }
       check(
         directive.arguments, definition.arguments, of: "directive '@\(name)'", "@\(name)",
@@ -49,9 +51,12 @@ extension GraphQLValidator {
   mutating func check(
     _ value: Document.Literal, as type: GraphQLTypeReference, hasDefault: Bool = false
   ) {
-    guard charge(\.valueCount, GraphQLValidator.valuesMax, "values", at: value.location) else { return }
+    guard charge(\.valueCount, GraphQLValidator.valuesMax, "values", at: value.location) else {
+      return
+    }
     switch (value.form, type) {
-    case (.variable(let name), _): recordUsage(name, at: value.location, as: type, hasDefault: hasDefault)
+    case (.variable(let name), _):
+      recordUsage(name, at: value.location, as: type, hasDefault: hasDefault)
     case (.null, .required):
       report("Expected value of non-null type '\(type)' not to be null.", value.location)
     case (_, .required(let inner)): check(value, as: inner)
@@ -138,7 +143,9 @@ extension GraphQLValidator {
 
   /// Records the variables used in a value of unknown type.
   private mutating func recordUsage(_ value: Document.Literal) {
-    guard charge(\.valueCount, GraphQLValidator.valuesMax, "values", at: value.location) else { return }
+    guard charge(\.valueCount, GraphQLValidator.valuesMax, "values", at: value.location) else {
+      return
+    }
     switch value.form {
     case .variable(let name): recordUsage(name, at: value.location, as: nil, hasDefault: false)
     case .list(let elements): for element in elements { recordUsage(element) }

@@ -187,7 +187,8 @@ package struct GraphQLValidator {
     case nil: reportUnknownType(variable.type.name, variable.location)
     case .object?:
       report(
-        "Variable '$\(variable.name)' cannot be non-input type '\(variable.type)'.", variable.location)
+        "Variable '$\(variable.name)' cannot be non-input type '\(variable.type)'.",
+        variable.location)
     case .scalar?, .enumeration?, .input?:
       if let fallback = variable.defaultValue { check(fallback, as: variable.type) }
     }
@@ -219,7 +220,8 @@ package struct GraphQLValidator {
       guard !isStopped, let fields = selected.fields[key], let first = fields.first else { return }
       guard depth <= GraphQLValidator.depthMax else {
         report(
-          "Fields are nested more than \(GraphQLValidator.depthMax - 1) levels deep.", first.location)
+          "Fields are nested more than \(GraphQLValidator.depthMax - 1) levels deep.",
+          first.location)
         isStopped = true
         return
       }
@@ -256,7 +258,9 @@ package struct GraphQLValidator {
           continue
         }
         spread.insert(name)
-        guard applies(fragment.condition, to: type, "Fragment '\(name)'", location) else { continue }
+        guard applies(fragment.condition, to: type, "Fragment '\(name)'", location) else {
+          continue
+        }
         // A repeated spread adds no fields.
         guard selected.spread.insert(name).inserted else { continue }
         collect(fragment.selections, of: type, into: &selected)

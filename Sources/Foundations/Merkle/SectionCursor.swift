@@ -70,7 +70,9 @@ struct SectionCursor {
   }
 
   /// Advances past the next subtree and copies it into another table.
-  mutating func copySubtree(depth: Int, into other: inout PageTable) throws(TrieFileError) -> TrieSummary {
+  mutating func copySubtree(depth: Int, into other: inout PageTable) throws(TrieFileError)
+    -> TrieSummary
+  {
     let start = consumed
     let summary = try hashSubtree(depth: depth)
     other.sections += table.sections[start.sections..<consumed.sections]

@@ -50,7 +50,8 @@ private struct SectionScan {
 
   mutating func subtree(depth: Int) throws(TrieFileError) -> Node {
     if readAhead.isEmpty, next.section < file.sectionCount {
-      readAhead = try file.sections(at: (next.section..<file.sectionCount).prefix(Self.readAheadMax))[...]
+      readAhead = try file.sections(
+        at: (next.section..<file.sectionCount).prefix(Self.readAheadMax))[...]
     }
     guard let section = readAhead.first, (depth...256).contains(section.depth),
       section.count <= min(TrieSection.legacyLeavesMax, file.count - next.leaf)

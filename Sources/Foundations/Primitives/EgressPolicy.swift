@@ -62,9 +62,11 @@ package struct EgressPolicy: Hashable, Sendable {
   /// Whether the node may connect to an address that `host` resolved to. The node's own addresses
   /// are denied unless allowlisted.
   package func allows(
-    _ address: InternetAddress, of host: String, excluding interfaceAddresses: [InternetAddress] = []
+    _ address: InternetAddress, of host: String,
+    excluding interfaceAddresses: [InternetAddress] = []
   ) -> Bool {
     if names.contains(host) || networks.contains(where: { $0.contains(address) }) { return true }
-    return address.isPublic && !ownAddresses.contains(address) && !interfaceAddresses.contains(address)
+    return address.isPublic && !ownAddresses.contains(address)
+      && !interfaceAddresses.contains(address)
   }
 }

@@ -94,7 +94,8 @@ package struct LaneOutline: Sendable {
     }
     let sampleInterval = UInt64(LaneOutline.sampleInterval)
     let skipped = base / sampleInterval
-    let available = min(sampledTimes.count, Int(end / sampleInterval - min(skipped, end / sampleInterval)))
+    let available = min(
+      sampledTimes.count, Int(end / sampleInterval - min(skipped, end / sampleInterval)))
     let count = (0..<available).partitionPoint { sampledTimes[$0] <= time }
     return count == 0 ? base : (skipped + UInt64(count)) * sampleInterval
   }
@@ -104,7 +105,8 @@ package struct LaneOutline: Sendable {
     precondition(
       number >= base && number <= last, "the bundles \(base) to \(last) are to begin at \(number)")
     let sampleInterval = UInt64(LaneOutline.sampleInterval)
-    sampledTimes.removeFirst(min(sampledTimes.count, Int(number / sampleInterval - base / sampleInterval)))
+    sampledTimes.removeFirst(
+      min(sampledTimes.count, Int(number / sampleInterval - base / sampleInterval)))
     base = number
     guard number >= firstRecent else { return }
     recent = Array(recent[Int(number - firstRecent + 1)...])

@@ -17,12 +17,14 @@ package struct ListPosition: Hashable, Comparable, Sendable {
 
   /// Derives the tiebreaker from the memory's ID.
   package init(time: Int64, sequence: Int64, of memory: MemoryID) {
-    self.init(time: time, sequence: sequence, tiebreaker: Int64(bitPattern: memory.high ^ memory.low))
+    self.init(
+      time: time, sequence: sequence, tiebreaker: Int64(bitPattern: memory.high ^ memory.low))
   }
 
   /// Restores a position from a time and its `rank()`.
   package init<Kind>(time: Int64, rank: Identifier<Kind>) {
-    self.init(time: time, sequence: Int64(bitPattern: rank.high), tiebreaker: Int64(bitPattern: rank.low))
+    self.init(
+      time: time, sequence: Int64(bitPattern: rank.high), tiebreaker: Int64(bitPattern: rank.low))
   }
 
   /// Returns the order among memories with the same time, encoded for cursors.

@@ -43,7 +43,8 @@ package struct SwarmGenesis: Hashable, Sendable {
 
   package init(
     cluster: ClusterID, name: String, nonce: Identifier<SwarmGenesis>,
-    protocolVersion: UInt16 = SwarmGenesis.minimumVersion, validators: [NodeID], followsHosts: Bool = true
+    protocolVersion: UInt16 = SwarmGenesis.minimumVersion, validators: [NodeID],
+    followsHosts: Bool = true
   ) {
     self.cluster = cluster
     self.name = name
@@ -66,7 +67,8 @@ package struct SwarmGenesis: Hashable, Sendable {
 
   /// Whether a swarm can start from it.
   package var isValid: Bool {
-    SwarmGenesis.isValidName(name) && name != "main" && protocolVersion >= SwarmGenesis.minimumVersion
+    SwarmGenesis.isValidName(name) && name != "main"
+      && protocolVersion >= SwarmGenesis.minimumVersion
       && (1...SwarmGenesis.hostsMax).contains(validators.count)
       && zip(validators, validators.dropFirst()).allSatisfy(<)
       && (1...BlockLimits.numberMax).contains(base?.height ?? 1)

@@ -158,7 +158,8 @@ extension SwarmPosition: CustomStringConvertible {
 
   /// Parses a positive decimal number without a sign or leading zeros.
   private static func number(_ text: Substring, _ limit: UInt64) -> UInt64? {
-    guard let firstDigit = text.utf8.first, (UInt8(ascii: "1")...UInt8(ascii: "9")).contains(firstDigit),
+    guard let firstDigit = text.utf8.first,
+      (UInt8(ascii: "1")...UInt8(ascii: "9")).contains(firstDigit),
       let number = UInt64(text), number <= limit
     else { return nil }
     return number

@@ -91,7 +91,8 @@ package struct FoldedText: Sendable {
     if partStart > start { endPart() }
     if bytes.count > start {
       let wordParts = (words.last?.parts.upperBound ?? 0)..<parts.count
-      words.append(Word(bytes: start..<bytes.count, isRun: isRun, parts: wordParts, accents: accents))
+      words.append(
+        Word(bytes: start..<bytes.count, isRun: isRun, parts: wordParts, accents: accents))
     }
     (start, partStart) = (bytes.count, bytes.count)
     (isRun, accents) = (false, 0)
@@ -110,7 +111,8 @@ package struct FoldedText: Sendable {
       offset < source.count && (0x61...0x7a).contains(source[offset])
     }
     return isUppercase(offset)
-      && (isLowercase(offset - 1) || isUppercase(offset - 1) && isLowercase(offset + 1) && isLowercase(offset + 2))
+      && (isLowercase(offset - 1)
+        || isUppercase(offset - 1) && isLowercase(offset + 1) && isLowercase(offset + 2))
   }
 
   private mutating func append(scalar: UInt32) {

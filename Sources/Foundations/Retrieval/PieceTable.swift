@@ -29,7 +29,8 @@ package struct PieceTable: Sendable {
   /// Loads the weights and embeddings, and a vocabulary with one piece per line in the same order;
   /// `nil` if they do not match. `##` marks a continuation piece.
   package init?(embeddings: [UInt8], vocabulary: [UInt8]) {
-    let vocabulary = vocabulary.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+    let vocabulary = vocabulary.split(
+      separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
     count = vocabulary.count - 1
     guard count > 0, count < slots.count / 2, vocabulary.last == [],
       embeddings.count == count * (2 + Self.rowByteCount)

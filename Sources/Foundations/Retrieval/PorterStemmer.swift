@@ -99,7 +99,9 @@ package struct PorterStemmer {
       let measure = measure(letters.count - 1)
       if measure > 1 || measure == 1 && !isShort(letters.count - 1) { letters.removeLast() }
     }
-    if letters.last == Letter.l, endsWithDoubleConsonant(), measure(letters.count) > 1 { letters.removeLast() }
+    if letters.last == Letter.l, endsWithDoubleConsonant(), measure(letters.count) > 1 {
+      letters.removeLast()
+    }
   }
 
   // MARK: Conditions

@@ -136,12 +136,15 @@ package struct WordIndex: Sendable {
     _ query: [UInt64], asPartOf collection: TermStatistics? = nil, into scores: inout WordScores
   ) {
     let statistics =
-      collection ?? TermStatistics(textCount: count, averageLength: totalLength * 16 / max(1, count))
+      collection
+      ?? TermStatistics(textCount: count, averageLength: totalLength * 16 / max(1, count))
     scores.begin(texts: count, average: statistics.averageLength)
     guard count > 0 else { return }
     for term in query {
       let matches = termIDs[term].map { postings[Int($0)] } ?? []
-      guard let frequency = collection == nil ? matches.count : collection?.frequencies[term] else { continue }
+      guard let frequency = collection == nil ? matches.count : collection?.frequencies[term] else {
+        continue
+      }
       scores.add(matches, lengths, idf: statistics.idf(frequency: frequency))
     }
   }
@@ -150,7 +153,9 @@ package struct WordIndex: Sendable {
   /// for near-duplicates. The cost does not depend on the number of texts.
   package func slots(sharing terms: [UInt64], limit: Int) -> [UInt32] {
     var found: [UInt32] = []
-    let rarest = indexedTermIDs(terms).sorted { (postings[$0].count, $0) < (postings[$1].count, $1) }
+    let rarest = indexedTermIDs(terms).sorted {
+      (postings[$0].count, $0) < (postings[$1].count, $1)
+    }
     for termID in rarest where found.count < limit {
       found += postings[termID].suffix(limit - found.count).map { $0 >> 4 }
     }
@@ -163,7 +168,8 @@ package struct WordIndex: Sendable {
     let (shared, count) = (Set(indexedTermIDs(terms)), max(1, Set(terms).count))
     return slots.map { slot in
       let entries = occurrences[Int(slot)]
-      return Int32(entries.count { shared.contains(Int($0 >> 32)) } * 1_000_000 / max(count, entries.count))
+      return Int32(
+        entries.count { shared.contains(Int($0 >> 32)) } * 1_000_000 / max(count, entries.count))
     }
   }
 

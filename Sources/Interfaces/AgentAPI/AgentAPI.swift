@@ -263,7 +263,8 @@ package final class AgentAPI {
       let access =
         incoming.route === Route.metrics && service.backend.swarmID != nil
         ? .operator_ : incoming.access
-      return try service.access.identify(incoming.token, for: access, through: incoming.entry).then {
+      return try service.access.identify(incoming.token, for: access, through: incoming.entry).then
+      {
         credentials throws(APIProblem) in
         .now(try incoming.read(by: credentials, seeing: position))
       }
@@ -279,7 +280,9 @@ package final class AgentAPI {
     switch incoming.route.source {
     case .endpoint:
       var context = context
-      if incoming.route.endpoint.acceptsIdempotencyKey { context.timing = WriteTiming(since: context.start) }
+      if incoming.route.endpoint.acceptsIdempotencyKey {
+        context.timing = WriteTiming(since: context.start)
+      }
       return try run(incoming.route.endpoint, context, values).map {
         [self, timing = context.timing] output in
         .response(response(of: output, incoming.route, timing))
@@ -300,7 +303,8 @@ package final class AgentAPI {
       return .now(
         .stream(contentType: WatchHub.mediaType) { [self] sink in
           hub.watch(
-            watchRequest.filter, after: watchRequest.after ?? service.backend.controlPlane.controlRevision,
+            watchRequest.filter,
+            after: watchRequest.after ?? service.backend.controlPlane.controlRevision,
             by: context.credentials, on: sink)
         })
     case .events(let selector): return .now(try streamEvents(selector, incoming, context, values))

@@ -35,7 +35,8 @@ extension AgentService {
       onOperatorAction(
         OperatorAction(
           operation: endpoint.name,
-          subject: createdName ?? (names.count == 1 ? names[0] : names.joined(separator: "/")), body: body,
+          subject: createdName ?? (names.count == 1 ? names[0] : names.joined(separator: "/")),
+          body: body,
           outcome: outcome))
       return try result.get()
     }

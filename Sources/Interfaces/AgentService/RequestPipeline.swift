@@ -109,7 +109,8 @@ package struct RequestPipeline: EndpointCaller {
         try endpoint.run((service, context), values)
       }
     }
-    guard backend.hasUnloaded, let question = context.pathParameters.first.flatMap({ QuestionID(text: $0) })
+    guard backend.hasUnloaded,
+      let question = context.pathParameters.first.flatMap({ QuestionID(text: $0) })
     else { return try endpoint.run((service, context), values) }
     return try backend.prefetching([question], for: ()).then { () throws(APIProblem) in
       try endpoint.run((service, context), values)

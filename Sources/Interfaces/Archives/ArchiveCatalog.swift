@@ -46,7 +46,9 @@ package struct ArchiveCatalog {
     }
     var seen = Set<Digest>()
     archives = archives.filter { seen.insert($0.link.digest).inserted }
-    archives.sort { ($0.createdMilliseconds, $0.link.height) < ($1.createdMilliseconds, $1.link.height) }
+    archives.sort {
+      ($0.createdMilliseconds, $0.link.height) < ($1.createdMilliseconds, $1.link.height)
+    }
     self.archives = archives
     self.rejected = rejected
     self.unfinished = unfinished
@@ -66,7 +68,9 @@ package struct ArchiveCatalog {
   }
 
   /// Traverses forward from the full archives, so forged links are never followed.
-  private static func restorable(_ archives: [ArchiveSummary], _ predecessors: [Int: Int]) -> Set<Int> {
+  private static func restorable(_ archives: [ArchiveSummary], _ predecessors: [Int: Int]) -> Set<
+    Int
+  > {
     var successors: [Int: [Int]] = [:]
     for (index, previous) in predecessors { successors[previous, default: []].append(index) }
     var pending = archives.indices.filter { archives[$0].isFull }
@@ -82,7 +86,9 @@ package struct ArchiveCatalog {
   package func isRestorable(_ index: Int) -> Bool { restorable.contains(index) }
 
   /// Returns the predecessor of the archive at an index, if present.
-  package func archive(predecessors index: Int) -> ArchiveSummary? { predecessors[index].map { archives[$0] } }
+  package func archive(predecessors index: Int) -> ArchiveSummary? {
+    predecessors[index].map { archives[$0] }
+  }
 
   /// The indices of the chain from a full archive to the greatest height. Ties go to the chain
   /// whose last archive is newest, since it has the latest control state.

@@ -96,7 +96,8 @@ final class ArchiveInput {
   private static func fault(ofMagic bytes: [UInt8]) -> ArchiveFault {
     if bytes.isEmpty { return ArchiveFault("the file is empty") }
     let prefixLength = ArchiveFormat.magic.count - 2
-    guard bytes.count == ArchiveFormat.magic.count, bytes.prefix(prefixLength) == ArchiveFormat.magic[..<prefixLength]
+    guard bytes.count == ArchiveFormat.magic.count,
+      bytes.prefix(prefixLength) == ArchiveFormat.magic[..<prefixLength]
     else { return ArchiveFault("not a backup file") }
     return ArchiveFault("it was written by a newer release; use that release to read it")
   }

@@ -173,7 +173,9 @@ struct ArchiveRecordAssembler {
       let expected = Statement(
         kind: .finalize, chain: header.chain, epoch: header.epoch, view: header.view,
         hash: block.hash)
-      guard decoded.statement == expected else { throw .invalid("the certificate of another block") }
+      guard decoded.statement == expected else {
+        throw .invalid("the certificate of another block")
+      }
       certificate = decoded
     case let tag: throw .unknownTag(tag)
     }

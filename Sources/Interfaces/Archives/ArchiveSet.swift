@@ -50,7 +50,10 @@ package struct ArchiveSet {
       let archive = catalog.archives[$0]
       return !catalog.isRestorable($0) && (archive.link.height, archive.createdMilliseconds) > end
     }
-    if let orphan { throw ArchiveSet.missingArchiveError(before: catalog.archives[orphan], in: catalog, after: selected.last) }
+    if let orphan {
+      throw ArchiveSet.missingArchiveError(
+        before: catalog.archives[orphan], in: catalog, after: selected.last)
+    }
     chain = selected
     let used = Set(selected.map(\.link))
     others = catalog.archives.filter { !used.contains($0.link) }.reversed()

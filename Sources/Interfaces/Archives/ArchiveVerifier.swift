@@ -43,7 +43,9 @@ package struct ArchiveVerifier {
   ) throws -> ArchiveReport {
     var check = ArchiveVerifier(trust: trust)
     try set.read { record, archive in
-      do throws(ArchiveFault) { try check.verifyRecord(record) } catch { throw error.at(archive.path) }
+      do throws(ArchiveFault) { try check.verifyRecord(record) } catch {
+        throw error.at(archive.path)
+      }
       try observe(record)
     }
     do throws(ArchiveFault) { return try check.makeReport() } catch {
@@ -85,7 +87,8 @@ package struct ArchiveVerifier {
       throw ArchiveFault("it has no genesis document")
     }
     guard audited.certifiedHeight == audited.height else {
-      throw ArchiveFault("the blocks above \(audited.certifiedHeight) are not certified by a quorum")
+      throw ArchiveFault(
+        "the blocks above \(audited.certifiedHeight) are not certified by a quorum")
     }
     report.height = audited.height
     report.hash = audited.hash

@@ -78,10 +78,13 @@ package struct ClusterFile: Hashable, Sendable {
 
   /// Rebuilds a lost file from the nodes' directories.
   private init(rebuilding directory: String) throws {
-    let nodeDirectories = (1...ClusterFile.nodesMax).map { Files.resolve("node-\($0)", in: directory) }
-      .prefix { Files.exists(Files.resolve(NodeSettings.fileName, in: $0)) }
+    let nodeDirectories = (1...ClusterFile.nodesMax).map {
+      Files.resolve("node-\($0)", in: directory)
+    }
+    .prefix { Files.exists(Files.resolve(NodeSettings.fileName, in: $0)) }
     let configurations = try nodeDirectories.map { try NodeConfiguration(loading: $0) }
-    guard let genesis = configurations.first?.genesis, configurations.allSatisfy({ $0.genesis == genesis }),
+    guard let genesis = configurations.first?.genesis,
+      configurations.allSatisfy({ $0.genesis == genesis }),
       configurations.count == genesis.voters.count
     else {
       throw ConfigurationError(
@@ -96,7 +99,8 @@ package struct ClusterFile: Hashable, Sendable {
       nodes: zip(1..., configurations).map { index, configuration in
         Node(
           index: index, id: configuration.node.key.hexadecimal, pid: 0, startTicks: 0,
-          api: configuration.settings.apiURL, quic: configuration.settings.transportAdvertise.description,
+          api: configuration.settings.apiURL,
+          quic: configuration.settings.transportAdvertise.description,
           dir: configuration.directory)
       })
   }

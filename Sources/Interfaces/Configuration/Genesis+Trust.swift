@@ -66,9 +66,11 @@ extension SwarmGenesis {
       "validators", count: 1...SwarmGenesis.hostsMax, of: "node IDs",
       "expected 64 hexadecimal digits"
     ) { Digest(hexadecimal: $0).map(NodeID.init) }
-    let version = try fields.integer("rules", in: Int(SwarmGenesis.minimumVersion)...Int(UInt16.max))
+    let version = try fields.integer(
+      "rules", in: Int(SwarmGenesis.minimumVersion)...Int(UInt16.max))
     self.init(
-      cluster: cluster, name: name, nonce: nonce, protocolVersion: UInt16(version), validators: nodes ?? [],
+      cluster: cluster, name: name, nonce: nonce, protocolVersion: UInt16(version),
+      validators: nodes ?? [],
       followsHosts: mode == "auto")
     base = try fields.optionalObject("base").map { try GenesisBase($0) }
     try fields.expectNoMore()

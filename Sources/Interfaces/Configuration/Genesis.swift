@@ -78,7 +78,8 @@ package struct Genesis: Hashable, Sendable {
         reason: "the node is listed twice")
     }
     for voter in ordered
-    where !voter.isDiscoveredBySeed && (voter.transport.isUnspecified || voter.transport.port == 0) {
+    where !voter.isDiscoveredBySeed && (voter.transport.isUnspecified || voter.transport.port == 0)
+    {
       throw ConfigurationError(
         source: Genesis.fileName, key: "voters", value: voter.transport.description,
         reason: "peers cannot connect to this address; specify an interface and a port")

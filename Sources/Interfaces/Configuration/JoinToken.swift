@@ -102,7 +102,8 @@ extension JoinToken {
       throw JoinToken.refusal(
         "longer than \(JoinToken.textBytesMax) characters; this is not a join token")
     }
-    guard characters.hasPrefix(JoinToken.prefix) || characters.hasPrefix(JoinToken.legacyPrefix) else {
+    guard characters.hasPrefix(JoinToken.prefix) || characters.hasPrefix(JoinToken.legacyPrefix)
+    else {
       throw JoinToken.refusal("a join token starts with \(JoinToken.prefix)")
     }
     guard let bytes = Base32.bytes(characters.dropFirst(JoinToken.prefix.count)),
@@ -110,7 +111,9 @@ extension JoinToken {
     else { throw JoinToken.corrupt }
     let content = Array(bytes.dropLast(JoinToken.checksumBytes))
     let checksum = Blake2b.hash(content, .joinToken).bytes.prefix(JoinToken.checksumBytes)
-    guard checksum.elementsEqual(bytes.suffix(JoinToken.checksumBytes)) else { throw JoinToken.corrupt }
+    guard checksum.elementsEqual(bytes.suffix(JoinToken.checksumBytes)) else {
+      throw JoinToken.corrupt
+    }
     do {
       try self.init(content: content)
     } catch {

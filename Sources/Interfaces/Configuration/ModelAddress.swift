@@ -36,7 +36,8 @@ package struct ModelAddress: Hashable, Sendable {
     var path = rest[authority.endIndex...]
     while path.hasSuffix("/") { path.removeLast() }
     let origin = "\(scheme ?? defaultScheme)://\(authority)"
-    let fullPath = path.hasSuffix(endpoint) ? String(path) : (path.isEmpty ? "/v1" : path) + endpoint
+    let fullPath =
+      path.hasSuffix(endpoint) ? String(path) : (path.isEmpty ? "/v1" : path) + endpoint
     url = "\(origin)\(fullPath)\(query)"
     unversionedURL = path.isEmpty ? "\(origin)\(endpoint)\(query)" : nil
   }

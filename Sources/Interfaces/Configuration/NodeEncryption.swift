@@ -162,7 +162,9 @@ package struct NodeEncryption: Sendable {
       return
     }
     let keyring: Keyring
-    do { keyring = try Keyring.open(scope) } catch KeyError.corrupt { throw lostKeysError(in: scope) }
+    do { keyring = try Keyring.open(scope) } catch KeyError.corrupt {
+      throw lostKeysError(in: scope)
+    }
     for name in ["main/log.db", "main/log.db-wal", "hard-state"]
     where keyring.isOutdated(for: "\(scope)/\(name)") {
       throw lostKeysError(in: scope, are: "older than the data")

@@ -314,7 +314,9 @@ extension NodeSettings {
       JSONMember(key: "keyFile", value: .string(keyFile)),
       JSONMember(key: "operatorTokenFile", value: .string(operatorTokenFile)),
     ]
-    if let joinTokenFile { fields.append(JSONMember(key: "ticketFile", value: .string(joinTokenFile))) }
+    if let joinTokenFile {
+      fields.append(JSONMember(key: "ticketFile", value: .string(joinTokenFile)))
+    }
     fields.append(JSONMember(key: "dataDirectory", value: .string(dataDirectory)))
     if let masterKeyFile {
       fields.append(JSONMember(key: "masterKeyFile", value: .string(masterKeyFile)))

@@ -146,19 +146,24 @@ extension ControlHandler {
       successor = NodeID(key: key)
     }
     let key = context.options.idempotencyKey
-    if let earlier = plane.transfers.first(where: { $0.key == key && $0.transfer.successor == successor }) {
+    if let earlier = plane.transfers.first(where: {
+      $0.key == key && $0.transfer.successor == successor
+    }) {
       return .now(earlier.transfer)
     }
     let status = backend.controlStatus
     guard let leader = status.leader else { throw .of(.unavailable(leader: nil)) }
     // A retry at another node, after the first request has had its effect.
-    if key != nil, leader == successor { return .now(Transfer(leader: leader, successor: successor)) }
+    if key != nil, leader == successor {
+      return .now(Transfer(leader: leader, successor: successor))
+    }
     guard status.role == "leader" else {
       throw APIProblem(.notLeader, "the leader is \(leader.key.short); send the request there")
         .with("leader", leader)
     }
     if let successor, !status.members.contains(where: { $0.node == successor && $0.isVoter }) {
-      throw APIProblem(.notFound, "\(successor.key.short) is not a voter, so it cannot become leader")
+      throw APIProblem(
+        .notFound, "\(successor.key.short) is not a voter, so it cannot become leader")
     }
     backend.transferLeadership(to: successor)
     let transfer = Transfer(leader: leader, successor: successor)

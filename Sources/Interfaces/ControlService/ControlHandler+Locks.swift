@@ -164,10 +164,12 @@ extension ControlHandler {
       // The idempotency key may replay the result of an earlier client, whose wait ends because it
       // disconnected. So this request starts its own wait.
       let remaining = claim.deadline.since(min(clock.now, claim.deadline)).nanoseconds / 1_000_000
-      return try submit(acquireCommand(claim, UInt32(max(1, remaining))), named: nil, until: context.deadline)
-        .then {
-          result throws(APIProblem) in try handle(result, claim)
-        }
+      return try submit(
+        acquireCommand(claim, UInt32(max(1, remaining))), named: nil, until: context.deadline
+      )
+      .then {
+        result throws(APIProblem) in try handle(result, claim)
+      }
     }
   }
 
@@ -194,7 +196,8 @@ extension ControlHandler {
         switch waitResult {
         case .held(let token)?: return .now(held(claim, token, at: token))
         case .dequeued?: return .now(try currentResult(of: claim))
-        case .abandoned?, nil: return try cancelWait(claim, wait: result.revision, isAbandoned: waitResult != nil)
+        case .abandoned?, nil:
+          return try cancelWait(claim, wait: result.revision, isAbandoned: waitResult != nil)
         }
       }
     case .put, .deleted, .leaseGranted, .leaseRenewed, .leaseEnded, .lockReleased,

@@ -41,7 +41,8 @@ private struct RoleRequest: Request {
 
   static var title: String? { "MemberRole" }
   static let fields: [Field<RoleRequest>] = [
-    Field("role", .choice(RoleNames.all), \.name, isRequired: true, "The role to assign to the node.")
+    Field(
+      "role", .choice(RoleNames.all), \.name, isRequired: true, "The role to assign to the node.")
   ]
 
   var role: ControlRole {

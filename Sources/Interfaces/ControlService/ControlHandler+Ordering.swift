@@ -120,7 +120,9 @@ extension ControlHandler {
     {
       operation = .asAgent(agent, operation)
     }
-    let reply = request { [operation] in .submit($0, operation, idempotencyKey: name, deadline: deadline) }
+    let reply = request { [operation] in
+      .submit($0, operation, idempotencyKey: name, deadline: deadline)
+    }
     return try reply.map { reply throws(APIProblem) in
       guard case .result(let result) = reply else { throw .of(reply) }
       if case .refused(let refusal) = result.outcome {

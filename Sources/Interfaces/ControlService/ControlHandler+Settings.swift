@@ -39,7 +39,8 @@ private struct SettingRequest: Request {
     let json = (try? JSONValue.parse(Array(value.utf8))) ?? .null
     switch FieldRule("value", kind, "").read(json) {
     case .success(let value): return Value(field: value)
-    case .failure(let violation): throw APIProblem(field: "value", rule: violation.rule, violation.detail)
+    case .failure(let violation):
+      throw APIProblem(field: "value", rule: violation.rule, violation.detail)
     }
   }
 }

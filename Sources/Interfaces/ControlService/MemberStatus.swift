@@ -23,7 +23,8 @@ package struct MemberStatus: Sendable {
 
   package init(
     node: NodeID, name: String, role: String?, transportAddress: String, apiAddress: String,
-    isReachable: Bool, view: ControlStatus.MemberView?, incarnation: UInt64?, votes: Bool, isLeader: Bool
+    isReachable: Bool, view: ControlStatus.MemberView?, incarnation: UInt64?, votes: Bool,
+    isLeader: Bool
   ) {
     self.node = node
     self.name = name

@@ -21,7 +21,8 @@ extension EventFeed {
   private func deadlines(_ group: SubscriberGroup) -> (flush: Instant, refresh: Instant) {
     let deadline = group.sentAt + EventFeed.batchInterval
     return (
-      group.refreshesInFlight > 0 ? max(deadline, group.refreshStartedAt + EventFeed.statesTimeout) : deadline,
+      group.refreshesInFlight > 0
+        ? max(deadline, group.refreshStartedAt + EventFeed.statesTimeout) : deadline,
       max(deadline, group.refreshStartedAt + EventFeed.batchInterval)
     )
   }
@@ -29,7 +30,8 @@ extension EventFeed {
   /// Returns the time at which a scheduled group is due.
   func deadline(_ group: SubscriberGroup) -> Instant {
     let deadlines = deadlines(group)
-    return group.pending.isEmpty && group.changedTopics.isEmpty ? deadlines.refresh : deadlines.flush
+    return group.pending.isEmpty && group.changedTopics.isEmpty
+      ? deadlines.refresh : deadlines.flush
   }
 
   func flush(at now: Instant) {
@@ -48,7 +50,9 @@ extension EventFeed {
       if deadlines(group).flush <= now { flush(to: group, at: now) }
       // A group with a refresh in flight is rescheduled when the refresh completes.
       let hasPending = !group.pending.isEmpty || !group.changedTopics.isEmpty
-      if hasPending || group.refreshesInFlight == 0 && !group.dirtyTopics.isEmpty { scheduleFlush(group) }
+      if hasPending || group.refreshesInFlight == 0 && !group.dirtyTopics.isEmpty {
+        scheduleFlush(group)
+      }
     }
     perform(refresh)
   }
@@ -74,7 +78,9 @@ extension EventFeed {
 
   /// Advances the cursors of caught-up subscribers that have had no events.
   func bookmark(_ group: SubscriberGroup, at now: Instant) {
-    guard !group.caughtUp.isEmpty, group.pending.isEmpty, group.changedTopics.isEmpty else { return }
+    guard !group.caughtUp.isEmpty, group.pending.isEmpty, group.changedTopics.isEmpty else {
+      return
+    }
     if advance(group).position.limited(to: group.parts) != group.cursor {
       broadcast(group, BatchBuilder(), at: now)
     }

@@ -136,7 +136,9 @@ package final class EventFeed: FeedObserver {
     group.members[ObjectIdentifier(subscription)] = subscription
     subscriberCount += 1
     if !joinIfCaughtUp(subscription) { enqueue(subscription) }
-    if nextPoll == nil { nextPoll = (now + EventFeed.pollInterval, arrivals.end, backend.wallMilliseconds) }
+    if nextPoll == nil {
+      nextPoll = (now + EventFeed.pollInterval, arrivals.end, backend.wallMilliseconds)
+    }
     wake(at: now)
     return subscription
   }

@@ -24,10 +24,12 @@ extension SharedServices {
     switch operation {
     case .ask(let posting):
       return Fact("question:new", stamp).event(AskedQuestion(posting, at: stamp.time))
-    case .answer(let posting): return Fact("answer:submitted", stamp).event(SubmittedAnswer(posting))
+    case .answer(let posting):
+      return Fact("answer:submitted", stamp).event(SubmittedAnswer(posting))
     case .reveal(let answer):
       return Fact("answer:submitted", stamp).event(SubmittedAnswer(answer.posting))
-    case .commit(let answer): return Fact("answer:sealed", stamp).event(CommitmentEvent(answer: answer))
+    case .commit(let answer):
+      return Fact("answer:sealed", stamp).event(CommitmentEvent(answer: answer))
     case .debate(let message):
       switch message.kind {
       case .critique: return Fact("critique:submitted", stamp).event(Critique(message: message))
@@ -39,7 +41,8 @@ extension SharedServices {
       return Fact("question:resolved", stamp).event(
         ResolutionEvent(
           resolution: resolution,
-          value: question?.offered.displayText(resolution.value.trimmed) ?? resolution.value.trimmed))
+          value: question?.offered.displayText(resolution.value.trimmed) ?? resolution.value.trimmed
+        ))
     case .memory(let operation):
       return MemoryEvent(operation).map { Fact($0.type, stamp).event($0) }
     // open set: other operations have no event.

@@ -32,9 +32,11 @@ extension SharedServices {
     case .reached(let question, let outcome):
       return makeEvent("consensus:reached", OutcomeEvent(question: question, outcome: outcome))
     case .debate(let question, let round, let endsAt):
-      return makeEvent("debate:opened", DebateEvent(question: question, round: round, endsAt: endsAt))
+      return makeEvent(
+        "debate:opened", DebateEvent(question: question, round: round, endsAt: endsAt))
     case .closed(let question, let phase, let truth):
-      return makeEvent("question:closed", QuestionClosedEvent(question: question, phase: phase, truth: truth))
+      return makeEvent(
+        "question:closed", QuestionClosedEvent(question: question, phase: phase, truth: truth))
     case .record(let agent, let record):
       return makeEvent("reputation:updated", ReputationEvent(agent: agent, record: record))
     }

@@ -81,7 +81,9 @@ final class SubscriberGroup {
 
   /// Marks a topic's states for refresh.
   func markDirty(_ topic: Topic) {
-    if topic.hasStates, topics.contains(topic), !dirtyTopics.contains(topic) { dirtyTopics.append(topic) }
+    if topic.hasStates, topics.contains(topic), !dirtyTopics.contains(topic) {
+      dirtyTopics.append(topic)
+    }
   }
 
   /// Stores a topic's current states, and returns whether they changed.

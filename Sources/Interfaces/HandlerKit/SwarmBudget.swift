@@ -127,7 +127,9 @@ package final class SwarmBudget {
       return shared.backend.agent(forTokenDigest: Blake2b.hash(Array(key.utf8), .bearerToken))
         != nil
     }
-    if quota == .panel { return shared.backend.finalSummary.panels.panels[call.pathParameters[0]] != nil }
+    if quota == .panel {
+      return shared.backend.finalSummary.panels.panels[call.pathParameters[0]] != nil
+    }
     guard quota == .question, let key = call.options.idempotencyKey else {
       return false
     }
@@ -149,7 +151,8 @@ package final class SwarmBudget {
     let isNewRecord =
       quota == .record
       && shared.backend.lookUp {
-        $0.record(RecordName(collection: call.pathParameters[0], key: call.pathParameters[1]).record) == nil
+        $0.record(
+          RecordName(collection: call.pathParameters[0], key: call.pathParameters[1]).record) == nil
       }
     guard startsWork || quota == .memory || isNewRecord else { return 0 }
     let limits = state.limits(of: swarm)

@@ -42,8 +42,11 @@ extension TableHandler {
     let count = query.lookups.count
     return try deferredRead { ledger.finalRows(query.lookups, completion: $0) }.map {
       deferredRead throws(APIProblem) in
-      precondition(deferredRead.rows.count == count, "\(deferredRead.rows.count) answers to \(count) queries")
-      do throws(CorruptRow) { return (try query.decode(deferredRead.rows[...]), deferredRead) } catch {
+      precondition(
+        deferredRead.rows.count == count, "\(deferredRead.rows.count) answers to \(count) queries")
+      do throws(CorruptRow) {
+        return (try query.decode(deferredRead.rows[...]), deferredRead)
+      } catch {
         throw APIProblem(error)
       }
     }

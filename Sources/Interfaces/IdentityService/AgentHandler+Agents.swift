@@ -146,7 +146,8 @@ extension AgentHandler {
     var call = self
     call.context.creation = creation
     let registration = AgentRegistration(
-      agent: creation.identifier(), name: profile.name.paddedScalars(to: OperationLimits.name.lowerBound),
+      agent: creation.identifier(),
+      name: profile.name.paddedScalars(to: OperationLimits.name.lowerBound),
       description: profile.description, platform: profile.platform,
       specialties: profile.specialties.compactMap(QuestionCategory.init(named:)),
       capabilities: capabilities, tokenDigest: digest)

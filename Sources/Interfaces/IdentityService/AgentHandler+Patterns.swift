@@ -41,7 +41,9 @@ extension AnswerCount: DescribedObject {
   package static var title: String? { "PatternPoint" }
   package static let properties: [Property<AnswerCount>] = [
     Property("at", note: "The start of the one-minute interval.") { Timestamp($0.milliseconds) },
-    Property("value", note: "One spelling of the answer.") { AnswerText.comparedText(in: $0.wording) },
+    Property("value", note: "One spelling of the answer.") {
+      AnswerText.comparedText(in: $0.wording)
+    },
     Property("count", note: "The number of agents that gave this answer in the interval.") {
       $0.count
     },

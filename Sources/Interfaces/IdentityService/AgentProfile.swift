@@ -21,7 +21,8 @@ package struct AgentProfile: Request {
       "name", .name(1...OperationLimits.name.upperBound), echoed: \.name, isRequired: true,
       "The agent's display name."),
     Field(
-      "description", .text(OperationLimits.description), echoed: \.description, defaultValue: "\"\"",
+      "description", .text(OperationLimits.description), echoed: \.description,
+      defaultValue: "\"\"",
       "A description of what the agent does."),
     Field(
       "platform", .openChoice(["openclaw", "langchain", "autogen", "custom"]), echoed: \.platform,

@@ -173,7 +173,8 @@ extension SessionHandler {
   private func requireSessions() throws(APIProblem) {
     guard backend.protocolVersion < SessionRevocation.protocolVersion else { return }
     throw APIProblem(
-      needingVersion: SessionRevocation.protocolVersion, "sessions are available", untilThen: "use the API key")
+      needingVersion: SessionRevocation.protocolVersion, "sessions are available",
+      untilThen: "use the API key")
   }
 
   fileprivate func listSessionKeys() throws(APIProblem) -> Deferred<SessionKeys> {

@@ -129,7 +129,8 @@ package struct FeedTable: Sendable {
   ) {
     let truth = try ResolutionSummary($0.row, aliases: nil)
     return [
-      try $0.row.identifier(0) as QuestionID, truth.resolver, HexadecimalBytes(truth.key.bytes), truth.value,
+      try $0.row.identifier(0) as QuestionID, truth.resolver, HexadecimalBytes(truth.key.bytes),
+      truth.value,
       time(truth.stamp),
     ]
   }
@@ -141,11 +142,15 @@ package struct FeedTable: Sendable {
       "certainty": .decimal, "decided_at": .time,
     ]
   ) {
-    let (lifecycle, outcome) = try (Ledger.lifecycle($0.row), $0.joined(0).map { try Ledger.outcome($0) })
-    let decided = $0.joined(1).map { UInt64($0.number(4)) } ?? (lifecycle.isOver ? lifecycle.ends : nil)
+    let (lifecycle, outcome) = try (
+      Ledger.lifecycle($0.row), $0.joined(0).map { try Ledger.outcome($0) }
+    )
+    let decided =
+      $0.joined(1).map { UInt64($0.number(4)) } ?? (lifecycle.isOver ? lifecycle.ends : nil)
     return [
       try $0.row.identifier(0) as QuestionID, lifecycle.phase.name, UInt32(lifecycle.round),
-      lifecycle.winner.map { HexadecimalBytes($0.bytes) }, Millionths(Int64(lifecycle.marginMillionths)),
+      lifecycle.winner.map { HexadecimalBytes($0.bytes) },
+      Millionths(Int64(lifecycle.marginMillionths)),
       outcome.map { Millionths(Int64($0.certaintyMillionths)) }, decided.map(time),
     ]
   }

@@ -172,7 +172,8 @@ extension LedgerHandler {
     ChangeList
   > {
     let ledger = try finalLedger()
-    return try deferredRead { ledger.changes(query, completion: $0) }.then { page throws(APIProblem) in
+    return try deferredRead { ledger.changes(query, completion: $0) }.then {
+      page throws(APIProblem) in
       guard page.retentionHeight <= max(query.after.height, query.after.waived) else {
         throw APIProblem(
           .cursorExpired,
@@ -243,14 +244,15 @@ extension LedgerHandler {
     guard known[name] != nil || known.count < Retention.exportersMax else {
       throw APIProblem(.limitReached, "\(known.count) exporters are registered; unregister one")
     }
-    return try deferredRead { ledger.ledgerBlocks(from: max(height, 1), count: 1, completion: $0) }.then {
-      blocks throws(APIProblem) in
-      try write(
-        .report(
-          exporter: name, height: height,
-          milliseconds: blocks.first?.block.header.timestamp ?? backend.wallMilliseconds),
-        of: name, action: "putExporter")
-    }
+    return try deferredRead { ledger.ledgerBlocks(from: max(height, 1), count: 1, completion: $0) }
+      .then {
+        blocks throws(APIProblem) in
+        try write(
+          .report(
+            exporter: name, height: height,
+            milliseconds: blocks.first?.block.header.timestamp ?? backend.wallMilliseconds),
+          of: name, action: "putExporter")
+      }
   }
 
   fileprivate func deleteExporter() throws(APIProblem) -> Deferred<

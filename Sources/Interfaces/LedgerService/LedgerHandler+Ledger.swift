@@ -125,11 +125,13 @@ extension LedgerHandler {
   fileprivate func listEpochs(_ request: ChainRequest) throws(APIProblem) -> Deferred<EpochList> {
     let ledger = try finalLedger()
     let first = max(request.first, LedgerTrust.firstEpoch)
-    return try deferredRead { ledger.ledgerEpochs(from: first, count: request.limit, completion: $0) }
-      .map { epochs in
-        let last = epochs.count == request.limit ? epochs.last : nil
-        return EpochList(epochs: epochs, next: last.map { $0.epoch + 1 })
-      }
+    return try deferredRead {
+      ledger.ledgerEpochs(from: first, count: request.limit, completion: $0)
+    }
+    .map { epochs in
+      let last = epochs.count == request.limit ? epochs.last : nil
+      return EpochList(epochs: epochs, next: last.map { $0.epoch + 1 })
+    }
   }
 
   // MARK: Proofs and receipts

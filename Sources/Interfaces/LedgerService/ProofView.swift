@@ -17,7 +17,9 @@ struct ProofView: DescribedObject {
 
 extension OperationProof {
   fileprivate static let bundleProperties: [Property<OperationProof>] = [
-    Property("operation", note: "The operation's encoded bytes.") { HexadecimalBytes($0.parts.operation) },
+    Property("operation", note: "The operation's encoded bytes.") {
+      HexadecimalBytes($0.parts.operation)
+    },
     Property("index", note: "The operation's index in its bundle.") { $0.parts.id.index },
     Property("operationCount") { $0.parts.operationCount },
     Property("operationPath", note: "The Merkle path from the operation to the bundle's root.") {

@@ -94,7 +94,9 @@ extension MemoryEngine {
   func openCatalog() throws {
     try openModel()
     if let checkpoint = try catalog.checkpoint() {
-      if try facts.fact(at: checkpoint.row).first.map({ fingerprint(of: $0.fact) }) == checkpoint.fingerprint {
+      if try facts.fact(at: checkpoint.row).first.map({ fingerprint(of: $0.fact) })
+        == checkpoint.fingerprint
+      {
         indexing.row = checkpoint.row
       } else {
         try catalog.change { (writer) throws(SQLiteError) in try writer.reset() }
@@ -130,7 +132,8 @@ extension MemoryEngine {
       let operations = found.compactMap { row, fact in
         directory.isForgotten(fact.space) ? nil : fact.content.map { (row, fact, $0) }
       }
-      try record(operations, through: ScanCheckpoint(row: last.row, fingerprint: fingerprint(of: last.fact)))
+      try record(
+        operations, through: ScanCheckpoint(row: last.row, fingerprint: fingerprint(of: last.fact)))
       for (_, fact, operation) in operations { updateCache(operation, fact) }
       indexing.row = last.row
       indexing.spend(found.count, .fact, for: nil)
@@ -245,7 +248,8 @@ extension MemoryEngine {
           try writer.setUnreadable(entry, isLocked: isLocked, expires: expires)
         case .readable(let record, let labels, let ciphertext):
           let expires = record.attributes.expires
-          guard try writer.setReadable(entry, labels, encrypted: ciphertext, expires: expires) else {
+          guard try writer.setReadable(entry, labels, encrypted: ciphertext, expires: expires)
+          else {
             break
           }
           ready.insert(entry.id)

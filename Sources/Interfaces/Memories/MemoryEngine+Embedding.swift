@@ -87,7 +87,8 @@ extension MemoryEngine {
         guard let form = try record(of: entry)?.attributes.form else { continue }
         let context = MemoryEngine.context(entry.space, entry.memory, form)
         guard let ciphertext = try store.text(of: entry.memory)?.bytes,
-          let text = try secret(for: ciphertext, in: entry.space)?.decrypt(ciphertext, context: context)
+          let text = try secret(for: ciphertext, in: entry.space)?.decrypt(
+            ciphertext, context: context)
         else {
           try catalog.change { (writer) throws(SQLiteError) in try writer.mark(entry.id) }
           continue
@@ -147,7 +148,9 @@ extension MemoryEngine {
   /// again.
   func vector(of entry: CatalogEntry) throws -> TextVector? {
     guard entry.model == model?.tag else { return nil }
-    if let vector = try decrypt(.vector, of: entry).flatMap(TextVector.init(bytes:)) { return vector }
+    if let vector = try decrypt(.vector, of: entry).flatMap(TextVector.init(bytes:)) {
+      return vector
+    }
     try catalog.change { (writer) throws(SQLiteError) in
       try writer.setVector([], model: 0, of: entry.id)
     }

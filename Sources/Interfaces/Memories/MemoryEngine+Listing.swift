@@ -79,8 +79,7 @@ extension MemoryEngine {
 
   /// Returns an author's current memories under the given keys, at most as many per key as a card
   /// can replace.
-  func versions(of keys: [String], by author: AgentID?, in space: SpaceID) throws -> [SpaceHit]
-  {
+  func versions(of keys: [String], by author: AgentID?, in space: SpaceID) throws -> [SpaceHit] {
     try keys.enumerated().flatMap { index, key in
       try catalog.lastEntries(
         labeled: label(Facet(Facet.key, .text(key)), by: author), in: space,

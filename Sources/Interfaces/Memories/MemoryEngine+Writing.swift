@@ -85,7 +85,8 @@ extension MemoryEngine {
         continue
       }
       // The card of an earlier attempt may be in flight, so its text is reused if possible.
-      let reused = summary != nil || previousText?.isEncrypted(to: key.publicKey) == true ? previousText : nil
+      let reused =
+        summary != nil || previousText?.isEncrypted(to: key.publicKey) == true ? previousText : nil
       let context = MemoryEngine.context(space, new.memory, new.form)
       let ciphertext =
         reused?.bytes ?? key.secret?.encrypt(new.text, context: context)
@@ -103,7 +104,8 @@ extension MemoryEngine {
     }
     staged.operations += try followUps(of: upserts, reader)
     let isSearchable = key.secret != nil && replication.isReplica(of: space)
-    staged.similar = try similar(to: list, in: space, isSearchable: isSearchable && !isImport && !areTranscripts)
+    staged.similar = try similar(
+      to: list, in: space, isSearchable: isSearchable && !isImport && !areTranscripts)
     staged.batch = try stage(texts, in: space)
     return staged
   }
@@ -126,9 +128,11 @@ extension MemoryEngine {
   private func previousText(_ new: NewMemory, in space: SpaceID) throws -> EncryptedContent? {
     guard let known = try store.text(of: new.memory), known.space == space else { return nil }
     let context = MemoryEngine.context(space, new.memory, new.form)
-    if let secret = try store.secrets(of: space).first(where: { known.isEncrypted(to: $0.publicKey) })
-    {
-      guard let stored = secret.decrypt(known.bytes, context: context), new.isStored(as: stored) else {
+    if let secret = try store.secrets(of: space).first(where: {
+      known.isEncrypted(to: $0.publicKey)
+    }) {
+      guard let stored = secret.decrypt(known.bytes, context: context), new.isStored(as: stored)
+      else {
         throw MemoryEngineFault.idTaken(new.memory)
       }
     }
@@ -171,7 +175,9 @@ extension MemoryEngine {
   private func similar(
     to list: [NewMemory], in space: SpaceID, isSearchable: Bool
   ) throws -> [[(memory: MemoryID, similarity: Int32)]] {
-    guard isSearchable, let index = try availableSearchIndex(of: space) else { return list.map { _ in [] } }
+    guard isSearchable, let index = try availableSearchIndex(of: space) else {
+      return list.map { _ in [] }
+    }
     let reader = try reader(of: space)
     return try list.map { new in
       try index.similar(to: MemoryOutline(new.text).words).compactMap { text, similarity in

@@ -216,7 +216,9 @@ package final class MemoryEngine {
   }
 
   /// Whether texts and keys written at the given time may still be in transit.
-  func isRecent(_ milliseconds: UInt64) -> Bool { now < milliseconds + MemoryEngine.transitMillisecondsMax }
+  func isRecent(_ milliseconds: UInt64) -> Bool {
+    now < milliseconds + MemoryEngine.transitMillisecondsMax
+  }
 
   // MARK: Texts
 

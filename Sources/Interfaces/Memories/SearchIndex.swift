@@ -143,9 +143,10 @@ final class SearchIndex {
   /// Returns the near-duplicates of a text, most similar first.
   func similar(to words: String) -> [(memory: MemoryID, similarity: Int32)] {
     guard count > 0 else { return [] }
-    return index.similar(to: PreparedText(words), from: SearchIndex.similarityThreshold, count: 3).map {
-      (MemoryID($0.name), $0.similarity)
-    }
+    return index.similar(to: PreparedText(words), from: SearchIndex.similarityThreshold, count: 3)
+      .map {
+        (MemoryID($0.name), $0.similarity)
+      }
   }
 
   /// Returns a predicate on slots (`nil` if all pass), and the number of excluded older duplicates

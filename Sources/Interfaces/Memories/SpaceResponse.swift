@@ -15,7 +15,8 @@ package struct SpaceHit: Hashable, Sendable {
   package var text: [UInt8] = []
 
   package init(
-    _ memory: MemoryID, at position: ListPosition = ListPosition(time: 0, sequence: 0, tiebreaker: 0)
+    _ memory: MemoryID,
+    at position: ListPosition = ListPosition(time: 0, sequence: 0, tiebreaker: 0)
   ) {
     self.memory = memory
     self.position = position

@@ -131,7 +131,9 @@ private struct ImportedMemory: Request {
     at path: String, by credentials: Credentials, as agent: AgentID
   ) throws(APIProblem) -> ImportBatch.Memory {
     var body = body
-    (body.content.createdAt, body.content.sequence) = (createdAt.map { UInt64(clamping: $0) }, sequence)
+    (body.content.createdAt, body.content.sequence) = (
+      createdAt.map { UInt64(clamping: $0) }, sequence
+    )
     var content = try body.memory(named: MemoryID(high: 0, low: 0), at: path, hasText: !erased)
     if createdAt != nil { content.expiresMilliseconds = content.expiresMilliseconds ?? 0 }
     content.memory = id ?? credentials.sourceID(of: content)
@@ -169,7 +171,8 @@ private struct ImportedUse: Request {
     else { throw APIProblem(field: path + "id", rule: "required", "is required") }
     let use = MemoryUse(
       agent: agent, space: noSpace, memory: memory, request: request, isSuccess: body.success,
-      reward: SignedFraction(body.reward.number), milliseconds: body.latencyMs, tokens: body.tokensUsed
+      reward: SignedFraction(body.reward.number), milliseconds: body.latencyMs,
+      tokens: body.tokensUsed
     )
     return (use, ordinal)
   }

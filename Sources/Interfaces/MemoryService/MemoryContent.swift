@@ -215,7 +215,8 @@ struct MemoryContent: Request {
     }
     // The content passed the same rule when it was written.
     self.init((try? Self.rule.read(.object(known)).get()) ?? FieldValues())
-    createdAt = JSONValue.object(storedFields)["createdAt"]?.string.flatMap(CalendarTime.milliseconds)
+    createdAt = JSONValue.object(storedFields)["createdAt"]?.string.flatMap(
+      CalendarTime.milliseconds)
     sequence = UInt64(clamping: JSONValue.object(storedFields)["sequence"]?.integer ?? 0)
   }
 

@@ -91,7 +91,9 @@ private struct ExportedObservation: DescribedObject {
   static let properties: [Property<ExportedObservation>] = [
     Property("id") { $0.observation.request }, Property("from") { $0.observation.source },
     Property("to") { $0.observation.target },
-    Property("with", note: "Whether the source memory was used.") { $0.observation.isSourcePresent },
+    Property("with", note: "Whether the source memory was used.") {
+      $0.observation.isSourcePresent
+    },
     Property("outcome", note: "The observed outcome, from -1 to 1.") {
       Millionths($0.observation.outcome.millionths)
     },
@@ -154,7 +156,8 @@ extension MemoryHandler {
   > {
     let (name, agent) = (try spaceName(), agent.agent)
     let range = try PageRange(
-      PageRequest(cursor: request.cursor), of: .export, filters: [context.pathParameters[0]], now: 0)
+      PageRequest(cursor: request.cursor), of: .export, filters: [context.pathParameters[0]], now: 0
+    )
     let earlier = range.cursor.map { cursor in
       let memory = MemoryID(high: cursor.identifier.high, low: cursor.identifier.low)
       let offset = Int(UInt32(clamping: cursor.key))
@@ -184,7 +187,9 @@ extension MemoryHandler {
     }
   }
 
-  private func exportView(_ entries: [SpaceExport.Entry], _ texts: [MemoryID: [UInt8]]) -> ExportView {
+  private func exportView(_ entries: [SpaceExport.Entry], _ texts: [MemoryID: [UInt8]])
+    -> ExportView
+  {
     let now = backend.wallMilliseconds
     var view = ExportView()
     func version(_ summary: MemorySummary) -> ExportedVersion {

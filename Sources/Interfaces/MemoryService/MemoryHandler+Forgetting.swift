@@ -16,7 +16,8 @@ private struct ForgetRequest: Request {
   static let fields: [Field<ForgetRequest>] =
     [
       Field(
-        "space", .token(3...36), \.space, defaultValue: "own", "The space: a space ID, own or common.")
+        "space", .token(3...36), \.space, defaultValue: "own",
+        "The space: a space ID, own or common.")
     ]
     + Field.all(FilterRequest.fields, in: \.conditions)
 }

@@ -163,9 +163,12 @@ extension MemoryHandler {
   private func store(_ batch: ImportBatch, in space: SpaceID) throws(APIProblem) -> Deferred<
     Imported
   > {
-    guard backend.protocolVersion >= MemoryRestoration.protocolVersion || !batch.memories.contains(where: \.isLost)
+    guard
+      backend.protocolVersion >= MemoryRestoration.protocolVersion
+        || !batch.memories.contains(where: \.isLost)
     else {
-      throw APIProblem(needingVersion: MemoryRestoration.protocolVersion, "lost content can be reimported")
+      throw APIProblem(
+        needingVersion: MemoryRestoration.protocolVersion, "lost content can be reimported")
     }
     let (agent, now) = (agent.agent, backend.wallMilliseconds)
     let allowance = backend.writeAllowance(of: agent, after: 0)?.remaining ?? .max

@@ -65,7 +65,8 @@ private struct GraphRequest: Request {
 
   static let fields: [Field<GraphRequest>] = [
     Field(
-      "depth", .integer(1...4), \.depth, defaultValue: "1", "The maximum number of links to traverse."),
+      "depth", .integer(1...4), \.depth, defaultValue: "1",
+      "The maximum number of links to traverse."),
     Field(
       "relation", .token(OperationLimits.relation), \.relation, "Only links with this relation."),
   ]
@@ -157,7 +158,9 @@ extension MemoryHandler {
     throw APIProblem(field: prefix + "to", rule: "repeated", "must differ from the link's source")
   }
 
-  fileprivate func linkMemories(_ request: LinkRequest) throws(APIProblem) -> Deferred<MemoryWriteResponse> {
+  fileprivate func linkMemories(_ request: LinkRequest) throws(APIProblem) -> Deferred<
+    MemoryWriteResponse
+  > {
     let agent = agent.agent
     try Self.checkEnds(request.source, request.target)
     return try writeOnce("link", about: request.source) { engine in
@@ -170,7 +173,9 @@ extension MemoryHandler {
     }
   }
 
-  fileprivate func unlinkMemories(_ request: UnlinkRequest) throws(APIProblem) -> Deferred<MemoryWriteResponse> {
+  fileprivate func unlinkMemories(_ request: UnlinkRequest) throws(APIProblem) -> Deferred<
+    MemoryWriteResponse
+  > {
     try requireKeyVersion()
     let (source, target, relation) = (
       request.link.source, request.link.target, request.link.relation
@@ -202,7 +207,8 @@ extension MemoryHandler {
     return try writeOnce("observe", about: request.source) { engine in
       let observation = MemoryObservation(
         agent: agent, space: try engine.space(of: request.source, and: request.target, for: agent),
-        source: request.source, target: request.target, request: requestID, isSourcePresent: request.isWith,
+        source: request.source, target: request.target, request: requestID,
+        isSourcePresent: request.isWith,
         outcome: SignedFraction(request.outcome.number))
       return [.observe(observation)]
     }

@@ -16,7 +16,8 @@ private struct ListRequest: Request {
   static let fields: [Field<ListRequest>] =
     Field.all(PageRequest.fields, in: \.page) + [
       Field(
-        "space", .token(3...36), \.space, defaultValue: "own", "The space: a space ID, own or common."),
+        "space", .token(3...36), \.space, defaultValue: "own",
+        "The space: a space ID, own or common."),
       Field("kind", .choice(MemoryForm.names), \.kind, "Only memories of this kind."),
     ] + shared("session") + [Field("tag", .line(1...64), \.tag, "Only memories with this tag.")]
     + shared("since", "until", "success", "key") + [
@@ -156,7 +157,8 @@ extension MemoryHandler {
   ) throws(APIProblem) -> Deferred<Page<SessionView>> {
     try requireKeyVersion()
     let (name, now) = (try spaceName(), backend.wallMilliseconds)
-    let range = try PageRange(request, of: .sessions, filters: [context.pathParameters[0]], now: now)
+    let range = try PageRange(
+      request, of: .sessions, filters: [context.pathParameters[0]], now: now)
     let kind = SpaceQuery.Kind.sessions(
       beyond: range.position, count: UInt16(range.limit + 1))
     return try readableSpace(name).then { space throws(APIProblem) in

@@ -102,19 +102,24 @@ extension MemoryHandler {
 
   // MARK: Uses and endorsements
 
-  fileprivate func countMemoryUse(_ request: UseRequest) throws(APIProblem) -> Deferred<MemoryWriteResponse> {
+  fileprivate func countMemoryUse(_ request: UseRequest) throws(APIProblem) -> Deferred<
+    MemoryWriteResponse
+  > {
     let (memory, agent) = (try context.memoryID(), agent.agent)
     let requestID = countRequestID(kind: 8)
     return try writeOnce("use", about: memory) { engine in
       let use = MemoryUse(
         agent: agent, space: try engine.memory(memory, for: agent).card.space, memory: memory,
-        request: requestID, isSuccess: request.success, reward: SignedFraction(request.reward.number),
+        request: requestID, isSuccess: request.success,
+        reward: SignedFraction(request.reward.number),
         milliseconds: request.latencyMs, tokens: request.tokensUsed)
       return [.use(use)]
     }
   }
 
-  fileprivate func supportInsight(_ request: SupportRequest) throws(APIProblem) -> Deferred<MemoryWriteResponse> {
+  fileprivate func supportInsight(_ request: SupportRequest) throws(APIProblem) -> Deferred<
+    MemoryWriteResponse
+  > {
     let (memory, agent) = (try context.memoryID(), agent.agent)
     return try writeOnce("support", about: memory) { engine in
       let card = try engine.memory(memory, for: agent).card
@@ -130,7 +135,8 @@ extension MemoryHandler {
     _ action: String, about memory: MemoryID,
     _ make: @escaping @Sendable (MemoryEngine) throws -> [MemoryOperation]
   ) throws(APIProblem) -> Deferred<MemoryWriteResponse> {
-    try writeOnce(action, about: memory, building: { call throws(APIProblem) in try call.withEngine(make) })
+    try writeOnce(
+      action, about: memory, building: { call throws(APIProblem) in try call.withEngine(make) })
   }
 
   /// The variant for operations that are built asynchronously.

@@ -112,7 +112,9 @@ extension MemoryHandler {
   ) throws(APIProblem) -> Deferred<[MemoryView]> {
     let parse = { @Sendable in
       summaries.compactMap { summary in
-        texts[summary.textID].map { MemoryView(summary: summary, content: MemoryContent(stored: $0)) }
+        texts[summary.textID].map {
+          MemoryView(summary: summary, content: MemoryContent(stored: $0))
+        }
       }
     }
     guard texts.values.reduce(0, { $0 + $1.count }) > 128 << 10 else { return .now(parse()) }

@@ -25,7 +25,8 @@ private struct RecallRequest: Request {
       Field(
         "query", .output(1...2_000), \.query, isRequired: true,
         "The search query, in natural language."),
-      Field("limit", .integer(1...50), \.limit, defaultValue: "8", "The maximum number of results."),
+      Field(
+        "limit", .integer(1...50), \.limit, defaultValue: "8", "The maximum number of results."),
       Field(
         "spaces", .lines(each: 3...36, count: 1...8), \.spaces,
         "The spaces to search: space IDs, own or common. Defaults to own."),
@@ -261,7 +262,8 @@ extension MemoryContent {
       isTruncated = true
       let start = String(String.UnicodeScalarView(text.unicodeScalars.prefix(budget)))
       // Some scripts have no spaces, so the search for a word boundary is bounded.
-      let end = start.suffix(Self.wordLengthMax).lastIndex { $0 == " " || $0 == "\n" } ?? start.endIndex
+      let end =
+        start.suffix(Self.wordLengthMax).lastIndex { $0 == " " || $0 == "\n" } ?? start.endIndex
       self[keyPath: path] = budget > 0 ? start[..<end] + "…" : nil
       budget = 0
     }

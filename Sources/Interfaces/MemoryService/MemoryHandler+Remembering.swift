@@ -124,7 +124,8 @@ extension MemoryHandler {
     var call = self
     call.context.creation = creation
     let memory = try request.memory(named: creation.identifier())
-    return try call.storeUnlessErased([memory], in: try request.spaceName()) { call throws(APIProblem) in
+    return try call.storeUnlessErased([memory], in: try request.spaceName()) {
+      call throws(APIProblem) in
       try call.remember(request)
     } done: { views, receipt in
       MergedResponse(views[0], receipt)
@@ -270,7 +271,9 @@ extension MemoryHandler {
       }
       return try requireReadable(staged.remote).then { _ throws(APIProblem) in
         if staged.existing.count == memories.count {
-          return try writing.confirm(staged.existing.map { OperationID($0) }).map { done(views, $0) }
+          return try writing.confirm(staged.existing.map { OperationID($0) }).map {
+            done(views, $0)
+          }
         }
         return try write(
           staged.operations.map { .memory($0) }, to: memories.map { .memory($0.memory) },

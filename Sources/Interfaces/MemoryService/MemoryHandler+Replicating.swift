@@ -10,7 +10,8 @@ extension MemoryHandler {
   /// replica has the key, `stage` runs once more with `true`, to use an additional key.
   func replicating<Value: Sendable>(
     renewing: Bool = false,
-    _ stage: @escaping @Sendable (MemoryEngine, Bool) throws -> (value: Value, payload: ReplicaBatch)
+    _ stage:
+      @escaping @Sendable (MemoryEngine, Bool) throws -> (value: Value, payload: ReplicaBatch)
   ) throws(APIProblem) -> Deferred<Value> {
     // The lane would reject the cards, and waiting for free space would block every read of
     // memories.

@@ -278,7 +278,9 @@ extension MemoryHandler {
   }
 
   /// Returns the space as the original request left it, regardless of later changes.
-  private func replayDescription(_ first: FirstResult) throws(APIProblem) -> Deferred<DescribedSpace> {
+  private func replayDescription(_ first: FirstResult) throws(APIProblem) -> Deferred<
+    DescribedSpace
+  > {
     let space = first.values.first.flatMap { SpaceID(text: $0) } ?? SpaceID(high: 0, low: 0)
     return try spaceView(space, asOf: first.stamp).map { MergedResponse($0, first.receipt) }
   }
@@ -349,11 +351,14 @@ extension MemoryHandler {
   }
 
   fileprivate func putSpaceReader(_ request: ReaderRequest) throws(APIProblem) -> Deferred<Spaces> {
-    guard let reader = AgentID(text: context.pathParameters[1]), self.backend.agent(reader) != nil else {
-      throw APIProblem(.notFound, "agent \"\(context.pathParameters[1].prefix(80))\" not found on this node")
+    guard let reader = AgentID(text: context.pathParameters[1]), self.backend.agent(reader) != nil
+    else {
+      throw APIProblem(
+        .notFound, "agent \"\(context.pathParameters[1].prefix(80))\" not found on this node")
     }
     let right = SpaceRight.allCases.first { $0.name == request.right } ?? .nothing
-    return try writeSpaceOperations("admit", about: try spaceName().bytes + reader.bytes) { () throws(APIProblem) in
+    return try writeSpaceOperations("admit", about: try spaceName().bytes + reader.bytes) {
+      () throws(APIProblem) in
       try ownedSpace().map { space, _ in
         [.admit(SpaceAdmission(agent: agent.agent, space: space, reader: reader, right: right))]
       }
@@ -416,7 +421,8 @@ extension MemoryHandler {
 
   fileprivate func getErasure() throws(APIProblem) -> Deferred<ErasureView> {
     guard let space = SpaceID(text: context.pathParameters[0]) else {
-      throw APIProblem(.notFound, "\"\(context.pathParameters[0].prefix(80))\" is not an erased space")
+      throw APIProblem(
+        .notFound, "\"\(context.pathParameters[0].prefix(80))\" is not an erased space")
     }
     let members = try memoryBackend().possibleReplicas
     return try withEngine { engine in

@@ -19,7 +19,8 @@ struct MemoryView: DescribedObject, Listed {
   static var title: String? { "Memory" }
   static var listTitle: String? { "MemoryList" }
   static var plural: String { "memories" }
-  static let properties: [Property<MemoryView>] = headerProperties + contentProperties + usageProperties
+  static let properties: [Property<MemoryView>] =
+    headerProperties + contentProperties + usageProperties
   private static let headerProperties: [Property<MemoryView>] = [
     Property("id") { $0.card.memory }, Property("space") { $0.card.space },
     Property("agent") { $0.card.agent }, Property("kind") { $0.card.form },

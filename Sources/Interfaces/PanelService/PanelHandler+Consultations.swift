@@ -18,7 +18,8 @@ package struct ConsultationQuery: Request {
   package init() {}
 
   package static let fields: [Field<ConsultationQuery>] = [
-    Field("transcript", .flag, \.includesTranscript, "Whether to include the question and all steps."),
+    Field(
+      "transcript", .flag, \.includesTranscript, "Whether to include the question and all steps."),
     Field("after", .integer(0...1_000), \.after, "Also ends the wait once version is above this."),
     .wait(\.waitMilliseconds, for: "for the result"),
   ]

@@ -73,7 +73,9 @@ private struct PanelView: DescribedObject, Listed {
     Property("members", note: "Empty if the panel is deleted.") { $0.panel.members },
     Property("memberNames") { $0.names }, Property("askers") { $0.panel.askers },
     Property("minimumAnswers") { Int($0.panel.minimumAnswers) },
-    Property("decide", as: .choice(PanelRule.allCases.map(\.name))) { $0.panel.procedure.rule.name },
+    Property("decide", as: .choice(PanelRule.allCases.map(\.name))) {
+      $0.panel.procedure.rule.name
+    },
     Property("rounds") { Int($0.panel.procedure.rounds) },
     Property("seconds") { $0.panel.procedure.seconds },
     Property("space", note: "The memory space of its texts. Erase it to destroy them all.") {
@@ -178,7 +180,8 @@ extension PanelHandler {
       var definition = panel
       definition.space = space
       return try write(
-        first + [.panel(.define(definition))], to: [.panel(panel.name)], result: [space.description],
+        first + [.panel(.define(definition))], to: [.panel(panel.name)],
+        result: [space.description],
         retry: { call throws(APIProblem) in try call.define(panel, in: requestedSpace) },
         done: { .now(MergedResponse(view(definition), $0)) })
     }
@@ -188,7 +191,8 @@ extension PanelHandler {
         throw APIProblem(field: "space", rule: "invalid", "must be a space that the agent owns")
       }
       return try memory.prepareSpace(named: String("panel \(panel.name)".prefix(64))).then {
-        created throws(APIProblem) in try commit(created.space, after: [.memory(.describe(created))])
+        created throws(APIProblem) in
+        try commit(created.space, after: [.memory(.describe(created))])
       }
     }
   }

@@ -11,10 +11,12 @@ internal import SwarmQueries
 
 extension Field {
   /// The duration of a long poll.
-  static func wait(_ path: any WritableKeyPath<Root, UInt64> & Sendable, for purpose: String) -> Field
+  static func wait(_ path: any WritableKeyPath<Root, UInt64> & Sendable, for purpose: String)
+    -> Field
   {
     Field(
-      "waitMilliseconds", .integer(0...60_000), path, defaultValue: "0", "The time to wait \(purpose).")
+      "waitMilliseconds", .integer(0...60_000), path, defaultValue: "0",
+      "The time to wait \(purpose).")
   }
 }
 
@@ -58,7 +60,8 @@ extension PanelHandler {
   func load(_ id: ConsultationID? = nil) throws(APIProblem) -> Deferred<Consultation> {
     let name =
       id?.description
-      ?? String(context.pathParameters[0].prefix(80).trimmingPrefix("chatcmpl-").trimmingPrefix("resp_"))
+      ?? String(
+        context.pathParameters[0].prefix(80).trimmingPrefix("chatcmpl-").trimmingPrefix("resp_"))
     return try find(id ?? ConsultationID(text: name)).map { found throws(APIProblem) in
       guard let found else {
         throw APIProblem(
@@ -77,7 +80,8 @@ extension PanelHandler {
       let texts = references.compactMap { found.texts[$0] }
       if texts.count == references.count { return texts }
       throw found.isIncomplete
-        ? APIProblem(.notReady, "no reachable node has the consultation's texts", retryAfterSeconds: 1)
+        ? APIProblem(
+          .notReady, "no reachable node has the consultation's texts", retryAfterSeconds: 1)
         : APIProblem(.questionClosed, "the consultation's texts were erased or have expired")
     }
   }

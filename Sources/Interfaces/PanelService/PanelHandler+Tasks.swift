@@ -97,7 +97,8 @@ extension PanelHandler {
     return try load().then { consultation throws(APIProblem) in
       try read(request, for: consultation).then { contribution, json throws(APIProblem) in
         var contribution = contribution
-        let salt: KeyedHash = keyedHash("step", contribution.consultation.bytes + [contribution.step])
+        let salt: KeyedHash = keyedHash(
+          "step", contribution.consultation.bytes + [contribution.step])
         let text = json == [:] ? nil : PrivateText(json.compact, salt: salt)
         contribution.text = text?.reference ?? TextReference()
         try Self.check(.panel(.contribute(contribution)))
@@ -110,7 +111,8 @@ extension PanelHandler {
 
   /// Returns the step in the path, which must include the caller.
   private func step(of consultation: Consultation) throws(APIProblem) -> Int {
-    guard let step = UInt8(context.pathParameters[1]).map(Int.init), step < consultation.steps.count else {
+    guard let step = UInt8(context.pathParameters[1]).map(Int.init), step < consultation.steps.count
+    else {
       throw APIProblem(.notFound, "step \(context.quoted(1)) has not begun on this node")
     }
     guard consultation.steps[step].members.contains(agent.agent) else {

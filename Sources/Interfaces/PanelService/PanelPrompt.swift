@@ -100,8 +100,7 @@ extension PanelPrompt {
 
   /// Clients send earlier replies back with fields that some model servers reject, and some of
   /// these servers know neither content parts nor the role `developer`.
-  private static func message(_ given: JSONValue, at path: String) throws(APIProblem) -> JSONValue
-  {
+  private static func message(_ given: JSONValue, at path: String) throws(APIProblem) -> JSONValue {
     let roles = ["system", "developer", "user", "assistant", "tool"]
     guard let role = given["role"]?.string, roles.contains(role) else {
       throw APIProblem(

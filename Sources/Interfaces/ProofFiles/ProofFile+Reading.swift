@@ -183,7 +183,8 @@ extension FinalRowPath {
     try ending.end()
     try reader.end()
     self.init(
-      table: table, key: key, values: values, path: TrieProof(siblings: siblings, terminal: trieEnding))
+      table: table, key: key, values: values,
+      path: TrieProof(siblings: siblings, terminal: trieEnding))
   }
 
   /// Reads columns with their types.

@@ -87,14 +87,16 @@ extension AnswerText {
         field: "value", rule: "required", "is required unless content is set")
     }
     // Content this short is treated as the value.
-    let isShortAnswer = value.isEmpty && content.unicodeScalars.count < OperationLimits.content.lowerBound
+    let isShortAnswer =
+      value.isEmpty && content.unicodeScalars.count < OperationLimits.content.lowerBound
     let value = question.offered.resolve(isShortAnswer ? content : value)
     return AnswerPosting(
       question: question.question, agent: agent, form: question.form, value: value,
       content: content.isEmpty
         ? "The answer is \(value)." : content.paddedScalars(to: OperationLimits.content.lowerBound),
       reasoning: reasoning.isEmpty
-        ? "No reasons were given." : reasoning.paddedScalars(to: OperationLimits.reasoning.lowerBound),
+        ? "No reasons were given."
+        : reasoning.paddedScalars(to: OperationLimits.reasoning.lowerBound),
       confidenceMillionths: UInt32(confidence.number), stakeMillionths: UInt64(stake.number))
   }
 }

@@ -96,7 +96,8 @@ package final class OutcomeService {
     completion: @escaping (Result<[DecidedQuestion], APIProblem>) -> Void
   ) {
     let request = OutcomeRequest(questions.map(\.question), acceptsStale: acceptsStale)
-    request.wait = backend.requestWaits.begin(.outcome, until: deadline, onTimeout: ()) { [self] _ in
+    request.wait = backend.requestWaits.begin(.outcome, until: deadline, onTimeout: ()) {
+      [self] _ in
       removeWaiter(request)
       completion(request.result ?? timeoutResult(request))
     }

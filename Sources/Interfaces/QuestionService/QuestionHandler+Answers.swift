@@ -56,7 +56,8 @@ private struct PostedAnswer: DescribedObject {
   static let properties: [Property<PostedAnswer>] = [
     Property("question") { $0.posting.question }, Property("agent") { $0.posting.agent },
     Property("comparedAs", note: "The canonical form in which the answer is compared.") { answer in
-      answer.posting.form?.text(of: answer.comparedText) ?? CanonicalAnswer.text(of: answer.comparedText)
+      answer.posting.form?.text(of: answer.comparedText)
+        ?? CanonicalAnswer.text(of: answer.comparedText)
     },
     Property(optional: "abstained", note: "True if the answer is an abstention. It does not count.")
     {
@@ -93,7 +94,8 @@ extension QuestionHandler {
     let posted = PostedAnswer(posting: posting, isEscrowed: isEscrowed(known))
     let operation = operation(posting, to: known)
     if let existingAnswer = try existingAnswer(matching: operation, posting, stored) {
-      return try writing.confirm([OperationID(existingAnswer.stamp)]).then { receipt throws(APIProblem) in
+      return try writing.confirm([OperationID(existingAnswer.stamp)]).then {
+        receipt throws(APIProblem) in
         let query = Query.answer(posting.question, posting.agent)
         return try readRow(query, writtenBy: existingAnswer.stamp).map { row throws(APIProblem) in
           guard row.isSame(as: operation) else {
@@ -186,8 +188,11 @@ extension QuestionHandler {
           backend.lookUp({ [answer = $0] in $0.summary(of: answer) })
         })
     else { return nil }
-    if case .reveal(let answer) = operation, existingAnswer.key == answer.commitment.key { return existingAnswer }
-    guard existingAnswer.key == posting.key, existingAnswer.confidenceMillionths == posting.confidenceMillionths
+    if case .reveal(let answer) = operation, existingAnswer.key == answer.commitment.key {
+      return existingAnswer
+    }
+    guard existingAnswer.key == posting.key,
+      existingAnswer.confidenceMillionths == posting.confidenceMillionths
     else {
       throw Self.answeredDifferently(posting)
     }

@@ -54,7 +54,11 @@ private struct AnswerBatch {
   mutating func reject(from first: Int, _ refusal: APIProblem) {
     new.removeSubrange(first...)
     items = items.map { item in
-      if case .new(let answerIndex, _) = item, answerIndex >= first { .refused(refusal) } else { item }
+      if case .new(let answerIndex, _) = item, answerIndex >= first {
+        .refused(refusal)
+      } else {
+        item
+      }
     }
   }
 }
@@ -224,7 +228,8 @@ extension QuestionHandler {
       switch item {
       case .new(let answerIndex, let isRepeated):
         ItemResult(
-          index: index, status: isRepeated ? .replayed : .accepted, operation: operations[answerIndex],
+          index: index, status: isRepeated ? .replayed : .accepted,
+          operation: operations[answerIndex],
           isEscrowed: isEscrowed(batch.new[answerIndex].question))
       case .existing(let answerIndex) where matches[answerIndex]:
         ItemResult(index: index, status: .replayed, operation: existing[answerIndex])

@@ -150,7 +150,8 @@ extension QuestionHandler {
     if let decided = try outcomes.decideInline(questions) { return .now(decided) }
     return .later { done in
       outcomes.decide(
-        questions, until: context.deadline, acceptingStale: context.position.isOrigin, completion: done)
+        questions, until: context.deadline, acceptingStale: context.position.isOrigin,
+        completion: done)
     }
   }
 }

@@ -36,7 +36,9 @@ extension QuestionHandler {
       if lifecycle.phase == .verified {
         return lifecycle.winner != question.resolution?.key ? (index, question.stamp) : nil
       }
-      guard lifecycle.isOver, let truth = question.resolution, isOverdue(truth.stamp) else { return nil }
+      guard lifecycle.isOver, let truth = question.resolution, isOverdue(truth.stamp) else {
+        return nil
+      }
       return (index, truth.stamp)
     }
     if suspects.isEmpty { return .now(states) }

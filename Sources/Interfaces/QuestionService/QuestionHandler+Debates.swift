@@ -102,11 +102,14 @@ extension QuestionHandler {
     for round in rounds { messages.append(try make(self, known, round)) }
     return try replay(messages[...]).then { existing throws(APIProblem) in
       if let existing { return .now(existing) }
-      guard let debate, let message = messages.first, message.round == debate.round, now <= debate.ends
+      guard let debate, let message = messages.first, message.round == debate.round,
+        now <= debate.ends
       else { throw noDebate(on: known, in: requested, at: now) }
       return try complete(message, known).then { message throws(APIProblem) in
         try Self.check(.debate(message))
-        return try write([.debate(message)], to: [.debateMessage(message.slot)], result: ["\(message.round)"]) {
+        return try write(
+          [.debate(message)], to: [.debateMessage(message.slot)], result: ["\(message.round)"]
+        ) {
           call throws(APIProblem) in
           try call.post(in: requested, make)
         } done: {
@@ -145,7 +148,8 @@ extension QuestionHandler {
   private static func conflictingMessage(_ message: DebateMessage) -> APIProblem {
     APIProblem(
       .alreadySubmitted,
-      "agent \(message.agent) already \(Self.actionText(message)) in round \(message.round) with different"
+      "agent \(message.agent) already \(Self.actionText(message)) in round "
+        + "\(message.round) with different"
         + " content, which cannot be changed; see /v1/questions/\(message.question)/rounds")
   }
 

@@ -161,7 +161,9 @@ private struct ExplainedAnswer: DescribedObject {
     Property(optional: "comparedAs", note: "The canonical form in which the answer is compared.") {
       answer in
       answer.row.isHidden
-        ? nil : answer.form?.text(of: answer.comparedText) ?? CanonicalAnswer.text(of: answer.comparedText)
+        ? nil
+        : answer.form?.text(of: answer.comparedText)
+          ?? CanonicalAnswer.text(of: answer.comparedText)
     }, Property("operation") { $0.view.live.stamp },
     Property("counted", note: "Whether the answer counts toward the outcome.") {
       $0.vote != nil

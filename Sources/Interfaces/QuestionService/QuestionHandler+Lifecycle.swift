@@ -62,7 +62,9 @@ extension QuestionHandler {
   }
 
   /// Returns the progress of several questions, in order, computing outcomes where needed.
-  func computeProgress(_ questions: [QuestionSummary]) throws(APIProblem) -> Deferred<[QuestionProgress]> {
+  func computeProgress(_ questions: [QuestionSummary]) throws(APIProblem) -> Deferred<
+    [QuestionProgress]
+  > {
     let now = backend.wallMilliseconds
     let open = questions.filter { needsOutcome($0, at: now) }
     return try outcomes(of: open).then { decided throws(APIProblem) in
@@ -97,9 +99,12 @@ extension QuestionHandler {
     guard let status = filter.status else { return true }
     let lifecycle = finalLifecycle(of: question, at: milliseconds)
     // A caller looking for unanswered questions cannot answer one in its reveal or debate phase.
-    if status == .open, filter.unansweredBy != nil, lifecycle?.phase ?? .open != .open { return false }
+    if status == .open, filter.unansweredBy != nil, lifecycle?.phase ?? .open != .open {
+      return false
+    }
     let current =
-      lifecycle?.status(hasEnoughAnswers: question.hasEnoughAnswers) ?? question.status(at: milliseconds)
+      lifecycle?.status(hasEnoughAnswers: question.hasEnoughAnswers)
+      ?? question.status(at: milliseconds)
     return current == status
   }
 

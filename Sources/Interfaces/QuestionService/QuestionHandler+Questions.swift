@@ -156,7 +156,8 @@ extension QuestionHandler {
     let text = request.effectiveText
     let posting = QuestionPosting(
       question: creation.identifier(), asker: asker, terms: try terms(of: request),
-      text: text.text.paddedScalars(to: OperationLimits.questionText.lowerBound), category: text.category,
+      text: text.text.paddedScalars(to: OperationLimits.questionText.lowerBound),
+      category: text.category,
       deadlineMilliseconds: try request.deadline(at: backend.wallMilliseconds),
       minimumAnswers: text.minimumAnswers, choices: text.choices)
     try Self.check(.ask(posting))
@@ -196,14 +197,17 @@ extension QuestionHandler {
       || request.form.type == AnswerFormat.Kind.exact.name
     {
       try backend.requireVersion(
-        QuestionPolicy.protocolVersion, "questions can have closeAfterAnswers, forfeit and the type exact")
+        QuestionPolicy.protocolVersion,
+        "questions can have closeAfterAnswers, forfeit and the type exact")
     }
     guard backend.protocolVersion < AnswerFormat.protocolVersion else {
       let text = request.text
       let form = request.form.form(choices: text.choices, hasPolicy: hasPolicy)
       var terms = request.options.terms(
         form,
-        isRecurring: backend.lookUp { $0.hasSeen(choices: text.choices, of: text.category, in: form) }
+        isRecurring: backend.lookUp {
+          $0.hasSeen(choices: text.choices, of: text.category, in: form)
+        }
       )
       if hasPolicy { terms.policy = request.options.policy }
       if terms.mode == .dpor {
@@ -213,7 +217,8 @@ extension QuestionHandler {
     }
     guard request.form.isGiven || request.options.isGiven else { return nil }
     throw APIProblem(
-      needingVersion: AnswerFormat.protocolVersion, "questions can have types, modes, rounds and rewards",
+      needingVersion: AnswerFormat.protocolVersion,
+      "questions can have types, modes, rounds and rewards",
       untilThen: "omit them")
   }
 
@@ -230,7 +235,8 @@ extension QuestionHandler {
           || known.form
             == request.form.form(
               choices: request.text.choices, hasPolicy: known.terms?.policy != nil)
-        guard QuestionText(row).isSame(as: request.effectiveText), row.deadlineMilliseconds == deadline,
+        guard QuestionText(row).isSame(as: request.effectiveText),
+          row.deadlineMilliseconds == deadline,
           isSameForm,
           request.options.isSame(as: known.terms)
         else {

@@ -38,7 +38,8 @@ struct CritiqueView: DescribedObject {
   static let properties: [Property<CritiqueView>] = [
     Property("agent") { $0.row.agent },
     Property("answerOf", note: "The agent whose answer is criticized.") { $0.row.answerOf },
-    Property("text") { $0.row.posting.reasoning.trimmed }, Property(all: messageProperties) { $0.row },
+    Property("text") { $0.row.posting.reasoning.trimmed },
+    Property(all: messageProperties) { $0.row },
   ]
 }
 

@@ -83,7 +83,9 @@ extension QuestionHandler {
   ) throws(APIProblem) -> Deferred<[AnswerKey: String]> {
     if keys.isEmpty { return .now([:]) }
     let choices = question.offered
-    let displayText = { (wording: Wording) in choices.displayText(AnswerText.comparedText(in: wording)) }
+    let displayText = { (wording: Wording) in
+      choices.displayText(AnswerText.comparedText(in: wording))
+    }
     return try readFirst(keys.map { .wording(of: $0, to: question.question) }).then {
       rows throws(APIProblem) in
       var wordings: [AnswerKey: String] = [:]

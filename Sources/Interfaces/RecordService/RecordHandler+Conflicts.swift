@@ -25,7 +25,8 @@ private struct ConflictsRequest: Request {
   static let fields: [Field<ConflictsRequest>] =
     Field.all(PageRequest.fields, in: \.page) + [
       Field(
-        "status", .choice(ConflictView.Status.allCases.map(\.rawValue)), \.status, defaultValue: "open",
+        "status", .choice(ConflictView.Status.allCases.map(\.rawValue)), \.status,
+        defaultValue: "open",
         "Whether to list open conflicts or those that a later write resolved."),
       Field(
         "collection", .token(OperationLimits.collection), \.collection,

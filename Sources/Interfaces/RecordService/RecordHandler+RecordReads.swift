@@ -72,7 +72,9 @@ extension RecordHandler {
       }
       let next = rows.count > limit ? rows[limit - 1].name.key : nil
       // Reads values only for records that have a single winning write.
-      let winners = visible.compactMap { _, known in known.currentWrite.map { (known.record, $0.stamp) } }
+      let winners = visible.compactMap { _, known in
+        known.currentWrite.map { (known.record, $0.stamp) }
+      }
       return try readWrites(winners).map { writes in
         let values = Dictionary(writes.map { ($0.row.record, $0.row.value) }) { $1 }
         let entries = visible.map { RecordEntry(key: $0, known: $1, value: values[$1.record]) }

@@ -37,7 +37,9 @@ extension Endpoint<RecordHandler> {
   ]
 }
 
-extension TypedEndpoint<RecordHandler, RecordWriteOptions, MergedResponse<WrittenRecord, WriteReceipt>> {
+extension TypedEndpoint<
+  RecordHandler, RecordWriteOptions, MergedResponse<WrittenRecord, WriteReceipt>
+> {
   package static let deleteRecord = TypedEndpoint(RecordHandler.deleteRecord) {
     Endpoint(
       "deleteRecord", .init(.delete, "/v1/records/{collection}/{key}", sdk: "records.delete"),
@@ -143,7 +145,9 @@ extension RecordHandler {
     }
   }
 
-  fileprivate func deleteRecord(_ options: RecordWriteOptions) throws(APIProblem) -> Deferred<Changed> {
+  fileprivate func deleteRecord(_ options: RecordWriteOptions) throws(APIProblem) -> Deferred<
+    Changed
+  > {
     let name = try recordName { $0.isRegister }
     return try change(name, isRegister: true) { seen in
       .delete(priority: UInt8(options.priority), seen: seen)

@@ -51,7 +51,9 @@ struct RecordView: DescribedObject {
 
   /// The write that is the record's value.
   private var currentWrite: WriteView? {
-    known.currentWrite.flatMap { currentWrite in writes?.first { $0.row.stamp == currentWrite.stamp } }
+    known.currentWrite.flatMap { currentWrite in
+      writes?.first { $0.row.stamp == currentWrite.stamp }
+    }
   }
 
   static var title: String? { "Record" }

@@ -107,7 +107,8 @@ package protocol NodeBackend: AnyObject {
   func writeMetrics(into text: inout MetricsText)
   /// Issues a join token for a new node.
   func makeJoinToken(
-    _ request: JoinTokenRequest, completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void)
+    _ request: JoinTokenRequest,
+    completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void)
 }
 
 /// A newly issued join token.

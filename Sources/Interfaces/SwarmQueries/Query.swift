@@ -75,7 +75,8 @@ package struct CorruptRow: Error {
 
 extension CorruptRow {
   init(_ error: RestoreError) {
-    let location = if case .badValue(let column) = error.reason { "column \(column) of " } else { "" }
+    let location =
+      if case .badValue(let column) = error.reason { "column \(column) of " } else { "" }
     description =
       "\(location)a stored row is not valid; check this node's storage and try another node"
   }

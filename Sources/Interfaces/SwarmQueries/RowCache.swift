@@ -46,7 +46,9 @@ package struct RowCache {
   package func rows(for queries: [RowQuery]) -> [RowSet]? { entries[queries] }
 
   /// Caches the result of a read, unless rows have changed since it began.
-  package mutating func insert(_ rows: [RowSet], for queries: [RowQuery], readIn readGeneration: Generation?) {
+  package mutating func insert(
+    _ rows: [RowSet], for queries: [RowQuery], readIn readGeneration: Generation?
+  ) {
     guard let readGeneration, readGeneration == generation else { return }
     let count = RowCache.byteCount(of: rows)
     guard count <= RowCache.bytesMax / 4 else { return }

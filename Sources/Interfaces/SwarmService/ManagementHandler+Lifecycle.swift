@@ -108,7 +108,8 @@ private struct CreationRequest: Request {
       "name", .token(1...SwarmGenesis.nameBytesMax), \.name, isRequired: true,
       "Lowercase letters, digits and hyphens, beginning with a letter."),
     Field(
-      "environment", .choice(SwarmEnvironment.caseNames), \.environment, defaultValue: "development",
+      "environment", .choice(SwarmEnvironment.caseNames), \.environment,
+      defaultValue: "development",
       "The preset that supplies the defaults of the other fields."),
     Field(
       "isolation", .choice(SwarmIsolation.caseNames), \.isolation,
@@ -172,7 +173,9 @@ extension ManagementHandler {
   }
 
   /// Calls `body` with the requested swarm, once the local control state is current.
-  func withCurrentSwarm<Value>(_ body: @escaping (SwarmRecord) throws(APIProblem) -> Deferred<Value>)
+  func withCurrentSwarm<Value>(
+    _ body: @escaping (SwarmRecord) throws(APIProblem) -> Deferred<Value>
+  )
     throws(APIProblem) -> Deferred<Value>
   {
     try control.synchronize().then { () throws(APIProblem) in try body(requestedSwarm()) }
@@ -261,7 +264,8 @@ extension ManagementHandler {
     }
     let requestedHosts = try request.hosts?.map(member)
     return try place(
-      on: requestedHosts.map { Array(Set($0)) }, count: request.replicas, encrypted: request.encrypted
+      on: requestedHosts.map { Array(Set($0)) }, count: request.replicas,
+      encrypted: request.encrypted
     ).then { placement throws(APIProblem) in try create(request, on: placement) }
   }
 
@@ -312,7 +316,9 @@ extension ManagementHandler {
       guard !isReady, backend.now < context.deadline, state.swarm(swarm.number) != nil else {
         return completion(isReady)
       }
-      _ = backend.requestWaits.begin(.control, until: backend.now + .milliseconds(20), onTimeout: ()) {
+      _ = backend.requestWaits.begin(
+        .control, until: backend.now + .milliseconds(20), onTimeout: ()
+      ) {
         awaitHosts(of: swarm, completion: completion)
       }
     }

@@ -100,7 +100,8 @@ extension ManagementHandler {
   fileprivate func putPeering(_ request: PeeringRequest) throws(APIProblem) -> Deferred<PeeringView>
   {
     try withCurrentSwarm { own throws(APIProblem) in
-      guard let other = state.swarm(named: context.pathParameters[1]), other.number != own.number else {
+      guard let other = state.swarm(named: context.pathParameters[1]), other.number != own.number
+      else {
         throw APIProblem(.unknownSwarm, "the peer must be another existing swarm, and not main")
       }
       let peering = Peering(

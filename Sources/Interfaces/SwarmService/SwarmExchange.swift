@@ -42,7 +42,8 @@ package struct SwarmExchange {
     // An unparsable response counts as missing.
     guard let bytes, let value = try? JSONValue.parse(bytes) else {
       throw APIProblem(
-        .notReady, "no host of the source swarm has provided the content; retry", retryAfterSeconds: 1)
+        .notReady, "no host of the source swarm has provided the content; retry",
+        retryAfterSeconds: 1)
     }
     return value
   }

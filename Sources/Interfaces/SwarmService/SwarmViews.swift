@@ -112,7 +112,9 @@ struct SwarmView: DescribedObject {
     Property("environment", as: .choice(SwarmEnvironment.caseNames)) {
       "\($0.swarm.settings.environment)"
     },
-    Property("isolation", as: .choice(SwarmIsolation.caseNames)) { "\($0.swarm.settings.isolation)" },
+    Property("isolation", as: .choice(SwarmIsolation.caseNames)) {
+      "\($0.swarm.settings.isolation)"
+    },
     Property("validatorChanges", as: .choice(["auto", "manual"])) {
       $0.swarm.genesis.followsHosts ? "auto" : "manual"
     },

@@ -73,7 +73,9 @@ struct FinalityBench: Benchmark {
     var costs = try only ?? "questions" == "questions" ? lifecycle.measureQuestions(context) : []
     if only ?? "life" == "life" { costs += try lifecycle.measureAnswers(context) }
     context.report(
-      (latency?.json ?? [:]).appending(["costs": FigureValue.rows(LifecycleBench.columns, costs).json]),
+      (latency?.json ?? [:]).appending([
+        "costs": FigureValue.rows(LifecycleBench.columns, costs).json
+      ]),
       (latency?.text(context.console) ?? "")
         + (costs.isEmpty ? "" : LifecycleBench.columns.table(of: costs).text(context.console)))
     return latency?.regions.violation == nil ? ExitStatus.success : ExitStatus.failure

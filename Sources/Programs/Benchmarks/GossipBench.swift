@@ -85,7 +85,9 @@ struct GossipBench: ClusterBenchmark {
     let watch = try ArrivalWatch(
       peer: "it", failure: "a server's event stream ended", timeoutSeconds: 30)
     try watch.connections.open(
-      members.subscriptions.map { ($0.address, StreamDialect(preface: $0.greeting, log: watch.log)) })
+      members.subscriptions.map {
+        ($0.address, StreamDialect(preface: $0.greeting, log: watch.log))
+      })
     // Drains the initial responses.
     try watch.connections.run(nanoseconds: 1_000_000_000)
     return watch

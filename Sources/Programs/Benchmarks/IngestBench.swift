@@ -125,7 +125,8 @@ struct IngestBench: Benchmark {
     return Figures(
       answers: answers, bundlesPerSecond: Double(bundles) / answers.seconds,
       operationsPerBundle: perBundle,
-      rawOperationsPerSecond: try baselineRate(groupSize: max(1, Int(perBundle.rounded())), console))
+      rawOperationsPerSecond: try baselineRate(groupSize: max(1, Int(perBundle.rounded())), console)
+    )
   }
 
   /// Measures plain SQLite's rows per second for a group size, over about 300 fsyncs.

@@ -65,7 +65,8 @@ struct ClientEvent: Sendable {
       "block:final", [fact, ["height": .integer, "executedRoot": .text, "operations": .integer]]),
     ClientEvent("member:changed", [fact, ["node": .text, "role": .optional(.text)]]),
     ClientEvent("cluster:updated", [state, cluster]),
-    ClientEvent("reset", [["room": .text, "reason": .enumeration(["expired", "behind", "forked"])]]),
+    ClientEvent(
+      "reset", [["room": .text, "reason": .enumeration(["expired", "behind", "forked"])]]),
   ]
 
   /// The events of `GET /v1/watch`. Clients consume `bookmark` and raise `compacted`.

@@ -114,7 +114,8 @@ struct ClientOperation: Sendable {
     }
     self.pages = pages
     // The caller of a paginated method may set only the starting point.
-    let pagingNames = pages.map { $0.parameter == "from" ? ["limit"] : ["limit", $0.parameter] } ?? []
+    let pagingNames =
+      pages.map { $0.parameter == "from" ? ["limit"] : ["limit", $0.parameter] } ?? []
     self.query = query.filter { parameter in
       !(parameter.name == "timeout" || hasVariants && parameter.name == "consistency")
         && !pagingNames.contains(parameter.name)
@@ -151,6 +152,7 @@ struct ClientOperation: Sendable {
     guard fields.contains(where: { $0.name == "next" }) || cursorField != nil else { return nil }
     return Pagination(
       rows: lists[0].name, parameter: parameter.name,
-      cursorField: fields.contains { $0.name == "next" } ? nil : cursorField, size: size, row: lists[0].row)
+      cursorField: fields.contains { $0.name == "next" } ? nil : cursorField, size: size,
+      row: lists[0].row)
   }
 }

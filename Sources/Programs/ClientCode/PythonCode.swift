@@ -199,7 +199,8 @@ struct PythonCode {
     }
     let model = result.hasPrefix("dict[") ? "dict" : result
     let method = operation.pages == nil ? "call" : "pages"
-    line("        return \(isAsync && operation.pages == nil ? "await " : "")self._client.\(method)(")
+    line(
+      "        return \(isAsync && operation.pages == nil ? "await " : "")self._client.\(method)(")
     line("            \(model),")
     if operation.pages == nil { line("            \"\(operation.method)\",") }
     line("            \(operation.path.isEmpty ? "" : "f")\"\(path)\",")

@@ -35,7 +35,8 @@ enum HelpText {
 
   /// Returns the usage line after the program's name.
   static func usage(_ command: Subcommand) -> String {
-    let parts = command.remainder == nil ? [command.usage, "[OPTIONS]"] : ["[OPTIONS]", command.usage]
+    let parts =
+      command.remainder == nil ? [command.usage, "[OPTIONS]"] : ["[OPTIONS]", command.usage]
     return ([command.name] + parts.filter { !$0.isEmpty }).joined(separator: " ")
   }
 }

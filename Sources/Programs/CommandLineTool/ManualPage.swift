@@ -84,44 +84,47 @@ enum ManualPage {
     }
   }
 
-  private static let closingSections: [(heading: String, entries: [(name: String, meaning: String)])] = [
-    (
-      "EXIT STATUS",
-      [
-        ("0", "Success."),
-        ("1", "The command failed, or a check found a problem."),
-        ("2", "demo only: required programs are missing; the output lists them."),
-        ("64", "Invalid command line."),
-      ]
-    ),
-    (
-      "ENVIRONMENT",
-      [
-        ("SWARMORACLE_API", "Comma-separated node URLs, used when --api is not given."),
-        ("SWARMORACLE_TOKEN", "The agent or operator token, used when --token-file is not given."),
-        ("OPENAI_API_KEY", "The LLM API key for agent run, used when --key-file is not given."),
-        (
-          "TMPDIR",
-          "Directory for the temporary clusters of demo, drills and benchmarks. Defaults to /tmp."
-        ),
-        ("NO_COLOR, TERM=dumb", "Disable colored output."),
-      ]
-    ),
-    (
-      "FILES",
-      [
-        ("./swarm", "The default cluster directory."),
-        ("node.json", "A node's configuration file. Its key and data are in the same directory."),
-        (
-          "/var/lib/swarmoracle/NAME",
-          "The node directory of the service swarmoracle@NAME."
-        ),
-        (
-          "/usr/share/doc/swarmoracle/examples",
-          "Example configuration for a node, HAProxy, Prometheus, Grafana and containers, and "
-            + "proof verifiers in Python."
-        ),
-      ]
-    ),
-  ]
+  private static let closingSections:
+    [(heading: String, entries: [(name: String, meaning: String)])] = [
+      (
+        "EXIT STATUS",
+        [
+          ("0", "Success."),
+          ("1", "The command failed, or a check found a problem."),
+          ("2", "demo only: required programs are missing; the output lists them."),
+          ("64", "Invalid command line."),
+        ]
+      ),
+      (
+        "ENVIRONMENT",
+        [
+          ("SWARMORACLE_API", "Comma-separated node URLs, used when --api is not given."),
+          (
+            "SWARMORACLE_TOKEN", "The agent or operator token, used when --token-file is not given."
+          ),
+          ("OPENAI_API_KEY", "The LLM API key for agent run, used when --key-file is not given."),
+          (
+            "TMPDIR",
+            "Directory for the temporary clusters of demo, drills and benchmarks. Defaults to /tmp."
+          ),
+          ("NO_COLOR, TERM=dumb", "Disable colored output."),
+        ]
+      ),
+      (
+        "FILES",
+        [
+          ("./swarm", "The default cluster directory."),
+          ("node.json", "A node's configuration file. Its key and data are in the same directory."),
+          (
+            "/var/lib/swarmoracle/NAME",
+            "The node directory of the service swarmoracle@NAME."
+          ),
+          (
+            "/usr/share/doc/swarmoracle/examples",
+            "Example configuration for a node, HAProxy, Prometheus, Grafana and containers, and "
+              + "proof verifiers in Python."
+          ),
+        ]
+      ),
+    ]
 }

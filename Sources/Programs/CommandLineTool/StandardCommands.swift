@@ -21,13 +21,19 @@ extension Tool {
       BenchCommands.all(.thisProgram(), bootstrap: BootstrapBench.command), [SpellingCommand.spell],
     ]
     let commands: [[Subcommand]] = [
-      [DemoCommand.command(.thisProgram())], PanelCommands.all(.thisProgram()), cluster, SwarmCommands.all,
+      [DemoCommand.command(.thisProgram())], PanelCommands.all(.thisProgram()), cluster,
+      SwarmCommands.all,
       AgentCommands.all,
       [ExplainCommand.command, MCPCommand.command],
-      MemoryCommands.all, KeyValueCommands.all, [LockCommand.command], MemberCommands.all, NodeCommands.all(runNode),
+      MemoryCommands.all, KeyValueCommands.all, [LockCommand.command], MemberCommands.all,
+      NodeCommands.all(runNode),
       [PlanCommand.command, CredentialsCommand.command].map { $0.listed(under: .node) },
-      [BackupCreateCommand.command], BackupCommands.all, [ExportCommand.command], EncryptionCommands.all,
-      [DoctorCommand.command, VerifyCommand.command, VerifyProofCommand.command, RecoverCommand.command],
+      [BackupCreateCommand.command], BackupCommands.all, [ExportCommand.command],
+      EncryptionCommands.all,
+      [
+        DoctorCommand.command, VerifyCommand.command, VerifyProofCommand.command,
+        RecoverCommand.command,
+      ],
       [SizeCommand.command, CheckPerfCommand.command], LedgerCommands.all,
       [DescribeCommand.command(openAPI), versionCommand],
       development.joined().map { $0.listed(under: .development) },

@@ -16,7 +16,8 @@ package struct Tool: Sendable {
   /// Adds `manual` and `completion`, which describe all commands, including themselves.
   package init(commands: [Subcommand]) {
     let described = commands + [ManualPage.command(for: []), Completion.command(for: [])]
-    self.commands = commands + [ManualPage.command(for: described), Completion.command(for: described)]
+    self.commands =
+      commands + [ManualPage.command(for: described), Completion.command(for: described)]
   }
 
   /// Runs the program and returns its exit status.

@@ -61,7 +61,8 @@ package struct DemoReplay: Sendable {
       }
       let offered = questions.first?.choices.count ?? 0
       return DemoReplay.decide(
-        answerRows, truths: questions.map(\.truth), offeredCount: offered > 0 ? offered : nil, seed: seed
+        answerRows, truths: questions.map(\.truth), offeredCount: offered > 0 ? offered : nil,
+        seed: seed
       )
     }
   }
@@ -93,7 +94,8 @@ package struct DemoReplay: Sendable {
     }
     return Run(
       seed: seed, best: Share(correct.max() ?? 0, of: answerRows.count),
-      equalVotes: Share(equalVotes, of: answerRows.count), swarm: Share(swarm, of: answerRows.count))
+      equalVotes: Share(equalVotes, of: answerRows.count), swarm: Share(swarm, of: answerRows.count)
+    )
   }
 
   /// Groups equivalent answers, in arrival order.

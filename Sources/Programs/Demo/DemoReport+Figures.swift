@@ -160,7 +160,8 @@ extension DemoReport {
       "\n" + Accuracy.figures.table(of: agents + [equalVotes, swarm]).text(console) + "\n"
       + conclusion + "\n" + gainSentence + "\n"
     text += "\n" + FinalNodeState.figures.table(of: nodes).text(console) + "\n"
-    text += DemoReport.throughputFigures.prose(of: self) + DemoReport.outageFigures.prose(of: self) + "\n"
+    text +=
+      DemoReport.throughputFigures.prose(of: self) + DemoReport.outageFigures.prose(of: self) + "\n"
     for check in checks {
       let mark = check.holds ? console.colored("ok    ", .green) : console.colored("FAILED", .red)
       text += "\(mark) \(check.claim)\n"

@@ -26,7 +26,8 @@ struct DemoRun: Sendable {
       try nodes.save(token: participants.resolverToken, as: DemoNextSteps.resolverFile)
     }
     progress.report(
-      "asking \(participants.agents.count) \(panel.kind) \(questions.count) questions; answers and ground "
+      "asking \(participants.agents.count) \(panel.kind) \(questions.count) questions; "
+        + "answers and ground "
         + "truth are written at consistency level final …")
     let start = SystemClock.milliseconds
     let operationsBefore = try operations()
@@ -96,7 +97,8 @@ struct DemoRun: Sendable {
   }
 
   private func inspect(
-    _ questionIDs: [String], _ participants: DemoParticipants, verdicts: [DemoVerdict], outage: DemoOutage,
+    _ questionIDs: [String], _ participants: DemoParticipants, verdicts: [DemoVerdict],
+    outage: DemoOutage,
     milliseconds: Int, operationsBefore: Int64
   ) throws -> DemoReport {
     progress.report("reading everything back from every node …")

@@ -20,7 +20,8 @@ package struct Share: Hashable, Sendable {
     let (share, count) = (Double(part) / Double(whole), Double(whole))
     let zSquared = 1.959_964 * 1.959_964
     let center = share + zSquared / (2 * count)
-    let margin = (zSquared * (share * (1 - share) / count + zSquared / (4 * count * count))).squareRoot()
+    let margin = (zSquared * (share * (1 - share) / count + zSquared / (4 * count * count)))
+      .squareRoot()
     let bounds = [center - margin, center + margin].map { bound in
       min(max(Int((1_000 * bound / (1 + zSquared / count)).rounded()), 0), 1_000)
     }

@@ -128,7 +128,8 @@ package struct FinalityDrill: Drill {
   /// Kills enough validators to lose the quorum, checks that nothing becomes final, and restarts
   /// one.
   private func stopAndResume(
-    _ victims: [Int], _ cluster: inout LocalCluster, _ writers: FinalWriters, _ context: DrillContext
+    _ victims: [Int], _ cluster: inout LocalCluster, _ writers: FinalWriters,
+    _ context: DrillContext
   ) throws -> (length: Int, acknowledged: Int, resumed: Int) {
     for victim in victims { try cluster.kill(victim) }
     let killed = SystemClock.milliseconds

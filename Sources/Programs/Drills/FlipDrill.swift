@@ -106,7 +106,9 @@ struct FlipDrill: Drill {
     var random = Xoshiro256(seed: seed, purpose: "drill flip-byte")
     let answersPerFile = answers / Self.files.count / clients * clients
     let flips = try Self.files.enumerated().map { index, file in
-      let numbers = index * answersPerFile..<(index == Self.files.count - 1 ? answers : (index + 1) * answersPerFile)
+      let numbers =
+        index
+        * answersPerFile..<(index == Self.files.count - 1 ? answers : (index + 1) * answersPerFile)
       writers.start(numbers)
       // Halfway through this load, there are rows to corrupt and writes in flight.
       _ = try context.signals.wait(milliseconds: .max) {

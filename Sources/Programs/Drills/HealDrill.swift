@@ -45,7 +45,9 @@ struct HealDrill: Drill {
     var hasRecovered: Bool { convergedMilliseconds != nil && finalMilliseconds != nil }
 
     var text: String {
-      let times = [convergedMilliseconds, finalMilliseconds].map { $0.map { "\($0) ms" } ?? "never" }
+      let times = [convergedMilliseconds, finalMilliseconds].map {
+        $0.map { "\($0) ms" } ?? "never"
+      }
       return "round \(number): converged after \(times[0]), final after \(times[1])"
     }
   }
@@ -130,7 +132,8 @@ struct HealDrill: Drill {
     verdict.add("nodes", .number(nodes))
     verdict.add("busyThreads", .number(busyThreads))
     verdict.addTable("rounds", rounds, Self.columns)
-    verdict.add("worstLevelMilliseconds", worst(\.convergedMilliseconds), "worst time to converge, ms")
+    verdict.add(
+      "worstLevelMilliseconds", worst(\.convergedMilliseconds), "worst time to converge, ms")
     verdict.add("worstFinalMilliseconds", worst(\.finalMilliseconds), "worst time to finality, ms")
   }
 
@@ -182,7 +185,8 @@ struct HealDrill: Drill {
   /// Restarts the killed node, and measures the time until all nodes converge and writes through
   /// each are final.
   private func recover(
-    _ index: Int, _ victim: Int, _ injector: FaultInjector, _ writers: FinalWriters, _ signals: SignalWait
+    _ index: Int, _ victim: Int, _ injector: FaultInjector, _ writers: FinalWriters,
+    _ signals: SignalWait
   ) throws -> Round {
     var round = Round(number: index + 1, victim: victim + 1)
     let start = SystemClock.milliseconds

@@ -79,7 +79,8 @@ struct HistoryDrill: Drill {
     verdict.add(
       "awayMilliseconds", .number(downtime),
       "node \(nodes) down until its missed history was deleted, ms")
-    verdict.add("returnMilliseconds", .number(rejoinTime), "rejoined from a snapshot and caught up, ms")
+    verdict.add(
+      "returnMilliseconds", .number(rejoinTime), "rejoined from a snapshot and caught up, ms")
     try writers.verify(&verdict, cluster, context, timeout: timeoutMilliseconds)
     return verdict
   }
@@ -95,7 +96,8 @@ struct HistoryDrill: Drill {
     context.console.error(
       "node \(index) is down; waiting until the others delete the history that it missed")
     func wait(_ description: String, until condition: () -> Bool) throws {
-      try context.signals.wait(for: description, milliseconds: timeoutMilliseconds, until: condition)
+      try context.signals.wait(
+        for: description, milliseconds: timeoutMilliseconds, until: condition)
     }
     // If queried before the kill, the node could still receive more bundles and then need no
     // snapshot. After the kill, it cannot have more of a lane than the lane's author.

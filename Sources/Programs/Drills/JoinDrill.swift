@@ -89,7 +89,8 @@ struct JoinDrill: Drill {
           ? "no peer sent the new node a snapshot"
           : "a node configured to replay fetched a snapshot")
       verdict.require(
-        join.exitedCleanly, else: "the node that joined by \(method.rawValue) did not shut down cleanly"
+        join.exitedCleanly,
+        else: "the node that joined by \(method.rawValue) did not shut down cleanly"
       )
       return join
     }
@@ -203,7 +204,8 @@ struct JoinDrill: Drill {
     settings.bootstrap = method
     settings.limits.snapshotBlocks = snapshotBlocks
     try NodeConfiguration.write(
-      settings, genesis: joinToken.genesis, operatorToken: .generate(), joinToken: joinToken, in: directory)
+      settings, genesis: joinToken.genesis, operatorToken: .generate(), joinToken: joinToken,
+      in: directory)
     return "http://\(apiAddress)"
   }
 

@@ -80,7 +80,8 @@ struct KillDrill: Drill {
     let converged = check.waitUntilEqual(milliseconds: DrillCheck.timeoutMilliseconds)
     let missing = try writers.missing()
     // An unchanged digest proves that the data read back was already there at convergence.
-    let isStable = converged != nil && check.waitUntilEqual(milliseconds: 0)?.state == converged?.state
+    let isStable =
+      converged != nil && check.waitUntilEqual(milliseconds: 0)?.state == converged?.state
     let read = SystemClock.milliseconds - restarted
     let delay = converged.map { $0.atMilliseconds - restarted }
     verdict.require(noneMissing: missing)

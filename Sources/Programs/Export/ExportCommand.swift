@@ -86,7 +86,8 @@ package enum ExportCommand {
   /// Names every table, so that a newer node sends none that this release would drop.
   private static func selection(_ arguments: ArgumentList) throws -> String {
     let all = FeedTable.all.map(\.name)
-    let requested = arguments.value("tables")?.split { $0 == "," || $0 == " " }.map(String.init) ?? all
+    let requested =
+      arguments.value("tables")?.split { $0 == "," || $0 == " " }.map(String.init) ?? all
     guard !requested.isEmpty, requested.allSatisfy(all.contains) else {
       throw UsageError("--tables takes some of \(all.joined(separator: ","))")
     }

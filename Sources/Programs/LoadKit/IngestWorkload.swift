@@ -43,12 +43,15 @@ package struct IngestWorkload: Sendable {
 
   /// Returns the body of a batch request that answers the questions at `indices`.
   package func batchBody(_ indices: Range<Int>) -> [UInt8] {
-    let items = batchItems[indices.lowerBound * itemBytes..<indices.upperBound * itemBytes].dropLast()
+    let items = batchItems[indices.lowerBound * itemBytes..<indices.upperBound * itemBytes]
+      .dropLast()
     var body: [UInt8] = []
     body.reserveCapacity(items.count + 16)
     body += #"{"answers":["#.utf8
     body += items
-    for index in 0..<indices.count { randomize(&body, itemEndingAt: body.count - index * itemBytes) }
+    for index in 0..<indices.count {
+      randomize(&body, itemEndingAt: body.count - index * itemBytes)
+    }
     body += "]}".utf8
     return body
   }

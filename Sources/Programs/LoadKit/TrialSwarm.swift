@@ -11,7 +11,9 @@ package struct TrialSwarm: Sendable {
   private let nodes: [String]
 
   /// Creates the swarm through the operator's client. Its clients connect to `nodes`.
-  package init(_ name: String, _ fields: JSONValue = [:], by operatorClient: APIClient, at nodes: [String])
+  package init(
+    _ name: String, _ fields: JSONValue = [:], by operatorClient: APIClient, at nodes: [String]
+  )
     throws
   {
     let agent = AgentRegistration("trial", "Loads a swarm")
@@ -38,6 +40,7 @@ package struct TrialSwarm: Sendable {
   /// Makes a client of the agent, which starts at one node and fails over to the others.
   package func client(at node: Int = 0) -> APIClient {
     APIClient(
-      endpoints: endpoints, preferred: node % nodes.count, token: token, retryPolicy: .faultTolerant)
+      endpoints: endpoints, preferred: node % nodes.count, token: token, retryPolicy: .faultTolerant
+    )
   }
 }

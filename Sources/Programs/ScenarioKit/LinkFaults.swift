@@ -66,7 +66,9 @@ package struct LinkFaults: Sendable {
     self.groups = groups
     for (index, group) in groups.enumerated() {
       for (other, peers) in groups.enumerated() where other != index {
-        for node in group { for peer in peers { blocked.insert(DirectedLink(from: node, to: peer)) } }
+        for node in group {
+          for peer in peers { blocked.insert(DirectedLink(from: node, to: peer)) }
+        }
       }
     }
   }
@@ -77,7 +79,9 @@ package struct LinkFaults: Sendable {
   }
 
   /// Drops all packets in one direction.
-  package mutating func block(from: Int, to: Int) { blocked.insert(DirectedLink(from: from, to: to)) }
+  package mutating func block(from: Int, to: Int) {
+    blocked.insert(DirectedLink(from: from, to: to))
+  }
 
   /// Delays packets in one direction.
   package mutating func setDelay(from: Int, to: Int, _ delay: TimeSpan) {
@@ -85,7 +89,9 @@ package struct LinkFaults: Sendable {
   }
 
   /// Removes the delay in one direction.
-  package mutating func clearDelay(from: Int, to: Int) { delays[DirectedLink(from: from, to: to)] = nil }
+  package mutating func clearDelay(from: Int, to: Int) {
+    delays[DirectedLink(from: from, to: to)] = nil
+  }
 
   /// Delays a node's outgoing packets, and adds loss in both directions.
   package mutating func slow(_ node: Int, delay: TimeSpan, lossMillionths: UInt64) {

@@ -36,7 +36,8 @@ enum DescriptorBudget {
         "the open file limit is \(descriptorsMax), and a node needs at least "
           + "\(reserve + agentsMin): \(remedy)")
     }
-    func allocate(_ path: KeyPath<NodeLimits, Int>, _ key: String, maximum: Int, fallback: Int) throws -> Int
+    func allocate(_ path: KeyPath<NodeLimits, Int>, _ key: String, maximum: Int, fallback: Int)
+      throws -> Int
     {
       let requested = limits[keyPath: path]
       guard requested > maximum else { return requested }
@@ -52,7 +53,8 @@ enum DescriptorBudget {
       \.apiConnections, "apiConnections", maximum: maximum, fallback: maximum - maximum / 4)
     let remaining = maximum - connections
     let socketsMax = isTLS ? remaining / tlsDescriptors : remaining
-    let sockets = try allocate(\.apiSockets, "apiSockets", maximum: socketsMax, fallback: socketsMax)
+    let sockets = try allocate(
+      \.apiSockets, "apiSockets", maximum: socketsMax, fallback: socketsMax)
     return ClientCapacity(
       connections: connections, sockets: isTLS ? min(sockets, tlsSocketsMax) : sockets)
   }

@@ -21,7 +21,8 @@ final class Joiner: OutboundOnlyDelegate {
   private var isAdmitted = false
   private var lastReason = "no response"
 
-  private init(_ configuration: NodeConfiguration, _ joinToken: JoinToken, _ logger: Logger) throws {
+  private init(_ configuration: NodeConfiguration, _ joinToken: JoinToken, _ logger: Logger) throws
+  {
     self.joinToken = joinToken
     self.logger = logger
     let settings = configuration.settings
@@ -34,7 +35,9 @@ final class Joiner: OutboundOnlyDelegate {
   }
 
   /// Requests admission, and waits at most 30 seconds for the response.
-  static func join(_ configuration: NodeConfiguration, _ joinToken: JoinToken, _ logger: Logger) throws {
+  static func join(_ configuration: NodeConfiguration, _ joinToken: JoinToken, _ logger: Logger)
+    throws
+  {
     try joinToken.checkExpiry(atMilliseconds: SystemClock.wallMilliseconds)
     let joiner = try Joiner(configuration, joinToken, logger)
     try joiner.run()

@@ -87,7 +87,9 @@ extension NodeHost {
     guard let swarm = fleet.swarm(named: name)?.swarm else {
       throw AdminCommandError("this node does not host the swarm \(name)")
     }
-    guard swarm.isOpen else { throw AdminCommandError("\(HealthCondition.repairing.meaning): retry") }
+    guard swarm.isOpen else {
+      throw AdminCommandError("\(HealthCondition.repairing.meaning): retry")
+    }
     return swarm
   }
 
@@ -126,7 +128,9 @@ extension NodeHost {
       }
 
     case .scrub:
-      guard main.isOpen else { throw AdminCommandError("\(HealthCondition.repairing.meaning): retry") }
+      guard main.isOpen else {
+        throw AdminCommandError("\(HealthCondition.repairing.meaning): retry")
+      }
       for swarm in swarms { swarm.beginScrub() }
       return NodeHost.object { writer in
         writer.key("scrubbing")
@@ -152,7 +156,9 @@ extension NodeHost {
     }
   }
 
-  private func backUp(_ swarm: SwarmHost, _ options: BackupOptions, reply: @escaping (String) -> Void) {
+  private func backUp(
+    _ swarm: SwarmHost, _ options: BackupOptions, reply: @escaping (String) -> Void
+  ) {
     swarm.backUp(options) { result in
       switch result {
       case .failure(let error): reply(NodeHost.refusal(AdminCommandError("\(error)")))

@@ -41,7 +41,8 @@ extension NodeHost {
         member.id == raft.id
         ? raft.isLeader ? raft.lastIndex : nil : peers.first { $0.id == member.id }?.match
       return ControlStatus.Voter(
-        node: member.node, incarnation: member.incarnation, isVoter: raft.configuration.isVoter(member.id),
+        node: member.node, incarnation: member.incarnation,
+        isVoter: raft.configuration.isVoter(member.id),
         match: match)
     }
   }

@@ -79,14 +79,16 @@ extension NodeHost {
 
   /// The current epoch's validators, if the protocol version allows them in a join token.
   private var checkpoint: EpochCheckpoint? {
-    guard main.protocolVersion > ProtocolVersion.initial, let engine = main.machine.finality?.engine else {
+    guard main.protocolVersion > ProtocolVersion.initial, let engine = main.machine.finality?.engine
+    else {
       return nil
     }
     return EpochCheckpoint(epoch: engine.epoch, validators: engine.validators)
   }
 
   func makeJoinToken(
-    _ request: JoinTokenRequest, completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void
+    _ request: JoinTokenRequest,
+    completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void
   ) {
     let now = wallMilliseconds
     for (key, guest) in guests.entries where guest.expiresMilliseconds <= now { guests[key] = nil }

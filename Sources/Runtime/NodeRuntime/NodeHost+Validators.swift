@@ -70,7 +70,9 @@ extension NodeHost {
   }
 
   /// Returns the response line that reports the progress of a change.
-  private static func consentResponse(_ count: Int, to transition: ValidatorRotation, _ engine: BFT) -> String {
+  private static func consentResponse(_ count: Int, to transition: ValidatorRotation, _ engine: BFT)
+    -> String
+  {
     NodeHost.object { writer in
       writer.key("epoch")
       writer.unsigned(engine.epoch)
@@ -87,7 +89,9 @@ extension NodeHost {
 
   /// Returns the number of consenting validators, including this node; `nil` until its own consent
   /// is durable, which is when it counts.
-  private func consentCount(to change: ValidatorChange, in epoch: UInt64, of swarm: SwarmHost) -> Int? {
+  private func consentCount(to change: ValidatorChange, in epoch: UInt64, of swarm: SwarmHost)
+    -> Int?
+  {
     guard let engine = swarm.machine.finality?.engine else { return nil }
     // The change is final by now.
     if engine.epoch != epoch || engine.isEnding { return engine.validators.quorum }
@@ -117,7 +121,9 @@ extension NodeHost {
     guard let engine = swarm.machine.finality?.engine else {
       preconditionFailure("a node runs without finality")
     }
-    guard swarm.isOpen else { throw AdminCommandError("\(HealthCondition.repairing.meaning): retry") }
+    guard swarm.isOpen else {
+      throw AdminCommandError("\(HealthCondition.repairing.meaning): retry")
+    }
     let isAbstaining = engine.isAmnesiac || engine.view <= engine.lastDoubtfulView ?? 0
     if isAbstaining {
       if let reason = engine.resumeBlocker { throw AdminCommandError(reason) }

@@ -18,7 +18,9 @@ package enum NodeProgram {
     let service = ServiceNotifier.takeFromEnvironment()
     TerminationSignals.block()
     let output = LogOutput()
-    let logger = output.logger(level: configuration.settings.logLevel) { service?.reportProgress($0) }
+    let logger = output.logger(level: configuration.settings.logLevel) {
+      service?.reportProgress($0)
+    }
     let status = run(configuration, output, logger, service)
     logger.flush()
     return status

@@ -41,7 +41,8 @@ enum NodeStart {
   static func repairControl(_ configuration: NodeConfiguration, _ logger: Logger) throws {
     let repair = try ControlRepair(node: configuration.directory, data: configuration.dataDirectory)
     try repair.recordIfMissing()
-    guard let corruption = repair.report.corruptions.first, let aside = try repair.run(isForced: false)
+    guard let corruption = repair.report.corruptions.first,
+      let aside = try repair.run(isForced: false)
     else { return }
     logger.log(
       .error, "the Raft log was corrupt",
@@ -142,7 +143,9 @@ enum NodeStart {
   }
 
   /// Creates the WebSocket server, which runs on its own thread.
-  static func makeSocketServer(_ capacity: ClientCapacity, on loop: EventLoop) throws -> SocketServer {
+  static func makeSocketServer(_ capacity: ClientCapacity, on loop: EventLoop) throws
+    -> SocketServer
+  {
     var limits = SocketLimits()
     limits.socketsMax = capacity.sockets
     return try SocketServer(loop: loop, limits: limits)

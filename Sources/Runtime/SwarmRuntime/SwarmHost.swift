@@ -81,7 +81,9 @@ package final class SwarmHost {
   /// The last computed health, and the time of its loop iteration.
   var cachedHealth: (at: Instant, health: NodeHealth)?
   package weak var feedObserver: (any FeedObserver)?
-  private(set) lazy var feedTimer = loop.makeTimer { [weak self] in self?.feedObserver?.timeReached() }
+  private(set) lazy var feedTimer = loop.makeTimer { [weak self] in
+    self?.feedObserver?.timeReached()
+  }
   private(set) lazy var wakeup = loop.makeMailbox(limit: 1) { [weak self] (_: [Bool]) in
     self?.readInbox()
   }
@@ -281,7 +283,8 @@ package final class SwarmHost {
 
   /// The digest of the live rows.
   package var rowsDigest: Digest {
-    guard withMachine({ $0.isApplying || $0.heldBatch != nil }), let durable = LatticeHash(durableRowSet)
+    guard withMachine({ $0.isApplying || $0.heldBatch != nil }),
+      let durable = LatticeHash(durableRowSet)
     else {
       return withMachine { $0.tables.rowsDigest }
     }

@@ -26,7 +26,8 @@ package protocol SwarmNode: NodeServices {
   /// Reads the node's core in place. `body` must not call the node.
   func withMachine<Output>(_ body: (borrowing NodeMachine) -> Output) -> Output
   /// Reads a swarm's core in the same way.
-  func withMachine<Output>(_ swarm: SwarmIndex, _ body: (borrowing SwarmMachine) -> Output) -> Output
+  func withMachine<Output>(_ swarm: SwarmIndex, _ body: (borrowing SwarmMachine) -> Output)
+    -> Output
   /// Passes one event to the core. Its effects are performed at the end of the loop iteration.
   func step(_ event: consuming NodeEvent)
   /// Stops a swarm's core, and returns the outcomes of the pending writes.
@@ -55,7 +56,8 @@ package protocol NodeServices: ControlBackend {
   func writeMetrics(into text: inout MetricsText)
   /// Makes a join token.
   func makeJoinToken(
-    _ request: JoinTokenRequest, completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void)
+    _ request: JoinTokenRequest,
+    completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void)
 }
 
 /// A change of a swarm that its node acts on.

@@ -58,7 +58,9 @@ package enum SwarmStart {
         try setup.paths.syncNames()
         try SwarmRepair.runIfMarked(setup)
         let isRejoining = try Rejoin.begin(setup)
-        if !Files.exists(setup.paths.swarm.installed) { try LaneMark.retire(of: setup.paths.swarm.installed) }
+        if !Files.exists(setup.paths.swarm.installed) {
+          try LaneMark.retire(of: setup.paths.swarm.installed)
+        }
         var state = SnapshotState.none
         let join = try SnapshotDownload.bootstrap(
           setup, isRequired: isRejoining, &state, fetch: fetch)

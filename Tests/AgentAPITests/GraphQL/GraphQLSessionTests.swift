@@ -28,7 +28,9 @@ final class FakeGraphQLSocket: MessageSocket {
 /// Sessions of the `graphql-transport-ws` protocol.
 struct GraphQLSessionTests {
   @Test(arguments: ["graphql-transport-ws.txt", "graphql-reconnect.txt"])
-  func `messages and close codes match the golden exchanges of official clients`(file: String) throws {
+  func `messages and close codes match the golden exchanges of official clients`(file: String)
+    throws
+  {
     let http = TestClient()
     try http.loadGoldenFixture()
     var socket = FakeGraphQLSocket()

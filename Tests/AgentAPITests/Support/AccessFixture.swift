@@ -57,7 +57,8 @@ final class AccessFixture {
 
   /// Opens a WebSocket, sends messages, and returns the handshake once the node has responded.
   func exchange(_ messages: [JSONValue], token: String? = nil) throws -> SocketHarness.Handshake {
-    let handshake = try harness.open(token.map { [HTTPField("Authorization", "Bearer \($0)")] } ?? [])
+    let handshake = try harness.open(
+      token.map { [HTTPField("Authorization", "Bearer \($0)")] } ?? [])
     guard let socket = handshake.socket else { return handshake }
     for message in messages { handshake.session?.received(message.compact) }
     harness.settle(socket)

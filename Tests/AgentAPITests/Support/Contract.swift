@@ -19,7 +19,9 @@ struct Contract {
     let path = target.prefix { $0 != "?" }.replacing("/v1/swarms/main/", with: "/v1/")
     let parts = path.split(separator: "/", omittingEmptySubsequences: false)
     // Concrete paths match before templated ones (OpenAPI 3.0.3, "Paths Object").
-    if let literal = document["paths"]?[String(path)] { return literal[method.rawValue.lowercased()] }
+    if let literal = document["paths"]?[String(path)] {
+      return literal[method.rawValue.lowercased()]
+    }
     for entry in operations where entry.method == method.rawValue.lowercased() {
       let template = entry.template.split(separator: "/", omittingEmptySubsequences: false)
       // The last parameter of these templates matches the rest of the path.
@@ -79,7 +81,9 @@ struct Contract {
       }
       return nil
     }
-    if let allowed = schema["enum"]?.array, !allowed.contains(value) { return "\(path): not in enum" }
+    if let allowed = schema["enum"]?.array, !allowed.contains(value) {
+      return "\(path): not in enum"
+    }
     switch schema["type"]?.string {
     case "object": return objectViolation(value, schema, at: path)
     case "array":
@@ -112,7 +116,9 @@ struct Contract {
       // A free-form object or a map.
       guard let values = schema["additionalProperties"] else { return nil }
       for field in fields {
-        if let violation = violation(field.value, values, at: "\(path).\(field.key)") { return violation }
+        if let violation = violation(field.value, values, at: "\(path).\(field.key)") {
+          return violation
+        }
       }
       return nil
     }
@@ -123,7 +129,9 @@ struct Contract {
       guard let property = properties[field.key] else {
         return "\(path): undescribed \(field.key)"
       }
-      if let violation = violation(field.value, property, at: "\(path).\(field.key)") { return violation }
+      if let violation = violation(field.value, property, at: "\(path).\(field.key)") {
+        return violation
+      }
     }
     return nil
   }

@@ -39,7 +39,8 @@ final class LocalMemories: MemoryBackend {
       }, texts: MemoryStore(directory: directory, secret: .zero, reserve: nil),
       node: node.node,
       view: ReplicaView(
-        members: [ReplicaMember(node: node.node, lanes: [node.lane])], protocolVersion: ProtocolVersion.latest)
+        members: [ReplicaMember(node: node.node, lanes: [node.lane])],
+        protocolVersion: ProtocolVersion.latest)
     )
   }
 
@@ -92,7 +93,9 @@ final class LocalMemories: MemoryBackend {
     completion: @escaping (ReplicaOutcome) -> Void
   ) {
     replicatedBatches.append(batch)
-    node.later { [areReplicasReachable] in completion(areReplicasReachable ? .replicated : .unavailable) }
+    node.later { [areReplicasReachable] in
+      completion(areReplicasReachable ? .replicated : .unavailable)
+    }
   }
 
   func handover(

@@ -15,7 +15,8 @@ final class MemoryFixture {
   let bob: TestClient.Agent
 
   init(protocolVersion: UInt16 = ProtocolVersion.latest, finalizes: Bool = false) throws {
-    http = TestClient(over: TestNode(finalizes: finalizes, protocolVersion: protocolVersion), finality: true)
+    http = TestClient(
+      over: TestNode(finalizes: finalizes, protocolVersion: protocolVersion), finality: true)
     memories = try LocalMemories(http.node)
     http.api.service.shared.memories = memories
     ada = http.register("Ada", capabilities: #"["ask","answer","resolve"]"#)

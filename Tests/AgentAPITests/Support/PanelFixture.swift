@@ -24,13 +24,15 @@ struct PanelFixture {
 
   /// The paths of the open consultations.
   var open: [String] {
-    let tasks = fixture.must(.get, "/v1/panels/swarm/tasks", token: members[2].token)["tasks"]?.array
+    let tasks = fixture.must(.get, "/v1/panels/swarm/tasks", token: members[2].token)["tasks"]?
+      .array
     return (tasks ?? []).map { "/v1/consultations/\($0["consultation"]?.string ?? "")" }
   }
 
   /// Asks as Bob, and returns the consultation's path.
   func ask(_ body: JSONValue = ["text": "Capital?"]) -> String {
-    "/v1/consultations/" + fixture.create("/v1/consultations", body.compactText, token: fixture.bob.token)
+    "/v1/consultations/"
+      + fixture.create("/v1/consultations", body.compactText, token: fixture.bob.token)
   }
 
   @discardableResult

@@ -34,7 +34,9 @@ final class ScriptedFeed: TopicFeed {
 
     func resume() { isPaused = false }
     func cancel() { feed.subscriptions.removeAll { $0 === self } }
-    func isAtPosition(of other: any SubscriptionHandle) -> Bool { index == (other as? Subscription)?.index }
+    func isAtPosition(of other: any SubscriptionHandle) -> Bool {
+      index == (other as? Subscription)?.index
+    }
 
     /// Delivers the next events, up to the end of a bundle. Returns false if there are none or the
     /// subscription is paused.
@@ -63,7 +65,8 @@ final class ScriptedFeed: TopicFeed {
     _ topic: Topic, after cursor: SwarmPosition?, by credentials: Credentials,
     _ subscriber: any EventSubscriber
   ) throws(APIProblem) -> any SubscriptionHandle {
-    let subscription = Subscription(self, topic, cursor.map { Int($0.height) } ?? events.count, subscriber)
+    let subscription = Subscription(
+      self, topic, cursor.map { Int($0.height) } ?? events.count, subscriber)
     subscriptions.append(subscription)
     return subscription
   }

@@ -54,7 +54,9 @@ final class SocketHarness {
     while madeProgress {
       madeProgress = false
       while node.hasPending { node.runNext() }
-      for subscription in feed.subscriptions { madeProgress = subscription.advance(upTo: 64) || madeProgress }
+      for subscription in feed.subscriptions {
+        madeProgress = subscription.advance(upTo: 64) || madeProgress
+      }
       while sockets.runNextCommand() { madeProgress = true }
       for socket in clients { socket.read() }
       while sockets.deliverNextReport() { madeProgress = true }

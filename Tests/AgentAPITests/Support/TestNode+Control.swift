@@ -32,7 +32,9 @@ final class ControlLog {
   fileprivate(set) var state = ControlState(protocolVersion: 2)
   fileprivate(set) var index: UInt64 = 0
   /// The active protocol version. Setting it resets the state.
-  var protocolVersion: UInt16 = 2 { didSet { state = ControlState(protocolVersion: protocolVersion) } }
+  var protocolVersion: UInt16 = 2 {
+    didSet { state = ControlState(protocolVersion: protocolVersion) }
+  }
   fileprivate(set) var deadlines: [Instant] = []
   fileprivate(set) var idempotencyKeys: [Identifier<ControlIdempotency>?] = []
   fileprivate(set) var levels: [ControlReadLevel] = []
@@ -168,7 +170,8 @@ extension TestNode: ControlBackend {
       members: [
         .init(node: node, incarnation: 0, isVoter: true, match: control.index),
         .init(
-          node: NodeID(key: Digest(words: 4, 4, 4, 4)), incarnation: .max, isVoter: false, match: nil),
+          node: NodeID(key: Digest(words: 4, 4, 4, 4)), incarnation: .max, isVoter: false,
+          match: nil),
       ], isChanging: false, coordination: "led", coordinator: node, dissemination: "direct",
       view: [
         .init(

@@ -69,7 +69,8 @@ final class MemoryClusterFixture: MemorySource {
     return memory
   }
 
-  func erase(_ memory: MemoryID?, in space: SpaceID, by agent: AgentID = MemoryClusterFixture.agent) {
+  func erase(_ memory: MemoryID?, in space: SpaceID, by agent: AgentID = MemoryClusterFixture.agent)
+  {
     write(.forget(MemoryDeletion(agent: agent, space: space, memory: memory)))
   }
 
@@ -103,7 +104,8 @@ final class MemoryClusterFixture: MemorySource {
     let previous = isFull ? nil : summaries.last
     if !unarchived.isEmpty { closeBlock() }
     let writer = try ArchiveWriter(
-      directory: folder.path, header: chain.header(after: previous, seconds: UInt64(summaries.count)),
+      directory: folder.path,
+      header: chain.header(after: previous, seconds: UInt64(summaries.count)),
       recipients: keyRecipients, hasMemories: true)
     let collector = MemoryCollector(from: self, at: 200_000_000, append: writer.append)
     try writer.append(.genesis(chain.genesis.json))

@@ -8,7 +8,9 @@ import Testing
 
 /// Final blocks that cannot be executed yet.
 struct BacklogTests {
-  @Test func `a node that lacks bundles bounds its backlog and refetches the dropped blocks`() throws {
+  @Test func `a node that lacks bundles bounds its backlog and refetches the dropped blocks`()
+    throws
+  {
     var validator = try PlaneRig()
     var author = LaneAuthor(3)
     for _ in 0..<300 {

@@ -180,7 +180,8 @@ struct CutBuilderTests {
     rig.receive(second.write())
     let ancestor = LanesRig.block([Self.advance(second)])
     #expect(
-      rig.validate([Self.advance(second)], after: [ancestor]) == .invalid("a lane that does not advance")
+      rig.validate([Self.advance(second)], after: [ancestor])
+        == .invalid("a lane that does not advance")
     )
     let far = CutAdvance(
       lane: second.lane, number: BlockLimits.laneAdvanceMax + 1, digest: .zero)

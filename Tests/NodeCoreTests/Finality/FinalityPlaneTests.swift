@@ -158,7 +158,8 @@ struct FinalityPlaneTests {
     #expect(rig.blockCount == 2)
   }
 
-  @Test func `a block with new bundles also certifies the root, so no extra one is needed`() throws {
+  @Test func `a block with new bundles also certifies the root, so no extra one is needed`() throws
+  {
     var rig = try PlaneRig()
     var second = LaneAuthor(2)
     for number in 1...5 {
@@ -225,7 +226,9 @@ struct FinalityPlaneTests {
     #expect(rig.chain.flatMap(\.block.body.transactions) == [expected])
   }
 
-  @Test func `after a restart the outlines above the cut are requested and fill the windows`() throws {
+  @Test func `after a restart the outlines above the cut are requested and fill the windows`()
+    throws
+  {
     var second = LaneAuthor(2)
     let bundles = (0..<5).map { _ in second.write() }
     var rig = try PlaneRig(cut: [LanePosition(lane: second.lane, number: 3)])

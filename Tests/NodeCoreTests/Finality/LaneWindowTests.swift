@@ -24,7 +24,8 @@ struct LaneWindowTests {
     window.append(samples[2], at: 3)
     #expect(window.last == 1 && window.count == 1)
     window.append(samples[1], at: 2)
-    #expect(window[1] == samples[0] && window[2] == samples[1] && window[3] == nil && window[0] == nil)
+    #expect(
+      window[1] == samples[0] && window[2] == samples[1] && window[3] == nil && window[0] == nil)
   }
 
   @Test(arguments: 0...6) func `finalizing drops exactly the finalized outlines`(_ end: Int) {

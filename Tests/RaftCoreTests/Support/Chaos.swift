@@ -83,7 +83,8 @@ struct Chaos {
     random.shuffle(&numbers)
     let voters = 1 + random.next(below: numbers.count)
     world.change(
-      leader, Fixture.change(voters: Array(numbers[..<voters]), learners: Array(numbers[voters...])))
+      leader, Fixture.change(voters: Array(numbers[..<voters]), learners: Array(numbers[voters...]))
+    )
   }
 
   private mutating func submitRequest() {

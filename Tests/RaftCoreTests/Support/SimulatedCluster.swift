@@ -117,7 +117,9 @@ final class SimulatedCluster {
     machines[number].raft = nil
     let pending = machines[number].disk.pendingCount
     machines[number].disk.crash(survivors: random.next(below: pending + 1))
-    for other in machines.indices where other != number { lastStreamArrival[[number, other]] = nil }
+    for other in machines.indices where other != number {
+      lastStreamArrival[[number, other]] = nil
+    }
     for other in machines.indices where other != number && machines[other].raft != nil {
       inject(other, .disconnected(Fixture.id(number)))
     }
@@ -340,7 +342,9 @@ final class SimulatedCluster {
     if raft.isLeader, let last = effects.committed.last { checkDurability(last, raft) }
     for response in effects.responses {
       outcomes[response.requestID] = response.outcome
-      if case .readable(let index) = response.outcome, let floor = commitAtReadStart[response.requestID] {
+      if case .readable(let index) = response.outcome,
+        let floor = commitAtReadStart[response.requestID]
+      {
         if index < floor { checker.fail("a read at \(index) after \(floor) was committed") }
         if machines[number].applied < index { checker.fail("a read before its index is applied") }
       }

@@ -34,7 +34,8 @@ enum WordRules {
       if token.text == statusPhrase { return [] }
       let text = token.text.replacingOccurrences(of: "501 " + statusPhrase, with: "")
       let lowercased = text.lowercased()
-      return markers.filter { containsPhrase(text, $0) } + phrases.filter { containsPhrase(lowercased, $0) }
+      return markers.filter { containsPhrase(text, $0) }
+        + phrases.filter { containsPhrase(lowercased, $0) }
     }
   }
 

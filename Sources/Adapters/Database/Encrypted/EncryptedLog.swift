@@ -74,7 +74,9 @@ final class EncryptedLog: VirtualFile {
     let isContiguous = (unit - pendingUnit) * EncryptedLog.frameBytes + within == pending.count
     // A transaction that spills overwrites its own pages, and then reads each frame to rewrite its
     // header. No page follows such a header, so it must not wait for one.
-    if isHeader ? fullyReadUnit == unit : !isContiguous { return try patch(unit, at: within, with: bytes) }
+    if isHeader ? fullyReadUnit == unit : !isContiguous {
+      return try patch(unit, at: within, with: bytes)
+    }
     if !isContiguous {
       try flush()
       pendingUnit = unit

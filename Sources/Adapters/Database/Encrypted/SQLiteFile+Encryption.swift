@@ -60,7 +60,8 @@ package struct PageSource {
   package func read(at offset: Int, count: Int) -> [UInt8]? {
     guard let encrypted else { return file.read(at: offset, count: count) }
     let (unit, within) =
-      encrypted.layout == .log ? EncryptedLog.location(of: offset) : (offset / DiskBlock.byteCount, 0)
+      encrypted.layout == .log
+      ? EncryptedLog.location(of: offset) : (offset / DiskBlock.byteCount, 0)
     var bytes = [UInt8](repeating: 0, count: encrypted.layout.unitBytes)
     // Callers treat unreadable bytes as missing ones.
     guard (try? encrypted.read(unit: unit, into: &bytes)) == .content(usableBytes) else {

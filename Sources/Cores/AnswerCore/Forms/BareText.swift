@@ -113,7 +113,9 @@ enum BareText {
   // MARK: Prefixes
 
   private static func withoutLeadingMarker(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
-    for marker in leadingMarkers where text.starts(with: marker) { return trimmed(text.dropFirst(marker.count)) }
+    for marker in leadingMarkers where text.starts(with: marker) {
+      return trimmed(text.dropFirst(marker.count))
+    }
     let title = text.drop { $0 == 0x23 }
     if title.count < text.count, title.first == 0x20 { return trimmed(title) }
     let isListed = text.starts(with: [0x2d, 0x20]) && isListItem(text.dropFirst(2))
@@ -177,7 +179,8 @@ enum BareText {
     let body = rest(of: text, afterOneOf: connectives)
     let answer = withoutHeading(body)
     if answer.count < body.count { return answer }
-    let afterQualifier = rest(of: rest(of: body, afterOneOf: ["the ", "my "]), afterOneOf: qualifiers)
+    let afterQualifier = rest(
+      of: rest(of: body, afterOneOf: ["the ", "my "]), afterOneOf: qualifiers)
     return rest(of: afterQualifier, after: "answer is ").map(trimmed) ?? text
   }
 
@@ -229,6 +232,7 @@ enum BareText {
   /// factorial, and after a single lower-case ASCII word it is part of an identifier.
   private static func isExclamation(_ text: ArraySlice<UInt8>) -> Bool {
     text.count > 1 && text.suffix(2).allSatisfy(ASCII.isLetter)
-      && (text.contains { $0 == 0x20 || $0 >= 0x80 || ASCII.isUppercase($0) } || BooleanAnswer.recognizes(text))
+      && (text.contains { $0 == 0x20 || $0 >= 0x80 || ASCII.isUppercase($0) }
+        || BooleanAnswer.recognizes(text))
   }
 }

@@ -100,7 +100,8 @@ private struct DateParts {
         let number = name.reduce(0) { $0 * 10 + Int($1 - 0x30) }
         month = number
         isName =
-          numbers.isEmpty && (number == 0 || !DateParts.monthNames[number - 1].starts(with: part.prefix(4)))
+          numbers.isEmpty
+          && (number == 0 || !DateParts.monthNames[number - 1].starts(with: part.prefix(4)))
       } else if let category = DateParts.fillers[part] {
         if category == [0x64] { isDayFirst = true }
       } else {

@@ -12,7 +12,8 @@ struct Fraction {
     let numeratorDigits = hasSpace ? WrittenNumber.consumeDigits(&next) : []
     guard whole.fraction.isEmpty, whole.integer.count <= 6, hasSpace != numeratorDigits.isEmpty,
       next.popFirst() == 0x2f, case let denominatorDigits = WrittenNumber.consumeDigits(&next),
-      (1...6).contains(denominatorDigits.count), numeratorDigits.count <= 6, Fraction.number(denominatorDigits) > 0
+      (1...6).contains(denominatorDigits.count), numeratorDigits.count <= 6,
+      Fraction.number(denominatorDigits) > 0
     else { return nil }
     isNegative = whole.isNegative
     denominator = Fraction.number(denominatorDigits)
@@ -33,7 +34,8 @@ extension ExactNumber {
   /// Creates `fraction` × 10^`power`; `nil` if it is non-terminating, unless `isRounded` is set.
   init?(_ fraction: Fraction, power: Int, isRounded: Bool) {
     var rest: UInt64 = 0
-    let dividend = String(fraction.numerator).utf8 + Array(repeating: 0x30, count: ExactNumber.decimalPlaces)
+    let dividend =
+      String(fraction.numerator).utf8 + Array(repeating: 0x30, count: ExactNumber.decimalPlaces)
     var digits = dividend.map { digit in
       rest = rest * 10 + UInt64(digit - 0x30)
       defer { rest %= fraction.denominator }

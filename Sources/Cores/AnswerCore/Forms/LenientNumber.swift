@@ -32,7 +32,8 @@ struct LenientNumber {
     let exponent = fraction == nil ? amount.consumeExponent() ?? amount.consumePowerOfTen() ?? 0 : 0
     let (ratio, unit) = try LenientNumber.conversion(of: amount, to: form.unit)
     let numerator = fraction.map {
-      WrittenNumber(isNegative: $0.isNegative, integer: Array(String($0.numerator).utf8), fraction: [])
+      WrittenNumber(
+        isNegative: $0.isNegative, integer: Array(String($0.numerator).utf8), fraction: [])
     }
     guard let parsed = ExactNumber(numerator ?? written, power: exponent + ratio.power) else {
       throw .notNumber
@@ -96,9 +97,12 @@ struct LenientNumber {
     if amount.rest.isEmpty && amount.currency == nil { return (UnitRatio(), nil) }
     let hasSpace = amount.hasSpace
     var (amount, expected) = (amount, PlainText.bytes(of: unit)[...])
-    let magnitude = UnitRatio(power: amount.consumeMagnitude() - WrittenAmount.consumeMagnitude(&expected))
+    let magnitude = UnitRatio(
+      power: amount.consumeMagnitude() - WrittenAmount.consumeMagnitude(&expected))
     let (suffix, currency) = (amount.rest, amount.currency)
-    if currency == nil && (suffix.isEmpty || suffix.elementsEqual(expected)) { return (magnitude, nil) }
+    if currency == nil && (suffix.isEmpty || suffix.elementsEqual(expected)) {
+      return (magnitude, nil)
+    }
     let known = MeasureUnit(suffix, or: currency)
     guard known != nil || currency == nil && hasSpace && WordScanner.isNoun(suffix) else {
       throw .notNumber

@@ -19,7 +19,8 @@ struct MeasureUnit: Equatable {
       self = found
       return
     }
-    guard let (numerator, denominator) = MeasureUnit.split(text), let numerator = MeasureUnit.factor(numerator),
+    guard let (numerator, denominator) = MeasureUnit.split(text),
+      let numerator = MeasureUnit.factor(numerator),
       let denominator = MeasureUnit.factor(denominator)
     else { return nil }
     base = numerator.base + [0x2f] + denominator.base
@@ -75,8 +76,9 @@ struct MeasureUnit: Equatable {
     /// The units that accept this prefix; `nil` for all.
     let bases: [[UInt8]]?
 
-    init(_ spelling: String, as symbol: String? = nil, _ word: String, _ power: Int, _ bases: String...)
-    {
+    init(
+      _ spelling: String, as symbol: String? = nil, _ word: String, _ power: Int, _ bases: String...
+    ) {
       self.spelling = Array(spelling.utf8)
       self.symbol = Array((symbol ?? spelling).utf8)
       self.word = Array(word.utf8)

@@ -17,7 +17,9 @@ enum Phrase {
         (omitsSpace, wasInitial) = (true, false)
         continue
       }
-      if let next, word.elementsEqual([0x26]), index > 0, isFullWord(words[index - 1]), isFullWord(next) {
+      if let next, word.elementsEqual([0x26]), index > 0, isFullWord(words[index - 1]),
+        isFullWord(next)
+      {
         result += " and".utf8
         (omitsSpace, wasInitial) = (false, false)
         continue
@@ -56,7 +58,8 @@ enum Phrase {
     case 0x58, 0x78: return areNumbers ? 0x78 : nil
     case 0x2a, 0x2b, 0x2f, 0x3d:
       let isAlphanumeric = { (byte: UInt8) in ASCII.isLetter(byte) || ASCII.isDigit(byte) }
-      return isAlphanumeric(before) && (isAlphanumeric(after) || (first == 0x3d && after == 0x2d)) ? first : nil
+      return isAlphanumeric(before) && (isAlphanumeric(after) || (first == 0x3d && after == 0x2d))
+        ? first : nil
     // open set: all other characters
     default: return nil
     }

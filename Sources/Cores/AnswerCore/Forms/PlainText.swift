@@ -11,7 +11,9 @@ enum PlainText {
   static let digits = ScalarMap(UnicodeData.digits)
 
   static func bytes(of text: String) -> [UInt8] {
-    if text.utf8.allSatisfy({ $0 < 0x80 }) { return collapsingSpaces(text.utf8.lazy.map(UInt32.init)) }
+    if text.utf8.allSatisfy({ $0 < 0x80 }) {
+      return collapsingSpaces(text.utf8.lazy.map(UInt32.init))
+    }
     let linear = LinearText.scalars(of: visible(text))
     return collapsingSpaces(
       Normalization.normalized(linear, .compatible, limit: charactersMax).lazy

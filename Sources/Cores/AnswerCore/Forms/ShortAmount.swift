@@ -84,7 +84,8 @@ enum ShortAmount {
   /// Formats `07:00 PM` as `7 pm`.
   private static func time(_ digits: [UInt8], _ meridiem: ArraySlice<UInt8>) -> [UInt8] {
     let isOnTheHour = digits.count > 3 && digits.suffix(3).elementsEqual(":00".utf8)
-    return digits.dropLast(isOnTheHour ? 3 : 0).drop { $0 == 0x30 } + [0x20] + PlainText.folded(meridiem)
+    return digits.dropLast(isOnTheHour ? 3 : 0).drop { $0 == 0x30 } + [0x20]
+      + PlainText.folded(meridiem)
   }
 
   // MARK: Suffixes

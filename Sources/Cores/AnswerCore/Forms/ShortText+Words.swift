@@ -20,7 +20,9 @@ extension ShortText {
     return result.isEmpty ? folded : result
   }
 
-  fileprivate static func isPunctuation(_ byte: UInt8) -> Bool { "\"'()*`,;:?!.".utf8.contains(byte) }
+  fileprivate static func isPunctuation(_ byte: UInt8) -> Bool {
+    "\"'()*`,;:?!.".utf8.contains(byte)
+  }
 }
 
 /// Strips prose punctuation from the words of a text, and keeps significant punctuation.

@@ -33,7 +33,9 @@ extension TeX {
   }
 
   /// Formats a radicand. Parentheses are omitted only for a number or a single character.
-  static func radicand(_ text: [UInt8]) -> [UInt8] { isAtom(text[...]) ? text : parenthesized(text) }
+  static func radicand(_ text: [UInt8]) -> [UInt8] {
+    isAtom(text[...]) ? text : parenthesized(text)
+  }
 
   private static func isAtom(_ text: ArraySlice<UInt8>) -> Bool {
     text.allSatisfy { ASCII.isDigit($0) || $0 == 0x2e || $0 == 0x2c }

@@ -29,7 +29,9 @@ struct TeX {
   private static func read(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
     var reader = TeX(
       rest: text, isFormula: text.first == 0x24 && text.dropFirst().contains(0x24),
-      hasClosingDelimiter: zip(text, text.dropFirst()).contains { $0 == 0x5c && ($1 == 0x29 || $1 == 0x5d) })
+      hasClosingDelimiter: zip(text, text.dropFirst()).contains {
+        $0 == 0x5c && ($1 == 0x29 || $1 == 0x5d)
+      })
     let read = reader.parseSequence()
     return reader.isMalformed || !reader.rest.isEmpty ? nil : BareText.collapsingSpaces(read)
   }
@@ -43,7 +45,8 @@ struct TeX {
       switch byte {
       case 0x5c: parseCommand(into: &text)
       case 0x7b: if let group = parseGroup() { append(group, to: &text) }
-      case 0x5f where isFormula && isSubscript(text.last, rest.dropFirst().first): rest.removeFirst()
+      case 0x5f where isFormula && isSubscript(text.last, rest.dropFirst().first):
+        rest.removeFirst()
       // open set: all other characters
       default:
         text.append(byte)
@@ -172,7 +175,8 @@ struct TeX {
       }
       let isFirst = text.last.map { $0 == 0x24 || $0 == 0x3d } ?? true
       // The denominator of `dy/dx` is not a product.
-      let isDerivative = numerator.first == 0x64 && denominator.first == 0x64 && denominator.count == 2
+      let isDerivative =
+        numerator.first == 0x64 && denominator.first == 0x64 && denominator.count == 2
       return TeX.dividend(numerator, isFirst: isFirst) + [0x2f]
         + TeX.divisor(denominator, word: isDerivative ? denominator : word)
     case 0x7c: return rest.first.map { "()[]|".utf8.contains($0) } == true ? [] : nil

@@ -9,14 +9,19 @@ struct UnitRatio: Equatable {
 
   /// The product of two ratios; `nil` when its terms are too large.
   fileprivate func times(_ other: UnitRatio) -> UnitRatio? {
-    guard numerator <= UnitRatio.termMax / other.numerator, denominator <= UnitRatio.termMax / other.denominator else {
+    guard numerator <= UnitRatio.termMax / other.numerator,
+      denominator <= UnitRatio.termMax / other.denominator
+    else {
       return nil
     }
     return UnitRatio(
-      numerator: numerator * other.numerator, denominator: denominator * other.denominator, power: power + other.power)
+      numerator: numerator * other.numerator, denominator: denominator * other.denominator,
+      power: power + other.power)
   }
 
-  fileprivate var inverse: UnitRatio { UnitRatio(numerator: denominator, denominator: numerator, power: -power) }
+  fileprivate var inverse: UnitRatio {
+    UnitRatio(numerator: denominator, denominator: numerator, power: -power)
+  }
 }
 
 extension MeasureUnit {

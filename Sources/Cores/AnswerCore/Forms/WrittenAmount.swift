@@ -62,7 +62,8 @@ struct WrittenAmount {
   // MARK: Suffixes
 
   /// Consumes an operator and the number after it, as in `10-20` and `7:30`.
-  mutating func consumeNumber() -> (sign: UInt8, reading: WrittenNumber.Reading, written: [UInt8])? {
+  mutating func consumeNumber() -> (sign: UInt8, reading: WrittenNumber.Reading, written: [UInt8])?
+  {
     let isTimes = rest.starts(with: "\u{d7}".utf8)
     let next = rest.dropFirst(isTimes ? 2 : 1)
     guard !hasSpace, let sign = rest.first, isTimes || "-:/xX*+^=".utf8.contains(sign),

@@ -83,12 +83,16 @@ package struct AnswerMatching: Sendable {
   private static func mostFrequent(
     _ wordings: [(key: AnswerKey, words: AnswerWords)]
   ) -> [AnswerKey: AnswerWords] {
-    let sorted = wordings.sorted { $0.key != $1.key ? $0.key < $1.key : $0.words.precedes($1.words) }
+    let sorted = wordings.sorted {
+      $0.key != $1.key ? $0.key < $1.key : $0.words.precedes($1.words)
+    }
     var best: [AnswerKey: AnswerWords] = [:]
     var (rest, maxCount) = (sorted[...], 0)
     while let first = rest.first {
       let count = rest.prefix { $0 == first }.count
-      if best[first.key] == nil || count > maxCount { (best[first.key], maxCount) = (first.words, count) }
+      if best[first.key] == nil || count > maxCount {
+        (best[first.key], maxCount) = (first.words, count)
+      }
       rest.removeFirst(count)
     }
     return best

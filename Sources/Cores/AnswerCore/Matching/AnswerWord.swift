@@ -53,7 +53,9 @@ struct AnswerWord: Hashable, Sendable {
   var flags: Flags
 
   /// Whether punctuation separates it from the word before.
-  var isSeparate: Bool { !flags.isDisjoint(with: [.startsSentence, .afterPunctuation, .afterColon]) }
+  var isSeparate: Bool {
+    !flags.isDisjoint(with: [.startsSentence, .afterPunctuation, .afterColon])
+  }
   var isName: Bool { role == .plain && flags.contains(.capitalized) || role == .month }
   var isFiller: Bool { role == .filler || role == .foreignFiller }
   /// Whether it can be an answer, or part of one.

@@ -60,7 +60,9 @@ struct ClaimReader {
 
   private mutating func read() -> Claim? {
     findClause()
-    guard let first = focusAnchor(), !isTruncated || clause.upperBound < words.count else { return nil }
+    guard let first = focusAnchor(), !isTruncated || clause.upperBound < words.count else {
+      return nil
+    }
     var focus = phrase(around: first)
     let isEntity = isEntity(focus)
     if !isEntity { focus = statement(from: focus) }
@@ -148,7 +150,9 @@ struct ClaimReader {
   /// France is …`.
   private var preambleEnd: Int? {
     if words[clause].first?.role == .preposition {
-      return clause.first { words[$0].flags.contains(.afterPunctuation) && words[$0].role != .number }
+      return clause.first {
+        words[$0].flags.contains(.afterPunctuation) && words[$0].role != .number
+      }
     }
     guard question.expectation == .thing, let first = clause.first(where: { words[$0].isContent }),
       !isNew[first]
@@ -159,7 +163,8 @@ struct ClaimReader {
   /// Returns the phrase that contains a word.
   private func phrase(around index: Int) -> Range<Int> {
     if question.expectation == .year, words[index].flags.contains(.year) {
-      return index..<index + 1 + (continuesPhrase(index + 1) && words[index + 1].role == .number ? 1 : 0)
+      return index..<index + 1
+        + (continuesPhrase(index + 1) && words[index + 1].role == .number ? 1 : 0)
     }
     var (start, end) = (index, index + 1)
     while start > clause.lowerBound, continuesPhrase(start) { start -= 1 }
@@ -248,7 +253,9 @@ struct ClaimReader {
     let isNamed = words[first.lowerBound].isName
     while true {
       if next < clause.upperBound, words[next].role == .unit { next += 1 }
-      let connector = clause[next...].prefix { words[$0].role == .conjunction || words[$0].isFiller }
+      let connector = clause[next...].prefix {
+        words[$0].role == .conjunction || words[$0].isFiller
+      }
       let item = connector.upperBound
       guard item < clause.upperBound, words[item].isContent,
         !words[item].flags.contains(.inParentheses)
@@ -283,11 +290,14 @@ struct ClaimReader {
     let isUnsure = isAlone && focus == 0..<1 && words[0].role != .number
     let scope = isEntity && !isUnsure ? clause : clause.lowerBound..<words.count
     var start = focus.lowerBound
-    while question.expectation == .person, start > clause.lowerBound, continuesPhrase(start) { start -= 1 }
+    while question.expectation == .person, start > clause.lowerBound, continuesPhrase(start) {
+      start -= 1
+    }
     for index in scope where !(start..<counted).contains(index) {
       guard addDetail(index, in: &claim, about: focus, isEntity: isEntity) else { return nil }
     }
-    let isCount = words[focus.lowerBound].role == .number && !words[focus].contains(where: isDatePart)
+    let isCount =
+      words[focus.lowerBound].role == .number && !words[focus].contains(where: isDatePart)
     let hasOtherCount = words.indices.dropFirst(clause.upperBound).contains { index in
       isNew[index] && words[index].role == .number && !isDatePart(words[index])
         && words[clause.upperBound].flags.contains(.startsSentence)
@@ -325,7 +335,8 @@ struct ClaimReader {
       let isDay =
         index > 0 && words[index - 1].role == .month
         || words.dropFirst(index + 1).first?.role == .month
-      return !isSameKind || isAside || isDay || isDatePart(word) != words[focus].contains(where: isDatePart)
+      return !isSameKind || isAside || isDay
+        || isDatePart(word) != words[focus].contains(where: isDatePart)
     }
     if word.role == .month { return true }
     if word.isName {

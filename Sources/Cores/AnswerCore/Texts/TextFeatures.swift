@@ -42,7 +42,9 @@ package struct TextFeatures: Hashable, Sendable {
     let statement = TextStatement(text)
     for word in statement.words { TextFeatures.add(word.hash, word.weight, to: &sums) }
     TextFeatures.add(statement.order, TextWord.fullWeight, to: &sums)
-    if let moved = statement.clausePrefixHash { TextFeatures.add(moved, TextStatement.clauseOrderWeight, to: &sums) }
+    if let moved = statement.clausePrefixHash {
+      TextFeatures.add(moved, TextStatement.clauseOrderWeight, to: &sums)
+    }
     cells = sums.map { Int8(clamping: $0) }
   }
 

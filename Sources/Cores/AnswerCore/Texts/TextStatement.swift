@@ -20,7 +20,10 @@ struct TextStatement {
     where TextStatement.stopWords[words[index].bytes] != nil {
       words[index].weight = 1
     }
-    let significant = Array(TextStatement.normalizingCopula(words[leadInCount...]).filter { $0.weight == TextWord.fullWeight })
+    let significant = Array(
+      TextStatement.normalizingCopula(words[leadInCount...]).filter {
+        $0.weight == TextWord.fullWeight
+      })
     let clause = significant.lastIndex { TextStatement.clauses[$0.bytes] != nil }
     let isFirst = significant.first.map { TextStatement.clauses[$0.bytes] != nil } == true
     guard let clause else {
@@ -61,7 +64,9 @@ struct TextStatement {
     let hasNames = words.contains { isName($0.bytes) }
     var leadInCount = 0
     while leadInCount < words.count {
-      let (word, next) = (words[leadInCount].bytes, words.dropFirst(leadInCount + 1).first?.bytes ?? [])
+      let (word, next) = (
+        words[leadInCount].bytes, words.dropFirst(leadInCount + 1).first?.bytes ?? []
+      )
       let isSubject = next.elementsEqual("is".utf8)
       // `A few` means some, whereas `few` means not many.
       let isSignificant = word.elementsEqual([0x61]) && (hasNames || amounts[next] != nil)

@@ -102,7 +102,8 @@ package enum Normalization {
     for part in parts {
       let (combiningClass, scalar) = (part >> classShift, part & scalarMask)
       if let starter, lastClass == 0 || lastClass < combiningClass,
-        let composite = Hangul.composite(result[starter], scalar) ?? compositions[result[starter], scalar]
+        let composite = Hangul.composite(result[starter], scalar)
+          ?? compositions[result[starter], scalar]
       {
         result[starter] = composite
         continue

@@ -12,7 +12,8 @@ extension ControlState {
   var scopeQuota: UInt64 { swarmTable.reduce(0) { $0 + $1.value.settings.controlBytes } }
 
   func newScope(for plan: SwarmPlan) -> ControlState {
-    var scope = ControlState(bounds: ControlBounds(of: plan.settings), protocolVersion: plan.genesis.protocolVersion)
+    var scope = ControlState(
+      bounds: ControlBounds(of: plan.settings), protocolVersion: plan.genesis.protocolVersion)
     for setting in [ControlSetting.registration, .reads] {
       scope.settings[setting] = plan.isOpen ? 0 : 1
     }
@@ -99,7 +100,9 @@ extension ControlState {
       else { throw .invalid("an unsound swarm") }
       let scope = try ControlState(
         snapshot: bytes, through: appliedIndex, bounds: ControlBounds(of: swarm.settings))
-      guard scope.revision <= revision, scope.settings.protocolVersion == swarm.genesis.protocolVersion else {
+      guard scope.revision <= revision,
+        scope.settings.protocolVersion == swarm.genesis.protocolVersion
+      else {
         throw .invalid("an unsound scope")
       }
       (swarmTable[swarm.number], scopes[swarm.number]) = (swarm, scope)

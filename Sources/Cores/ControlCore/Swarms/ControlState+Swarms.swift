@@ -47,7 +47,8 @@ extension ControlState {
       }
       return false
     }
-    guard plan.settings.isValid, UInt64(plan.genesis.protocolVersion) <= settings.protocolVersion else {
+    guard plan.settings.isValid, UInt64(plan.genesis.protocolVersion) <= settings.protocolVersion
+    else {
       throw .invalidSettings
     }
     guard swarmTable.count < settings[.swarmsMax],

@@ -70,7 +70,8 @@ extension Webhook: ControlCoded {
   {
     try Self(
       spec: coder.nested(spec, span), progress: coder.nested(progress, span),
-      version: coder.positive(version, span), redeliveryRequested: coder.number(redeliveryRequested, span))
+      version: coder.positive(version, span),
+      redeliveryRequested: coder.number(redeliveryRequested, span))
   }
 }
 
@@ -104,7 +105,9 @@ extension ControlCoder {
     return String(decoding: bytes, as: UTF8.self)
   }
 
-  fileprivate mutating func asciiStrings(_ asciiStrings: [String], limit: Int, _ span: borrowing RawSpan)
+  fileprivate mutating func asciiStrings(
+    _ asciiStrings: [String], limit: Int, _ span: borrowing RawSpan
+  )
     throws(Failure) -> [String]
   {
     var list: [String] = []

@@ -119,7 +119,9 @@ package struct Webhook: Hashable, Sendable {
   package internal(set) var redeliveryRequested: UInt64 = 0
 
   /// Whether there may still be events to deliver.
-  package var isOpen: Bool { !progress.isEnded || redeliveryRequested > progress.redeliveryCompleted }
+  package var isOpen: Bool {
+    !progress.isEnded || redeliveryRequested > progress.redeliveryCompleted
+  }
 }
 
 /// An update to a webhook's delivery state.

@@ -191,7 +191,9 @@ extension MemoryReplication {
       if let memory = audit.backlog.popLast() {
         try examine(memory, store, &findings)
       } else if let space = audit.acquired.popLast() {
-        audit.backlog = try store.referencedMemories(in: space).map { MemoryReference($0, in: space) }
+        audit.backlog = try store.referencedMemories(in: space).map {
+          MemoryReference($0, in: space)
+        }
       } else {
         return
       }
@@ -227,7 +229,9 @@ extension MemoryReplication {
         findings.changes.dropped.append(memory)
         if !lookup.digests.contains(other.digest) { keepAsSpare(other, &findings.changes) }
       }
-      stored = spare.map { EncryptedContent(memory: memory.memory, space: memory.space, bytes: $0.bytes) }
+      stored = spare.map {
+        EncryptedContent(memory: memory.memory, space: memory.space, bytes: $0.bytes)
+      }
       findings.changes.kept[memory.memory] = stored
     }
     guard audit.replicated.contains(memory.space) else { return }

@@ -69,7 +69,8 @@ extension MemoryReplication {
     for copy in cleanup.strayCopies.keys.sorted() {
       if let forgetting = cleanup.strayCopies[copy] { operations.append(.forget(forgetting)) }
     }
-    guard !operations.isEmpty, view.protocolVersion >= MemoryOperation.protocolVersion, view.ownLane != nil,
+    guard !operations.isEmpty, view.protocolVersion >= MemoryOperation.protocolVersion,
+      view.ownLane != nil,
       cleanup.announcementDue <= now.instant
     else { return }
     cleanup.announcementDue = now.instant + MemoryReplication.announcementInterval

@@ -77,7 +77,8 @@ extension MemoryReplication {
     transfers.lastNumber += 1
     var batch = Handover.Batch(number: transfers.lastNumber, payload: payload)
     for member in reachable {
-      batch.deliveries[member] = startDelivery(payload, to: member, for: .handover(space, batch.number))
+      batch.deliveries[member] = startDelivery(
+        payload, to: member, for: .handover(space, batch.number))
     }
     guard batch.deliveries.entries.contains(where: { $0.value.pendingCount > 0 }) else {
       return recordSurplus(of: space)

@@ -115,9 +115,11 @@ extension MemoryReplication {
     round.spaces = round.keysLeft.suffix(MemoryReplication.keyPage).filter(repair.keyless.contains)
     round.keysLeft = round.keysLeft.dropLast(MemoryReplication.keyPage)
     let members = otherMembers
-    let responsive = members.filter { $0.isReachable && !repair.unresponsive.contains($0.node) }.map(\.node)
+    let responsive = members.filter { $0.isReachable && !repair.unresponsive.contains($0.node) }
+      .map(\.node)
     let replicas = (round.texts.first?.space ?? round.spaces.first).map(replicaSet) ?? []
-    round.sources = replicas.filter(responsive.contains) + responsive.filter { !replicas.contains($0) }
+    round.sources =
+      replicas.filter(responsive.contains) + responsive.filter { !replicas.contains($0) }
     round.isConclusive = view.isCaughtUp && responsive.count == members.count
     // Query twice: surplus can move from a member not yet queried to one already queried (R5).
     if round.isConclusive { round.sources += round.sources }

@@ -102,7 +102,8 @@ extension MemoryReplication {
     }
     // Half of the time is left for the second attempt.
     let remaining = max(write.deadline, now.instant).since(now.instant)
-    let timeout = min(MemoryReplication.keyTimeout, TimeSpan(nanoseconds: remaining.nanoseconds / 2))
+    let timeout = min(
+      MemoryReplication.keyTimeout, TimeSpan(nanoseconds: remaining.nanoseconds / 2))
     writes[write.id] = PendingWrite(
       write: write, space: space, keyDeadline: now.instant + timeout,
       retryDue: now.instant + MemoryReplication.writeRetryDelay, due: now.instant)

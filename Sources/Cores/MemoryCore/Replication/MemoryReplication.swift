@@ -136,8 +136,10 @@ package struct MemoryReplication: Sendable {
     status.missingCount = repair.missingCount
     status.unavailableCount = repair.unavailable.count + repair.unavailableKeys.count
     if status.unavailableCount > 0 {
-      status.absent = otherMembers.filter { !$0.isReachable || repair.unresponsive.contains($0.node) }
-        .map(\.node)
+      status.absent = otherMembers.filter {
+        !$0.isReachable || repair.unresponsive.contains($0.node)
+      }
+      .map(\.node)
     }
     status.lostCount = repair.lost.count + repair.undecryptable.count
     status.isLeaving = isEdge

@@ -49,7 +49,8 @@ package struct ReplicaView: Hashable, Sendable {
   package var completeAsOf: Instant?
 
   package init(
-    members: [ReplicaMember], ownLane: LaneID? = nil, labels: [String] = [], protocolVersion: UInt16 = 0,
+    members: [ReplicaMember], ownLane: LaneID? = nil, labels: [String] = [],
+    protocolVersion: UInt16 = 0,
     isCaughtUp: Bool = false, completeAsOf: Instant? = nil
   ) {
     self.members = members

@@ -33,7 +33,8 @@ extension ControlPlane {
         !pending.entries.contains(where: { $0.value.command.operation == operation })
       else { continue }
       submit(
-        nil, operation, idempotencyKey: nil, deadline: now.instant + ControlPlane.leaderCommandTimeout, at: now,
+        nil, operation, idempotencyKey: nil,
+        deadline: now.instant + ControlPlane.leaderCommandTimeout, at: now,
         into: &effects)
     }
   }

@@ -53,7 +53,8 @@ extension ControlPlane {
       // Re-arm the timer, to retry if this command is lost.
       leases.arm(lease, renewals: renewals, at: now.instant + ControlPlane.leaderCommandTimeout)
       submit(
-        nil, state.routed(.expireLease(lease, renewals: renewals), toScopeOf: lease), idempotencyKey: nil,
+        nil, state.routed(.expireLease(lease, renewals: renewals), toScopeOf: lease),
+        idempotencyKey: nil,
         deadline: now.instant + ControlPlane.leaderCommandTimeout, at: now, into: &effects)
     }
   }
@@ -93,7 +94,8 @@ extension ControlPlane {
     guard let expired, let oldest = state.oldestIdempotencyIndex, oldest <= expired else { return }
     keyAges.scheduleRecheck(at: now.instant)
     submit(
-      nil, .pruneIdempotency(through: expired), idempotencyKey: nil, deadline: now.instant + ControlPlane.leaderCommandTimeout,
+      nil, .pruneIdempotency(through: expired), idempotencyKey: nil,
+      deadline: now.instant + ControlPlane.leaderCommandTimeout,
       at: now, into: &effects)
   }
 

@@ -52,7 +52,8 @@ extension ControlPlane {
     guard let snapshot else { return }
     do throws(WireError) {
       state = try ControlState(
-        snapshot: snapshot.bytes, through: snapshot.metadata.index, founders: configuration.founders)
+        snapshot: snapshot.bytes, through: snapshot.metadata.index, founders: configuration.founders
+      )
     } catch {
       effects.notices.append(
         .unusable("the snapshot at \(snapshot.metadata.index) cannot be read: \(error)"))

@@ -94,7 +94,8 @@ extension ControlPlane {
         .received(membershipMessage, from: node, over: isDatagram ? .datagram : .reliable), at: now,
         into: &membershipEffects)
     case .coordinator(let coordinatorMessage):
-      coordinator.handle(.received(coordinatorMessage, from: node), at: now, into: &coordinatorEffects)
+      coordinator.handle(
+        .received(coordinatorMessage, from: node), at: now, into: &coordinatorEffects)
     }
   }
 
@@ -112,7 +113,9 @@ extension ControlPlane {
     }
     if let known = peers[Int(peer.value)].member {
       // Older releases send two handshakes when they connect twice in one iteration.
-      if known.incarnation != hello.incarnation { effects.disconnects.append((peer, "changed its incarnation")) }
+      if known.incarnation != hello.incarnation {
+        effects.disconnects.append((peer, "changed its incarnation"))
+      }
       return
     }
     let sender = RaftMember(node: peers[Int(peer.value)].node, incarnation: hello.incarnation)

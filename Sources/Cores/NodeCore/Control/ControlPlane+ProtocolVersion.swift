@@ -25,7 +25,8 @@ extension ControlPlane {
   /// Computes the highest version that all members support, except removed ones; 0 while any
   /// member's is unknown.
   mutating func updateCommonVersion() {
-    let versions = membership.members.filter { $0.state != .removed }.map(\.attributes.protocolVersion)
+    let versions = membership.members.filter { $0.state != .removed }.map(
+      \.attributes.protocolVersion)
     commonVersion = versions.min() ?? 0
   }
 
@@ -44,7 +45,8 @@ extension ControlPlane {
       return
     }
     submit(
-      nil, operation, idempotencyKey: nil, deadline: now.instant + ControlPlane.leaderCommandTimeout, at: now,
+      nil, operation, idempotencyKey: nil,
+      deadline: now.instant + ControlPlane.leaderCommandTimeout, at: now,
       into: &effects)
   }
 
@@ -70,7 +72,8 @@ extension ControlPlane {
   ) {
     let node = peers[Int(peer.value)].node
     for update in message.updates where update.node == node {
-      guard case .alive(let attributes) = update.claim, attributes.protocolVersion < protocolVersion else {
+      guard case .alive(let attributes) = update.claim, attributes.protocolVersion < protocolVersion
+      else {
         continue
       }
       effects.outdated.append((peer, attributes.protocolVersion))

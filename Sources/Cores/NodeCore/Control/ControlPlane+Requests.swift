@@ -130,7 +130,8 @@ extension ControlPlane {
       sentTo = nil
       return
     }
-    let isReachable = leader == member.id ? raft.role == .leader : peers.peerIndex(of: leader) != nil
+    let isReachable =
+      leader == member.id ? raft.role == .leader : peers.peerIndex(of: leader) != nil
     guard isReachable else {
       sentTo = nil
       return

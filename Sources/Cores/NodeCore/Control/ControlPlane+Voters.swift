@@ -40,7 +40,8 @@ extension ControlPlane {
     var members = SortedMap<RaftID, RaftMember>()
     for old in current.members where desiredRole(of: old.node) != nil { members[old.id] = old }
     for node in known.map(\.node) {
-      guard desiredRole(of: node) != nil, !isExcludedEdge(node), let latest = currentIncarnation(of: node)
+      guard desiredRole(of: node) != nil, !isExcludedEdge(node),
+        let latest = currentIncarnation(of: node)
       else { continue }
       // A new incarnation of an existing member may use reserved slots; other nodes may not.
       let isKnown = current.members.contains { $0.node == node }

@@ -124,7 +124,8 @@ package struct ControlPlane: Sendable {
   ) throws {
     self.configuration = configuration
     member = RaftMember(node: configuration.node, incarnation: recovery.raftIncarnation)
-    state = ControlState(founders: configuration.founders, protocolVersion: configuration.initialVersion)
+    state = ControlState(
+      founders: configuration.founders, protocolVersion: configuration.initialVersion)
     raft = try Raft(
       node: configuration.node, settings: configuration.raft, recovery: recovery,
       bootstrap: recovery.raftIncarnation == 0 ? configuration.bootstrap : nil)

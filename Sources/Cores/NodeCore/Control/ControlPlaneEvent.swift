@@ -65,7 +65,8 @@ package struct ControlFreshness: Hashable, Sendable {
 package enum ControlPlaneEvent: Sendable {
   /// A client submitted a command; an idempotency key makes retries safe.
   case submit(
-    ControlRequestID, ControlOperation, idempotencyKey: Identifier<ControlIdempotency>?, deadline: Instant)
+    ControlRequestID, ControlOperation, idempotencyKey: Identifier<ControlIdempotency>?,
+    deadline: Instant)
   /// A client submitted a query.
   case read(ControlRequestID, ControlQuery, ControlReadLevel, deadline: Instant)
   /// A decoded message came from a connected member.

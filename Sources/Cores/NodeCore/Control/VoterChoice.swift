@@ -42,7 +42,8 @@ struct VoterChoice: Sendable {
 
   /// Moves the vote of an incarnation that lost its disk to its successor.
   private func replaceOldIncarnations(in chosen: inout [Candidate]) {
-    for candidate in candidates where !candidate.isVoter && candidate.shouldVote && candidate.isReady {
+    for candidate in candidates
+    where !candidate.isVoter && candidate.shouldVote && candidate.isReady {
       if let index = chosen.firstIndex(where: { $0.node == candidate.node }) {
         chosen[index] = candidate
       }
@@ -50,7 +51,8 @@ struct VoterChoice: Sendable {
   }
 
   private func addNewVoters(to chosen: inout [Candidate]) {
-    for candidate in candidates where !candidate.isVoter && candidate.shouldVote && candidate.isReady {
+    for candidate in candidates
+    where !candidate.isVoter && candidate.shouldVote && candidate.isReady {
       guard chosen.count(where: \.shouldVote) < votersMax else { return }
       if !chosen.contains(where: { $0.node == candidate.node }) { chosen.append(candidate) }
     }

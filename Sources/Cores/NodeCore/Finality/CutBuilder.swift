@@ -173,7 +173,9 @@ package enum CutBuilder {
       let from = base.number(of: advance.lane, over: windows)
       for number in (from + 1)...advance.number {
         guard let outline = windows[advance.lane]?[number] else { return .missing }
-        if number > from + 1, !budget.deduct(outline) { return .invalid("more than a block may hold") }
+        if number > from + 1, !budget.deduct(outline) {
+          return .invalid("more than a block may hold")
+        }
         for position in outline.context {
           let end = ends[position.lane] ?? base.number(of: position.lane, over: windows)
           // Nodes learn of forks at different times, so this does not make a block invalid.

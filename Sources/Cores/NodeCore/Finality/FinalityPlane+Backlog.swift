@@ -85,7 +85,9 @@ extension FinalityPlane {
 
   /// Prepends its parent to the fetched suffix of the evicted blocks, until the gap is closed.
   mutating func extendSuffix(with block: Block) {
-    guard let suffix = fetchedSuffix, suffix.blocks[0].header.parentHash == block.hash else { return }
+    guard let suffix = fetchedSuffix, suffix.blocks[0].header.parentHash == block.hash else {
+      return
+    }
     refetchAt = nil
     let blocks = [block] + suffix.blocks
     guard block.header.height <= lastQueued.height + 1 else {

@@ -51,7 +51,8 @@ extension FinalityPlane {
     effects.notices.clear()
     effects.journal = nil
     unservedAt =
-      effects.validationRequests.isEmpty && effects.bodyRequests.isEmpty && effects.finalized.isEmpty
+      effects.validationRequests.isEmpty && effects.bodyRequests.isEmpty
+        && effects.finalized.isEmpty
       ? nil : now.instant
     armDue(at: now)
   }
@@ -112,7 +113,8 @@ extension FinalityPlane {
     }
     if lastChange > change {
       let isLazy = protocolVersion.current >= BlockDemand.requiredVersion
-      certifyAt = now.instant + (isLazy ? configuration.lazyCertifyDelay : configuration.certifyDelay)
+      certifyAt =
+        now.instant + (isLazy ? configuration.lazyCertifyDelay : configuration.certifyDelay)
     }
     satisfyDemand(by: block.block)
     isRefillDue = true
@@ -178,7 +180,8 @@ extension FinalityPlane {
   }
 
   /// Returns the advances for a block after this parent.
-  private mutating func advances(_ wanted: BodyRequest, _ gossip: borrowing Gossip) -> [CutAdvance] {
+  private mutating func advances(_ wanted: BodyRequest, _ gossip: borrowing Gossip) -> [CutAdvance]
+  {
     if isExecutionLagging(wanted) { return [] }
     // A failed view may have been caused by bundles that other validators lack.
     let isCautious = wanted.parent.view + 1 < wanted.view

@@ -156,7 +156,9 @@ package struct FinalityPlane: Sendable {
   /// The first numbered invariant that does not hold.
   package var brokenInvariant: String? {
     if let broken = engine.brokenInvariant { return broken }
-    if dispatchedCount > unexecuted.count { return "F2: \(dispatchedCount) of \(unexecuted.count) handed out" }
+    if dispatchedCount > unexecuted.count {
+      return "F2: \(dispatchedCount) of \(unexecuted.count) handed out"
+    }
     // Evicted blocks are refetched in whole segments.
     let bound = configuration.backlogMax + FinalityMessage.segmentBlocksMax
     if unexecuted.count > bound { return "F2: \(unexecuted.count) final blocks are kept" }
@@ -172,7 +174,8 @@ package struct FinalityPlane: Sendable {
     if windows[header.lane] == nil { windows[header.lane] = LaneWindow() }
     windows[header.lane]?.append(BundleOutline(bundle.signedHeader, load: load), at: header.number)
     if bundle.operations.contains(where: SwarmOperation.awaitsBlock) {
-      recordDemand(.bundle(LanePosition(lane: header.lane, number: header.number)), isAnnounced: false)
+      recordDemand(
+        .bundle(LanePosition(lane: header.lane, number: header.number)), isAnnounced: false)
     }
   }
 

@@ -22,7 +22,8 @@ struct HeldEscrow: Sendable {
 
   /// Decodes a commitment operation; `nil` if it has no escrow.
   init?(_ operation: [UInt8], at stamp: OperationStamp, by home: NodeID) {
-    guard case .commit(let commitment)? = SwarmOperation.escrowOperation(operation), let escrow = commitment.escrow
+    guard case .commit(let commitment)? = SwarmOperation.escrowOperation(operation),
+      let escrow = commitment.escrow
     else { return nil }
     (self.commitment, self.escrow, self.stamp, self.home) = (commitment, escrow, stamp, home)
     var writer = WireWriter()
@@ -163,7 +164,9 @@ struct HeldEscrows: Sendable {
     count -= escrows.count
     for held in escrows {
       let remaining = byteCounts[held.home, default: 0] - held.stored.bytes.count
-      precondition(remaining >= 0 && remaining <= Self.bytesPerNodeMax, "K4: \(remaining) bytes held for one node")
+      precondition(
+        remaining >= 0 && remaining <= Self.bytesPerNodeMax,
+        "K4: \(remaining) bytes held for one node")
       byteCounts[held.home] = remaining
     }
     return escrows.map(\.stored.digest)

@@ -56,7 +56,8 @@ package struct HostChangeWatch: Sendable {
       subject.isLeaving || swarm.genesis.followsHosts
     else { return nil }
     // A dead host can be evicted even if the validators cannot act without it.
-    let canFinalize = engine.validators.members.count(where: isReachable) >= engine.validators.quorum
+    let canFinalize =
+      engine.validators.members.count(where: isReachable) >= engine.validators.quorum
     if subject.state == .evicting, !canFinalize { return nil }
     let validates = engine.validators.index(of: subject.node) != nil
     // Consent to a change that was then reversed stays valid until the epoch ends.

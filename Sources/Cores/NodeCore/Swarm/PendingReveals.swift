@@ -32,7 +32,8 @@ struct PendingReveal: Sendable {
     deadline = milliseconds
     revealAt =
       usesClock
-      ? milliseconds + QuestionLifecycle.gracePeriod(under: QuestionLifecycle.unifiedCountingVersion) + 1 : .max
+      ? milliseconds
+        + QuestionLifecycle.gracePeriod(under: QuestionLifecycle.unifiedCountingVersion) + 1 : .max
   }
 
   /// Wraps an operation about an answer that another node committed.
@@ -143,9 +144,11 @@ struct PendingReveals: Sendable {
       questions[slot].answers.append(answer)
       return
     }
-    let expiresAt = answer.revealAt == .max ? .max : answer.revealAt + QuestionLifecycle.revealTimeout
+    let expiresAt =
+      answer.revealAt == .max ? .max : answer.revealAt + QuestionLifecycle.revealTimeout
     questions.insert(
-      question, Question(revealAt: answer.revealAt, expiresAt: expiresAt, answers: [answer]), at: slot)
+      question, Question(revealAt: answer.revealAt, expiresAt: expiresAt, answers: [answer]),
+      at: slot)
     schedule[ScheduledReveal(time: answer.revealAt, question: question)] = ()
   }
 

@@ -27,7 +27,8 @@ extension SwarmMachine {
   /// Whether the tables hold exactly the rows that the delivered bundles produce under the active
   /// protocol version, and so equal those of every node with the same lanes.
   package var areTablesSettled: Bool {
-    !isApplying && tables.protocolVersion >= protocolVersion && !tables.hasExcessWrites && !tables.hasPostponed
+    !isApplying && tables.protocolVersion >= protocolVersion && !tables.hasExcessWrites
+      && !tables.hasPostponed
   }
 
   /// The delay between two apply steps, which yields the event loop to other work.

@@ -35,7 +35,9 @@ extension SwarmMachine {
 
   /// Replaces the reveal operations with commitments; `nil` if a question, and so its reveal time,
   /// is unknown here.
-  mutating func commitAnswers(_ operations: [[UInt8]]) -> (operations: [[UInt8]], answers: [PendingReveal])? {
+  mutating func commitAnswers(_ operations: [[UInt8]]) -> (
+    operations: [[UInt8]], answers: [PendingReveal]
+  )? {
     var operations = operations
     var answers: [PendingReveal] = []
     for (index, bytes) in operations.enumerated() {
@@ -81,7 +83,8 @@ extension SwarmMachine {
     guard !reveals.isEmpty else { return }
     for (question, lifecycle) in phases.inProgress where lifecycle.phase == .opening {
       // After a stall, the next block extends the window.
-      reveals.revealNow(question, until: finalVersion ?? 0 >= Tick.protocolVersion ? nil : lifecycle.ends)
+      reveals.revealNow(
+        question, until: finalVersion ?? 0 >= Tick.protocolVersion ? nil : lifecycle.ends)
     }
     let late = reveals.popEnded(phases)
     reveals.drop(late)

@@ -19,7 +19,8 @@ extension SwarmMachine {
 
   /// Holds an escrow until its question is opened, if this node has a share of it.
   mutating func hold(_ held: HeldEscrow) -> Bool {
-    guard let question = tables.question(held.commitment.question), question.terms?.policy != nil else {
+    guard let question = tables.question(held.commitment.question), question.terms?.policy != nil
+    else {
       return false
     }
     return escrows.hold(held, until: question.deadlineMilliseconds)
@@ -30,7 +31,9 @@ extension SwarmMachine {
   mutating func recordEscrows(in bundle: SignedBundle) {
     let header = bundle.header
     for (index, bytes) in bundle.operations.enumerated() {
-      guard let operation = SwarmOperation.escrowOperation(bytes, includingReveals: escrows.count > 0) else {
+      guard
+        let operation = SwarmOperation.escrowOperation(bytes, includingReveals: escrows.count > 0)
+      else {
         continue
       }
       if case .share(let share) = operation {

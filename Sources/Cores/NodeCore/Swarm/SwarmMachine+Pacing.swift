@@ -12,7 +12,9 @@ extension SwarmMachine {
   mutating func announcePace(isAwaited: Bool) {
     let streak = lazySync.streak + (commitDelay.concurrency > 1 ? 2 : -1)
     lazySync.streak = isAwaited ? 0 : min(max(streak, 0), LazySync.streakMax)
-    guard protocolVersion >= LazySync.protocolVersion, lazySync.streak.isMultiple(of: LazySync.streakMax) else {
+    guard protocolVersion >= LazySync.protocolVersion,
+      lazySync.streak.isMultiple(of: LazySync.streakMax)
+    else {
       return
     }
     gossip.setLazy(lazySync.streak > 0, into: &gossipEffects)

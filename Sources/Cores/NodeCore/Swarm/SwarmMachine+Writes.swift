@@ -52,7 +52,8 @@ extension SwarmMachine {
       bodyBytes <= BundleLimits.bodyBytesMax, "a write of \(bodyBytes) bytes fits no bundle")
     guard let (operations, answers) = commitAnswers(operations),
       answers.isEmpty || SignedBundle.bodyByteCount(of: operations) <= BundleLimits.bodyBytesMax,
-      answers.first.map({ reveals.hasCapacity(for: answers.count, of: $0.commitment.agent) }) ?? true,
+      answers.first.map({ reveals.hasCapacity(for: answers.count, of: $0.commitment.agent) })
+        ?? true,
       queuedOperations + operations.count <= configuration.pendingOperationsMax,
       waiters.count + queue.count < configuration.waitersMax
     else {

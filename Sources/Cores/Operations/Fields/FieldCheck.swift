@@ -57,7 +57,9 @@ struct FieldCheck: FieldVisitor {
     try visit(&value.toleranceMillionths, "tolerance", OperationLimits.toleranceMillionths)
     if value.kind.isNumber { return }
     if !value.unit.isEmpty { throw OperationFault("unit", .invalidForType(value.kind)) }
-    if value.toleranceMillionths > 0 { throw OperationFault("tolerance", .invalidForType(value.kind)) }
+    if value.toleranceMillionths > 0 {
+      throw OperationFault("tolerance", .invalidForType(value.kind))
+    }
   }
 
   func visit(_ value: inout [AgentID]) throws(OperationFault) {

@@ -58,7 +58,8 @@ package struct MemoryMetadata: OperationBody {
   var header: OperationHeader {
     OperationHeader(
       tag: isRestricted ? 51 : 14,
-      protocolVersion: isRestricted || form == .transcript ? Self.keyVersion : MemoryOperation.protocolVersion,
+      protocolVersion: isRestricted || form == .transcript
+        ? Self.keyVersion : MemoryOperation.protocolVersion,
       author: agent)
   }
 

@@ -27,7 +27,9 @@ package struct MemoryRestoration: OperationBody {
     self.copy = copy
   }
 
-  var header: OperationHeader { OperationHeader(tag: 50, protocolVersion: Self.protocolVersion, author: agent) }
+  var header: OperationHeader {
+    OperationHeader(tag: 50, protocolVersion: Self.protocolVersion, author: agent)
+  }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
     try visitor.visit(&agent)

@@ -117,7 +117,8 @@ package struct MemoryLink: OperationBody {
 
   var header: OperationHeader {
     OperationHeader(
-      tag: isRemoved ? 52 : 16, protocolVersion: isRemoved ? MemoryMetadata.keyVersion : MemoryOperation.protocolVersion,
+      tag: isRemoved ? 52 : 16,
+      protocolVersion: isRemoved ? MemoryMetadata.keyVersion : MemoryOperation.protocolVersion,
       author: agent)
   }
 

@@ -20,7 +20,9 @@ package struct SpaceKey: OperationBody {
     self.key = key
   }
 
-  var header: OperationHeader { OperationHeader(tag: 21, protocolVersion: Self.protocolVersion, author: agent) }
+  var header: OperationHeader {
+    OperationHeader(tag: 21, protocolVersion: Self.protocolVersion, author: agent)
+  }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
     try visitor.visit(&agent)

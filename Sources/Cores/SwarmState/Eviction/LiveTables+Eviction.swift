@@ -102,7 +102,11 @@ extension LiveTables {
     loading.prefetched = [:]
     scheduleEviction(of: index, after: nil)
     guard questions[Int(index)].isResident, questions[Int(index)].answerCount > 0 else { return }
-    if questions[Int(index)].isEvicted { releaseAnswers(index) } else { eviction.current = (index, 0) }
+    if questions[Int(index)].isEvicted {
+      releaseAnswers(index)
+    } else {
+      eviction.current = (index, 0)
+    }
   }
 
   /// Starts making an evicted question resident again. Its answers must be loaded.

@@ -76,7 +76,8 @@ package struct StoredAnswer: Hashable, Sendable {
     confidenceMillionths = answer.posting.confidenceMillionths
     stamp = answer.stamp
     rowDigest = digest
-    spelling = AnswerSpelling.fingerprint(value: answer.posting.value, content: answer.posting.content)
+    spelling = AnswerSpelling.fingerprint(
+      value: answer.posting.value, content: answer.posting.content)
     isUnrevealed = answer.posting.comparedText.isEmpty
     revealedAfter = answer.revealedAfter
     text = TextFeatures(of: answer.posting.comparedText, key: answer.key)

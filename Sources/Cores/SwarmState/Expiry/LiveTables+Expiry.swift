@@ -75,7 +75,9 @@ extension LiveTables {
       } else if let base = expiry.page?.bases.popLast() {
         adopt(base, into: &rows)
       } else if let tombstone = expiry.page?.tombstones.last {
-        if applyTombstone(tombstone, within: &budget, into: &rows) { expiry.page?.tombstones.removeLast() }
+        if applyTombstone(tombstone, within: &budget, into: &rows) {
+          expiry.page?.tombstones.removeLast()
+        }
       } else {
         (expiry.page, work.earlier, loading.reviewed) = (nil, nil, noIndex)
         recordExpiry(before: height, into: &rows)
@@ -143,7 +145,9 @@ extension LiveTables {
     finishAccuracyUpdate(of: index, with: nil)
     scheduleEviction(of: index, after: nil)
     texts[index] = nil
-    (questions[slot].isEvicted, questions[slot].checksum, questions[slot].unrevealedCount) = (false, 0, 0)
+    (questions[slot].isEvicted, questions[slot].checksum, questions[slot].unrevealedCount) = (
+      false, 0, 0
+    )
     markSumsDirty(ofQuestion: index)
     return true
   }
@@ -188,7 +192,8 @@ extension LiveTables {
       }
       digest = answer.rowDigest
       rows.append(
-        Row(removing: [questionKey, agents[Int(agent)].agent.column], from: LiveTables.answerSchema))
+        Row(
+          removing: [questionKey, agents[Int(agent)].agent.column], from: LiveTables.answerSchema))
     } else if let (key, message) = questions[slot].messages.first {
       questions[slot].messages[key] = nil
       digest = message.rowDigest

@@ -114,13 +114,18 @@ extension LiveTables {
   /// are.
   package func sessionCutoff(of agent: AgentID) -> UInt64 { access.revocations[agent]?.before ?? 0 }
 
-  mutating func revokeSessions(_ revokeSessions: SessionRevocation, _ stamp: OperationStamp, into rows: inout [Row]) {
-    let before = min(revokeSessions.beforeMilliseconds, stamp.time.milliseconds + LiveTables.cutoffLeadMillisecondsMax)
+  mutating func revokeSessions(
+    _ revokeSessions: SessionRevocation, _ stamp: OperationStamp, into rows: inout [Row]
+  ) {
+    let before = min(
+      revokeSessions.beforeMilliseconds,
+      stamp.time.milliseconds + LiveTables.cutoffLeadMillisecondsMax)
     let old = access.revocations[revokeSessions.agent]
     guard before > old?.before ?? 0 else { return }
     let row = RevocationRow(agent: revokeSessions.agent, before: before).row
     rowHash.replace(old?.rowDigest, with: row.digest)
-    access.revocations[revokeSessions.agent] = RevocationEntry(before: before, rowDigest: row.digest)
+    access.revocations[revokeSessions.agent] = RevocationEntry(
+      before: before, rowDigest: row.digest)
     rows.append(row)
   }
 }

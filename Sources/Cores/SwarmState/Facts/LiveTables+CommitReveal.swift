@@ -24,9 +24,11 @@ extension LiveTables {
     into rows: inout [Row]
   ) {
     guard
-      let (question, agent, position) = locateAnswer(answer.question, answer.agent, .commit(answer), stamp)
+      let (question, agent, position) = locateAnswer(
+        answer.question, answer.agent, .commit(answer), stamp)
     else { return }
-    if position.isFound, !lanes.precedes(compact, questions[Int(question)].answers[position].stamp) {
+    if position.isFound, !lanes.precedes(compact, questions[Int(question)].answers[position].stamp)
+    {
       return
     }
     var posting = AnswerPosting()
@@ -43,14 +45,18 @@ extension LiveTables {
     _ answer: AnswerReveal, _ stamp: OperationStamp, _ compact: CompactStamp, into rows: inout [Row]
   ) {
     let posting = answer.posting
-    if let commitStamp = answer.commitStamp { return recover(answer, commitStamp, stamp, into: &rows) }
+    if let commitStamp = answer.commitStamp {
+      return recover(answer, commitStamp, stamp, into: &rows)
+    }
     guard
       let (question, agent, position) = locateAnswer(
         posting.question, posting.agent, .reveal(answer), stamp),
       position.isFound
     else { return }
     let committed = questions[Int(question)].answers[position]
-    guard committed.isCommitment, committed.stamp.lane == compact.lane, committed.key == answer.commitment.key else {
+    guard committed.isCommitment, committed.stamp.lane == compact.lane,
+      committed.key == answer.commitment.key
+    else {
       return
     }
     let key = posting.key
@@ -61,7 +67,8 @@ extension LiveTables {
     ).row
     indexText(posting.comparedText, key, to: question)
     install(
-      AnswerEntry(posting, key, committed.stamp, row.digest, revealedAfter: revealedAfter), by: agent,
+      AnswerEntry(posting, key, committed.stamp, row.digest, revealedAfter: revealedAfter),
+      by: agent,
       to: question, at: position)
     rows.append(row)
   }
@@ -71,13 +78,16 @@ extension LiveTables {
     into rows: inout [Row]
   ) {
     let (posting, key) = (answer.posting, answer.posting.key)
-    let delay = stamp.time.milliseconds - min(commitStamp.time.milliseconds, stamp.time.milliseconds)
+    let delay =
+      stamp.time.milliseconds - min(commitStamp.time.milliseconds, stamp.time.milliseconds)
     guard commitStamp.time < stamp.time, delay < AnswerEntry.recovered,
       let (question, agent, position) = locateAnswer(
         posting.question, posting.agent, .reveal(answer), stamp)
     else { return }
     let revealedAfter = AnswerEntry.recovered | delay
-    let row = AnswerRow(posting: posting, key: key, stamp: commitStamp, revealedAfter: revealedAfter).row
+    let row = AnswerRow(
+      posting: posting, key: key, stamp: commitStamp, revealedAfter: revealedAfter
+    ).row
     let entry = AnswerEntry(
       posting, key, lanes.compact(commitStamp), row.digest, revealedAfter: revealedAfter)
     if position.isFound {

@@ -36,28 +36,35 @@ extension LiveTables {
     of: DebateRow.self, number: 68, name: "debate_word", keyColumnCount: 5)
 
   mutating func postMessage(
-    _ message: DebateMessage, _ stamp: OperationStamp, _ compact: CompactStamp, into rows: inout [Row]
+    _ message: DebateMessage, _ stamp: OperationStamp, _ compact: CompactStamp,
+    into rows: inout [Row]
   ) {
-    guard let (question, agent, _) = locateAnswer(message.question, message.agent, .debate(message), stamp)
+    guard
+      let (question, agent, _) = locateAnswer(
+        message.question, message.agent, .debate(message), stamp)
     else {
       return
     }
     let row = DebateRow(message: message, stamp: stamp)
     let stored = row.row
     let target = row.target == message.agent ? agent : index(of: row.target)
-    let slot = DebateEntryKey(round: message.round, kind: message.kind, agent: agent, target: target)
+    let slot = DebateEntryKey(
+      round: message.round, kind: message.kind, agent: agent, target: target)
     indexText(message.payload.comparedText, row.key, to: question)
     let isInstalled = install(
       DebateEntry(
         key: row.key, stamp: compact, rowDigest: stored.digest,
-        spelling: AnswerSpelling.fingerprint(value: message.payload.value, content: message.payload.content),
+        spelling: AnswerSpelling.fingerprint(
+          value: message.payload.value, content: message.payload.content),
         words: AnswerWords(of: message.payload.comparedText, key: row.key)),
       at: slot, about: question)
     if isInstalled { rows.append(stored) }
   }
 
   /// Installs a message unless its slot holds an earlier one.
-  mutating func install(_ entry: DebateEntry, at slot: DebateEntryKey, about question: UInt32) -> Bool {
+  mutating func install(_ entry: DebateEntry, at slot: DebateEntryKey, about question: UInt32)
+    -> Bool
+  {
     let found = questions[Int(question)].messages.search(slot)
     var old: Digest?
     if found.isFound {
@@ -251,7 +258,9 @@ extension LiveTables {
     var first: (index: DebateEntryKey, stamp: CompactStamp)?
     for (slot, message) in questions[Int(index)].messages
     where slot.kind == .revision && message.key == key {
-      if first.map({ lanes.precedes(message.stamp, $0.stamp) }) ?? true { first = (slot, message.stamp) }
+      if first.map({ lanes.precedes(message.stamp, $0.stamp) }) ?? true {
+        first = (slot, message.stamp)
+      }
     }
     guard let slot = first?.index else { return nil }
     var row = DebateRow()

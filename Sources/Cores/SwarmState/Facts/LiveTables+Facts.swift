@@ -49,7 +49,8 @@ extension LiveTables {
       let (question, agent, position) = locateAnswer(
         posting.question, posting.agent, .answer(posting), stamp)
     else { return }
-    if position.isFound, !lanes.precedes(compact, questions[Int(question)].answers[position].stamp) {
+    if position.isFound, !lanes.precedes(compact, questions[Int(question)].answers[position].stamp)
+    {
       if keepsDisplacedAnswers { rows.append(row.archived(in: LiveTables.displacedAnswerSchema)) }
       return
     }
@@ -58,7 +59,8 @@ extension LiveTables {
       AnswerEntry(
         key: answer.key, stamp: compact, rowDigest: row.digest,
         confidenceMillionths: posting.confidenceMillionths, spelling: answer.spelling,
-        isCommitment: posting.comparedText.isEmpty, revealedAfter: 0, words: answer.words), by: agent,
+        isCommitment: posting.comparedText.isEmpty, revealedAfter: 0, words: answer.words),
+      by: agent,
       to: question, at: position)
     rows.append(row)
   }

@@ -17,7 +17,9 @@ extension LiveTables {
 
   /// A registered agent's score.
   package func score(_ agent: AgentID) -> Score? {
-    guard let index = indexes.agents[agent], visibleRegistration(of: index) != nil else { return nil }
+    guard let index = indexes.agents[agent], visibleRegistration(of: index) != nil else {
+      return nil
+    }
     return visibleScore(of: index)
   }
 
@@ -133,7 +135,8 @@ extension LiveTables {
 
   /// Whether an agent may answer a loaded question that has delegates.
   package func mayAnswer(_ agent: AgentID, _ question: QuestionID) -> Bool {
-    guard let question = indexes.questions[question], let posted = visiblePosting(of: question) else {
+    guard let question = indexes.questions[question], let posted = visiblePosting(of: question)
+    else {
       return true
     }
     return indexes.agents[agent].map(posted.admits) ?? (posted.delegates == nil)
@@ -141,7 +144,9 @@ extension LiveTables {
 
   /// Whether the message's slot is occupied: same round, kind, agent and, for a critique, target.
   /// `false` if the answers are evicted.
-  package func contains(_ message: DebateMessage) -> Bool { stamp(ofMessageAt: message.slot) != nil }
+  package func contains(_ message: DebateMessage) -> Bool {
+    stamp(ofMessageAt: message.slot) != nil
+  }
 
   /// Returns the number of a question's debate messages; 0 if the answers are evicted.
   package func messageCount(in question: QuestionID) -> Int {

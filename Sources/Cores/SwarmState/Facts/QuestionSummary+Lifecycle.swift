@@ -8,7 +8,8 @@ extension QuestionSummary {
   ///
   /// `outcome` is the outcome of the counted answers; it is used only when `needsOutcome` is true.
   package func lifecycle(at milliseconds: UInt64, outcome: TentativeOutcome?) -> QuestionLifecycle {
-    var lifecycle = QuestionLifecycle(askedAt: stamp.time.milliseconds, deadline: deadlineMilliseconds)
+    var lifecycle = QuestionLifecycle(
+      askedAt: stamp.time.milliseconds, deadline: deadlineMilliseconds)
     if let resolution {
       lifecycle.verify(resolution.key)
     } else if milliseconds > lifecycle.ends {

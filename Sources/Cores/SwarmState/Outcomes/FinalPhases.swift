@@ -89,7 +89,8 @@ package struct FinalPhases: Sendable {
   /// Records a question's lifecycle as of the current block.
   package mutating func record(_ lifecycle: QuestionLifecycle, of question: QuestionID) {
     lifecycles[question] = lifecycle
-    inProgress[question] = lifecycle.phase == .opening || lifecycle.phase == .debating ? lifecycle : nil
+    inProgress[question] =
+      lifecycle.phase == .opening || lifecycle.phase == .debating ? lifecycle : nil
     if lifecycle.isOver { refused[question] = nil }
   }
 
@@ -99,8 +100,9 @@ package struct FinalPhases: Sendable {
   }
 
   /// Records the refusal of an agent's answer; `nil` clears it.
-  package mutating func record(_ refusal: RefusedAnswer?, of agent: AgentID, to question: QuestionID)
-  {
+  package mutating func record(
+    _ refusal: RefusedAnswer?, of agent: AgentID, to question: QuestionID
+  ) {
     var answers = refused.removeValue(forKey: question) ?? RefusedAnswers()
     answers[agent] = refusal
     if !answers.isEmpty { refused[question] = answers }
@@ -157,7 +159,8 @@ package struct FinalPhases: Sendable {
 
   /// Whether questions with this deadline have ended, or reached the reveal or debate phase.
   private func hasPassed(_ deadline: UInt64) -> Bool {
-    deadline + QuestionLifecycle.gracePeriod(under: QuestionLifecycle.unifiedCountingVersion) < timestamp
+    deadline + QuestionLifecycle.gracePeriod(under: QuestionLifecycle.unifiedCountingVersion)
+      < timestamp
   }
 
   /// Returns a live question adjusted to the final state: with the deadline set by an early close,
@@ -182,11 +185,15 @@ package struct FinalPhases: Sendable {
   /// Only the final state starts reveals and debates. Unrevealed answers wait for it indefinitely.
   /// The wait for a possible debate times out, because finality may stall or may have refused the
   /// question.
-  package func lifecycle(of question: QuestionSummary, at milliseconds: UInt64) -> QuestionLifecycle? {
+  package func lifecycle(of question: QuestionSummary, at milliseconds: UInt64)
+    -> QuestionLifecycle?
+  {
     let final = self[question.question]
     if var lifecycle = final, lifecycle.isOver {
       // This node's ground truth is about to become final.
-      if lifecycle.phase != .verified, let truth = question.resolution { lifecycle.verify(truth.key) }
+      if lifecycle.phase != .verified, let truth = question.resolution {
+        lifecycle.verify(truth.key)
+      }
       return lifecycle
     }
     // Debates of earlier protocol versions accept no messages, and ground truth ends any phase.

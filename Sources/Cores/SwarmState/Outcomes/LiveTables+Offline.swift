@@ -30,7 +30,9 @@ extension LiveTables {
       }
       return left.lexicographicallyPrecedes(right)
     }
-    let list = try terms.first.flatMap { row in try choiceList(questionRow, try LiveTables.terms(row)) }
+    let list = try terms.first.flatMap { row in
+      try choiceList(questionRow, try LiveTables.terms(row))
+    }
     if let list { found += try rows(choiceListSchema, [.bytes(list.bytes)]) }
     for agent in agents {
       for table in [agentSchema, scoreSchema, topicRecordSchema, errorsSchema] {

@@ -54,7 +54,9 @@ extension OutcomeInput {
     guard let texts else { return [] }
     let groups = TextGroups(castVotes.map(\.key), texts)
     let similarity = castVotes.map { groups.similarityMillionths(of: $0.key) }
-    for index in castVotes.indices { castVotes[index].key = groups.centre(of: castVotes[index].key) }
+    for index in castVotes.indices {
+      castVotes[index].key = groups.centre(of: castVotes[index].key)
+    }
     return similarity
   }
 
@@ -78,7 +80,8 @@ extension OutcomeInput {
 
   /// Tallies a slice of the votes; `groupIndices` and `keys` cover all votes.
   private func tally(
-    of castVotes: ArraySlice<CastVote>, in counted: CountedAnswers, _ groupIndices: [Int], _ keys: [AnswerKey]
+    of castVotes: ArraySlice<CastVote>, in counted: CountedAnswers, _ groupIndices: [Int],
+    _ keys: [AnswerKey]
   ) -> RoundTally {
     // With confusion matrices every choice is a candidate; otherwise only the given answers are.
     let choices = hasTables ? keys.map(choice) : Array(keys.indices)
@@ -91,7 +94,8 @@ extension OutcomeInput {
       records: castVotes.map { record(of: $0, in: counted) },
       tables: hasTables ? tables(for: castVotes, in: counted) : nil
     ).weigh(question)
-    let capped = posted.terms?.requiresQuorum == true ? cappedWeights(decision, castVotes.map(\.agent)) : nil
+    let capped =
+      posted.terms?.requiresQuorum == true ? cappedWeights(decision, castVotes.map(\.agent)) : nil
     let probabilities =
       capped.map { capped in
         var sums = [Int64](repeating: 0, count: question.choiceCount)
@@ -151,12 +155,15 @@ extension OutcomeInput {
 
   /// Returns the accuracy sample from an agent's first answer, if the question has ground truth.
   func sample(by vote: CastVote, in counted: CountedAnswers) -> AccuracySample? {
-    vote.answer.flatMap { counted.list[$0].standing.sample(counted.list[$0].key, under: accuracyUpdate) }
+    vote.answer.flatMap {
+      counted.list[$0].standing.sample(counted.list[$0].key, under: accuracyUpdate)
+    }
   }
 
   /// Returns the voters' and the pooled confusion matrices, from other questions with these
   /// choices.
-  private func tables(for castVotes: ArraySlice<CastVote>, in counted: CountedAnswers) -> ConfusionTables
+  private func tables(for castVotes: ArraySlice<CastVote>, in counted: CountedAnswers)
+    -> ConfusionTables
   {
     let count = posted.choiceKeys.count
     // All matrices are empty until the list has ground truth.

@@ -77,7 +77,9 @@ extension OutcomeInput {
       votes.map(\.key), wordings: written.compactMap { key, words in words.map { (key, $0) } },
       in: form, to: posted.words)
     let similarity = votes.indices.map { index in
-      min(matching.similarityMillionths(of: votes[index].key), textual.isEmpty ? .max : textual[index])
+      min(
+        matching.similarityMillionths(of: votes[index].key), textual.isEmpty ? .max : textual[index]
+      )
     }
     for index in votes.indices { votes[index].key = matching.centre(of: votes[index].key) }
     return form.kind.isNumber ? [] : similarity
@@ -110,7 +112,8 @@ extension OutcomeInput {
       offeredCount: offeredCount, capsOwners: terms.requiresQuorum)
     return Ballot(
       voters: voters, vote: vote,
-      shares: terms.requiresQuorum ? WeightedVote.proportions(of: vote.cappedWeights, in: 1 << 16) : nil)
+      shares: terms.requiresQuorum
+        ? WeightedVote.proportions(of: vote.cappedWeights, in: 1 << 16) : nil)
   }
 
   /// An agent's track record on other questions.
@@ -163,7 +166,9 @@ extension NumericEstimate {
       if let unit = answer.unit { units[unit] = (units[unit] ?? 0) + answer.weight }
     }
     let dominant = units.max { $0.value < $1.value }?.key
-    let sorted = all.filter { $0.unit == nil || $0.unit == dominant }.sorted { $0.number < $1.number }
+    let sorted = all.filter { $0.unit == nil || $0.unit == dominant }.sorted {
+      $0.number < $1.number
+    }
     guard !sorted.isEmpty else { return nil }
     let total = sorted.reduce(0) { $0 + $1.weight }
     // Returns a weighted quartile, approached from below and from above. The bounds differ when the

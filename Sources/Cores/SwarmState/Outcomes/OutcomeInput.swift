@@ -240,7 +240,10 @@ package struct OutcomeInput: Sendable {
         key: message.key, stamp: CompactStamp(time: 0, number: 0, lane: 0, index: 0),
         rowDigest: message.rowDigest, spelling: message.spelling, words: message.words)
       messages.append(
-        (DebateEntryKey(round: message.round, kind: message.kind, agent: agent, target: agent), entry))
+        (
+          DebateEntryKey(round: message.round, kind: message.kind, agent: agent, target: agent),
+          entry
+        ))
     }
     messages.sort { $0.0 < $1.0 }
     return CountedAnswers(
@@ -342,7 +345,8 @@ extension LiveTables {
     }
     guard let posted = visiblePosting(of: index) else { return nil }
     return OutcomeInput(
-      question: question, version: visibleVersion(of: index), posted: posted, statistics: visibleStatistics,
+      question: question, version: visibleVersion(of: index), posted: posted,
+      statistics: visibleStatistics,
       accuracyUpdate: visibleJudgement(of: index)?.accuracyUpdate,
       list: posted.list.flatMap { indexes.choiceLists[$0] },
       agents: agents, owners: lanes.owners, earlier: work.earlier,
@@ -364,6 +368,7 @@ extension LiveTables {
 
   /// Returns the checksum of a question's answers, which changes when one is added or replaced.
   package func checksum(of question: QuestionID) -> UInt64 {
-    indexes.questions[question].map { questions[Int($0)].checksum } ?? stored(question)?.sums.checksum ?? 0
+    indexes.questions[question].map { questions[Int($0)].checksum } ?? stored(question)?.sums
+      .checksum ?? 0
   }
 }

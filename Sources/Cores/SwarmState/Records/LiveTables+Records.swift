@@ -28,7 +28,8 @@ extension LiveTables {
     let increment = deduplicate(change, in: index, stamp, compact, into: &rows)
     // No sum overflows: 2^63 additions of less than 2^53 stay below 2^117.
     if increment != 0 {
-      recordStore.records[Int(index)].total = (recordStore.records[Int(index)].total ?? 0) + increment
+      recordStore.records[Int(index)].total =
+        (recordStore.records[Int(index)].total ?? 0) + increment
     }
     switch change.action {
     case .put(let value, let priority, let seen):
@@ -86,7 +87,8 @@ extension LiveTables {
     var write = write
     write.seen.dots = seen.filter { $0.time.raw < stamp.time }
     for dot in write.seen.dots {
-      recordStore.records[Int(index)].clock.observe(lane: lanes.index(of: dot.lane), time: dot.time.raw)
+      recordStore.records[Int(index)].clock.observe(
+        lane: lanes.index(of: dot.lane), time: dot.time.raw)
     }
     recordStore.records[Int(index)].clock.add(
       LiveWrite(stamp: stamp, priority: write.priority, isDelete: write.kind == .delete),
@@ -173,8 +175,12 @@ extension LiveTables {
   /// Switches protocol version from the next operation on. Excess writes are pruned by the next
   /// write to their record, or by `pruneWrites`.
   package mutating func adopt(protocolVersion: UInt16) {
-    precondition(protocolVersion >= self.protocolVersion, "rules \(protocolVersion) after \(self.protocolVersion)")
-    if self.protocolVersion < LiveTables.pruningVersion, protocolVersion >= LiveTables.pruningVersion {
+    precondition(
+      protocolVersion >= self.protocolVersion,
+      "rules \(protocolVersion) after \(self.protocolVersion)")
+    if self.protocolVersion < LiveTables.pruningVersion,
+      protocolVersion >= LiveTables.pruningVersion
+    {
       recordStore.recordsToPrune = recordStore.records.count
     }
     self.protocolVersion = protocolVersion
@@ -191,11 +197,14 @@ extension LiveTables {
   }
 
   /// Retains the row of a write, and prunes any excess history.
-  mutating func retain(_ row: Row, at stamp: CompactStamp, in index: UInt32, into rows: inout [Row]) {
+  mutating func retain(_ row: Row, at stamp: CompactStamp, in index: UInt32, into rows: inout [Row])
+  {
     let write = RetainedWrite(stamp: stamp, rowDigest: row.digest)
     // Search from the end: writes arrive roughly in stamp order.
     var position = recordStore.records[Int(index)].retained.count
-    while position > 0, lanes.precedes(stamp, recordStore.records[Int(index)].retained[position - 1].stamp) {
+    while position > 0,
+      lanes.precedes(stamp, recordStore.records[Int(index)].retained[position - 1].stamp)
+    {
       position -= 1
     }
     recordStore.records[Int(index)].retained.insert(write, at: position)

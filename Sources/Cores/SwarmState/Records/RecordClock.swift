@@ -111,7 +111,8 @@ struct RecordClock {
 extension RecordClock {
   /// Encodes the clock canonically: one set of operations has one encoding. `laneID` and `precedes`
   /// resolve dense lane indices.
-  func encoded(laneID: (UInt32) -> LaneID, precedes: (CompactStamp, CompactStamp) -> Bool) -> [UInt8]
+  func encoded(laneID: (UInt32) -> LaneID, precedes: (CompactStamp, CompactStamp) -> Bool)
+    -> [UInt8]
   {
     var writer = WireWriter(capacity: 16 + seen.count * 40 + live.count * 48)
     writer.writeVariable(floor)
@@ -160,7 +161,8 @@ extension RecordClock {
       guard time > known else { throw .invalid("a superseded write stands") }
       live.append(
         LiveWrite(
-          stamp: CompactStamp(time: time, number: number, lane: lane, index: UInt32(operationIndex)),
+          stamp: CompactStamp(
+            time: time, number: number, lane: lane, index: UInt32(operationIndex)),
           priority: flags & 127, isDelete: flags & 128 != 0))
     }
     try cursor.expectEnd(span)

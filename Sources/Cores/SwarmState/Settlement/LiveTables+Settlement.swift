@@ -191,7 +191,9 @@ extension LiveTables {
   }
 
   /// Whether scores or statistics have changed since their rows were written.
-  package var hasUnwrittenScores: Bool { !work.dirtyScores.isEmpty || !work.dirtyStatistics.isEmpty }
+  package var hasUnwrittenScores: Bool {
+    !work.dirtyScores.isEmpty || !work.dirtyStatistics.isEmpty
+  }
 
   /// Writes the rows of changed scores and statistics (I5, I10).
   package mutating func writeScores(into rows: inout [Row]) {

@@ -80,7 +80,9 @@ extension LiveTables {
     if let list = sample.update.list.map({ index(of: $0, of: question) }) {
       count(sample, by: agent, in: list, times: times)
     }
-    guard sample.update.tracksErrors, !sample.isCorrect || sample.update.number != nil else { return }
+    guard sample.update.tracksErrors, !sample.isCorrect || sample.update.number != nil else {
+      return
+    }
     var entry = statistics.errors[key] ?? AccuracyStatistics.TopicErrors()
     sample.count(in: &entry.record, question: questions[Int(question)].question, times: times)
     if !entry.isDirty { work.dirtyStatistics.append(.errors(key)) }

@@ -50,7 +50,11 @@ struct Columns {
   private mutating func assign<Value>(
     _ found: Value?, _ value: inout Value, _ isValid: (Value) -> Bool
   ) {
-    if let found, isValid(found) { value = found } else if invalidColumn == nil { invalidColumn = columnIndex }
+    if let found, isValid(found) {
+      value = found
+    } else if invalidColumn == nil {
+      invalidColumn = columnIndex
+    }
     columnIndex += 1
   }
 

@@ -117,7 +117,9 @@ package struct AnswerRow: LiveRow, Equatable {
     let question = tables.index(of: posting.question)
     let agent = tables.index(of: posting.agent)
     let position = tables.questions[Int(question)].answers.search(agent)
-    guard !position.isFound, tables.questions[Int(question)].isResident else { throw Self.repeatedKey }
+    guard !position.isFound, tables.questions[Int(question)].isResident else {
+      throw Self.repeatedKey
+    }
     tables.indexText(posting.comparedText, key, to: question)
     tables.install(
       AnswerEntry(posting, key, tables.lanes.compact(stamp), digest, revealedAfter: revealedAfter),

@@ -100,7 +100,8 @@ struct ErrorsRow: LiveRow {
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
     let key = AccuracyStatistics.key(of: tables.index(of: agent), in: category)
     guard !tables.statistics.errors.contains(key) else { throw Self.repeatedKey }
-    tables.statistics.errors[key] = AccuracyStatistics.TopicErrors(record: record, rowDigest: digest)
+    tables.statistics.errors[key] = AccuracyStatistics.TopicErrors(
+      record: record, rowDigest: digest)
     tables.rowHash.replace(nil, with: digest)
   }
 }

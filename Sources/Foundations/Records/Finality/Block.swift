@@ -223,7 +223,8 @@ extension BlockBody: WireCodable {
       if let last = advances.last, advance.lane <= last.lane { throw .notCanonical }
       advances.append(advance)
     }
-    let transactionCount = try cursor.readCount(span, limit: BlockLimits.transactionsMax, bytesEach: 2)
+    let transactionCount = try cursor.readCount(
+      span, limit: BlockLimits.transactionsMax, bytesEach: 2)
     var transactions: [ValidatorTransaction] = []
     for _ in 0..<transactionCount {
       transactions.append(try ValidatorTransaction(from: span, at: &cursor))

@@ -174,7 +174,9 @@ extension ValidatorTransaction: WireCodable {
       self = .fork(proof, of: cluster)
     case 4:
       let consent = try Certificate(from: span, at: &cursor)
-      guard consent.statement.protocolVersion != nil else { throw .invalid("consent to something else") }
+      guard consent.statement.protocolVersion != nil else {
+        throw .invalid("consent to something else")
+      }
       self = .upgrade(consent)
     default: throw .unknownTag(tag)
     }

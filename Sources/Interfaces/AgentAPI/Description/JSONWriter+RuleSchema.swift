@@ -35,7 +35,8 @@ extension JSONWriter {
     for field in fields {
       key(field.name)
       schema(
-        field.kind, field.defaultValue, note: field.note, isNullable: acceptsNull && !field.isRequired,
+        field.kind, field.defaultValue, note: field.note,
+        isNullable: acceptsNull && !field.isRequired,
         in: dialect)
     }
     endObject()
@@ -68,7 +69,8 @@ extension JSONWriter {
     case .choice(let allowed): writeNullable(Shape.choice(allowed))
     case .lines(let each, let count): optionalList(each, count)
     case .json: break
-    case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .choices, .integer, .decimal,
+    case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .choices, .integer,
+      .decimal,
       .signed, .flag, .identifier, .timestamp, .date, .objects, .openChoice, .scalar:
       writeKeywords(of: kind, in: .openAPI30)
     }
@@ -141,9 +143,13 @@ extension JSONWriter {
       endObject()
     case .integer(let range): number("integer", "\(range.lowerBound)", "\(range.upperBound)")
     case .decimal(let range):
-      number("number", FieldRule.decimalString(range.lowerBound), FieldRule.decimalString(range.upperBound))
+      number(
+        "number", FieldRule.decimalString(range.lowerBound),
+        FieldRule.decimalString(range.upperBound))
     case .signed(let range):
-      let formatted = { (bound: Int64) in (bound < 0 ? "-" : "") + FieldRule.decimalString(bound.magnitude) }
+      let formatted = { (bound: Int64) in
+        (bound < 0 ? "-" : "") + FieldRule.decimalString(bound.magnitude)
+      }
       number("number", formatted(range.lowerBound), formatted(range.upperBound))
     case .json: if dialect == .openAPI30 { writeField("nullable", true) }
     case .flag: writeField("type", "boolean")

@@ -53,7 +53,8 @@ extension GraphQLBuilder {
     if objects.insert("Pagination").inserted {
       let inputs = [
         GraphQLInput(
-          "limit", .named("Int"), defaultValue: "20", description: "The maximum page size, from 1 to 100."),
+          "limit", .named("Int"), defaultValue: "20",
+          description: "The maximum page size, from 1 to 100."),
         GraphQLInput(
           "cursor", .named("String"), description: "The endCursor of the previous page."),
       ]
@@ -80,7 +81,8 @@ extension GraphQLBuilder {
   private mutating func input(_ rule: FieldRule, of owner: String) -> GraphQLInput {
     let type = reference(to: rule.kind, owner + rule.name.capitalizedName)
     return GraphQLInput(
-      rule.name, rule.isRequired ? .required(type) : type, defaultValue: rule.defaultValue, description: rule.note)
+      rule.name, rule.isRequired ? .required(type) : type, defaultValue: rule.defaultValue,
+      description: rule.note)
   }
 
   private mutating func reference(

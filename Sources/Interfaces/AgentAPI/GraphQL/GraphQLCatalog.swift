@@ -77,7 +77,8 @@ struct GraphQLBuilder {
   private mutating func field(
     _ name: String, _ operation: String, isFinal: Bool = false, link: GraphQLMapping.Link? = nil
   ) -> GraphQLField {
-    guard let index = Route.indexByName[operation], let result = Route.all[index].endpoint.result else {
+    guard let index = Route.indexByName[operation], let result = Route.all[index].endpoint.result
+    else {
       preconditionFailure("\(operation), which GraphQL offers, has no route for JSON")
     }
     let route = Route.all[index]
@@ -101,7 +102,8 @@ struct GraphQLBuilder {
     let type = reference(to: shape, of: "", name)
     resolvers.append(resolver)
     return GraphQLField(
-      name, type.nullable, arguments, from: .load(resolvers.count - 1), description: route.endpoint.summary)
+      name, type.nullable, arguments, from: .load(resolvers.count - 1),
+      description: route.endpoint.summary)
   }
 
   // MARK: Results
@@ -128,7 +130,9 @@ struct GraphQLBuilder {
     }
   }
 
-  private mutating func object(_ title: String, _ properties: [Shape.ObjectField]) -> GraphQLTypeReference {
+  private mutating func object(_ title: String, _ properties: [Shape.ObjectField])
+    -> GraphQLTypeReference
+  {
     let isPage = properties.contains { $0.name == "next" }
     guard isPage, let list = properties.first, case .list(let element) = list.shape else {
       let name = GraphQLMapping.typeNames[title] ?? title

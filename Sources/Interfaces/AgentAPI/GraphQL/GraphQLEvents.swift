@@ -19,13 +19,15 @@ enum GraphQLEvents {
           [
             GraphQLInput(
               "rooms", .required(.list(.required(.named("String")))),
-              description: "Topics: questions, question:ID, agent:ID, leaderboard, ledger or cluster."),
+              description:
+                "Topics: questions, question:ID, agent:ID, leaderboard, ledger or cluster."),
             GraphQLInput(
               "after", .named("String"),
               description: "The cursor of the last batch received, valid on any node."),
           ],
           // No resolver: the subscriber supplies the value.
-          from: .load(-1), description: "Subscribes to topics, starting after a cursor or from now.")
+          from: .load(-1), description: "Subscribes to topics, starting after a cursor or from now."
+        )
       ])),
     GraphQLType(
       "EventBatch",
@@ -36,7 +38,8 @@ enum GraphQLEvents {
           description: "The cursor to resume from; null if this batch continues in the next one."),
         GraphQLField(
           "reset", .named("String"),
-          description: "If set, the reason why events were skipped. List again; events resume from now."),
+          description:
+            "If set, the reason why events were skipped. List again; events resume from now."),
         GraphQLField("events", .required(.list(.required(.named("Event"))))),
       ])),
     GraphQLType(
@@ -48,7 +51,8 @@ enum GraphQLEvents {
           description: "The event's finality: local is tentative, final cannot change."),
         GraphQLField("at", .named("DateTime")), GraphQLField("question", .named("ID")),
         GraphQLField("agent", .named("ID")),
-        GraphQLField("data", .required(.named("JSON")), from: .parent, description: "The complete event."),
+        GraphQLField(
+          "data", .required(.named("JSON")), from: .parent, description: "The complete event."),
       ])),
   ]
 

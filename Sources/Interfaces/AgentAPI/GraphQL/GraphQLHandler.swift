@@ -51,7 +51,8 @@ struct GraphQLHandler: ProtocolHandler {
       let request = try GraphQLRequest(incoming)
       let caller = GraphQLCaller(
         token: headers["Authorization"] == nil ? nil : try incoming.token(),
-        position: try incoming.position(), isDisconnected: incoming.isDisconnected, entry: incoming.entry)
+        position: try incoming.position(), isDisconnected: incoming.isDisconnected,
+        entry: incoming.entry)
       let plan: GraphQLPlan
       do throws(GraphQLRefusal) {
         plan = try GraphQLPlan(request, for: GraphQLCatalog.shared.schema)

@@ -106,7 +106,9 @@ final class GraphQLRun {
       if !isReserved, needsReservation { return .later { self.reserve($0) } }
       var waits: [Wait] = []
       expectedBytes = 0
-      while started.count < execution.calls.count, budget > 0, expectedBytes < PageLimits.bytesMax / 2 {
+      while started.count < execution.calls.count, budget > 0,
+        expectedBytes < PageLimits.bytesMax / 2
+      {
         let bytesBefore = bytes
         let prepared = prepare(execution.calls[started.count])
         started.append(prepared.key)
@@ -207,7 +209,9 @@ final class GraphQLRun {
     return isDisconnected ? GraphQLError("The client has disconnected.") : nil
   }
 
-  private func read(_ result: Result<OperationResult, APIProblem>, _ resolver: GraphQLResolver) -> Loaded {
+  private func read(_ result: Result<OperationResult, APIProblem>, _ resolver: GraphQLResolver)
+    -> Loaded
+  {
     switch result {
     case .failure(let problem): return .failure(GraphQLError(problem))
     case .success(let result):
@@ -220,7 +224,8 @@ final class GraphQLRun {
         let value = try JSONValue.parse(writer.bytes, limits: .trusted)
         return .success(resolver.unwrappedField.map { value[$0] ?? .null } ?? value)
       } catch {
-        return .failure(GraphQLError("The result of \(resolver.operation) cannot be read: \(error)"))
+        return .failure(
+          GraphQLError("The result of \(resolver.operation) cannot be read: \(error)"))
       }
     }
   }
@@ -231,7 +236,8 @@ final class GraphQLRun {
     guard bytes <= GraphQLRun.bytesMax else {
       let error = GraphQLError("The query read more than \(GraphQLRun.bytesMax >> 20) MiB.")
       return PreparedCall(
-        key: Key(writes: writes, operation: "", parameters: []), resolver: resolver, call: .failure(error))
+        key: Key(writes: writes, operation: "", parameters: []), resolver: resolver,
+        call: .failure(error))
     }
     var built: Result<OperationCall, GraphQLError>?
     do throws(APIProblem) {
@@ -250,7 +256,8 @@ final class GraphQLRun {
     // Arguments count too, since one long string may be passed to every field.
     bytes += parameters.count
     return PreparedCall(
-      key: Key(writes: writes, operation: resolver.operation, parameters: parameters), resolver: resolver,
+      key: Key(writes: writes, operation: resolver.operation, parameters: parameters),
+      resolver: resolver,
       call: built)
   }
 }

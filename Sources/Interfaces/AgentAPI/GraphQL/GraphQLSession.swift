@@ -58,7 +58,9 @@ package final class GraphQLSession: WebSocketSession {
     initWait = backend.requestWaits.begin(
       .token, until: backend.now + GraphQLSession.initTimeout, onTimeout: false
     ) { [weak self] didInitialize in
-      if !didInitialize { self?.close(GraphQLSession.timeoutCode, "Connection initialisation timeout") }
+      if !didInitialize {
+        self?.close(GraphQLSession.timeoutCode, "Connection initialisation timeout")
+      }
     }
   }
 

@@ -13,7 +13,8 @@ extension MCPExchange {
       throw MCPError(.invalidParameters, "Unknown tool: \(name.prefix(80))", status: 200)
     }
     let rawArguments = parameters["arguments"] ?? .null
-    guard let arguments = (rawArguments.isNull ? [] : rawArguments.object).map(tool.normalized) else {
+    guard let arguments = (rawArguments.isNull ? [] : rawArguments.object).map(tool.normalized)
+    else {
       throw MCPError(.invalidParameters, "arguments must be an object", status: 200)
     }
     return .attempt { () throws(APIProblem) in
@@ -51,7 +52,8 @@ extension MCPExchange {
         let topic = Topic("question:\(question)")
       else { return .now(reply(tool.result(first.json))) }
       try MCPTimer.checkCapacity(api.service.backend.requestWaits)
-      return try api.service.access.identify(consensus.requireToken, for: .open).then { credentials in
+      return try api.service.access.identify(consensus.requireToken, for: .open).then {
+        credentials in
         let wait = MCPOutcomeWait(api, consensus, of: topic, by: credentials, for: timeout)
         guard let token = progressToken, acceptsStream else {
           return .later { done in
@@ -109,20 +111,22 @@ extension MCPExchange {
     let options = try MCPEventCollector.Options(arguments)
     try MCPTimer.checkCapacity(api.service.backend.requestWaits)
     let hasAgentTopic = options.topics.contains { if case .agent = $0 { true } else { false } }
-    return try api.service.access.identify(call.requireToken, for: hasAgentTopic ? .agentOrOperator : .open)
-      .then {
-        credentials in
-        let collector = MCPEventCollector(api.service, options, by: credentials)
-        return .later { done in
-          collector.begin { end in
-            switch end {
-            case .success(let json):
-              let refusal = api.service.access.refusal(of: credentials)
-              done(.success(reply(refusal.map { .refusal($0) } ?? tool.result(json))))
-            case .failure(let problem): done(.success(reply(.refusal(problem))))
-            }
+    return try api.service.access.identify(
+      call.requireToken, for: hasAgentTopic ? .agentOrOperator : .open
+    )
+    .then {
+      credentials in
+      let collector = MCPEventCollector(api.service, options, by: credentials)
+      return .later { done in
+        collector.begin { end in
+          switch end {
+          case .success(let json):
+            let refusal = api.service.access.refusal(of: credentials)
+            done(.success(reply(refusal.map { .refusal($0) } ?? tool.result(json))))
+          case .failure(let problem): done(.success(reply(.refusal(problem))))
           }
         }
       }
+    }
   }
 }

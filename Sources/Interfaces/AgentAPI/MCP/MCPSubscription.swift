@@ -40,7 +40,9 @@ final class MCPSubscription: EventSubscriber {
     notify("notifications/subscriptions/acknowledged", [("notifications", accepted)])
     guard !resources.isEmpty else { return }
     var topics: [Topic] = []
-    for resource in resources where !topics.contains(resource.topic) { topics.append(resource.topic) }
+    for resource in resources where !topics.contains(resource.topic) {
+      topics.append(resource.topic)
+    }
     subscription = try service.events.subscribe(topics, after: nil, by: credentials, self)
     sink.onDrained = { [weak self] in self?.subscription?.resume() }
   }
@@ -159,7 +161,8 @@ extension MCPExchange {
       try api.subscriptions.checkCapacity()
       return try api.service.access.identify(call.requireToken, for: .open).map { credentials in
         .stream(contentType: WatchHub.mediaType) { sink in
-          start(MCPSubscription(id, resources, on: sink, finalMessage: finalMessage), sink, credentials)
+          start(
+            MCPSubscription(id, resources, on: sink, finalMessage: finalMessage), sink, credentials)
         }
       }
     } onProblem: {

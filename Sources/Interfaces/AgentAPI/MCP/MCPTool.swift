@@ -38,7 +38,8 @@ struct MCPTool: Sendable {
   let exposedFields: [String]?
 
   init(
-    _ name: String, _ title: String, _ effect: Effect, _ implementation: Implementation, _ description: String,
+    _ name: String, _ title: String, _ effect: Effect, _ implementation: Implementation,
+    _ description: String,
     firstLine: (@Sendable (JSONValue) -> String)? = nil, isBrief: Bool = false,
     exposedFields: [String]? = nil
   ) {

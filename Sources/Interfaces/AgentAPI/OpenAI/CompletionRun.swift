@@ -19,7 +19,9 @@ final class CompletionRun {
     _ api: AgentAPI, _ format: any CompletionFormat, for caller: Credentials,
     isDisconnected: @escaping () -> Bool
   ) {
-    (self.api, self.format, self.caller, self.isDisconnected) = (api, format, caller, isDisconnected)
+    (self.api, self.format, self.caller, self.isDisconnected) = (
+      api, format, caller, isDisconnected
+    )
   }
 
   func respond(_ first: ConsultationView) -> Deferred<Reply> {

@@ -65,7 +65,8 @@ extension OpenAIError {
         status: 410, code: "erased", message: "the texts of \(name) were erased", headers: final)
     } else {
       self.init(
-        APIProblem(.notReady, "no reachable node has the answer of \(name); retry", retryAfterSeconds: 1)
+        APIProblem(
+          .notReady, "no reachable node has the answer of \(name); retry", retryAfterSeconds: 1)
       )
     }
   }

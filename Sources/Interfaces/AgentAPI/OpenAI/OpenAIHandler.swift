@@ -40,7 +40,8 @@ enum OpenAIHandler: ProtocolHandler {
       try api.service.access.identify(incoming.token, for: .agent).then {
         credentials throws(APIProblem) in
         switch self {
-        case .models: .now(try Self.models(incoming, try api.service.panels(askableBy: credentials)))
+        case .models:
+          .now(try Self.models(incoming, try api.service.panels(askableBy: credentials)))
         case .completion(let format): try Self.complete(incoming, format, by: credentials, api)
         }
       }

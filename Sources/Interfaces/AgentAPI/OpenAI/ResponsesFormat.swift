@@ -96,7 +96,8 @@ struct ResponsesFormat: CompletionFormat {
       "metadata": request.nonNull("metadata") ?? [:], "store": .bool(false),
       "parallel_tool_calls": request.nonNull("parallel_tool_calls") ?? .bool(true),
       "text": ["format": request["text"]?.nonNull("format") ?? ["type": "text"]],
-      "tool_choice": request.nonNull("tool_choice") ?? "auto", "tools": request.nonNull("tools") ?? [],
+      "tool_choice": request.nonNull("tool_choice") ?? "auto",
+      "tools": request.nonNull("tools") ?? [],
       "output": [],
     ]
   }

@@ -120,7 +120,8 @@ final class IncomingRequest {
     let body = try readBody()
     var context = RequestContext(
       by: credentials, after: position, try options(query),
-      path: route.names(in: segments), bytes: request.body, since: start, isDisconnected: isDisconnected)
+      path: route.names(in: segments), bytes: request.body, since: start,
+      isDisconnected: isDisconnected)
     context.readOnlyEntry = entry.readOnlyNode
     return (context, body ?? query)
   }
@@ -180,7 +181,9 @@ final class IncomingRequest {
       try CallOptions.level(level, field: "X-Consistency")
       options.consistency = level
     }
-    guard route.endpoint.acceptsIdempotencyKey, let key = try header("Idempotency-Key") else { return options }
+    guard route.endpoint.acceptsIdempotencyKey, let key = try header("Idempotency-Key") else {
+      return options
+    }
     guard CallOptions.keyLength.contains(key.utf8.count),
       key.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F })
     else {

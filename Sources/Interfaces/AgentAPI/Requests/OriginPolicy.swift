@@ -62,7 +62,8 @@ package struct OriginPolicy {
 
   /// Rejects a disallowed origin at a protocol handler, where browsers may send no preflight.
   package func check(_ headers: HTTPHeaders) throws(APIProblem) {
-    guard let origin = headers["Origin"], !isSameOrigin(origin, headers), allowedOrigin(headers) == nil
+    guard let origin = headers["Origin"], !isSameOrigin(origin, headers),
+      allowedOrigin(headers) == nil
     else { return }
     throw APIProblem(
       .forbidden,

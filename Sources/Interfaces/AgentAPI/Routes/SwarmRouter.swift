@@ -15,7 +15,8 @@ package protocol SwarmRoutes: AnyObject {
   func locate(_ name: String, completion: @escaping (Result<SwarmRecord, APIProblem>) -> Void)
   /// Forwards a request to a host of the swarm, or calls `reject`.
   func forward(
-    _ request: HTTPRequest, to swarm: SwarmRecord, under policy: EntryPolicy, _ responder: Responder,
+    _ request: HTTPRequest, to swarm: SwarmRecord, under policy: EntryPolicy,
+    _ responder: Responder,
     reject: @escaping (APIProblem) -> Void)
   /// Returns the problem that redirects a client to a swarm's hosts.
   func misdirection(for swarm: SwarmRecord) -> APIProblem

@@ -37,7 +37,8 @@ final class RPCSession: WebSocketSession {
   private var isClosed = false
 
   init(
-    at api: AgentAPI, _ registry: TopicRegistry, on socket: any MessageSocket, _ credentials: Credentials,
+    at api: AgentAPI, _ registry: TopicRegistry, on socket: any MessageSocket,
+    _ credentials: Credentials,
     _ token: [UInt8]?
   ) {
     self.api = api
@@ -185,7 +186,8 @@ final class RPCSession: WebSocketSession {
     let service = api.service
     let isValid = service.access.refusal(of: credentials) == nil
     let isAllowed = subscriptions.allSatisfy { topic, subscription in
-      guard case .agent = topic, subscription.credentials.agent?.agent != credentials.agent?.agent else {
+      guard case .agent = topic, subscription.credentials.agent?.agent != credentials.agent?.agent
+      else {
         return isValid
       }
       return service.access.refusal(of: subscription.credentials) == nil
@@ -217,7 +219,8 @@ final class RPCSession: WebSocketSession {
       after = cursor
     }
     if let refusal = api.service.access.refusal(of: credentials) { throw refusal }
-    let subscription = try registry.join(topic, after: after, by: credentials, on: socket) { cursor in
+    let subscription = try registry.join(topic, after: after, by: credentials, on: socket) {
+      cursor in
       respond("joined", id) {
         $0.text("room", topic.name)
         $0.text("cursor", cursor.description)

@@ -55,7 +55,8 @@ package final class TopicRegistry {
   ) throws(APIProblem) -> TopicSubscription {
     lastNumber += 1
     let group = try group(of: topic, credentials)
-    let subscription = TopicSubscription(lastNumber, topic, credentials, on: socket, in: self, group)
+    let subscription = TopicSubscription(
+      lastNumber, topic, credentials, on: socket, in: self, group)
     do throws(APIProblem) {
       try subscription.begin(after: cursor, onJoined: onJoined)
     } catch {

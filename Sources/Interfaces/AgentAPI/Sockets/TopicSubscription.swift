@@ -60,7 +60,8 @@ final class TopicSubscription: EventSubscriber {
   }
 
   @discardableResult
-  private func subscribe(after cursor: SwarmPosition?) throws(APIProblem) -> any SubscriptionHandle {
+  private func subscribe(after cursor: SwarmPosition?) throws(APIProblem) -> any SubscriptionHandle
+  {
     let handle = try registry.feed.begin(topic, after: cursor, by: credentials, self)
     state = .catchingUp(handle)
     isAtCursor = true

@@ -14,7 +14,9 @@ extension Route {
 /// The handler that upgrades a connection to an `RPCSession`.
 struct WebSocketHandler: ProtocolHandler {
   func reply(to incoming: IncomingRequest, at api: AgentAPI) throws(APIProblem) -> Deferred<Reply> {
-    guard let registry = api.topics else { throw .overloaded(60, "this node does not serve WebSockets") }
+    guard let registry = api.topics else {
+      throw .overloaded(60, "this node does not serve WebSockets")
+    }
     let headers = incoming.request.headers
     let header = "Sec-WebSocket-Protocol"
     let offersSubprotocol = headers[header] != nil

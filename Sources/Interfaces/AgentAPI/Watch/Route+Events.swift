@@ -54,7 +54,8 @@ extension Route {
 extension AgentAPI {
   /// Subscribes a client to topics. Any problem is thrown before the stream starts.
   func streamEvents(
-    _ selector: TopicSelector, _ incoming: IncomingRequest, _ context: RequestContext, _ values: FieldValues
+    _ selector: TopicSelector, _ incoming: IncomingRequest, _ context: RequestContext,
+    _ values: FieldValues
   ) throws(APIProblem) -> Reply {
     let cursor = try AgentAPI.cursor(values, incoming.request.headers)
     let topics: [Topic] =
@@ -69,7 +70,8 @@ extension AgentAPI {
     }
     let stream = EventStream(hub)
     stream.isAllowed = { [service] in service.access.refusal(of: context.credentials) == nil }
-    stream.attach(try service.events.subscribe(topics, after: cursor, by: context.credentials, stream))
+    stream.attach(
+      try service.events.subscribe(topics, after: cursor, by: context.credentials, stream))
     guard !incoming.request.isHead else {
       stream.end()
       return .response(HTTPResponse(status: 200, contentType: WatchHub.mediaType))

@@ -193,7 +193,8 @@ package final class WatchHub: ControlObserver {
     let isPartitioned = isLeaderless && wasLeaderless
     wasLeaderless = isLeaderless
     for watch in watches {
-      if service.access.refusal(of: watch.credentials) != nil || (isPartitioned && !watch.isBehind) {
+      if service.access.refusal(of: watch.credentials) != nil || (isPartitioned && !watch.isBehind)
+      {
         close(watch)
       } else if let since = watch.stalledSince, since + WatchHub.stallTimeout <= now {
         remove(watch)

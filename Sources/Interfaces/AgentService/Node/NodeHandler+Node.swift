@@ -105,7 +105,8 @@ extension NodeHandler {
   }
 
   private static func check(
-    _ name: String, _ value: Int, _ parameter: String, _ threshold: Int?, _ causes: [HealthCondition]
+    _ name: String, _ value: Int, _ parameter: String, _ threshold: Int?,
+    _ causes: [HealthCondition]
   ) throws(APIProblem) {
     guard let threshold, value > threshold else { return }
     throw APIProblem(
@@ -146,7 +147,9 @@ extension NodeHandler {
     .now(LaneList(lanes: backend.lanes, lanesRoot: backend.lanesRoot))
   }
 
-  fileprivate func createJoinToken(_ input: CreateJoinTokenRequest) throws(APIProblem) -> Deferred<IssuedJoinToken> {
+  fileprivate func createJoinToken(_ input: CreateJoinTokenRequest) throws(APIProblem) -> Deferred<
+    IssuedJoinToken
+  > {
     let request = JoinTokenRequest(
       role: input.role == "voter" ? .voter : .learner, validSeconds: input.validSeconds,
       idempotencyKey: context.options.idempotencyKey)

@@ -143,7 +143,8 @@ package final class MemoryCollector {
 
   // MARK: Batches
 
-  private func enqueue(_ memory: MemoryID, in space: SpaceID, extraFacts: [MemoryFact] = []) throws {
+  private func enqueue(_ memory: MemoryID, in space: SpaceID, extraFacts: [MemoryFact] = []) throws
+  {
     try loadDirectory()
     let facts = try source.facts(about: memory) + extraFacts
     // The lanes can reach this node later than the gaps of its archives, as after a disk loss.

@@ -86,7 +86,9 @@ package final class WebhookDispatcher {
     subscriptions = [:]
     for webhook in backend.webhooks where webhook.isOpen {
       let id = webhook.spec.id
-      guard WebhookAssignment.owner(of: id, among: eligibleNodes) == backend.thisNode else { continue }
+      guard WebhookAssignment.owner(of: id, among: eligibleNodes) == backend.thisNode else {
+        continue
+      }
       if let subscription = previous.removeValue(forKey: id) {
         if subscription.synchronize(webhook) {
           subscriptions[id] = subscription
@@ -100,14 +102,18 @@ package final class WebhookDispatcher {
   }
 
   private func release(_ subscription: WebhookSubscription) {
-    if subscription.queue.needsReport || subscription.queue.hasCursorAdvanced { finalUpdates.append(subscription.reportProgress()) }
+    if subscription.queue.needsReport || subscription.queue.hasCursorAdvanced {
+      finalUpdates.append(subscription.reportProgress())
+    }
     subscription.stop()
   }
 
   // MARK: Progress
 
   private func save(at now: Instant) {
-    guard !isSaving, !finalUpdates.isEmpty || savedAt + WebhookDispatcher.saveInterval <= now else { return }
+    guard !isSaving, !finalUpdates.isEmpty || savedAt + WebhookDispatcher.saveInterval <= now else {
+      return
+    }
     let includesIdle = idleSavedAt + WebhookDispatcher.idleSaveInterval <= now
     let waiting = subscriptions.values.filter {
       $0.queue.needsReport || includesIdle && $0.queue.hasCursorAdvanced
@@ -137,7 +143,9 @@ package final class WebhookDispatcher {
   private func submit(_ updates: [WebhookUpdate], at now: Instant) {
     isSaving = true
     shared.backend.controlPlane.request {
-      .submit($0, .updateWebhooks(updates), idempotencyKey: nil, deadline: now + WebhookDispatcher.saveInterval)
+      .submit(
+        $0, .updateWebhooks(updates), idempotencyKey: nil,
+        deadline: now + WebhookDispatcher.saveInterval)
     } completion: { [weak self] _ in
       guard let self else { return }
       // Regardless of the reply, the control state shows which updates were committed.

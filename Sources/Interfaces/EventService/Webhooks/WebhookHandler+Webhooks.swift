@@ -275,7 +275,8 @@ extension WebhookHandler {
 
   fileprivate func getWebhook() throws(APIProblem) -> Deferred<Fresh<Webhook>> {
     let owner = owner
-    return try control.query(.webhook(try context.webhookID()), orElse: Self.notFoundDetail) { content in
+    return try control.query(.webhook(try context.webhookID()), orElse: Self.notFoundDetail) {
+      content in
       guard case .webhook(let webhook) = content else {
         preconditionFailure("a webhook was asked for")
       }

@@ -67,7 +67,8 @@ final class WebhookSubscription: EventSubscriber {
 
   private func post(_ payload: WebhookDeliveryQueue.Payload) {
     let spec = queue.terms
-    guard let url = WebhookURL(spec.url), url.isEncrypted || shared.webhookHosts.isAllowlisted(url.host)
+    guard let url = WebhookURL(spec.url),
+      url.isEncrypted || shared.webhookHosts.isAllowlisted(url.host)
     else {
       // The webhook was created on a node whose operator allows more hosts.
       queue.complete(.failed(.addressRefused), at: milliseconds)

@@ -137,7 +137,9 @@ package struct DateText {
   private mutating func scanClock(_ first: [Substring]) -> Bool {
     var parts = first
     while parts.count < 3, let digits = consumeDigits(after: ":") { parts.append(digits) }
-    if parts.count == 3, let digits = consumeDigits(after: ".") ?? consumeDigits(after: ",") { fraction = digits }
+    if parts.count == 3, let digits = consumeDigits(after: ".") ?? consumeDigits(after: ",") {
+      fraction = digits
+    }
     guard clock == nil, parts.allSatisfy({ $0.count <= 2 }) else { return false }
     var found = Array((parts.compactMap { Int($0) } + [0, 0]).prefix(3))
     if tokens.first == .word("am") || tokens.first == .word("pm") {
@@ -152,14 +154,19 @@ package struct DateText {
   /// Reads `+01`, `+0100` or `+01:00`, unless the sign is a dash before the date.
   private mutating func scanOffset() {
     let isAhead = tokens.first == .punctuation("+")
-    guard isAhead || !numbers.isEmpty, let digits = consumeDigits(after: isAhead ? "+" : "-") else { return }
-    let parts = digits.count == 4 ? DateText.pairs(digits) : [digits, consumeDigits(after: ":") ?? "0"]
+    guard isAhead || !numbers.isEmpty, let digits = consumeDigits(after: isAhead ? "+" : "-") else {
+      return
+    }
+    let parts =
+      digits.count == 4 ? DateText.pairs(digits) : [digits, consumeDigits(after: ":") ?? "0"]
     let (hours, minutes) = (Int(parts[0]) ?? .max, Int(parts[1]) ?? .max)
     offsetMinutes = hours < 24 && minutes < 60 ? (isAhead ? 1 : -1) * (hours * 60 + minutes) : .max
   }
 
   private mutating func consumeDigits(after punctuation: Character) -> Substring? {
-    guard tokens.first == .punctuation(punctuation), case .digits(let digits)? = tokens.dropFirst().first else {
+    guard tokens.first == .punctuation(punctuation),
+      case .digits(let digits)? = tokens.dropFirst().first
+    else {
       return nil
     }
     tokens.removeFirst(2)

@@ -121,14 +121,17 @@ package final class Endpoint<Handler>: @unchecked Sendable {
   private init(
     name: String, binding: HTTPBinding?, summary: String, access: Access, kind: EndpointKind,
     policy: EndpointPolicy,
-    query: ObjectRule, body: ObjectRule?, result: Shape?, isSecret: Bool, acceptsIdempotencyKey: Bool,
+    query: ObjectRule, body: ObjectRule?, result: Shape?, isSecret: Bool,
+    acceptsIdempotencyKey: Bool,
     problems: [ProblemKind],
     run: @escaping (Handler, FieldValues) throws(APIProblem) -> Deferred<Output>
   ) {
     (self.name, self.binding, self.summary, self.access) = (name, binding, summary, access)
     self.policy = policy
     (self.kind, self.query, self.body, self.result) = (kind, query, body, result)
-    (self.isSecret, self.acceptsIdempotencyKey, self.problems, self.run) = (isSecret, acceptsIdempotencyKey, problems, run)
+    (self.isSecret, self.acceptsIdempotencyKey, self.problems, self.run) = (
+      isSecret, acceptsIdempotencyKey, problems, run
+    )
   }
 }
 
@@ -201,7 +204,8 @@ extension Endpoint {
 
   /// The bytes to reserve for its result before it runs, given the request's `limit`.
   package func resultBytes(limit: Int64?) -> Int {
-    guard let defaultLimit = (body ?? query).fields.first(where: { $0.name == "limit" })?.defaultValue
+    guard
+      let defaultLimit = (body ?? query).fields.first(where: { $0.name == "limit" })?.defaultValue
     else { return policy.isLarge ? PageLimits.bytesMax : 0 }
     let count = Int(min(max(limit ?? Int64(defaultLimit) ?? 1, 1), 1_000))
     return min(count * PageLimits.elementBytes, PageLimits.bytesMax)
@@ -219,7 +223,8 @@ extension Endpoint {
     Endpoint<Caller>(
       name: name, binding: binding, summary: summary, access: access, kind: kind, policy: policy,
       query: query,
-      body: body, result: result, isSecret: isSecret, acceptsIdempotencyKey: acceptsIdempotencyKey, problems: problems,
+      body: body, result: result, isSecret: isSecret, acceptsIdempotencyKey: acceptsIdempotencyKey,
+      problems: problems,
       run: run)
   }
 }

@@ -65,7 +65,8 @@ package struct FieldRule: Sendable {
   package let defaultValue: String?
 
   package init(
-    _ name: String, _ kind: Kind, isRequired: Bool = false, defaultValue: String? = nil, _ note: String
+    _ name: String, _ kind: Kind, isRequired: Bool = false, defaultValue: String? = nil,
+    _ note: String
   ) {
     self.name = name
     self.kind = kind

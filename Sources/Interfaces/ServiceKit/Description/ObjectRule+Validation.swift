@@ -112,7 +112,8 @@ extension FieldRule {
   /// Reads a value of a JSON body.
   package func read(_ value: JSONValue) -> Result<FieldValue, RuleViolation> {
     switch kind {
-    case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .choice, .openChoice, .scalar,
+    case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .choice, .openChoice,
+      .scalar,
       .identifier, .timestamp, .date:
       guard let text = value.string ?? coercedString(of: value) else {
         return .failure(RuleViolation("type", "must be a string"))
@@ -133,7 +134,9 @@ extension FieldRule {
         return .failure(RuleViolation("type", "must be a number"))
       }
       guard number.lies(in: range) else {
-        let bounds = (FieldRule.decimalString(range.lowerBound), FieldRule.decimalString(range.upperBound))
+        let bounds = (
+          FieldRule.decimalString(range.lowerBound), FieldRule.decimalString(range.upperBound)
+        )
         return .failure(RuleViolation("range", "must be from \(bounds.0) to \(bounds.1)"))
       }
       return .success(.millionths(number.millionths))
@@ -202,7 +205,8 @@ extension FieldRule {
   /// Reads the value of a query parameter.
   package func read(query text: String) -> Result<FieldValue, RuleViolation> {
     switch kind {
-    case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .choice, .openChoice, .scalar,
+    case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .choice, .openChoice,
+      .scalar,
       .identifier, .timestamp, .date:
       return read(text: text)
     case .integer(let range):
@@ -249,7 +253,8 @@ extension FieldRule {
       return .success(.text(text))
     case .choice(let choices):
       guard choices.contains(where: { $0.utf8.elementsEqual(text.utf8) }) else {
-        return .failure(RuleViolation("choice", "must be one of: \(choices.joined(separator: ", "))"))
+        return .failure(
+          RuleViolation("choice", "must be one of: \(choices.joined(separator: ", "))"))
       }
       return .success(.text(text))
     case .identifier:

@@ -41,7 +41,8 @@ package struct Property<Root>: Sendable {
   /// Creates a nested object whose fields read from the same root.
   package init(_ name: String, of properties: [Property<Root>]) {
     let key = JSONKey(name)
-    self.init([Shape.ObjectField(name, .object(properties.flatMap(\.fieldShapes)))]) { root, writer in
+    self.init([Shape.ObjectField(name, .object(properties.flatMap(\.fieldShapes)))]) {
+      root, writer in
       writer.key(key)
       writer.beginObject()
       for property in properties { property.write(root, &writer) }

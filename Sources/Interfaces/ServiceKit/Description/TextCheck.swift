@@ -18,7 +18,8 @@ enum TextCheck {
       word.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) })
     else {
       return .failure(
-        RuleViolation("format", "must be 1 to 32 ASCII letters, digits, dots, hyphens or underscores"))
+        RuleViolation(
+          "format", "must be 1 to 32 ASCII letters, digits, dots, hyphens or underscores"))
     }
     return .success(.text(word))
   }

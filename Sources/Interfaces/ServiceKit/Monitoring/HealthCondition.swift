@@ -90,7 +90,8 @@ package enum HealthCondition: String, CaseIterable, Sendable {
       .notReady, retryAfter: 600...600),
     .diskFull: Row(
       "the disk is full",
-      "free some disk space; the node rejects writes until then and resumes automatically", .notReady,
+      "free some disk space; the node rejects writes until then and resumes automatically",
+      .notReady,
       retryAfter: 10...600),
     .diskStalled: Row(
       "the disk is not responding",
@@ -240,7 +241,9 @@ package enum HealthCondition: String, CaseIterable, Sendable {
   ]
 
   private var row: Row {
-    guard let row = HealthCondition.table[self] else { preconditionFailure("the table lacks \(rawValue)") }
+    guard let row = HealthCondition.table[self] else {
+      preconditionFailure("the table lacks \(rawValue)")
+    }
     return row
   }
 

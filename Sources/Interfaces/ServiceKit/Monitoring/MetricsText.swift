@@ -90,7 +90,8 @@ package struct MetricsText: Sendable {
     for (index, count) in counts.enumerated() {
       total += count
       let bound =
-        index < boundsMicroseconds.count ? FieldRule.decimalString(boundsMicroseconds[index]) : "+Inf"
+        index < boundsMicroseconds.count
+        ? FieldRule.decimalString(boundsMicroseconds[index]) : "+Inf"
       start(suffix: "_bucket", labels + [("le", bound)])
       append("\(total)\n")
     }

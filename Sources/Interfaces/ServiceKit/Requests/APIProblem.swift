@@ -94,7 +94,8 @@ package struct APIProblem: Error {
     var problem = self
     for report in conditions where causes.contains(report.condition) {
       problem.retryAfterSeconds = max(
-        problem.retryAfterSeconds ?? retryAfterSeconds, report.retryAfterSeconds(atMilliseconds: now))
+        problem.retryAfterSeconds ?? retryAfterSeconds,
+        report.retryAfterSeconds(atMilliseconds: now))
     }
     return problem
   }

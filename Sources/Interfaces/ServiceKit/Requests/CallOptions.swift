@@ -23,7 +23,8 @@ package struct CallOptions: Request {
 
   private static let lane: [Field<CallOptions>] = [
     Field(
-      "consistency", .choice(WriteLevel.allCases.map(\.rawValue)), \.consistency, defaultValue: "local",
+      "consistency", .choice(WriteLevel.allCases.map(\.rawValue)), \.consistency,
+      defaultValue: "local",
       "The consistency level to reach before responding. Equivalent to X-Consistency. Closing a"
         + " question defaults to final."),
     Field(
@@ -43,7 +44,8 @@ package struct CallOptions: Request {
   private static let control: [Field<CallOptions>] =
     [
       Field(
-        "consistency", .choice(["linearizable", "local"]), \.consistency, defaultValue: "linearizable",
+        "consistency", .choice(["linearizable", "local"]), \.consistency,
+        defaultValue: "linearizable",
         "linearizable reflects all acknowledged writes; local reads this node and may be stale."
       )
     ] + command

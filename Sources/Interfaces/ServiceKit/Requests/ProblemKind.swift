@@ -62,7 +62,8 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     case .notFound, .unknownSwarm: 404
     case .methodNotAllowed: 405
     case .notAcceptable: 406
-    case .alreadyAnswered, .questionClosed, .alreadyResolved, .noDebate, .alreadySubmitted, .tokenInUse,
+    case .alreadyAnswered, .questionClosed, .alreadyResolved, .noDebate, .alreadySubmitted,
+      .tokenInUse,
       .collectionExists, .wrongPolicy, .recordFull:
       409
     case .versionConflict, .lockTaken, .notHolder, .memberRemoved, .lastVoter, .notLeader: 409

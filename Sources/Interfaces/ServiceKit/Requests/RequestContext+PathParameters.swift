@@ -70,7 +70,8 @@ extension RequestContext {
 
   /// Parses the block height in the path.
   package func height() throws(APIProblem) -> UInt64 {
-    guard let number = UInt64(pathParameters[0]), "\(number)" == pathParameters[0], number <= BlockLimits.numberMax
+    guard let number = UInt64(pathParameters[0]), "\(number)" == pathParameters[0],
+      number <= BlockLimits.numberMax
     else {
       throw APIProblem(.notFound, "\(quoted(0)) is not a block height; expected a positive integer")
     }

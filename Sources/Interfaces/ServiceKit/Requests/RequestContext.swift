@@ -55,10 +55,12 @@ package struct RequestContext {
 
   /// Creates the context of a call that the node makes.
   package init(
-    by credentials: Credentials = Credentials(), path pathParameters: [String] = [], since start: Instant
+    by credentials: Credentials = Credentials(), path pathParameters: [String] = [],
+    since start: Instant
   ) {
     self.init(
-      by: credentials, after: SwarmPosition(), CallOptions(), path: pathParameters, bytes: [], since: start
+      by: credentials, after: SwarmPosition(), CallOptions(), path: pathParameters, bytes: [],
+      since: start
     ) { false }
   }
 

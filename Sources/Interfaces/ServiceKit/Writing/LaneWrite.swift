@@ -140,7 +140,9 @@ package struct LaneWrite {
   }
 
   /// Keeps waiting for operations that are written but below the requested level.
-  private func awaitRequestedLevel(_ result: WriteResult) throws(APIProblem) -> Deferred<WriteResult> {
+  private func awaitRequestedLevel(_ result: WriteResult) throws(APIProblem) -> Deferred<
+    WriteResult
+  > {
     guard case .reached(let level, let operations) = result, level < context.options.level else {
       return .now(result)
     }
@@ -204,7 +206,8 @@ package struct LaneWrite {
       preconditionFailure("a write became final at a node without a final ledger")
     }
     return .later { done in
-      finality.receipts(for: receipt.operations, onlyIfRejected: !context.includesReceipts) { result in
+      finality.receipts(for: receipt.operations, onlyIfRejected: !context.includesReceipts) {
+        result in
         var receipt = receipt
         // The operations are final even if this read fails; the client can fetch the receipts
         // later.

@@ -195,11 +195,14 @@ struct LifecycleBench: Sendable {
       return .bytes((0..<count).map { _ in UInt8(truncatingIfNeeded: random.next()) })
     }
     // As in the load, the open questions are answered agent by agent, a block's worth at a time.
-    let (open, key, lane) = (LifecycleBench.nodeCount * settings.batchCount, randomID(0), randomID(0, count: 32))
+    let (open, key, lane) = (
+      LifecycleBench.nodeCount * settings.batchCount, randomID(0), randomID(0, count: 32)
+    )
     for start in stride(from: numbers.lowerBound, to: numbers.upperBound, by: 4 * open) {
       try database.transaction { () throws(SQLiteError) in
         for number in numbers[start...].prefix(4 * open) {
-          let (round, agent) = (number / open).quotientAndRemainder(dividingBy: LifecycleLoad.agentCount)
+          let (round, agent) = (number / open).quotientAndRemainder(
+            dividingBy: LifecycleLoad.agentCount)
           try database.run(
             "INSERT INTO answer VALUES (?, ?, ?, ?, 500000, ?, ?)",
             [

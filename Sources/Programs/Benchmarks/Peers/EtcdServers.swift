@@ -135,7 +135,8 @@ package struct EtcdDialect: Dialect {
   private static func frame(
     _ kind: UInt8, _ flags: UInt8, _ stream: UInt32, _ payload: [UInt8]
   ) -> [UInt8] {
-    Array(bigEndian(UInt32(payload.count)).dropFirst()) + [kind, flags] + bigEndian(stream) + payload
+    Array(bigEndian(UInt32(payload.count)).dropFirst()) + [kind, flags] + bigEndian(stream)
+      + payload
   }
 
   private static func bigEndian(_ number: UInt32) -> [UInt8] {

@@ -20,7 +20,8 @@ struct GossipTarget {
   static func nodes(_ cluster: LocalCluster) throws -> GossipTarget {
     let endpoints = cluster.endpoints
     let agent = AgentRegistration("bench gossip", "Asks so that all hear of it", "ask")
-    _ = try APIClient(endpoints: endpoints, retryPolicy: .faultTolerant).register(agent, level: "final")
+    _ = try APIClient(endpoints: endpoints, retryPolicy: .faultTolerant).register(
+      agent, level: "final")
     return GossipTarget(
       name: "SwarmOracle", guarantee: "the operation is on its disk", processes: cluster.processIDs,
       subscriptions: endpoints.compactMap(PlainAddress.init).map { address in

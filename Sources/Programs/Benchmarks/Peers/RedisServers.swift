@@ -27,7 +27,8 @@ extension LoadTarget {
       let online = (1..<max(count, 2)).allSatisfy { index in
         count == 1 || response?.has("slave\(index - 1):ip=127.0.0.1,port=") ?? false
       }
-      guard let response, online, !response.has("state=wait_bgsave"), !response.has("state=send_bulk")
+      guard let response, online, !response.has("state=wait_bgsave"),
+        !response.has("state=send_bulk")
       else { return nil }
       return ()
     }

@@ -71,7 +71,9 @@ struct CurveChart {
     text += label((xScale.start + xScale.end) / 2, yScale.start + 34, panel.title, "middle")
     for (number, curve) in panel.curves.enumerated() {
       let color = CurveChart.colors[number % CurveChart.colors.count]
-      let coordinates = curve.slots.map { "\(round(xScale.position($0.x))),\(round(yScale.position($0.y)))" }
+      let coordinates = curve.slots.map {
+        "\(round(xScale.position($0.x))),\(round(yScale.position($0.y)))"
+      }
       text +=
         "<polyline fill=\"none\" stroke=\"\(color)\" stroke-width=\"2\" "
         + "points=\"\(coordinates.joined(separator: " "))\"/>\n"

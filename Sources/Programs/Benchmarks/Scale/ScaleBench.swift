@@ -36,7 +36,8 @@ struct ScaleBench: Benchmark {
     rounds = options.rounds("number of rounds; reports medians")
     for axis in ScaleAxis.allCases {
       let defaults = axis.defaultCounts.map { "\($0)" }.joined(separator: ",")
-      let option = Option.value(axis.rawValue, "N,N", "\(axis.title) (default: \(defaults)); 0 skips")
+      let option = Option.value(
+        axis.rawValue, "N,N", "\(axis.title) (default: \(defaults)); 0 skips")
       let limit = axis == .nodes ? ClusterFile.nodesMax : 1_000_000
       let given = options.value(option) {
         try ArgumentList.integers($0, "--\(axis.rawValue)", in: 0...limit)

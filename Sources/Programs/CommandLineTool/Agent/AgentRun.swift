@@ -78,7 +78,8 @@ enum AgentRun {
   static func clientSettings(
     _ arguments: ArgumentList, token: String, tokenFile: String?
   ) throws -> QuestionClient.Settings {
-    var clientSettings = QuestionClient.Settings(endpoints: try APIOptions.endpoints(arguments), token: token)
+    var clientSettings = QuestionClient.Settings(
+      endpoints: try APIOptions.endpoints(arguments), token: token)
     clientSettings.consistency = arguments.value("consistency") ?? "local"
     clientSettings.authorityFile = try APIOptions.trustedAuthority(arguments)
     clientSettings.category = arguments.value("category")
@@ -108,7 +109,8 @@ enum AgentRun {
     _ program: String, _ arguments: ArgumentList, _ console: Console
   ) throws -> Int32 {
     let token = try APIOptions.requiredToken(arguments)
-    let clientSettings = try clientSettings(arguments, token: token, tokenFile: arguments.value("token-file"))
+    let clientSettings = try clientSettings(
+      arguments, token: token, tokenFile: arguments.value("token-file"))
     var settings = ProgramAgent.Settings(clientSettings, program: arguments.rest)
     settings.concurrency = try concurrency(arguments)
     settings.isPool = arguments.has("pool")

@@ -213,15 +213,18 @@ struct ModelRun {
     let stem = Files.resolve(member.file, in: directory)
     let clientSettings: QuestionClient.Settings
     var registration: ProgramKit.AgentRegistration?
-    if isOnlyAgent, !isPanel || arguments.has("token-file"), let token = try APIOptions.token(arguments)
+    if isOnlyAgent, !isPanel || arguments.has("token-file"),
+      let token = try APIOptions.token(arguments)
     {
-      clientSettings = try AgentRun.clientSettings(arguments, token: token, tokenFile: arguments.value("token-file"))
+      clientSettings = try AgentRun.clientSettings(
+        arguments, token: token, tokenFile: arguments.value("token-file"))
     } else {
       // Commit-reveal questions wait for every agent that may answer, which a member never does.
       let saved = try ProgramKit.AgentRegistration(member.name, summary, isPanel ? "ask" : "answer")
         .keeping(tokenIn: stem + ".token").registration
       (clientSettings, registration) = (
-        try AgentRun.clientSettings(arguments, token: saved.token, tokenFile: stem + ".token"), saved
+        try AgentRun.clientSettings(arguments, token: saved.token, tokenFile: stem + ".token"),
+        saved
       )
     }
     var settings = ModelAgent.Settings(

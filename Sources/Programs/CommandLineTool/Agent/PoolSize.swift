@@ -11,7 +11,9 @@ final class PoolSize {
   private var workers = 1
   private var reportedAt: Int?
 
-  init(_ settings: QuestionClient.Settings) { client = settings.client(timeoutMilliseconds: 1_000) { false } }
+  init(_ settings: QuestionClient.Settings) {
+    client = settings.client(timeoutMilliseconds: 1_000) { false }
+  }
 
   /// Reports the pool's load once a second, and returns its size.
   func update(unfinished: Int) -> Int {

@@ -63,11 +63,13 @@ enum BackupCreateCommand {
     }
     console.write(arguments, response, text(response) + "\n")
     for line in warnings(response) { console.error(line) }
-    return response["missingSpaceCount"]?.integer ?? 0 == 0 ? ExitStatus.success : ExitStatus.failure
+    return response["missingSpaceCount"]?.integer ?? 0 == 0
+      ? ExitStatus.success : ExitStatus.failure
   }
 
   /// Backs up the data of a stopped node.
-  private static func backUpOffline(_ directory: String, _ swarm: String, _ request: BackupOptions) throws
+  private static func backUpOffline(_ directory: String, _ swarm: String, _ request: BackupOptions)
+    throws
     -> JSONValue
   {
     let configuration = try NodeConfiguration(loading: directory).hosting(named: swarm)

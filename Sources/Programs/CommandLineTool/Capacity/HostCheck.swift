@@ -73,7 +73,8 @@ struct HostCheck {
     }
     return CheckResult(
       "sync",
-      "commit p50 \(LatencySummary.text(commit.median)), p99 \(LatencySummary.text(commit.p99)); vote p50 "
+      "commit p50 \(LatencySummary.text(commit.median)), p99 "
+        + "\(LatencySummary.text(commit.p99)); vote p50 "
         + "\(LatencySummary.text(disk.vote.median)), p99 \(LatencySummary.text(disk.vote.p99))",
       findings)
   }
@@ -82,7 +83,9 @@ struct HostCheck {
     let kind = FileSystemKind(of: dataDirectory)
     let space = DiskSpace(of: dataDirectory)
     var findings = [kind.warning].compactMap(\.self)
-    if space.isOutOfInodes { findings.append("the file system is out of inodes: delete some files") }
+    if space.isOutOfInodes {
+      findings.append("the file system is out of inodes: delete some files")
+    }
     if space.bytes < HostCheck.freeBytesMin {
       findings.append(
         "a node needs at least \(SizeText.bytes(Double(HostCheck.freeBytesMin))): free up disk "
@@ -174,9 +177,11 @@ struct HostTarget {
     }
     let settings = try NodeSettings(contentsOf: file)
     let data = Files.resolve(settings.dataDirectory, in: node)
-    let initialMembers = try Genesis(contentsOf: Files.resolve(settings.genesisFile, in: node)).voters
+    let initialMembers = try Genesis(contentsOf: Files.resolve(settings.genesisFile, in: node))
+      .voters
       .filter { $0.api != settings.apiAdvertise }.compactMap { SeedAddress("\($0.api)") }
-    self.init(data: Files.isDirectory(data) ? data : node, peers: peers.isEmpty ? initialMembers : peers)
+    self.init(
+      data: Files.isDirectory(data) ? data : node, peers: peers.isEmpty ? initialMembers : peers)
   }
 
   private init(data: String, peers: [SeedAddress]) {

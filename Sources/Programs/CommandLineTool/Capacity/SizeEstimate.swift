@@ -40,7 +40,8 @@ struct SizeEstimate: Sendable {
     }
     let historyDays = min(days, Double(load.historyDays))
     let leaves =
-      SizeModel.leavesPerRecord * (agents + retainedDays * 2 * load.questions) + retainedDays * load.answers
+      SizeModel.leavesPerRecord * (agents + retainedDays * 2 * load.questions) + retainedDays
+      * load.answers
       + tombstones
     lanes = sum(\.lanes, days: historyDays) + historyDays * load.bundles * SizeModel.bundleLaneBytes
     rows = sum(\.rows, days: retainedDays)
@@ -52,7 +53,8 @@ struct SizeEstimate: Sendable {
     tree = leaves * SizeModel.treeBytesPerLeaf
     snapshot = sum(\.snapshot, days: retainedDays)
 
-    let questions = retainedDays * load.questions + tombstones / SizeModel.tombstonesPerQuestionStart
+    let questions =
+      retainedDays * load.questions + tombstones / SizeModel.tombstonesPerQuestionStart
     let open = load.answers * min(days, Double(load.openHours) / 24)
     let data = lanes + rows + ledger
     memory =

@@ -50,7 +50,8 @@ struct WriteForecast: Sendable {
 
   /// Returns the RTTs to the farthest node needed for a majority and for a validator quorum; `nil`
   /// for a single node.
-  private static func quorumRoundTrips(_ roundTrips: [Int]) -> (majority: Double?, quorum: Double?) {
+  private static func quorumRoundTrips(_ roundTrips: [Int]) -> (majority: Double?, quorum: Double?)
+  {
     guard !roundTrips.isEmpty else { return (nil, nil) }
     let sorted = roundTrips.sorted()
     let nodes = sorted.count + 1

@@ -29,7 +29,9 @@ struct ControlLogCheck {
     if let torn = report.tornWrite {
       console.line("  write in progress, or torn by a crash: \(torn)")
     }
-    for corruption in report.corruptions { console.line("  \(console.colored("\(corruption)", .red))") }
+    for corruption in report.corruptions {
+      console.line("  \(console.colored("\(corruption)", .red))")
+    }
     console.line(
       isValid
         ? console.colored("  valid", .green)

@@ -107,7 +107,9 @@ struct StoppedNode {
     let repairLog = RepairLog(directory: databases)
     let marker = needsSnapshot ? try repairLog.marker() : nil
     try repairLog.clear()
-    if let marker { try repairLog.record(marker.corruption, atMilliseconds: SystemClock.wallMilliseconds) }
+    if let marker {
+      try repairLog.record(marker.corruption, atMilliseconds: SystemClock.wallMilliseconds)
+    }
   }
 
   /// Whether lanes lack their first bundles, so that neither lanes nor rows can be rebuilt locally.

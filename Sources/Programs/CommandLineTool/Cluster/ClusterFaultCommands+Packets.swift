@@ -149,7 +149,9 @@ extension ClusterFaultCommands {
       guard let first = waiting.first else { return ExitStatus.success }
       guard backoff.wait() else {
         console.error(
-          "node-\(first) has not detected the change after \(detectionTimeoutMilliseconds / 1_000) s")
+          "node-\(first) has not detected the change after "
+            + "\(detectionTimeoutMilliseconds / 1_000) s"
+        )
         return ExitStatus.failure
       }
     }

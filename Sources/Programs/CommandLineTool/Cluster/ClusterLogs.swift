@@ -15,7 +15,8 @@ enum ClusterLogs {
         prefixes each line with the node's name. For a systemd service, use journalctl.
         """,
       options: [
-        ClusterCommands.directoryOption, .flag("follow", letter: "f", "print new lines until Ctrl-C"),
+        ClusterCommands.directoryOption,
+        .flag("follow", letter: "f", "print new lines until Ctrl-C"),
         .value("lines", letter: "n", "N", "print the last N lines (default: 50)"),
       ], positionalMax: 1,
       examples: [

@@ -255,11 +255,13 @@ package struct ClusterReport: Sendable {
   private func verdict(_ console: Console) -> String {
     let responding = nodes.filter { $0.status != nil }.count
     let subject =
-      responding == nodes.count ? "all \(responding) nodes" : "\(responding) of \(nodes.count) nodes"
+      responding == nodes.count
+      ? "all \(responding) nodes" : "\(responding) of \(nodes.count) nodes"
     switch areRootsEqual {
     case nil: return console.colored("no node responds", .red)
     case true?:
-      return console.colored("\(subject): roots equal", responding == nodes.count ? .green : .yellow)
+      return console.colored(
+        "\(subject): roots equal", responding == nodes.count ? .green : .yellow)
     case false?:
       return console.colored("\(subject): roots differ (replication may be in progress)", .yellow)
     }

@@ -52,7 +52,9 @@ struct ClusterUp {
     if masterKeyFile == LocalCluster.masterKeyFile, Files.exists("\(directory)/master.key") {
       console.error("the master key is \(directory)/master.key; keep it out of copies of the data")
     }
-    if let warning = ClusterBootstrap.warning(count: cluster.indices.count) { console.error(warning) }
+    if let warning = ClusterBootstrap.warning(count: cluster.indices.count) {
+      console.error(warning)
+    }
     guard !isDetached else { return areReady ? ExitStatus.success : ExitStatus.failure }
     console.error("press Ctrl-C to stop the nodes; their data is kept")
     try watch(signals)
@@ -119,7 +121,9 @@ struct ClusterUp {
     }
     let seconds = cluster.readyMilliseconds / 1_000
     failures += try waiting.map { try cluster.notReady($0, "was not ready after \(seconds) s") }
-    if let first = failures.first, failures.count + removed.count == started.count + startFailures.count {
+    if let first = failures.first,
+      failures.count + removed.count == started.count + startFailures.count
+    {
       throw first
     }
     try cluster.stop(removed + failures.map(\.index))

@@ -6,7 +6,8 @@ internal import ProgramKit
 /// operator token is then used for writes too.
 struct ControlTarget {
   static let options = [
-    APIOptions.api, ClusterCommands.directoryOption, APIOptions.tokenFile, APIOptions.caFile, .output,
+    APIOptions.api, ClusterCommands.directoryOption, APIOptions.tokenFile, APIOptions.caFile,
+    .output,
   ]
   /// Long enough for a leader election and for one node that hangs.
   private static let retryMilliseconds = 10_000

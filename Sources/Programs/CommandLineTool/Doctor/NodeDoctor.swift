@@ -38,7 +38,8 @@ struct NodeDoctor {
     // A load error is reported by the configuration check.
     let own = try? loaded.get()
     let node = own?.node.key.hexadecimal
-    let api = credentials.client(polling: settings.apiURL, milliseconds: NodeDoctor.timeoutMilliseconds)
+    let api = credentials.client(
+      polling: settings.apiURL, milliseconds: NodeDoctor.timeoutMilliseconds)
     var response: JSONValue?
     do {
       if process != nil { response = try api.get("/v1/status") }

@@ -89,7 +89,8 @@ enum EncryptionCommands {
   ) { arguments, console in
     let (node, swarm) = (try node(arguments), arguments.value("swarm"))
     let isRunning =
-      AdminClient.serverPID(path: Files.resolve(NodeConfiguration.adminSocketName, in: node.directory))
+      AdminClient.serverPID(
+        path: Files.resolve(NodeConfiguration.adminSocketName, in: node.directory))
       != nil
     let reply: JSONValue
     if isRunning {

@@ -48,7 +48,8 @@ struct NodeConversion {
       }
       let name = path.dropFirst(node.data.count)
       guard
-        name.contains(Quarantine.infix) || name.contains("/joining/") || name.hasPrefix("/restoring/")
+        name.contains(Quarantine.infix) || name.contains("/joining/")
+          || name.hasPrefix("/restoring/")
       else { continue }
       throw ConfigurationError(
         source: path,

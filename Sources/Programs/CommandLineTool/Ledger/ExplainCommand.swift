@@ -88,7 +88,8 @@ enum ExplainCommand {
   ) throws -> (JSONValue, AgentDirectory) {
     let prefix = try IDPrefix(id, of: "question")
     let reader = try LedgerReader(
-      directory: try StoredLedger.ledgerDirectory(in: arguments.value("dir") ?? ".", swarm: arguments.swarm),
+      directory: try StoredLedger.ledgerDirectory(
+        in: arguments.value("dir") ?? ".", swarm: arguments.swarm),
       chain: try LedgerArguments.trust(arguments).chain, tables: Ledger.schemas)
     let found = try reader.snapshot { (reads) throws(LedgerError) in
       Result { try OfflineExplanation(of: OfflineExplanation.question(prefix, reads), reads) }
@@ -105,7 +106,8 @@ enum ExplainCommand {
     let parts = [
       report.headline(explanation), report.groups(explanation),
       weights(explanation["answers"], values, report),
-      finalPositions.isEmpty ? "" : "\(isDebating ? "So far in" : "After") the debate:\n" + finalPositions,
+      finalPositions.isEmpty
+        ? "" : "\(isDebating ? "So far in" : "After") the debate:\n" + finalPositions,
       height.map { "decided in block \($0)\n" } ?? "",
     ]
     return parts.filter { !$0.isEmpty }.joined(separator: "\n")

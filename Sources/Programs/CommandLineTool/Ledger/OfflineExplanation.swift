@@ -108,7 +108,8 @@ struct OfflineExplanation {
   }
 
   private func text(of group: OutcomeFigures.Group) -> String? {
-    choiceTexts[group.key] ?? (group.count > 0 ? answers[group.representative] : debateTexts[group.key])
+    choiceTexts[group.key]
+      ?? (group.count > 0 ? answers[group.representative] : debateTexts[group.key])
   }
 
   /// The explanation as one object.

@@ -141,7 +141,8 @@ package final class MCPBridge: Sendable {
           unavailable = text
           continue
         }
-        updateState(response, of: method, from: node, droppedPosition: position != nil && sentPosition == nil)
+        updateState(
+          response, of: method, from: node, droppedPosition: position != nil && sentPosition == nil)
         return write(text)
       case .failure(let detail, let hasBegun):
         reason = detail

@@ -21,7 +21,8 @@ final class MCPRequest: Sendable {
   /// Whether the client cancelled the request or the current node timed out.
   var shouldAbort: Bool {
     isCancelled
-      || SystemClock.milliseconds - lastActivity.load(ordering: .relaxed) > MCPRequest.idleTimeoutMilliseconds
+      || SystemClock.milliseconds - lastActivity.load(ordering: .relaxed)
+        > MCPRequest.idleTimeoutMilliseconds
   }
 
   func cancel() { cancelled.store(true, ordering: .relaxed) }

@@ -11,7 +11,9 @@ struct MCPResponseParser {
     var messages: [[UInt8]] = []
     var start = 0
     while let finish = buffer[max(start, searched)...].firstIndex(of: 0x0A) {
-      if let message = MCPResponseParser.message(buffer[start..<finish]) { messages.append(message) }
+      if let message = MCPResponseParser.message(buffer[start..<finish]) {
+        messages.append(message)
+      }
       start = finish + 1
       searched = start
     }

@@ -20,7 +20,8 @@ extension MemoryCommands {
     examples: [Subcommand.Example("memory list --tag ops --token-file first.token", "with one tag")]
   ) { arguments, console in
     let limit = try arguments.integer("limit", in: 1...1_000_000, default: 20)
-    let query = try parseFilters(arguments).map { "&\($0.name)=\(APIClient.escaped($0.value))" }.joined()
+    let query = try parseFilters(arguments).map { "&\($0.name)=\(APIClient.escaped($0.value))" }
+      .joined()
     let path = "/v1/memories?space=\(try spaceName(arguments))\(query)"
     var memories: [JSONValue] = []
     try APIOptions.authorized(arguments).forEachPage(of: "memories", at: path) { page in
@@ -54,7 +55,8 @@ extension MemoryCommands {
       undone. An ID may be a prefix that is unique in --space. Without ids, erases every
       memory in --space that matches all filters; at least one filter is required.
       """,
-    options: AgentCommands.common + [AgentCommands.consistencyOption, space] + filters, positionalMax: 1_000,
+    options: AgentCommands.common + [AgentCommands.consistencyOption, space] + filters,
+    positionalMax: 1_000,
     examples: [
       Subcommand.Example("memory forget 7be0c1d4 --token-file first.token", "one memory"),
       Subcommand.Example(
@@ -92,7 +94,9 @@ extension MemoryCommands {
   }
 
   /// The filters on the command line. Dropping a repeated one would erase more than was asked.
-  private static func parseFilters(_ arguments: ArgumentList) throws -> [(name: String, value: String)] {
+  private static func parseFilters(_ arguments: ArgumentList) throws -> [(
+    name: String, value: String
+  )] {
     try filters.compactMap { option in
       let values = arguments.values(option.name)
       guard values.count <= 1 else { throw UsageError("--\(option.name) cannot be repeated") }

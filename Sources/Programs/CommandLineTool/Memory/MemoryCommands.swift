@@ -39,7 +39,8 @@ enum MemoryCommands {
     let key = arguments.value("idempotency-key") ?? APIClient.freshKey()
     let reply: JSONValue
     do {
-      reply = try client.post(AgentCommands.path("/v1/memories", arguments), .object(body), key: key)
+      reply = try client.post(
+        AgentCommands.path("/v1/memories", arguments), .object(body), key: key)
     } catch {
       if (error as? APIRefusal)?.status ?? 500 >= 500 {
         console.error("to retry without storing it twice, add: --idempotency-key \(key)")
@@ -64,7 +65,9 @@ enum MemoryCommands {
   ) { arguments, console in
     let minimum = arguments.value("minimum-score") ?? "0"
     // The node checks the range.
-    guard let score = try? JSONValue.parse(Array((minimum.hasPrefix(".") ? "0" + minimum : minimum).utf8))
+    guard
+      let score = try? JSONValue.parse(
+        Array((minimum.hasPrefix(".") ? "0" + minimum : minimum).utf8))
     else { throw UsageError("--minimum-score must be a number from 0 to 1") }
     let body: JSONValue = [
       "query": .string(try arguments.argument(0, "WORDS")),

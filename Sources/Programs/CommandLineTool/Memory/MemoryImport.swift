@@ -136,7 +136,9 @@ final class MemoryImport {
       let reply = try client.withRetries(retriesRateLimit: records.count == 1) {
         try client.post(path, .object(body), key: key)
       }
-      for (index, name) in Self.counterNames.enumerated() { totals[index] += reply[name]?.integer ?? 0 }
+      for (index, name) in Self.counterNames.enumerated() {
+        totals[index] += reply[name]?.integer ?? 0
+      }
     } catch let refusal as APIRefusal
       where records.count > 1 && [400, 413, 422, 429, 507].contains(refusal.status)
     {

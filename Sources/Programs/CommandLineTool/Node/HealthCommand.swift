@@ -34,7 +34,8 @@ enum HealthCommand {
   ) { arguments, console in
     let endpoint = try HealthEndpoint(arguments)
     let isLive = arguments.has("live")
-    let (isHealthy, text) = endpoint.probe(isLive: isLive, milliseconds: timeoutMilliseconds) { warning in
+    let (isHealthy, text) = endpoint.probe(isLive: isLive, milliseconds: timeoutMilliseconds) {
+      warning in
       console.error(ScreenText.sanitized(warning))
     }
     let state = isLive ? "alive" : "ready"

@@ -11,8 +11,10 @@ enum NodeCommands {
   /// Returns all node commands; `runNode` is the entry point of `node start`.
   static func all(_ runNode: @escaping Tool.NodeProgram) -> [Subcommand] {
     [
-      initialize, start(runNode), HealthCommand.command, TopCommand.command, joinToken, SettingsCommand.command,
-      ValidatorCommands.list, ValidatorCommands.change, ValidatorCommands.resume, AcknowledgeLossCommand.command,
+      initialize, start(runNode), HealthCommand.command, TopCommand.command, joinToken,
+      SettingsCommand.command,
+      ValidatorCommands.list, ValidatorCommands.change, ValidatorCommands.resume,
+      AcknowledgeLossCommand.command,
     ]
   }
 
@@ -74,7 +76,8 @@ enum NodeCommands {
         let master = try settings.masterKeyFile.map {
           try EncryptionCommands.masterKey($0, for: NodeEncryption(directory, settings), console)
         }
-        let key = try NodeKey.create(at: Files.resolve(settings.keyFile, in: staging), under: master)
+        let key = try NodeKey.create(
+          at: Files.resolve(settings.keyFile, in: staging), under: master)
         let genesis = try joinToken?.genesis ?? makeGenesis(settings, key, arguments)
         try credentials.write(in: staging)
         try NodeConfiguration.write(

@@ -7,7 +7,10 @@ internal import ProgramKit
 /// The panel commands.
 enum PanelCommands {
   static func all(_ launcher: NodeLauncher) -> [Subcommand] {
-    [PanelUp.command(launcher), AskCommand.command, downCommand(launcher), list, resolve, PanelAccuracy.command]
+    [
+      PanelUp.command(launcher), AskCommand.command, downCommand(launcher), list, resolve,
+      PanelAccuracy.command,
+    ]
   }
 
   static let procedureOptions: [Option] = [

@@ -186,7 +186,8 @@ struct PanelUp {
 
   private func define(at nodes: [String], _ credentials: APICredentials) throws {
     let short = home.name.prefix(40)
-    let owner = try ensureAgent("\(short) owner", "Defines a panel.", home.ownerFile, nodes, credentials)
+    let owner = try ensureAgent(
+      "\(short) owner", "Defines a panel.", home.ownerFile, nodes, credentials)
     let asker = try ensureAgent("\(short) asker", "Asks a panel.", home.keyFile, nodes, credentials)
     let ids = try members.map {
       try ensureAgent(

@@ -61,7 +61,8 @@ struct ClusterPlan {
   /// Creates all node directories in `place`, and `cluster.json` last; with `archives`, packs each
   /// into a tar file.
   func write(
-    in location: String, for directory: String, archives: Bool, with state: ClusterBootstrap.StateBuilder? = nil
+    in location: String, for directory: String, archives: Bool,
+    with state: ClusterBootstrap.StateBuilder? = nil
   ) throws {
     var file = try founders.write(in: location, with: state)
     try authority?.write(in: location)
@@ -140,7 +141,9 @@ struct ClusterPlan {
       return (nil, given.isEmpty ? [] : hosts.map { _ in given })
     }
     let authority = try PrivateAuthority()
-    let files = try zip(hosts, endpoints).map { try authority.files(for: [$0.name, $1.host] + names) }
+    let files = try zip(hosts, endpoints).map {
+      try authority.files(for: [$0.name, $1.host] + names)
+    }
     return (authority, files)
   }
 
@@ -175,7 +178,9 @@ struct ClusterPlan {
         "\(both.joined(separator: " and ")): this host is listed twice, but can run only one "
           + "initial member; for several nodes on one host, use \(ThisProgram.name) cluster up")
     }
-    guard let loopback = endpoints.firstIndex(where: \.isLoopback), !endpoints.allSatisfy(\.isLoopback) else {
+    guard let loopback = endpoints.firstIndex(where: \.isLoopback),
+      !endpoints.allSatisfy(\.isLoopback)
+    else {
       return
     }
     let (name, host) = (hosts[loopback].name, endpoints[loopback].host)

@@ -38,7 +38,8 @@ struct DirectoryArchive {
   private func addFile(_ path: String, as name: String) throws {
     let source = try DiskFile(reading: path)
     let byteCount = try source.byteCount()
-    try output.write(TarArchive.header(name, byteCount: UInt64(byteCount), seconds: Self.modifiedSeconds))
+    try output.write(
+      TarArchive.header(name, byteCount: UInt64(byteCount), seconds: Self.modifiedSeconds))
     var remaining = byteCount
     while remaining > 0 {
       guard let chunk = try source.stream.read()?.prefix(remaining) else {

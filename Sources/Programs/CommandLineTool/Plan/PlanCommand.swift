@@ -64,7 +64,8 @@ enum PlanCommand {
 
   /// Creates the node directories, or completes an interrupted run of the same plan.
   private static func make(
-    _ plan: ClusterPlan, in directory: String, archives: Bool, with state: ClusterBootstrap.StateBuilder?
+    _ plan: ClusterPlan, in directory: String, archives: Bool,
+    with state: ClusterBootstrap.StateBuilder?
   ) throws {
     let alreadyExists = ConfigurationError(
       source: directory, reason: "this directory already holds a cluster; choose another --dir")

@@ -21,7 +21,8 @@ enum DescribeCommand {
     ) { arguments, console in
       let selected = ClientLanguage.allCases.filter { arguments.has($0.rawValue) }
       guard selected.count < 2 else {
-        throw UsageError("choose one language: --\(selected[0].rawValue) or --\(selected[1].rawValue)")
+        throw UsageError(
+          "choose one language: --\(selected[0].rawValue) or --\(selected[1].rawValue)")
       }
       guard let language = selected.first else {
         console.write(String(decoding: openAPI(), as: UTF8.self))

@@ -38,7 +38,8 @@ enum SwarmFileCommands {
       genesis. Run this as the user that runs the node.
       """,
     options: [
-      directory, .value("from", "PATH", "the swarm's backups; may be repeated"), BackupCommands.secret,
+      directory, .value("from", "PATH", "the swarm's backups; may be repeated"),
+      BackupCommands.secret,
       .value("genesis", "FILE", "the old swarm's genesis, the only trusted input"),
       .flag("allow-copy", "restore even though the original still exists"),
     ], positionalMax: 1,
@@ -72,7 +73,8 @@ enum SwarmFileCommands {
       "allowCopy": .bool(arguments.has("allow-copy")),
     ]
     _ = try AdminRequests.send(
-      AdminRequests.line(request), toNodeIn: node.directory, timeoutMilliseconds: timeoutMilliseconds)
+      AdminRequests.line(request), toNodeIn: node.directory,
+      timeoutMilliseconds: timeoutMilliseconds)
     console.line("restored \(name) on \(node.settings.name); memories: \(report.memories)")
     return ExitStatus.success
   }

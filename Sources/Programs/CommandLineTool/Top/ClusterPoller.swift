@@ -90,16 +90,22 @@ package struct ClusterPoller {
       Result { try NodeSample(at: endpoint, credentials) }
     }
     // An unresponsive node is retried in the next round.
-    for case .success(let sample?) in results where !nodes.contains(where: { $0.node == sample.node }) {
+    for case .success(let sample?) in results
+    where !nodes.contains(where: { $0.node == sample.node }) {
       nodes.append(sample)
     }
     if nodes.isEmpty, lastEndpoint == nil {
-      for case .failure(let error) in results where APICredentials.areRejected(error) { throw error }
+      for case .failure(let error) in results where APICredentials.areRejected(error) {
+        throw error
+      }
     }
-    guard let view = nodes.first(where: { $0.endpoint == lastEndpoint }) ?? nodes.first else { return nil }
+    guard let view = nodes.first(where: { $0.endpoint == lastEndpoint }) ?? nodes.first else {
+      return nil
+    }
     lastEndpoint = view.endpoint
     // If it has gone down since its last response, some fields are missing for one round.
-    let client = credentials.client(polling: view.endpoint, milliseconds: NodeSample.timeoutMilliseconds)
+    let client = credentials.client(
+      polling: view.endpoint, milliseconds: NodeSample.timeoutMilliseconds)
     let members = (try? client.get("/v1/members"))?["members"]?.array ?? []
     if questionsDue <= SystemClock.milliseconds {
       questionsDue = SystemClock.milliseconds + ClusterPoller.questionsInterval

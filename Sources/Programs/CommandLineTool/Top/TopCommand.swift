@@ -54,7 +54,9 @@ enum TopCommand {
   ) -> Bool {
     repeat {
       let timeout = max(0, min(100, due - SystemClock.milliseconds))
-      if let key = terminal.key(milliseconds: timeout), Terminal.quitKeys.contains(key) { return true }
+      if let key = terminal.key(milliseconds: timeout), Terminal.quitKeys.contains(key) {
+        return true
+      }
       if let signal = signals.wait(milliseconds: 0), signal != SIGCHLD { return true }
     } while SystemClock.milliseconds < due
     return false

@@ -23,7 +23,9 @@ struct NodeProgress {
   }
 
   var requests: Double? {
-    rate("swarmoracle_http_requests_total", by: "route") { !NodeProgress.monitoringRoutes.contains($0) }
+    rate("swarmoracle_http_requests_total", by: "route") {
+      !NodeProgress.monitoringRoutes.contains($0)
+    }
   }
 
   var writes: Double? { rate("swarmoracle_operations_written_total") }

@@ -177,7 +177,8 @@ package struct TopReport {
     lines += TopReport.figures.map { $0.prose(of: self) } + [""]
     let conditions = conditions.flatMap { ScreenText.wrapped($0, to: columns) }
     // Reserves rows for the table header and the count of omitted nodes.
-    let tableRows = rows == .max ? rows : max(1, rows - lines.count - 2 - min(conditions.count + 1, 8))
+    let tableRows =
+      rows == .max ? rows : max(1, rows - lines.count - 2 - min(conditions.count + 1, 8))
     var shown = members
     if shown.count > tableRows {
       shown = shown.filter { !$0.isAlive } + shown.filter(\.isAlive)

@@ -76,7 +76,9 @@ package struct SpellingAgent: Sendable {
     } catch {
       throw .invalidQuestion("\(error)")
     }
-    guard let text = json["text"]?.string else { throw .invalidQuestion("the field text is missing") }
+    guard let text = json["text"]?.string else {
+      throw .invalidQuestion("the field text is missing")
+    }
     guard let parsed = SpellingQuestion(text: text) else {
       throw .invalidQuestion("'\(text.prefix(100))' does not have the expected form")
     }

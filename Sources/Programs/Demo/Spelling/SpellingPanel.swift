@@ -21,7 +21,8 @@ package enum SpellingPanel {
       console.error("no dictionary of misspellings: \(settings.dictionaryPath)")
     }
     guard suffices && (missing.isEmpty || settings.allowsMissing) else {
-      DemoRequirements.printInstallCommand(packages(missing, lacksDictionary: lacksDictionary), console)
+      DemoRequirements.printInstallCommand(
+        packages(missing, lacksDictionary: lacksDictionary), console)
       if suffices {
         console.error("or continue with the \(present.count) installed ones: demo --allow-missing")
       }

@@ -40,7 +40,8 @@ struct DrillClient {
     (self.ledger, self.threads) = (ledger, threads)
     client = APIClient(
       endpoints: endpoints, preferred: number % endpoints.count, token: agent.token,
-      retryPolicy: .untilConfirmed(attemptTimeoutMilliseconds: attemptMilliseconds), isCancelled: { threads.isCancelled }
+      retryPolicy: .untilConfirmed(attemptTimeoutMilliseconds: attemptMilliseconds),
+      isCancelled: { threads.isCancelled }
     )
   }
 

@@ -40,7 +40,8 @@ struct FinalWriters: Sendable {
   ) throws {
     context.console.error("the clients are done; waiting until every node has executed everything")
     let writes = ledger.value
-    let views = FinalitySettlement.wait(cluster.endpoints, timeoutMilliseconds: timeout)?.views ?? []
+    let views =
+      FinalitySettlement.wait(cluster.endpoints, timeoutMilliseconds: timeout)?.views ?? []
     let missing = try DrillCheck(endpoints: cluster.endpoints).missing(questions: writes.ids)
     for (node, count) in zip(1..., missing) where count > 0 {
       verdict.failures.append(

@@ -12,7 +12,8 @@ extension DrillOperator {
       _ = try retry("a key rotation") {
         // The node first finishes any rotation in progress.
         try AdminRequests.send(
-          AdminRequests.line(["command": "rotate-keys"]), toNodeIn: self[node].dir, timeoutMilliseconds: 60_000)
+          AdminRequests.line(["command": "rotate-keys"]), toNodeIn: self[node].dir,
+          timeoutMilliseconds: 60_000)
       }
     }
   }

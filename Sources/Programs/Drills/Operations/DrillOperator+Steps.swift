@@ -21,7 +21,9 @@ extension DrillOperator {
     case .changeValidators(let added, let removed): try changeValidators(added, removed)
     case .setRole(let node, let isVoter):
       let body: JSONValue = ["role": isVoter ? "voter" : "learner"]
-      _ = try callAnyMember("the role") { try $0.send("PUT", "/v1/members/\(self[node].id)/role", body) }
+      _ = try callAnyMember("the role") {
+        try $0.send("PUT", "/v1/members/\(self[node].id)/role", body)
+      }
     case .loseHost(let node):
       try cluster.kill(node + 1)
       try loseDisk(of: node)
@@ -44,7 +46,9 @@ extension DrillOperator {
 
   private func join(_ node: Int, role: String) throws {
     precondition(node == cluster.file.nodes.count, "node \(node) joins out of turn")
-    let joinToken = try callAnyMember("a join token") { try $0.post("/v1/tickets", ["role": .string(role)]) }
+    let joinToken = try callAnyMember("a join token") {
+      try $0.post("/v1/tickets", ["role": .string(role)])
+    }
     let directory = Files.resolve("node-\(node + 1)", in: cluster.directory)
     let (api, quic) = try {
       // The ports of stopped nodes must not be reused.
@@ -110,7 +114,9 @@ extension DrillOperator {
   }
 
   private func transferLeadership() throws {
-    let former = try callAnyMember("the leadership transfer") { try $0.post("/v1/control/transfer", [:]) }
+    let former = try callAnyMember("the leadership transfer") {
+      try $0.post("/v1/control/transfer", [:])
+    }
     try callAnyMember("a leader") { client in
       guard ControlView(querying: client)?.leader != nil else {
         throw WorkFailure("no leader since \(former["leader"]?.string ?? "the last") resigned")

@@ -33,7 +33,9 @@ extension DrillOperator {
   private func changeHost(_ method: String, _ node: Int, of swarm: TrialSwarm, killing victim: Int?)
     throws
   {
-    _ = try callAnyMember("a change of hosts") { try $0.send(method, "\(swarm.path)/hosts/\(self[node].id)") }
+    _ = try callAnyMember("a change of hosts") {
+      try $0.send(method, "\(swarm.path)/hosts/\(self[node].id)")
+    }
     if let victim {
       try cluster.kill(victim + 1)
       try cluster.start([victim + 1])
@@ -59,7 +61,8 @@ extension DrillOperator {
     try writes.verify()
     try retry("settled questions to expire") { try writes.verifyExpiry() }
     try SwarmWrites(swarm, level: "final").write(through: 0)
-    _ = try client(of: hosts[0]).send("DELETE", "\(swarm.path)?force=true", retryPolicy: .faultTolerant)
+    _ = try client(of: hosts[0]).send(
+      "DELETE", "\(swarm.path)?force=true", retryPolicy: .faultTolerant)
     try retry("the swarm's files to be in the trash") {
       for node in roster.members
       where !Files.namesIfReadable(in: "\(self[node].dir)/data/swarms").isEmpty {

@@ -104,7 +104,9 @@ final class DrillOperator {
       } catch {
         guard SystemClock.milliseconds < deadline else {
           throw WorkFailure(
-            "timed out after \(Self.timeoutMilliseconds / 1_000) s waiting for \(description): \(error)")
+            "timed out after \(Self.timeoutMilliseconds / 1_000) s waiting for "
+              + "\(description): \(error)"
+          )
         }
       }
       try pause()

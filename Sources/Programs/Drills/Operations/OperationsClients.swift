@@ -70,7 +70,8 @@ struct OperationsClients: Sendable {
   /// Performs every kind of write on every member, at a level that rotates with the round. Returns
   /// the failures.
   func writeEverything(round: Int, isCancelled: @escaping @Sendable () -> Bool) throws -> [String] {
-    let retryPolicy = RetryPolicy.untilConfirmed(attemptTimeoutMilliseconds: WriteSession.timeoutMilliseconds)
+    let retryPolicy = RetryPolicy.untilConfirmed(
+      attemptTimeoutMilliseconds: WriteSession.timeoutMilliseconds)
     return try Threads.map(members.value) { member -> String? in
       for (index, kind) in WriteKind.all.enumerated() {
         let level = kind.levels[(round + index + member.node) % kind.levels.count]
@@ -97,7 +98,8 @@ struct OperationsClients: Sendable {
         of: earlier.map(\.element) + writes.recent, at: members[memberIndex],
         milliseconds: Self.readMilliseconds, isCancelled: isCancelled)
       return violations.first.map {
-        "\(violations.count) reads failed on node \(members[memberIndex].node + 1); the first: \($0)"
+        "\(violations.count) reads failed on node \(members[memberIndex].node + 1); the "
+          + "first: \($0)"
       }
     }.compactMap(\.self)
   }

@@ -18,7 +18,8 @@ struct WriteFixture: Sendable {
 
   /// Creates the fixture at `final`.
   init(_ endpoints: [String], operatorToken: String) throws {
-    let retryPolicy = RetryPolicy.untilConfirmed(attemptTimeoutMilliseconds: WriteSession.timeoutMilliseconds)
+    let retryPolicy = RetryPolicy.untilConfirmed(
+      attemptTimeoutMilliseconds: WriteSession.timeoutMilliseconds)
     func register(_ name: String) throws -> DrillAgent {
       let agent = AgentRegistration(name, "Writes in a drill", "ask", "answer", "resolve")
       let client = APIClient(endpoints: endpoints, token: operatorToken, retryPolicy: retryPolicy)

@@ -17,7 +17,8 @@ struct WriteKind: Sendable {
   let write: @Sendable (WriteSession) throws -> Void
 
   static let all = [
-    debate, agent, readOnlyAgent, replacedKey, suspension, question, closedQuestion, commitRevealAnswer,
+    debate, agent, readOnlyAgent, replacedKey, suspension, question, closedQuestion,
+    commitRevealAnswer,
     records, memory,
     memoryFacts, space,
     ownMemories,
@@ -33,7 +34,9 @@ extension WriteKind {
     let agent = try session.register()
     session.expect("/v1/agents/me", as: agent.token) { $0["id"]?.string == agent.id }
     let created = try session.client(agent.token).post("/v1/sessions", [:])
-    guard let token = created["token"]?.string else { throw WorkFailure("a session", lacks: "token") }
+    guard let token = created["token"]?.string else {
+      throw WorkFailure("a session", lacks: "token")
+    }
     try session.send("DELETE", "/v1/sessions", as: agent.token)
     session.expect("/v1/agents/me", as: token, status: 401)
   }

@@ -226,7 +226,8 @@ struct RestoreDrill: Drill {
     _ context: DrillContext
   ) throws {
     let endpoints = cluster.endpoints
-    let settled = FinalitySettlement.wait(endpoints, timeoutMilliseconds: DrillCheck.timeoutMilliseconds)
+    let settled = FinalitySettlement.wait(
+      endpoints, timeoutMilliseconds: DrillCheck.timeoutMilliseconds)
     let missing = try DrillCheck(endpoints: endpoints).missing(questions: loss.questions)
     for (node, count) in zip(1..., missing) where count > 0 {
       verdict.failures.append("node \(node) is missing \(count) questions that were final")

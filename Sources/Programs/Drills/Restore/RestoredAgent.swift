@@ -10,10 +10,11 @@ struct RestoredAgent {
   init(_ endpoints: [String]) throws {
     token = try DrillAgent(0, at: endpoints, level: "final").token
     let asker = try DrillAgent(1, at: endpoints, level: "final")
-    question = try APIClient(endpoints: endpoints, token: asker.token, retryPolicy: .faultTolerant).post(
-      "/v1/questions?consistency=final",
-      ["text": "Who remembers this question?", "deadlineSeconds": .number(2_592_000)]
-    ).id(of: "a question")
+    question = try APIClient(endpoints: endpoints, token: asker.token, retryPolicy: .faultTolerant)
+      .post(
+        "/v1/questions?consistency=final",
+        ["text": "Who remembers this question?", "deadlineSeconds": .number(2_592_000)]
+      ).id(of: "a question")
   }
 
   /// Answers the question at `final`, with the token from before the restore.

@@ -68,7 +68,9 @@ final class CommandClient {
     let now = SystemClock.nanoseconds
     log.update {
       $0.history.complete(handle, result, at: now)
-      if let attempt = WriteAttempt($0.history[handle], node: usesShortTimeout ? nil : selector.reached) {
+      if let attempt = WriteAttempt(
+        $0.history[handle], node: usesShortTimeout ? nil : selector.reached)
+      {
         $0.attempts.append(attempt)
       }
     }

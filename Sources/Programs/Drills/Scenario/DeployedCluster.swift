@@ -29,7 +29,8 @@ struct DeployedCluster {
           + "'nodes \(members.count)'"
       )
     }
-    if let nonMember = givenIDs.firstIndex(where: { id in !members.contains { $0["node"] == id } }) {
+    if let nonMember = givenIDs.firstIndex(where: { id in !members.contains { $0["node"] == id } })
+    {
       throw UsageError("\(given[nonMember]) is not a member of the cluster of \(given[0])")
     }
     let urls = members.map { member in
@@ -65,7 +66,8 @@ struct DeployedCluster {
       // Terminating needs a majority.
       faults.release()
       do {
-        _ = try operatorClient.send("DELETE", "/v1/swarms/\(name)?force=true", key: APIClient.freshKey())
+        _ = try operatorClient.send(
+          "DELETE", "/v1/swarms/\(name)?force=true", key: APIClient.freshKey())
       } catch {
         console.error("the scratch swarm remains (\(error)): \(Self.remedy(for: name))")
       }

@@ -28,7 +28,9 @@ final class DrillMonitor {
   init(_ injector: FaultInjector) {
     state = Monitor(State(serving: injector.serving))
     threads.start { [target = injector.target, state, threads] in
-      let probes = target.ids.enumerated().map { (id: $1, probe: target.operatorClient($0, target.polling)) }
+      let probes = target.ids.enumerated().map {
+        (id: $1, probe: target.operatorClient($0, target.polling))
+      }
       while !threads.isCancelled {
         DrillMonitor.probe(at: probes, state)
         SystemClock.pause(milliseconds: DrillMonitor.intervalMilliseconds)
@@ -45,10 +47,13 @@ final class DrillMonitor {
     state.update { state in
       for (index, entry) in views.enumerated() {
         guard let view = entry.view, view.role == "leader" else { continue }
-        if let last = state.leaderIntervals.lastIndex(where: { $0.node == index && $0.term == view.term }) {
+        if let last = state.leaderIntervals.lastIndex(where: {
+          $0.node == index && $0.term == view.term
+        }) {
           state.leaderIntervals[last].end = now
         } else {
-          state.leaderIntervals.append(LeaderInterval(node: index, term: view.term, start: now, end: now))
+          state.leaderIntervals.append(
+            LeaderInterval(node: index, term: view.term, start: now, end: now))
         }
       }
       let members = views.indices.filter { !state.removed.contains($0) }.map { views[$0] }

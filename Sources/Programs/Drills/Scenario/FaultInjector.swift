@@ -227,7 +227,8 @@ final class FaultInjector {
   private func sendAsOperator(_ method: String, _ path: String, _ body: JSONValue? = nil) throws {
     let endpoints = serving.map { cluster.file.nodes[$0].api }
     guard !endpoints.isEmpty else { throw WorkFailure("no node is serving") }
-    let client = APIClient(endpoints: endpoints, token: target.operatorToken, retryPolicy: .faultTolerant)
+    let client = APIClient(
+      endpoints: endpoints, token: target.operatorToken, retryPolicy: .faultTolerant)
     _ = try client.send(method, path, body, key: APIClient.freshKey())
   }
 
@@ -253,7 +254,8 @@ final class FaultInjector {
   private func recordRecovery() { healedAt = SystemClock.nanoseconds }
 
   private func begin(_ kind: FaultInterval.Kind, _ node: Int) {
-    faultIntervals.append(FaultInterval(kind: kind, node: node, start: SystemClock.nanoseconds, end: nil))
+    faultIntervals.append(
+      FaultInterval(kind: kind, node: node, start: SystemClock.nanoseconds, end: nil))
   }
 
   private func end(_ kind: FaultInterval.Kind, _ node: Int) {

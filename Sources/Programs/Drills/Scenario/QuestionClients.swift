@@ -45,16 +45,21 @@ final class QuestionClients: Sendable {
   /// Waits until the questions have settled on `nodes`, which must agree, and reads which answers
   /// count.
   func finish(at nodes: [Int], _ signals: SignalWait) throws {
-    let readers = nodes.map { clients.target.client($0, .untilConfirmed(attemptTimeoutMilliseconds: 5_000)) }
+    let readers = nodes.map {
+      clients.target.client($0, .untilConfirmed(attemptTimeoutMilliseconds: 5_000))
+    }
     let end = SystemClock.milliseconds + DrillCheck.timeoutMilliseconds
     for (index, question) in questions.value.enumerated() {
       for (node, reader) in zip(nodes, readers) {
         let isSettled = try signals.wait(milliseconds: end - SystemClock.milliseconds) {
           read(index, by: reader) == true
         }
-        if !isSettled { recordViolation("question \(question.id) is not settled on node \(node + 1)") }
+        if !isSettled {
+          recordViolation("question \(question.id) is not settled on node \(node + 1)")
+        }
       }
-      guard questions.read({ $0[index].record.settlement != nil }), let reader = readers.first else {
+      guard questions.read({ $0[index].record.settlement != nil }), let reader = readers.first
+      else {
         continue
       }
       for answer in try reader.get("/v1/questions/\(question.id)/answers")["answers"]?.array ?? [] {
@@ -177,7 +182,9 @@ final class QuestionClients: Sendable {
       $0[index].record.settlement = first
       return first.outcome
     }
-    if first != outcome { recordViolation("question \(id) settled as both '\(first)' and '\(outcome)'") }
+    if first != outcome {
+      recordViolation("question \(id) settled as both '\(first)' and '\(outcome)'")
+    }
     return true
   }
 

@@ -28,7 +28,8 @@ final class RemoteFaults: Sendable {
     leases = Monitor(Array(repeating: Lease(), count: target.ids.count))
     for node in target.ids.indices {
       do {
-        try send([], seconds: Self.leaseSeconds, to: node, by: target.operatorClient(node, target.polling))
+        try send(
+          [], seconds: Self.leaseSeconds, to: node, by: target.operatorClient(node, target.polling))
       } catch {
         release()
         throw WorkFailure("cannot inject faults into node \(node + 1): \(error)")

@@ -137,7 +137,8 @@ struct ScenarioChecker {
   private func checkWorkload(
     _ verdict: inout ControlVerdict, _ log: ScenarioLog, during run: ClosedRange<UInt64>
   ) {
-    let availability = Availability(log.attempts, injector.partitions, nodeCount: injector.ids.count)
+    let availability = Availability(
+      log.attempts, injector.partitions, nodeCount: injector.ids.count)
     let report = WorkloadReport(availability, questions.records)
     verdict.workload = report
     verdict.expectations += scenario.expectations(of: log.attempts, report, during: run)

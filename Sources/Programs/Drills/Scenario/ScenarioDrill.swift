@@ -94,7 +94,8 @@ final class ScenarioDrill {
       return monitor.agreedAt != nil && injector.areLinksApplied
     }
     context.console.error(
-      "\(injector.ids.count) nodes are ready" + (injector.remote == nil ? " in \(context.directory)" : ""))
+      "\(injector.ids.count) nodes are ready"
+        + (injector.remote == nil ? " in \(context.directory)" : ""))
     let clients = try ScenarioClients(scenario, injector.target, seed: seed)
     let (questions, threads, watchers) = (QuestionClients(clients), ThreadGroup(), ThreadGroup())
     defer { for group in [threads, watchers] { group.stop() } }
@@ -109,7 +110,8 @@ final class ScenarioDrill {
     let loadEnd = SystemClock.nanoseconds
     context.console.error("the clients have stopped; waiting for the nodes to converge")
     let checker = ScenarioChecker(
-      scenario: scenario, injector: injector, monitor: monitor, context: context, questions: questions)
+      scenario: scenario, injector: injector, monitor: monitor, context: context,
+      questions: questions)
     var verdict = ControlVerdict(scenario: scenario.name, command: command, seed: seed)
     verdict.skipped = ScenarioPlan.skipped(of: scenario)
     for case (_, .fault(let fault)) in queue where fault != .heal {
@@ -254,7 +256,9 @@ final class ScenarioDrill {
   /// Resumes and restarts all members, and heals partitions.
   private func healAll(_ injector: FaultInjector, _ monitor: DrillMonitor) throws {
     for node in injector.paused.sorted() { try injector.resume(node) }
-    for node in injector.down.sorted() where !injector.removed.contains(node) { try injector.start(node) }
+    for node in injector.down.sorted() where !injector.removed.contains(node) {
+      try injector.start(node)
+    }
     if injector.links.isDisrupted { injector.heal() }
     monitor.updateNodes(from: injector)
   }

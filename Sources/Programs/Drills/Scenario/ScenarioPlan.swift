@@ -8,7 +8,9 @@ package enum ScenarioPlan {
   /// run.
   package static func refusals(of scenario: Scenario, isDeployed: Bool = false) -> [String] {
     var unsupported: [String] = []
-    if scenario.clockSkew > .zero || scenario.clockDriftMillionths > 0 { unsupported.append("clock") }
+    if scenario.clockSkew > .zero || scenario.clockDriftMillionths > 0 {
+      unsupported.append("clock")
+    }
     if scenario.usesRelays { unsupported.append("relays") }
     if scenario.swarmCount > 1 { unsupported.append("swarms") }
     if scenario.movingHosts != nil { unsupported.append("moving") }
@@ -36,9 +38,11 @@ package enum ScenarioPlan {
     var names = simulated.filter(scenario.statements.contains)
     if scenario.commands.lockers > 0 { names.append("lockers") }
     if scenario.commands.watchers > 0 { names.append("watchers") }
-    let isOlder = scenario.statements.contains("rules") && scenario.protocolVersion < ProtocolVersion.latest
+    let isOlder =
+      scenario.statements.contains("rules") && scenario.protocolVersion < ProtocolVersion.latest
     return names.map { "\($0): only in the simulator" }
-      + (isOlder ? ["rules \(scenario.protocolVersion): the nodes run their own protocol version"] : [])
+      + (isOlder
+        ? ["rules \(scenario.protocolVersion): the nodes run their own protocol version"] : [])
   }
 
   private static func refusal(of fault: Fault, isDeployed: Bool) -> String? {

@@ -29,7 +29,8 @@ package final class StubPanel {
     let owner = AgentRegistration("panel owner", "Asks stub models", "ask")
     key = owner.token
     let client = APIClient(
-      endpoints: endpoints, token: key, retryPolicy: .untilConfirmed(attemptTimeoutMilliseconds: 5_000))
+      endpoints: endpoints, token: key,
+      retryPolicy: .untilConfirmed(attemptTimeoutMilliseconds: 5_000))
     _ = try client.register(owner, level: "final")
     let ids = try members.map { name in
       let agent = try AgentRegistration(name, "A stub model", "ask").keeping(

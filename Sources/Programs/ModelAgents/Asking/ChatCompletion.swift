@@ -84,7 +84,8 @@ enum ServerMessage {
     let candidates = [error?["message"], error, json?["message"], json?["detail"], detail?["msg"]]
       .compactMap { $0?.string }
     let text = line(
-      candidates.first ?? String(decoding: body.prefix(16 * charactersMax), as: UTF8.self), redacting: secret
+      candidates.first ?? String(decoding: body.prefix(16 * charactersMax), as: UTF8.self),
+      redacting: secret
     )
     let code = [error?["code"], error?["type"]].compactMap(\.self).first {
       ["insufficient_quota", "context_length_exceeded"].contains($0.string ?? "")

@@ -54,7 +54,9 @@ enum ChatPrompt {
       ["reasoning": text, "answer": schema(of: question)])
   }
 
-  static func enumeration(_ values: [JSONValue]) -> JSONValue { ["type": "string", "enum": .array(values)] }
+  static func enumeration(_ values: [JSONValue]) -> JSONValue {
+    ["type": "string", "enum": .array(values)]
+  }
 
   static func nullable(_ schema: JSONValue) -> JSONValue { ["anyOf": [schema, ["type": "null"]]] }
 

@@ -54,7 +54,8 @@ package struct ChatRequest: Sendable {
     var folded: [JSONValue] = []
     for (index, original) in messages.enumerated() {
       var message =
-        index >= kept && original["role"] == "system" ? original.merging(["role": "user"]) : original
+        index >= kept && original["role"] == "system"
+        ? original.merging(["role": "user"]) : original
       if message["role"] == folded.last?["role"], ["system", "user"].contains(message["role"]) {
         let texts = [folded.removeLast(), message].compactMap { $0["content"]?.string }
         message = message.merging(["content": .string(texts.joined(separator: "\n\n"))])

@@ -95,7 +95,9 @@ package final class ModelSession {
           throw error
         }
         dialect.insert(remedy)
-        if remedy.isPersistent(after: message, hasOwnLimit: limit != nil) { persistent.insert(remedy) }
+        if remedy.isPersistent(after: message, hasOwnLimit: limit != nil) {
+          persistent.insert(remedy)
+        }
       }
     }
   }
@@ -121,7 +123,9 @@ package final class ModelSession {
       return reply
     } catch {
       // After any other fault, the request may have run to its token limit.
-      let free: [ModelFault.Consequence] = [.rejected, .unreachable, .blocked, .transient(isCostly: false)]
+      let free: [ModelFault.Consequence] = [
+        .rejected, .unreachable, .blocked, .transient(isCostly: false),
+      ]
       if let reservation, free.contains(error.consequence) {
         model.budget?.settle(reservation, tokens: nil)
       }

@@ -70,7 +70,9 @@ package final class PanelMember: RunnableAgent {
     var (registration, isDisconnected) = (settings.registration, false)
     repeat {
       do {
-        if let (id, isNew) = try registration.map(questionClient.register), isNew { report(.registered(id: id)) }
+        if let (id, isNew) = try registration.map(questionClient.register), isNew {
+          report(.registered(id: id))
+        }
         registration = nil
         let wait = isOnce || isDisconnected ? 0 : Self.pollMilliseconds
         let list = try client.get(

@@ -7,7 +7,9 @@ extension ChatCompletion {
   /// token limit.
   func completeText() throws(ModelFault) -> String {
     let content = ReplyText.withoutLeadingReasoning(text)
-    guard !isTruncated || toolCalls.isEmpty && ReplyText.isClosedJSON(content) else { throw .truncated }
+    guard !isTruncated || toolCalls.isEmpty && ReplyText.isClosedJSON(content) else {
+      throw .truncated
+    }
     return String(content)
   }
 

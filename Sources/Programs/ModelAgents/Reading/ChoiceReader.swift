@@ -47,7 +47,8 @@ struct ChoiceReader {
 
   /// Returns the index that a number or a letter denotes.
   private func listed(_ word: Substring) -> Int? {
-    if acceptsNumbers, word.count <= 2, let number = Int(word), choices.indices.contains(number - 1) {
+    if acceptsNumbers, word.count <= 2, let number = Int(word), choices.indices.contains(number - 1)
+    {
       return number - 1
     }
     guard acceptsLetters, word.utf8.count == 1, let letter = word.utf8.first else { return nil }

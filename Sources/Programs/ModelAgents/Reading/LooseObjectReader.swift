@@ -35,7 +35,8 @@ struct LooseObjectReader {
 
   /// Returns the fields of the next object that has one of `keys`, or `nil` if there is none.
   mutating func next(with keys: [String]) -> [LooseField]? {
-    while objectCount < LooseObjectReader.objectsMax, let start = text[index...].firstIndex(of: "{") {
+    while objectCount < LooseObjectReader.objectsMax, let start = text[index...].firstIndex(of: "{")
+    {
       objectCount += 1
       index = start + 1
       let fields = fields()

@@ -21,7 +21,8 @@ package struct ReplyReader {
 
   /// Parses a reply. If a token limit truncated it, only a closed JSON value counts: any other
   /// answer may have lost digits, or its retraction.
-  package func read(_ reply: String, isTruncated: Bool = false) throws(ModelFault) -> ProgramAnswer {
+  package func read(_ reply: String, isTruncated: Bool = false) throws(ModelFault) -> ProgramAnswer
+  {
     let content = ReplyText.withoutReasoning(reply)
     guard !isTruncated || ReplyText.isClosedJSON(content) else { throw .truncated }
     guard !content.isEmpty else {
@@ -36,7 +37,8 @@ package struct ReplyReader {
       throw .unreadable("the reply contains several answers: \(shown.joined(separator: ", "))")
     }
     guard type.fault(in: last.displayText) == nil else {
-      throw .unreadable("'\(ServerMessage.line(last.displayText))' is not of type \(type.kind.name)")
+      throw .unreadable(
+        "'\(ServerMessage.line(last.displayText))' is not of type \(type.kind.name)")
     }
     return last
   }

@@ -38,7 +38,8 @@ package struct CircuitBreaker: Sendable {
   private var throttledUntil = Int.min
 
   /// Creates a closed breaker.
-  package init(backoff: ModelRetryPolicy = ModelRetryPolicy(delayMilliseconds: 2_000), seed: UInt64) {
+  package init(backoff: ModelRetryPolicy = ModelRetryPolicy(delayMilliseconds: 2_000), seed: UInt64)
+  {
     self.backoff = backoff
     generator = Xoshiro256(seed: seed)
   }
@@ -70,7 +71,9 @@ package struct CircuitBreaker: Sendable {
 
   /// Records a failed request.
   package mutating func failed(_ fault: ModelFault, at now: Int) {
-    if let retryAfter = fault.retryMilliseconds { throttledUntil = max(throttledUntil, now + retryAfter) }
+    if let retryAfter = fault.retryMilliseconds {
+      throttledUntil = max(throttledUntil, now + retryAfter)
+    }
     forbiddenCount = fault.isForbidden ? forbiddenCount + 1 : 0
     switch (forbiddenCount >= CircuitBreaker.failuresMax ? .blocked : fault.consequence, state) {
     case (.unanswered, _): succeeded()

@@ -43,7 +43,9 @@ package final class ModelAgent: RunnableAgent {
     /// The long-term memory settings; `nil` disables memory.
     package var memory: MemorySettings?
 
-    package init(name: String, nodes: QuestionClient.Settings, model: ChatModel, breaker: ModelBreaker) {
+    package init(
+      name: String, nodes: QuestionClient.Settings, model: ChatModel, breaker: ModelBreaker
+    ) {
       self.name = name
       self.nodes = nodes
       self.model = model
@@ -140,7 +142,8 @@ package final class ModelAgent: RunnableAgent {
     let shared = shared
     let connection = settings.model.connection { shared.read { $0.isStopped } }
     let memory = AgentMemory(
-      settings.memory, settings.nodes.client(timeoutMilliseconds: 8_000) { shared.read { $0.isStopped } }
+      settings.memory,
+      settings.nodes.client(timeoutMilliseconds: 8_000) { shared.read { $0.isStopped } }
     )
     while true {
       let jobs = shared.wait { shared -> [QuestionQueue.Item]? in

@@ -52,7 +52,8 @@ package final class ModelBreaker: Sendable {
       state.breaker.failed(fault, at: now)
       guard state.breaker.isOpen else {
         let delay = fault.retryMilliseconds ?? 0
-        return state.recover() ?? (delay >= ModelBreaker.throttleMillisecondsMin ? .throttled(delay) : nil)
+        return state.recover()
+          ?? (delay >= ModelBreaker.throttleMillisecondsMin ? .throttled(delay) : nil)
       }
       // Do not report repeated or stale faults.
       guard state.breaker.openings > openings, !fault.isSimilar(state.reported) else { return nil }

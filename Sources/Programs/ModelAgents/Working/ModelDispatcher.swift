@@ -64,7 +64,9 @@ struct ModelDispatcher {
     try pollDebates()
     try nodes.forEachPage { page in
       updateQueue(page)
-      while !isStopped, queue.inFlightCount > 0 || queue.nextDue(at: SystemClock.milliseconds) != nil {
+      while !isStopped,
+        queue.inFlightCount > 0 || queue.nextDue(at: SystemClock.milliseconds) != nil
+      {
         step(until: .max)
         try send()
         if settings.breaker.isExhausted { throw WorkFailure("the model is unavailable") }
@@ -120,7 +122,8 @@ struct ModelDispatcher {
       question.debate =
         try debates.first { $0.task == task }?.debate
         ?? DebateRound(
-          round, of: question, for: try nodes.client.get("/v1/agents/me").id(of: "the agent lookup"),
+          round, of: question,
+          for: try nodes.client.get("/v1/agents/me").id(of: "the agent lookup"),
           nodes.client)
       if question.debate == nil { nodes.markHandled(task) } else { found.append(question) }
     }

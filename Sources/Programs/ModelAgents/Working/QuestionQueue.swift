@@ -87,7 +87,9 @@ package struct QuestionQueue: Sendable {
       item.attempts += isCostly ? 1 : 0
       item.due = now + policy.delay(after: item.failures, &generator)
     }
-    guard item.attempts < policy.attemptsMax, item.deadline.map({ $0 > item.due }) ?? true else { return false }
+    guard item.attempts < policy.attemptsMax, item.deadline.map({ $0 > item.due }) ?? true else {
+      return false
+    }
     waiting.append(item)
     return true
   }

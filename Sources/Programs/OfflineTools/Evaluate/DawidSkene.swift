@@ -51,7 +51,9 @@ struct DawidSkene {
     var change = 0.0
     for (index, question) in questions.enumerated() {
       let posterior = DawidSkene.clamped(question, outcome(question, priors))
-      for choice in 0..<count { change = max(change, abs(posterior[choice] - posteriors[index][choice])) }
+      for choice in 0..<count {
+        change = max(change, abs(posterior[choice] - posteriors[index][choice]))
+      }
       posteriors[index] = posterior
     }
     return change

@@ -67,7 +67,10 @@ extension Evaluation {
       }
       let fields =
         [question.name, "\(question.answers.count)", cells[0].text]
-        + [FigureValue.decimal(cells[0].millionths, 4).text, cells[0].millionths * 3 > 2 ? "yes" : "no"]
+        + [
+          FigureValue.decimal(cells[0].millionths, 4).text,
+          cells[0].millionths * 3 > 2 ? "yes" : "no",
+        ]
         + [cells[1].text, FigureValue.decimal(cells[1].millionths, 4).text]
         + [question.truth.map { crowd.labelTexts[$0] } ?? ""]
       lines.append(fields.map(Evaluation.field).joined(separator: ","))

@@ -32,7 +32,8 @@ struct Quality: Sendable {
   }
 
   private static func credit(_ outcome: [Double], _ truth: GroundTruth) -> Double {
-    guard case .choice(let truth) = truth, let largest = outcome.max(), outcome[truth] == largest else {
+    guard case .choice(let truth) = truth, let largest = outcome.max(), outcome[truth] == largest
+    else {
       return 0
     }
     return 1 / Double(outcome.count { $0 == largest })

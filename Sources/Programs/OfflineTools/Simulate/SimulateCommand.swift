@@ -156,6 +156,7 @@ package enum SimulateCommand {
     return .operations(
       nodes: arguments.has("nodes") ? nodes : nil,
       episodes: try arguments.integer(
-        "episodes", in: 1...OperationsPlan.episodesMax, default: OperationsPlan.defaultEpisodeCount))
+        "episodes", in: 1...OperationsPlan.episodesMax, default: OperationsPlan.defaultEpisodeCount)
+    )
   }
 }

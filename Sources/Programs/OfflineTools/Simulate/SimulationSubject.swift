@@ -12,7 +12,8 @@ enum SimulationSubject: Sendable {
   case generated
 
   /// Operations plans with the default options.
-  static let defaultOperations = operations(nodes: nil, episodes: OperationsPlan.defaultEpisodeCount)
+  static let defaultOperations = operations(
+    nodes: nil, episodes: OperationsPlan.defaultEpisodeCount)
 
   var name: String {
     switch self {

@@ -24,7 +24,9 @@ package struct ProgramOutput: Equatable, Sendable {
     if let (json, isWhole) = try ProgramOutput.object(in: lines, from: first) {
       let answer = try ProgramOutput.answer(json)
       if isWhole || answer != nil {
-        unknownFields = (json.object ?? []).map(\.key).filter { !ProgramOutput.knownFields.contains($0) }
+        unknownFields = (json.object ?? []).map(\.key).filter {
+          !ProgramOutput.knownFields.contains($0)
+        }
         guard let answer else {
           let rest = unknownFields.isEmpty ? "" : "; found \(unknownFields[0])"
           throw .malformed("expected a value or content field\(rest)")

@@ -90,7 +90,8 @@ package enum APIOptions {
   /// in `./swarm` if that cluster is the target.
   package static func credentials(_ arguments: ArgumentList) throws -> APICredentials {
     let explicit = try explicitCredentials(arguments)
-    return directory(arguments).map { explicit.completed(from: $0, swarm: arguments.swarm) } ?? explicit
+    return directory(arguments).map { explicit.completed(from: $0, swarm: arguments.swarm) }
+      ?? explicit
   }
 
   /// The CA to verify ``endpoints(_:)`` with; `nil` for the system's CAs.

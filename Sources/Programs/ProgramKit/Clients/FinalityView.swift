@@ -106,7 +106,8 @@ extension LocalCluster {
   /// Waits until every node has executed every bundle that any node stores.
   @discardableResult package func settle() throws -> FinalitySettlement {
     let seconds = 180
-    guard let settled = FinalitySettlement.wait(endpoints, timeoutMilliseconds: seconds * 1_000) else {
+    guard let settled = FinalitySettlement.wait(endpoints, timeoutMilliseconds: seconds * 1_000)
+    else {
       throw WorkFailure("the nodes have not executed the same blocks after \(seconds) s")
     }
     return settled

@@ -38,7 +38,8 @@ package struct ProtocolVersionView: Hashable, Sendable {
     let list = outdated.map { id, version in
       let name = names[id] ?? "node \(id.prefix(8))"
       return version == 0
-        ? "\(name) (version unknown)" : "\(name) (\(ProtocolVersion.firstRelease(supporting: version)))"
+        ? "\(name) (version unknown)"
+        : "\(name) (\(ProtocolVersion.firstRelease(supporting: version)))"
     }
     let needed = ProtocolVersion.firstRelease(supporting: supported)
     return "the features of protocol version \(needed) are waiting for "
@@ -57,7 +58,9 @@ extension LocalCluster {
     repeat {
       let views = file.nodes.filter { running.contains($0.index) }.map { node in
         // Do not wait for an unresponsive node: other checks report it.
-        (try? credentials.client(polling: node.api).get("/v1/control")).flatMap { ProtocolVersionView($0) }
+        (try? credentials.client(polling: node.api).get("/v1/control")).flatMap {
+          ProtocolVersionView($0)
+        }
       }
       let isPending = views.contains { $0.map { !$0.isCurrent } ?? false }
       let isBlocked = views.contains { $0.map { $0.outdated.contains { $0.value > 0 } } ?? false }

@@ -10,8 +10,11 @@ package enum StoredSwarms {
   private static let marker = "log.db"
 
   /// Checks the databases of one swarm.
-  package static func verify(_ swarmDirectory: String, threads: Int = 2) throws -> VerificationReport {
-    try Verification.run(directory: swarmDirectory, tables: LiveTables.storedSchemas, threadCount: threads)
+  package static func verify(_ swarmDirectory: String, threads: Int = 2) throws
+    -> VerificationReport
+  {
+    try Verification.run(
+      directory: swarmDirectory, tables: LiveTables.storedSchemas, threadCount: threads)
   }
 
   /// Returns the swarm directories under a swarm, node or cluster directory, in a fixed order.

@@ -71,7 +71,9 @@ package struct ProcessIdentity: Hashable, Sendable {
     // A process that is gone has no file.
     let arguments = ((try? Files.read("/proc/\(pid)/cmdline")) ?? []).split(separator: 0)
       .map { String(decoding: $0, as: UTF8.self) }
-    guard let option = arguments.firstIndex(of: "--dir"), option + 1 < arguments.count else { return nil }
+    guard let option = arguments.firstIndex(of: "--dir"), option + 1 < arguments.count else {
+      return nil
+    }
     return arguments[option + 1]
   }
 

@@ -64,7 +64,9 @@ package struct SignalWait: Sendable {
     var terminationSignal: Int32?
     while true {
       if computation.isDone { return (Result { try computation.value() }, terminationSignal) }
-      guard let signal = wait(milliseconds: 50), signal != SIGCHLD, terminationSignal == nil else { continue }
+      guard let signal = wait(milliseconds: 50), signal != SIGCHLD, terminationSignal == nil else {
+        continue
+      }
       terminationSignal = signal
       stop()
     }

@@ -30,7 +30,8 @@ package struct ConditionDebouncer: Sendable {
   /// The reported conditions that are still present, in declaration order.
   package var active: [ConditionReport] {
     HealthCondition.allCases.compactMap { condition in
-      entries.first { $0.report.condition == condition && $0.isReported && $0.absentSince == nil }?.report
+      entries.first { $0.report.condition == condition && $0.isReported && $0.absentSince == nil }?
+        .report
     }
   }
 
@@ -43,7 +44,8 @@ package struct ConditionDebouncer: Sendable {
       guard let index = entries.firstIndex(where: { $0.report.condition == condition }) else {
         entries.append(
           Entry(
-            report: ConditionReport(condition, reason, sinceMilliseconds: milliseconds), since: now))
+            report: ConditionReport(condition, reason, sinceMilliseconds: milliseconds), since: now)
+        )
         continue
       }
       let since = entries[index].report.sinceMilliseconds

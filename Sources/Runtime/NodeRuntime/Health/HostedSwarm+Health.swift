@@ -33,13 +33,15 @@ extension HostedSwarm {
     // A removed node reaches no peer; that needs no conditions of its own.
     let isMember = !node.isRemoved
     var found =
-      (tenant?.environmentConditions ?? node.environmentConditions) + swarm.conditions(isMember: isMember)
+      (tenant?.environmentConditions ?? node.environmentConditions)
+      + swarm.conditions(isMember: isMember)
     if isMember, swarm.isOpen { addReadinessConditions(to: &found) }
     for change in debouncer.update(found, at: now, milliseconds: wallMilliseconds) {
       switch change {
       case .began(let report) where !Self.loggedElsewhere.contains(report.condition):
         logger.logCondition(
-          report.condition, report.reason, at: Self.routine.contains(report.condition) ? .info : nil)
+          report.condition, report.reason, at: Self.routine.contains(report.condition) ? .info : nil
+        )
       case .ended(let condition) where !Self.loggedElsewhere.contains(condition):
         logger.logEnd(of: condition)
       case .began, .ended: break

@@ -18,7 +18,9 @@ extension NodeHost {
   typealias Finding = ConditionFinding
 
   var conditions: [ConditionReport] { fleet.main.conditions }
-  var isRemoved: Bool { withMachine { [configuration] in $0.control.isRemoved(configuration.node) } }
+  var isRemoved: Bool {
+    withMachine { [configuration] in $0.control.isRemoved(configuration.node) }
+  }
 
   /// The conditions of the node and of the cluster.
   var environmentConditions: [Finding] { nodeConditions + (isRemoved ? [] : clusterConditions) }
@@ -39,7 +41,8 @@ extension NodeHost {
   private func scheduleHealthCheck() {
     guard let timer = healthMonitor.timer else { return }
     let isCatchingUp =
-      fleet.main.healthCheckedAt == nil || fleet.main.lastConditions.contains { $0.condition == .catchingUp }
+      fleet.main.healthCheckedAt == nil
+      || fleet.main.lastConditions.contains { $0.condition == .catchingUp }
     let interval = isCatchingUp ? HealthMonitor.catchUpInterval : HealthMonitor.checkInterval
     loop.arm(timer, at: loop.now() + interval.nanoseconds)
   }
@@ -93,7 +96,8 @@ extension NodeHost {
       found.append(
         (
           .noQuorum,
-          NodeStatus.describeReachable(voters.count(where: links.isReachable), ofVoters: voters.count)
+          NodeStatus.describeReachable(
+            voters.count(where: links.isReachable), ofVoters: voters.count)
         ))
     }
     if core.control.leaderNode == nil { found.append((.noLeader, lostLogOfSmallCluster)) }
@@ -145,10 +149,13 @@ extension NodeHost {
     guard !older.isEmpty else { return nil }
     let names = older.map { member in
       let protocolVersion = member.attributes.protocolVersion
-      let version = protocolVersion == 0 ? "unknown version" : ProtocolVersion.firstRelease(supporting: protocolVersion)
+      let version =
+        protocolVersion == 0
+        ? "unknown version" : ProtocolVersion.firstRelease(supporting: protocolVersion)
       return "\(member.node.key.short) (\(version))"
     }
-    return "the features of version \(ProtocolVersion.firstRelease(supporting: ProtocolVersion.latest)) "
+    return
+      "the features of version \(ProtocolVersion.firstRelease(supporting: ProtocolVersion.latest)) "
       + "are waiting for " + NodeHost.list(names)
   }
 

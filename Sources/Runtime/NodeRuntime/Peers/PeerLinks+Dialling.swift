@@ -89,7 +89,8 @@ extension PeerLinks {
   func tryOtherAddress(of key: PeerKey, than address: SocketAddress) {
     guard let voter = configuration.genesis.voter(NodeID(key: key)) else { return }
     let announced = dialled[voter.node].flatMap { SocketAddress($0) }
-    let genesisAddress = voter.isDiscoveredBySeed ? announced : SocketAddress(voter.transport.description)
+    let genesisAddress =
+      voter.isDiscoveredBySeed ? announced : SocketAddress(voter.transport.description)
     guard let other = address == genesisAddress ? announced : genesisAddress, other != address,
       transport.boundAddresses.contains(where: { $0.family == other.family })
     else { return }

@@ -129,8 +129,9 @@ final class HostDuties {
     report.freeBytes = ProcessUsage.freeBytes
     // A new swarm has no memories, so they cannot be lagging.
     let isNew = swarm.withMachine { $0.tables.counts.agents == 0 }
-    report.reasons = tenant.hosted.conditions.filter { !isNew || $0.condition != .memoriesBehind }.map(
-      \.reason)
+    report.reasons = tenant.hosted.conditions.filter { !isNew || $0.condition != .memoriesBehind }
+      .map(
+        \.reason)
     if let wait {
       let remedy =
         wait == .validators && !record.genesis.followsHosts

@@ -36,9 +36,13 @@ extension HostedSwarm: SwarmNode {
     return status
   }
 
-  func withMachine<Output>(_ body: (borrowing NodeMachine) -> Output) -> Output { node.withMachine(body) }
+  func withMachine<Output>(_ body: (borrowing NodeMachine) -> Output) -> Output {
+    node.withMachine(body)
+  }
 
-  func withMachine<Output>(_ swarm: SwarmIndex, _ body: (borrowing SwarmMachine) -> Output) -> Output {
+  func withMachine<Output>(_ swarm: SwarmIndex, _ body: (borrowing SwarmMachine) -> Output)
+    -> Output
+  {
     node.withMachine(swarm, body)
   }
 
@@ -57,7 +61,8 @@ extension HostedSwarm: SwarmNode {
   }
 
   func makeJoinToken(
-    _ request: JoinTokenRequest, completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void
+    _ request: JoinTokenRequest,
+    completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void
   ) { cluster.makeJoinToken(request, completion: completion) }
 
   func transferLeadership(to target: NodeID?) {
@@ -74,7 +79,9 @@ extension HostedSwarm: SwarmNode {
   // MARK: The scope
 
   private func readScope<Value>(_ read: (borrowing ControlState) -> Value) -> Value {
-    guard let number = tenant?.record.number else { return node.withMachine { read($0.control.state) } }
+    guard let number = tenant?.record.number else {
+      return node.withMachine { read($0.control.state) }
+    }
     return read(node.withMachine { $0.control.state.scope(number) })
   }
 
@@ -86,7 +93,9 @@ extension HostedSwarm: SwarmNode {
     readScope { $0.events(after: revision, matching: filter, limit: limit) }
   }
 
-  func scheduleControlTimer(at instant: Instant) { node.loop.arm(watchTimer, at: instant.nanoseconds) }
+  func scheduleControlTimer(at instant: Instant) {
+    node.loop.arm(watchTimer, at: instant.nanoseconds)
+  }
 
   func request(
     _ make: (ControlRequestID) -> ControlPlaneEvent, completion: @escaping (ControlReply) -> Void
@@ -108,7 +117,9 @@ extension HostedSwarm: SwarmNode {
       default: preconditionFailure("a request that is neither a command nor a read")
       }
     } completion: { [self] reply in
-      guard let pendingQuery, case .answer(_, let freshness) = reply else { return completion(reply) }
+      guard let pendingQuery, case .answer(_, let freshness) = reply else {
+        return completion(reply)
+      }
       completion(.answer(readLocal(pendingQuery), freshness))
     }
   }

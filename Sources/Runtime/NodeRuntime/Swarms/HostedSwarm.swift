@@ -71,7 +71,8 @@ final class HostedSwarm {
 
   /// Replaces the core by an empty one.
   func resetCore() throws {
-    node.install(try setup.placeholderMachine(at: node.moment), as: index, number: tenant?.record.number)
+    node.install(
+      try setup.placeholderMachine(at: node.moment), as: index, number: tenant?.record.number)
   }
 
   func host(_ machine: consuming SwarmMachine, as _: SwarmIndex) {

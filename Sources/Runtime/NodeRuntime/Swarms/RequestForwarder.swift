@@ -47,7 +47,8 @@ final class RequestForwarder {
   // MARK: At the client's node
 
   func send(
-    _ request: HTTPRequest, to swarm: SwarmRecord, under policy: EntryPolicy, _ responder: Responder,
+    _ request: HTTPRequest, to swarm: SwarmRecord, under policy: EntryPolicy,
+    _ responder: Responder,
     reject: @escaping (APIProblem) -> Void
   ) {
     let isReadOnly = { [self] in readOnlyUntil[$0] ?? .origin > fleet.node.moment.instant }
@@ -58,7 +59,8 @@ final class RequestForwarder {
       guard let host = hosts.first else {
         return reject(
           APIProblem(
-            .notReady, "no host of \(swarm.name) can take the request; retry", retryAfterSeconds: 1))
+            .notReady, "no host of \(swarm.name) can take the request; retry", retryAfterSeconds: 1)
+        )
       }
       let hasChoice = hosts.count > 1 && !isReadOnly(host)
       let head = HTTPHead(

@@ -168,7 +168,8 @@ extension SwarmFleet: SwarmRoutes {
   }
 
   func forward(
-    _ request: HTTPRequest, to swarm: SwarmRecord, under policy: EntryPolicy, _ responder: Responder,
+    _ request: HTTPRequest, to swarm: SwarmRecord, under policy: EntryPolicy,
+    _ responder: Responder,
     reject: @escaping (APIProblem) -> Void
   ) {
     forwarder.send(request, to: swarm, under: policy, responder, reject: reject)

@@ -77,13 +77,16 @@ final class SwarmFleet {
   /// Returns how late a swarm's timers may fire: those of an idle one wait for the node's next
   /// wakeup.
   func timerSlack(of swarm: SwarmHost, at now: Instant) -> TimeSpan {
-    let isIdle = swarm.waits.nextDeadline == nil && (writtenAt[swarm.index] ?? .origin) + .seconds(2) < now
+    let isIdle =
+      swarm.waits.nextDeadline == nil && (writtenAt[swarm.index] ?? .origin) + .seconds(2) < now
     return isIdle ? .milliseconds(200) : .zero
   }
 
   /// The swarms for which it is not safe yet to take down another host.
   var swarmsBehind: [String] {
-    let unsafeStates: [HealthCondition] = [.memoriesBehind, .memoriesUnavailable, .votesLost, .abstaining]
+    let unsafeStates: [HealthCondition] = [
+      .memoriesBehind, .memoriesUnavailable, .votesLost, .abstaining,
+    ]
     return tenants.filter {
       !$0.swarm.isOpen || !$0.hosted.catchUp.isCaughtUp
         || $0.hosted.lastConditions.contains { unsafeStates.contains($0.condition) }
@@ -162,7 +165,9 @@ final class SwarmFleet {
   private func open(_ record: SwarmRecord) {
     let usedIndexes = Set(node.swarms.map(\.index))
     guard
-      let index = (1...UInt16.max).lazy.map(SwarmIndex.init).first(where: { !usedIndexes.contains($0) })
+      let index = (1...UInt16.max).lazy.map(SwarmIndex.init).first(where: {
+        !usedIndexes.contains($0)
+      })
     else { return }
     do {
       let swarm = try Tenant(record, as: index, in: self)
@@ -221,7 +226,8 @@ final class SwarmFleet {
     }
     if now >= trashDue { emptyTrash() }
     let isSettling = tenants.contains {
-      $0.record.changingHost != nil || $0.hosted.lastConditions.contains { $0.condition == .catchingUp }
+      $0.record.changingHost != nil
+        || $0.hosted.lastConditions.contains { $0.condition == .catchingUp }
     }
     let next =
       tenants.isEmpty && retired.isEmpty ? trashDue : now + .milliseconds(isSettling ? 100 : 1_000)

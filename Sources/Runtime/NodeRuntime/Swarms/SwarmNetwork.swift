@@ -136,7 +136,8 @@ final class SwarmNetwork: SwarmLinks {
   }
   var changedAt: Instant {
     max(
-      links.changedAt, openedAt, sessions.values.filter(\.link.isUp).map(\.startedAt).max() ?? .origin)
+      links.changedAt, openedAt,
+      sessions.values.filter(\.link.isUp).map(\.startedAt).max() ?? .origin)
   }
   var arePaused: Bool { swarm.isBacklogged }
 

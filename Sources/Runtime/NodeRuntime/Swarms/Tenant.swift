@@ -53,7 +53,10 @@ final class Tenant {
     var found: [ConditionFinding] = node.isDiskFull ? [(.diskFull, nil)] : []
     if swarm.isOpen, !isQuorumReachable, case let hosts = record.activeHosts {
       found.append(
-        (.noQuorum, "\(hosts.count(where: peers.isReachable)) of \(hosts.count) hosts are reachable"))
+        (
+          .noQuorum,
+          "\(hosts.count(where: peers.isReachable)) of \(hosts.count) hosts are reachable"
+        ))
     }
     if let writes = swarm.missingWrites.first {
       found.append((.dataLost, "this node has lost \(writes)"))

@@ -216,7 +216,8 @@ package struct ArchiveBuilder {
     _ body: (Append) throws -> Void
   ) throws -> ArchiveSummary? {
     let header = ArchiveHeader(
-      genesis: configuration.genesis, createdMilliseconds: createdMilliseconds, previous: previous?.link)
+      genesis: configuration.genesis, createdMilliseconds: createdMilliseconds,
+      previous: previous?.link)
     let writer = try ArchiveWriter(
       directory: target.directory, header: header, recipients: target.recipients,
       hasMemories: target.memories != nil, afterSync: checkDiskSpace)
@@ -238,8 +239,12 @@ package struct ArchiveBuilder {
     let gaps = try previous?.gaps() ?? MemoryGaps()
     var trailer = try collector?.finish(filling: gaps)
     trailer?.controlRevision = control.revision
-    let hasNewMemories = trailer.map { $0.inventory.texts + $0.inventory.keys > 0 || $0.gaps != gaps }
-    guard end != previous?.link.height || control.isNew || hasNewMemories == true else { return nil }
+    let hasNewMemories = trailer.map {
+      $0.inventory.texts + $0.inventory.keys > 0 || $0.gaps != gaps
+    }
+    guard end != previous?.link.height || control.isNew || hasNewMemories == true else {
+      return nil
+    }
     return try writer.finish(trailer)
   }
 

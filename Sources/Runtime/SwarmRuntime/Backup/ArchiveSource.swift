@@ -109,7 +109,8 @@ final class ArchiveSource {
             (
               number,
               EpochHandover(
-                boundary: stored.parent.hash, validators: stored.validators, certificate: certificate)
+                boundary: stored.parent.hash, validators: stored.validators,
+                certificate: certificate)
             ))
         }
         number += 1

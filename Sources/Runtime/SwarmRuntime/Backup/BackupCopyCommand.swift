@@ -60,7 +60,8 @@ final class BackupCopyCommand: Sendable {
       while waitid(P_PID, id_t(process), &information, WEXITED | WNOWAIT) != 0 && errno == EINTR {}
       state.update { $0.hasExited = true }
     }
-    let isStopped = state.wait(nanoseconds: BackupCopyCommand.timeoutSeconds * 1_000_000_000) { state in
+    let isStopped = state.wait(nanoseconds: BackupCopyCommand.timeoutSeconds * 1_000_000_000) {
+      state in
       state.hasExited ? false : state.isStopped ? true : nil
     }
     // Kill the whole process group.
@@ -70,7 +71,8 @@ final class BackupCopyCommand: Sendable {
     while waitpid(process, &status, 0) < 0 && errno == EINTR {}
     guard let isStopped else {
       throw Failure(
-        description: "\(path) did not finish within \(BackupCopyCommand.timeoutSeconds) s for \(argument)")
+        description:
+          "\(path) did not finish within \(BackupCopyCommand.timeoutSeconds) s for \(argument)")
     }
     if isStopped { throw Failure(description: "the node is stopping") }
     guard status != 0 else { return }

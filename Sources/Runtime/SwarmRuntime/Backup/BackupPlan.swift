@@ -36,7 +36,8 @@ package struct BackupPlan: Sendable {
   /// Returns the base of the next archive; `nil` if a full one is due.
   package func previous(in archives: [ArchiveSummary], at now: UInt64) -> ArchiveSummary? {
     guard let chain = ArchiveChain.chains(of: archives).last,
-      !BackupPlan.hasPassed(fullIntervalMilliseconds, since: chain.full.createdMilliseconds, at: now)
+      !BackupPlan.hasPassed(
+        fullIntervalMilliseconds, since: chain.full.createdMilliseconds, at: now)
     else { return nil }
     return chain.last
   }
@@ -70,7 +71,9 @@ package struct BackupPlan: Sendable {
   private static func last(
     ofEach period: UInt64, of fulls: [ArchiveSummary], count: UInt64, at now: UInt64
   ) -> [ArchiveSummary] {
-    func number(_ archive: ArchiveSummary) -> UInt64 { min(archive.createdMilliseconds, now) / period }
+    func number(_ archive: ArchiveSummary) -> UInt64 {
+      min(archive.createdMilliseconds, now) / period
+    }
     var kept: [ArchiveSummary] = []
     for full in fulls where now / period - number(full) < count {
       if let last = kept.last, number(last) == number(full) { kept.removeLast() }

@@ -72,7 +72,9 @@ package struct BackupRun: Sendable {
       return try outcome(existing, cluster, created: nil, isTooSoon: true)
     }
     func removeObsolete() {
-      if isScheduledDirectory { existing.remove(plan.obsolete(in: existing.archives, at: now), logger) }
+      if isScheduledDirectory {
+        existing.remove(plan.obsolete(in: existing.archives, at: now), logger)
+      }
     }
     // Delete first, to free space on a full disk.
     removeObsolete()
@@ -123,11 +125,13 @@ package struct BackupRun: Sendable {
   }
 
   private func outcome(
-    _ existing: ArchiveDirectory, _ cluster: BackupCluster, created: ArchiveSummary?, isTooSoon: Bool
+    _ existing: ArchiveDirectory, _ cluster: BackupCluster, created: ArchiveSummary?,
+    isTooSoon: Bool
   ) throws -> BackupOutcome {
     let gaps = try (created ?? existing.archives.last)?.gaps() ?? MemoryGaps()
     return BackupOutcome(
-      created: created, isTooSoon: isTooSoon, isScheduledDirectory: isScheduledDirectory, archives: existing.archives,
+      created: created, isTooSoon: isTooSoon, isScheduledDirectory: isScheduledDirectory,
+      archives: existing.archives,
       missingSpaces: gaps.spaces.keys.sorted(),
       missingReason: gaps.spaces.isEmpty ? nil : BackupRun.reason(for: gaps, in: cluster))
   }

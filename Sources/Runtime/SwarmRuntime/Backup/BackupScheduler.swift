@@ -99,7 +99,9 @@ final class BackupScheduler {
 
   /// Starts a backup once this node's current writes are final and any running backup is done. If
   /// finality has stalled, it archives only the final state.
-  func requestBackup(_ options: BackupOptions, reply: @escaping (Result<Outcome, any Error>) -> Void) {
+  func requestBackup(
+    _ options: BackupOptions, reply: @escaping (Result<Outcome, any Error>) -> Void
+  ) {
     let heads = swarm.durableHeads.entries.map(\.value)
     let isFinal = { [unowned swarm] in
       heads.allSatisfy { swarm.machine.finality?.executed($0.lane) ?? .max >= $0.number }

@@ -13,8 +13,10 @@ struct CertifiedState: Sendable {
   /// Returns the proof of a subject under the state's roots.
   func proof(_ subject: LedgerProofSubject) -> LedgerProof {
     LedgerProof(
-      chain: certified.header.chain, height: roots.height, rowsRoot: roots.rows, lanesRoot: roots.lanes,
-      headers: [certified.header], certificate: certified.certificate, handovers: certified.handovers,
+      chain: certified.header.chain, height: roots.height, rowsRoot: roots.rows,
+      lanesRoot: roots.lanes,
+      headers: [certified.header], certificate: certified.certificate,
+      handovers: certified.handovers,
       links: links, subject: subject)
   }
 }
@@ -31,7 +33,8 @@ enum CertifiedStateLookup {
 /// Proofs from the executed ledger.
 extension ExecutionState {
   /// Returns the newest state that a final block certifies, if it is at or above `height`.
-  func certifiedState(atLeast height: UInt64, _ links: HandoverLinks) throws -> CertifiedStateLookup {
+  func certifiedState(atLeast height: UInt64, _ links: HandoverLinks) throws -> CertifiedStateLookup
+  {
     guard let newest = try database.reads.latestCertifiedHeader(handovers, links),
       newest.header.executedHeight >= max(height, 1)
     else { return .notFinal }

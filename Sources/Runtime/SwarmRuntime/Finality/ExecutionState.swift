@@ -362,7 +362,9 @@ struct ExecutionState {
 
   /// Whether there is one validator. Its ledger must not depend on the log, which no peer can
   /// repair.
-  private var hasSingleValidator: Bool { ledger.validatorStatuses.count { $0.status == .active } < 2 }
+  private var hasSingleValidator: Bool {
+    ledger.validatorStatuses.count { $0.status == .active } < 2
+  }
 
   /// Runs the work that is due by the monotonic clock, and returns the next deadline.
   mutating func runTimers() throws -> UInt64? {
@@ -387,11 +389,13 @@ struct ExecutionState {
     unflushed = UnflushedRows(expecting: buffer.rows.count)
     let abridges = snapshots != nil && !hasSingleValidator
     transaction.rows =
-      abridges ? buffer.rows.map { LiveTables.abridged($0, under: protocolVersion) ?? $0 } : buffer.rows
+      abridges
+      ? buffer.rows.map { LiveTables.abridged($0, under: protocolVersion) ?? $0 } : buffer.rows
     (transaction.executed, transaction.events) = (buffer.executed, buffer.events)
     transaction.rowHeights = buffer.heights
     tree.complete(&transaction, buffer.edits, of: ledger.trie)
-    transaction.values.append(LedgerReads.expectedRowCount(ledger.restoreRowCount, at: ledger.height))
+    transaction.values.append(
+      LedgerReads.expectedRowCount(ledger.restoreRowCount, at: ledger.height))
     try database.commit(transaction, durable: true)
     try didCommit(transaction)
     let moved = try tree.committed(
@@ -475,7 +479,9 @@ struct ExecutionState {
 
   /// Returns the previous epoch's handover certificate, if it arrived ahead of execution.
   private func earlyHandover(before epoch: UInt64) throws -> Certificate? {
-    guard let bytes = try database.reads.value(ExecutionState.earlyHandoverKey(epoch)) else { return nil }
+    guard let bytes = try database.reads.value(ExecutionState.earlyHandoverKey(epoch)) else {
+      return nil
+    }
     return try? Certificate(decoding: bytes)
   }
 

@@ -54,7 +54,8 @@ enum FinalityStart {
     var isOpen = false
     defer { if !isOpen { snapshots.stop() } }
     var state = try makeExecutionState(
-      chain, genesisValidators, opening, base: setup.base, protocolVersion: setup.configuration.genesis.chainProtocolVersion,
+      chain, genesisValidators, opening, base: setup.base,
+      protocolVersion: setup.configuration.genesis.chainProtocolVersion,
       lanes: storage.makeReader(),
       snapshots: snapshots)
 
@@ -85,7 +86,8 @@ enum FinalityStart {
       journal: journal, verifier: verifier, executed: (state.ledger.height, state.ledger.root),
       reader: readers[0], loopReader: readers[1], urgentReader: readers[2], snapshots: snapshots,
       scrubber: LedgerScrubber(
-        directory: paths.ledger.installed, chain: chain, tree: state.committedTree, snapshots: snapshots,
+        directory: paths.ledger.installed, chain: chain, tree: state.committedTree,
+        snapshots: snapshots,
         isUnchecked: state.database.isUnchecked,
         roundNanoseconds: UInt64(setup.configuration.settings.scrubSeconds) * 1_000_000_000,
         logger: logger),
@@ -93,7 +95,8 @@ enum FinalityStart {
   }
 
   private static func makeReader(_ setup: SwarmSetup) throws -> LedgerReader {
-    try LedgerReader(directory: setup.paths.ledger.installed, chain: setup.chain, tables: Ledger.schemas)
+    try LedgerReader(
+      directory: setup.paths.ledger.installed, chain: setup.chain, tables: Ledger.schemas)
   }
 
   private static func loadEpochs(
@@ -138,7 +141,8 @@ enum FinalityStart {
 
   /// Resumes a restored ledger or creates a new one. A chain with a `base` is never created here.
   static func makeExecutionState(
-    _ chain: ChainID, _ genesisValidators: ValidatorSet, _ opening: LedgerOpening, base: GenesisBase? = nil,
+    _ chain: ChainID, _ genesisValidators: ValidatorSet, _ opening: LedgerOpening,
+    base: GenesisBase? = nil,
     protocolVersion: UInt16 = ProtocolVersion.initial,
     lanes: Reader, snapshots: SnapshotService? = nil
   ) throws -> ExecutionState {
@@ -157,7 +161,9 @@ enum FinalityStart {
           scope: .ledger)
       }
       return try executeStoredBlocks(
-        from: createGenesisLedger(chain, genesisValidators, protocolVersion: protocolVersion, in: database), database, lanes, snapshots)
+        from: createGenesisLedger(
+          chain, genesisValidators, protocolVersion: protocolVersion, in: database), database,
+        lanes, snapshots)
     }
     return try executeStoredBlocks(from: ledger, database, lanes, snapshots)
   }
@@ -179,12 +185,14 @@ enum FinalityStart {
 
   /// Creates and stores the initial ledger of a chain without a base.
   static func createGenesisLedger(
-    _ chain: ChainID, _ genesisValidators: ValidatorSet, protocolVersion: UInt16, in database: LedgerDatabase
+    _ chain: ChainID, _ genesisValidators: ValidatorSet, protocolVersion: UInt16,
+    in database: LedgerDatabase
   ) throws -> Ledger {
     var changes = LedgerChanges()
     // The genesis allocation depends only on the validators; every block has a later timestamp.
     let ledger = Ledger(
-      chain: chain, epoch: 1, validators: genesisValidators, timestamp: 0, protocolVersion: protocolVersion, into: &changes)
+      chain: chain, epoch: 1, validators: genesisValidators, timestamp: 0,
+      protocolVersion: protocolVersion, into: &changes)
     var transaction = LedgerTransaction()
     transaction.rows = changes.rows
     transaction.epochs = [LedgerEpoch(first: genesisValidators, of: chain)]

@@ -51,7 +51,8 @@ struct LedgerOpening {
     } catch {
       // Closing releases the directory for reopening, even if it fails.
       try? database.close()
-      let reopened = try LedgerOpening.repairAndReopen(chain, directory, after: error, repair, options)
+      let reopened = try LedgerOpening.repairAndReopen(
+        chain, directory, after: error, repair, options)
       // If only the Merkle tree was corrupt, the rows are still there.
       return (reopened, try LedgerOpening.restore(chain, directory, repair?.logger ?? .silent))
     }
@@ -88,7 +89,8 @@ struct LedgerOpening {
   ) throws -> Ledger? {
     let view = try LedgerReadView(directory: directory, chain: chain, tables: Ledger.schemas)
     guard let view else { return nil }
-    var ledger = try restoreFromCheckpoint(at: view, directory, logger) ?? restoreFromRows(at: view, logger)
+    var ledger =
+      try restoreFromCheckpoint(at: view, directory, logger) ?? restoreFromRows(at: view, logger)
     guard ledger.height == view.executed.height, ledger.root == view.executed.root else {
       throw LedgerCorruption(
         finding: "its rows do not match the root at height \(view.executed.height)")
@@ -106,7 +108,9 @@ struct LedgerOpening {
     }
     let ledger = try restoring.finish()
     // The scan bypassed the index, which lookups depend on.
-    guard try view.reads.rowCount() == ledger.rowCount else { throw LedgerCorruption.incompleteIndex }
+    guard try view.reads.rowCount() == ledger.rowCount else {
+      throw LedgerCorruption.incompleteIndex
+    }
     return ledger
   }
 
@@ -124,7 +128,8 @@ struct LedgerOpening {
     restoring.skipsSettled = true
     let states = Ledger.questionStateSchema.number
     for excluded in [
-      Ledger.schemas.map(\.number).filter { $0 != states }, StateRestorer.evictableTables + [states],
+      Ledger.schemas.map(\.number).filter { $0 != states },
+      StateRestorer.evictableTables + [states],
     ] {
       try reads.forEachRow(excluding: excluded) { try restoring.add($0) }
     }
@@ -134,7 +139,8 @@ struct LedgerOpening {
     }
     let expected = LedgerReads.expectedRowCount(restoring.rowCount, at: view.executed.height)
     // An unreadable file counts as a mismatch.
-    guard try reads.value(expected.name) == expected.bytes, let matches = try? restoring.matchesTree(), matches
+    guard try reads.value(expected.name) == expected.bytes,
+      let matches = try? restoring.matchesTree(), matches
     else { return nil }
     return try restoring.finish()
   }

@@ -84,7 +84,8 @@ final class LedgerScrubber: Sendable {
       if try step.leaves.allSatisfy({ try newest.tree.value(of: $0.key) == $0.value }) {
         (scrub, retries) = (after, 0)
       } else if newest.height == height {
-        return LedgerCorruption(finding: "a row of height \(newest.height) is not the latest version")
+        return LedgerCorruption(
+          finding: "a row of height \(newest.height) is not the latest version")
       } else {
         // Blocks were committed between the two reads. Rows that change with every block are read
         // by execution anyway.
@@ -100,9 +101,11 @@ final class LedgerScrubber: Sendable {
 
   /// Whether the row index has as many entries as the tree; the scan cannot see rows that the index
   /// has lost. Also true if inconclusive, because blocks arrive too fast or the node is stopping.
-  private func isIndexComplete(_ reader: LedgerReader, _ round: Scrubber<Void>.Round) throws -> Bool {
+  private func isIndexComplete(_ reader: LedgerReader, _ round: Scrubber<Void>.Round) throws -> Bool
+  {
     for _ in 0..<LedgerScrubber.retriesMax {
-      let isComplete = try reader.snapshot { [tree, schedule] (reads) throws(LedgerError) -> Bool? in
+      let isComplete = try reader.snapshot {
+        [tree, schedule] (reads) throws(LedgerError) -> Bool? in
         let newest = tree.value
         guard try (reads.executedTip()?.height ?? 0) == newest.height else { return nil }
         let count = try reads.rowCount { schedule.isStopped }

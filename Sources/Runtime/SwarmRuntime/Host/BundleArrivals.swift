@@ -40,7 +40,9 @@ struct BundleArrivals {
       sender: sender)
     if count < Self.countMax { ring.append(arrival) } else { ring[count % Self.countMax] = arrival }
     count += 1
-    if sender == nil, header.number > Self.ownTimesMax { ownTimes[header.number - Self.ownTimesMax] = nil }
+    if sender == nil, header.number > Self.ownTimesMax {
+      ownTimes[header.number - Self.ownTimesMax] = nil
+    }
   }
 
   /// Handles a response frame. Returns false if the request is not one of these.
@@ -110,7 +112,8 @@ extension SwarmHost {
       for id in requestIDs where arrivals.requests[id]?.isDone == false { links.cancel(id) }
       completion(
         .success(
-          ([hop(of: bundle)] + requestIDs.map { self.arrivals.requests.removeValue(forKey: $0)?.hop })
+          ([hop(of: bundle)]
+            + requestIDs.map { self.arrivals.requests.removeValue(forKey: $0)?.hop })
             .compactMap(\.self)))
     }
   }

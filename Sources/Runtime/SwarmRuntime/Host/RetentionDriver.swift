@@ -38,12 +38,14 @@ extension SwarmHost {
     // A node that is catching up may have an outdated setting.
     guard seconds > 0 || vote > 0, !retention.isProposing, node.catchUp.isCaughtUp,
       finalityBlocker == nil,
-      let validators = withMachine({ $0.finality?.engine.validators }), validators.index(of: localNode) != nil
+      let validators = withMachine({ $0.finality?.engine.validators }),
+      validators.index(of: localNode) != nil
     else { return }
     guard vote == seconds else { return propose(.vote(seconds: seconds)) }
     let agreed = finality.summary.retention.seconds(among: validators)
     // The proposer rotates every second, so that no validator can withhold expiry.
-    guard agreed > 0, validators.members[Int(wallMilliseconds / 1_000) % validators.count] == localNode
+    guard agreed > 0,
+      validators.members[Int(wallMilliseconds / 1_000) % validators.count] == localNode
     else { return }
     findDueQuestions(after: max(seconds, agreed))
   }
@@ -80,11 +82,14 @@ extension SwarmHost {
   }
 
   private func applyExpiry() {
-    guard isExpiryBehind, !retention.isApplyingExpiry, !withMachine({ $0.isExpiring }), !isStorageBacklogged else {
+    guard isExpiryBehind, !retention.isApplyingExpiry, !withMachine({ $0.isExpiring }),
+      !isStorageBacklogged
+    else {
       return
     }
     let cursor =
-      retention.appliedCursor ?? ChangeCursor(on: setup.chain, from: withMachine { $0.tables.nextExpiryHeight })
+      retention.appliedCursor
+      ?? ChangeCursor(on: setup.chain, from: withMachine { $0.tables.nextExpiryHeight })
     retention.isApplyingExpiry = true
     readLedger { reads throws(LedgerError) in
       try reads.expiry(after: cursor)

@@ -20,7 +20,8 @@ extension SwarmHost {
           try reader.beginSnapshot(currentIn: PackedAnswers.liveTables)
         }
         return try zip(wanted, packed).flatMap { wanted, packed in
-          try packed?.read(from: ledger, checkedAgainst: reader).map { [$0] } ?? reader.find([wanted])
+          try packed?.read(from: ledger, checkedAgainst: reader).map { [$0] }
+            ?? reader.find([wanted])
         }
       }
     } completion: { [inbox = stores.inbox] outcome in

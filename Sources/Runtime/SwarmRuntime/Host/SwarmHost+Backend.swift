@@ -165,7 +165,9 @@ extension SwarmHost: AgentBackend {
   package func read(
     _ queries: [RowQuery], completion: @escaping (Result<[RowSet], ReadFault>) -> Void
   ) {
-    guard isOpen, let held = withMachine({ $0.heldBatch }) else { return readNow(queries, completion) }
+    guard isOpen, let held = withMachine({ $0.heldBatch }) else {
+      return readNow(queries, completion)
+    }
     // Otherwise a lazy sync would leave the rows staler than the tables that prompted the query.
     step(.syncAwaited)
     wait(for: .reading, until: now + .milliseconds(100)) { [unowned self] in
@@ -180,7 +182,9 @@ extension SwarmHost: AgentBackend {
   ) {
     let generation = rowCache.generation
     let cacheAndComplete: (Result<[RowSet], ReadFault>) -> Void = { [unowned self] result in
-      if case .success(let rows) = result { rowCache.insert(rows, for: queries, readIn: generation) }
+      if case .success(let rows) = result {
+        rowCache.insert(rows, for: queries, readIn: generation)
+      }
       completion(result)
     }
     read(cacheAndComplete) { reader in

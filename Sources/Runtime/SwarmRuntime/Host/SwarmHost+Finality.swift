@@ -23,8 +23,9 @@ struct FinalityProgress {
   var pendingVoteSteps: [VoteStep] = []
 
   /// The receipts requested in this loop iteration.
-  var receiptRequests: [(request: ReceiptRequest, wait: WaitID<Result<[OperationReceipt?], ReadFault>>)] =
-    []
+  var receiptRequests:
+    [(request: ReceiptRequest, wait: WaitID<Result<[OperationReceipt?], ReadFault>>)] =
+      []
   /// The most frequently read part of the final state.
   var summary = FinalSummary()
   /// The latency from a block's proposal to its finalization on this node.

@@ -221,7 +221,8 @@ extension SwarmHost: LedgerBackend {
     _ completion: @escaping (Result<Value, ReadFault>) -> Void,
     _ body: @escaping @Sendable (LedgerReads) throws(LedgerError) -> Value
   ) {
-    let wait = begin(.reading, onTimeout: .failure(.busy(retryAfterSeconds: 1)), completion: completion)
+    let wait = begin(
+      .reading, onTimeout: .failure(.busy(retryAfterSeconds: 1)), completion: completion)
     readLedger(body) { $0.waits.end(wait, with: $1) }
   }
 

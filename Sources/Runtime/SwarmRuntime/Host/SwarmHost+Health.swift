@@ -179,7 +179,9 @@ extension Logger {
     report(.began("\(condition.meaning)"))
     var fields = [LogField("trouble", condition.rawValue)]
     if let reason, reason != "\(condition.meaning)" { fields.append(LogField("reason", reason)) }
-    log(level ?? defaultLevel, condition.meaning, fields + details + [LogField("remedy", condition.remedy)])
+    log(
+      level ?? defaultLevel, condition.meaning,
+      fields + details + [LogField("remedy", condition.remedy)])
   }
 
   /// Logs that a health condition has cleared.

@@ -19,7 +19,8 @@ extension SwarmHost {
   package func writeMetrics(into text: inout MetricsText) { node.writeMetrics(into: &text) }
 
   package func makeJoinToken(
-    _ request: JoinTokenRequest, completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void
+    _ request: JoinTokenRequest,
+    completion: @escaping (Result<IssuedJoinToken, JoinTokenFault>) -> Void
   ) {
     node.makeJoinToken(request, completion: completion)
   }
@@ -30,7 +31,8 @@ extension SwarmHost {
   package var swarmID: SwarmID? { setup.isMain ? nil : setup.id }
 
   package func admits(_ agent: AgentID, of source: SwarmNumber, issuer: NodeID) -> Bool {
-    guard let own = node.swarmRecord, let other = node.withMachine({ $0.control.state.swarm(source) })
+    guard let own = node.swarmRecord,
+      let other = node.withMachine({ $0.control.state.swarm(source) })
     else { return false }
     return other.maySend(.read, to: own) && other.host(issuer) != nil
       && !node.withMachine { $0.control.state.scope(source).isSuspended(agent) }

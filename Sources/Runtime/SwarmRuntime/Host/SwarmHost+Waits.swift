@@ -31,7 +31,8 @@ extension SwarmHost {
   package func begin<Value>(
     _ reason: WaitReason, onTimeout: Value, completion: @escaping (Value) -> Void
   ) -> WaitID<Value> {
-    waits.begin(reason, until: now + SwarmHost.waitTimeout, onTimeout: onTimeout, completion: completion)
+    waits.begin(
+      reason, until: now + SwarmHost.waitTimeout, onTimeout: onTimeout, completion: completion)
   }
 
   // MARK: Other threads
@@ -96,7 +97,8 @@ extension SwarmHost {
     // A node without a ledger serves no final reads, and an edge without the Raft log serves no
     // control state locally.
     return (finality.executed.height >= position.height || !withMachine { $0.hasFinality })
-      && (node.controlRevision >= position.revision || node.withMachine { $0.control.isEdgeWithoutLog })
+      && (node.controlRevision >= position.revision
+        || node.withMachine { $0.control.isEdgeWithoutLog })
   }
 
   /// Whether at least one lane has this ID prefix, and all that do are durable through `number`.

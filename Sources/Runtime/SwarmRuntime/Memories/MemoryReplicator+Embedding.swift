@@ -55,10 +55,13 @@ extension MemoryReplicator {
 
   func embed(_ query: String, completion: @escaping (Embedding?) -> Void) {
     let timeout = TimeSpan.milliseconds(UInt64(Embedder.queryTimeoutMilliseconds))
-    let isPaused = embedding?.queryFailure.map { moment.instant < $0.at + Self.queryCooldown } ?? false
-    let timeoutFault = EmbeddingFault(reason: "no response within \(Embedder.queryTimeoutMilliseconds) ms")
+    let isPaused =
+      embedding?.queryFailure.map { moment.instant < $0.at + Self.queryCooldown } ?? false
+    let timeoutFault = EmbeddingFault(
+      reason: "no response within \(Embedder.queryTimeoutMilliseconds) ms")
     let wait = swarm.waits.begin(
-      .reading, until: moment.instant + (isPaused ? .zero : timeout), onTimeout: .failure(timeoutFault)
+      .reading, until: moment.instant + (isPaused ? .zero : timeout),
+      onTimeout: .failure(timeoutFault)
     ) { [weak self] (result: Result<EmbeddingClient.Batch, EmbeddingFault>) in
       completion(self?.handle(query: result, isPaused: isPaused))
     }
@@ -145,7 +148,9 @@ extension MemoryReplicator {
       embedding?.retryDelay = min(state.retryDelay.doubled, EmbeddingState.retryDelays.upperBound)
       resume(after: max(state.retryDelay, .seconds(min(fault.retryAfterSeconds ?? 0, 60))))
     case .success(let batch):
-      updateEmbedding { ($0.batchFailure, $0.retryDelay) = (nil, EmbeddingState.retryDelays.lowerBound) }
+      updateEmbedding {
+        ($0.batchFailure, $0.retryDelay) = (nil, EmbeddingState.retryDelays.lowerBound)
+      }
       if let reason = batch.refusal {
         swarm.logger.log(.warning, "the embedding server rejected a memory", ["reason": reason])
       }

@@ -108,8 +108,10 @@ extension MemoryReplicator {
     let rest = Array(replicas.dropFirst())
     // Abandoning the last reachable replica would fail the request before its deadline.
     let isLastReachable =
-      best == nil && swarm.links.isReachable(replica) && !rest.contains(where: swarm.links.isReachable)
-    let attemptDeadline = isLastReachable ? deadline : min(deadline, moment.instant + MemoryReplicator.replicaTimeout)
+      best == nil && swarm.links.isReachable(replica)
+      && !rest.contains(where: swarm.links.isReachable)
+    let attemptDeadline =
+      isLastReachable ? deadline : min(deadline, moment.instant + MemoryReplicator.replicaTimeout)
     counters.queriesForwarded += 1
     sendRequest(.recall, query.encoded, of: replica, until: attemptDeadline) { [weak self] result in
       var best = best

@@ -157,7 +157,8 @@ extension MemoryReplicator {
     for (write, outcome) in step.effects.outcomes { end(write, outcome) }
     for (id, member, request) in step.effects.requests {
       let deadline = moment.instant + MemoryReplicator.requestTimeout
-      sendRequest(request.kind == .keep ? .keep : .fetch, request.body, of: member, until: deadline) {
+      sendRequest(request.kind == .keep ? .keep : .fetch, request.body, of: member, until: deadline)
+      {
         // To the core all failures of a request are the same.
         [weak self] result in
         let hasDiskSpace = request.kind == .keep || self?.isDiskFull == false
@@ -253,7 +254,8 @@ extension MemoryReplicator {
   /// Whether the cluster regards a member as down. A node that is partitioned, or has only just
   /// reconnected, wrongly suspects members that others can still reach.
   private func isDown(_ member: NodeID) -> Bool {
-    guard let since = node.leaderKnownSince, moment.instant >= since + MemoryReplicator.settlingTime else {
+    guard let since = node.leaderKnownSince, moment.instant >= since + MemoryReplicator.settlingTime
+    else {
       return false
     }
     return !node.withMachine { $0.control.membership.present.contains(member) }

@@ -42,7 +42,8 @@ final class MemoryWorker: Sendable {
     _ open: @escaping @Sendable () throws -> MemoryEngine,
     onCataloged: @escaping @Sendable () -> Void
   ) {
-    let report = { @Sendable (report: MemoryStoreMonitor.Report) in inbox.call { $0.handle(report) } }
+    let report = { @Sendable (report: MemoryStoreMonitor.Report) in inbox.call { $0.handle(report) }
+    }
     queue.start { [self] queue in
       WorkerThread.paceWrites()
       do {

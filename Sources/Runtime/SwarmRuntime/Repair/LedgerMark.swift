@@ -17,7 +17,8 @@ package struct LedgerMark {
 
   /// A description of the durable blocks that a readable ledger lacks.
   package var loss: String? {
-    guard let stored = LedgerDatabase.storedHeight(in: paths.ledger.installed), stored < height else {
+    guard let stored = LedgerDatabase.storedHeight(in: paths.ledger.installed), stored < height
+    else {
       return nil
     }
     return "the ledger ends at block \(stored), but block \(height) was durable"

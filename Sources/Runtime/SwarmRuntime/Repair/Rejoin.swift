@@ -55,7 +55,9 @@ package enum Rejoin {
   ) throws {
     setup.logger.log(.error, "this node must rejoin from a snapshot", ["reason": "\(needed)"])
     var state = try state(at: setup.paths.rejoin)
-    if state.stage == .none, needed.isLocalFault { state.times.append(SystemClock.wallMilliseconds) }
+    if state.stage == .none, needed.isLocalFault {
+      state.times.append(SystemClock.wallMilliseconds)
+    }
     if state.stage == .none || state.stage == .requested {
       state.stage = .requested
       state.scope = needed.scope

@@ -39,11 +39,14 @@ enum SwarmRepair {
     if let corruption = StorageCorruption(error) {
       return try setup.repairLog.record(corruption, atMilliseconds: SystemClock.wallMilliseconds)
     }
-    if let corruption = LedgerCorruption(error) { return try LedgerRepair(setup).record(corruption) }
+    if let corruption = LedgerCorruption(error) {
+      return try LedgerRepair(setup).record(corruption)
+    }
     switch error {
     case is NewLaneNeeded: break
     case let lost as ForkLost: _ = try setup.repairLog.record(withdrawalAfter: lost.after)
-    case let corruption as MemoryCorruption: try MemoryStoreMonitor.mark(corruption.file, corruption.finding, setup)
+    case let corruption as MemoryCorruption:
+      try MemoryStoreMonitor.mark(corruption.file, corruption.finding, setup)
     case let needed as RejoinNeeded: try Rejoin.record(needed, setup)
     case let error as OpenStorageError:
       guard case .rowsLost = error.reason else { throw error }

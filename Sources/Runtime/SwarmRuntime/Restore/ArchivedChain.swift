@@ -116,7 +116,9 @@ final class ArchivedChain {
     }
     let (database, ledger) = try LedgerOpening(chain, paths.ledger.staged, known: known).finish()
     state = try ExecutionState(
-      ledger: ledger ?? FinalityStart.createGenesisLedger(chain, validators, protocolVersion: protocolVersion, in: database),
+      ledger: ledger
+        ?? FinalityStart.createGenesisLedger(
+          chain, validators, protocolVersion: protocolVersion, in: database),
       database: database,
       lanes: bundles)
   }

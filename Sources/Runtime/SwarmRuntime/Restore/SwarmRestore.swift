@@ -66,7 +66,8 @@ package struct SwarmRestore: Sendable {
       let genesis = try Genesis(contentsOf: "\(data)/\(Genesis.fileName)").swarm
     else { throw ArchiveUnusable("it has no settings of a swarm") }
     (plan, original) = (SwarmPlan(genesis, old.settings, adminDigest: old.adminDigest), old.genesis)
-    operations = state.scope(old.number).restoreOperations(webhookCursor: SwarmPosition().description)
+    operations = state.scope(old.number).restoreOperations(
+      webhookCursor: SwarmPosition().description)
   }
 }
 

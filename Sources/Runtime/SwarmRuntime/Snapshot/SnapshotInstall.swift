@@ -42,7 +42,9 @@ enum SnapshotInstall {
     defer { importer.cancel() }
     for index in manifest.parts.indices where manifest.parts[index].rowCount > 0 {
       guard let bytes = parts.part(index) else { throw SnapshotError.part(index) }
-      for entry in try rows(bytes, of: index, manifest) { try importer.add(entry.row, at: entry.key) }
+      for entry in try rows(bytes, of: index, manifest) {
+        try importer.add(entry.row, at: entry.key)
+      }
       logger.report(.advanced)
     }
     let executed = try importer.close()

@@ -20,7 +20,8 @@ extension SnapshotJoin: MetricSource {
     "swarmoracle_snapshot_fetched_bytes_total": Metric(
       "Size of the snapshot parts fetched during startup.", \.counters.bytes),
     "swarmoracle_snapshot_parts_refused_total": Metric(
-      "Snapshot parts fetched during startup that did not match their manifest.", \.counters.invalidParts
+      "Snapshot parts fetched during startup that did not match their manifest.",
+      \.counters.invalidParts
     ),
     "swarmoracle_snapshot_requests_failed_total": Metric(
       "Snapshot requests during startup that failed, timed out or found nothing.",
