@@ -29,7 +29,8 @@ extension ControlPlaneEvent {
     case .refused(let peer): "hears that the host of peer \(peer.value) refuses"
     case .persisted(let sequence): "has control step \(sequence) on its disk"
     case .snapshotEncoded(let snapshot):
-      "encoded its control state at \(snapshot.metadata.index): \(snapshot.metadata.byteCount) bytes"
+      "encoded its control state at \(snapshot.metadata.index): "
+        + "\(snapshot.metadata.byteCount) bytes"
     case .transferLeadership(let node): "is to hand over to \(node?.key.short ?? "the best")"
     case .leaving: "is about to leave"
     }

@@ -23,13 +23,13 @@ import urllib.request
 PARTS = {
     "clients' sockets, HTTP": r"HTTPServer|MHD_|HTTPExchange|HTTPPump",
     "peers (QUIC)": r"QUIC|ngtcp2|PeerLinks|Connection\.write",
-    "requests, JSON": r"AgentAPI|AgentService|JSON|(Control|Memory)Service|ServiceKit|Deferred|IncomingRequest|Property|PendingRequests|SwarmQueries",
+    "requests, JSON": r"AgentAPI|AgentService|JSON|(Control|Memory|Question|Panel|Record|Ledger|Identity|Event|Swarm)Service|HandlerKit|ServiceKit|Deferred|IncomingRequest|Property|PendingRequests|SwarmQueries",
     "memories, search": r"MemoryEngine|Library|IndexedTexts|SpaceContents|VectorIndex|MemoryO|MemoryReplicator|Retrieval|cvectors",
     "live tables": r"LiveTables|AnswerForm|Decision",
     "agreement on blocks": r"BFT|Finality(Plane|Verifier|Message)|CutBuilder|VoteJournal|VoteDisk",
     "final ledger": r"Ledger|ExecutionWorker|SparseMerkleTrie|TrieEditor",
     "control log": r"Raft|Control(Plane|State|Storage|Log|Disk)|SyncMeter",
-    "lanes on disk": r"SwarmStorage|WriterCore|StateWriter|RowUpserts|\bWriter\.run|Checkpointer|LogMover",
+    "lanes on disk": r"SwarmStorage|WriterCore|StateWriter|RowUpserts|\bWriter\.run|Checkpointer|CheckpointWorker",
     "gossip, signatures": r"Gossip|BundleVerifier|Verified|SignedBundle|Membership",
     "turns of the loop": r"EventLoop|NodeHost|NodeMachine|SwarmMachine|SwarmHost|Mailbox",
 }

@@ -369,7 +369,8 @@ struct Harness {
         from: 1)
       harness.receive(
         .pingRequest(
-          sequence: sequence, target: Harness.peer(2), incarnation: maximum, waitMilliseconds: .max),
+          sequence: sequence, target: Harness.peer(2), incarnation: maximum,
+          waitMilliseconds: .max),
         from: 1)
     }
     harness.wait(.seconds(60))

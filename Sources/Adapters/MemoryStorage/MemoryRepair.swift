@@ -6,7 +6,7 @@ internal import Records
 /// The repair of memory databases that no process has open.
 ///
 /// ```
-/// marker ─► set aside ─► marker removed ─► new database ─► rows salvaged ─► file marked as salvaged
+/// marker ─► set aside ─► marker removed ─► new database ─► rows salvaged ─► file marked salvaged
 /// ```
 ///
 /// A crash can follow any step: the next run salvages every set-aside file that the database does

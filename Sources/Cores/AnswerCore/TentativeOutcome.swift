@@ -143,6 +143,7 @@ package struct TentativeOutcome: Hashable, Sendable {
   ) -> TentativeOutcome {
     precondition(minimumAnswers > 0, "an outcome of \(minimumAnswers) answers was asked for")
     let grouping = Grouping(answers)
+    // order: `keys` is an array
     let weighing = weigh(grouping.keys, grouping.groupIndices)
     let tallies = grouping.tallies(answers, weighing.weights, firstCount: firstCount)
     let total = tallies.reduce(FixedPoint.zero) { $0 + $1.weight }

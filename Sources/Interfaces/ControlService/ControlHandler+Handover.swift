@@ -29,7 +29,8 @@ extension ControlHandler {
         throw APIProblem(
           .notReady,
           "the node is the only replica of a space, and handover on removal requires version"
-            + " \(ProtocolVersion.firstRelease(supporting: SpaceKey.protocolVersion)) on all nodes; upgrade them, or"
+            + " \(ProtocolVersion.firstRelease(supporting: SpaceKey.protocolVersion))"
+            + " on all nodes; upgrade them, or"
             + " make it an edge node and wait until its memories are fully replicated",
           retryAfterSeconds: 60)
       case .pending where role != "edge":

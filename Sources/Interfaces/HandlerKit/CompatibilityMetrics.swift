@@ -104,6 +104,7 @@ package final class CompatibilityMetrics {
 }
 
 extension SharedServices {
+  /// Appends the histograms and gauges.
   package func writeCompatibilityMetrics(into text: inout MetricsText) {
     metrics.write(into: &text)
     text.family(

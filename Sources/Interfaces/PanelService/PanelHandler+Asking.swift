@@ -10,6 +10,7 @@ package import ServiceKit
 internal import SwarmQueries
 internal import SwarmState
 
+/// A question to a panel.
 package struct ConsultRequest: Request {
   var text: String?
   var panel: String?

@@ -10,6 +10,7 @@ package import ServiceKit
 internal import SwarmQueries
 internal import SwarmState
 
+/// The options of a read or long poll of one consultation.
 package struct ConsultationQuery: Request {
   var includesTranscript = false
   package var after: Int?

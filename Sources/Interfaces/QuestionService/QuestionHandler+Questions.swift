@@ -50,6 +50,7 @@ extension TypedEndpoint<
   }
 }
 
+/// A new question with its deadline and terms.
 package struct PostingRequest: Request {
   /// The maximum time until a deadline: a year of 366 days.
   static let deadlineSecondsMax: UInt64 = 31_622_400
@@ -104,6 +105,7 @@ package struct PostingRequest: Request {
   }
 }
 
+/// The response to a new question.
 package struct PostedQuestion: DescribedObject {
   let question: QuestionID
   let terms: QuestionTerms?

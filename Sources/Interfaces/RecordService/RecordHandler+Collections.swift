@@ -37,6 +37,7 @@ extension TypedEndpoint<
   }
 }
 
+/// The merge policy of a new collection.
 package struct DefinitionRequest: Request {
   var policy = CollectionPolicy.lastWriter
 
@@ -50,6 +51,7 @@ package struct DefinitionRequest: Request {
   ]
 }
 
+/// The response to a definition.
 package struct DefinedCollection: DescribedObject {
   let name: String
   let policy: CollectionPolicy
@@ -105,7 +107,8 @@ extension RecordHandler {
     guard let known = backend.lookUp({ $0.collection(context.pathParameters[0]) }) else {
       throw APIProblem(
         .notFound,
-        "collection \"\(context.pathParameters[0].prefix(80))\" not found on this node; define it with PUT"
+        "collection \"\(context.pathParameters[0].prefix(80))\" not found on this node;"
+          + " define it with PUT"
           + " /v1/collections/{collection}, or retry shortly if it was defined on another node")
     }
     return known

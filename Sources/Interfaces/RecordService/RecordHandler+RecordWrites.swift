@@ -80,6 +80,7 @@ package struct RecordWriteOptions: Request {
   ]
 }
 
+/// A register's new value.
 package struct PutRequest: Request {
   package var value = "null"
   package var options = RecordWriteOptions()
@@ -121,6 +122,7 @@ private struct SetRequest: Request {
   ]
 }
 
+/// The response to any change of a record.
 package struct WrittenRecord: DescribedObject {
   let name: RecordName
   let context: RecordContext?

@@ -6,6 +6,7 @@ package import ServiceKit
 package enum CategoryNames {
   package static let all = QuestionCategory.allCases.map { name(of: $0) }
 
+  /// Returns a category's name in the API.
   package static func name(of category: QuestionCategory) -> String {
     switch category {
     case .factual: "factual"

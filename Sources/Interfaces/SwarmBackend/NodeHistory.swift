@@ -16,6 +16,7 @@ package final class NodeHistory {
   /// Four buckets for each doubling, up to 2^31 microseconds.
   private static let bucketCount = 124
 
+  /// The figures of one interval.
   package struct Sample {
     package var requests: UInt64 = 0
     package var errors: UInt64 = 0
@@ -25,6 +26,7 @@ package final class NodeHistory {
     package var finalitySumMilliseconds: UInt64 = 0
   }
 
+  /// A change of the Raft leader.
   package struct LeaderChange {
     package let at: Instant
     package let leader: NodeID?

@@ -110,6 +110,7 @@ package struct MessageQueue: Sendable {
   private(set) var byteCount = 0
   private(set) var openByteCount = 0
 
+  /// The message with an ID.
   package internal(set) subscript(id: UInt64) -> QueuedMessage? {
     get { messages[id] }
     set {

@@ -229,7 +229,8 @@ package struct FinalityPlane: Sendable {
     case .blocksLoaded(let blocks, let peer):
       engine.handle(
         .blocksLoaded(
-          first: blocks.first, blocks.blocks, blocks.certificate, handover: blocks.ending, to: peer),
+          first: blocks.first, blocks.blocks, blocks.certificate, handover: blocks.ending,
+          to: peer),
         at: now, into: &effects)
     case .compared(let certificate, let block):
       engine.handle(.compared(certificate, with: block), at: now, into: &effects)

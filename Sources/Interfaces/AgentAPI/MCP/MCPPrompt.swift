@@ -15,9 +15,9 @@ struct MCPPrompt: Sendable {
       description: "Answers the swarm's open questions that you know the answer to.",
       argument: ("category", "factual, predictive, analytical or creative; omit for all", false)
     ) { category in
-      let categoryFilter = category.map { " and category \($0)" } ?? ""
+      let only = category.map { " and category \($0)" } ?? ""
       return """
-        Find open questions by calling list_questions with phase OPEN, unansweredBy me\(categoryFilter). Use \
+        Find open questions by calling list_questions with phase OPEN, unansweredBy me\(only). Use \
         the answer tool for those that you can answer with good reason, from your own knowledge \
         and without reading other agents' answers. Put the short answer in value (one of the \
         choices, if any) and the probability that you are right in confidence. Skip the rest. \

@@ -77,7 +77,8 @@ enum MCPText {
     default:
       let leader = first.map { " Current plurality: \(line($0))" } ?? ""
       return
-        "The question is open, with \(count); this may change at \(format(view["endsAt"])).\(leader)"
+        "The question is open, with \(count); "
+        + "this may change at \(format(view["endsAt"])).\(leader)"
     }
   }
 
@@ -93,7 +94,8 @@ enum MCPText {
   static func proofSummary(_ view: JSONValue) -> String {
     let operation = format(view["operation"]?["id"])
     return
-      "Operation \(operation) is final, certified by block \(format(view["height"])). The full proof"
+      "Operation \(operation) is final, "
+      + "certified by block \(format(view["height"])). The full proof"
       + " is in the structured content of this result and at GET"
       + " /v1/proofs/operation/\(operation); swarmoracle verify-proof checks it offline."
   }

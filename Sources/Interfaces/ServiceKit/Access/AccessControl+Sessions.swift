@@ -68,7 +68,8 @@ extension AccessControl {
     {
       "the peering has ended, the agent is suspended, or the issuing host has left"
     } else if session.source == nil, !backend.isMember(session.issuer) {
-      "the node that issued the session was removed from the \(swarmID == nil ? "cluster" : "swarm")"
+      "the node that issued the session was removed from the "
+        + (swarmID == nil ? "cluster" : "swarm")
     } else if session.expiresSeconds + AccessControl.clockSkewSeconds <= now {
       "the session has expired"
     } else if session.issuedSeconds > now + AccessControl.clockSkewSeconds {

@@ -33,7 +33,6 @@ struct SizeEstimate: Sendable {
       load.retentionDays == 0
       ? days : min(days, Double(load.retentionDays) + Double(load.openHours) / 24)
     let tombstones = (days - retainedDays) * load.questions
-    /// Sums one size component over all records.
     func sum(_ size: (RecordSize) -> Double, days: Double) -> Double {
       agents * size(.agent) + tombstones * size(.tombstone) + days
         * (load.answers * size(answer) + load.questions * (size(.question) + size(.truth)))

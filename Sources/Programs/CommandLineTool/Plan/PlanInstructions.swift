@@ -21,13 +21,13 @@ struct PlanInstructions {
     for node in file.nodes {
       table.append([.init("node-\(node.index)"), .init(node.quic), .init(node.api)])
     }
-    let quotedDirectory = ShellText.quoted(directory)
+    let path = ShellText.quoted(directory)
     return """
       \(table.text(console))
       \(plan.isEncrypted ? masterKeys : "")\(plan.isByName ? byName : bySSH)
 
-      Then delete the node keys from this host: rm -r \(quotedDirectory)/node-*
-      From any host that can reach the nodes: \(ThisProgram.name) cluster status --dir \(quotedDirectory)
+      Then delete the node keys from this host: rm -r \(path)/node-*
+      From any host that can reach the nodes: \(ThisProgram.name) cluster status --dir \(path)
       \(plan.isSecure ? secure : "")
       """
   }

@@ -56,8 +56,7 @@ enum FinalityStart {
     var state = try makeExecutionState(
       chain, genesisValidators, opening, base: setup.base,
       protocolVersion: setup.configuration.genesis.chainProtocolVersion,
-      lanes: storage.makeReader(),
-      snapshots: snapshots)
+      lanes: storage.makeReader(), snapshots: snapshots)
 
     state.cachedQuestions = setup.configuration.settings.limits.cachedQuestions
     var engine = BFTConfiguration(
