@@ -62,9 +62,9 @@ import Wire
     for signer in 0..<3 {
       _ = verifier.check(.vote(FinalityVerifierTests.vote(signer: UInt16(signer), key: signer)))
     }
-    let checks = verifier.memo.checks
+    let checks = verifier.memo.misses
     #expect(verifier.check(.certificate(FinalityVerifierTests.certificate([0, 1, 2]))) != nil)
-    #expect(verifier.memo.checks == checks)
+    #expect(verifier.memo.misses == checks)
   }
 
   @Test(arguments: [[0, 1], [0, 1, 1], [1, 0, 2], [0, 1, 2, 3], [0, 1, 7]] as [[UInt16]])
@@ -209,7 +209,7 @@ import Wire
   }
 
   @Test func `a block costs five verifications among four validators`() {
-    #expect(afterView().memo.checks == 5)
+    #expect(afterView().memo.misses == 5)
   }
 
   @Test(arguments: [StatementKind.nullify, .finalize])

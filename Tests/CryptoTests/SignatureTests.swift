@@ -185,7 +185,7 @@ private struct SignedNumber: SignedValue, Equatable {
   @Test func `a valid value is accepted unchanged`() {
     let value = SignedNumber(7, by: key)
     #expect(Verified(checking: value)?.value == value)
-    #expect(Verified(own: value, signedWith: key) == Verified(checking: value))
+    #expect(Verified(trusting: value, signedWith: key) == Verified(checking: value))
   }
 
   @Test func `modified content is rejected`() {
@@ -220,7 +220,7 @@ private struct SignedNumber: SignedValue, Equatable {
     await #expect(processExitsWith: .failure) {
       let key = SigningKey(seed: Digest(words: 1, 2, 3, 4))
       let otherKey = SigningKey(seed: Digest(words: 1, 2, 3, 5))
-      _ = Verified(own: SignedNumber(7, by: key), signedWith: otherKey)
+      _ = Verified(trusting: SignedNumber(7, by: key), signedWith: otherKey)
     }
   }
 }

@@ -57,7 +57,7 @@ struct Author {
     let bundle = SignedBundle(
       signedHeader: SignedHeader(signing: header, with: key), operations: operations)
     bundles.append(bundle)
-    return Verified(own: bundle, signedWith: key)
+    return Verified(trusting: bundle, signedWith: key)
   }
 
   /// The position of the last bundle.

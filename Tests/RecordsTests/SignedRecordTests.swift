@@ -26,7 +26,7 @@ import Wire
   func `a valid bundle verifies and keeps its digest on the wire`(seed: UInt64) throws {
     let (key, bundle) = SignedBundleTests.bundle(seed)
     #expect(Verified(checking: bundle)?.value == bundle)
-    #expect(Verified(own: bundle, signedWith: key) == Verified(checking: bundle))
+    #expect(Verified(trusting: bundle, signedWith: key) == Verified(checking: bundle))
     let decoded = try SignedBundle(decoding: bundle.encoded)
     #expect(decoded == bundle)
     #expect(decoded.digest == bundle.digest)

@@ -192,7 +192,7 @@ private struct IsolatedNode {
       signedHeader: SignedHeader(signing: header, with: key), operations: operations)
     node.effects.removeAll()
     node.handle(
-      .bundles([Verified(own: other, signedWith: key)], from: PeerIndex(0), .pushed), at: 3)
+      .bundles([Verified(trusting: other, signedWith: key)], from: PeerIndex(0), .pushed), at: 3)
     node.handle(NodeEvent.turnEnded, at: 3)
     #expect(node.effects.main.batch?.proofs.count == 1)
     node.effects.removeAll()

@@ -51,7 +51,7 @@ struct SharedVerifier {
       let decoded = try? SignedBundle(decoding: bytes), decoded == bundle,
       decoded.signer == key.publicKey
     else { return }
-    store(Verified(own: decoded, signedWith: key), of: bytes)
+    store(Verified(trusting: decoded, signedWith: key), of: bytes)
   }
 
   private mutating func store(_ result: Verified<SignedBundle>?, of bytes: [UInt8]) {
@@ -65,7 +65,7 @@ struct SharedVerifier {
     do throws(WireError) {
       let bundle = try SignedBundle(decoding: bytes)
       if let key = keys.first(where: { $0.publicKey == bundle.signer }), bundle.isConsistent {
-        return Verified(own: bundle, signedWith: key)
+        return Verified(trusting: bundle, signedWith: key)
       }
       return Verified(checking: bundle)
     } catch {

@@ -35,7 +35,7 @@ extension BFT {
       change.map { JournalRecord.consent(vote, added: $0.added, removed: $0.removed) }
       ?? .vote(vote, block)
     records.append(record.encoded)
-    let verified = Verified(own: vote, in: set ?? validators, signedWith: configuration.key)
+    let verified = Verified(trusting: vote, in: set ?? validators, signedWith: configuration.key)
     held.append(HeldVote(vote: verified, proposal: proposal, change: change ?? ([], [])))
   }
 

@@ -5,11 +5,11 @@ extension SigningKey {
   /// Derives the X25519 shared secret with another key, converting both from Ed25519; `nil` if the
   /// public key is invalid.
   package func secret(sharedWith other: Digest) -> Digest? {
-    var (ours, theirs) = ([UInt8](repeating: 0, count: 32), [UInt8](repeating: 0, count: 32))
+    var (secretKey, peerKey) = ([UInt8](repeating: 0, count: 32), [UInt8](repeating: 0, count: 32))
     var shared = [UInt8](repeating: 0, count: 32)
-    guard unsafe crypto_sign_ed25519_sk_to_curve25519(&ours, seed.bytes + publicKey.bytes) == 0,
-      unsafe crypto_sign_ed25519_pk_to_curve25519(&theirs, other.bytes) == 0,
-      unsafe crypto_scalarmult(&shared, ours, theirs) == 0
+    guard unsafe crypto_sign_ed25519_sk_to_curve25519(&secretKey, seed.bytes + publicKey.bytes) == 0,
+      unsafe crypto_sign_ed25519_pk_to_curve25519(&peerKey, other.bytes) == 0,
+      unsafe crypto_scalarmult(&shared, secretKey, peerKey) == 0
     else { return nil }
     return Blake2b.hash(shared, .escrow)
   }
@@ -43,7 +43,7 @@ package enum SingleUseCipher {
 }
 
 /// Shamir's secret sharing (1979), byte by byte in GF(2^8): any `threshold` shares recover the
-/// secret, and fewer reveal nothing about it. libsodium has none.
+/// secret, and fewer reveal nothing about it. libsodium does not implement it.
 package enum SecretSharing {
   /// Returns the share at an index from 0 to 254. The first coefficient is the secret; the others
   /// are random and of the same length. Their total number is the threshold.

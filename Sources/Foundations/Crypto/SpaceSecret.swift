@@ -52,8 +52,8 @@ package struct SpaceSecret: Sendable {
     _ plaintext: [UInt8], context: [UInt8], to publicKey: Digest
   ) -> [UInt8]? {
     let key = Entropy.bytes(32)
-    guard let wrapped = BoxKey.encrypt(key, to: publicKey) else { return nil }
-    return header(.byPublicKey, publicKey) + wrapped + encryptBody(plaintext, context, by: key)
+    guard let wrappedKey = BoxKey.encrypt(key, to: publicKey) else { return nil }
+    return header(.byPublicKey, publicKey) + wrappedKey + encryptBody(plaintext, context, by: key)
   }
 
   /// Returns the public key prefix in a ciphertext's header; `nil` if the header is invalid.
@@ -73,10 +73,10 @@ package struct SpaceSecret: Sendable {
     var key = contentKey
     if form == .byPublicKey {
       let end = start + SpaceSecret.wrappedByteCount
-      guard ciphertext.count >= end, let found = box.decrypt(Array(ciphertext[start..<end])),
-        found.count == 32
+      guard ciphertext.count >= end, let messageKey = box.decrypt(Array(ciphertext[start..<end])),
+        messageKey.count == 32
       else { return nil }
-      (key, start) = (found, end)
+      (key, start) = (messageKey, end)
     }
     return SpaceSecret.decryptBody(Array(ciphertext[start...]), context, by: key)
   }

@@ -32,7 +32,7 @@ extension Verified where Value: SignedValue {
   }
 
   /// Trusts a value that this process has just signed with `key`.
-  package init(own value: Value, signedWith key: SigningKey) {
+  package init(trusting value: Value, signedWith key: SigningKey) {
     precondition(value.signer == key.publicKey, "value names \(value.signer), not the own key")
     self.value = value
   }
@@ -66,7 +66,7 @@ package protocol ListedSignedValue: Sendable {
 
 extension Verified where Value: ListedSignedValue {
   /// Trusts a value whose only signature this process has just made with `key`.
-  package init(own value: Value, in signers: Value.Signers, signedWith key: SigningKey) {
+  package init(trusting value: Value, in signers: Value.Signers, signedWith key: SigningKey) {
     precondition(
       value.signedParts(in: signers)?.map(\.signer) == [key.publicKey],
       "the value is not the own key's")
@@ -90,7 +90,7 @@ package struct SignatureCache: Sendable {
   private var recent: Set<Digest> = []
   private var older: Set<Digest> = []
   /// The number of Ed25519 verifications (cache misses).
-  package private(set) var checks: UInt64 = 0
+  package private(set) var misses: UInt64 = 0
   /// The number of cache hits.
   package private(set) var hits: UInt64 = 0
 
@@ -103,7 +103,7 @@ package struct SignatureCache: Sendable {
       hits += 1
       return true
     }
-    checks += 1
+    misses += 1
     guard SigningKey.isValidRaw(part.signature, of: part.message, by: part.signer) else {
       return false
     }

@@ -34,7 +34,7 @@ extension TestNode {
       bodyByteCount: SignedBundle.bodyByteCount(of: operations))
     let signed = SignedHeader(signing: header, with: key)
     return Verified(
-      own: SignedBundle(signedHeader: signed, operations: operations), signedWith: key)
+      trusting: SignedBundle(signedHeader: signed, operations: operations), signedWith: key)
   }
 
   /// Delivers the next bundle of a peer, which becomes a member.

@@ -49,7 +49,7 @@ struct LaneAuthor {
     let bundle = SignedBundle(
       signedHeader: SignedHeader(signing: header, with: key), operations: operations)
     bundles.append(bundle)
-    return Verified(own: bundle, signedWith: key)
+    return Verified(trusting: bundle, signedWith: key)
   }
 }
 

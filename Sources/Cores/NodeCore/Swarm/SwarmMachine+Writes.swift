@@ -272,7 +272,7 @@ extension SwarmMachine {
         bodyByteCount: SignedBundle.bodyByteCount(of: operations))
       return SignedHeader(signing: header, with: configuration.key)
     }
-    return Verified(own: bundle, signedWith: configuration.key)
+    return Verified(trusting: bundle, signedWith: configuration.key)
   }
 
   mutating func markDurable(

@@ -133,7 +133,7 @@ struct BootstrapSource {
       lastSequence: header.lastSequence, lastTime: header.lastTime, digest: signed.digest,
       range: range)
     let bundle = SignedBundle(signedHeader: signed, operations: operations)
-    return (Verified(own: bundle, signedWith: keys[lane]), next)
+    return (Verified(trusting: bundle, signedWith: keys[lane]), next)
   }
 
   /// Returns the next block, certified by three of the four validators.
