@@ -6,7 +6,7 @@ struct GraphQLIntrospection: Sendable {
   /// The object behind `__schema`.
   let schema: JSONValue
   /// The `__Type` objects, by type string.
-  private let described: [String: JSONValue]
+  private let typeObjects: [String: JSONValue]
 
   init(of types: [GraphQLType]) {
     let names = types.map(\.name)
@@ -16,19 +16,19 @@ struct GraphQLIntrospection: Sendable {
       "subscriptionType": root("Subscription"),
       "directives": .array(Self.directives.map(Self.describe)),
     ]
-    var described = Dictionary(uniqueKeysWithValues: types.map { ($0.name, Self.describe($0)) })
+    var typeObjects = Dictionary(uniqueKeysWithValues: types.map { ($0.name, Self.describe($0)) })
     for type in types {
-      for used in type.usedTypes { Self.describe(used, into: &described) }
+      for reference in type.usedTypes { Self.describe(reference, into: &typeObjects) }
     }
-    self.described = described
+    self.typeObjects = typeObjects
   }
 
   /// Returns the `__Type` object for a type string; `null` if it is unknown.
-  func type(_ text: String) -> JSONValue { described[text] ?? .null }
+  func type(_ text: String) -> JSONValue { typeObjects[text] ?? .null }
 
   /// Describes the list and non-null wrappers of a type.
   private static func describe(
-    _ type: GraphQLTypeReference, into described: inout [String: JSONValue]
+    _ type: GraphQLTypeReference, into typeObjects: inout [String: JSONValue]
   ) {
     let (kind, inner): (JSONValue, GraphQLTypeReference)
     switch type {
@@ -36,8 +36,8 @@ struct GraphQLIntrospection: Sendable {
     case .list(let type): (kind, inner) = ("LIST", type)
     case .named: return
     }
-    described["\(type)"] = ["kind": kind, "ofType": .string("\(inner)")]
-    describe(inner, into: &described)
+    typeObjects["\(type)"] = ["kind": kind, "ofType": .string("\(inner)")]
+    describe(inner, into: &typeObjects)
   }
 
   // MARK: Descriptions

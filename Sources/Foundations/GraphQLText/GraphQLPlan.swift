@@ -118,20 +118,20 @@ private struct Planner {
     self.arguments = arguments
   }
 
-  private struct Selected {
+  private struct CollectedFields {
     var keys: [String] = []
     var fields: [String: [Document.Field]] = [:]
-    var spread: Set<String> = []
+    var visitedFragments: Set<String> = []
   }
 
   mutating func steps(
     of sets: [[Document.Selection]], on type: GraphQLType
   ) throws(GraphQLError) -> [GraphQLPlan.Step] {
-    var selected = Selected()
-    for set in sets { try collect(set, into: &selected) }
+    var collection = CollectedFields()
+    for set in sets { try collect(set, into: &collection) }
     var steps: [GraphQLPlan.Step] = []
-    for key in selected.keys {
-      guard let fields = selected.fields[key], let first = fields.first,
+    for key in collection.keys {
+      guard let fields = collection.fields[key], let first = fields.first,
         let field = schema.field(first.name, of: type)
       else { continue }
       var inner: [GraphQLPlan.Step]?
@@ -155,17 +155,17 @@ private struct Planner {
   }
 
   private func collect(
-    _ selections: [Document.Selection], into selected: inout Selected
+    _ selections: [Document.Selection], into collection: inout CollectedFields
   ) throws(GraphQLError) {
     for selection in selections where try isIncluded(selection.directives) {
       switch selection {
       case .field(let field):
-        if selected.fields[field.key] == nil { selected.keys.append(field.key) }
-        selected.fields[field.key, default: []].append(field)
+        if collection.fields[field.key] == nil { collection.keys.append(field.key) }
+        collection.fields[field.key, default: []].append(field)
       case .spread(let name, _, _):
-        guard selected.spread.insert(name).inserted else { continue }
-        try collect(fragments[name] ?? [], into: &selected)
-      case .inline(_, _, let inner, _): try collect(inner, into: &selected)
+        guard collection.visitedFragments.insert(name).inserted else { continue }
+        try collect(fragments[name] ?? [], into: &collection)
+      case .inline(_, _, let inner, _): try collect(inner, into: &collection)
       }
     }
   }

@@ -30,15 +30,15 @@ package struct GraphQLValidator {
   private(set) var isStopped = false
   /// Cached suggestions for unknown names, by source location.
   private var hints: [GraphQLLocation: String] = [:]
-  private var spread: Set<String> = []
+  private var usedFragments: Set<String> = []
   /// The source locations of field pairs already checked for merge conflicts.
-  private var merged: Set<[GraphQLLocation]> = []
+  private var checkedPairs: Set<[GraphQLLocation]> = []
   /// The name of the current operation.
   var operation: String?
   var variables: [String: Document.Variable] = [:]
   var usedVariables: Set<String> = []
   /// Source locations already checked in this operation, which further spreads skip.
-  private var seen: Set<GraphQLLocation> = []
+  private var checkedLocations: Set<GraphQLLocation> = []
 
   /// Returns a document's validation errors; empty if it can be executed.
   package static func errors(
@@ -63,7 +63,7 @@ package struct GraphQLValidator {
     guard errors.isEmpty else { return }
     for operation in document.operations where !isStopped { check(operation) }
     guard !isStopped else { return }
-    for fragment in document.fragments where !spread.contains(fragment.name) {
+    for fragment in document.fragments where !usedFragments.contains(fragment.name) {
       report("Fragment '\(fragment.name)' is never used.", fragment.location)
     }
   }
@@ -170,7 +170,7 @@ package struct GraphQLValidator {
     self.operation = operation.name
     variables = [:]
     usedVariables = []
-    seen = []
+    checkedLocations = []
     for variable in operation.variables where !isStopped { check(variable) }
     check(operation.directives, on: kind.rawValue.uppercased())
     walk([operation.selections], of: root, depth: 1, isSubscription: kind == .subscription)
@@ -206,18 +206,18 @@ package struct GraphQLValidator {
   private struct CollectedFields {
     var keys: [String] = []
     var fields: [String: [Document.Field]] = [:]
-    var spread: Set<String> = []
+    var visitedFragments: Set<String> = []
     var isConditional = false
   }
 
   private mutating func walk(
     _ sets: [[Document.Selection]], of type: GraphQLType, depth: Int, isSubscription: Bool = false
   ) {
-    var selected = CollectedFields()
-    for set in sets { collect(set, of: type, into: &selected) }
-    if isSubscription { checkSubscription(selected) }
-    for key in selected.keys {
-      guard !isStopped, let fields = selected.fields[key], let first = fields.first else { return }
+    var collection = CollectedFields()
+    for set in sets { collect(set, of: type, into: &collection) }
+    if isSubscription { checkSubscription(collection) }
+    for key in collection.keys {
+      guard !isStopped, let fields = collection.fields[key], let first = fields.first else { return }
       guard depth <= GraphQLValidator.depthMax else {
         report(
           "Fields are nested more than \(GraphQLValidator.depthMax - 1) levels deep.",
@@ -235,38 +235,38 @@ package struct GraphQLValidator {
   }
 
   private mutating func collect(
-    _ selections: [Document.Selection], of type: GraphQLType, into selected: inout CollectedFields
+    _ selections: [Document.Selection], of type: GraphQLType, into collection: inout CollectedFields
   ) {
     for selection in selections {
       guard
         charge(
           \.selectionCount, GraphQLValidator.selectionsMax, "selections", at: selection.location)
       else { return }
-      selected.isConditional =
-        selected.isConditional
+      collection.isConditional =
+        collection.isConditional
         || selection.directives.contains { $0.name == "skip" || $0.name == "include" }
-      let isNew = seen.insert(selection.location).inserted
+      let isNew = checkedLocations.insert(selection.location).inserted
       if isNew { check(selection.directives, on: selection.directiveLocation) }
       switch selection {
       case .field(let field):
         if isNew { check(field, of: type) }
-        if selected.fields[field.key] == nil { selected.keys.append(field.key) }
-        selected.fields[field.key, default: []].append(field)
+        if collection.fields[field.key] == nil { collection.keys.append(field.key) }
+        collection.fields[field.key, default: []].append(field)
       case .spread(let name, _, let location):
         guard let fragment = fragments[name] else {
           report("Unknown fragment '\(name)'.", location)
           continue
         }
-        spread.insert(name)
+        usedFragments.insert(name)
         guard applies(fragment.condition, to: type, "Fragment '\(name)'", location) else {
           continue
         }
         // A repeated spread adds no fields.
-        guard selected.spread.insert(name).inserted else { continue }
-        collect(fragment.selections, of: type, into: &selected)
+        guard collection.visitedFragments.insert(name).inserted else { continue }
+        collect(fragment.selections, of: type, into: &collection)
       case .inline(let condition, _, let inner, let location):
         if let condition, !applies(condition, to: type, "Fragment", location) { continue }
-        collect(inner, of: type, into: &selected)
+        collect(inner, of: type, into: &collection)
       }
     }
   }
@@ -287,15 +287,15 @@ package struct GraphQLValidator {
     return false
   }
 
-  private mutating func checkSubscription(_ selected: CollectedFields) {
+  private mutating func checkSubscription(_ collection: CollectedFields) {
     let name = operation.map { "Subscription '\($0)'" } ?? "Anonymous Subscription"
-    guard let key = selected.keys.first, let first = selected.fields[key]?.first else { return }
-    if selected.isConditional {
+    guard let key = collection.keys.first, let first = collection.fields[key]?.first else { return }
+    if collection.isConditional {
       report(
         "\(name) must not use `@skip` or `@include` directives in the top level selection.",
         first.location)
     }
-    if selected.keys.count > 1 {
+    if collection.keys.count > 1 {
       report("\(name) must select only one top level field.", first.location)
     }
     if first.name.hasPrefix("__") {
@@ -305,7 +305,7 @@ package struct GraphQLValidator {
 
   private mutating func checkMerging(_ fields: [Document.Field], as key: String) {
     let first = fields[0]
-    for field in fields.dropFirst() where merged.insert([first.location, field.location]).inserted {
+    for field in fields.dropFirst() where checkedPairs.insert([first.location, field.location]).inserted {
       let reason: String
       if field.name != first.name {
         reason = "'\(first.name)' and '\(field.name)' are different fields"
