@@ -115,16 +115,16 @@ enum JSONDiagnostic {
   /// Describes the token expected in place of an ASCII character.
   private static func misplaced(_ byte: UInt8, _ expected: JSONError.ExpectedToken?) -> String? {
     guard (0x21...0x7E).contains(byte) else { return nil }
-    let found = Character(Unicode.Scalar(byte))
-    let startsValue = found == "\"" || found == "{" || found == "[" || isWord(byte)
+    let token = Character(Unicode.Scalar(byte))
+    let startsValue = token == "\"" || token == "{" || token == "[" || isWord(byte)
     return switch expected {
-    case .value where found == "," || found == ":" || found == "}" || found == "]":
-      "missing value before `\(found)`"
-    case .value: "expected a value, found `\(found)`"
-    case .key: "expected a key, found `\(found)`"
+    case .value where token == "," || token == ":" || token == "}" || token == "]":
+      "missing value before `\(token)`"
+    case .value: "expected a value, found `\(token)`"
+    case .key: "expected a key, found `\(token)`"
     case .colon: "missing colon after the key"
-    case .comma where startsValue: "missing comma before `\(found)`"
-    case .comma: "expected a comma or a closing bracket, found `\(found)`"
+    case .comma where startsValue: "missing comma before `\(token)`"
+    case .comma: "expected a comma or a closing bracket, found `\(token)`"
     case nil: nil
     }
   }

@@ -20,9 +20,9 @@ package struct JSONError: Error, Sendable, CustomStringConvertible {
     case invalidNumber
     /// An object names the same key twice.
     case duplicateKey
-    /// The first bytes are those of UTF-16.
+    /// The input starts like UTF-16 text.
     case utf16
-    /// The first bytes are those of gzip.
+    /// The input starts with the gzip magic number.
     case compressed
     /// More containers are open than `JSONLimits.depth`.
     case tooDeep(limit: Int)

@@ -107,7 +107,7 @@ struct JSONReader {
     if members.count <= pairwiseMembersMax {
       for index in members.indices.dropFirst() {
         let key = members[index].key
-        for earlier in members[..<index] where earlier.hasKey(key) {
+        for member in members[..<index] where member.hasKey(key) {
           return index
         }
       }

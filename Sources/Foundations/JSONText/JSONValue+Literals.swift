@@ -14,10 +14,10 @@ extension JSONValue: ExpressibleByDictionaryLiteral, ExpressibleByArrayLiteral,
   /// Returns a number, or `null` for `nil`.
   package static func number(_ number: (some BinaryInteger)?) -> JSONValue {
     guard let number else { return .null }
-    guard let small = Int64(exactly: number) else {
+    guard let value = Int64(exactly: number) else {
       return .decimal(JSONDecimal(checked: Array(String(number).utf8)))
     }
-    return .integer(small)
+    return .integer(value)
   }
 
   /// Returns a scaled integer as a number with `scale` decimals.
