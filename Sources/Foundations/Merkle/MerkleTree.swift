@@ -109,24 +109,24 @@ package struct MerkleTree<Hasher: NodeHasher>: Sendable {
     from leaf: Digest, at index: UInt64, in count: UInt64, through path: [Digest]
   ) -> Digest? {
     guard index < count else { return nil }
-    var first = index
-    var last = count - 1
+    var nodeIndex = index
+    var lastIndex = count - 1
     var hash = leaf
     for sibling in path {
-      guard last > 0 else { return nil }
-      if first & 1 == 1 || first == last {
+      guard lastIndex > 0 else { return nil }
+      if nodeIndex & 1 == 1 || nodeIndex == lastIndex {
         hash = hasher.node(sibling, hash)
-        while first & 1 == 0 && first != 0 {
-          first >>= 1
-          last >>= 1
+        while nodeIndex & 1 == 0 && nodeIndex != 0 {
+          nodeIndex >>= 1
+          lastIndex >>= 1
         }
       } else {
         hash = hasher.node(hash, sibling)
       }
-      first >>= 1
-      last >>= 1
+      nodeIndex >>= 1
+      lastIndex >>= 1
     }
-    return last == 0 ? hash : nil
+    return lastIndex == 0 ? hash : nil
   }
 
   /// Returns the proof that the tree over `old` leaves is a prefix of that over `count` (RFC 9162,
@@ -163,30 +163,30 @@ package struct MerkleTree<Hasher: NodeHasher>: Sendable {
     var hashes = path
     if old.nonzeroBitCount == 1 { hashes.insert(oldRoot, at: 0) }
     guard let start = hashes.first else { return false }
-    var first = old - 1
-    var last = count - 1
-    while first & 1 == 1 {
-      first >>= 1
-      last >>= 1
+    var nodeIndex = old - 1
+    var lastIndex = count - 1
+    while nodeIndex & 1 == 1 {
+      nodeIndex >>= 1
+      lastIndex >>= 1
     }
     var oldHash = start
     var newHash = start
     for sibling in hashes.dropFirst() {
-      guard last > 0 else { return false }
-      if first & 1 == 1 || first == last {
+      guard lastIndex > 0 else { return false }
+      if nodeIndex & 1 == 1 || nodeIndex == lastIndex {
         oldHash = hasher.node(sibling, oldHash)
         newHash = hasher.node(sibling, newHash)
-        while first & 1 == 0 && first != 0 {
-          first >>= 1
-          last >>= 1
+        while nodeIndex & 1 == 0 && nodeIndex != 0 {
+          nodeIndex >>= 1
+          lastIndex >>= 1
         }
       } else {
         newHash = hasher.node(newHash, sibling)
       }
-      first >>= 1
-      last >>= 1
+      nodeIndex >>= 1
+      lastIndex >>= 1
     }
-    return last == 0 && oldHash == oldRoot && newHash == root
+    return lastIndex == 0 && oldHash == oldRoot && newHash == root
   }
 
   /// The largest power of two below `count`, which must exceed 1.

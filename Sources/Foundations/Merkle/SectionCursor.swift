@@ -1,14 +1,16 @@
 internal import Primitives
 internal import Synchronization
 
-/// A cursor over a page's sections, which have been verified against the page's hash.
+/// A cursor over the sections (small subtrees) of a file-backed `TriePage`. The sections have been
+/// verified against the page's hash.
 struct SectionCursor {
   private let file: any TrieFile
   private(set) var table: PageTable
-  /// Running totals over the consumed sections; `written` counts from the start of the file.
+  /// Running totals over the consumed sections; `written` is the file index of the next stored
+  /// leaf.
   private var consumed = (sections: 0, leaves: 0, written: 0, changes: 0)
 
-  /// Begins at the first section of a table that replaces a page's.
+  /// Starts at the first section of `table`, the edited replacement for the page's table.
   init(_ table: PageTable, replacing page: TriePage) {
     (file, self.table) = (page.file, table)
     consumed.written = Int(page.firstLeaf)
@@ -112,13 +114,13 @@ struct SectionCursor {
     written: [TrieSummary.Leaf], edits: [TrieEdit], leaves: [TrieSummary.Leaf]
   ) {
     let indexes = consumed.written..<consumed.written + Int(section.writtenCount)
-    let written = indexes.isEmpty ? [] : try file.leaves(at: indexes)
+    let writtenLeaves = indexes.isEmpty ? [] : try file.leaves(at: indexes)
     let edits = try file.edits(of: changes)
-    let leaves = written.applying(edits[...])
-    guard written.count == indexes.count, leaves.count == section.count,
+    let leaves = writtenLeaves.applying(edits[...])
+    guard writtenLeaves.count == indexes.count, leaves.count == section.count,
       leaves.areSubtree(at: Int(section.depth), near: key)
     else { throw corruptionError }
-    return (written, edits, leaves)
+    return (writtenLeaves, edits, leaves)
   }
 
   /// Returns the section's leaves, verified against its hash.

@@ -92,19 +92,19 @@ package struct SparseMerkleTrie: Sendable {
       "a batch of \(batch.count) edits is not in order of key")
     var editor = TrieEditor(edits: batch, loggedAt: file?.editLog?.append(batch))
     rootNode = try editor.apply(batch.indices, to: rootNode, depth: 0)
-    return editor.found
+    return editor.hadValue
   }
 
   /// Applies unsorted edits; the last edit of each key wins.
   package mutating func apply(inOrder edits: [TrieEdit]) throws(TrieFileError) {
     var indexes = Array(edits.indices)
     indexes.sort { edits[$0].key != edits[$1].key ? edits[$0].key < edits[$1].key : $0 < $1 }
-    var last: [TrieEdit] = []
+    var latestEdits: [TrieEdit] = []
     for index in indexes {
-      if last.last?.key == edits[index].key { last.removeLast() }
-      last.append(edits[index])
+      if latestEdits.last?.key == edits[index].key { latestEdits.removeLast() }
+      latestEdits.append(edits[index])
     }
-    _ = try apply(last)
+    _ = try apply(latestEdits)
   }
 
   /// The value of a key, if it has one.
@@ -119,7 +119,7 @@ package struct SparseMerkleTrie: Sendable {
     case .leaf(let leaf): return leaf.key == key ? leaf.value : nil
     case .page(let page):
       var cursor = try SectionCursor(page, depth: depth)
-      // Execution checks the rows that it is about to edit.
+      // Cache the sections: block execution looks up the rows that it is about to edit.
       page.cache(cursor.table.sections)
       while cursor.section.depth > depth {
         if key.bit(depth) { cursor.skipSubtree(depth: depth + 1) }

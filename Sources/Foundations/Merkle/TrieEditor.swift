@@ -7,13 +7,13 @@ struct TrieEditor {
 
   let edits: [TrieEdit]
   /// Whether the key of each edit had a value.
-  private(set) var found: [Bool]
+  private(set) var hadValue: [Bool]
   /// The index of the first edit in the file's edit log, if the batch was logged.
   private let logIndex: UInt32?
 
   init(edits: [TrieEdit], loggedAt logIndex: UInt32?) {
     (self.edits, self.logIndex) = (edits, logIndex)
-    found = Array(repeating: false, count: edits.count)
+    hadValue = Array(repeating: false, count: edits.count)
   }
 
   /// Applies a range of edits, whose keys must all have the subtree's prefix.
@@ -41,7 +41,7 @@ struct TrieEditor {
     guard let first = range.first else { return leaf.map { .leaf($0) } ?? .empty }
     let edit = edits[first]
     if range.count == 1, leaf == nil || leaf?.key == edit.key {
-      found[first] = leaf != nil
+      hadValue[first] = leaf != nil
       guard let value = edit.value else { return .empty }
       if let leaf, leaf.value == value { return .leaf(leaf) }
       return .leaf(SparseMerkleTrie.Leaf(edit.key, value))
@@ -67,7 +67,7 @@ struct TrieEditor {
     return try cursor.takeSubtree(depth: depth, hash: hash)
   }
 
-  /// Adds the next subtree of a page to a table, edited, and returns its hash.
+  /// Applies edits to the page's next subtree, appends the result to `table`, and returns its hash.
   private mutating func apply(
     _ range: Range<Int>, _ cursor: inout SectionCursor, depth: Int, into table: inout PageTable
   ) throws(TrieFileError) -> TrieSummary {
@@ -80,18 +80,18 @@ struct TrieEditor {
       table.join(from: start, hash: summary.hash)
       return summary
     }
-    let (written, earlier, leaves) = try cursor.read(near: edits[range.lowerBound].key)
+    let (writtenLeaves, oldEdits, leaves) = try cursor.read(near: edits[range.lowerBound].key)
     let summary = hashChange(leaves[...], range, depth: depth)
     guard summary.before.hash == cursor.section.hash else { throw cursor.corruptionError }
-    let keyed = zip(earlier, cursor.changes).map { KeyedChange(key: $0.key, change: $1) }
-    let changes = merged(keyed, edits[range]) { index in
+    let oldChanges = zip(oldEdits, cursor.changes).map { KeyedChange(key: $0.key, change: $1) }
+    let changes = merged(oldChanges, edits[range]) { index in
       let edit = edits[index]
-      guard edit.value != nil || written.contains(where: { $0.key == edit.key }) else { return nil }
+      guard edit.value != nil || writtenLeaves.contains(where: { $0.key == edit.key }) else { return nil }
       return KeyedChange(
         key: edit.key, change: logIndex.map { .logged($0 + UInt32(index)) } ?? .resident(edit))
     }
     table.append(
-      leaves.applying(edits[range])[...], written: written[...],
+      leaves.applying(edits[range])[...], written: writtenLeaves[...],
       changes: changes[...], depth: depth, hash: summary.after.hash)
     cursor.advance()
     return summary.after
@@ -107,7 +107,7 @@ struct TrieEditor {
     }
     let edit = edits[first]
     if range.count == 1, leaves.isEmpty || leaves.count == 1 && leaves.first?.key == edit.key {
-      found[first] = !leaves.isEmpty
+      hadValue[first] = !leaves.isEmpty
       let after = edit.value.map { TrieSummary.leaf(Blake2b.hash(edit.key, $0, .trieLeaf)) }
       return (TrieSummary(of: leaves, below: depth), after ?? .empty)
     }

@@ -1,10 +1,11 @@
 internal import Primitives
 internal import Synchronization
 
-/// A subtree whose leaves are adjacent in a file.
+/// A subtree whose leaves are adjacent in a file. It is divided into sections, small subtrees that
+/// are verified separately. *Written* leaves are the file's; *changes* are later edits.
 ///
-/// Only its hash is resident until it is edited, which adds a machine word per change. Its sections
-/// are then cached, since computing them takes a hash or two per leaf.
+/// Only the page's hash is resident until it is edited, which adds a machine word per change. Its
+/// sections are then cached, since computing them takes a hash or two per leaf.
 final class TriePage: Sendable {
   /// A `TrieSection` with its share of the page's written leaves and changes.
   struct Section {
@@ -54,9 +55,9 @@ final class TriePage: Sendable {
   private var written: Range<Int> { Int(firstLeaf)..<Int(firstLeaf) + Int(writtenCount) }
 
   /// Caches verified sections, if they had to be recomputed.
-  func cache(_ checked: [Section]) {
+  func cache(_ verifiedSections: [Section]) {
     guard firstLeaf < Self.cachedLeavesMax else { return }
-    sections.withLock { if case .evicted = $0 { $0 = .cached(checked) } }
+    sections.withLock { if case .evicted = $0 { $0 = .cached(verifiedSections) } }
   }
 
   func evictSections() {
@@ -65,12 +66,12 @@ final class TriePage: Sendable {
 
   /// Computes the sections from the leaves, without verifying the page's hash.
   func computeSections(depth: Int) throws(TrieFileError) -> [Section] {
-    let (written, edits) = try (file.leaves(at: written), file.edits(of: changes[...]))
-    let leaves = written.applying(edits[...])
+    let (writtenLeaves, edits) = try (file.leaves(at: written), file.edits(of: changes[...]))
+    let leaves = writtenLeaves.applying(edits[...])
     guard leaves.areSubtree(at: depth, near: nil) else { throw .leaves(from: Int(firstLeaf)) }
     var table = PageTable()
-    let keyed = zip(edits, changes).map { KeyedChange(key: $0.key, change: $1) }
-    table.append(leaves[...], written: written[...], changes: keyed[...], depth: depth)
+    let keyedChanges = zip(edits, changes).map { KeyedChange(key: $0.key, change: $1) }
+    table.append(leaves[...], written: writtenLeaves[...], changes: keyedChanges[...], depth: depth)
     return table.sections
   }
 
@@ -98,8 +99,8 @@ extension SparseMerkleTrie {
   }
 }
 
-/// The sections of a subtree and their changes, both in the order of their keys. Only written
-/// leaves have a removal among the changes.
+/// The sections of a subtree and their changes, both in key order. A removal is recorded only for a
+/// leaf that is in the file.
 struct PageTable {
   var sections: [TriePage.Section] = []
   var changes: [PageChange] = []
@@ -117,13 +118,14 @@ struct PageTable {
           changeCount: UInt16(changes.count)))
       return self.changes += changes.lazy.map(\.change)
     }
-    let (leaf, old) = (leaves.split(at: depth), written.split(at: depth))
-    let change = changes.split(at: depth)
-    append(leaves[..<leaf], written: written[..<old], changes: changes[..<change], depth: depth + 1)
-    append(leaves[leaf...], written: written[old...], changes: changes[change...], depth: depth + 1)
+    let (leafSplit, writtenSplit) = (leaves.split(at: depth), written.split(at: depth))
+    let changeSplit = changes.split(at: depth)
+    append(leaves[..<leafSplit], written: written[..<writtenSplit], changes: changes[..<changeSplit], depth: depth + 1)
+    append(leaves[leafSplit...], written: written[writtenSplit...], changes: changes[changeSplit...], depth: depth + 1)
   }
 
-  /// Joins the sections from an index on, which form a subtree, if they are two that fit into one.
+  /// Merges the sections from `index` on, which form a subtree, if there are exactly two and their
+  /// leaves fit in one section.
   mutating func join(from index: Int, hash: Digest) {
     guard sections.count == index + 2 else { return }
     let (left, right) = (sections[index], sections[index + 1])

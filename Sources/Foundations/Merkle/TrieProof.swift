@@ -59,9 +59,9 @@ extension SparseMerkleTrie {
       siblings.append(goesRight ? node.left.hash : node.right.hash)
       subtree = goesRight ? node.right : node.left
     }
-    let last: TrieSummary.Leaf?
+    let terminalLeaf: TrieSummary.Leaf?
     switch subtree {
-    case .leaf(let leaf): last = TrieSummary.Leaf(key: leaf.key, value: leaf.value)
+    case .leaf(let leaf): terminalLeaf = TrieSummary.Leaf(key: leaf.key, value: leaf.value)
     case .page(let page):
       var cursor = try SectionCursor(page, depth: siblings.count)
       while cursor.section.depth > siblings.count {
@@ -70,11 +70,11 @@ extension SparseMerkleTrie {
         if key.bit(siblings.count) { swap(&cursor, &other) }
         siblings.append(try other.hashSubtree(depth: siblings.count + 1).hash)
       }
-      last = SparseMerkleTrie.walk(to: key, among: try cursor.leaves(near: key), &siblings)
-    case .empty, .inner: last = nil
+      terminalLeaf = SparseMerkleTrie.walk(to: key, among: try cursor.leaves(near: key), &siblings)
+    case .empty, .inner: terminalLeaf = nil
     }
     let terminal: TrieProof.Terminal =
-      last.map { $0.key == key ? .leaf : .other(key: $0.key, value: $0.value) } ?? .empty
+      terminalLeaf.map { $0.key == key ? .leaf : .other(key: $0.key, value: $0.value) } ?? .empty
     return TrieProof(siblings: siblings.reversed(), terminal: terminal)
   }
 

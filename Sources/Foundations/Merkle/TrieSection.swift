@@ -51,15 +51,15 @@ extension SparseMerkleTrie {
   /// `forEachSection`, they are not hashed.
   package func leaves(under prefix: Int, depth: Int) throws(TrieFileError) -> [TrieSummary.Leaf] {
     var leaves: [TrieSummary.Leaf] = []
-    let found = descend(to: prefix, depth: depth)
-    try found.part.collect(into: &leaves)
-    return found.isExact ? leaves : leaves.filter { $0.key.leadingBits(depth) == prefix }
+    let subtree = descend(to: prefix, depth: depth)
+    try subtree.part.collect(into: &leaves)
+    return subtree.isExact ? leaves : leaves.filter { $0.key.leadingBits(depth) == prefix }
   }
 
   /// Returns the hash of the subtree at the `depth`-bit `prefix`.
   package func hash(under prefix: Int, depth: Int) throws(TrieFileError) -> Digest {
-    let found = descend(to: prefix, depth: depth)
-    if found.isExact { return found.part.hash }
+    let subtree = descend(to: prefix, depth: depth)
+    if subtree.isExact { return subtree.part.hash }
     return TrieSummary(of: try leaves(under: prefix, depth: depth)[...], below: depth).hash
   }
 
