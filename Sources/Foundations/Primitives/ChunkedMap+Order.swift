@@ -45,8 +45,8 @@ extension ChunkedMap: Sequence {
 
   /// The position of the first entry whose key is not less than `key`; `nil` when there is none.
   @inlinable public func position(from key: Key) -> Position? {
-    let found = search(key)
-    return position(chunk: found.chunk, offset: found.offset)
+    let result = search(key)
+    return position(chunk: result.chunk, offset: result.offset)
   }
 
   /// The position after that of an existing entry; `nil` at the last entry.

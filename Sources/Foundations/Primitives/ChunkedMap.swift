@@ -109,9 +109,9 @@ extension ChunkedMap {
     if chunks.isEmpty { return Position(chunk: 0, offset: 0, isFound: false) }
     // The last chunk whose floor is not beyond the key; the first chunk has no floor.
     let chunk = (1..<floors.count).partitionPoint { !(key < floors[$0]) } - 1
-    let from = chunks[chunk].indices.partitionPoint { chunks[chunk][$0].key < key }
-    let isFound = from < chunks[chunk].count && chunks[chunk][from].key == key
-    return Position(chunk: chunk, offset: from, isFound: isFound)
+    let offset = chunks[chunk].indices.partitionPoint { chunks[chunk][$0].key < key }
+    let isFound = offset < chunks[chunk].count && chunks[chunk][offset].key == key
+    return Position(chunk: chunk, offset: offset, isFound: isFound)
   }
 
   /// The value of an existing entry.
@@ -200,14 +200,14 @@ extension ChunkedMap {
   @inlinable public mutating func removeAll(below key: Key) -> Int {
     let position = search(key)
     if position.chunk == 0 && position.offset == 0 { return 0 }
-    let before = storedCount
+    let oldCount = storedCount
     for chunk in 0..<position.chunk { storedCount -= chunks[chunk].count }
     storedCount -= position.offset
     chunks.removeSubrange(0..<position.chunk)
     floors.removeSubrange(0..<position.chunk)
     chunks[0].removeSubrange(0..<position.offset)
     if chunks[0].count < Self.mergeThreshold { merge(0) }
-    return before - storedCount
+    return oldCount - storedCount
   }
 
   /// Splits a chunk in half.

@@ -28,8 +28,8 @@ public struct SortedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable {
     }
     set {
       let index = position(of: key)
-      let present = index < storage.count && storage[index].key == key
-      switch (present, newValue) {
+      let isPresent = index < storage.count && storage[index].key == key
+      switch (isPresent, newValue) {
       case (true, .some(let value)): storage[index].value = value
       case (true, .none): storage.remove(at: index)
       case (false, .some(let value)): storage.insert((key, value), at: index)
