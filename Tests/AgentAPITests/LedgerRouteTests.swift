@@ -155,7 +155,7 @@ struct LedgerRouteTests {
             .integer(status == 3 ? 0 : 10_000_000_000),
           ]))
     }
-    ledger.changes = [ProposedChange(added: [ids[2]], removed: [ids[3]], consenting: [ids[0]])]
+    ledger.changes = [ProposedChange(added: [ids[2]], removed: [ids[3]], supporters: [ids[0]])]
     let result = http.get("/v1/ledger/validators").json
     let validators = try #require(result["validators"]?.array)
     #expect(validators.map { $0["status"]?.string } == ["active", "joining", "leaving"])

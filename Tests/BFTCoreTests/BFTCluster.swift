@@ -97,7 +97,7 @@ struct BFTCluster {
     if let step = effects.journal {
       journals[index] = step.isCheckpoint ? step.records : journals[index] + step.records
       unsynced[index] = step.sequence
-      if step.endsAmnesia { amnesiac.remove(index) }
+      if step.endsRecovery { amnesiac.remove(index) }
     }
     notices += effects.notices
     for case .epochBegan(let epoch, let set) in effects.notices {

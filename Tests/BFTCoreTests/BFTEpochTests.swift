@@ -92,7 +92,7 @@ import Testing
       cluster.engines[3].proposedChanges == [
         ProposedChange(
           added: [newcomer], removed: [],
-          consenting: BFTCluster.keys.prefix(2).map { NodeID(key: $0.publicKey) })
+          supporters: BFTCluster.keys.prefix(2).map { NodeID(key: $0.publicKey) })
       ])
     cluster.step(2, .proposeChange(added: [newcomer], removed: []))
     cluster.deliver()

@@ -19,7 +19,7 @@ import Testing
     #expect(harness.core.routes == .direct)
     harness.handle(.demand(bytesPerSecond: 4_000_001), at: 20)
     #expect(harness.core.mode == .relays)
-    #expect(harness.effects.routes?.own?.count == 3)
+    #expect(harness.effects.routes?.firstHops?.count == 3)
     #expect(harness.announcements.count == 10)
     #expect(harness.announcements.values.allSatisfy { $0 == .relays })
     #expect(harness.core.brokenInvariant == nil)
@@ -65,7 +65,7 @@ import Testing
     }
     var harness = harness(members)
     #expect(harness.core.mode == .gateways)
-    #expect(harness.core.routes.own?.count == 4)
+    #expect(harness.core.routes.firstHops?.count == 4)
     harness.setMembers(Array(members.prefix(4)), at: 10)
     #expect(harness.core.mode == .direct)
   }
@@ -78,7 +78,7 @@ import Testing
     harness.setMembers(members, at: 0)
     harness.handle(.received(.dissemination(.relays), from: origin), at: 10)
     #expect(harness.core.routes.assignments[origin]?.children == plan.branches[0].children)
-    #expect(harness.core.routes.own == nil)
+    #expect(harness.core.routes.firstHops == nil)
     #expect(harness.core.nextDeadline == instant(1_500))
     harness.handle(.received(.dissemination(.relays), from: origin), at: 5_000)
     #expect(harness.effects.routes == nil, "nothing changed")

@@ -102,7 +102,7 @@ import Testing
     var harness = relay()
     #expect(harness.gossip.ownPushPeers == [harness.leftPeer, harness.rightPeer, farPeer])
     var routes = RelayRoutes.direct
-    routes.own = [
+    routes.firstHops = [
       RelayBranch(
         node: harness.left.node, backup: harness.right.node, children: [RelayBranch(node: far.node)]
       )

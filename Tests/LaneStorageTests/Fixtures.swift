@@ -99,7 +99,7 @@ struct RowModel {
     hash.insert(row.digest)
     rows[key] = row
     batch.rows.append(row)
-    batch.rowSet = hash.bytes
+    batch.rowsHash = hash.bytes
   }
 }
 

@@ -161,7 +161,7 @@ extension VoteJournal {
     _ sequence: UInt64, _ records: [[UInt8]], isCheckpoint: Bool = false, endsAmnesia: Bool = false
   ) throws {
     let step = VoteStep(
-      sequence: sequence, records: records, isCheckpoint: isCheckpoint, endsAmnesia: endsAmnesia)
+      sequence: sequence, records: records, isCheckpoint: isCheckpoint, endsRecovery: endsAmnesia)
     try #require(submit(step) == .accepted)
     try flush()
   }

@@ -74,7 +74,7 @@ package struct JournalDisk: Sendable {
 
   private mutating func persist(_ step: VoteStep) {
     if step.isCheckpoint { durable.removeAll() }
-    if step.endsAmnesia { isAmnesiac = false }
+    if step.endsRecovery { isAmnesiac = false }
     durable += step.records
   }
 }

@@ -169,7 +169,7 @@ struct SimulatedDisk {
     addRows(
       batch.rows,
       heads: batch.heads.map { LanePosition(lane: $0.lane, number: $0.number) },
-      rowSet: batch.rowSet)
+      rowSet: batch.rowsHash)
   }
 
   private mutating func addRows(_ rows: [Row], heads: [LanePosition], rowSet: [UInt8]) {
@@ -337,7 +337,7 @@ extension SimulatedDisk {
     for row in batch.rows { put(row) }
     questions?.add(batch.rows, through: 0)
     for entry in lanes.entries { applied.advance(entry.key, to: entry.value.head.number) }
-    if !batch.rows.isEmpty { rowSet = batch.rowSet }
+    if !batch.rows.isEmpty { rowSet = batch.rowsHash }
     return recovered
   }
 }

@@ -191,7 +191,7 @@ struct SimulatedChain {
   private mutating func store(_ step: VoteStep) {
     if step.isCheckpoint {
       records.removeAll()
-      if step.endsAmnesia { isAmnesiac = false }
+      if step.endsRecovery { isAmnesiac = false }
     }
     records += step.records
   }

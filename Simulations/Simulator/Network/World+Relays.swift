@@ -15,7 +15,7 @@ extension World {
       var routes = RelayRoutes.direct
       for plan in plans {
         if plan.origin == node.id {
-          routes.own = plan.branches
+          routes.firstHops = plan.branches
         } else {
           routes.assignments[plan.origin] = plan.duty(of: node.id)
         }

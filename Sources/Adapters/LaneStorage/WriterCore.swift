@@ -13,7 +13,7 @@ struct QueuedStep: Sendable {
   init(_ batch: StorageBatch, applied: Frontier? = nil) {
     self.batch = batch
     self.applied = applied
-    let rest = batch.withheld.reduce(batch.rowSet.count + batch.rowByteCount) {
+    let rest = batch.withheld.reduce(batch.rowsHash.count + batch.rowByteCount) {
       $0 + $1.bytes.count
     }
     byteCount = batch.bundles.reduce(rest) { $0 + $1.header.bodyByteCount + 512 }
@@ -45,7 +45,7 @@ struct WriterCore: Sendable {
         applied[entry.lane] = max(entry.number, applied[entry.lane] ?? 0)
       }
     }
-    let rowSet = batches.last { !$0.rowSet.isEmpty }?.rowSet ?? []
+    let rowSet = batches.last { !$0.rowsHash.isEmpty }?.rowsHash ?? []
     try state.add(
       StateWriter.Step(
         sequence: batches.last?.sequence ?? 0, rows: rows, rowSet: rowSet, applied: applied,

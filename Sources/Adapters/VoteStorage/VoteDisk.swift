@@ -112,7 +112,7 @@ struct VoteDisk: GroupLog {
     let records = steps[(checkpoint ?? 0)...].flatMap(\.records)
     if !records.isEmpty { try marker.set() }
     if checkpoint != nil {
-      try beginGeneration(records, endsAmnesia: steps.contains { $0.endsAmnesia })
+      try beginGeneration(records, endsAmnesia: steps.contains { $0.endsRecovery })
     } else {
       for part in VoteRecords.split(records) { try append(part) }
     }

@@ -91,7 +91,7 @@ extension BFT {
     consents.map { consent in
       ProposedChange(
         added: consent.added, removed: consent.removed,
-        consenting: consent.votes.votes.map { validators.members[Int($0.signer)] }.sorted())
+        supporters: consent.votes.votes.map { validators.members[Int($0.signer)] }.sorted())
     }
   }
 

@@ -129,7 +129,7 @@ extension BFT {
       isCheckpoint = true
     }
     effects.journal = VoteStep(
-      sequence: nextStep, records: records, isCheckpoint: isCheckpoint, endsAmnesia: endsAmnesia)
+      sequence: nextStep, records: records, isCheckpoint: isCheckpoint, endsRecovery: endsAmnesia)
     stepsInFlight.append((nextStep, held, unforwarded.take(), now.instant))
     nextStep += 1
     records = []

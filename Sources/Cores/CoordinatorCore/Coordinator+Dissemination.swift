@@ -69,7 +69,7 @@ extension Coordinator {
   func makeRoutes() -> RelayRoutes {
     var routes = RelayRoutes.direct
     if mode != .direct {
-      routes.own = DisseminationPlan.make(origin: node, members: members, mode: mode).branches
+      routes.firstHops = DisseminationPlan.make(origin: node, members: members, mode: mode).branches
     }
     for entry in announced.entries {
       let plan = DisseminationPlan.make(

@@ -191,7 +191,7 @@ package struct Coordinator: ProtocolCore {
     if (comparePeer == .random) != (assignmentExpiry == nil) {
       return "K2: an assignment without an end, or an end without one"
     }
-    if (routes.own == nil) != (mode == .direct) { return "K3: own routes in mode \(mode)" }
+    if (routes.firstHops == nil) != (mode == .direct) { return "K3: own routes in mode \(mode)" }
     for entry in routes.assignments.entries where announced[entry.key] == nil || !isAlive(entry.key)
     {
       return "K3: a duty for who announced nothing or is not alive"

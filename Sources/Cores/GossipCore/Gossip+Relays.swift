@@ -24,7 +24,7 @@ extension Gossip {
 
   /// The peers to which local bundles are pushed.
   package var ownPushPeers: [PeerIndex] {
-    guard let branches = routes.own else { return eagerPeers }
+    guard let branches = routes.firstHops else { return eagerPeers }
     var targets: [PeerIndex] = []
     collect(branches, into: &targets)
     return targets

@@ -3,8 +3,8 @@ internal import Primitives
 /// A position in the ledger's rows, ordered by the height of their last change, table and key.
 ///
 /// A node knows no heights below its *floor*, where it imported its state, and reports all earlier
-/// changes at that height. So `position` is valid only among nodes with the same floor, or above
-/// both.
+/// changes at that height. So `position` is valid on another node only if that node has the same
+/// floor, or if `height` is above both floors.
 package struct ChangeCursor: Hashable, Sendable, CustomStringConvertible {
   /// A row within one height.
   package struct Position: Hashable, Comparable, Sendable {
@@ -28,7 +28,7 @@ package struct ChangeCursor: Hashable, Sendable, CustomStringConvertible {
   /// The floor of the node that issued it.
   package var floor: UInt64 = 0
   /// The height below which the reader accepts that retention has removed rows.
-  package var waived: UInt64 = 0
+  package var waivedHeight: UInt64 = 0
   /// The last row read at height `max(height, floor)`.
   package var position: Position?
 
@@ -45,7 +45,7 @@ package struct ChangeCursor: Hashable, Sendable, CustomStringConvertible {
     guard parts.count == 4 || parts.count == 6, numbers.count == 3,
       let chain = UInt64(parts[0], radix: 16)
     else { return nil }
-    (self.chain, height, floor, waived) = (chain, numbers[0], numbers[1], numbers[2])
+    (self.chain, height, floor, waivedHeight) = (chain, numbers[0], numbers[1], numbers[2])
     guard parts.count == 6 else { return }
     guard let table = UInt16(parts[4]), let key = Base64.bytes(urlText: parts[5]) else {
       return nil
@@ -54,7 +54,7 @@ package struct ChangeCursor: Hashable, Sendable, CustomStringConvertible {
   }
 
   package var description: String {
-    "\(String(chain, radix: 16)).\(height).\(floor).\(waived)"
+    "\(String(chain, radix: 16)).\(height).\(floor).\(waivedHeight)"
       + (position.map { ".\($0.table).\(Base64.urlText($0.key))" } ?? "")
   }
 

@@ -93,11 +93,11 @@ package struct LaneOutline: Sendable {
         + UInt64((0..<Int(end - firstRecent) + 1).partitionPoint { recent[$0].time <= time })
     }
     let sampleInterval = UInt64(LaneOutline.sampleInterval)
-    let skipped = base / sampleInterval
-    let available = min(
-      sampledTimes.count, Int(end / sampleInterval - min(skipped, end / sampleInterval)))
-    let count = (0..<available).partitionPoint { sampledTimes[$0] <= time }
-    return count == 0 ? base : (skipped + UInt64(count)) * sampleInterval
+    let prunedSamples = base / sampleInterval
+    let sampleCount = min(
+      sampledTimes.count, Int(end / sampleInterval - min(prunedSamples, end / sampleInterval)))
+    let count = (0..<sampleCount).partitionPoint { sampledTimes[$0] <= time }
+    return count == 0 ? base : (prunedSamples + UInt64(count)) * sampleInterval
   }
 
   /// Discards all entries through bundle `number`.

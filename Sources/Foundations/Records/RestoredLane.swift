@@ -13,11 +13,11 @@ package struct RestoredLane: Sendable {
   package let outline: LaneOutline
 
   package init(head: LaneHead, base: LaneHead? = nil, outline: LaneOutline) {
-    let first = base?.number ?? 0
+    let baseNumber = base?.number ?? 0
     precondition(
-      base.map { $0.lane == head.lane } ?? true && outline.base == first
+      base.map { $0.lane == head.lane } ?? true && outline.base == baseNumber
         && outline.last == head.number,
-      "lane \(head.lane.digest.short) of \(head.number) bundles after \(first) has those after "
+      "lane \(head.lane.digest.short) of \(head.number) bundles after \(baseNumber) has those after "
         + "\(outline.base) up to \(outline.last)")
     self.head = head
     self.base = base

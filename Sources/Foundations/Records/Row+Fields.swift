@@ -61,13 +61,13 @@ extension Row {
     return encoded.count >= end && (0..<end).allSatisfy { encoded[$0] == other.encoded[$0] }
   }
 
-  /// Whether the columns have the types and sizes of `fields`, which are those of another row.
+  /// Whether this row's columns have the same types and sizes as `fields`, the columns of `other`.
   package func hasLayout(_ fields: [Field], of other: Row) -> Bool {
     guard encoded.count == other.encoded.count else { return false }
-    let (own, others) = (encoded.span, other.encoded.span)
+    let (bytes, otherBytes) = (encoded.span, other.encoded.span)
     for field in fields {
       // The type, and the length if there is one.
-      for offset in field.start..<field.content.lowerBound where own[offset] != others[offset] {
+      for offset in field.start..<field.content.lowerBound where bytes[offset] != otherBytes[offset] {
         return false
       }
     }

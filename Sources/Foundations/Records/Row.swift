@@ -61,7 +61,8 @@ package struct Row: Hashable, Sendable {
     self.init(encoded, digest: digest)
   }
 
-  /// Creates an abridged row from a well-formed encoding.
+  /// Creates an abridged row, whose text columns were emptied, from a well-formed encoding and the
+  /// full row's digest.
   package init(abridged encoded: [UInt8], digest: Digest) {
     self.init(encoded, digest: digest, isAbridged: true)
   }

@@ -1,4 +1,4 @@
-/// A checkpoint of a scan over the facts about memories.
+/// A checkpoint of a scan over memory facts, the replicated rows that describe memories and spaces.
 package struct ScanCheckpoint: Hashable, Sendable {
   /// The last fact that was scanned.
   package let row: Int64

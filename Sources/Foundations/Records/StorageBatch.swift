@@ -65,15 +65,15 @@ package struct StorageBatch: Sendable {
   package var proofs: [EquivocationProof] = []
   /// Rows that change, later ones replacing earlier ones with the same key.
   package var rows: [Row] = []
-  /// The state of the rows digest after the batch; empty if no row changes.
-  package var rowSet: [UInt8] = []
+  /// The incremental hash state of the rows digest after the batch; empty if no row changes.
+  package var rowsHash: [UInt8] = []
   /// Operations that the node starts to withhold from its lane.
   package var withheld: [WithheldOperation] = []
   /// The digests of operations that are no longer withheld.
   package var released: [Digest] = []
 
   /// The number and approximate memory footprint of the rows counted so far.
-  private var counted = (rows: 0, bytes: 0)
+  private var rowTotals = (rows: 0, bytes: 0)
 
   package init(sequence: UInt64) {
     self.sequence = sequence
@@ -86,11 +86,11 @@ package struct StorageBatch: Sendable {
 
   /// The rows' approximate memory footprint. O(uncounted rows).
   package var rowByteCount: Int {
-    rows[counted.rows...].reduce(counted.bytes) { $0 + $1.memoryByteCount }
+    rows[rowTotals.rows...].reduce(rowTotals.bytes) { $0 + $1.memoryByteCount }
   }
 
   /// Counts the rows added since the last call, to avoid a stall when the batch is submitted.
   package mutating func countRows() {
-    counted = (rows.count, rowByteCount)
+    rowTotals = (rows.count, rowByteCount)
   }
 }

@@ -148,7 +148,7 @@ extension LedgerHandler {
   private func cursor(_ text: String, field: String) throws(APIProblem) -> ChangeCursor {
     let head = try finalLedger().ledgerHead
     var start = ChangeCursor(on: head.chain)
-    if text == "oldest" { start.waived = head.executedHeight + 1 }
+    if text == "oldest" { start.waivedHeight = head.executedHeight + 1 }
     guard let cursor = text == "0" || text == "oldest" ? start : ChangeCursor(text) else {
       throw APIProblem(field: field, rule: "format", "must be a cursor of the feed, 0 or oldest")
     }
@@ -174,7 +174,7 @@ extension LedgerHandler {
     let ledger = try finalLedger()
     return try deferredRead { ledger.changes(query, completion: $0) }.then {
       page throws(APIProblem) in
-      guard page.retentionHeight <= max(query.after.height, query.after.waived) else {
+      guard page.retentionHeight <= max(query.after.height, query.after.waivedHeight) else {
         throw APIProblem(
           .cursorExpired,
           "retention has removed changes below height \(page.retentionHeight) that follow this"

@@ -17,7 +17,7 @@ extension ValidatorRow: DescribedObject {
 extension ProposedChange: DescribedObject {
   package static let properties: [Property<ProposedChange>] = [
     Property("added") { $0.added }, Property("removed") { $0.removed },
-    Property("consenting", note: "The validators that have approved the change.") { $0.consenting },
+    Property("consenting", note: "The validators that have approved the change.") { $0.supporters },
   ]
 }
 

@@ -97,7 +97,7 @@ extension NodeHost {
     if engine.epoch != epoch || engine.isEnding { return engine.validators.quorum }
     let consenting = engine.proposedChanges.first {
       $0.added == change.added && $0.removed == change.removed
-    }?.consenting
+    }?.supporters
     return consenting.flatMap { $0.contains(configuration.node) ? $0.count : nil }
   }
 

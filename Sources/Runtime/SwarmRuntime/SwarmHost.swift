@@ -246,7 +246,7 @@ package final class SwarmHost {
     recordOwn(batch.bundles, isDurable: false)
     let hasMemories = batch.rows.contains { LiveTables.memoryTables.contains($0.table) }
     batchesInFlight.append(
-      (batch.sequence, batch.heads, batch.rowSet, batch.bundles, hasMemories))
+      (batch.sequence, batch.heads, batch.rowsHash, batch.bundles, hasMemories))
     pendingBatches.append(batch)
     submitPendingBatches()
   }

@@ -84,7 +84,7 @@ package struct HostChangeWatch: Sendable {
       !validators.contains($0) || proposed.contains($0)
     }
     let isGiven = engine.proposedChanges.contains {
-      $0.added == added && $0.removed == removed && $0.consenting.contains(own)
+      $0.added == added && $0.removed == removed && $0.supporters.contains(own)
     }
     return isGiven || added.isEmpty && removed.isEmpty
       ? nil : .proposeChange(added: added, removed: removed)

@@ -289,7 +289,7 @@ extension LiveTables {
     unloading.batch = batch.sequence + 1
     guard !batch.rows.isEmpty else { return }
     batch.rows.append(checksumRow)
-    batch.rowSet = rowHash.set.bytes
+    batch.rowsHash = rowHash.set.bytes
   }
 }
 

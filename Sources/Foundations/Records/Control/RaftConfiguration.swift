@@ -68,11 +68,11 @@ package struct RaftConfiguration: Hashable, Sendable, WireCodable {
         return "\(right) is listed twice or out of order"
       }
     }
-    let known = Set(members.map(\.id))
-    for id in voters + outgoing + learners where !known.contains(id) { return "\(id) is unknown" }
+    let memberIDs = Set(members.map(\.id))
+    for id in voters + outgoing + learners where !memberIDs.contains(id) { return "\(id) is unknown" }
     for id in learners where voters.contains(id) { return "\(id) votes and learns" }
-    let used = Set(voters + outgoing + learners)
-    if used.count != known.count { return "a member that is neither voter nor learner" }
+    let assignedIDs = Set(voters + outgoing + learners)
+    if assignedIDs.count != memberIDs.count { return "a member that is neither voter nor learner" }
     return nil
   }
 

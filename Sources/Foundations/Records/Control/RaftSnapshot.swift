@@ -107,10 +107,10 @@ package struct RaftSnapshot: Hashable, Sendable {
 
   /// The concatenated chunks.
   package var bytes: [UInt8] {
-    var all: [UInt8] = []
-    all.reserveCapacity(Int(metadata.byteCount))
-    for chunk in chunks { all.append(contentsOf: chunk) }
-    return all
+    var result: [UInt8] = []
+    result.reserveCapacity(Int(metadata.byteCount))
+    for chunk in chunks { result.append(contentsOf: chunk) }
+    return result
   }
 
   /// Returns the number of chunks needed for `byteCount` bytes.

@@ -33,15 +33,15 @@ package struct RelayAssignment: Hashable, Sendable {
 /// A node's broadcast routes: the first hops of its own bundles, and its relay assignments.
 package struct RelayRoutes: Hashable, Sendable {
   /// The first hops of this node's bundles; `nil` pushes them to every connected peer.
-  package var own: [RelayBranch]?
+  package var firstHops: [RelayBranch]?
   /// The assignments by origin. This node does not relay for an origin without an entry.
   package var assignments: SortedMap<NodeID, RelayAssignment>
 
   /// A full mesh: every node pushes to every other, without relaying.
-  package static let direct = RelayRoutes(own: nil, assignments: SortedMap())
+  package static let direct = RelayRoutes(firstHops: nil, assignments: SortedMap())
 
   package func hash(into hasher: inout Hasher) {
-    hasher.combine(own)
+    hasher.combine(firstHops)
     for entry in assignments.entries {
       hasher.combine(entry.key)
       hasher.combine(entry.value)

@@ -68,7 +68,7 @@ package struct EpochChain: Sendable {
   private let chain: ChainID
   private let links: HandoverLinks
   private var previous: (validators: ValidatorSet, signers: Int)?
-  private var memo = SignatureCache()
+  private var cache = SignatureCache()
 
   /// Starts at the genesis.
   package init(_ trust: LedgerTrust, links: HandoverLinks = .epochs) {
@@ -88,21 +88,21 @@ package struct EpochChain: Sendable {
 
   /// Verifies a handover and advances to the epoch that it begins.
   package mutating func advance(_ handover: EpochHandover) throws(LedgerProofError) {
-    let ended =
+    let oldEpoch =
       switch links {
       case .epochs: epoch
       case .changes: max(epoch, handover.certificate.statement.epoch)
       }
-    guard ended < BlockLimits.numberMax else { throw .format("the proof has too many epochs") }
-    let next = ended + 1
+    guard oldEpoch < BlockLimits.numberMax else { throw .format("the proof has too many epochs") }
+    let next = oldEpoch + 1
     let expected = Handover.statement(
       chain: chain,
-      boundary: BlockReference(epoch: ended, view: 0, height: 0, hash: handover.boundary),
+      boundary: BlockReference(epoch: oldEpoch, view: 0, height: 0, hash: handover.boundary),
       next: handover.validators)
     guard handover.certificate.statement == expected else {
       throw .handover(epoch: next, "the previous validators signed something else")
     }
-    guard Verified(checking: handover.certificate, in: validators, cache: &memo) != nil else {
+    guard Verified(checking: handover.certificate, in: validators, cache: &cache) != nil else {
       throw .handover(epoch: next, "it is not signed by a quorum of the previous validators")
     }
     previous = (validators, handover.certificate.signers.count)
@@ -135,7 +135,7 @@ package struct EpochChain: Sendable {
     guard certificate.statement == expected else {
       throw .certificate(height: header.height, "it belongs to another block")
     }
-    guard Verified(checking: certificate, in: validators, cache: &memo) != nil else {
+    guard Verified(checking: certificate, in: validators, cache: &cache) != nil else {
       throw .certificate(
         height: header.height, "it is not signed by a quorum of the epoch's validators")
     }

@@ -104,16 +104,16 @@ package struct OperationPath: Hashable, Sendable {
 extension LanesTree {
   /// The steps from the head at `index` to the root over `heads`, ascending by lane.
   package static func steps(to index: Int, in heads: [LaneHead]) -> [PathStep] {
-    var first = index
-    var last = heads.count - 1
+    var nodeIndex = index
+    var lastIndex = heads.count - 1
     return path(to: index, in: heads).map { hash in
-      let isLeft = first & 1 == 1 || first == last
-      while isLeft && first & 1 == 0 && first != 0 {
-        first >>= 1
-        last >>= 1
+      let isLeft = nodeIndex & 1 == 1 || nodeIndex == lastIndex
+      while isLeft && nodeIndex & 1 == 0 && nodeIndex != 0 {
+        nodeIndex >>= 1
+        lastIndex >>= 1
       }
-      first >>= 1
-      last >>= 1
+      nodeIndex >>= 1
+      lastIndex >>= 1
       return PathStep(isLeft: isLeft, hash: hash)
     }
   }

@@ -99,12 +99,12 @@ package struct ProposedChange: Hashable, Sendable {
   /// Validators to leave, ascending.
   package let removed: [NodeID]
   /// The validators that have consented, ascending.
-  package let consenting: [NodeID]
+  package let supporters: [NodeID]
 
-  package init(added: [NodeID], removed: [NodeID], consenting: [NodeID]) {
+  package init(added: [NodeID], removed: [NodeID], supporters: [NodeID]) {
     self.added = added
     self.removed = removed
-    self.consenting = consenting
+    self.supporters = supporters
   }
 }
 

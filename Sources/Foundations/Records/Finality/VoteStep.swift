@@ -11,15 +11,15 @@ package struct VoteStep: Hashable, Sendable {
   package let records: [[UInt8]]
   /// Whether the records supersede all earlier ones, which are then discarded.
   package let isCheckpoint: Bool
-  /// Whether this checkpoint completes recovery from a lost vote journal (amnesia), so that the
-  /// validator can safely sign again.
-  package let endsAmnesia: Bool
+  /// Whether this checkpoint completes recovery from a lost vote journal, so that the validator can
+  /// safely sign again.
+  package let endsRecovery: Bool
 
-  /// Makes a step; only a checkpoint can end amnesia.
+  /// Makes a step; only a checkpoint can end recovery.
   package init(
-    sequence: UInt64, records: [[UInt8]], isCheckpoint: Bool = false, endsAmnesia: Bool = false
+    sequence: UInt64, records: [[UInt8]], isCheckpoint: Bool = false, endsRecovery: Bool = false
   ) {
-    precondition(isCheckpoint || !endsAmnesia, "step \(sequence) ends amnesia without a checkpoint")
+    precondition(isCheckpoint || !endsRecovery, "step \(sequence) ends amnesia without a checkpoint")
     precondition(
       records.count <= VoteStep.recordsMax, "step \(sequence) has \(records.count) records")
     precondition(
@@ -28,7 +28,7 @@ package struct VoteStep: Hashable, Sendable {
     self.sequence = sequence
     self.records = records
     self.isCheckpoint = isCheckpoint
-    self.endsAmnesia = endsAmnesia
+    self.endsRecovery = endsRecovery
   }
 
   /// The size charged against the write queue.
