@@ -100,7 +100,7 @@ struct WordIndexTests {
     var scores = WordScores()
     large.score([0, 1, 2], into: &scores)
     small.score([3], into: &scores)
-    #expect(scores.scored == [1])
+    #expect(scores.scoredSlots == [1])
     #expect(scores.scores.filter { $0 > 0 }.count == 1)
   }
 }

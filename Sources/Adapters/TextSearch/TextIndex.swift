@@ -110,7 +110,7 @@ package struct TextIndex: Sendable {
     let matches = Workspace.borrow { workspace in
       words.score(query.terms, asPartOf: query.corpusStatistics, into: &workspace.scores)
       let scores = workspace.scores
-      var found = lexicalMatches(scores.scored, scores.scores, count: count, among: allowed)
+      var found = lexicalMatches(scores.scoredSlots, scores.scores, count: count, among: allowed)
       found += nearest(to: query, count: count, among: allowed, workspace)
       found += found.flatMap { related(Int($0)) }.compactMap { slots[$0] }
         .filter { allowed?.contains(Int($0)) ?? true }

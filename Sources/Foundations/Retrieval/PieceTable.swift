@@ -99,25 +99,25 @@ package struct PieceTable: Sendable {
     _ word: ArraySlice<UInt8>, to pieces: inout [Int], _ hashes: inout [UInt64]
   ) {
     let initialCount = pieces.count
-    var seed = word.startIndex
-    while seed < word.endIndex {
+    var start = word.startIndex
+    while start < word.endIndex {
       hashes.removeAll(keepingCapacity: true)
-      var hash = Self.seed(isContinuation: seed > word.startIndex)
-      for byte in word[seed..<min(seed + pieceBytesMax, word.endIndex)] {
+      var hash = Self.seed(isContinuation: start > word.startIndex)
+      for byte in word[start..<min(start + pieceBytesMax, word.endIndex)] {
         hash = Self.hashed(hash, byte)
         hashes.append(hash)
       }
-      var found: Int?
-      while found == nil, let hash = hashes.last {
-        found = piece(hash)
-        if found == nil { hashes.removeLast() }
+      var match: Int?
+      while match == nil, let hash = hashes.last {
+        match = piece(hash)
+        if match == nil { hashes.removeLast() }
       }
-      guard let found else {
+      guard let match else {
         pieces.removeSubrange(initialCount...)
         return
       }
-      pieces.append(found)
-      seed += hashes.count
+      pieces.append(match)
+      start += hashes.count
     }
   }
 

@@ -85,8 +85,8 @@ package struct PorterStemmer {
   private mutating func stripFinalSuffix() {
     if hasSuffix(Self.ion) {
       guard letters.count > 3 else { return }
-      let before = letters[letters.count - 4]
-      guard before == Letter.s || before == Letter.t else { return }
+      let previous = letters[letters.count - 4]
+      guard previous == Letter.s || previous == Letter.t else { return }
       if measure(letters.count - 3) > 1 { letters.removeLast(3) }
     } else {
       replaceSuffix(Self.step4Rules, measureAtLeast: 2)

@@ -6,7 +6,7 @@ package enum Ranking {
   /// The highest score.
   package static let unit: Int64 = 1_000_000
 
-  /// The relevance up to which the score equals it.
+  /// The threshold up to which the score equals the relevance.
   private static let knee: Int64 = 800_000
 
   /// Returns the relevance of one text. `coverage` is its BM25 score relative to an average-length

@@ -34,16 +34,16 @@ package enum SearchTerms {
   /// others.
   package static func query(_ text: FoldedText) -> [UInt64] {
     let words = text.words + text.parts
-    let significant = words.filter {
+    let keywords = words.filter {
       text.isVietnamese && $0.accents != 0 || !stopWords.contains(hash(text.bytes[$0.bytes]))
     }
     var terms: [UInt64] = []
-    var seen: Set<UInt64> = []
+    var seenTerms: Set<UInt64> = []
     var stemmer = PorterStemmer()
-    for word in significant.isEmpty ? words : significant where terms.count < queryTermsMax {
+    for word in keywords.isEmpty ? words : keywords where terms.count < queryTermsMax {
       var wordTerms: [UInt64] = []
       append(word, of: text, &stemmer, to: &wordTerms)
-      terms += wordTerms.filter { seen.insert($0).inserted }
+      terms += wordTerms.filter { seenTerms.insert($0).inserted }
     }
     return Array(terms.prefix(queryTermsMax))
   }

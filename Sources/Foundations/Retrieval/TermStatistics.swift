@@ -30,7 +30,7 @@ package struct TermStatistics: Sendable {
   package func impacts(of terms: [UInt64]) -> [UInt64: UInt8] {
     let length = Int(LengthClass.of(terms.count)) << 4
     return Dictionary(terms.lazy.map { ($0, 1) }, uniquingKeysWith: +).mapValues {
-      UInt8(WordScores.impact(length | min($0, 15), average: averageLength))
+      UInt8(WordScores.impact(length | min($0, 15), averageLength: averageLength))
     }
   }
 }

@@ -105,10 +105,10 @@ package struct WordIndex: Sendable {
 
   /// Compacts the term IDs, freeing the memory of unused terms.
   private mutating func renumber() {
-    var renumbered = [UInt32](repeating: 0, count: terms.count)
+    var newIDs = [UInt32](repeating: 0, count: terms.count)
     var (keptTerms, keptPostings): ([UInt64], [[UInt32]]) = ([], [])
     for termID in terms.indices where !postings[termID].isEmpty {
-      renumbered[termID] = UInt32(keptTerms.count)
+      newIDs[termID] = UInt32(keptTerms.count)
       keptTerms.append(terms[termID])
       keptPostings.append(postings[termID])
     }
@@ -119,7 +119,7 @@ package struct WordIndex: Sendable {
     for slot in occurrences.indices {
       for index in occurrences[slot].indices {
         let entry = occurrences[slot][index]
-        let termID = UInt64(renumbered[Int(entry >> 32)])
+        let termID = UInt64(newIDs[Int(entry >> 32)])
         occurrences[slot][index] = termID << 32 | entry & 0xffff_ffff
       }
     }
@@ -138,7 +138,7 @@ package struct WordIndex: Sendable {
     let statistics =
       collection
       ?? TermStatistics(textCount: count, averageLength: totalLength * 16 / max(1, count))
-    scores.begin(texts: count, average: statistics.averageLength)
+    scores.begin(texts: count, averageLength: statistics.averageLength)
     guard count > 0 else { return }
     for term in query {
       let matches = termIDs[term].map { postings[Int($0)] } ?? []
@@ -152,24 +152,24 @@ package struct WordIndex: Sendable {
   /// Returns up to `limit` slots of texts that contain the rarest of `terms`, ascending: candidates
   /// for near-duplicates. The cost does not depend on the number of texts.
   package func slots(sharing terms: [UInt64], limit: Int) -> [UInt32] {
-    var found: [UInt32] = []
+    var candidates: [UInt32] = []
     let rarest = indexedTermIDs(terms).sorted {
       (postings[$0].count, $0) < (postings[$1].count, $1)
     }
-    for termID in rarest where found.count < limit {
-      found += postings[termID].suffix(limit - found.count).map { $0 >> 4 }
+    for termID in rarest where candidates.count < limit {
+      candidates += postings[termID].suffix(limit - candidates.count).map { $0 >> 4 }
     }
-    return Set(found).sorted()
+    return Set(candidates).sorted()
   }
 
   /// Returns for each slot the number of distinct terms shared with `terms`, in millionths of the
   /// larger term set.
   package func overlaps(of slots: [UInt32], with terms: [UInt64]) -> [Int32] {
-    let (shared, count) = (Set(indexedTermIDs(terms)), max(1, Set(terms).count))
+    let (queryIDs, count) = (Set(indexedTermIDs(terms)), max(1, Set(terms).count))
     return slots.map { slot in
       let entries = occurrences[Int(slot)]
       return Int32(
-        entries.count { shared.contains(Int($0 >> 32)) } * 1_000_000 / max(count, entries.count))
+        entries.count { queryIDs.contains(Int($0 >> 32)) } * 1_000_000 / max(count, entries.count))
     }
   }
 
@@ -191,7 +191,7 @@ enum LengthClass {
   /// Returns the minimum length of a class.
   static func length(_ class: UInt8) -> Int {
     guard `class` >= 64 else { return Int(`class`) }
-    let above = Int(`class`) - 64
-    return (16 + above % 16) << (above / 16 + 2)
+    let offset = Int(`class`) - 64
+    return (16 + offset % 16) << (offset / 16 + 2)
   }
 }
