@@ -60,7 +60,7 @@ package struct WireWriter: Sendable {
     bytes.append(contentsOf: value)
   }
 
-  /// The same, specialized for arrays like `writeBytes`.
+  /// Appends raw bytes without a length; specialized for arrays, like `writeBytes`.
   package mutating func writeRaw(_ value: [UInt8]) {
     bytes.append(contentsOf: value)
   }
