@@ -12,9 +12,9 @@ func groups(of answers: [String], to question: String, in form: AnswerFormat) ->
     AnswerWords(of: answer, key: key).map { (key: key, words: $0) }
   }
   let matching = AnswerMatching(
-    keys.map(near.centre), wordings: written, in: form, to: QuestionWords(question))
+    keys.map(near.centre), variants: written, in: form, to: QuestionWords(question))
   let centres = Dictionary(grouping: answers) {
-    matching.centre(of: near.centre(of: form.key(of: $0)))
+    matching.representative(of: near.centre(of: form.key(of: $0)))
   }
   return Set(centres.values.map { $0.sorted() })
 }

@@ -36,14 +36,14 @@ import Testing
   func `normalization passes a line of the Unicode conformance test`(line: [String]) {
     let columns = line.map(NormalizationTests.scalars)
     for column in columns.prefix(3) {
-      #expect(Normalization.normalized(column, .composed) == columns[1])
+      #expect(Normalization.normalized(column, .nfc) == columns[1])
     }
-    for column in columns { #expect(Normalization.normalized(column, .compatible) == columns[3]) }
+    for column in columns { #expect(Normalization.normalized(column, .nfkc) == columns[3]) }
   }
 
   @Test(arguments: [
-    (Normalization.Form.composed, UInt64(0xd4b3_e3f1_299a_0b64), UInt64(0x1480_57c8_0998_a5d1)),
-    (.compatible, 0xe816_5546_4c49_f723, 0x76a3_ea4f_d64a_206f),
+    (Normalization.Form.nfc, UInt64(0xd4b3_e3f1_299a_0b64), UInt64(0x1480_57c8_0998_a5d1)),
+    (.nfkc, 0xe816_5546_4c49_f723, 0x76a3_ea4f_d64a_206f),
   ])
   func `scalars and random sequences normalize as Unicode specifies`(
     form: Normalization.Form, scalars: UInt64, sequences: UInt64
@@ -63,7 +63,7 @@ import Testing
   @Test func `scalars are case-folded as Unicode specifies`() {
     var digest = TextDigest()
     for scalar in TextDigest.scalars
-    where Normalization.normalized([scalar], .compatible) == [scalar] {
+    where Normalization.normalized([scalar], .nfkc) == [scalar] {
       digest.add(Normalization.folded([scalar]))
     }
     #expect(digest.value == 0x3ef5_9c33_36d2_da3b)
@@ -71,7 +71,7 @@ import Testing
 
   @Test func `a long run of combining marks is put in canonical order`() {
     let marks = (0..<2_000).map { $0.isMultiple(of: 2) ? UInt32(0x301) : 0x323 }
-    let ordered = Normalization.normalized([0x61] + marks, .composed)
+    let ordered = Normalization.normalized([0x61] + marks, .nfc)
     #expect(ordered.prefix(2) == [0x1ea1, 0x323] && ordered.last == 0x301)
     #expect(ordered.count == 2_000)
   }

@@ -431,7 +431,7 @@ extension Oracle {
     }
     return TentativeOutcome.decide(
       answers: (first + last).map { WrittenAnswer(key: $0.key, spelling: $0.spelling) },
-      firstCount: counted.count, minimumAnswers: Int(posting.minimumAnswers)
+      initialCount: counted.count, minimumAnswers: Int(posting.minimumAnswers)
     ) { keys, _ in
       AnswerWeighing(
         weights: decisions.flatMap(\.weights).map { FixedPoint(raw: Int64($0) * 64) },

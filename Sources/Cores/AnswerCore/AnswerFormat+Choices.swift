@@ -117,12 +117,12 @@ extension AnswerFormat {
       return haveLabels ? find(unlabelled: answer, among: texts) : .none
     }
     let choices = haveLabels ? texts : choices
-    let found = find(
+    let match = find(
       unlabelled: label.rest.isEmpty ? label.symbol : label.rest, among: choices)
-    switch found {
+    switch match {
     // Label and text must agree: with `A) 2` and `B) 1`, a text can look like another's label.
     case .one(let index):
-      return label.index == index || (!haveLabels && !label.hasDelimiter) ? found : .ambiguous
+      return label.index == index || (!haveLabels && !label.hasDelimiter) ? match : .ambiguous
     case .ambiguous: return .ambiguous
     case .none:
       let isValidLabel = haveLabels && label.rest.isEmpty && choices.indices.contains(label.index)

@@ -50,11 +50,11 @@ package struct AnswerFormat: Hashable, Sendable {
     }
 
     /// Returns whether this type permits the given presence or absence of choices.
-    package func allows(choices areGiven: Bool) -> Bool {
+    package func allows(choices hasChoices: Bool) -> Bool {
       switch self {
-      case .choice: areGiven
+      case .choice: hasChoices
       case .boolean, .integer, .decimal, .date: true
-      case .short, .free, .exact: !areGiven
+      case .short, .free, .exact: !hasChoices
       }
     }
 
@@ -218,7 +218,7 @@ package struct AnswerFormat: Hashable, Sendable {
   private func exact(_ text: String) -> [UInt8] {
     if text.utf8.allSatisfy({ $0 < 0x80 }) { return Array(text.utf8) }
     var result: [UInt8] = []
-    for scalar in Normalization.normalized(text.unicodeScalars.map(\.value), .composed) {
+    for scalar in Normalization.normalized(text.unicodeScalars.map(\.value), .nfc) {
       PlainText.append(scalar, to: &result)
     }
     return result

@@ -159,9 +159,9 @@ package struct QuestionLifecycle: Hashable, Sendable {
     marginMillionths = outcome?.marginMillionths ?? 0
     // A question ends early when no remaining agent could change the outcome.
     ends = min(ends, milliseconds)
-    if let outcome, let first = outcome.winner, outcome.hasSupermajority {
+    if let outcome, let topAnswer = outcome.winner, outcome.hasSupermajority {
       phase = .consensus
-      winner = first
+      winner = topAnswer
     } else if continues(with: outcome, rounds: rounds, under: version) {
       phase = .debating
       round += 1

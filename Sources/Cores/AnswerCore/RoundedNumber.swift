@@ -126,6 +126,6 @@ extension AnswerKey {
     tag.map(AnswerFormat.init)?.isEstimated == true ? RoundedNumber(bits: high) : nil
   }
 
-  /// The hash of the unit that such an answer names although its question has none.
+  /// The hash of the unit that a numeric answer specifies although its question has none.
   package var unit: UInt32? { NumberKey.parts(of: self).unit }
 }

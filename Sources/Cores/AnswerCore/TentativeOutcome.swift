@@ -5,7 +5,7 @@ package struct WeighedAnswer: Hashable, Sendable {
   package var key: AnswerKey
   /// The number of *other* resolved questions that the agent answered.
   package var resolved: UInt32
-  /// The number of those that the agent answered correctly.
+  /// The number of resolved questions that the agent answered correctly.
   package var correct: UInt32
   /// The spelling variant, see `AnswerSpelling`.
   package var spelling: UInt16
@@ -73,7 +73,7 @@ package struct AnswerWeighing: Sendable {
 package struct AnswerGroup: Hashable, Sendable {
   package let key: AnswerKey
   /// The input index of the group's earliest answer.
-  package let first: Int
+  package let firstIndex: Int
   /// The index of the answer to display: the earliest with the highest-weighted spelling. It is an
   /// initial answer unless `count` is 0.
   package let representative: Int
@@ -123,7 +123,7 @@ package struct TentativeOutcome: Hashable, Sendable {
   package static func decide(answers: [WeighedAnswer], minimumAnswers: Int) -> TentativeOutcome {
     decide(
       answers: answers.map { WrittenAnswer(key: $0.key, spelling: $0.spelling) },
-      firstCount: answers.count, minimumAnswers: minimumAnswers
+      initialCount: answers.count, minimumAnswers: minimumAnswers
     ) { keys, _ in
       AnswerWeighing(
         weights: answers.map {
@@ -136,37 +136,38 @@ package struct TentativeOutcome: Hashable, Sendable {
   /// Decides by a custom rule; `answers` must be in stamp order. `weigh` receives the group keys in
   /// ascending order and each answer's group index. O(n log n).
   ///
-  /// Answers after the first `firstCount` come from a debate: they add weight but are not counted.
+  /// Answers after the first `initialCount` come from a debate: they add weight but are not
+  /// counted.
   package static func decide(
-    answers: [WrittenAnswer], firstCount: Int, minimumAnswers: Int,
+    answers: [WrittenAnswer], initialCount: Int, minimumAnswers: Int,
     by weigh: (_ keys: [AnswerKey], _ groupIndices: [Int]) -> AnswerWeighing
   ) -> TentativeOutcome {
     precondition(minimumAnswers > 0, "an outcome of \(minimumAnswers) answers was asked for")
     let grouping = Grouping(answers)
     // order: `keys` is an array
     let weighing = weigh(grouping.keys, grouping.groupIndices)
-    let tallies = grouping.tallies(answers, weighing.weights, firstCount: firstCount)
+    let tallies = grouping.tallies(answers, weighing.weights, initialCount: initialCount)
     let total = tallies.reduce(FixedPoint.zero) { $0 + $1.weight }
     let usedEqualVotes = total == .zero
     let whole =
       weighing.probabilities != nil
-      ? weighing.scale : (usedEqualVotes ? FixedPoint(Int64(firstCount)) : total).raw
-    let weighted = tallies.enumerated().map { index, tally in
+      ? weighing.scale : (usedEqualVotes ? FixedPoint(Int64(initialCount)) : total).raw
+    let ranking = tallies.enumerated().map { index, tally in
       let weight = usedEqualVotes ? FixedPoint(Int64(tally.count)) : tally.weight
       let part = weighing.probabilities?[index] ?? weight.raw
       let group = AnswerGroup(
-        key: tally.key, first: tally.first, representative: tally.representative, weight: weight,
+        key: tally.key, firstIndex: tally.firstIndex, representative: tally.representative, weight: weight,
         count: tally.count, shareMillionths: millionths(part, of: whole))
       return (part: part, group: group)
     }.sorted { left, right in
       left.part != right.part ? left.part > right.part : hasMoreVotes(left.group, right.group)
     }
-    let groups = weighted.map(\.group)
-    let isDecided = firstCount >= minimumAnswers
-    let best = weighted.first?.part ?? 0
-    let second = weighted.count > 1 ? weighted[1].part : 0
+    let groups = ranking.map(\.group)
+    let isDecided = initialCount >= minimumAnswers
+    let best = ranking.first?.part ?? 0
+    let second = ranking.count > 1 ? ranking[1].part : 0
     return TentativeOutcome(
-      state: isDecided ? .decided : .insufficient(have: firstCount, need: minimumAnswers),
+      state: isDecided ? .decided : .insufficient(have: initialCount, need: minimumAnswers),
       groups: groups,
       winner: isDecided ? groups.first?.key : nil,
       marginMillionths: millionths(best - second, of: whole),
@@ -178,7 +179,7 @@ package struct TentativeOutcome: Hashable, Sendable {
   /// The unweighted order: more answers, then the earlier first one, then the smaller key.
   private static func hasMoreVotes(_ left: AnswerGroup, _ right: AnswerGroup) -> Bool {
     if left.count != right.count { return left.count > right.count }
-    if left.first != right.first { return left.first < right.first }
+    if left.firstIndex != right.firstIndex { return left.firstIndex < right.firstIndex }
     return left.key < right.key
   }
 
@@ -217,7 +218,7 @@ private struct Grouping {
 
   /// Returns each group's tally, in the order of `keys`.
   func tallies(
-    _ answers: [WrittenAnswer], _ weights: [FixedPoint], firstCount: Int
+    _ answers: [WrittenAnswer], _ weights: [FixedPoint], initialCount: Int
   ) -> [Tally] {
     var tallies: [Tally] = []
     var cursor = 0
@@ -226,11 +227,11 @@ private struct Grouping {
       var subtotal = (weight: FixedPoint.zero, count: 0)
       while cursor < order.count, answers[order[cursor]] == answers[first] {
         subtotal.weight = subtotal.weight + weights[order[cursor]]
-        subtotal.count += order[cursor] < firstCount ? 1 : 0
+        subtotal.count += order[cursor] < initialCount ? 1 : 0
         cursor += 1
       }
       if tallies.last?.key != answers[first].key {
-        tallies.append(Tally(key: answers[first].key, first: first, representative: first))
+        tallies.append(Tally(key: answers[first].key, firstIndex: first, representative: first))
       }
       tallies[tallies.count - 1].add(subtotal, from: first, isAbsorbed: answers[first].isAbsorbed)
     }
@@ -241,13 +242,13 @@ private struct Grouping {
 /// The totals of a group of equivalent answers.
 private struct Tally {
   let key: AnswerKey
-  var first: Int
+  var firstIndex: Int
   var representative: Int
   var count = 0
   var weight = FixedPoint.zero
   /// The totals of the best spelling.
   var best = (weight: FixedPoint.zero, count: 0)
-  /// 1 if that spelling is not absorbed; -1 before the first one.
+  /// 1 if the best spelling is not absorbed, 0 if it is, and -1 before any spelling is added.
   var bestRank = -1
 
   /// Adds all answers with one spelling; `index` is that of the earliest.
@@ -255,7 +256,7 @@ private struct Tally {
   {
     count += subtotal.count
     weight = weight + subtotal.weight
-    first = min(first, index)
+    firstIndex = min(firstIndex, index)
     let rank = isAbsorbed ? 0 : 1
     let isBetter =
       (min(subtotal.count, 1), rank, subtotal.weight, subtotal.count, -index)

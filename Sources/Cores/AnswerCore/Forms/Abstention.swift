@@ -37,7 +37,7 @@ enum Abstention {
     don't_have_enough_information do_not_have_enough_information don't_have_that_information \
     do_not_have_that_information don't_remember do_not_remember
     """)
-  /// The words that continue the sentence. After `I'm not sure. Paris` a guess follows.
+  /// Words that continue an abstention. Any other word may be a guess: `I'm not sure. Paris`.
   private static let continuations = WordTable(
     "x the that this it who what which when where why how whether if about to from without sorry")
   private static let guesses = WordTable(

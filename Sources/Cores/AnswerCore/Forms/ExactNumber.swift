@@ -8,12 +8,12 @@ struct ExactNumber: Equatable {
   private(set) var digits: [UInt8]
   private(set) var power: Int
 
-  /// Creates `written` × 10^`power`; `nil` if the exponent is out of range.
-  init?(_ written: WrittenNumber, power: Int) {
+  /// Creates `literal` × 10^`power`; `nil` if the exponent is out of range.
+  init?(_ literal: WrittenNumber, power: Int) {
     guard ExactNumber.powers.contains(power) else { return nil }
     self.init(
-      written.isNegative, (written.integer + written.fraction).map { $0 - 0x30 },
-      power - written.fraction.count)
+      literal.isNegative, (literal.integer + literal.fraction).map { $0 - 0x30 },
+      power - literal.fraction.count)
   }
 
   /// Creates a number from digit values 0 to 9 and a power of ten.

@@ -27,15 +27,15 @@ struct LenientNumber {
     guard var amount = WrittenAmount(BareText.bytes(of: WrittenAmount.withoutHedge(text))) else {
       throw .notNumber
     }
-    let written = try LenientNumber.number(of: amount, in: form)
-    let fraction = amount.consumeFraction(of: written)
+    let literal = try LenientNumber.number(of: amount, in: form)
+    let fraction = amount.consumeFraction(of: literal)
     let exponent = fraction == nil ? amount.consumeExponent() ?? amount.consumePowerOfTen() ?? 0 : 0
     let (ratio, unit) = try LenientNumber.conversion(of: amount, to: form.unit)
     let numerator = fraction.map {
       WrittenNumber(
         isNegative: $0.isNegative, integer: Array(String($0.numerator).utf8), fraction: [])
     }
-    guard let parsed = ExactNumber(numerator ?? written, power: exponent + ratio.power) else {
+    guard let parsed = ExactNumber(numerator ?? literal, power: exponent + ratio.power) else {
       throw .notNumber
     }
     let converted = parsed.scaled(by: ratio.numerator, over: ratio.denominator)
@@ -74,10 +74,10 @@ struct LenientNumber {
     of amount: WrittenAmount, in form: AnswerFormat
   ) throws(AnswerFault) -> WrittenNumber {
     if case .number(let number) = amount.reading { return number }
-    let parts = amount.written.drop { $0 == 0x2d }.split { !ASCII.isDigit($0) }
+    let parts = amount.literal.drop { $0 == 0x2d }.split { !ASCII.isDigit($0) }
     guard form.kind == .decimal, parts.count == 2 else { throw .ambiguousNumber }
     return WrittenNumber(
-      isNegative: amount.written.first == 0x2d, integer: Array(parts[0]), fraction: Array(parts[1]))
+      isNegative: amount.literal.first == 0x2d, integer: Array(parts[0]), fraction: Array(parts[1]))
   }
 
   /// Formats a fraction in lowest terms; `nil` if the result could not be parsed again.
@@ -103,17 +103,17 @@ struct LenientNumber {
     if currency == nil && (suffix.isEmpty || suffix.elementsEqual(expected)) {
       return (magnitude, nil)
     }
-    let known = MeasureUnit(suffix, or: currency)
-    guard known != nil || currency == nil && hasSpace && WordScanner.isNoun(suffix) else {
+    let statedUnit = MeasureUnit(suffix, or: currency)
+    guard statedUnit != nil || currency == nil && hasSpace && WordScanner.isNoun(suffix) else {
       throw .notNumber
     }
     if expected.isEmpty {
       // `2 pi` is a product.
-      guard known?.isPi != true else { throw .notNumber }
-      return (magnitude, known)
+      guard statedUnit?.isPi != true else { throw .notNumber }
+      return (magnitude, statedUnit)
     }
     if let expectedUnit = MeasureUnit(expected) {
-      guard var ratio = known?.ratio(to: expectedUnit) else { throw .otherUnit(than: unit) }
+      guard var ratio = statedUnit?.ratio(to: expectedUnit) else { throw .otherUnit(than: unit) }
       ratio.power += magnitude.power
       return (ratio, nil)
     }

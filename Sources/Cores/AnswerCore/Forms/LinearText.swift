@@ -22,7 +22,7 @@ enum LinearText {
     var result: [UInt32] = []
     result.reserveCapacity(text.count * 2)
     var rest = text[...]
-    var last = Level.baseline
+    var previous = Level.baseline
     while let first = rest.first {
       let level = level(of: first)
       let isRun = level == .raised || level == .lowered
@@ -30,12 +30,12 @@ enum LinearText {
       rest = rest.dropFirst(run.count)
       let followsDigit = result.last.map(isDigit) == true
       switch level {
-      case .baseline where isDigit(first) && followsDigit && last != .baseline: result.append(0xb7)
+      case .baseline where isDigit(first) && followsDigit && previous != .baseline: result.append(0xb7)
       case .baseline: break
       case .raised where isNumerator(run, rest):
         if followsDigit { result.append(0x20) }
       case .raised: if !suffixes.contains(Array(run)) { result.append(0x5e) }
-      case .lowered where last == .baseline && isPlainSubscript(run, after: result.last): break
+      case .lowered where previous == .baseline && isPlainSubscript(run, after: result.last): break
       case .lowered: result.append(0x5f)
       case .fraction, .circled: if followsDigit { result.append(0x20) }
       }
@@ -44,7 +44,7 @@ enum LinearText {
       result += isAtom ? Array(run) : [0x28] + run + [0x29]
       let next = level == .circled ? rest.first { !isSpace($0) } : nil
       if next.map(isBaselineDigit) == true { result.append(0x29) }
-      last = level
+      previous = level
     }
     return result
   }
@@ -55,7 +55,7 @@ enum LinearText {
     var number = part[...]
     if let first = number.first, isSign(first) {
       number.removeFirst()
-    } else if let last = number.last, isSign(last), next.map(continuesWord) != true {
+    } else if let previous = number.last, isSign(previous), next.map(continuesWord) != true {
       number.removeLast()
     }
     let hasBrackets =
@@ -89,9 +89,9 @@ enum LinearText {
   }
 
   /// Whether subscript digits need no `_`, as in `CO₂`, `(OH)₂` and `¹⁄₂`.
-  private static func isPlainSubscript(_ run: ArraySlice<UInt32>, after last: UInt32?) -> Bool {
-    guard let last, run.allSatisfy(isDigit) else { return false }
-    return last == 0x29 || last == 0x5d || last == 0x2f || (isAlphanumeric(last) && !isDigit(last))
+  private static func isPlainSubscript(_ run: ArraySlice<UInt32>, after previous: UInt32?) -> Bool {
+    guard let previous, run.allSatisfy(isDigit) else { return false }
+    return previous == 0x29 || previous == 0x5d || previous == 0x2f || (isAlphanumeric(previous) && !isDigit(previous))
   }
 
   /// Whether a character is or ends in a digit, at any level.

@@ -34,7 +34,7 @@ extension MeasureUnit {
     """)
 
   /// Symbols that require a prefix: alone, `H` is hours and `F` is Fahrenheit.
-  static let prefixed = WordTable(
+  static let prefixedSymbols = WordTable(
     """
     F F
     H H
@@ -88,7 +88,7 @@ extension MeasureUnit {
     """)
 
   /// Unit names, valid with or without a spelled-out prefix.
-  static let measures = WordTable(
+  static let unitNames = WordTable(
     """
     m metre meter
     g gram gramme

@@ -15,8 +15,8 @@ struct MeasureUnit: Equatable {
     let text = BareText.trimmed(ArraySlice(text))
     // `M` means million, not metre.
     guard (1...64).contains(text.count), !text.elementsEqual([0x4d]) else { return nil }
-    if let found = MeasureUnit.factor(text) {
-      self = found
+    if let unit = MeasureUnit.factor(text) {
+      self = unit
       return
     }
     guard let (numerator, denominator) = MeasureUnit.split(text),
@@ -45,10 +45,10 @@ struct MeasureUnit: Equatable {
   /// Parses the unit after a number, or uses the currency before it. Fails if the unit is unknown,
   /// or if both are present and disagree; `$5 USD` is accepted.
   init?(_ text: ArraySlice<UInt8>, or currency: MeasureUnit?) {
-    guard let found = text.isEmpty ? currency : MeasureUnit(text),
-      currency == nil || currency?.power(in: found) != nil
+    guard let unit = text.isEmpty ? currency : MeasureUnit(text),
+      currency == nil || currency?.power(in: unit) != nil
     else { return nil }
-    self = found
+    self = unit
   }
 
   private init(base: [UInt8], prefix: Prefix? = nil) {
@@ -100,11 +100,11 @@ struct MeasureUnit: Equatable {
     Prefix("d", "deci", -1, "m", "g", "L"), Prefix("h", "hecto", 2, "m", "g", "L", "Pa"),
   ]
   /// Units that can be squared or cubed.
-  private static let raisable = WordTable("raisable m ft in yd mi s")
+  private static let powerBases = WordTable("raisable m ft in yd mi s")
 
   /// Parses a unit that is not a quotient.
   private static func factor(_ text: ArraySlice<UInt8>) -> MeasureUnit? {
-    simple(text) ?? raised(text)
+    simple(text) ?? squareOrCube(text)
   }
 
   private static func simple(_ text: ArraySlice<UInt8>) -> MeasureUnit? {
@@ -117,7 +117,7 @@ struct MeasureUnit: Equatable {
     if let base = symbols[text] { return MeasureUnit(base: base) }
     for prefix in prefixes where text.starts(with: prefix.spelling) {
       let rest = text.dropFirst(prefix.spelling.count)
-      if let base = symbols[rest] ?? prefixed[rest], prefix.fits(base) {
+      if let base = symbols[rest] ?? prefixedSymbols[rest], prefix.fits(base) {
         return MeasureUnit(base: base, prefix: prefix)
       }
     }
@@ -132,11 +132,11 @@ struct MeasureUnit: Equatable {
   private static func word(_ text: [UInt8]) -> MeasureUnit? {
     let isPlural = text.count > 2 && text.last == 0x73
     for word in isPlural ? [text[...], text.dropLast()] : [text[...]] {
-      if let base = units[word] ?? currencies[word] ?? measures[word] {
+      if let base = units[word] ?? currencies[word] ?? unitNames[word] {
         return MeasureUnit(base: base)
       }
       for prefix in prefixes where word.starts(with: prefix.word) {
-        if let base = measures[word.dropFirst(prefix.word.count)], prefix.fits(base) {
+        if let base = unitNames[word.dropFirst(prefix.word.count)], prefix.fits(base) {
           return MeasureUnit(base: base, prefix: prefix)
         }
       }
@@ -145,7 +145,7 @@ struct MeasureUnit: Equatable {
   }
 
   /// Parses squares and cubes: `km²`, `km2`, `square kilometres`, `cu ft`.
-  private static func raised(_ text: ArraySlice<UInt8>) -> MeasureUnit? {
+  private static func squareOrCube(_ text: ArraySlice<UInt8>) -> MeasureUnit? {
     var rest: ArraySlice<UInt8>?
     var exponent = 0
     for (word, number) in [("square ", 2), ("sq ", 2), ("sq. ", 2), ("cubic ", 3), ("cu ", 3)]
@@ -159,7 +159,7 @@ struct MeasureUnit: Equatable {
       let body = text.dropLast()
       rest = body.last == 0x5e ? body.dropLast() : body
     }
-    guard let rest, var unit = simple(rest), raisable[unit.base] != nil else { return nil }
+    guard let rest, var unit = simple(rest), powerBases[unit.base] != nil else { return nil }
     let end = [0x5e, UInt8(0x30 + exponent)]
     unit.base += end
     unit.name += end

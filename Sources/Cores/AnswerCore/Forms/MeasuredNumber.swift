@@ -5,14 +5,14 @@ enum MeasuredNumber {
   static func bytes(of text: String, in form: AnswerFormat) throws(AnswerFault) -> [UInt8] {
     let bare = WrittenAmount.withoutHedge(BareText.bytes(of: PlainText.bytes(of: text)))
     guard var amount = WrittenAmount(BareText.bytes(of: bare)) else { throw .notNumber }
-    guard case .number(let written) = amount.reading else { throw .ambiguousNumber }
+    guard case .number(let literal) = amount.reading else { throw .ambiguousNumber }
     let isRounded = form.toleranceMillionths > 0
-    let fraction = amount.consumeFraction(of: written)
+    let fraction = amount.consumeFraction(of: literal)
     let exponent = fraction == nil ? amount.consumeExponent() ?? amount.consumePowerOfTen() ?? 0 : 0
     let power = try exponent + conversion(of: amount, to: form.unit)
     guard
       var exact = fraction.map({ ExactNumber($0, power: power, isRounded: isRounded) })
-        ?? ExactNumber(written, power: power)
+        ?? ExactNumber(literal, power: power)
     else { throw .notNumber }
     if isRounded { exact = exact.rounded(toMillionths: form.toleranceMillionths) }
     guard form.kind != .integer || exact.isInteger else { throw .notInteger }

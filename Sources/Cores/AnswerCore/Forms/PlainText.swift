@@ -16,7 +16,7 @@ enum PlainText {
     }
     let linear = LinearText.scalars(of: visible(text))
     return collapsingSpaces(
-      Normalization.normalized(linear, .compatible, limit: charactersMax).lazy
+      Normalization.normalized(linear, .nfkc, limit: charactersMax).lazy
         .map { $0 < 0x80 ? $0 : plain($0) })
   }
 
@@ -35,7 +35,7 @@ enum PlainText {
       folded.append(scalar)
     }
     result.removeAll(keepingCapacity: true)
-    for scalar in Normalization.normalized(folded, .compatible) { append(scalar, to: &result) }
+    for scalar in Normalization.normalized(folded, .nfkc) { append(scalar, to: &result) }
     return result
   }
 

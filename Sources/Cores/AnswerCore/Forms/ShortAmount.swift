@@ -4,33 +4,33 @@
 /// `2134`; only `42.0` is `42`, because programs print it that way. With a unit it is an amount:
 /// `5.0 km` and `5 kilometres` are `5 km`, and `5 million` is `5000000`.
 enum ShortAmount {
-  static func bytes(of written: WrittenAmount) -> [UInt8]? {
-    var amount = written
-    var digits = digits(written.reading, written.written)
+  static func bytes(of original: WrittenAmount) -> [UInt8]? {
+    var amount = original
+    var digits = digits(original.reading, original.literal)
     let power = amount.consumeExponent() ?? amount.consumePowerOfTen()
     let chain = power == nil ? consumeChain(&amount) : []
     let magnitude = chain.isEmpty ? amount.consumeMagnitude() : 0
     digits += chain
     // An ambiguous number cannot be scaled.
-    let exact = exact(written.reading, power: (power ?? 0) + magnitude)
-    guard exact != nil || (power == nil && magnitude == 0), chain.isEmpty || !written.isSpelledOut
+    let exact = exact(original.reading, power: (power ?? 0) + magnitude)
+    guard exact != nil || (power == nil && magnitude == 0), chain.isEmpty || !original.isSpelledOut
     else { return nil }
     let isExact = chain.isEmpty && exact != nil
     if amount.rest.isEmpty && amount.currency == nil {
-      if let power, magnitude == 0 { return scientific(written.reading, power) }
-      return isExact && (magnitude > 0 || written.isSpelledOut) ? exact : digits
+      if let power, magnitude == 0 { return scientific(original.reading, power) }
+      return isExact && (magnitude > 0 || original.isSpelledOut) ? exact : digits
     }
-    if isHour(written.reading, amount) { return time(digits, amount.rest) }
+    if isHour(original.reading, amount) { return time(digits, amount.rest) }
     // `12b` may be a house number, whereas `12 B` is twelve bytes.
     if !amount.hasSpace, amount.rest.count == 1, amount.rest.first.map({ $0 | 0x20 }) == 0x62 {
       return (magnitude > 0 || power != nil ? nil : digits).map { $0 + [0x62] }
     }
     // Text after a spelled-out number is either a unit or part of a name: `One Direction`.
-    let rest = written.isSpelledOut ? PlainText.folded(amount.rest)[...] : amount.rest
+    let rest = original.isSpelledOut ? PlainText.folded(amount.rest)[...] : amount.rest
     if nameSuffixes[rest] == nil, let unit = MeasureUnit(rest, or: amount.currency) {
       return (isExact ? exact ?? digits : digits) + [0x20] + foldingSingleLetter(unit.name)
     }
-    guard amount.currency == nil, !written.isSpelledOut else { return nil }
+    guard amount.currency == nil, !original.isSpelledOut else { return nil }
     let number = (power != nil || magnitude > 0 ? exact : nil) ?? digits
     return words(after: number, amount.rest, hasSpace: amount.hasSpace)
   }
@@ -40,16 +40,16 @@ enum ShortAmount {
   /// Consumes numbers joined by operators, as in `10-20`, `16:9` and `1/2`.
   private static func consumeChain(_ amount: inout WrittenAmount) -> [UInt8] {
     var chain: [UInt8] = []
-    while let (sign, reading, written) = amount.consumeNumber() {
-      chain += [sign] + digits(reading, written)
+    while let (sign, reading, literal) = amount.consumeNumber() {
+      chain += [sign] + digits(reading, literal)
     }
     return chain
   }
 
   /// Returns a number's digits as written, without thousands separators. An ambiguous number is
   /// unchanged.
-  private static func digits(_ reading: WrittenNumber.Reading, _ written: [UInt8]) -> [UInt8] {
-    guard case .number(let number) = reading else { return written }
+  private static func digits(_ reading: WrittenNumber.Reading, _ literal: [UInt8]) -> [UInt8] {
+    guard case .number(let number) = reading else { return literal }
     let isInteger = number.fraction.count < 3 && number.fraction.allSatisfy { $0 == 0x30 }
     let digits = number.integer + (isInteger ? [] : [0x2e] + number.fraction)
     let isZero = digits.allSatisfy { $0 == 0x30 || $0 == 0x2e }

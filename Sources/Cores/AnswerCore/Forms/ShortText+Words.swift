@@ -32,7 +32,7 @@ private struct PunctuationStripper {
   /// Whether the text has infix operators, which make parentheses significant.
   private let isFormula: Bool
   /// The opening punctuation stripped so far.
-  private var opened: [UInt8] = []
+  private var openers: [UInt8] = []
   /// The number of open parentheses that are part of a word: `f(x, y)` closes in its second word.
   private var depth = 0
 
@@ -56,7 +56,7 @@ private struct PunctuationStripper {
     }
     var rest = word
     while let first = rest.first, isOpening(first, before: rest.dropFirst().first, at: index) {
-      if !opened.contains(first) { opened.append(first) }
+      if !openers.contains(first) { openers.append(first) }
       rest.removeFirst()
     }
     let isCall = rest.contains(0x28)
@@ -83,8 +83,8 @@ private struct PunctuationStripper {
   private func isClosing(_ byte: UInt8, after word: ArraySlice<UInt8>) -> Bool {
     switch byte {
     case 0x60, 0x2c, 0x3b, 0x3a, 0x3f, 0x2e: true
-    case 0x2a: opened.contains(byte)
-    case 0x22, 0x27: opened.contains(byte) || !endsInOperand(word)
+    case 0x2a: openers.contains(byte)
+    case 0x22, 0x27: openers.contains(byte) || !endsInOperand(word)
     case 0x21: !endsInOperand(word)
     case 0x29: !isFormula && depth == 0
     // open set: all other characters

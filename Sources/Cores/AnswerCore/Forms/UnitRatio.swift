@@ -37,8 +37,8 @@ extension MeasureUnit {
   /// The conversion factor from this unit to another; `nil` when they measure different things.
   func ratio(to other: MeasureUnit) -> UnitRatio? {
     if let power = power(in: other) { return UnitRatio(power: power) }
-    guard let ours = metric, let theirs = other.metric, ours.base == theirs.base else { return nil }
-    return ours.ratio.times(theirs.ratio.inverse)
+    guard let source = metric, let target = other.metric, source.base == target.base else { return nil }
+    return source.ratio.times(target.ratio.inverse)
   }
 
   /// The unit as a multiple of metric ones without prefixes.
@@ -47,10 +47,10 @@ extension MeasureUnit {
     for (index, factor) in base.split(separator: 0x2f).enumerated() {
       let name = factor.prefix { $0 != 0x5e }
       let exponent = factor[name.endIndex...]
-      let found = MeasureUnit.definitions.first { $0.name.utf8.elementsEqual(name) }
-      result.base += (index > 0 ? [0x2f] : []) + (found.map { Array($0.base.utf8) } ?? Array(name))
+      let definition = MeasureUnit.definitions.first { $0.name.utf8.elementsEqual(name) }
+      result.base += (index > 0 ? [0x2f] : []) + (definition.map { Array($0.base.utf8) } ?? Array(name))
       result.base += exponent
-      let ratio = UnitRatio(numerator: found?.factor ?? 1, power: found?.power ?? 0)
+      let ratio = UnitRatio(numerator: definition?.factor ?? 1, power: definition?.power ?? 0)
       for _ in 0..<(exponent.last.map { Int($0) - 0x30 } ?? 1) {
         result.ratio = result.ratio?.times(index > 0 ? ratio.inverse : ratio)
       }

@@ -6,7 +6,7 @@ struct WrittenAmount {
   /// The parsed number.
   let reading: WrittenNumber.Reading
   /// The number's original digits and separators.
-  let written: [UInt8]
+  let literal: [UInt8]
   let isSpelledOut: Bool
   /// The unconsumed text.
   private(set) var rest: ArraySlice<UInt8>
@@ -41,7 +41,7 @@ struct WrittenAmount {
       reading = .number(value)
     }
     let digits = number[..<end.startIndex].drop { $0 == 0x2b }
-    written = (isMinusFirst ? [0x2d] : []) + digits
+    literal = (isMinusFirst ? [0x2d] : []) + digits
     rest = BareText.trimmed(end)
     hasSpace = end.first == 0x20
   }
@@ -86,7 +86,7 @@ struct WrittenAmount {
   /// Consumes `^6` after a 10, and returns the power of ten that scales the 10.
   mutating func consumePowerOfTen() -> Int? {
     var next = rest.dropFirst()
-    guard written.elementsEqual("10".utf8), !hasSpace, rest.first == 0x5e,
+    guard literal.elementsEqual("10".utf8), !hasSpace, rest.first == 0x5e,
       let power = WrittenAmount.consumeInteger(&next)
     else { return nil }
     advance(next)

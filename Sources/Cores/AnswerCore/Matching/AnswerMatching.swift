@@ -2,9 +2,10 @@ internal import Primitives
 
 /// Groups the answers to a lenient question that a human reader would consider equivalent.
 ///
-/// Answers with the same focus (see `Claim`) form a group if their details agree. If details
-/// conflict, as in `18 kg` and `18 lb`, an answer without them joins the larger group, and stays
-/// separate in a tie. An answer that also mentions another answer's focus joins no group.
+/// Answers with the same focus (the words that answer the question; see `Claim`) form a group if
+/// their details agree. If details conflict, as in `18 kg` and `18 lb`, an answer without them
+/// joins the larger group, and stays separate in a tie. An answer that also mentions another
+/// answer's focus joins no group.
 ///
 /// Groups depend only on the set of answers, never on their order. O(n log n) for n answers.
 package struct AnswerMatching: Sendable {
@@ -25,23 +26,22 @@ package struct AnswerMatching: Sendable {
   }
 
   /// Answers merged into another answer's group. Lookup only.
-  private var joined: [AnswerKey: (centre: AnswerKey, similarityMillionths: UInt32)] = [:]
+  private var merges: [AnswerKey: (representative: AnswerKey, similarityMillionths: UInt32)] = [:]
 
   /// Groups answers.
   ///
   /// - Parameters:
   ///   - keys: the keys to group, one per submitted answer.
-  ///   - wordings: the words of the answers. If a key has several wordings, the most frequent is
-  ///     used.
+  ///   - variants: the tokenized answers. If a key has several variants, the most frequent is used.
   ///   - form: the question's form, which must be lenient.
   ///   - question: the question's words.
   package init(
-    _ keys: [AnswerKey], wordings: [(key: AnswerKey, words: AnswerWords)], in form: AnswerFormat,
+    _ keys: [AnswerKey], variants: [(key: AnswerKey, words: AnswerWords)], in form: AnswerFormat,
     to question: QuestionWords
   ) {
     let sorted = keys.sorted()
     guard sorted.first != sorted.last else { return }
-    let words = AnswerMatching.mostFrequent(wordings)
+    let words = AnswerMatching.mostFrequent(variants)
     var texts: [Text] = []
     for key in sorted {
       if texts.last?.key != key {
@@ -67,23 +67,23 @@ package struct AnswerMatching: Sendable {
     var rest = texts[...]
     while let first = rest.first {
       let sameFocus = rest.prefix { $0.claim.focus == first.claim.focus }
-      for group in AnswerMatching.groups(of: sameFocus) { join(group.texts) }
+      for group in AnswerMatching.groups(of: sameFocus) { merge(group.texts) }
       rest = rest[sameFocus.endIndex...]
     }
   }
 
   /// Returns the key of the group's representative, its shortest answer.
-  package func centre(of key: AnswerKey) -> AnswerKey { joined[key]?.centre ?? key }
+  package func representative(of key: AnswerKey) -> AnswerKey { merges[key]?.representative ?? key }
 
   /// Returns the representative's word count as a fraction of the answer's, in millionths.
   package func similarityMillionths(of key: AnswerKey) -> UInt32 {
-    joined[key]?.similarityMillionths ?? 1_000_000
+    merges[key]?.similarityMillionths ?? 1_000_000
   }
 
   private static func mostFrequent(
-    _ wordings: [(key: AnswerKey, words: AnswerWords)]
+    _ variants: [(key: AnswerKey, words: AnswerWords)]
   ) -> [AnswerKey: AnswerWords] {
-    let sorted = wordings.sorted {
+    let sorted = variants.sorted {
       $0.key != $1.key ? $0.key < $1.key : $0.words.precedes($1.words)
     }
     var best: [AnswerKey: AnswerWords] = [:]
@@ -130,13 +130,13 @@ package struct AnswerMatching: Sendable {
     return groups
   }
 
-  private mutating func join(_ texts: [Text]) {
-    let centre = texts.min {
+  private mutating func merge(_ texts: [Text]) {
+    let representative = texts.min {
       ($0.claim.length, $1.votes, $0.key) < ($1.claim.length, $0.votes, $1.key)
     }
-    guard let centre else { return }
-    for text in texts where text.key != centre.key {
-      joined[text.key] = (centre.key, UInt32(centre.claim.length * 1_000_000 / text.claim.length))
+    guard let representative else { return }
+    for text in texts where text.key != representative.key {
+      merges[text.key] = (representative.key, UInt32(representative.claim.length * 1_000_000 / text.claim.length))
     }
   }
 }

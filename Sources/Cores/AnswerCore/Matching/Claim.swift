@@ -18,14 +18,14 @@ struct Claim: Sendable {
     var tail: [UInt32] = []
     /// The words of the question adjacent to the focus. They distinguish `Germany scored 7` from
     /// `Brazil scored 7`.
-    var before: UInt32?
-    var after: UInt32?
+    var wordBefore: UInt32?
+    var wordAfter: UInt32?
     /// All words of the question that the answer repeats.
-    var repeated: [UInt32] = []
+    var questionWords: [UInt32] = []
 
     /// The amount of detail.
     var count: Int {
-      [unit, noun, direction, before, after].count { $0 != nil } + names.count + numbers.count
+      [unit, noun, direction, wordBefore, wordAfter].count { $0 != nil } + names.count + numbers.count
         + tail.count
     }
 
@@ -34,14 +34,14 @@ struct Claim: Sendable {
       let equal = [(unit, other.unit), (noun, other.noun), (direction, other.direction)]
       let nested = [(names, other.names), (numbers, other.numbers)]
       let isSwapped =
-        before != nil && after != nil && before != after && before == other.after
-        && after == other.before
+        wordBefore != nil && wordAfter != nil && wordBefore != wordAfter && wordBefore == other.wordAfter
+        && wordAfter == other.wordBefore
       return equal.allSatisfy { $0 == nil || $1 == nil || $0 == $1 }
         && nested.allSatisfy { $0.allSatisfy($1.contains) || $1.allSatisfy($0.contains) }
         && (tail.starts(with: other.tail) || other.tail.starts(with: tail)) && !isSwapped
-        && [(before, other.before), (after, other.after)].allSatisfy { ours, theirs in
+        && [(wordBefore, other.wordBefore), (wordAfter, other.wordAfter)].allSatisfy { ours, theirs in
           guard let ours, let theirs else { return true }
-          return other.repeated.contains(ours) || repeated.contains(theirs)
+          return other.questionWords.contains(ours) || questionWords.contains(theirs)
         }
     }
 
@@ -53,9 +53,9 @@ struct Claim: Sendable {
       if other.names.count > names.count { names = other.names }
       if other.numbers.count > numbers.count { numbers = other.numbers }
       if other.tail.count > tail.count { tail = other.tail }
-      before = before ?? other.before
-      after = after ?? other.after
-      repeated += other.repeated.filter { !repeated.contains($0) }
+      wordBefore = wordBefore ?? other.wordBefore
+      wordAfter = wordAfter ?? other.wordAfter
+      questionWords += other.questionWords.filter { !questionWords.contains($0) }
     }
   }
 

@@ -5,8 +5,9 @@
 ///                   └─ focus ─┘    detail └─ remark: ignored ─┘
 /// ```
 ///
-/// The focus is always a whole phrase, so `York` is not `New York`. Where a negation, a contrast or
-/// a relation could change its meaning, all words of the answer are the focus.
+/// The focus, the words that answer the question, is always a whole phrase, so `York` is not `New
+/// York`. Where a negation, a contrast or a relation could change its meaning, all words of the
+/// answer are the focus.
 struct ClaimReader {
   private let words: [AnswerWord]
   private let isTruncated: Bool
@@ -54,16 +55,16 @@ struct ClaimReader {
 
   /// Returns a claim whose focus is all words except fillers.
   private func literal() -> Claim? {
-    let kept = words.indices.filter { !words[$0].isFiller }
-    return kept.isEmpty || isTruncated ? nil : Claim(focus: kept.map(hash))
+    let indices = words.indices.filter { !words[$0].isFiller }
+    return indices.isEmpty || isTruncated ? nil : Claim(focus: indices.map(hash))
   }
 
   private mutating func read() -> Claim? {
     findClause()
-    guard let first = focusAnchor(), !isTruncated || clause.upperBound < words.count else {
+    guard let anchor = focusAnchor(), !isTruncated || clause.upperBound < words.count else {
       return nil
     }
-    var focus = phrase(around: first)
+    var focus = phrase(around: anchor)
     let isEntity = isEntity(focus)
     if !isEntity { focus = statement(from: focus) }
     focus = list(from: focus)
@@ -260,13 +261,13 @@ struct ClaimReader {
       guard item < clause.upperBound, words[item].isContent,
         !words[item].flags.contains(.inParentheses)
       else { break }
-      let isJoined = connector.contains { words[$0].role == .conjunction }
-      guard isJoined || connector.isEmpty && words[item].isSeparate && isNew[item] else { break }
+      let hasConjunction = connector.contains { words[$0].role == .conjunction }
+      guard hasConjunction || connector.isEmpty && words[item].isSeparate && isNew[item] else { break }
       if words[item].flags.contains(.pastTense), !words[item].isName, isNamed { break }
       next = max(phrase(around: item).upperBound, item + 1)
       // `Paris, France` is not a list unless an `and` follows.
       let isQualifier = isNamed && words[item].isName && question.expectation != .person
-      if isJoined || !isQualifier { end = next }
+      if hasConjunction || !isQualifier { end = next }
     }
     return first.lowerBound..<end
   }
@@ -275,16 +276,16 @@ struct ClaimReader {
 
   private func claim(about focus: Range<Int>, isEntity: Bool) -> Claim? {
     let isList = words[focus].count { $0.role == .number } > 1
-    var kept = focus.filter { index in
+    var indices = focus.filter { index in
       words[index].isContent && (isEntity || isBare || isNew[index] || words[index].isName)
         || isList && words[index].role == .unit
     }
     // The order of a date's parts is insignificant.
-    if words[focus].contains(where: { $0.role == .month }), kept.count <= 3 {
-      kept = kept.filter { words[$0].role == .month } + kept.filter { words[$0].role != .month }
+    if words[focus].contains(where: { $0.role == .month }), indices.count <= 3 {
+      indices = indices.filter { words[$0].role == .month } + indices.filter { words[$0].role != .month }
     }
-    var claim = Claim(focus: kept.map(hash), details: neighbours(of: focus, isEntity: isEntity))
-    let counted = focus.upperBound + (claim.details.noun == nil ? 0 : 1)
+    var claim = Claim(focus: indices.map(hash), details: neighbours(of: focus, isEntity: isEntity))
+    let nounEnd = focus.upperBound + (claim.details.noun == nil ? 0 : 1)
     let isAlone = !clause.contains { !focus.contains($0) && words[$0].isContent }
     // A capitalized first word may not be a name, so the answer may come later.
     let isUnsure = isAlone && focus == 0..<1 && words[0].role != .number
@@ -293,7 +294,7 @@ struct ClaimReader {
     while question.expectation == .person, start > clause.lowerBound, continuesPhrase(start) {
       start -= 1
     }
-    for index in scope where !(start..<counted).contains(index) {
+    for index in scope where !(start..<nounEnd).contains(index) {
       guard addDetail(index, in: &claim, about: focus, isEntity: isEntity) else { return nil }
     }
     let isCount =
@@ -358,12 +359,12 @@ struct ClaimReader {
     let isRepeated = { (index: Int) in words[index].isContent && !isNew[index] }
     let before = clause[..<focus.lowerBound].filter(isRepeated).map { words[$0] }
     if !isEntity {
-      details.before = before.last?.stem
-      details.after = clause[focus.upperBound...].first(where: isRepeated).map { words[$0].stem }
+      details.wordBefore = before.last?.stem
+      details.wordAfter = clause[focus.upperBound...].first(where: isRepeated).map { words[$0].stem }
     } else if words[focus.lowerBound].role == .number {
-      details.before = before.last { $0.isName }?.stem
+      details.wordBefore = before.last { $0.isName }?.stem
     }
-    details.repeated = words.indices.filter(isRepeated).map { words[$0].stem }
+    details.questionWords = words.indices.filter(isRepeated).map { words[$0].stem }
     if words[focus.upperBound - 1].role == .number {
       guard let next = words[clause].dropFirst(focus.upperBound - clause.lowerBound).first,
         !next.isSeparate

@@ -22,7 +22,7 @@ package struct QuestionWords: Hashable, Sendable {
   private static let stemsMax = 48
 
   private(set) var expectation = Expectation.thing
-  /// Ascending.
+  /// The stems of the question's content words, in ascending order.
   private var stems: [UInt32] = []
 
   package init() {}
@@ -78,11 +78,11 @@ package struct QuestionWords: Hashable, Sendable {
     let after = words[(orIndex + 1)...].filter(\.isContent)
     var before = words[..<orIndex].filter(\.isContent)[...]
     var options = after + before.suffix(1)
-    while let last = before.popLast(), let earlier = before.last,
-      last.isSeparate && earlier.isName == last.isName || last.isName && earlier.isName
+    while let last = before.popLast(), let previous = before.last,
+      last.isSeparate && previous.isName == last.isName || last.isName && previous.isName
         || options.count < 2 * after.count
     {
-      options.append(earlier)
+      options.append(previous)
     }
     return options.map(\.stem)
   }
@@ -95,11 +95,11 @@ package struct QuestionWords: Hashable, Sendable {
       return .yesOrNo
     }
     for (index, word) in words.enumerated() {
-      guard let found = interrogatives.first(where: { word.isOne(of: $0.words) }) else { continue }
+      guard let match = interrogatives.first(where: { word.isOne(of: $0.words) }) else { continue }
       let next = words[(index + 1)...].prefix(word.isOne(of: how) ? 1 : 3)
-      guard found.expectation == .thing || word.isOne(of: how) else { return found.expectation }
+      guard match.expectation == .thing || word.isOne(of: how) else { return match.expectation }
       return nouns.first { noun in next.contains { $0.isOne(of: noun.words) } }?.expectation
-        ?? found.expectation
+        ?? match.expectation
     }
     return .thing
   }

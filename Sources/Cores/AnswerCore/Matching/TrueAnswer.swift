@@ -1,12 +1,12 @@
 /// A declared ground truth with its aliases, against which answers are graded.
 package struct TrueAnswer: Sendable {
-  private struct Wording {
+  private struct Variant {
     let key: AnswerKey
     let features: TextFeatures?
     let claim: Claim?
   }
 
-  private let wordings: [Wording]
+  private let variants: [Variant]
   private let form: AnswerFormat?
   private let question: QuestionWords
 
@@ -23,10 +23,10 @@ package struct TrueAnswer: Sendable {
     to question: QuestionWords
   ) {
     (self.form, self.question) = (form, question)
-    let all =
+    let texts =
       [(value, key)] + aliases.map { ($0, form?.key(of: $0) ?? CanonicalAnswer.key(of: $0)) }
-    wordings = all.map { text, key in
-      Wording(
+    variants = texts.map { text, key in
+      Variant(
         key: key, features: form?.kind == .free ? TextFeatures(of: text, key: key) : nil,
         claim: form.flatMap { form in
           guard form.isLenient else { return nil }
@@ -38,13 +38,13 @@ package struct TrueAnswer: Sendable {
   /// Whether an answer is correct: it has the key of the ground truth or an alias, or would be
   /// grouped with one of them if there were no other answers.
   package func accepts(_ key: AnswerKey, features: TextFeatures?, words: AnswerWords?) -> Bool {
-    if wordings.contains(where: { $0.key == key }) { return true }
-    if let features, wordings.contains(where: { $0.features?.isNear(features) == true }) {
+    if variants.contains(where: { $0.key == key }) { return true }
+    if let features, variants.contains(where: { $0.features?.isNear(features) == true }) {
       return true
     }
     guard let form, form.isLenient, let claim = Claim(key, words, in: form, to: question) else {
       return false
     }
-    return wordings.contains { $0.claim?.matches(claim) == true }
+    return variants.contains { $0.claim?.matches(claim) == true }
   }
 }

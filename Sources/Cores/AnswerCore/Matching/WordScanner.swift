@@ -10,8 +10,8 @@ struct WordScanner {
 
   private let text: ArraySlice<UInt8>
   private var chunks: ArraySlice<ArraySlice<UInt8>>
-  /// The marks of the next word.
-  private var pending: AnswerWord.Flags = .startsSentence
+  /// The flags of the next word.
+  private var pendingFlags: AnswerWord.Flags = .startsSentence
   private var isInParentheses = false
   /// Open brackets of a formula, in which every word counts: `O(n log n)`.
   private var depth = 0
@@ -25,7 +25,7 @@ struct WordScanner {
     words.reserveCapacity(min(chunks.count, WordScanner.wordsMax))
     if chunks.count > 1, let first = chunks.first, WordScanner.isLabel(first) {
       chunks.removeFirst()
-      pending.insert(.afterColon)
+      pendingFlags.insert(.afterColon)
     }
     while words.count < WordScanner.wordsMax, let chunk = chunks.popFirst() { scan(chunk) }
     isTruncated = !chunks.isEmpty || words.count > WordScanner.wordsMax
@@ -47,7 +47,7 @@ struct WordScanner {
       return scanWord(chunk, isLast: chunks.isEmpty)
     }
     if depth == 0, chunk.elementsEqual([0x2d]), words.last?.role != .number {
-      pending.insert(.afterPunctuation)
+      pendingFlags.insert(.afterPunctuation)
       return
     }
     let rest = withoutOpening(chunk)
@@ -73,7 +73,7 @@ struct WordScanner {
     while rest.count > 1, let first = rest.first {
       if first == 0x28, depth == 0, !words.isEmpty {
         isInParentheses = true
-        pending.insert(.afterPunctuation)
+        pendingFlags.insert(.afterPunctuation)
       } else if "\"'*`".utf8.contains(first) {
         if !openDelimiters.contains(first) { openDelimiters.append(first) }
       } else if rest.starts(with: "\u{bf}".utf8) || rest.starts(with: "\u{a1}".utf8) {
@@ -110,30 +110,30 @@ struct WordScanner {
     if end.isEmpty { return }
     if end.contains(0x29) {
       isInParentheses = false
-      pending.insert(.afterPunctuation)
+      pendingFlags.insert(.afterPunctuation)
     }
-    if end.contains(0x2c) { pending.insert(.afterPunctuation) }
-    if end.contains(0x3a) { pending.insert(.afterColon) }
+    if end.contains(0x2c) { pendingFlags.insert(.afterPunctuation) }
+    if end.contains(0x3a) { pendingFlags.insert(.afterColon) }
     let isInitial = body.count == 1 && body.first.map(ASCII.isUppercase) == true
     let isAbbreviated = isInitial || WordRoles.abbreviations[PlainText.folded(body)] != nil
     if end.contains(0x3b) || end.contains(0x21) || end.contains(0x2e) && !isAbbreviated {
-      pending.insert(.startsSentence)
+      pendingFlags.insert(.startsSentence)
     }
   }
 
   private mutating func add(
-    hash: UInt32, stem: UInt32? = nil, _ role: AnswerWord.Role, _ marks: AnswerWord.Flags
+    hash: UInt32, stem: UInt32? = nil, _ role: AnswerWord.Role, _ flags: AnswerWord.Flags
   ) {
-    let all = marks.union(pending).union(isInParentheses ? .inParentheses : [])
-    words.append(AnswerWord(hash: hash, stem: stem ?? hash, role: role, flags: all))
-    pending = []
+    let allFlags = flags.union(pendingFlags).union(isInParentheses ? .inParentheses : [])
+    words.append(AnswerWord(hash: hash, stem: stem ?? hash, role: role, flags: allFlags))
+    pendingFlags = []
   }
 
   // MARK: Words
 
-  private mutating func scanWord(_ written: ArraySlice<UInt8>, isLast: Bool) {
-    var word = PlainText.folded(written)[...]
-    var marks: AnswerWord.Flags = word.elementsEqual(written) ? [] : .capitalized
+  private mutating func scanWord(_ original: ArraySlice<UInt8>, isLast: Bool) {
+    var word = PlainText.folded(original)[...]
+    var flags: AnswerWord.Flags = word.elementsEqual(original) ? [] : .capitalized
     if word.count > 3, word.suffix(3).elementsEqual("n't".utf8) { word = Array("not".utf8)[...] }
     if let quote = word.lastIndex(of: 0x27), quote > word.startIndex,
       ["s", "re", "m", "ll", "d", "ve"].contains(where: {
@@ -141,28 +141,28 @@ struct WordScanner {
       })
     {
       word = word[..<quote]
-      marks.insert(.possessive)
+      flags.insert(.possessive)
     }
     word = WordRoles.abbreviations[word].map { $0[...] } ?? word
     if word.count > 4, word.suffix(2).elementsEqual("ed".utf8), word.dropLast(2).last != 0x65 {
-      marks.insert(.pastTense)
+      flags.insert(.pastTense)
     }
-    let hash = AnswerWord.hash(ShortText.symbols[written].map { $0[...] } ?? word)
+    let hash = AnswerWord.hash(ShortText.symbols[original].map { $0[...] } ?? word)
     let isNumberPart =
-      words.last?.role == .number && pending.isEmpty
+      words.last?.role == .number && pendingFlags.isEmpty
       && AnswerWord(hash: hash, stem: 0, role: .plain, flags: []).isOne(of: WordRoles.numberParts)
-    let role = isNumberPart ? .number : role(of: word, written: written, isLast: isLast)
-    add(hash: hash, stem: AnswerWord.stem(of: word), role, marks)
+    let role = isNumberPart ? .number : role(of: word, original: original, isLast: isLast)
+    add(hash: hash, stem: AnswerWord.stem(of: word), role, flags)
   }
 
   /// The role of a word in context. Most capitalized words are names: `The Who`, `US`.
   private func role(
-    of word: ArraySlice<UInt8>, written: ArraySlice<UInt8>, isLast: Bool
+    of word: ArraySlice<UInt8>, original: ArraySlice<UInt8>, isLast: Bool
   ) -> AnswerWord.Role {
     let role = WordRoles.role(of: word)
     let next = isLast ? nil : chunks.first
-    let isCapital = written.first.map(ASCII.isUppercase) == true
-    let isFirst = !pending.isDisjoint(with: [.startsSentence, .afterColon])
+    let isCapital = original.first.map(ASCII.isUppercase) == true
+    let isFirst = !pendingFlags.isDisjoint(with: [.startsSentence, .afterColon])
     switch role {
     case .plain, .number, .unit, .yes, .no, .negation, .contrast, .conjunction: return role
     case .month: return isCapital || !word.elementsEqual("may".utf8) ? role : .plain
@@ -174,10 +174,10 @@ struct WordScanner {
       return isArticle && (isFirst || !isCapital) ? role : .plain
     }
     if word.elementsEqual([0x69]) {
-      return next == nil || pending.isEmpty && words.last?.isName == true ? .plain : role
+      return next == nil || pendingFlags.isEmpty && words.last?.isName == true ? .plain : role
     }
     guard isCapital, !word.elementsEqual("the".utf8) else { return role }
-    let isAcronym = written.count > 1 && written.allSatisfy(ASCII.isUppercase)
+    let isAcronym = original.count > 1 && original.allSatisfy(ASCII.isUppercase)
     let isFirstName = word.elementsEqual("will".utf8) && next?.first.map(ASCII.isUppercase) == true
     return isFirst && !isAcronym && !isFirstName ? role : .plain
   }
@@ -189,7 +189,7 @@ struct WordScanner {
     guard let amount = WrittenAmount(body) else { return false }
     if amount.isSpelledOut {
       // `One Direction`, `one of them`, `four-legged`.
-      let isName = body.first.map(ASCII.isUppercase) == true && !pending.contains(.startsSentence)
+      let isName = body.first.map(ASCII.isUppercase) == true && !pendingFlags.contains(.startsSentence)
       let next = isOpenEnded ? chunks.first : nil
       guard amount.rest.isEmpty, !isName, next?.elementsEqual("of".utf8) != true else {
         return false

@@ -38,14 +38,14 @@ package struct TextFeatures: Hashable, Sendable {
 
   /// Sketches a text in canonical form.
   private init(words text: [UInt8]) {
-    var sums = [Int32](repeating: 0, count: TextFeatures.rowCount * TextFeatures.rowLength)
+    var counters = [Int32](repeating: 0, count: TextFeatures.rowCount * TextFeatures.rowLength)
     let statement = TextStatement(text)
-    for word in statement.words { TextFeatures.add(word.hash, word.weight, to: &sums) }
-    TextFeatures.add(statement.order, TextWord.fullWeight, to: &sums)
-    if let moved = statement.clausePrefixHash {
-      TextFeatures.add(moved, TextStatement.clauseOrderWeight, to: &sums)
+    for word in statement.words { TextFeatures.add(word.hash, word.weight, to: &counters) }
+    TextFeatures.add(statement.order, TextWord.fullWeight, to: &counters)
+    if let prefixHash = statement.clausePrefixHash {
+      TextFeatures.add(prefixHash, TextStatement.clauseOrderWeight, to: &counters)
     }
-    cells = sums.map { Int8(clamping: $0) }
+    cells = counters.map { Int8(clamping: $0) }
   }
 
   /// Whether two texts are equivalent.
@@ -76,13 +76,13 @@ package struct TextFeatures: Hashable, Sendable {
 
   // MARK: Hashes
 
-  private static func add(_ hash: UInt64, _ weight: Int32, to sums: inout [Int32]) {
+  private static func add(_ hash: UInt64, _ weight: Int32, to counters: inout [Int32]) {
     // FNV's low bits depend on few input bits, so apply SplitMix64's finalizer.
     var mixed = (hash ^ hash >> 30) &* 0xbf58_476d_1ce4_e5b9
     mixed = (mixed ^ mixed >> 27) &* 0x94d0_49bb_1331_11eb
     mixed ^= mixed >> 31
     for row in 0..<rowCount {
-      sums[row * rowLength + Int(mixed & 31)] += mixed & 32 == 0 ? weight : -weight
+      counters[row * rowLength + Int(mixed & 31)] += mixed & 32 == 0 ? weight : -weight
       mixed >>= 8
     }
   }

@@ -11,7 +11,7 @@ package struct TextGroups: Sendable {
   package static let centresMax = 64
 
   /// The centre assigned to each non-centre text. Lookup only.
-  private var assignments: [AnswerKey: (centre: AnswerKey, similarityMillionths: UInt32)] = [:]
+  private var assignments: [AnswerKey: (representative: AnswerKey, similarityMillionths: UInt32)] = [:]
 
   /// Clusters `keys`, which has one entry per answer. A key without features stays a singleton. O(n
   /// log n) for n texts, plus a comparison with each centre.
@@ -25,7 +25,7 @@ package struct TextGroups: Sendable {
     var centres: [(key: AnswerKey, features: TextFeatures)] = []
     for text in texts {
       guard let features = features[text.key] else { continue }
-      var nearest: (centre: Int, distance: Int32)?
+      var nearest: (representative: Int, distance: Int32)?
       for index in centres.indices {
         guard let distance = features.squaredDistance(to: centres[index].features),
           distance < nearest?.distance ?? .max
@@ -33,7 +33,7 @@ package struct TextGroups: Sendable {
         nearest = (index, distance)
       }
       if let nearest {
-        let centre = centres[nearest.centre]
+        let centre = centres[nearest.representative]
         assignments[text.key] = (centre.key, features.similarityMillionths(to: centre.features))
       } else if centres.count < TextGroups.centresMax {
         centres.append((text.key, features))
@@ -42,7 +42,7 @@ package struct TextGroups: Sendable {
   }
 
   /// Returns the key that identifies the group of `key`.
-  package func centre(of key: AnswerKey) -> AnswerKey { assignments[key]?.centre ?? key }
+  package func centre(of key: AnswerKey) -> AnswerKey { assignments[key]?.representative ?? key }
 
   /// Returns a text's similarity to the centre of its group, in millionths.
   package func similarityMillionths(of key: AnswerKey) -> UInt32 {

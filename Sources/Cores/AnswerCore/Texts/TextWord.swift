@@ -16,11 +16,11 @@ struct TextWord {
 
   private static let forms = WordTable("is are am")
 
-  /// The FNV-1a (Fowler, Noll and Vo) hash of `bytes`, continuing from the state `first`.
+  /// The FNV-1a (Fowler, Noll and Vo) hash of `bytes`, continuing from the state `seed`.
   static func hash(
-    _ bytes: some Sequence<UInt8>, after first: UInt64 = 0xcbf2_9ce4_8422_2325
+    _ bytes: some Sequence<UInt8>, after seed: UInt64 = 0xcbf2_9ce4_8422_2325
   ) -> UInt64 {
-    var hash = first
+    var hash = seed
     for byte in bytes { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
     return hash
   }

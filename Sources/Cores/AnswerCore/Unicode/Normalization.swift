@@ -6,9 +6,9 @@ package enum Normalization {
   /// A normalization form.
   package enum Form: Sendable {
     /// NFC: canonical composition.
-    case composed
+    case nfc
     /// NFKC: also unifies characters that differ only in style.
-    case compatible
+    case nfkc
   }
 
   private static let decompositions = ScalarMap(UnicodeData.decompositions)
@@ -23,8 +23,8 @@ package enum Normalization {
     _ scalars: [UInt32], _ form: Form, limit: Int = .max
   ) -> [UInt32] {
     // Scalars below this neither change nor compose with their predecessor.
-    let inert: UInt32 = form == .composed ? 0x300 : 0xa0
-    if scalars.allSatisfy({ $0 < inert }) { return scalars }
+    let inertLimit: UInt32 = form == .nfc ? 0x300 : 0xa0
+    if scalars.allSatisfy({ $0 < inertLimit }) { return scalars }
     var parts: [UInt32] = []
     parts.reserveCapacity(scalars.count * 2)
     for scalar in scalars where parts.count < limit { decompose(scalar, form, into: &parts) }
@@ -61,7 +61,7 @@ package enum Normalization {
     } else if let syllable = Hangul.parts(of: scalar) {
       parts += syllable
     } else if let index = decompositions.index(of: scalar),
-      form == .compatible || decompositions.kind(at: index) != 1
+      form == .nfkc || decompositions.kind(at: index) != 1
     {
       for part in decompositions.list(at: index) { decompose(part, form, into: &parts) }
     } else {
@@ -122,15 +122,15 @@ private struct Compositions {
   private var composites: [UInt32] = []
 
   init(_ decompositions: ScalarMap) {
-    var found: [(pair: UInt64, composite: UInt32)] = []
+    var entries: [(pair: UInt64, composite: UInt32)] = []
     for index in 0..<decompositions.count where decompositions.kind(at: index) == 0 {
       let list = decompositions.list(at: index)
       guard list.count == 2, let first = list.first, let second = list.last else { continue }
-      found.append((UInt64(first) << 32 | UInt64(second), decompositions.scalar(at: index)))
+      entries.append((UInt64(first) << 32 | UInt64(second), decompositions.scalar(at: index)))
     }
-    found.sort { $0.pair < $1.pair }
-    pairs = found.map(\.pair)
-    composites = found.map(\.composite)
+    entries.sort { $0.pair < $1.pair }
+    pairs = entries.map(\.pair)
+    composites = entries.map(\.composite)
   }
 
   subscript(first: UInt32, second: UInt32) -> UInt32? {

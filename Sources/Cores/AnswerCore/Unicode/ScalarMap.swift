@@ -19,17 +19,17 @@ struct ScalarMap {
   private var numbers: [UInt32] = []
 
   init(_ text: String) {
-    var packed = PackedNumbers(text)
+    var decoder = VarintDecoder(text)
     var last: UInt32 = 0
     var previous: [Int64] = []
-    while let distance = packed.next(), let head = packed.next() {
+    while let distance = decoder.next(), let head = decoder.next() {
       let length = Int(head >> 3)
       var run: (count: UInt32, stride: UInt32, step: UInt32) = (1, 1, 0)
-      if head & 1 == 1, let shape = packed.next() {
+      if head & 1 == 1, let shape = decoder.next() {
         run = (shape >> 3 + 2, shape >> 2 & 1 + 1, shape & 3)
       }
       while previous.count < length { previous.append(0) }
-      for column in 0..<length { previous[column] += packed.difference() }
+      for column in 0..<length { previous[column] += decoder.nextDelta() }
       let first = last + distance
       for index in 0..<run.count {
         last = first + index * run.stride
@@ -73,7 +73,7 @@ struct ScalarMap {
 }
 
 /// A decoder for the varints of a `ScalarMap`; it skips line breaks.
-private struct PackedNumbers {
+private struct VarintDecoder {
   private var characters: String.UTF8View.Iterator
 
   init(_ text: String) {
@@ -93,7 +93,7 @@ private struct PackedNumbers {
     return nil
   }
 
-  mutating func difference() -> Int64 {
+  mutating func nextDelta() -> Int64 {
     let zigzag = Int64(next() ?? 0)
     return zigzag & 1 == 0 ? zigzag / 2 : -(zigzag + 1) / 2
   }

@@ -23,7 +23,7 @@ extension OutcomeInput {
     var last: RoundTally?
     let outcome = TentativeOutcome.decide(
       answers: castVotes.map { WrittenAnswer(key: $0.key, spelling: $0.spelling) },
-      firstCount: count, minimumAnswers: Int(posted.minimumAnswers)
+      initialCount: count, minimumAnswers: Int(posted.minimumAnswers)
     ) { keys, groupIndices in
       let before = tally(of: castVotes[..<count], in: counted, groupIndices, keys)
       first = before

@@ -32,7 +32,7 @@ extension OutcomeInput {
     let outcome = TentativeOutcome.decide(
       answers: zip(votes, originalKeys).map {
         WrittenAnswer(key: $0.key, spelling: $0.spelling, isAbsorbed: $0.key != $1)
-      }, firstCount: count, minimumAnswers: Int(posted.minimumAnswers)
+      }, initialCount: count, minimumAnswers: Int(posted.minimumAnswers)
     ) { keys, _ in
       for (index, key) in keys.enumerated() { choices[key] = usesTables ? choice(of: key) : index }
       ballots = [votes[..<count], votes[count...]].prefix(votes.count > count ? 2 : 1).map {
@@ -74,14 +74,14 @@ extension OutcomeInput {
     let written =
       counted.list.map { ($0.key, $0.words) } + counted.messages.map { ($0.1.key, $0.1.words) }
     let matching = AnswerMatching(
-      votes.map(\.key), wordings: written.compactMap { key, words in words.map { (key, $0) } },
+      votes.map(\.key), variants: written.compactMap { key, words in words.map { (key, $0) } },
       in: form, to: posted.words)
     let similarity = votes.indices.map { index in
       min(
         matching.similarityMillionths(of: votes[index].key), textual.isEmpty ? .max : textual[index]
       )
     }
-    for index in votes.indices { votes[index].key = matching.centre(of: votes[index].key) }
+    for index in votes.indices { votes[index].key = matching.representative(of: votes[index].key) }
     return form.kind.isNumber ? [] : similarity
   }
 
