@@ -89,7 +89,7 @@ import Wire
   @Test func `an abstaining validator never sets a deadline in the past`() throws {
     var cluster = try BFTCluster()
     var recovery = BFTRecovery()
-    recovery.isAmnesiac = true
+    recovery.hasLostVotes = true
     cluster.engines[2] = try BFT(BFTCluster.configuration(2), recovery: recovery, at: cluster.now)
     cluster.connect(2)
     for index in 0..<4 { cluster.step(index, .work(true)) }

@@ -63,7 +63,7 @@ struct BFTCluster {
       BFTCluster.configuration($0, epochLength: epochLength, validators: validators)
     }
     let first = configurations[0]
-    verifier.learn(first.genesis, epoch: 1)
+    verifier.register(first.genesis, epoch: 1)
     for index in 0..<4 {
       engines.append(try BFT(configurations[index], recovery: BFTRecovery(), at: now))
     }
@@ -101,7 +101,7 @@ struct BFTCluster {
     }
     notices += effects.notices
     for case .epochBegan(let epoch, let set) in effects.notices {
-      verifier.learn(set, epoch: epoch)
+      verifier.register(set, epoch: epoch)
     }
     for final in effects.finalized {
       finalized[index].append(final)
@@ -195,7 +195,7 @@ struct BFTCluster {
     let blocks = finalized[index]
     var recovery = BFTRecovery()
     recovery.journal = journals[index]
-    recovery.isAmnesiac = amnesiac.contains(index)
+    recovery.hasLostVotes = amnesiac.contains(index)
     recovery.recent = Array(blocks.suffix(recentCount))
     recovery.changeHeight =
       blocks.first { final in

@@ -87,7 +87,7 @@ import Testing
     let newcomer = BFTEpochTests.newcomer
     for index in 0..<2 { cluster.step(index, .proposeChange(added: [newcomer], removed: [])) }
     cluster.deliver()
-    #expect(!cluster.engines[3].isBlockWanted(after: []))
+    #expect(!cluster.engines[3].isBlockNeeded(after: []))
     #expect(
       cluster.engines[3].proposedChanges == [
         ProposedChange(
@@ -96,17 +96,17 @@ import Testing
       ])
     cluster.step(2, .proposeChange(added: [newcomer], removed: []))
     cluster.deliver()
-    for index in 0..<4 { #expect(cluster.engines[index].isBlockWanted(after: [])) }
+    for index in 0..<4 { #expect(cluster.engines[index].isBlockNeeded(after: [])) }
     // There are no bundles: blocks are produced only for the change, and stop after it.
     for _ in 0..<400 where cluster.engines.contains(where: { $0.epoch == 1 }) {
       for index in 0..<4 {
-        cluster.step(index, .work(cluster.engines[index].isBlockWanted(after: [])))
+        cluster.step(index, .work(cluster.engines[index].isBlockNeeded(after: [])))
       }
       cluster.run(milliseconds: 10)
     }
     for index in 0..<4 {
       #expect(cluster.engines[index].epoch == 2 && !cluster.engines[index].isEnding)
-      #expect(!cluster.engines[index].isBlockWanted(after: []))
+      #expect(!cluster.engines[index].isBlockNeeded(after: []))
       #expect(cluster.engines[index].proposedChanges.isEmpty)
     }
   }

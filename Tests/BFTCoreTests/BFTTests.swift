@@ -187,7 +187,7 @@ import Testing
     for index in 0..<4 { cluster.step(index, .work(true)) }
     cluster.run(milliseconds: 100)
     var recovery = BFTRecovery()
-    recovery.isAmnesiac = true
+    recovery.hasLostVotes = true
     cluster.engines[2] = try BFT(BFTCluster.configuration(2), recovery: recovery, at: cluster.now)
     cluster.queue.removeAll { $0.from == 2 || $0.to == 2 }
     cluster.finalized[2] = []
@@ -201,13 +201,13 @@ import Testing
     cluster.run(atMost: 2_000) { cluster in
       cluster.finalized[2].count > 5
         && cluster.notices.contains {
-          if case .amnesiaOver = $0 { return true }
+          if case .abstaining = $0 { return true }
           return false
         }
     }
     #expect(
       cluster.notices.contains {
-        if case .amnesiaOver = $0 { return true }
+        if case .abstaining = $0 { return true }
         return false
       })
     #expect(cluster.finalized[2].count > 5)

@@ -56,7 +56,7 @@ import Testing
       recovery.journal = cluster.journals[index]
       recovery.epoch = cluster.engines[index].epoch
       recovery.genesis = cluster.engines[index].genesis
-      recovery.unconfirmed = advanced.end
+      recovery.unconfirmedEnd = advanced.end
       recovery.earlierSets = [(recovery.epoch - 1, advanced.end.validators)]
       cluster.engines[index] = try BFT(
         BFTCluster.configuration(index, epochLength: 2), recovery: recovery, at: cluster.now)

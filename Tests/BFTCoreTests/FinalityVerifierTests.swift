@@ -19,7 +19,7 @@ import Wire
 
   static func verifier() -> FinalityVerifier {
     var verifier = FinalityVerifier(chain: BFTCluster.chain)
-    verifier.learn(BFTCluster.configuration(0).genesis, epoch: 1)
+    verifier.register(BFTCluster.configuration(0).genesis, epoch: 1)
     return verifier
   }
 
@@ -62,9 +62,9 @@ import Wire
     for signer in 0..<3 {
       _ = verifier.check(.vote(FinalityVerifierTests.vote(signer: UInt16(signer), key: signer)))
     }
-    let checks = verifier.memo.misses
+    let checks = verifier.signatureCache.misses
     #expect(verifier.check(.certificate(FinalityVerifierTests.certificate([0, 1, 2]))) != nil)
-    #expect(verifier.memo.misses == checks)
+    #expect(verifier.signatureCache.misses == checks)
   }
 
   @Test(arguments: [[0, 1], [0, 1, 1], [1, 0, 2], [0, 1, 2, 3], [0, 1, 7]] as [[UInt16]])
@@ -209,7 +209,7 @@ import Wire
   }
 
   @Test func `a block costs five verifications among four validators`() {
-    #expect(afterView().memo.misses == 5)
+    #expect(afterView().signatureCache.misses == 5)
   }
 
   @Test(arguments: [StatementKind.nullify, .finalize])

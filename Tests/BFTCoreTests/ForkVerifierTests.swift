@@ -47,7 +47,7 @@ import Wire
   {
     let chain = ChainID(cluster: ForkVerifierTests.cluster, swarm: ForkVerifierTests.swarm)
     var verifier = FinalityVerifier(chain: chain)
-    verifier.learn(BFTCluster.configuration(0).genesis, epoch: 1)
+    verifier.register(BFTCluster.configuration(0).genesis, epoch: 1)
     let proof = try ForkVerifierTests.fork(BFTCluster.keys[2])
     let nonValidatorProof = try ForkVerifierTests.fork(SigningKey(seed: Digest(words: 9, 9, 9, 9)))
     let otherCluster = ClusterID(digest: Digest(words: 7, 7, 7, 7))

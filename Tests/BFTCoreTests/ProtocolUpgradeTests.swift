@@ -33,14 +33,14 @@ import Testing
     var cluster = try BFTCluster()
     for index in 0..<2 { cluster.step(index, .consentToVersion(2)) }
     cluster.deliver()
-    #expect(!cluster.engines[3].isBlockWanted(after: []))
+    #expect(!cluster.engines[3].isBlockNeeded(after: []))
     cluster.step(2, .consentToVersion(2))
     cluster.deliver()
-    for index in 0..<4 { #expect(cluster.engines[index].isBlockWanted(after: [])) }
+    for index in 0..<4 { #expect(cluster.engines[index].isBlockNeeded(after: [])) }
     // There are no bundles: blocks are produced only for the upgrade, and stop after it.
     for _ in 0..<400 where cluster.engines.contains(where: { $0.epoch == 1 }) {
       for index in 0..<4 {
-        cluster.step(index, .work(cluster.engines[index].isBlockWanted(after: [])))
+        cluster.step(index, .work(cluster.engines[index].isBlockNeeded(after: [])))
       }
       cluster.run(milliseconds: 10)
     }
@@ -50,7 +50,7 @@ import Testing
     #expect(first.body.transactions.count == 1)
     #expect(last == first.header.height + BFTConfiguration.reconfigurationDelay)
     for index in 0..<4 {
-      #expect(cluster.engines[index].epoch == 2 && !cluster.engines[index].isBlockWanted(after: []))
+      #expect(cluster.engines[index].epoch == 2 && !cluster.engines[index].isBlockNeeded(after: []))
     }
   }
 

@@ -52,7 +52,7 @@ struct TextbookEngine: FinalityEngine {
     self.configuration = configuration
     set = configuration.genesis
     ownIndex = set.index(of: NodeID(key: configuration.key.publicKey)).map { UInt16($0) }
-    isAbstaining = recovery.isAmnesiac
+    isAbstaining = recovery.hasLostVotes
     tip =
       recovery.tip?.header.reference
       ?? BlockReference(epoch: 1, view: 0, height: 0, hash: configuration.chain.digest)

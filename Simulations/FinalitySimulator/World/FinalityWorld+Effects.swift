@@ -89,7 +89,7 @@ extension FinalityWorld {
       hosts[host].knownEpoch = max(hosts[host].knownEpoch, epoch)
       if hosts[host].isHonest {
         observer.began(epoch: epoch, with: set)
-        verifier.learn(set, epoch: epoch)
+        verifier.register(set, epoch: epoch)
       }
     case .halted(let breach):
       hosts[host].hasHalted = true
@@ -104,7 +104,7 @@ extension FinalityWorld {
       }
     case .evidence(let evidence):
       if hosts[host].isHonest { observer.checkEvidence(evidence) }
-    case .handover, .amnesiaOver: break
+    case .handover, .abstaining: break
     }
   }
 
@@ -153,7 +153,7 @@ extension FinalityWorld {
       let set = observer.validators(ofEpoch: epoch)
     else { return verifier.check(message) }
     var earlier = FinalityVerifier(chain: chain)
-    earlier.learn(set, epoch: epoch)
+    earlier.register(set, epoch: epoch)
     return earlier.check(message)
   }
 

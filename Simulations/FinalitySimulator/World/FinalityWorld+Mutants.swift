@@ -20,7 +20,7 @@ extension FinalityWorld {
       let majority = genesis.count / 2 + 1
       let known = ValidatorSet(Array(genesis.members.prefix(majority + (majority - 1) / 2)))
       configuration.genesis = known ?? genesis
-    case .naiveAmnesia: recovery.isAmnesiac = false
+    case .naiveAmnesia: recovery.hasLostVotes = false
     case .pruneAboveFloor:
       recovery.journal.removeAll { ownVote(in: $0) != nil }
     case .ownVoteNotCounted:

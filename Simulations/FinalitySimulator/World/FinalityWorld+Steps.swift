@@ -14,7 +14,7 @@ extension FinalityWorld {
   mutating func start(_ host: Int) {
     var recovery = hosts[host].application.recovery()
     recovery.journal = hosts[host].disk.records
-    recovery.isAmnesiac = hosts[host].disk.isAmnesiac
+    recovery.hasLostVotes = hosts[host].disk.isAmnesiac
     let application = hosts[host].application
     observer.restarted(
       host, height: application.height,

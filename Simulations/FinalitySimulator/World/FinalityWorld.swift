@@ -42,7 +42,7 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
     precondition(validatorSets.count == sets.count, "an epoch names a validator twice")
     genesis = validatorSets[0]
     verifier = FinalityVerifier(chain: chain)
-    verifier.learn(genesis, epoch: 1)
+    verifier.register(genesis, epoch: 1)
     let byzantine = Set(setup.adversaries.map(\.index) + setup.twins)
     observer = FinalityObserver(
       chain: chain, genesis: genesis,

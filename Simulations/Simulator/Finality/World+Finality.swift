@@ -61,7 +61,7 @@ extension World {
   func recoverFinality(_ index: Int) -> FinalityRecovery? {
     guard let stored = nodes[index].chain?.stored else { return nil }
     var epochs = EpochValidators(chain: chain)
-    for epoch in stored.epochs { epochs.learn(epoch.validators, epoch: epoch.epoch) }
+    for epoch in stored.epochs { epochs.register(epoch.validators, epoch: epoch.epoch) }
     if let end = stored.unconfirmed { epochs.pin(end.validators, epoch: end.epoch) }
     nodes[index].epochs = epochs
     nodes[index].surplus = SurplusVotes()
@@ -297,7 +297,7 @@ extension World {
 
   private func handleNotice(_ notice: BFTNotice, at index: Int) {
     switch notice {
-    case .epochBegan(let epoch, let set): nodes[index].epochs?.learn(set, epoch: epoch)
+    case .epochBegan(let epoch, let set): nodes[index].epochs?.register(set, epoch: epoch)
     case .halted(let breach):
       report(.noConsensusHalt, index, "agreement halts: \(breach.reason)")
     case .diverged(let height, let own, let theirs):
@@ -306,7 +306,7 @@ extension World {
         "at height \(height) the root is \(own.short), but others certify \(theirs.short)")
     case .evidence(let evidence):
       report(.noConsensusHalt, index, "validator \(evidence.first.signer) equivocates")
-    case .amnesiaOver(let view):
+    case .abstaining(let view):
       probes[.amnesiaEnded] += 1
       addToTrace { "node \(index + 1) votes again above view \(view)" }
     case .handover(let certificate):

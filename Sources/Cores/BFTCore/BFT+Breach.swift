@@ -11,10 +11,10 @@ extension BFT {
   /// is journaled and sent to the owner and all peers.
   mutating func halt(by certificates: [Certificate?]) {
     guard breach == nil else { return }
-    let found = SafetyBreach(certificates: certificates.compactMap(\.self))
-    breach = found
-    haltReason = found.reason
-    records.append(JournalRecord.breach(found).encoded)
+    let proof = SafetyBreach(certificates: certificates.compactMap(\.self))
+    breach = proof
+    haltReason = proof.reason
+    records.append(JournalRecord.breach(proof).encoded)
   }
 
   /// Reports the proof to the owner and the peers, once per run.
@@ -39,8 +39,8 @@ extension BFT {
   /// `certificate` unless more than f validators are Byzantine.
   func conflict(of certificate: Certificate) -> Certificate? {
     let statement = certificate.statement
-    if statement.epoch == epoch, let known = views[statement.view]?.conflict(of: certificate) {
-      return known
+    if statement.epoch == epoch, let existing = views[statement.view]?.conflict(of: certificate) {
+      return existing
     }
     guard isPast(statement),
       let index = recent.firstIndex(where: { $0.block.header.reaches(statement) }),
@@ -130,8 +130,8 @@ extension Block {
 extension ViewState {
   /// Returns a certificate of this view that conflicts with `certificate`.
   func conflict(of certificate: Certificate) -> Certificate? {
-    func hasOtherHash(_ known: Certificate) -> Bool {
-      known.statement.hash != certificate.statement.hash
+    func hasOtherHash(_ existing: Certificate) -> Bool {
+      existing.statement.hash != certificate.statement.hash
     }
     let blocks = [notarization, finalization].compactMap(\.self)
     switch certificate.statement.kind {

@@ -4,15 +4,15 @@ package import Records
 extension BFT {
   /// This node's durable non-block statements that have not yet taken effect. They are resent to
   /// each peer that connects, and every second.
-  var repeatedMessages: [FinalityMessage] {
+  var messagesToResend: [FinalityMessage] {
     var messages = breachMessages + unconfirmedHandovers
-    if let signed = signingGuard.consent, let change = ownChange, isReleased(signed),
+    if let vote = signingGuard.consent, let change = ownChange, isReleased(vote),
       consents.contains(where: { $0.added == change.added && $0.removed == change.removed })
     {
-      messages.append(.consent(signed, added: change.added, removed: change.removed))
+      messages.append(.consent(vote, added: change.added, removed: change.removed))
     }
-    if let ownIndex, let signed = upgradeConsents.vote(of: ownIndex) {
-      messages.append(.upgradeConsent(signed))
+    if let ownIndex, let vote = upgradeConsents.vote(of: ownIndex) {
+      messages.append(.upgradeConsent(vote))
     }
     return messages
   }
@@ -22,9 +22,9 @@ extension BFT {
     var included: [ValidatorTransaction] = []
     for block in chain { included += block.body.transactions }
     var pending: [ValidatorTransaction] = []
-    for found in evidence {
-      let origin = found.first.statement.epoch
-      let transaction = ValidatorTransaction.evidence(found, epoch: origin)
+    for proof in evidence {
+      let origin = proof.first.statement.epoch
+      let transaction = ValidatorTransaction.evidence(proof, epoch: origin)
       if epoch - origin <= 2, !included.contains(transaction) { pending.append(transaction) }
     }
     for consent in consents {
@@ -84,7 +84,7 @@ extension BFT {
 
   /// Whether the validator set is stable: the last handover is certified, and no further change is
   /// final.
-  package var areValidatorsSettled: Bool { unconfirmed == nil && !isEnding }
+  package var areValidatorsSettled: Bool { unconfirmedEnd == nil && !isEnding }
 
   /// Changes that validators consent to in this epoch, until one is final.
   package var proposedChanges: [ProposedChange] {
@@ -98,7 +98,7 @@ extension BFT {
   /// The reason why this node cannot consent to a change now; `nil` when it can.
   package var consentBlocker: String? {
     if let haltReason { return "this node has stopped voting: \(haltReason)" }
-    if isAmnesiac {
+    if isQueryingPeers {
       return """
         this node lost its vote journal and is waiting for the other validators to report what it \
         may have signed
@@ -114,7 +114,7 @@ extension BFT {
   /// Whether a block after `chain` is needed even without application content: to carry a validator
   /// set or protocol version change that has a quorum, to reach the epoch end that such a change
   /// scheduled, or to pass the doubtful views of a node that lost its journal.
-  package func isBlockWanted(after chain: [Block]) -> Bool {
+  package func isBlockNeeded(after chain: [Block]) -> Bool {
     guard (chain.last?.header.height ?? finalized.height) < lastHeight else { return false }
     if isEnding || chain.last?.header.view ?? finalized.view < recoveryView { return true }
     return !(consents.isEmpty && upgradeConsents.votes.isEmpty)

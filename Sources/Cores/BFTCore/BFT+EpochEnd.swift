@@ -48,7 +48,7 @@ extension BFT {
     views = SortedMap()
     openViews = []
     nullifiedRun = (0, 0)
-    compacted = 0
+    compactedView = 0
     signingGuard = SigningGuard(after: signingGuard.handover)
     ownChange = nil
     blocks = BlockTree(above: finalized.hash)
@@ -62,7 +62,7 @@ extension BFT {
     upgradeConsents = ViewState.Tally()
     // The epoch may have ended before the journal was lost, and this node may have voted in the
     // next.
-    if amnesia?.isInDoubt == true { amnesia = Amnesia() }
+    if journalRecovery?.isInDoubt == true { journalRecovery = JournalRecovery() }
     peersRecoveryView = 0
     requestedBlocks = []
     fetchAt = nil

@@ -31,14 +31,14 @@ extension BFT {
     }
     deliver(chain, by: certificate, into: &effects)
     if let last = chain.last?.header {
-      let reached = chain.last { $0.header.height <= lastHeight }?.header ?? last
+      let tip = chain.last { $0.header.height <= lastHeight }?.header ?? last
       finalized = BlockReference(
-        epoch: epoch, view: last.view, height: reached.height, hash: certificate.statement.hash)
-      if reached.height == lastHeight {
+        epoch: epoch, view: last.view, height: tip.height, hash: certificate.statement.hash)
+      if tip.height == lastHeight {
         finalized = BlockReference(
-          epoch: epoch, view: last.view, height: reached.height, hash: reached.hash)
+          epoch: epoch, view: last.view, height: tip.height, hash: tip.hash)
       }
-      finalizedTimestamp = reached.timestamp
+      finalizedTimestamp = tip.timestamp
       if last.executedHeight >= finalizedExecutedHeight {
         finalizedExecutedHeight = last.executedHeight
         finalizedExecutedRoot = last.executedRoot
@@ -105,8 +105,8 @@ extension BFT {
   private mutating func applyTransactions(_ block: Block) {
     for transaction in block.body.transactions {
       switch transaction {
-      case .evidence(let found, _):
-        let (signer, origin) = (found.first.signer, found.first.statement.epoch)
+      case .evidence(let proof, _):
+        let (signer, origin) = (proof.first.signer, proof.first.statement.epoch)
         evidence.removeAll {
           $0.first.signer == signer && $0.first.statement.epoch == origin
         }
@@ -136,7 +136,7 @@ extension BFT {
   /// The view of the last block that is executed and on the ledger's disk; 0 unless it is of this
   /// epoch and still in memory.
   var executedView: UInt64 {
-    let height = executed.last?.height ?? 0
+    let height = executedRoots.last?.height ?? 0
     let header = recent.last { $0.block.header.height <= height }?.block.header
     return header.flatMap { $0.epoch == epoch ? $0.view : nil } ?? 0
   }
@@ -151,9 +151,9 @@ extension BFT {
     _ root: Digest, of height: UInt64, next: ValidatorSet?, at now: Moment,
     into effects: inout BFTEffects
   ) {
-    if let last = executed.last, height <= last.height { return }
-    executed.append((height, root))
-    if executed.count > 256 { executed.removeFirst(executed.count - 128) }
+    if let last = executedRoots.last, height <= last.height { return }
+    executedRoots.append((height, root))
+    if executedRoots.count > 256 { executedRoots.removeFirst(executedRoots.count - 128) }
     if height == finalizedExecutedHeight, let certifiedRoot = finalizedExecutedRoot {
       checkStateRoot(height: height, root: certifiedRoot, into: &effects)
     }

@@ -43,7 +43,7 @@ extension BFT {
 
   /// Records the earliest epoch end that has no certificate on disk.
   mutating func track(unconfirmed end: EpochEnd?) {
-    unconfirmed = end
+    unconfirmedEnd = end
     if let end, end.epoch < epoch, end.epoch + UInt64(BFT.handoversMax) > epoch,
       !handovers.contains(where: { $0.epoch == end.epoch })
     {
@@ -54,11 +54,11 @@ extension BFT {
 
   /// Reports the certificate that is missing on disk if it is known, and otherwise requests it.
   mutating func resolveUnconfirmedEnd(at now: Moment, into effects: inout BFTEffects) {
-    guard let end = unconfirmed else { return }
-    let known = handovers.first { $0.end.statement == end.statement }?.certificate
-    if let known {
-      unconfirmed = nil
-      effects.notices.append(.handover(known))
+    guard let end = unconfirmedEnd else { return }
+    let knownCertificate = handovers.first { $0.end.statement == end.statement }?.certificate
+    if let knownCertificate {
+      unconfirmedEnd = nil
+      effects.notices.append(.handover(knownCertificate))
     } else if end.epoch + 1 < epoch {
       requestHandover(at: now, into: &effects)
     } else {
@@ -70,7 +70,7 @@ extension BFT {
   /// Requests the block after an uncertified epoch end, from peers in round-robin.
   mutating func requestHandover(at now: Moment, into effects: inout BFTEffects) {
     let order = peers.indices.map { (handoverRequestCursor + 1 + $0) % peers.count }
-    guard let end = unconfirmed, let index = order.first(where: { peers[$0].isConnected }) else {
+    guard let end = unconfirmedEnd, let index = order.first(where: { peers[$0].isConnected }) else {
       return
     }
     handoverRequestedAt = now.instant
@@ -79,7 +79,7 @@ extension BFT {
   }
 
   func isHandoverRequestDue(at now: Moment) -> Bool {
-    unconfirmed != nil && now.instant >= handoverRequestedAt + configuration.statusInterval
+    unconfirmedEnd != nil && now.instant >= handoverRequestedAt + configuration.statusInterval
   }
 
   // MARK: Votes
@@ -117,11 +117,11 @@ extension BFT {
     let statement = certificate.statement
     if statement.epoch == epoch { earlyHandovers.certificate = certificate }
     let index = handovers.firstIndex { $0.epoch == statement.epoch }
-    guard let expected = index.map({ handovers[$0].end }) ?? unconfirmed,
+    guard let expected = index.map({ handovers[$0].end }) ?? unconfirmedEnd,
       expected.epoch == statement.epoch
     else { return }
     guard expected.statement == statement else {
-      if let index, let known = handovers[index].certificate { halt(by: [known, certificate]) }
+      if let index, let knownCertificate = handovers[index].certificate { halt(by: [knownCertificate, certificate]) }
       return
     }
     if let index {
@@ -129,7 +129,7 @@ extension BFT {
       handovers[index].certificate = certificate
       trimHandovers()
     }
-    if unconfirmed?.epoch == statement.epoch { unconfirmed = nil }
+    if unconfirmedEnd?.epoch == statement.epoch { unconfirmedEnd = nil }
     effects.notices.append(.handover(certificate))
   }
 
@@ -151,7 +151,7 @@ extension BFT {
 
   /// Signs the pending handover vote, or resends the one signed before a restart.
   mutating func signHandover(into effects: inout BFTEffects) {
-    guard let end = unsignedEnd, haltReason == nil, !isAmnesiac else { return }
+    guard let end = unsignedEnd, haltReason == nil, !isQueryingPeers else { return }
     unsignedEnd = nil
     guard lastHandover == nil else { return }
     let node = NodeID(key: configuration.key.publicKey)
@@ -159,9 +159,9 @@ extension BFT {
     if let vote = signingGuard.sign(end.statement, as: UInt16(index), with: configuration.key) {
       storeOwnHandover(vote)
       hold(vote, of: end.validators, into: &effects)
-    } else if let signed = ownHandovers.first(where: { $0.statement == end.statement }) {
-      broadcast(.handover(signed), into: &effects)
-      receiveHandoverVote(signed, into: &effects)
+    } else if let previousVote = ownHandovers.first(where: { $0.statement == end.statement }) {
+      broadcast(.handover(previousVote), into: &effects)
+      receiveHandoverVote(previousVote, into: &effects)
     }
   }
 

@@ -24,7 +24,7 @@ extension BFT {
     proposedAt = nil
     effects.sends.append((peer, .status(status)))
     if let lastHandover { effects.sends.append((peer, .handoverCertificate(lastHandover))) }
-    for message in repeatedMessages { effects.sends.append((peer, message)) }
+    for message in messagesToResend { effects.sends.append((peer, message)) }
     if let recoveryQuery { effects.sends.append((peer, recoveryQuery)) }
   }
 
@@ -63,9 +63,9 @@ extension BFT {
       }
     case .blockRequest(let hash):
       guard admitRequest(peer, at: now) else { return }
-      let known = blocks[hash] ?? recent.last { $0.block.hash == hash }?.block
-      if let known {
-        effects.sends.append((peer, .block(known)))
+      let cachedBlock = blocks[hash] ?? recent.last { $0.block.hash == hash }?.block
+      if let cachedBlock {
+        effects.sends.append((peer, .block(cachedBlock)))
       } else {
         effects.loadRequests.append(BlockLoadRequest(hash, peer: peer))
       }
@@ -110,10 +110,10 @@ extension BFT {
   ) -> Bool {
     guard let index = peers.firstIndex(where: { $0.index == peer }) else { return false }
     let elapsed = now.instant.since(peers[index].refilledAt).nanoseconds
-    let earned = elapsed / BFT.tokenRefillInterval.nanoseconds
-    if earned > 0 {
+    let newTokens = elapsed / BFT.tokenRefillInterval.nanoseconds
+    if newTokens > 0 {
       peers[index].requestTokens = min(
-        peers[index].requestTokens + min(earned, BFT.requestTokensMax), BFT.requestTokensMax)
+        peers[index].requestTokens + min(newTokens, BFT.requestTokensMax), BFT.requestTokensMax)
       peers[index].refilledAt = now.instant
     }
     guard peers[index].requestTokens >= cost else { return false }
@@ -150,7 +150,7 @@ extension BFT {
   }
 
   /// The maximum number of own votes per retransmission.
-  static let repeatedVotesMax = 64
+  static let resentVotesMax = 64
 
   /// The messages to resend to a lagging peer, or when a view stalls: this node's votes, the
   /// highest certificates, and all certificates of the previous view.
@@ -178,7 +178,7 @@ extension BFT {
     let floor = finalized.view + 1
     let latest = view - min(view, BFTConfiguration.viewsBehind - 1)
     let votes = signingGuard.votes(from: max(floor, latest), finalizing: floor)
-    for vote in votes.suffix(BFT.repeatedVotesMax) where isReleased(vote) {
+    for vote in votes.suffix(BFT.resentVotesMax) where isReleased(vote) {
       messages.append(.vote(vote))
     }
     return messages
@@ -186,7 +186,7 @@ extension BFT {
 
   /// Whether one of this node's votes is durable (B1).
   func isReleased(_ vote: Vote) -> Bool {
-    !held.contains { $0.vote.value == vote }
+    !heldVotes.contains { $0.vote.value == vote }
       && !stepsInFlight.contains { $0.votes.contains { $0.vote.value == vote } }
   }
 
@@ -201,8 +201,9 @@ extension BFT {
       return effects.loadRequests.append(BlockLoadRequest(first: first, count: count, peer: peer))
     }
     let header = recent[start].block.header
-    // An epoch's first block must follow the previous epoch's handover, which for older epochs is
-    // only on disk. So are their last blocks, when finalized by a descendant outside the chain.
+    // The peer needs the previous epoch's handover before an epoch's first block. For older epochs
+    // the handover is only on disk, as are last blocks that were finalized by a descendant outside
+    // the chain.
     let isOld = header.epoch < epoch
     guard !(isOld && header.parentView == 0),
       let segment = FinalSegment(recent[start...], count: count)

@@ -11,8 +11,8 @@ extension BFT {
     var number = end
     while number > parent + 1 {
       number -= 1
-      if number > nullifiedRun.numerator && number < nullifiedRun.below {
-        number = max(nullifiedRun.numerator, parent) + 1
+      if number > nullifiedRun.above && number < nullifiedRun.below {
+        number = max(nullifiedRun.above, parent) + 1
       } else if views[number]?.nullification == nil {
         return number
       }
@@ -37,9 +37,9 @@ extension BFT {
     }
     guard finalized.view > 0 else { return (nil, 0, nullified.reversed()) }
     let state = views[finalized.view]
-    let own = [finalizedCertificate, state?.finalization, state?.notarization]
+    let finalCertificate = [finalizedCertificate, state?.finalization, state?.notarization]
       .compactMap(\.self).first { $0.statement.hash == finalized.hash }
-    return own.map { ($0, finalized.view, nullified.reversed()) }
+    return finalCertificate.map { ($0, finalized.view, nullified.reversed()) }
   }
 
   /// The latest view whose missing certificate prevents the leader from choosing a parent.
@@ -111,13 +111,13 @@ extension BFT {
     guard parentHash == hash else { return }
     let last = chain.last?.header
     let height = (last?.height ?? finalized.height) + 1
-    let known: (height: UInt64, root: Digest) =
-      executed.last { $0.height <= finalized.height } ?? (0, .zero)
+    let localState: (height: UInt64, root: Digest) =
+      executedRoots.last { $0.height <= finalized.height } ?? (0, .zero)
     // While this node re-executes blocks, the parent may attest a greater height than it can.
-    let inherited =
+    let parentState =
       last.map { (height: $0.executedHeight, root: $0.executedRoot) }
       ?? finalizedExecutedRoot.map { (height: finalizedExecutedHeight, root: $0) }
-    let attested = inherited.map { $0.height > known.height ? $0 : known } ?? known
+    let attested = parentState.map { $0.height > localState.height ? $0 : localState } ?? localState
     let mustBeEmpty =
       height > lastHeight || height - 1 - attested.height > BFTConfiguration.executionLagMax
     let body =

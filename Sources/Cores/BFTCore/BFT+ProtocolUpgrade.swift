@@ -26,8 +26,8 @@ extension BFT {
   mutating func receiveUpgradeConsent(_ vote: Vote) {
     guard vote.statement.epoch == epoch, !isEnding, let version = vote.statement.protocolVersion
     else { return }
-    if let known = upgradeConsents.vote(of: vote.signer)?.statement.protocolVersion {
-      guard known < version else { return }
+    if let previousVersion = upgradeConsents.vote(of: vote.signer)?.statement.protocolVersion {
+      guard previousVersion < version else { return }
       upgradeConsents.remove(vote.signer)
     }
     upgradeConsents.insert(vote)

@@ -27,27 +27,27 @@ extension BFT {
     finalizedExecutedHeight = recovery.tip?.header.executedHeight ?? start.height
     finalizedExecutedRoot = recovery.tip?.header.executedRoot
     recent = recovery.recent
-    executed = recovery.earlierRoots + [recovery.executed]
+    executedRoots = recovery.earlierRoots + [recovery.executed]
     statusAt = now.instant
     nonce = now.instant.nanoseconds ^ configuration.key.publicKey.words.0
-    if recovery.isAmnesiac { amnesia = Amnesia() }
+    if recovery.hasLostVotes { journalRecovery = JournalRecovery() }
     if start.height > 0 && recovery.tip == nil { finalizedExecutedHeight = 0 }
     for final in recovery.recent where final.block.header.epoch == epoch {
-      for case .evidence(let found, let origin) in final.block.body.transactions
-      where !isConvicted(found.first.signer, in: origin) {
-        convicted.append((found.first.signer, origin))
+      for case .evidence(let proof, let origin) in final.block.body.transactions
+      where !isConvicted(proof.first.signer, in: origin) {
+        convicted.append((proof.first.signer, origin))
       }
     }
     if let height = recovery.changeHeight { endEpoch(afterChangeAt: height) }
-    if let ended = recovery.earlierSets.last, ended.epoch + 1 == epoch, start.height > 0 {
+    if let previous = recovery.earlierSets.last, previous.epoch + 1 == epoch, start.height > 0 {
       let boundary = BlockReference(
-        epoch: ended.epoch, view: 0, height: start.height, hash: start.hash)
+        epoch: previous.epoch, view: 0, height: start.height, hash: start.hash)
       beginHandover(
         EpochEnd(
-          chain: configuration.chain, boundary: boundary, validators: ended.set, next: validators),
+          chain: configuration.chain, boundary: boundary, validators: previous.set, next: validators),
         confirmedBy: recovery.handover)
     }
-    track(unconfirmed: recovery.unconfirmed)
+    track(unconfirmed: recovery.unconfirmedEnd)
     laterRecords = try recovery.journal.map { (bytes) throws in try JournalRecord(decoding: bytes) }
     restoreCrossEpochState()
     restore()
@@ -61,9 +61,9 @@ extension BFT {
         signingGuard.restore(vote)
         storeOwnHandover(vote)
       }
-      if case .breach(let found) = record {
-        breach = found
-        haltReason = found.reason
+      if case .breach(let proof) = record {
+        breach = proof
+        haltReason = proof.reason
       }
     }
     laterRecords.removeAll {
@@ -95,15 +95,15 @@ extension BFT {
         withView(certificate.statement.view) { _ = $0.insert(certificate) }
       case .abstain(_, let view): signingGuard.abstain(through: view)
       case .peersHighest(_, let view):
-        amnesia = Amnesia(phase: .abstaining(through: view + BFT.doubtfulViews))
+        journalRecovery = JournalRecovery(phase: .abstaining(through: view + BFT.doubtfulViews))
       case .breach: break
       }
     }
     // A vote in an epoch with no doubtful view must have been cast after recovery.
-    if isAmnesiac, !signingGuard.isEmpty { amnesia?.phase = .settled }
+    if isQueryingPeers, !signingGuard.isEmpty { journalRecovery?.phase = .settled }
     view = last + 1
     // Counted with the first event, so that the owner receives the resulting effects.
-    uncounted = signingGuard.votes(above: 0)
+    uncountedVotes = signingGuard.votes(above: 0)
     for entry in views.entries {
       for certificate in entry.value.certificates { trackOpenView(certificate) }
       if let certificate = entry.value.finalization {

@@ -11,21 +11,22 @@ extension BFT {
   package var assumedDelay: TimeSpan {
     let observed =
       quorumTime.map { $0.nanoseconds / 4 * 3 } ?? configuration.initialDelay.nanoseconds
-    // These are measured even while no view succeeds. A vote waits for its bundles and the journal.
-    let parts = networkRoundTrip.nanoseconds / 4 * 3 + syncTime.nanoseconds * 2
-    let delay = TimeSpan(nanoseconds: max(observed, parts))
+    // The round-trip and sync times are measured even while no view succeeds. A vote waits for its
+    // bundles and the journal.
+    let estimate = networkRoundTrip.nanoseconds / 4 * 3 + syncTime.nanoseconds * 2
+    let delay = TimeSpan(nanoseconds: max(observed, estimate))
     return min(max(delay, configuration.delayMin), configuration.delayMax)
   }
 
   /// The time from arming until this node votes to nullify the view; zero if its leader is silent.
   var currentTimeout: TimeSpan {
     if views[view]?.proposal == nil, isLeaderSilent { return .zero }
-    let usual = viewTimeout(views[view]?.proposal == nil ? 2 : 3, backoff: timeouts)
+    let timeout = viewTimeout(views[view]?.proposal == nil ? 2 : 3, backoff: backoffExponent)
     // After a day without a block, more views are unlikely to help and would exhaust `skippedMax`.
-    return view - min(view, finalized.view) > BFT.slowdownThreshold ? usual * 60 : usual
+    return view - min(view, finalized.view) > BFT.slowdownThreshold ? timeout * 60 : timeout
   }
 
-  var retryInterval: TimeSpan { timer(2, backoff: timeouts) }
+  var retryInterval: TimeSpan { timer(2, backoff: backoffExponent) }
 
   /// Records the latency of a journal step. The estimate rises at once and falls by halves.
   mutating func measureSync(_ latency: TimeSpan) {
@@ -40,14 +41,14 @@ extension BFT {
   /// backoff stays for as long as views need it.
   mutating func measureView(at now: Moment) {
     let elapsed = armedAt.map(now.instant.since) ?? .zero
-    guard signingGuard[view].nullify == nil, elapsed <= viewTimeout(3, backoff: timeouts) else {
+    guard signingGuard[view].nullify == nil, elapsed <= viewTimeout(3, backoff: backoffExponent) else {
       return
     }
     if let proposed = proposedAt.take(), proposed.view == view {
       let sample = now.instant.since(proposed.instant).nanoseconds
       quorumTime = TimeSpan(nanoseconds: ((quorumTime?.nanoseconds ?? sample) * 3 + sample) / 4)
     }
-    while timeouts > 0, elapsed <= viewTimeout(2, backoff: timeouts - 1) { timeouts -= 1 }
+    while backoffExponent > 0, elapsed <= viewTimeout(2, backoff: backoffExponent - 1) { backoffExponent -= 1 }
   }
 
   private func viewTimeout(_ delays: UInt64, backoff: Int) -> TimeSpan {

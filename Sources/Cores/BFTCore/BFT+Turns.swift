@@ -7,9 +7,9 @@ internal import Wire
 extension BFT {
   /// Applies every protocol rule that the last event may have enabled.
   mutating func advance(at now: Moment, into effects: inout BFTEffects) {
-    if !uncounted.isEmpty {
-      let votes = uncounted
-      uncounted = []
+    if !uncountedVotes.isEmpty {
+      let votes = uncountedVotes
+      uncountedVotes = []
       for vote in votes { add(vote, at: now, into: &effects) }
     }
     resolveDoubt()
@@ -33,12 +33,12 @@ extension BFT {
 
   /// Arms the view timer if there is work, and disarms it otherwise.
   private mutating func arm(at now: Moment) {
-    let isWanted =
+    let needsTimer =
       hasWork || hasUnfinalized || (views[view]?.isActive ?? false) || pendingFinalization != nil
-    if isWanted || finalized.view != lastStatus.view {
+    if needsTimer || finalized.view != lastStatus.view {
       statusAt = min(statusAt, now.instant + configuration.statusInterval)
     }
-    guard isWanted, !isEpochOver, breach == nil else {
+    guard needsTimer, !isEpochOver, breach == nil else {
       armedAt = nil
       retryAt = nil
       return
@@ -55,8 +55,8 @@ extension BFT {
 
   mutating func tick(at now: Moment, into effects: inout BFTEffects) {
     if now.instant >= statusAt {
-      let repeated = repeatedMessages
-      let isIdle = armedAt == nil && repeated.isEmpty && unconfirmed == nil && !isRecovering
+      let resends = messagesToResend
+      let isIdle = armedAt == nil && resends.isEmpty && unconfirmedEnd == nil && !isRecovering
       lastStatus = (
         finalized.view, isIdle && lastStatus.view == finalized.view ? lastStatus.times + 1 : 0
       )
@@ -65,18 +65,18 @@ extension BFT {
         + (lastStatus.times >= BFT.statusesUntilIdle
           ? configuration.idleStatusInterval : configuration.statusInterval)
       sendStatus(into: &effects)
-      for message in repeated { broadcast(message, into: &effects) }
+      for message in resends { broadcast(message, into: &effects) }
       if let recoveryQuery { broadcast(recoveryQuery, into: &effects) }
       if isHandoverRequestDue(at: now) { requestHandover(at: now, into: &effects) }
     }
     if let due = fetchAt, now.instant >= due { fetchBlocks(at: now, into: &effects) }
-    guard let armed = armedAt else { return }
-    if now.instant >= armed + currentTimeout, canVoteNow, mayNullify,
+    guard let start = armedAt else { return }
+    if now.instant >= start + currentTimeout, canVoteNow, mayNullify,
       signingGuard[view].nullify == nil,
       signingGuard[view].finalize == nil
     {
       // A silent leader is no evidence of network delay, so do not back off.
-      if !isLeaderSilent { timeouts = min(timeouts + 1, BFT.backoffMax) }
+      if !isLeaderSilent { backoffExponent = min(backoffExponent + 1, BFT.backoffMax) }
       vote(.nullify, in: view, for: .zero, into: &effects)
     }
     if let retry = retryAt, now.instant >= retry {
@@ -113,15 +113,15 @@ extension BFT {
 
   /// Emits the journal step that this iteration's votes depend on.
   mutating func endTurn(at now: Moment, into effects: inout BFTEffects) {
-    let endsAmnesia = amnesia?.phase == .settled && stepsInFlight.isEmpty
-    guard !records.isEmpty || endsAmnesia else {
-      if let notarization = unforwarded.take() { forward(notarization, into: &effects) }
+    let endsRecovery = journalRecovery?.phase == .settled && stepsInFlight.isEmpty
+    guard !records.isEmpty || endsRecovery else {
+      if let notarization = pendingNotarization.take() { forward(notarization, into: &effects) }
       return
     }
-    if endsAmnesia { amnesia?.phase = .saving(step: nextStep) }
+    if endsRecovery { journalRecovery?.phase = .saving(step: nextStep) }
     recordsSinceCheckpoint += records.count
     var isCheckpoint = false
-    if endsAmnesia || recordsSinceCheckpoint > configuration.checkpointRecords,
+    if endsRecovery || recordsSinceCheckpoint > configuration.checkpointRecords,
       stepsInFlight.isEmpty
     {
       records = checkpoint()
@@ -129,36 +129,37 @@ extension BFT {
       isCheckpoint = true
     }
     effects.journal = VoteStep(
-      sequence: nextStep, records: records, isCheckpoint: isCheckpoint, endsRecovery: endsAmnesia)
-    stepsInFlight.append((nextStep, held, unforwarded.take(), now.instant))
+      sequence: nextStep, records: records, isCheckpoint: isCheckpoint, endsRecovery: endsRecovery)
+    stepsInFlight.append((nextStep, heldVotes, pendingNotarization.take(), now.instant))
     nextStep += 1
     records = []
-    held = []
+    heldVotes = []
   }
 
   /// Returns the records that are still needed: the votes of views that are not durably final on
   /// this node, and the certificates above.
   private func checkpoint() -> [[UInt8]] {
     // Always written: it records the epoch reached even if there are no votes (B7).
-    var kept =
+    var liveRecords =
       [JournalRecord.abstain(epoch: epoch, view: signingGuard.abstainThrough)] + laterRecords
-    if let breach { kept.append(.breach(breach)) }
+    if let breach { liveRecords.append(.breach(breach)) }
     if let last = lastDoubtfulView {
-      kept.append(.peersHighest(epoch: epoch, view: last - BFT.doubtfulViews))
+      liveRecords.append(.peersHighest(epoch: epoch, view: last - BFT.doubtfulViews))
     }
-    // The signing guard restores the last handover vote, so write its own last.
+    // On replay the signing guard keeps the last handover vote, so write the guard's current vote
+    // last.
     for handoverVote in ownHandovers where handoverVote != signingGuard.handover {
-      kept.append(.vote(handoverVote, nil))
+      liveRecords.append(.vote(handoverVote, nil))
     }
-    if let handover = signingGuard.handover { kept.append(.vote(handover, nil)) }
+    if let handover = signingGuard.handover { liveRecords.append(.vote(handover, nil)) }
     if let consent = signingGuard.consent, let change = ownChange {
-      kept.append(.consent(consent, added: change.added, removed: change.removed))
+      liveRecords.append(.consent(consent, added: change.added, removed: change.removed))
     }
-    for entry in views.entries { kept += entry.value.certificates.map { .certificate($0) } }
+    for entry in views.entries { liveRecords += entry.value.certificates.map { .certificate($0) } }
     for vote in signingGuard.votes(above: 0) {
-      kept.append(.vote(vote, blocks[vote.statement.hash] ?? finalBlock(vote.statement.hash)))
+      liveRecords.append(.vote(vote, blocks[vote.statement.hash] ?? finalBlock(vote.statement.hash)))
     }
-    return kept.map(\.encoded)
+    return liveRecords.map(\.encoded)
   }
 
   private func finalBlock(_ hash: Digest) -> Block? {

@@ -28,9 +28,9 @@ extension BFT {
     if header.parentView == finalized.view && header.parentHash != finalized.hash {
       return .invalid("beside the final block")
     }
-    let carried = UInt64(proposal.nullifications.count)
-    if header.view - header.parentView > carried + 1,
-      let missing = gap(below: header.view - carried, above: header.parentView)
+    let carriedCount = UInt64(proposal.nullifications.count)
+    if header.view - header.parentView > carriedCount + 1,
+      let missing = gap(below: header.view - carriedCount, above: header.parentView)
     {
       fetchCertificates(through: missing, at: now, into: &effects)
       return .missing
@@ -70,26 +70,26 @@ extension BFT {
       return .invalid("content where there must be none")
     }
     guard header.executedHeight <= finalized.height,
-      let last = executed.last, last.height >= header.executedHeight
+      let last = executedRoots.last, last.height >= header.executedHeight
     else { return .missing }
-    guard let known = executed.last(where: { $0.height == header.executedHeight }) else {
+    guard let localState = executedRoots.last(where: { $0.height == header.executedHeight }) else {
       // The height is no longer cached, so the parent must carry the same height and root.
       guard header.executedHeight == previous else { return .missing }
       let root = parent?.executedRoot ?? finalizedExecutedRoot
       return root.map { $0 == header.executedRoot } ?? true ? nil : .invalid("another outcome")
     }
-    guard known.root == header.executedRoot else { return .invalid("another outcome") }
+    guard localState.root == header.executedRoot else { return .invalid("another outcome") }
     return nil
   }
 
   /// Stops voting if a quorum certifies a different state root: a single leader can be Byzantine,
   /// but a quorum cannot.
   mutating func checkStateRoot(height: UInt64, root: Digest, into effects: inout BFTEffects) {
-    guard haltReason == nil, let known = executed.last(where: { $0.height == height }),
-      known.root != root
+    guard haltReason == nil, let localState = executedRoots.last(where: { $0.height == height }),
+      localState.root != root
     else { return }
     haltReason = "execution of height \(height) differs"
-    effects.notices.append(.diverged(height: height, own: known.root, theirs: root))
+    effects.notices.append(.diverged(height: height, own: localState.root, theirs: root))
   }
 
   /// Requests the application's verdict on the body of a linked block, once.

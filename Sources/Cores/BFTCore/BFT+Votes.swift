@@ -36,7 +36,7 @@ extension BFT {
       ?? .vote(vote, block)
     records.append(record.encoded)
     let verified = Verified(trusting: vote, in: set ?? validators, signedWith: configuration.key)
-    held.append(HeldVote(vote: verified, proposal: proposal, change: change ?? ([], [])))
+    heldVotes.append(HeldVote(vote: verified, proposal: proposal, change: change ?? ([], [])))
   }
 
   /// The certificates that entitle this node to cast a vote. Peers rely on their being journaled.
@@ -52,45 +52,45 @@ extension BFT {
   mutating func release(
     through sequence: UInt64, at now: Moment, into effects: inout BFTEffects
   ) {
-    while let first = stepsInFlight.first, first.sequence <= sequence {
+    while let step = stepsInFlight.first, step.sequence <= sequence {
       stepsInFlight.removeFirst()
-      measureSync(now.instant.since(first.start))
-      if amnesia?.phase == .saving(step: first.sequence) { amnesia = nil }
-      if let notarization = first.notarization { forward(notarization, into: &effects) }
-      for waiting in first.votes { release(waiting, at: now, into: &effects) }
+      measureSync(now.instant.since(step.start))
+      if journalRecovery?.phase == .saving(step: step.sequence) { journalRecovery = nil }
+      if let notarization = step.notarization { forward(notarization, into: &effects) }
+      for heldVote in step.votes { release(heldVote, at: now, into: &effects) }
     }
   }
 
   private mutating func release(
-    _ waiting: HeldVote, at now: Moment, into effects: inout BFTEffects
+    _ heldVote: HeldVote, at now: Moment, into effects: inout BFTEffects
   ) {
-    let vote = waiting.vote.value
+    let vote = heldVote.vote.value
     if vote.statement.kind == .handover {
-      send(waiting, into: &effects)
+      send(heldVote, into: &effects)
       receiveHandoverVote(vote, into: &effects)
       return
     }
     guard vote.statement.epoch == epoch else { return }
-    send(waiting, into: &effects)
+    send(heldVote, into: &effects)
     if vote.statement.kind == .reconfigure {
-      receiveConsent(vote, added: waiting.change.added, removed: waiting.change.removed)
+      receiveConsent(vote, added: heldVote.change.added, removed: heldVote.change.removed)
       return
     }
-    if waiting.proposal != nil { proposedAt = (vote.statement.view, now.instant) }
+    if heldVote.proposal != nil { proposedAt = (vote.statement.view, now.instant) }
     add(vote, at: now, into: &effects)
   }
 
-  private func send(_ waiting: HeldVote, into effects: inout BFTEffects) {
-    let vote = waiting.vote.value
+  private func send(_ heldVote: HeldVote, into effects: inout BFTEffects) {
+    let vote = heldVote.vote.value
     switch vote.statement.kind {
     case .handover: broadcast(.handover(vote), into: &effects)
     case .reconfigure:
-      let change = waiting.change
+      let change = heldVote.change
       broadcast(
         .consent(vote, added: change.added, removed: change.removed), into: &effects)
     case .rules: broadcast(.upgradeConsent(vote), into: &effects)
     case .notarize, .nullify, .finalize:
-      if let proposal = waiting.proposal {
+      if let proposal = heldVote.proposal {
         broadcast(.proposal(proposal), into: &effects)
       } else {
         // Non-validators receive only the resulting certificates.
@@ -120,7 +120,7 @@ extension BFT {
     let statement = vote.statement
     guard statement.epoch == epoch, statement.kind.isViewScoped, statement.view > 0,
       statement.view + BFTConfiguration.viewsBehind > finalized.view,
-      statement.view <= view + BFTConfiguration.viewsAhead, statement.view > compacted
+      statement.view <= view + BFTConfiguration.viewsAhead, statement.view > compactedView
     else { return }
     recordActivity(vote)
     let isNew = withView(statement.view) { state in
@@ -141,21 +141,21 @@ extension BFT {
   }
 
   private mutating func detectEquivocation(_ vote: Vote, into effects: inout BFTEffects) {
-    guard let found = views[vote.statement.view]?.contradiction(to: vote) else { return }
-    if found.first.statement.kind == .notarize,
+    guard let proof = views[vote.statement.view]?.contradiction(to: vote) else { return }
+    if proof.first.statement.kind == .notarize,
       vote.signer == leader(of: vote.statement.view)
     {
       withView(vote.statement.view) { $0.leaderEquivocated = true }
     }
     let isKnown = evidence.contains {
-      $0.first.signer == found.first.signer
-        && $0.first.statement.epoch == found.first.statement.epoch
+      $0.first.signer == proof.first.signer
+        && $0.first.statement.epoch == proof.first.statement.epoch
     }
-    guard !isKnown, !isConvicted(found.first.signer, in: epoch),
+    guard !isKnown, !isConvicted(proof.first.signer, in: epoch),
       evidence.count < BlockLimits.transactionsMax
     else { return }
-    evidence.append(found)
-    effects.notices.append(.evidence(found))
+    evidence.append(proof)
+    effects.notices.append(.evidence(proof))
   }
 
   /// Adds a certificate, which ends its view or finalizes its block.
@@ -171,8 +171,8 @@ extension BFT {
     parentMissedAt = nil
     trackOpenView(certificate)
     if statement.view == view, statement.kind != .nullify { measureView(at: now) }
-    if statement.kind == .notarize, case nil = unforwarded {
-      unforwarded = certificate
+    if statement.kind == .notarize, case nil = pendingNotarization {
+      pendingNotarization = certificate
     } else {
       forward(certificate, into: &effects)
     }
@@ -250,19 +250,19 @@ extension BFT {
 
   private mutating func compact() {
     guard view > BFT.votedViewsMax else { return }
-    compacted = max(compacted, finalized.view)
-    while compacted + BFT.votedViewsMax < view {
-      let number = compacted + 1
-      compacted = number
+    compactedView = max(compactedView, finalized.view)
+    while compactedView + BFT.votedViewsMax < view {
+      let number = compactedView + 1
+      compactedView = number
       guard let state = views[number], let nullification = state.nullification,
         state.notarization == nil, state.finalization == nil
       else { continue }
       if let hash = state.proposal?.block.hash {
         blocks.remove(hash)
       }
-      var kept = ViewState()
-      kept.nullification = nullification
-      views[number] = kept
+      var compactState = ViewState()
+      compactState.nullification = nullification
+      views[number] = compactState
     }
   }
 }
@@ -287,8 +287,8 @@ extension ViewState {
   /// Returns evidence if the signer of `vote` also cast a conflicting vote.
   func contradiction(to vote: Vote) -> VoteEvidence? {
     for tally in [notarizes, nullifies, finalizes] {
-      if let other = tally.vote(of: vote.signer), let found = VoteEvidence(other, vote) {
-        return found
+      if let other = tally.vote(of: vote.signer), let proof = VoteEvidence(other, vote) {
+        return proof
       }
     }
     return nil

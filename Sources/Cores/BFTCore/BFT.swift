@@ -53,9 +53,9 @@ package struct BFT: ProtocolCore {
   /// Views above the final one that are notarized or finalized, ascending.
   var openViews: [UInt64] = []
   /// An exclusive range of views that are all known to be nullified.
-  var nullifiedRun: (numerator: UInt64, below: UInt64) = (0, 0)
+  var nullifiedRun: (above: UInt64, below: UInt64) = (0, 0)
   /// The view up to which votes are neither retained nor accepted.
-  var compacted: UInt64 = 0
+  var compactedView: UInt64 = 0
   var signingGuard = SigningGuard()
   /// The blocks above the final one.
   var blocks: BlockTree
@@ -64,13 +64,13 @@ package struct BFT: ProtocolCore {
 
   /// The last final block, or `genesis` until the epoch has one.
   package internal(set) var finalized: BlockReference
-  /// The certificate that finalizes it.
+  /// The certificate that finalizes the last final block.
   package internal(set) var finalizedCertificate: Certificate?
-  /// Its time in milliseconds since 1970.
+  /// The timestamp of the last final block, in Unix milliseconds.
   package internal(set) var finalizedTimestamp: UInt64
   /// The executed height that the last final block attests.
   package internal(set) var finalizedExecutedHeight: UInt64
-  /// The state root that it attests, if the block itself is known.
+  /// The state root that the last final block attests, if that block is known.
   var finalizedExecutedRoot: Digest?
   /// The highest finalization whose block, or an ancestor, is missing.
   var pendingFinalization: Certificate?
@@ -82,7 +82,7 @@ package struct BFT: ProtocolCore {
   package internal(set) var isEnding = false
 
   /// Heights that were executed, ascending, with their roots.
-  var executed: [(height: UInt64, root: Digest)]
+  var executedRoots: [(height: UInt64, root: Digest)]
   var nextValidators: (height: UInt64, set: ValidatorSet)?
   /// The reason that the node has stopped voting.
   package internal(set) var haltReason: String?
@@ -95,10 +95,10 @@ package struct BFT: ProtocolCore {
 
   // Journal.
   var records: [[UInt8]] = []
-  var held: [HeldVote] = []
+  var heldVotes: [HeldVote] = []
   /// A new notarization for the next leader. It waits for this iteration's journal step, if there
   /// is one, to share a packet with the finalize vote.
-  var unforwarded: Certificate?
+  var pendingNotarization: Certificate?
   var nextStep: UInt64 = 1
   var stepsInFlight:
     [(sequence: UInt64, votes: [HeldVote], notarization: Certificate?, start: Instant)] = []
@@ -118,8 +118,8 @@ package struct BFT: ProtocolCore {
   var lastStatus: (view: UInt64, times: Int) = (0, 0)
   /// The index in `peers` of the last round-robin recipient of a status.
   var statusCursor = 0
-  /// The exponent of the backoff.
-  var timeouts = 0
+  /// The exponent of the view timeout's backoff.
+  var backoffExponent = 0
   /// The smoothed time from a proposal of this node to its notarization.
   var quorumTime: TimeSpan?
   /// The recent latency of the journal.
@@ -141,7 +141,7 @@ package struct BFT: ProtocolCore {
   /// The block whose missing ancestors were last searched for, and the time.
   var lastChainWalk: (hash: Digest, at: Instant)?
   /// This node's votes from before the restart, to be counted with the first event.
-  var uncounted: [Vote] = []
+  var uncountedVotes: [Vote] = []
   /// The send time of this node's last proposal, for measuring delays.
   var proposedAt: (view: UInt64, instant: Instant)?
 
@@ -160,7 +160,7 @@ package struct BFT: ProtocolCore {
   var unsignedEnd: EpochEnd?
   /// The earliest epoch end without a certificate on disk, the time of the last request for it, and
   /// the target's index in `peers`.
-  var unconfirmed: EpochEnd?
+  var unconfirmedEnd: EpochEnd?
   var handoverRequestedAt = Instant.origin
   var handoverRequestCursor = 0
   /// The change of validators that this node's operator consents to.
@@ -170,7 +170,7 @@ package struct BFT: ProtocolCore {
 
   // Lost journals.
   /// This node's recovery from the loss of its journal.
-  var amnesia: Amnesia?
+  var journalRecovery: JournalRecovery?
   /// The last view of the epoch that may be doubtful for a peer that lost its journal.
   var peersRecoveryView: UInt64 = 0
   let nonce: UInt64
@@ -276,9 +276,9 @@ package struct BFT: ProtocolCore {
   var hasWork: Bool { ownerHasWork || finalized.view < recoveryView }
   /// Whether this node may vote now.
   var canVote: Bool {
-    ownIndex != nil && haltReason == nil && !isAmnesiac && !isEpochOver && epoch >= signedEpoch
+    ownIndex != nil && haltReason == nil && !isQueryingPeers && !isEpochOver && epoch >= signedEpoch
   }
-  /// Whether it may vote in the current view.
+  /// Whether this node may vote in the current view.
   var canVoteNow: Bool { canVote && view > signingGuard.abstainThrough }
   /// Whether the last block of the epoch is final.
   var isEpochOver: Bool { finalized.height >= lastHeight }
@@ -305,7 +305,7 @@ package struct BFT: ProtocolCore {
       ("open views", openViews.count, BFT.blocksMax),
       ("blocks", blocks.count, BFT.blocksMax + 1),
       ("final blocks", recent.count, 2 * BFT.recentMax),
-      ("roots", executed.count, 256),
+      ("roots", executedRoots.count, 256),
       ("asked blocks", requestedBlocks.count, BFT.trackedRequestsMax),
       ("evidence", evidence.count, BlockLimits.transactionsMax),
       ("convicted", convicted.count, 3 * validatorsMax),
@@ -314,16 +314,16 @@ package struct BFT: ProtocolCore {
       ("consents to rules", upgradeConsents.votes.count, validatorsMax),
       ("replies from memory", recoveryReplies.count, validatorsMax),
       ("early handovers", earlyHandovers.votes.votes.count, validatorsMax),
-      ("held votes", held.count + stepsInFlight.count, BFT.blocksMax),
+      ("held votes", heldVotes.count + stepsInFlight.count, BFT.blocksMax),
     ]
     for (name, count, bound) in bounds where count > bound {
       return "\(count) \(name), at most \(bound)"
     }
     for (number, state) in views.entries.suffix(Int(BFT.votedViewsMax)) {
-      let most = max(
+      let voteCount = max(
         state.notarizes.votes.count, state.nullifies.votes.count, state.finalizes.votes.count)
-      if most > validators.count {
-        return "\(most) votes of a kind in view \(number)"
+      if voteCount > validators.count {
+        return "\(voteCount) votes of a kind in view \(number)"
       }
     }
     return nil

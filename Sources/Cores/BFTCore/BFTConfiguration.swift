@@ -53,7 +53,7 @@ package struct BFTRecovery: Sendable {
   /// The records of the vote journal, in order.
   package var journal: [[UInt8]] = []
   /// Whether the journal was lost after the key had signed, and recovery has not completed.
-  package var isAmnesiac = false
+  package var hasLostVotes = false
   package var epoch: UInt64 = 1
   /// The validators of the epoch; `nil` for the first epoch's.
   package var validators: ValidatorSet?
@@ -62,7 +62,7 @@ package struct BFTRecovery: Sendable {
   /// The previous epoch's handover certificate, if stored.
   package var handover: Certificate?
   /// The earliest epoch whose end no quorum has confirmed, if there is one.
-  package var unconfirmed: EpochEnd?
+  package var unconfirmedEnd: EpochEnd?
   /// The block that the epoch follows; `nil` for the chain's beginning.
   package var genesis: BlockReference?
   /// The time of the state with which the chain began, in milliseconds since 1970: the first block
@@ -70,7 +70,7 @@ package struct BFTRecovery: Sendable {
   package var startTimestamp: UInt64 = 0
   /// The last block that was executed, when it is of this epoch.
   package var tip: Block?
-  /// The certificate that finalizes it.
+  /// The certificate that finalizes `tip`.
   package var certificate: Certificate?
   /// The height that execution has reached, and the root there.
   package var executed: (height: UInt64, root: Digest) = (0, .zero)

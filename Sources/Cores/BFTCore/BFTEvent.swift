@@ -136,7 +136,7 @@ package enum BFTNotice: Hashable, Sendable {
   /// A validator signed two conflicting votes.
   indirect case evidence(VoteEvidence)
   /// The node that lost its journal votes again above this view.
-  case amnesiaOver(view: UInt64)
+  case abstaining(view: UInt64)
 }
 
 /// The requests of an engine to its owner. Votes are held back in the core until they are durable.

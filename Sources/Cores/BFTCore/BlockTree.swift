@@ -82,10 +82,10 @@ struct BlockTree: Sendable {
   /// Makes `root` the final block, and drops all blocks at or below its height.
   mutating func prune(to root: Digest, height: UInt64) {
     self.root = root
-    let kept = entries.entries.filter { $0.value.block.header.height > height }
+    let survivors = entries.entries.filter { $0.value.block.header.height > height }
     entries = SortedMap()
     children = SortedMap()
-    for (hash, var entry) in kept {
+    for (hash, var entry) in survivors {
       entry.isLinked = false
       entries[hash] = entry
       children[entry.block.header.parentHash, default: []].append(hash)

@@ -33,12 +33,12 @@ package struct FinalSegment: Hashable, Sendable {
       end = (blocks.count, total, next)
     }
     guard let end, let certificate = end.final.certificate else { return nil }
-    var chosen = blocks.prefix(end.count)
+    var selection = blocks.prefix(end.count)
     var remainingBytes = end.byteCount
-    while remainingBytes > capacity, chosen.count > 1 {
-      remainingBytes -= chosen.removeFirst().encoded.count
+    while remainingBytes > capacity, selection.count > 1 {
+      remainingBytes -= selection.removeFirst().encoded.count
     }
-    self.blocks = chosen + end.final.descendants
+    self.blocks = selection + end.final.descendants
     self.certificate = certificate
   }
 }

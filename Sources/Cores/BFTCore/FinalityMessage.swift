@@ -25,9 +25,9 @@ package struct FinalityStatus: Hashable, Sendable {
 
 /// The reason why a client waits for a block.
 package enum BlockDemand: Hashable, Sendable {
-  /// A lane is to be final up to a bundle.
+  /// A request to finalize a lane up to this bundle.
   case bundle(LanePosition)
-  /// A header is to certify the state root at a height, or a later one.
+  /// A request for a header that certifies the state root at this height or later.
   case root(height: UInt64)
 
   /// The first protocol version in which blocks wait for demand.
@@ -94,7 +94,7 @@ extension StatementKind {
 }
 
 extension FinalityMessage {
-  /// The epoch whose validators have signed parts of it; `nil` when nothing in it is signed.
+  /// The epoch whose validators signed parts of the message; `nil` if nothing is signed.
   package var statedEpoch: UInt64? {
     switch self {
     case .proposal(let proposal): proposal.block.header.epoch

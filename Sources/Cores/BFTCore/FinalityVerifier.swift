@@ -8,14 +8,14 @@ package struct FinalityVerifier: Sendable {
   private var epochs: EpochValidators
   private var surplus = SurplusVotes()
   /// The cache of verified signatures.
-  package private(set) var memo = SignatureCache()
+  package private(set) var signatureCache = SignatureCache()
 
   /// Creates a chain's verifier, which rejects all signed messages until it has a validator set.
   package init(chain: ChainID) { epochs = EpochValidators(chain: chain) }
 
   /// Records an epoch's validators.
-  package mutating func learn(_ set: ValidatorSet, epoch: UInt64) {
-    epochs.learn(set, epoch: epoch)
+  package mutating func register(_ set: ValidatorSet, epoch: UInt64) {
+    epochs.register(set, epoch: epoch)
   }
 
   /// Accepts messages of an old epoch from which this node lacks data; one such epoch at a time.
@@ -28,7 +28,7 @@ package struct FinalityVerifier: Sendable {
 
   /// Remembers a vote that this node sends, so that it is not verified inside certificates.
   package mutating func trust(_ vote: Vote) {
-    for part in FinalityMessage.vote(vote).signedParts(in: epochs) ?? [] { memo.trust(part) }
+    for part in FinalityMessage.vote(vote).signedParts(in: epochs) ?? [] { signatureCache.trust(part) }
     surplus.count(vote)
   }
 
@@ -43,7 +43,7 @@ package struct FinalityVerifier: Sendable {
   /// Checks a message; `nil` when it is forged, of another chain, of an epoch unknown here, or its
   /// parts disagree.
   package mutating func check(_ message: FinalityMessage) -> Verified<FinalityMessage>? {
-    let verified = Verified(checking: message, in: epochs, cache: &memo)
+    let verified = Verified(checking: message, in: epochs, cache: &signatureCache)
     if case .vote(let vote)? = verified?.value { surplus.count(vote) }
     return verified
   }
@@ -67,7 +67,7 @@ package struct EpochValidators: Sendable {
   }
 
   /// Records an epoch's validators.
-  package mutating func learn(_ set: ValidatorSet, epoch: UInt64) {
+  package mutating func register(_ set: ValidatorSet, epoch: UInt64) {
     sets[epoch] = set
     while sets.count > EpochValidators.epochsKept, let oldest = sets.entries.first?.key {
       sets[oldest] = nil

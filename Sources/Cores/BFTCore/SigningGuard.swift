@@ -44,27 +44,27 @@ struct SigningGuard: Sendable {
   func votes(from view: UInt64, finalizing floor: UInt64? = nil) -> [Vote] {
     let entries = votes.entries
     let first = votes.position(of: view)
-    var found: [Vote] = []
+    var result: [Vote] = []
     if let floor {
       for index in votes.position(of: min(floor, view))..<first {
-        if let vote = entries[index].value.finalize { found.append(vote) }
+        if let vote = entries[index].value.finalize { result.append(vote) }
       }
     }
-    for entry in entries[first...] { found += entry.value.all }
-    return found
+    for entry in entries[first...] { result += entry.value.all }
+    return result
   }
 
   /// Whether a vote may be signed.
   private func permits(_ statement: Statement, isProven: Bool) -> Bool {
     let view = statement.view
     guard !statement.kind.isViewScoped || view > abstainThrough || isProven else { return false }
-    let own = self[view]
+    let ownVotes = self[view]
     switch statement.kind {
-    case .notarize: return own.notarize == nil && own.nullify == nil
-    case .nullify: return own.nullify == nil && own.finalize == nil
+    case .notarize: return ownVotes.notarize == nil && ownVotes.nullify == nil
+    case .nullify: return ownVotes.nullify == nil && ownVotes.finalize == nil
     case .finalize:
-      guard own.nullify == nil, own.finalize == nil else { return false }
-      return own.notarize.map { $0.statement.hash == statement.hash } ?? true
+      guard ownVotes.nullify == nil, ownVotes.finalize == nil else { return false }
+      return ownVotes.notarize.map { $0.statement.hash == statement.hash } ?? true
     case .handover: return handover.map { $0.statement.epoch < statement.epoch } ?? true
     case .reconfigure: return consent?.statement.hash != statement.hash
     // Consents to protocol versions never conflict.

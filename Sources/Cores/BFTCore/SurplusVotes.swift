@@ -4,17 +4,17 @@ internal import Primitives
 
 /// Finalize votes beyond a quorum, which stay unverified unless something needs them.
 ///
-/// Any further vote of the same signer in the view releases one: it is either evidence of a
-/// conflict, or a retransmission because the view has not ended.
+/// A deferred vote is verified when its signer votes again in the view: the new vote is either
+/// evidence of a conflict, or a retransmission because the view has not ended.
 package struct SurplusVotes: Sendable {
-  private typealias Received = (vote: Vote, peer: PeerIndex)
+  private typealias ReceivedVote = (vote: Vote, peer: PeerIndex)
 
   /// The finalize and nullify votes of one view, by signer.
   private struct View {
     let epoch: UInt64
     let number: UInt64
     var verified = SortedMap<UInt16, Statement>()
-    var held = SortedMap<UInt16, Received>()
+    var deferredVotes = SortedMap<UInt16, ReceivedVote>()
   }
 
   private static let viewsMax = 2 * Int(BFTConfiguration.viewsBehind)
@@ -44,18 +44,18 @@ package struct SurplusVotes: Sendable {
     return screen(vote, from: peer, quorum: set.quorum).map { (.vote($0.vote), $0.peer) }
   }
 
-  private mutating func screen(_ vote: Vote, from peer: PeerIndex, quorum: Int) -> [Received] {
+  private mutating func screen(_ vote: Vote, from peer: PeerIndex, quorum: Int) -> [ReceivedVote] {
     guard vote.statement.kind != .notarize, let index = index(of: vote.statement) else {
       return [(vote, peer)]
     }
-    if let earlier = views[index].held[vote.signer] {
-      views[index].held[vote.signer] = nil
-      return [earlier, (vote, peer)]
+    if let deferredVote = views[index].deferredVotes[vote.signer] {
+      views[index].deferredVotes[vote.signer] = nil
+      return [deferredVote, (vote, peer)]
     }
     guard vote.statement.kind == .finalize, views[index].verified[vote.signer] == nil,
       views[index].verified.entries.count(where: { $0.value == vote.statement }) >= quorum
     else { return [(vote, peer)] }
-    views[index].held[vote.signer] = (vote, peer)
+    views[index].deferredVotes[vote.signer] = (vote, peer)
     return []
   }
 

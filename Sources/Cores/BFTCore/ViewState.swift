@@ -16,11 +16,11 @@ struct ViewState: Sendable {
 
     /// Builds a certificate from the `quorum` lowest-indexed validators that voted for `hash`.
     func certificate(for hash: Digest, quorum: Int) -> Certificate? {
-      let agreeing = votes.filter { $0.statement.hash == hash }.sorted { $0.signer < $1.signer }
-      guard agreeing.count >= quorum, let statement = agreeing.first?.statement else { return nil }
-      let chosen = agreeing.prefix(quorum)
+      let matches = votes.filter { $0.statement.hash == hash }.sorted { $0.signer < $1.signer }
+      guard matches.count >= quorum, let statement = matches.first?.statement else { return nil }
+      let quorumVotes = matches.prefix(quorum)
       return Certificate(
-        statement: statement, signers: chosen.map(\.signer), signatures: chosen.map(\.signature))
+        statement: statement, signers: quorumVotes.map(\.signer), signatures: quorumVotes.map(\.signature))
     }
   }
 

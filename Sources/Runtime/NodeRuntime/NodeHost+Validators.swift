@@ -124,7 +124,7 @@ extension NodeHost {
     guard swarm.isOpen else {
       throw AdminCommandError("\(HealthCondition.repairing.meaning): retry")
     }
-    let isAbstaining = engine.isAmnesiac || engine.view <= engine.lastDoubtfulView ?? 0
+    let isAbstaining = engine.isQueryingPeers || engine.view <= engine.lastDoubtfulView ?? 0
     if isAbstaining {
       if let reason = engine.resumeBlocker { throw AdminCommandError(reason) }
       swarm.step(.finality(.resumeVoting))

@@ -25,7 +25,7 @@ struct BacklogTests {
       follower.plane.connect(PeerIndex(peer), LaneAuthor(1).node, at: follower.now)
     }
     var verifier = FinalityVerifier(chain: chain[0].block.header.chain)
-    verifier.learn(try #require(ValidatorSet([LaneAuthor(1).node])), epoch: 1)
+    verifier.register(try #require(ValidatorSet([LaneAuthor(1).node])), epoch: 1)
     /// Delivers the blocks starting at height `first`, as a peer does.
     func deliver(_ first: UInt64, _ peer: PeerIndex) throws {
       let blocks = chain[Int(first - 1)...].prefix(64)
@@ -74,7 +74,7 @@ struct BacklogTests {
     var follower = try PlaneRig(backlogMax: 32, isFollower: true)
     follower.plane.connect(PeerIndex(0), LaneAuthor(1).node, at: follower.now)
     var verifier = FinalityVerifier(chain: chain[0].block.header.chain)
-    verifier.learn(try #require(ValidatorSet([LaneAuthor(1).node])), epoch: 1)
+    verifier.register(try #require(ValidatorSet([LaneAuthor(1).node])), epoch: 1)
     func deliver(_ message: FinalityMessage) throws {
       let checked = verifier.check(message)
       follower.plane.handle(.received(try #require(checked), from: PeerIndex(0)), at: follower.now)

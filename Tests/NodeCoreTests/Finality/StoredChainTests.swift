@@ -50,7 +50,7 @@ struct StoredChainTests {
     #expect(recovery.engine.epoch == 1 && recovery.engine.executed == (0, .zero))
     #expect(recovery.engine.validators == (try Self.set(1)))
     #expect(recovery.engine.genesis == nil && recovery.engine.tip == nil)
-    #expect(recovery.engine.journal == [[1]] && recovery.engine.isAmnesiac)
+    #expect(recovery.engine.journal == [[1]] && recovery.engine.hasLostVotes)
     #expect(recovery.lastChange == 0)
   }
 
@@ -98,7 +98,7 @@ struct StoredChainTests {
     let end = try #require(stored.unconfirmed)
     stored.epochs[1].handover = Certificate(statement: end.statement, signers: [], signatures: [])
     let recovery = stored.recovery(votes: [], isAmnesiac: false)
-    let next = try #require(recovery.engine.unconfirmed)
+    let next = try #require(recovery.engine.unconfirmedEnd)
     #expect(next.epoch == 2 && next.height == 6)
     #expect(next.validators == (try Self.set(2)))
     #expect(next.statement.chain == Self.chain)

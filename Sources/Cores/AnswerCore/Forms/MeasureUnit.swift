@@ -169,7 +169,7 @@ struct MeasureUnit: Equatable {
 
   private static func split(
     _ text: ArraySlice<UInt8>
-  ) -> (numerator: ArraySlice<UInt8>, below: ArraySlice<UInt8>)? {
+  ) -> (above: ArraySlice<UInt8>, below: ArraySlice<UInt8>)? {
     let text = speeds[text].map { $0[...] } ?? text
     if let slash = text.firstIndex(of: 0x2f) {
       return (BareText.trimmed(text[..<slash]), BareText.trimmed(text[(slash + 1)...]))

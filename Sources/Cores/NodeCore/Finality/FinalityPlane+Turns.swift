@@ -242,7 +242,7 @@ extension FinalityPlane {
   ///
   /// False if `chain`, the blocks on top of the final one, already does so.
   private mutating func isDue(at now: Moment, after chain: [Block] = []) -> Bool {
-    if engine.isBlockWanted(after: chain) { return true }
+    if engine.isBlockNeeded(after: chain) { return true }
     let last = chain.last?.header
     let certified = max(engine.finalizedExecutedHeight, last?.executedHeight ?? 0)
     let isWaiting = certified < min(lastChange, executedHeight)

@@ -60,7 +60,7 @@ package struct StoredChain: Sendable {
   package func recovery(votes: [[UInt8]], isAmnesiac: Bool) -> FinalityRecovery {
     var engine = BFTRecovery()
     engine.journal = votes
-    engine.isAmnesiac = isAmnesiac
+    engine.hasLostVotes = isAmnesiac
     let height = recent.last?.block.header.height ?? 0
     if let last = roots.last {
       precondition(last.height == height, "the root of height \(last.height) after \(height)")
@@ -74,7 +74,7 @@ package struct StoredChain: Sendable {
     engine.epoch = epoch.epoch
     engine.validators = epoch.validators
     engine.handover = epoch.handover
-    engine.unconfirmed = unconfirmed
+    engine.unconfirmedEnd = unconfirmed
     if epoch.parent.height > 0 { engine.genesis = epoch.parent }
     for earlier in epochs where earlier.epoch < epoch.epoch && epoch.epoch - earlier.epoch <= 3 {
       engine.earlierSets.append((earlier.epoch, earlier.validators))

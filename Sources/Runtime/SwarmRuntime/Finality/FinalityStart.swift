@@ -77,7 +77,7 @@ enum FinalityStart {
       try? state.close()
       throw error
     }
-    if let end = recovery.engine.unconfirmed { verifier.pin(end.validators, epoch: end.epoch) }
+    if let end = recovery.engine.unconfirmedEnd { verifier.pin(end.validators, epoch: end.epoch) }
     let readers = try (0..<3).map { _ in try makeReader(setup) }
     isOpen = true
     return Opened(

@@ -96,7 +96,7 @@ final class FinalityVerifierWorker: Sendable {
         byteCounts.withLock { $0.removeAll(keepingCapacity: true) }
         for job in jobs {
           switch job {
-          case .learn(let set, let epoch): verifier.withLock { $0.learn(set, epoch: epoch) }
+          case .learn(let set, let epoch): verifier.withLock { $0.register(set, epoch: epoch) }
           case .pin(let set, let epoch): verifier.withLock { $0.pin(set, epoch: epoch) }
           case .frame(let bytes, let peer):
             for verdict in verify(bytes, from: peer) { inbox.post(.finality(verdict)) }

@@ -221,7 +221,7 @@ extension SwarmHost {
       logger.log(
         .error, "a validator signed two conflicting votes",
         ["validator": "\(evidence.first.signer)"])
-    case .amnesiaOver(let view):
+    case .abstaining(let view):
       logger.log(.info, "resumed voting", ["above": "\(view)"])
     }
   }

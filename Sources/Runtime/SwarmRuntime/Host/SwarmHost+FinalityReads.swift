@@ -391,5 +391,5 @@ extension FinalityPlane {
       haltReason: String?, isBreached: Bool, isAmnesiac: Bool, waitingSince: Instant?,
       validators: ValidatorSet
     )
-  { (engine.haltReason, engine.breach != nil, engine.isAmnesiac, waitingSince, engine.validators) }
+  { (engine.haltReason, engine.breach != nil, engine.isQueryingPeers, waitingSince, engine.validators) }
 }

@@ -22,7 +22,7 @@ extension SwarmHost {
 
   /// The condition of a node that knows which views are in doubt and has not recovered yet.
   var abstention: ConditionFinding? {
-    guard let engine = machine.finality?.engine, engine.isRecovering, !engine.isAmnesiac else {
+    guard let engine = machine.finality?.engine, engine.isRecovering, !engine.isQueryingPeers else {
       return nil
     }
     let reason = engine.lastDoubtfulView.map {

@@ -1,7 +1,7 @@
 internal import Primitives
 
 /// The progress of a node that lost its vote journal, until it has recovered.
-struct Amnesia: Sendable {
+struct JournalRecovery: Sendable {
   /// The stages of a recovery, in order. A new epoch repeats the first two.
   enum Phase: Hashable, Sendable {
     /// The node signs nothing and queries the epoch's validators for their highest certificate.

@@ -15,18 +15,18 @@ extension BFT {
 
   /// Whether this node lost its journal and has not recovered yet: until it has, no other validator
   /// may lose its own.
-  package var isRecovering: Bool { amnesia != nil }
+  package var isRecovering: Bool { journalRecovery != nil }
   /// Whether this node lost its journal and does not know yet in which views it may have voted.
-  package var isAmnesiac: Bool { amnesia?.phase == .querying }
+  package var isQueryingPeers: Bool { journalRecovery?.phase == .querying }
   /// The last view in which this node may have voted before it lost its journal; `nil` unless it
   /// abstains.
   package var lastDoubtfulView: UInt64? {
-    if case .abstaining(let last) = amnesia?.phase { last } else { nil }
+    if case .abstaining(let last) = journalRecovery?.phase { last } else { nil }
   }
   /// The number of validators that have replied to the recovery query, and the number needed to
   /// include an honest signer of every certificate.
   package var recoveryReplies: (count: Int, needed: Int) {
-    (amnesia?.replies.count ?? 0, 2 * validators.faultsTolerated + 1)
+    (journalRecovery?.replies.count ?? 0, 2 * validators.faultsTolerated + 1)
   }
 
   /// The view that finalization must reach for this node or a peer to recover.
@@ -35,7 +35,7 @@ extension BFT {
   /// The query to send while lost votes are in doubt. It is repeated while the node abstains, since
   /// it also prompts peers to produce blocks.
   var recoveryQuery: FinalityMessage? {
-    amnesia?.isInDoubt == true ? .recoveryQuery(nonce: nonce, epoch: epoch) : nil
+    journalRecovery?.isInDoubt == true ? .recoveryQuery(nonce: nonce, epoch: epoch) : nil
   }
 
   // MARK: Helping a peer
@@ -48,16 +48,16 @@ extension BFT {
     // A reply cannot bound the votes of another epoch, nor of an epoch whose certificates this node
     // lost with its ledger.
     guard isValidator, queriedEpoch == epoch, epoch >= signedEpoch else { return }
-    let held = views.entries.reversed().lazy.compactMap { $0.value.certificates.last }.first
-    let highest = [held, finalizedCertificate].compactMap(\.self)
+    let latestCertificate = views.entries.reversed().lazy.compactMap { $0.value.certificates.last }.first
+    let highest = [latestCertificate, finalizedCertificate].compactMap(\.self)
       .max { $0.statement.view < $1.statement.view }
-    let top = highest?.statement.view ?? 0
-    peersRecoveryView = max(peersRecoveryView, top + BFT.doubtfulViews)
+    let highestView = highest?.statement.view ?? 0
+    peersRecoveryView = max(peersRecoveryView, highestView + BFT.doubtfulViews)
     // The reply promises that this key has never voted above the view after the certificate.
-    guard !isRecovering, max(view, signingGuard.abstainThrough) <= top + 1 else { return }
+    guard !isRecovering, max(view, signingGuard.abstainThrough) <= highestView + 1 else { return }
     effects.sends.append((peer, .recoveryReply(nonce: nonce, epoch: epoch, highest: highest)))
-    if needsEveryValidator, signingGuard.abstainThrough <= top,
-      signingGuard[top + 1].notarize == nil
+    if needsEveryValidator, signingGuard.abstainThrough <= highestView,
+      signingGuard[highestView + 1].notarize == nil
     {
       // The inverted nonce also attests that this node cast no notarize vote in that view. A peer
       // on protocol version 6 treats it as the reply to another query and ignores it.
@@ -68,36 +68,36 @@ extension BFT {
   // MARK: Recovering
 
   mutating func handleRecoveryReply(
-    _ highest: Certificate?, nonce echoed: UInt64, from peer: PeerIndex, at now: Moment,
+    _ highest: Certificate?, nonce replyNonce: UInt64, from peer: PeerIndex, at now: Moment,
     into effects: inout BFTEffects
   ) {
-    guard var state = amnesia, state.isInDoubt, echoed == nonce || echoed == ~nonce,
+    guard var state = journalRecovery, state.isInDoubt, replyNonce == nonce || replyNonce == ~nonce,
       let node = peers.first(where: { $0.index == peer })?.node,
       let index = validators.index(of: node).map({ UInt16($0) }), index != ownIndex
     else { return }
-    let top = highest?.statement.view ?? 0
-    state.replies[index] = top
+    let highestView = highest?.statement.view ?? 0
+    state.replies[index] = highestView
     if needsEveryValidator {
       // A finalize vote follows a notarization, which would have required this validator's vote.
-      state.nullifiesAbove = min(state.nullifiesAbove, echoed == nonce ? top + 1 : top)
+      state.nullifiesAbove = min(state.nullifiesAbove, replyNonce == nonce ? highestView + 1 : highestView)
     }
-    amnesia = state
-    if isAmnesiac, recoveryReplies.count >= recoveryReplies.needed {
+    journalRecovery = state
+    if isQueryingPeers, recoveryReplies.count >= recoveryReplies.needed {
       abstain(after: state.replies.entries.map(\.value).max() ?? 0, into: &effects)
     }
     if let highest { add(highest, at: now, into: &effects) }
   }
 
-  /// Stops querying and starts abstaining; `top` is the highest view that a peer has a certificate
-  /// for.
-  private mutating func abstain(after top: UInt64, into effects: inout BFTEffects) {
-    let last = top + BFT.doubtfulViews
-    amnesia?.phase = .abstaining(through: last)
+  /// Stops querying and starts abstaining; `highestView` is the highest view that a peer has a
+  /// certificate for.
+  private mutating func abstain(after highestView: UInt64, into effects: inout BFTEffects) {
+    let last = highestView + BFT.doubtfulViews
+    journalRecovery?.phase = .abstaining(through: last)
     signingGuard.abstain(through: last)
     changedViews = openViews
     records.append(JournalRecord.abstain(epoch: epoch, view: last).encoded)
-    records.append(JournalRecord.peersHighest(epoch: epoch, view: top).encoded)
-    effects.notices.append(.amnesiaOver(view: last))
+    records.append(JournalRecord.peersHighest(epoch: epoch, view: highestView).encoded)
+    effects.notices.append(.abstaining(view: last))
   }
 
   /// Ends abstention once a block at or after the last doubtful view is executed. Without that
@@ -105,16 +105,16 @@ extension BFT {
   /// turn would lose them.
   mutating func resolveDoubt() {
     guard let last = lastDoubtfulView, finalized.view >= last, executedView >= last else { return }
-    amnesia?.phase = .settled
+    journalRecovery?.phase = .settled
   }
 
   /// Casts a vote in a doubtful view if it provably contradicts no lost vote. Without a Byzantine
   /// validator such a vote always exists, and the view cannot end without it.
   mutating func voteInDoubtfulView(at now: Moment, into effects: inout BFTEffects) {
-    guard let amnesia, let last = lastDoubtfulView, view <= last, canVote,
+    guard let journalRecovery, let last = lastDoubtfulView, view <= last, canVote,
       signingGuard[view].nullify == nil
     else { return }
-    if view > amnesia.nullifiesAbove {
+    if view > journalRecovery.nullifiesAbove {
       return vote(.nullify, in: view, for: .zero, isProven: true, into: &effects)
     }
     // An honest leader signs one block, so any lost notarize vote was for that block.
@@ -152,8 +152,8 @@ extension BFT {
 
   /// Nullifies the doubtful views, on the operator's assertion that no lost vote will resurface.
   mutating func resumeVoting(into effects: inout BFTEffects) {
-    guard amnesia?.isInDoubt == true, resumeBlocker == nil else { return }
-    amnesia?.nullifiesAbove = view - 1
-    if isAmnesiac { abstain(after: view - 1, into: &effects) }
+    guard journalRecovery?.isInDoubt == true, resumeBlocker == nil else { return }
+    journalRecovery?.nullifiesAbove = view - 1
+    if isQueryingPeers { abstain(after: view - 1, into: &effects) }
   }
 }
