@@ -244,7 +244,7 @@ package struct ClusterClock: Sendable {
     min(milliseconds, millisecondsMax)
   }
 
-  /// Both are bounded, so that this cannot overflow.
+  /// Both operands are bounded, so the sum cannot overflow.
   private static func sum(_ milliseconds: UInt64, _ offset: Int64) -> UInt64 {
     UInt64(max(0, Int64(milliseconds) + offset))
   }
