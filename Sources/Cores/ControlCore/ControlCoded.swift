@@ -58,7 +58,7 @@ extension ControlCoder {
     try number(value, limit: .max, span)
   }
 
-  mutating func small(_ value: UInt32, _ span: borrowing RawSpan) throws(Failure) -> UInt32 {
+  mutating func uint32(_ value: UInt32, _ span: borrowing RawSpan) throws(Failure) -> UInt32 {
     UInt32(try number(UInt64(value), limit: UInt64(UInt32.max), span))
   }
 

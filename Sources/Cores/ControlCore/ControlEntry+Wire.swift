@@ -25,8 +25,8 @@ extension ControlLease: ControlCoded {
   {
     let owner = try coder.ownerPrefix(owner, span)
     return try Self(
-      id: coder.nested(id, span), ttlMilliseconds: coder.small(ttlMilliseconds, span),
-      renewals: coder.number(renewals, span), attachments: coder.small(attachments, span),
+      id: coder.nested(id, span), ttlMilliseconds: coder.uint32(ttlMilliseconds, span),
+      renewals: coder.number(renewals, span), attachments: coder.uint32(attachments, span),
       owner: owner)
   }
 }
@@ -63,11 +63,11 @@ extension ControlSettings: WireCodable {
   private static let mandatory: [ControlSetting] = [.votersMax, .egressBytesPerSecond]
 
   package func encode(into writer: inout WireWriter) {
-    let written = ControlSetting.allCases.filter {
+    let settings = ControlSetting.allCases.filter {
       ControlSettings.mandatory.contains($0) || self[$0] != $0.defaultValue
     }
-    writer.write(UInt8(written.count + (backupRecipients.isEmpty ? 0 : 1)))
-    for setting in written {
+    writer.write(UInt8(settings.count + (backupRecipients.isEmpty ? 0 : 1)))
+    for setting in settings {
       writer.write(setting.rawValue)
       writer.writeVariable(self[setting])
     }

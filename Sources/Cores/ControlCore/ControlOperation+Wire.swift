@@ -37,7 +37,7 @@ extension ControlOperation: ControlTagged {
         .delete(key: coder.nested(key, span), version: coder.number(orNone: version, span))
       )
     case .grantLease(let ttl):
-      try (coder.byte(3, span), .grantLease(ttlMilliseconds: coder.small(ttl, span)))
+      try (coder.byte(3, span), .grantLease(ttlMilliseconds: coder.uint32(ttl, span)))
     case .renewLease(let lease): try (coder.byte(4, span), .renewLease(coder.nested(lease, span)))
     case .revokeLease(let lease): try (coder.byte(5, span), .revokeLease(coder.nested(lease, span)))
     case .expireLease(let lease, let renewals):
@@ -180,7 +180,7 @@ extension ControlCoder {
     -> UInt32
   {
     precondition(ControlLimits.waitMilliseconds.contains(value), "\(value) ms")
-    let value = try small(value, span)
+    let value = try uint32(value, span)
     try require(ControlLimits.waitMilliseconds.contains(value), .overLimit)
     return value
   }

@@ -32,25 +32,25 @@ extension ControlOutcome: ControlTagged {
     case .leaseGranted(let lease, let ttl):
       try (
         coder.byte(3, span),
-        .leaseGranted(coder.nested(lease, span), ttlMilliseconds: coder.small(ttl, span))
+        .leaseGranted(coder.nested(lease, span), ttlMilliseconds: coder.uint32(ttl, span))
       )
     case .leaseRenewed(let lease, let ttl, let renewals):
       try (
         coder.byte(4, span),
         .leaseRenewed(
-          coder.nested(lease, span), ttlMilliseconds: coder.small(ttl, span),
+          coder.nested(lease, span), ttlMilliseconds: coder.uint32(ttl, span),
           renewals: coder.number(renewals, span))
       )
     case .leaseEnded(let lease, let keys, let locks):
       try (
         coder.byte(5, span),
         .leaseEnded(
-          coder.nested(lease, span), keys: coder.small(keys, span), locks: coder.small(locks, span))
+          coder.nested(lease, span), keys: coder.uint32(keys, span), locks: coder.uint32(locks, span))
       )
     case .lockHeld(let token):
       try (coder.byte(6, span), .lockHeld(token: coder.positive(token, span)))
     case .lockQueued(let ahead):
-      try (coder.byte(7, span), .lockQueued(ahead: coder.small(ahead, span)))
+      try (coder.byte(7, span), .lockQueued(ahead: coder.uint32(ahead, span)))
     case .refused(let refusal): try (coder.byte(13, span), .refused(coder.nested(refusal, span)))
     case .lockReleased: try (coder.byte(8, span), self)
     case .waitCancelled: try (coder.byte(9, span), self)

@@ -11,7 +11,7 @@ extension ControlState {
       idempotencyTable.entries.brokenInvariant, history.events.brokenInvariant,
       webhookTable.brokenInvariant, suspensions.brokenInvariant,
     ]
-    if let broken = maps.compactMap({ $0 }).first { return "map \(broken)" }
+    if let violation = maps.compactMap({ $0 }).first { return "map \(violation)" }
     return brokenRevision ?? brokenAttachment ?? brokenCount ?? brokenRetention ?? webhookViolation
       ?? swarmViolation
   }
@@ -51,14 +51,14 @@ extension ControlState {
       return "3: a lease is twice at one lock"
     }
     guard expected == attachments.map(\.key) else { return "2: attachments" }
-    var counted = ChunkedMap<LeaseID, Int>()
-    for attachment in expected { counted[attachment.lease] = (counted[attachment.lease] ?? 0) + 1 }
+    var counts = ChunkedMap<LeaseID, Int>()
+    for attachment in expected { counts[attachment.lease] = (counts[attachment.lease] ?? 0) + 1 }
     for (lease, record) in leaseTable {
-      if record.attachmentCount != counted.removeValue(forKey: lease) ?? 0 {
+      if record.attachmentCount != counts.removeValue(forKey: lease) ?? 0 {
         return "2: lease \(lease) counts \(record.attachmentCount)"
       }
     }
-    return counted.isEmpty ? nil : "2: attached to no lease"
+    return counts.isEmpty ? nil : "2: attached to no lease"
   }
 
   private var brokenCount: String? {

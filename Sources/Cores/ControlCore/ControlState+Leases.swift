@@ -22,7 +22,7 @@ extension ControlState {
     let position = leaseTable.search(lease)
     guard position.isFound else { return .refused(.leaseUnknown) }
     advance()
-    // Each renewal is a revision, so their number stays below the revision's.
+    // Each renewal creates a revision, so the renewal count stays below the revision.
     leaseTable[position].renewals += 1
     let record = leaseTable[position]
     notices.append(

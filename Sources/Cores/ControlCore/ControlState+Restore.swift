@@ -60,7 +60,7 @@ extension ControlState {
     for _ in 0..<count {
       let owner = try checked(owner: cursor.ownerPrefix(nil, span))
       let lease = try LeaseID(from: span, at: &cursor)
-      let ttlMilliseconds = try cursor.small(0, span)
+      let ttlMilliseconds = try cursor.uint32(0, span)
       let renewals = try cursor.readVariable(span)
       try leaseTable.expectAscending(lease)
       // Each renewal took a revision after the one that granted the lease.

@@ -196,7 +196,7 @@ package struct ControlState: Sendable {
     case .endWait(let name, let lease, let wait, let isAbandoned):
       endWait(name, lease, wait, isAbandoned, &notices)
     case .pruneIdempotency(let index): pruneIdempotency(through: index)
-    case .setWebhook(let terms, let cursor): setWebhook(terms, after: cursor)
+    case .setWebhook(let spec, let cursor): setWebhook(spec, after: cursor)
     case .deleteWebhook(let webhook, let owner): deleteWebhook(webhook, by: owner)
     case .updateWebhooks(let updates): updateWebhooks(updates)
     case .setBackupRecipients(let keys): setBackupRecipients(keys)

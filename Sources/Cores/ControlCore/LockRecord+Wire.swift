@@ -40,7 +40,7 @@ extension LockRecord {
       var waiter = Waiter(lease: try LeaseID(from: span, at: &cursor))
       if format > 1 {
         waiter.wait = try cursor.readVariable(span)
-        waiter.milliseconds = try cursor.small(0, span)
+        waiter.milliseconds = try cursor.uint32(0, span)
       }
       waiters.append(waiter)
     }

@@ -90,13 +90,13 @@ struct SessionTable: Sendable {
   }
 
   /// Evicts the least recently used session.
-  private mutating func evictOldest(except kept: UInt64, into notices: inout [ControlNotice]) {
+  private mutating func evictOldest(except current: UInt64, into notices: inout [ControlNotice]) {
     var oldest: (number: UInt64, lastUsed: UInt64)?
-    for (number, session) in sessions where number != kept {
+    for (number, session) in sessions where number != current {
       if session.lastUsed < oldest?.lastUsed ?? .max { oldest = (number, session.lastUsed) }
     }
     guard let oldest, let session = sessions.removeValue(forKey: oldest.number) else {
-      preconditionFailure("no session but \(kept) to forget, with \(resultCount) results")
+      preconditionFailure("no session but \(current) to forget, with \(resultCount) results")
     }
     resultCount -= session.results.count
     evictedThrough = max(evictedThrough, session.lastUsed)

@@ -1,7 +1,7 @@
 /// The policy that scales a swarm's memory budget and its pool of agents.
 ///
-/// It keeps only streaks of samples. The time of the last step is in the control state, so another
-/// host that takes over keeps the cooldown.
+/// It tracks only runs of consecutive high or low samples. The time of the last step is in the
+/// control state, so another host that takes over keeps the cooldown.
 package struct Autoscaler: Sendable {
   /// One measurement of a swarm's load.
   package struct Sample: Sendable {

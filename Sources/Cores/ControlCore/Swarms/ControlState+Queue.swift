@@ -5,15 +5,15 @@ extension ControlState {
   /// The maximum number of timeouts that one command processes.
   private static let timeoutsMax = 1_024
 
-  mutating func enqueue(_ terms: MessageSpec, from source: SwarmRecord, at now: UInt64)
+  mutating func enqueue(_ spec: MessageSpec, from source: SwarmRecord, at now: UInt64)
     throws(SwarmRefusal) -> Bool
   {
-    guard let target = swarmTable[terms.target] else { throw .unknownSwarm }
-    guard terms.kind != .read, source.maySend(terms.kind, to: target) else { throw .isolation }
+    guard let target = swarmTable[spec.target] else { throw .unknownSwarm }
+    guard spec.kind != .read, source.maySend(spec.kind, to: target) else { throw .isolation }
     guard target.drainingMilliseconds == nil else { throw .terminating }
-    if terms.kind == .share { try checkLoan(terms.amount, from: source) }
+    if spec.kind == .share { try checkLoan(spec.amount, from: source) }
     var message = QueuedMessage(
-      id: revision + 1, source: source.number, spec: terms, sentMilliseconds: now,
+      id: revision + 1, source: source.number, spec: spec, sentMilliseconds: now,
       dueMilliseconds: 0)
     guard queue.openCount(for: target.number) < bounds.messagesPerSwarm,
       queue.openByteCount + message.byteCount <= bounds.queueBytes
@@ -84,14 +84,15 @@ extension ControlState {
     return true
   }
 
-  /// Deletes the messages to a removed swarm. Their senders keep no trace of its name.
+  /// Deletes the messages addressed to a removed swarm, so that its name no longer appears in any
+  /// outbox.
   mutating func dropMessages(to swarm: SwarmNumber) {
     for message in queue.first(.max, of: .inbox(swarm)) { queue[message.id] = nil }
   }
 
   // MARK: Budgets
 
-  /// A swarm lends only from its own base budget, and keeps some of it.
+  /// Validates a loan: a swarm may lend only part of its base budget, and nothing that it borrowed.
   private func checkLoan(_ amount: SwarmCapacity, from lender: SwarmRecord) throws(SwarmRefusal) {
     let lent = ControlState.sum(lender.loans)
     guard lender.loans.count < SwarmRecord.loansMax,

@@ -90,7 +90,7 @@ extension ControlState {
     case .scale(let scale, let now):
       guard swarm.mayScale(at: now), swarm.clamped(scale) != swarm.scale else { return false }
       (swarm.scale, swarm.scaledMilliseconds) = (swarm.clamped(scale), now)
-    case .enqueue(let terms, let now): return try enqueue(terms, from: swarm, at: now)
+    case .enqueue(let spec, let now): return try enqueue(spec, from: swarm, at: now)
     case .claim(let kinds, let limit, let seconds, let now):
       return claim(kinds, for: number, limit: limit, seconds: seconds, at: now)
     case .settle(let id, let token, let verdict, let result, let now):
@@ -182,8 +182,9 @@ extension SwarmRecord {
     beginVersion(revision)
   }
 
-  /// Completes a change once the confirmations intersect every majority, old or new: then no write
-  /// can reach a quorum under an earlier version, and all that did are on a new majority.
+  /// Records a host's confirmation. The change completes once the confirming hosts intersect every
+  /// majority, old or new: no write can then reach a quorum under an earlier version, and every
+  /// write that already did is stored on a new majority.
   fileprivate mutating func confirm(by node: NodeID, at revision: UInt64) {
     guard let index = hosts.firstIndex(where: { $0.node == node }) else { return }
     hosts[index].hasConfirmed = true

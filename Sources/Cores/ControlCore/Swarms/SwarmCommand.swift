@@ -12,7 +12,7 @@ package enum SwarmCommand: Hashable, Sendable {
   case update([SwarmOptionValue])
   /// Begins to add or remove a host.
   case changeHost(NodeID, HostChange)
-  /// Confirms that a host has done its part for a version: see `HostChangeWatch`.
+  /// Confirms that a host has done its part for a version: see `HostChangeTracker`.
   case confirm(NodeID, version: UInt64)
   /// Begins draining, or removes the swarm at once.
   case terminate(isForced: Bool, at: UInt64)
@@ -34,7 +34,7 @@ package enum SwarmCommand: Hashable, Sendable {
     switch self {
     case .update, .changeHost, .confirm, .setPeering, .scale, .setAdminDigest: self
     case .terminate(let isForced, _): .terminate(isForced: isForced, at: 0)
-    case .enqueue(let terms, _): .enqueue(terms, at: 0)
+    case .enqueue(let spec, _): .enqueue(spec, at: 0)
     case .claim(let kinds, let limit, let seconds, _):
       .claim(kinds, limit: limit, leaseSeconds: seconds, at: 0)
     case .settle(let id, let token, let verdict, let result, _):

@@ -11,7 +11,7 @@ package typealias SwarmNumber = UInt64
 ///                                                      └────► evicting ─ confirmed ─► gone
 /// ```
 package struct SwarmReplica: Hashable, Sendable {
-  /// A stage of a host. In all but `joining` and `active`, quorums are joint.
+  /// A host's membership state. Quorums are joint in every state except `joining` and `active`.
   package enum State: UInt8, Sendable {
     case joining, promoting, active, leaving, evicting
   }
@@ -30,9 +30,9 @@ package struct SwarmReplica: Hashable, Sendable {
 /// One swarm's consent to exchanges with another.
 package struct Peering: Hashable, Sendable {
   package let other: SwarmNumber
-  /// The kinds that may go to it, ascending.
+  /// The kinds that this swarm may send to `other`, ascending.
   package let send: [PeeringKind]
-  /// The kinds that may come from it, ascending.
+  /// The kinds that this swarm accepts from `other`, ascending.
   package let accept: [PeeringKind]
   /// The agent that writes the records that `sync` copies.
   package let agent: AgentID?

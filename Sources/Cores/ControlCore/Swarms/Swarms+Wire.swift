@@ -127,9 +127,9 @@ extension MessageSpec: ControlCoded {
       body: coder.bytes(body, limit: Self.bodyBytesMax, span))
     spec.priority = try coder.byte(priority, span)
     try coder.require(spec.priority <= Self.priorityMax, .overLimit)
-    spec.expiresSeconds = try coder.small(expiresSeconds, span)
-    spec.attemptsMax = try coder.small(attemptsMax, span)
-    spec.periodSeconds = try coder.small(periodSeconds, span)
+    spec.expiresSeconds = try coder.uint32(expiresSeconds, span)
+    spec.attemptsMax = try coder.uint32(attemptsMax, span)
+    spec.periodSeconds = try coder.uint32(periodSeconds, span)
     spec.amount = try coder.nested(amount, span)
     return spec
   }
@@ -147,7 +147,7 @@ extension QueuedMessage: ControlCoded {
       id: coder.positive(id, span), source: coder.number(source, span),
       spec: coder.nested(spec, span), sentMilliseconds: coder.time(sentMilliseconds, span),
       state: coder.choice(state, span), dueMilliseconds: coder.number(dueMilliseconds, span),
-      attempts: coder.small(attempts, span), token: coder.number(token, span),
+      attempts: coder.uint32(attempts, span), token: coder.number(token, span),
       result: coder.bytes(result, limit: Self.resultBytesMax, span))
   }
 }
@@ -191,8 +191,8 @@ extension SwarmCommand: ControlTagged {
       try (
         coder.byte(9, span),
         .claim(
-          coder.kinds(kinds, span), limit: coder.small(limit, span),
-          leaseSeconds: coder.small(seconds, span), at: coder.time(now, span))
+          coder.kinds(kinds, span), limit: coder.uint32(limit, span),
+          leaseSeconds: coder.uint32(seconds, span), at: coder.time(now, span))
       )
     case .settle(let id, let token, let verdict, let result, let now):
       try (
