@@ -10,9 +10,9 @@ extension Coordinator {
   /// Whether a mode's first hops need more than `quarters` quarters of the egress budget.
   private func exceeds(_ mode: DisseminationMode, quarters: UInt64) -> Bool {
     let plan = DisseminationPlan.make(origin: node, members: members, mode: mode)
-    let needed = demand.multipliedReportingOverflow(by: UInt64(plan.branches.count))
+    let bandwidth = demand.multipliedReportingOverflow(by: UInt64(plan.branches.count))
     let budget = settings.egressBytesPerSecond
-    return needed.overflow || needed.partialValue > budget - budget / 4 * (4 - quarters)
+    return bandwidth.overflow || bandwidth.partialValue > budget - budget / 4 * (4 - quarters)
   }
 
   /// Chooses the dissemination mode for local bundles, with hysteresis: switches to relays as soon
@@ -37,20 +37,20 @@ extension Coordinator {
   }
 
   private mutating func change(
-    to other: DisseminationMode, at now: Instant, into effects: inout CoordinatorEffects
+    to newMode: DisseminationMode, at now: Instant, into effects: inout CoordinatorEffects
   ) {
-    guard mode != other else { return }
-    mode = other
+    guard mode != newMode else { return }
+    mode = newMode
     counters.modeChanges += 1
-    refreshAt = other == .direct ? nil : now + settings.refreshInterval
-    effects.notices.append(.mode(other))
+    refreshAt = newMode == .direct ? nil : now + settings.refreshInterval
+    effects.notices.append(.mode(newMode))
     announceMode(to: members.map(\.node), into: &effects)
     reroute(into: &effects)
   }
 
   func announceMode(to nodes: [NodeID], into effects: inout CoordinatorEffects) {
-    for other in nodes where other != node {
-      effects.sends.append(.init(to: other, message: .dissemination(mode)))
+    for peer in nodes where peer != node {
+      effects.sends.append(.init(to: peer, message: .dissemination(mode)))
     }
   }
 
@@ -60,8 +60,8 @@ extension Coordinator {
     into effects: inout CoordinatorEffects
   ) {
     guard origin != node, isAlive(origin) else { return }
-    let previous = announced[origin]?.mode ?? .direct
-    announced[origin] = mode == .direct ? nil : (mode, now + settings.modeLifetime)
+    let previous = peerModes[origin]?.mode ?? .direct
+    peerModes[origin] = mode == .direct ? nil : (mode, now + settings.modeLifetime)
     if previous != mode { reroute(into: &effects) }
   }
 
@@ -71,7 +71,7 @@ extension Coordinator {
     if mode != .direct {
       routes.firstHops = DisseminationPlan.make(origin: node, members: members, mode: mode).branches
     }
-    for entry in announced.entries {
+    for entry in peerModes.entries {
       let plan = DisseminationPlan.make(
         origin: entry.key, members: members, mode: entry.value.mode)
       routes.assignments[entry.key] = plan.duty(of: node)
@@ -81,9 +81,9 @@ extension Coordinator {
 
   /// Recomputes the routes, and emits them if they changed.
   mutating func reroute(into effects: inout CoordinatorEffects) {
-    let updated = makeRoutes()
-    guard updated != routes else { return }
-    routes = updated
-    effects.routes = updated
+    let newRoutes = makeRoutes()
+    guard newRoutes != routes else { return }
+    routes = newRoutes
+    effects.routes = newRoutes
   }
 }

@@ -30,8 +30,8 @@ extension Coordinator {
 
   /// Updates the status, and starts a round if one is due.
   mutating func updateStatus(at now: Instant, into effects: inout CoordinatorEffects) {
-    let computed = computeStatus(at: now)
-    if computed != status {
+    let newStatus = computeStatus(at: now)
+    if newStatus != status {
       if case .led = status, !hasLeader { leaderlessSince = now }
       status = computeStatus(at: now)
       effects.notices.append(.status(status))
@@ -40,20 +40,20 @@ extension Coordinator {
     if tenure != nil, nextRoundAt <= now { startRound(at: now, into: &effects) }
   }
 
-  /// Ends the current tenure, and begins one if this node coordinates. A switch between leader and
-  /// partition coordinator starts a new tenure.
+  /// Ends the current tenure (this node's period as coordinator), and begins a new one if this node
+  /// coordinates. A switch between leader and partition coordinator starts a new tenure.
   private mutating func changeTenure(into effects: inout CoordinatorEffects, at now: Instant) {
-    if let ended = tenure { effects.notices.append(.tenureEnded(ended)) }
+    if let oldTenure = tenure { effects.notices.append(.tenureEnded(oldTenure)) }
     tenure = nil
     guard status.coordinator == node else { return }
     tenures += 1
     counters.tenures += 1
-    let begun = CoordinatorIdentity(
+    let newTenure = CoordinatorIdentity(
       viewHash: viewHash, baseTerm: leader.term, baseCommitIndex: leader.commitIndex,
       sequence: tenures, node: node)
-    tenure = begun
+    tenure = newTenure
     nextRoundAt = now
-    effects.notices.append(.tenureBegan(begun))
+    effects.notices.append(.tenureBegan(newTenure))
   }
 
   mutating func receive(
@@ -78,9 +78,9 @@ extension Coordinator {
   private mutating func yield(to assignment: CoordinatorMessage.Assignment, at now: Instant) {
     let other = assignment.identity.node
     guard status == .partitioned(coordinator: node), !isAlive(other),
-      let own = members.first(where: { $0.node == node })
+      let localMember = members.first(where: { $0.node == node })
     else { return }
-    guard (own.priority, own.node) < (assignment.priority, other) else { return }
+    guard (localMember.priority, localMember.node) < (assignment.priority, other) else { return }
     counters.yields += 1
     yieldedAt = now
   }
@@ -96,7 +96,7 @@ extension Coordinator {
     round = assignment.round
     guard let partner = assignment.partner else {
       counters.assignmentsFollowed += 1
-      compare(with: .random, into: &effects)
+      setComparePeer(with: .random, into: &effects)
       return
     }
     guard partner != node, isAlive(partner) else {
@@ -104,12 +104,12 @@ extension Coordinator {
       return
     }
     counters.assignmentsFollowed += 1
-    compare(with: .node(partner), until: now + settings.assignmentLifetime, into: &effects)
+    setComparePeer(with: .node(partner), until: now + settings.assignmentLifetime, into: &effects)
   }
 
   /// Computes the next round's pairs and sends each member its assignment (K2).
   private mutating func startRound(at now: Instant, into effects: inout CoordinatorEffects) {
-    guard let tenure, let own = members.first(where: { $0.node == node }) else { return }
+    guard let tenure, let localMember = members.first(where: { $0.node == node }) else { return }
     counters.rounds += 1
     round &+= 1
     nextRoundAt = now + settings.roundInterval
@@ -117,20 +117,20 @@ extension Coordinator {
     for (member, partner) in zip(members, partners) {
       guard member.node != node else {
         if let partner {
-          compare(with: .node(partner), until: now + settings.assignmentLifetime, into: &effects)
+          setComparePeer(with: .node(partner), until: now + settings.assignmentLifetime, into: &effects)
         } else {
-          compare(with: .random, into: &effects)
+          setComparePeer(with: .random, into: &effects)
         }
         continue
       }
       let assignment = CoordinatorMessage.Assignment(
-        identity: tenure, priority: own.priority, round: round, partner: partner)
+        identity: tenure, priority: localMember.priority, round: round, partner: partner)
       effects.sends.append(.init(to: member.node, message: .assignment(assignment)))
     }
   }
 
   /// Sets the anti-entropy peer. `until` is set only for a specific node.
-  mutating func compare(
+  mutating func setComparePeer(
     with peer: ComparePeer, until: Instant? = nil, into effects: inout CoordinatorEffects
   ) {
     assignmentExpiry = until

@@ -51,7 +51,7 @@ package struct Coordinator: ProtocolCore {
 
   // The role.
   package internal(set) var status = CoordinatorStatus.settling
-  /// The tenure of this node; `nil` when it does not coordinate.
+  /// This node's current period as coordinator; `nil` when it does not coordinate.
   package internal(set) var tenure: CoordinatorIdentity?
   var tenures: UInt64 = 0
   /// The instant at which this node last yielded.
@@ -70,7 +70,7 @@ package struct Coordinator: ProtocolCore {
   /// The instant since which demand has been low enough not to need relays.
   var lowDemandSince: Instant?
   /// The modes other than `direct` that peers announced, with their expiry.
-  var announced = SortedMap<NodeID, (mode: DisseminationMode, until: Instant)>()
+  var peerModes = SortedMap<NodeID, (mode: DisseminationMode, until: Instant)>()
   var refreshAt: Instant?
   /// The current routes for bundles.
   package internal(set) var routes = RelayRoutes.direct
@@ -136,13 +136,13 @@ package struct Coordinator: ProtocolCore {
     guard sorted != self.members else { return }
     let previous = self.members
     self.members = sorted
-    for entry in announced.entries where !isAlive(entry.key) { announced[entry.key] = nil }
-    if case .node(let peer) = comparePeer, !isAlive(peer) { compare(with: .random, into: &effects) }
-    let before = mode
+    for entry in peerModes.entries where !isAlive(entry.key) { peerModes[entry.key] = nil }
+    if case .node(let peer) = comparePeer, !isAlive(peer) { setComparePeer(with: .random, into: &effects) }
+    let previousMode = mode
     chooseMode(at: now, into: &effects)
-    if mode == before, mode != .direct {
-      let joined = sorted.map(\.node).filter { member in !previous.contains { $0.node == member } }
-      announceMode(to: joined, into: &effects)
+    if mode == previousMode, mode != .direct {
+      let newMembers = sorted.map(\.node).filter { member in !previous.contains { $0.node == member } }
+      announceMode(to: newMembers, into: &effects)
     }
     reroute(into: &effects)
   }
@@ -161,15 +161,15 @@ package struct Coordinator: ProtocolCore {
     consider(assignmentExpiry)
     consider(refreshAt)
     consider(lowDemandSince.map { $0 + settings.relayCooldown })
-    for entry in announced.entries { consider(entry.value.until) }
+    for entry in peerModes.entries { consider(entry.value.until) }
     return next
   }
 
   /// Handles the expired timers that `updateStatus` does not.
   private mutating func expire(at now: Instant, into effects: inout CoordinatorEffects) {
-    if let until = assignmentExpiry, until <= now { compare(with: .random, into: &effects) }
-    let expired = announced.entries.filter { $0.value.until <= now }.map(\.key)
-    for origin in expired { announced[origin] = nil }
+    if let until = assignmentExpiry, until <= now { setComparePeer(with: .random, into: &effects) }
+    let expired = peerModes.entries.filter { $0.value.until <= now }.map(\.key)
+    for origin in expired { peerModes[origin] = nil }
     if !expired.isEmpty { reroute(into: &effects) }
     chooseMode(at: now, into: &effects)
     if let due = refreshAt, due <= now {
@@ -192,7 +192,7 @@ package struct Coordinator: ProtocolCore {
       return "K2: an assignment without an end, or an end without one"
     }
     if (routes.firstHops == nil) != (mode == .direct) { return "K3: own routes in mode \(mode)" }
-    for entry in routes.assignments.entries where announced[entry.key] == nil || !isAlive(entry.key)
+    for entry in routes.assignments.entries where peerModes[entry.key] == nil || !isAlive(entry.key)
     {
       return "K3: a duty for who announced nothing or is not alive"
     }
