@@ -14,7 +14,7 @@ import Testing
   }
 
   private static func shares(_ voters: [Voter], offered: Int? = nil) -> [Int64] {
-    WeightedVote(voters, choiceCount: 6, offeredCount: offered).sharesMillionths
+    WeightedVote(voters, choiceCount: 6, optionCount: offered).sharesMillionths
   }
 
   /// Returns voters with varied track records and overlapping errors.
@@ -64,7 +64,7 @@ import Testing
       Self.voter(random.next(below: 3), at: random.next(below: 7))
     }
     func shares() -> [Int64] {
-      WeightedVote(voters, choiceCount: 3, offeredCount: nil, capsOwners: true).sharesMillionths
+      WeightedVote(voters, choiceCount: 3, optionCount: nil, capsOwners: true).sharesMillionths
     }
     for _ in 0..<10 {
       let before = shares()
@@ -100,7 +100,7 @@ import Testing
 
   /// Returns each question's winner, declaring ground truth for every fifth after its decision.
   private static func winners(_ questions: [AnsweredQuestion], ids: UInt64) -> [Int?] {
-    var roll = VoterRoll(agentCount: questions[0].answers.count, offeredCount: 4)
+    var roll = VoterRoll(agentCount: questions[0].answers.count, optionCount: 4)
     var questionIDs = Xoshiro256(seed: ids, purpose: "ids of questions")
     return questions.enumerated().map { number, question in
       let shares = roll.decide(question)
@@ -137,7 +137,7 @@ import Testing
     for firstNode in [0, 1] {
       let newcomers = (0..<count).map { Self.voter(1, at: firstNode + $0 % 3) }
       let vote = WeightedVote(
-        established + newcomers, choiceCount: 2, offeredCount: nil, capsOwners: true)
+        established + newcomers, choiceCount: 2, optionCount: nil, capsOwners: true)
       #expect(vote.sharesMillionths[0] >= 799_000)
     }
   }
@@ -145,11 +145,11 @@ import Testing
   @Test func `an outcome reports when the cap changed the winner`() {
     let many = Array(repeating: Self.voter(0), count: 9)
     let others = [Self.voter(1, at: 1), Self.voter(1, at: 2)]
-    let capped = WeightedVote(many + others, choiceCount: 2, offeredCount: 2, capsOwners: true)
+    let capped = WeightedVote(many + others, choiceCount: 2, optionCount: 2, capsOwners: true)
     #expect(capped.capChangedWinner && capped.sharesMillionths[1] > capped.sharesMillionths[0])
     let agreed = many + [Self.voter(0, at: 1), Self.voter(1, at: 2)]
     #expect(
-      !WeightedVote(agreed, choiceCount: 2, offeredCount: 2, capsOwners: true).capChangedWinner)
+      !WeightedVote(agreed, choiceCount: 2, optionCount: 2, capsOwners: true).capChangedWinner)
   }
 
   @Test func `recorded errors can be removed in any order`() {

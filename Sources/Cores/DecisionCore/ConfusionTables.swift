@@ -18,7 +18,7 @@ package struct ConfusionTables: Sendable {
   /// The lookup for stored matrices, used instead of `agentCells` if set.
   private var storedTable: (@Sendable (Int) -> [UInt32]?)?
   /// The sum of all agents' matrices.
-  private var common: [Int64]
+  private var pooledCells: [Int64]
   /// The number of times each choice was true, plus one, scaled by `Score.one`.
   private var truths: [Int64]
 
@@ -28,7 +28,7 @@ package struct ConfusionTables: Sendable {
     count = choiceCount
     agentCells = [Int64](repeating: 0, count: agentCount * choiceCount * choiceCount)
     answerCounts = [Int64](repeating: 0, count: agentCount)
-    common = [Int64](repeating: 0, count: choiceCount * choiceCount)
+    pooledCells = [Int64](repeating: 0, count: choiceCount * choiceCount)
     truths = [Int64](repeating: Score.one, count: choiceCount)
   }
 
@@ -36,14 +36,14 @@ package struct ConfusionTables: Sendable {
   /// times each choice was true, and a lookup for an agent's matrix, if it has one. The lookup is
   /// lazy, because loading all matrices would take 8 K² bytes per answer.
   package init(
-    common cells: [UInt32], truths counts: [UInt32],
+    pooledCells cells: [UInt32], truths counts: [UInt32],
     table: @escaping @Sendable (_ agent: Int) -> [UInt32]?
   ) {
     count = counts.count
     precondition(
       ConfusionTables.choices.contains(count) && cells.count == count * count,
       "a table of \(cells.count) cells for \(count) choices")
-    common = cells.map { Int64($0) * Score.one }
+    pooledCells = cells.map { Int64($0) * Score.one }
     truths = counts.map { (Int64($0) + 1) * Score.one }
     storedTable = table
   }
@@ -52,7 +52,7 @@ package struct ConfusionTables: Sendable {
   mutating func clear() {
     for index in agentCells.indices { agentCells[index] = 0 }
     for index in answerCounts.indices { answerCounts[index] = 0 }
-    for index in common.indices { common[index] = 0 }
+    for index in pooledCells.indices { pooledCells[index] = 0 }
     for index in truths.indices { truths[index] = Score.one }
   }
 
@@ -66,13 +66,13 @@ package struct ConfusionTables: Sendable {
       for answer in answers {
         let cell = truth * count + answer.choice
         agentCells[answer.agent * count * count + cell] += probability
-        common[cell] += probability
+        pooledCells[cell] += probability
       }
     }
   }
 
   /// Returns the statistics pooled over all agents. They are valid until the counts change.
-  func pooled() -> PooledConfusion { PooledConfusion(common: common, truths: truths) }
+  func pooled() -> PooledConfusion { PooledConfusion(pooledCells: pooledCells, truths: truths) }
 
   /// Returns each choice's probability according to the answering agents' matrices, and the weight
   /// of that estimate relative to track records, which weigh 65,536. The weight grows with the
@@ -82,14 +82,14 @@ package struct ConfusionTables: Sendable {
   ) -> (probabilities: [Int64], weight: Int64) {
     var scores = pooled.scores
     var table = [Int64](repeating: 0, count: count * count)
-    var verified: Int64 = 0
+    var answerCount: Int64 = 0
     for (index, answer) in answers.enumerated() {
-      verified += read(answer.agent, into: &table)
+      answerCount += read(answer.agent, into: &table)
       add(
         answer.choice, table, accuracy: accuracies[index], factor: factors[index], pooled,
         to: &scores)
     }
-    let mean = verified / Int64(answers.count)
+    let mean = answerCount / Int64(answers.count)
     let weight = 4 * (65_536 * mean / (mean + 2 * Int64(table.count) + 1))
     return (Score.probabilities(scores) { _ in true }, weight)
   }
@@ -148,9 +148,9 @@ struct PooledConfusion: Sendable {
   /// Half of each choice's log prior.
   let scores: [Int64]
 
-  init(common: [Int64], truths: [Int64]) {
+  init(pooledCells: [Int64], truths: [Int64]) {
     let count = truths.count
-    var (cells, rows) = (common, [Int64](repeating: 0, count: count))
+    var (cells, rows) = (pooledCells, [Int64](repeating: 0, count: count))
     for truth in 0..<count {
       for choice in 0..<count {
         cells[truth * count + choice] +=
@@ -160,8 +160,8 @@ struct PooledConfusion: Sendable {
     }
     let correct = (0..<count).reduce(0) { $0 + cells[$1 * count + $1] }
     let total = rows.reduce(0, +)
-    let same = Score.log2(correct) - Score.log2(total)
-    let other =
+    let logHitRate = Score.log2(correct) - Score.log2(total)
+    let logMissRate =
       Score.log2(max(1, total - correct)) - Score.log2(total) - Score.log2(Int64(count - 1))
     var errors = [Int64](repeating: 0, count: cells.count)
     var shrinkage = errors
@@ -171,7 +171,7 @@ struct PooledConfusion: Sendable {
         let cell = cells[row + choice]
         if choice != truth { errors[row + choice] = max(1, cell * Score.one / rows[truth]) }
         let observed = Score.log2(cell) - Score.log2(rows[truth])
-        shrinkage[row + choice] = ((choice == truth ? same : other) - observed) >> 2
+        shrinkage[row + choice] = ((choice == truth ? logHitRate : logMissRate) - observed) >> 2
       }
       let sum = max(1, errors[row..<row + count].reduce(0, +))
       for choice in 0..<count { errors[row + choice] = errors[row + choice] * Score.one / sum }

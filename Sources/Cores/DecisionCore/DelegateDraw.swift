@@ -51,7 +51,7 @@ package struct DelegateDraw {
   private let candidates: [Candidate]
   private let seatCount: Int
   /// The unseated candidates, best first.
-  private var waiting: [Int]
+  private var unseated: [Int]
   private var seated: [Int] = []
   /// The number of seats that each owner holds, at most `quota`.
   private var seatsByOwner: [Int]
@@ -72,7 +72,7 @@ package struct DelegateDraw {
 
   private init(_ candidates: [Candidate]) {
     self.candidates = candidates
-    waiting = candidates.indices.sorted { left, right in
+    unseated = candidates.indices.sorted { left, right in
       candidates[left].score != candidates[right].score
         ? candidates[left].score > candidates[right].score : left < right
     }
@@ -84,9 +84,9 @@ package struct DelegateDraw {
     let (minimum, maximum) = (
       DelegateDraw.seatCounts.lowerBound, DelegateDraw.seatCounts.upperBound
     )
-    let wanted = min(max(candidates.count / 2, minimum), maximum)
+    let targetCount = min(max(candidates.count / 2, minimum), maximum)
     seatCount =
-      (minimum...wanted).last { count in
+      (minimum...targetCount).last { count in
         sizes.reduce(0) { $0 + min($1, quota(of: count)) } >= count
       } ?? minimum
     self.quota = quota(of: seatCount)
@@ -103,18 +103,18 @@ package struct DelegateDraw {
 
   /// Fills two thirds of the seats.
   private mutating func seatBest() {
-    let best = (2 * seatCount + 2) / 3
-    for index in waiting where candidates[index].isBelowTermLimit && isWithinQuota(index) {
+    let rankedSeatCount = (2 * seatCount + 2) / 3
+    for index in unseated where candidates[index].isBelowTermLimit && isWithinQuota(index) {
       seat(index)
-      if seated.count == best { break }
+      if seated.count == rankedSeatCount { break }
     }
     removeSeated()
   }
 
   /// Draws from the runners-up, weighted by score.
   private mutating func seatByLottery(by generator: inout Xoshiro256) {
-    let next = waiting.filter { candidates[$0].isBelowTermLimit && isWithinQuota($0) }
-    var pool = Array(next.prefix(4 * seatCount))
+    let runnersUp = unseated.filter { candidates[$0].isBelowTermLimit && isWithinQuota($0) }
+    var pool = Array(runnersUp.prefix(4 * seatCount))
     while seated.count < seatCount {
       pool = pool.filter { isWithinQuota($0) }
       let sum = pool.reduce(UInt64(0)) { $0 + UInt64(candidates[$1].score) }
@@ -134,13 +134,13 @@ package struct DelegateDraw {
   /// Fills the remaining seats: candidates below the term limit first, then by fewest terms.
   private mutating func seatRemaining() {
     let penalty = candidates.map { $0.isBelowTermLimit ? 0 : $0.terms }
-    let order = waiting.enumerated().sorted { left, right in
+    let order = unseated.enumerated().sorted { left, right in
       let (first, second) = (penalty[left.element], penalty[right.element])
       return first != second ? first < second : left.offset < right.offset
     }
-    waiting = order.map(\.element)
+    unseated = order.map(\.element)
     while true {
-      for index in waiting where seated.count < seatCount && isWithinQuota(index) { seat(index) }
+      for index in unseated where seated.count < seatCount && isWithinQuota(index) { seat(index) }
       if seated.count == seatCount { return }
       removeSeated()
       quota += 1
@@ -148,7 +148,7 @@ package struct DelegateDraw {
   }
 
   private mutating func removeSeated() {
-    waiting = waiting.filter { !seated.contains($0) }
+    unseated = unseated.filter { !seated.contains($0) }
   }
 
   /// The selected seats. The first term staggers term counts, or all delegates would leave at once.

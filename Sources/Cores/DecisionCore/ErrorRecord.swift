@@ -1,4 +1,5 @@
-/// The errors of one agent in one topic: which ones it made, and how far off its numbers were.
+/// The errors of one agent in one topic: a sketch of its wrong answers, and the relative error of
+/// its numeric answers.
 ///
 /// An error is a wrong answer to one question. Its hash selects one of 1,024 sums and a sign: a
 /// count sketch (Charikar, Chen and Farach-Colton 2002). Only sums that are not zero are kept, so

@@ -34,17 +34,17 @@ package enum OwnerShares {
 
   /// Returns the maximum total weight of one owner.
   private static func ownerLimit(_ sums: [Int64]) -> Int64 {
-    let present = sums.filter { $0 > 0 }.sorted(by: >)
-    let parts = Int64(min(present.count, equalSharesMax))
-    var rest = present.reduce(0, +)
-    var capped: Int64 = 0
-    // With `capped` owners at the common weight w, the total is capped · w + rest, of which w is
-    // one equal share.
-    for sum in present where sum * (parts - capped) > rest {
+    let ownerTotals = sums.filter { $0 > 0 }.sorted(by: >)
+    let parts = Int64(min(ownerTotals.count, equalSharesMax))
+    var rest = ownerTotals.reduce(0, +)
+    var cappedCount: Int64 = 0
+    // With `cappedCount` owners at the common weight w, the total is cappedCount · w + rest, of
+    // which w is one equal share.
+    for sum in ownerTotals where sum * (parts - cappedCount) > rest {
       rest -= sum
-      capped += 1
+      cappedCount += 1
     }
-    return capped == 0 ? .max : rest / (parts - capped)
+    return cappedCount == 0 ? .max : rest / (parts - cappedCount)
   }
 }
 
@@ -52,7 +52,7 @@ extension OwnerShares {
   /// Caps the voters' weights without handing the vote to newcomers, since any client can register
   /// agents at any node.
   ///
-  /// Beside e established voters, all others together hold at most 1 / (e + 1) of the weight, or a
+  /// With e established voters, all newcomers together hold at most 1 / (e + 1) of the weight, or a
   /// fifth if that is more, and never more than they would without the cap. The first limit also
   /// holds within each owner, so that newcomers cannot take the share of the node that they join.
   package static func cap(_ weights: [Int64], of voters: [Voter]) -> [Int64] {
@@ -64,20 +64,20 @@ extension OwnerShares {
     let original = sums(of: weights, voters, within: owners.map { _ in 0 })[0]
     return limit(cap(pooled, of: owners), of: voters, within: owners.map { _ in 0 }) { capped in
       let uncapped =
-        Int128(capped.established) * Int128(original.others) / Int128(original.established)
+        Int128(capped.established) * Int128(original.newcomers) / Int128(original.established)
       return Int64(min(Int128(capped.established / ratio), uncapped))
     }
   }
 
-  private typealias Sums = (established: Int64, others: Int64)
+  private typealias WeightTotals = (established: Int64, newcomers: Int64)
 
-  private static func sums(of weights: [Int64], _ voters: [Voter], within sets: [Int]) -> [Sums] {
-    var sums = [Sums](repeating: (0, 0), count: (sets.max() ?? -1) + 1)
+  private static func sums(of weights: [Int64], _ voters: [Voter], within sets: [Int]) -> [WeightTotals] {
+    var sums = [WeightTotals](repeating: (0, 0), count: (sets.max() ?? -1) + 1)
     for index in voters.indices {
       if voters[index].isEstablished {
         sums[sets[index]].established += weights[index]
       } else {
-        sums[sets[index]].others += weights[index]
+        sums[sets[index]].newcomers += weights[index]
       }
     }
     return sums
@@ -85,14 +85,14 @@ extension OwnerShares {
 
   /// Scales newcomers down to their limit in each set that has established voters.
   private static func limit(
-    _ weights: [Int64], of voters: [Voter], within sets: [Int], to maximum: (Sums) -> Int64
+    _ weights: [Int64], of voters: [Voter], within sets: [Int], to maximum: (WeightTotals) -> Int64
   ) -> [Int64] {
     let sums = sums(of: weights, voters, within: sets)
     let limits = sums.map { $0.established > 0 ? maximum($0) : .max }
     return voters.indices.map { index in
       let set = sets[index]
       return voters[index].isEstablished
-        ? weights[index] : scaled(weights[index], of: sums[set].others, limits[set])
+        ? weights[index] : scaled(weights[index], of: sums[set].newcomers, limits[set])
     }
   }
 }

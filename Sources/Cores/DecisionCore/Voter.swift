@@ -36,10 +36,10 @@ package struct Voter: Sendable {
     (Int64(correct) + Voter.prior.right, Int64(answers - correct) + Voter.prior.wrong)
   }
 
-  /// The log-odds that it is right (Nitzan and Paroush 1982), in 1/1,024 bit; `alternatives` is the
-  /// logarithm of how many wrong answers there are to choose from.
+  /// Returns the log-odds that the agent is correct (Nitzan and Paroush 1982), in 1/1,024 bit.
+  /// `alternatives` is the logarithm of the number of wrong choices.
   func weightByRecord(alternatives: Int64) -> Int64 {
-    Voter.bounded(Score.log2(odds.right) - Score.log2(odds.wrong), alternatives)
+    Voter.clampedWeight(Score.log2(odds.right) - Score.log2(odds.wrong), alternatives)
   }
 
   /// Returns the log-likelihood ratio of the agent's choice from its confusion matrix (Dawid and
@@ -60,12 +60,12 @@ package struct Voter: Sendable {
       total += row
     }
     return (
-      Voter.bounded(Score.log2(hit) - Score.log2(miss), alternatives),
+      Voter.clampedWeight(Score.log2(hit) - Score.log2(miss), alternatives),
       4 * Score.one * total / (total + 2 * Int64(table.count) + 1)
     )
   }
 
-  private static func bounded(_ odds: Int64, _ alternatives: Int64) -> Int64 {
+  private static func clampedWeight(_ odds: Int64, _ alternatives: Int64) -> Int64 {
     max(min(odds, Score.oddsMax) + alternatives, weightMin)
   }
 }
@@ -73,27 +73,27 @@ package struct Voter: Sendable {
 /// Track records learned from ground truth, for replaying a crowd without live tables.
 package struct VoterRoll: Sendable {
   private var voters: [Voter]
-  private let offeredCount: Int?
+  private let optionCount: Int?
 
-  /// Creates empty records. `offeredCount` is the length of the list of choices that all questions
-  /// share, or `nil` when they have none; with `hasTables` their answers are numbered by it.
-  package init(agentCount: Int, offeredCount: Int?, hasTables: Bool = true) {
+  /// Creates empty records. `optionCount` is the length of the list of choices that all questions
+  /// share, or `nil` if they have none. With `hasTables`, answers are indices into that list.
+  package init(agentCount: Int, optionCount: Int?, hasTables: Bool = true) {
     var voter = Voter()
-    if hasTables, let count = offeredCount, ConfusionTables.choices.contains(count) {
+    if hasTables, let count = optionCount, ConfusionTables.choices.contains(count) {
       voter.table = [UInt32](repeating: 0, count: count * count)
     }
     voters = [Voter](repeating: voter, count: agentCount)
-    self.offeredCount = offeredCount
+    self.optionCount = optionCount
   }
 
   /// The share of each choice in millionths, as nodes decide in the mode `hybrid`.
   package func decide(_ question: AnsweredQuestion) -> [Int64] {
-    let voting = question.answers.map { answer in
+    let participants = question.answers.map { answer in
       var voter = voters[answer.agent]
       voter.choice = answer.choice
       return voter
     }
-    return WeightedVote(voting, choiceCount: question.choiceCount, offeredCount: offeredCount)
+    return WeightedVote(participants, choiceCount: question.choiceCount, optionCount: optionCount)
       .sharesMillionths
   }
 

@@ -11,16 +11,16 @@
 /// Invariants:
 /// 1. Results are integers.
 /// 2. Without records a share is the fraction of the votes, unless 3 applies.
-/// 3. No share is 1: that of v votes is at most 1 − 1 / (v + 1)².
+/// 3. No share is 1: the share of v votes is at most 1 − 1 / (v + 1)².
 /// 4. An answer never changes the weight of an earlier one, so dissent never raises a share. A cap
 ///    on owners, which scales weights, keeps this only among agents without records.
 ///
 /// `WeightedVoteTests` checks 2 and 4.
 package struct WeightedVote: Sendable {
   /// The number of options that is assumed for a question without choices.
-  private static let openCount = 4
+  private static let openOptionCount = 4
   /// The cap on choices when estimating the chance of a correct guess.
-  private static let offeredMax = 8
+  private static let optionsMax = 8
 
   /// The fraction of a vote that each answer counts as, in 1/65,536: less for agents with
   /// correlated errors.
@@ -43,10 +43,10 @@ package struct WeightedVote: Sendable {
   /// - Parameters:
   ///   - voters: the agents that answered, in the order of their answers.
   ///   - choiceCount: the number of choice indices.
-  ///   - offeredCount: how many answers the question offers; `nil` for an open one.
+  ///   - optionCount: the number of choices that the question lists; `nil` for an open question.
   ///   - capsOwners: whether each owner's weight is capped, see `OwnerShares`.
-  package init(_ voters: [Voter], choiceCount: Int, offeredCount: Int?, capsOwners: Bool = false) {
-    let wrongCount = WeightedVote.wrongCount(offeredCount)
+  package init(_ voters: [Voter], choiceCount: Int, optionCount: Int?, capsOwners: Bool = false) {
+    let wrongCount = WeightedVote.wrongCount(optionCount)
     let alternatives = Score.log2(wrongCount)
     let factors = WeightedVote.independence(of: voters, wrongCount: wrongCount)
     let records = voters.map { $0.weightByRecord(alternatives: alternatives) }
@@ -91,8 +91,8 @@ package struct WeightedVote: Sendable {
   }
 
   /// Returns the maximum weight of a voter without a confusion matrix, in 1/65,536 bit.
-  package static func maximumWeight(of voter: Voter, offeredCount: Int?) -> Int64 {
-    voter.weightByRecord(alternatives: Score.log2(wrongCount(offeredCount))) << 6
+  package static func maximumWeight(of voter: Voter, optionCount: Int?) -> Int64 {
+    voter.weightByRecord(alternatives: Score.log2(wrongCount(optionCount))) << 6
   }
 
   /// The relative weight of each voter in a numeric estimate.
@@ -101,8 +101,8 @@ package struct WeightedVote: Sendable {
     return capsOwners ? OwnerShares.cap(weights, of: voters) : weights
   }
 
-  private static func wrongCount(_ offeredCount: Int?) -> Int64 {
-    Int64(min(max(offeredCount ?? openCount, 2), offeredMax) - 1)
+  private static func wrongCount(_ optionCount: Int?) -> Int64 {
+    Int64(min(max(optionCount ?? openOptionCount, 2), optionsMax) - 1)
   }
 
   /// Returns 1 / (1 + 3x)² for each voter. x sums the cosine similarities between its errors and
@@ -114,26 +114,26 @@ package struct WeightedVote: Sendable {
     var factors = [Int64](repeating: Score.one, count: voters.count)
     guard voters.count(where: { !$0.errors.cells.isEmpty }) > 1 else { return factors }
     let unit: Int64 = 1 << 24
-    var sums = [Int64](repeating: 0, count: ErrorRecord.width)
+    var groupVector = [Int64](repeating: 0, count: ErrorRecord.width)
     var rest = voters.indices.sorted { (voters[$0].choice, $0) < (voters[$1].choice, $1) }[...]
     while let first = rest.first {
       let group = rest.prefix { voters[$0].choice == voters[first].choice }
       rest = rest[group.endIndex...]
       guard group.count > 1 else { continue }
-      var roots: Int64 = 0
-      for (earlier, index) in zip(Int64(0)..., group) {
+      var rootSum: Int64 = 0
+      for (precedingCount, index) in zip(Int64(0)..., group) {
         var similarity: Int64 = 0
         voters[index].errors.forEachComponent { cell, component in
-          similarity += component * sums[cell]
-          sums[cell] += component
+          similarity += component * groupVector[cell]
+          groupVector[cell] += component
         }
         let root = voters[index].errorRateRoot
-        let baseline = max(earlier * unit / 3, root * roots / wrongCount + earlier * unit / 10)
+        let baseline = max(precedingCount * unit / 3, root * rootSum / wrongCount + precedingCount * unit / 10)
         let factor = Score.one * unit / (unit + 3 * max(similarity - baseline, 0))
         factors[index] = max(factor * factor / Score.one, 1)
-        roots += root
+        rootSum += root
       }
-      for index in group { voters[index].errors.forEachComponent { cell, _ in sums[cell] = 0 } }
+      for index in group { voters[index].errors.forEachComponent { cell, _ in groupVector[cell] = 0 } }
     }
     return factors
   }

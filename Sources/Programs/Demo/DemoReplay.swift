@@ -74,7 +74,7 @@ package struct DemoReplay: Sendable {
   ) -> Run {
     let agentCount = answerRows.first?.count ?? 0
     var random = Xoshiro256(seed: seed, purpose: "demo arrivals")
-    var roll = VoterRoll(agentCount: agentCount, offeredCount: offeredCount, hasTables: false)
+    var roll = VoterRoll(agentCount: agentCount, optionCount: offeredCount, hasTables: false)
     var correct = [Int](repeating: 0, count: agentCount)
     var (equalVotes, swarm) = (0, 0)
     for (number, answers) in answerRows.enumerated() {

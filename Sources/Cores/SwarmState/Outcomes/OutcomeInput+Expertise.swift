@@ -169,7 +169,7 @@ extension OutcomeInput {
     // All matrices are empty until the list has ground truth.
     guard let list, list < statistics.lists.count else {
       return ConfusionTables(
-        common: [UInt32](repeating: 0, count: count * count),
+        pooledCells: [UInt32](repeating: 0, count: count * count),
         truths: [UInt32](repeating: 0, count: count)
       ) { _ in nil }
     }
@@ -182,7 +182,7 @@ extension OutcomeInput {
       }
     }
     let first = castVotes.startIndex
-    return ConfusionTables(common: common, truths: truths) {
+    return ConfusionTables(pooledCells: common, truths: truths) {
       table(of: castVotes[first + $0], in: counted)
     }
   }

@@ -109,7 +109,7 @@ extension OutcomeInput {
     }
     let vote = WeightedVote(
       voters, choiceCount: usesTables ? posted.choiceKeys.count : choices.count,
-      offeredCount: offeredCount, capsOwners: terms.requiresQuorum)
+      optionCount: offeredCount, capsOwners: terms.requiresQuorum)
     return Ballot(
       voters: voters, vote: vote,
       shares: terms.requiresQuorum
@@ -146,7 +146,7 @@ extension OutcomeInput {
     let weights = voters.indices.map { index in
       agrees[index]
         ? found.reasons[index].weight.raw
-        : WeightedVote.maximumWeight(of: voters[index], offeredCount: offeredCount)
+        : WeightedVote.maximumWeight(of: voters[index], optionCount: offeredCount)
     }
     let capped = OwnerShares.cap(weights, of: voters)
     let sum = zip(capped, agrees).reduce(0) { $0 + ($1.1 ? $1.0 : 0) }

@@ -73,7 +73,7 @@ struct Evaluation {
     score(
       "Dawid-Skene",
       choiceCount.map { DawidSkene.decide(masked, agentCount: agentCount, choiceCount: $0) })
-    var roll = VoterRoll(agentCount: agentCount, offeredCount: choiceCount)
+    var roll = VoterRoll(agentCount: agentCount, optionCount: choiceCount)
     for (number, question) in masked.enumerated() {
       outcomes.nodes.append(roll.decide(question).map { Double($0) / 1_000_000 })
       roll.learn(from: question, number: UInt64(number))
