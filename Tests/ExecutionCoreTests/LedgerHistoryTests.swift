@@ -107,7 +107,7 @@ import Testing
       try harness.step(isEmpty: harness.random.next() % 2 == 0)
       harness.recent.trim(into: &trimmed)
     }
-    #expect(harness.recent.first == UInt64(extra))
+    #expect(harness.recent.firstHeight == UInt64(extra))
     let last = harness.history.ledger.height
     for _ in 0..<100 {
       try harness.check(height: UInt64(extra) + harness.random.next() % (last - UInt64(extra) + 1))
@@ -119,7 +119,7 @@ import Testing
     }
     harness.recent.reset(at: harness.history.ledger)
     #expect(harness.recent.rowCount == 0)
-    #expect(harness.recent.first == last)
+    #expect(harness.recent.firstHeight == last)
     try harness.check(height: last)
   }
 
@@ -130,15 +130,15 @@ import Testing
     let rows = harness.recent.rowCount
     var trimmed = LedgerHistory.Discarded()
     harness.recent.trim(toBytes: bytes, into: &trimmed)
-    #expect(harness.recent.first == 0)
+    #expect(harness.recent.firstHeight == 0)
     harness.recent.trim(toBytes: bytes / 2, into: &trimmed)
     #expect(trimmed.rowCount > 0 && trimmed.rowCount + harness.recent.rowCount == rows)
     #expect(harness.recent.byteCount <= bytes / 2)
     let last = harness.history.ledger.height
-    #expect(harness.recent.first > 0 && harness.recent.first < last - 1)
-    for height in harness.recent.first...last { try harness.check(height: height) }
+    #expect(harness.recent.firstHeight > 0 && harness.recent.firstHeight < last - 1)
+    for height in harness.recent.firstHeight...last { try harness.check(height: height) }
     harness.recent.trim(toBytes: 0, into: &trimmed)
-    #expect(harness.recent.first == last - 1)
+    #expect(harness.recent.firstHeight == last - 1)
     harness.recent.reset(at: harness.history.ledger)
     #expect(harness.recent.byteCount == 0)
   }
@@ -176,11 +176,11 @@ import Testing
       else { break }
       height -= 1
     }
-    #expect(harness.recent.first <= idleHeight)
-    #expect(harness.recent.first > 0)
+    #expect(harness.recent.firstHeight <= idleHeight)
+    #expect(harness.recent.firstHeight > 0)
     for _ in 0..<50 {
       try harness.check(
-        height: harness.recent.first + harness.random.next() % (last - harness.recent.first + 1))
+        height: harness.recent.firstHeight + harness.random.next() % (last - harness.recent.firstHeight + 1))
     }
   }
 

@@ -103,7 +103,7 @@ package struct ExecutedBlock: Hashable, Sendable {
   package let transactionResults: [ResultCode]
   /// The earliest block time at which a question's timer expires.
   package let nextDue: UInt64?
-  /// The earliest time that the watermark has yet to exceed for a window to end.
+  /// The earliest time that the watermark must pass before a pending window can end.
   package let awaitedWatermark: UInt64?
   /// The validators of the next epoch, when this block ends one.
   package let nextValidators: ValidatorSet?

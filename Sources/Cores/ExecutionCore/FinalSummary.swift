@@ -12,7 +12,7 @@ package struct FinalSummary: Sendable {
   package internal(set) var calibration = CalibrationTable()
   /// The phase of each question.
   package private(set) var questions = FinalPhases()
-  /// The outcomes of questions with a form; others have theirs in their lifecycle.
+  /// The outcomes of questions with a form. Other questions store their outcome in their lifecycle.
   var outcomes = ChunkedMap<QuestionID, RecordedOutcome>()
   /// The current delegates of each category; empty while too few agents have a track record.
   private var delegates = [[AgentID]](repeating: [], count: QuestionCategory.allCases.count)
@@ -36,8 +36,8 @@ package struct FinalSummary: Sendable {
     markChanged()
   }
 
-  /// The leading answer of a question whose decision is not stored: the ledger's once the question
-  /// is settled, if it has recorded one, and otherwise `computed`.
+  /// Returns the leading answer of a question without a stored decision: the answer that the ledger
+  /// recorded when it settled the question, if any, and otherwise `computed`.
   package func leader(of question: QuestionSummary, computed: AnswerKey?) -> AnswerKey? {
     guard let lifecycle = questions[question.question], lifecycle.isOver else { return computed }
     if question.form != nil {
@@ -65,7 +65,7 @@ package struct FinalSummary: Sendable {
   /// Advances the time up to which questions have ended.
   package mutating func advance(to milliseconds: UInt64) { questions.advance(to: milliseconds) }
 
-  /// Lets a reader's copy find unloaded questions.
+  /// Attaches the store in which a reader's copy looks up questions that are no longer in memory.
   package mutating func attach(_ store: (any SettlementStore)?) { questions.store = store }
 
   mutating func markChanged() { version += 1 }

@@ -20,28 +20,28 @@ extension Ledger {
     columns: [.init("question", .bytes), .init("part", .integer), .init("bytes", .bytes)],
     keyColumnCount: 2)
 
-  /// Stores a question's decision and returns its figures; `nil` if the protocol version stores
-  /// none.
+  /// Stores a question's decision and returns its statistics; `nil` if the protocol version stores
+  /// no decisions.
   @discardableResult
   mutating func store(_ outcome: ExplainedOutcome, of question: QuestionID) -> OutcomeFigures? {
     guard protocolVersion >= QuestionPolicy.protocolVersion else { return nil }
-    let (figures, key) = (outcome.figures(), ColumnValue.bytes(question.bytes))
-    let accepted = tables.question(question)?.answers ?? 0
-    acceptedCounts[question] = accepted
+    let (statistics, key) = (outcome.figures(), ColumnValue.bytes(question.bytes))
+    let acceptedCount = tables.question(question)?.answers ?? 0
+    acceptedCounts[question] = acceptedCount
     put(
       Row(
         Ledger.decisionSchema,
         [
-          key, .integer(Int64(figures.answersCounted)), .integer(Int64(accepted)),
+          key, .integer(Int64(statistics.answersCounted)), .integer(Int64(acceptedCount)),
           .integer(Int64(height)), .integer(Int64(timestamp)),
         ]))
-    for (part, bytes) in StoredDecision.parts(of: figures, outcome.weights()).enumerated() {
+    for (part, bytes) in StoredDecision.parts(of: statistics, outcome.weights()).enumerated() {
       put(Row(Ledger.decisionPartSchema, [key, .integer(Int64(part)), .bytes(bytes)]))
     }
     summary.update {
-      $0.recordDecision(of: question, answersCounted: UInt32(figures.answersCounted))
+      $0.recordDecision(of: question, answersCounted: UInt32(statistics.answersCounted))
     }
-    return figures
+    return statistics
   }
 
   /// The bytes in a row of `decisionPartSchema`.

@@ -41,8 +41,8 @@ extension Ledger {
   /// question must become final before the term after next begins.
   private static let timeMin: UInt64 = 60_000
 
-  /// The lag of the watermark, in milliseconds, from which no term ends: a backlog may hold
-  /// questions that name the previous delegates.
+  /// The watermark lag, in milliseconds, at or above which terms do not end: the backlog may
+  /// contain questions that list the previous delegates.
   private static let backlogMax: UInt64 = 10_000
 
   /// The time that the watermark must exceed for the due terms to end; `nil` if none is due.
@@ -52,7 +52,7 @@ extension Ledger {
 
   /// Begins new terms where they are due.
   mutating func renewDelegates() {
-    guard let needed = termWatermark, needed < watermark else { return }
+    guard let requiredWatermark = termWatermark, requiredWatermark < watermark else { return }
     for category in QuestionCategory.allCases {
       if let term = delegateTerms[category.rawValue], isDue(term) { appoint(in: category) }
     }
@@ -68,10 +68,10 @@ extension Ledger {
     guard let category = tables.question(state.question)?.category,
       delegateTerms[category.rawValue] == nil
     else { return }
-    let hasNew = state.answers.contains {
+    let hasNewCandidate = state.answers.contains {
       tables.record(of: $0.agent, in: category).answers == Ledger.answersMin
     }
-    if hasNew { appoint(in: category) }
+    if hasNewCandidate { appoint(in: category) }
   }
 
   /// Whether a question lists the delegates of the current or previous term.
@@ -83,22 +83,22 @@ extension Ledger {
 
   private mutating func appoint(in category: QuestionCategory) {
     let candidates = tables.experienced(in: category, answers: Ledger.answersMin)
-    let last = delegateTerms[category.rawValue]
+    let lastTerm = delegateTerms[category.rawValue]
     // Used only for lookups.
-    var served: [AgentID: UInt8] = [:]
-    for delegate in last?.delegates ?? [] { served[delegate.agent] = delegate.terms }
+    var termCounts: [AgentID: UInt8] = [:]
+    for delegate in lastTerm?.delegates ?? [] { termCounts[delegate.agent] = delegate.terms }
     let seats = DelegateDraw.draw(
       from: candidates.map { agent in
         DelegateDraw.Candidate(
           score: AccuracyBound.millionths(
             correct: agent.record.correctAnswers, resolved: agent.record.answers),
-          owner: agent.owner, terms: served[agent.agent] ?? 0)
+          owner: agent.owner, terms: termCounts[agent.agent] ?? 0)
       }, seed: seed(for: category))
     guard !seats.isEmpty else { return }
     let term = DelegateTerm(
       height: height, timestamp: timestamp,
       delegates: seats.map { (candidates[$0.candidate].agent, $0.terms) },
-      previous: last?.agents ?? [])
+      previous: lastTerm?.agents ?? [])
     delegateTerms[category.rawValue] = term
     summary.appoint(term.agents, in: category)
     put(
@@ -124,12 +124,12 @@ extension Ledger {
     try columns.expect(Ledger.delegateSchema)
     guard let raw = UInt8(exactly: try columns.count(0)),
       let category = QuestionCategory(rawValue: raw)
-    else { throw columns.bad(0) }
-    guard delegateTerms[raw] == nil else { throw columns.repeated }
+    else { throw columns.badValue(0) }
+    guard delegateTerms[raw] == nil else { throw columns.duplicateKey }
     let agents = try columns.agents(3)
     let terms = try columns.bytes(4)
-    guard DelegateDraw.seatCounts.contains(agents.count) else { throw columns.bad(3) }
-    guard terms.count == agents.count else { throw columns.bad(4) }
+    guard DelegateDraw.seatCounts.contains(agents.count) else { throw columns.badValue(3) }
+    guard terms.count == agents.count else { throw columns.badValue(4) }
     delegateTerms[raw] = DelegateTerm(
       height: UInt64(try columns.count(1)), timestamp: UInt64(try columns.count(2)),
       delegates: zip(agents, terms).map { ($0, $1) }, previous: try columns.agents(5))
@@ -141,7 +141,7 @@ extension FinalColumns {
   /// Decodes a column of concatenated agent IDs.
   fileprivate func agents(_ column: Int) throws(RestoreError) -> [AgentID] {
     let bytes = try bytes(column)
-    guard bytes.count.isMultiple(of: 16) else { throw bad(column) }
+    guard bytes.count.isMultiple(of: 16) else { throw badValue(column) }
     return stride(from: 0, to: bytes.count, by: 16).compactMap { AgentID(bytes[$0..<$0 + 16]) }
   }
 }

@@ -12,15 +12,15 @@ extension Ledger {
   /// Emits the end of the answer window or of a debate round, with the outcome. `leader` is the
   /// first group of the stored decision, whose text all reads show.
   mutating func emitEnd(
-    of index: Int, with outcome: TentativeOutcome?, shownAs leader: OutcomeFigures.Group? = nil
+    of index: Int, with outcome: TentativeOutcome?, leadingGroup leader: OutcomeFigures.Group? = nil
   ) {
     let (question, lifecycle) = (questions[index].question, questions[index].lifecycle)
     guard lifecycle.isOver else {
       return events.append(.debate(question, round: lifecycle.round, ends: lifecycle.ends))
     }
-    if let outcome, let winner = outcome.winner, let first = outcome.groups.first {
-      let offered = tables.choice(winner, of: question)
-      if offered == nil, let row = textRow(of: winner, to: index, shownAs: leader) {
+    if let outcome, let winner = outcome.winner, let topGroup = outcome.groups.first {
+      let choiceText = tables.choice(winner, of: question)
+      if choiceText == nil, let row = textRow(of: winner, to: index, leadingGroup: leader) {
         // The block's own event comes first.
         textLookups.append(TextLookup(index: events.count + 1, table: row.table, key: row.key))
       }
@@ -28,7 +28,7 @@ extension Ledger {
         .reached(
           question,
           ReachedOutcome(
-            winner: offered ?? "", shareMillionths: first.shareMillionths,
+            winner: choiceText ?? "", shareMillionths: topGroup.shareMillionths,
             marginMillionths: outcome.marginMillionths,
             answersCounted: UInt32(clamping: outcome.groups.reduce(0) { $0 + $1.count }),
             hasSupermajority: outcome.hasSupermajority)))
@@ -39,7 +39,7 @@ extension Ledger {
   /// Returns the row with the text of the group's representative, or else of the first answer with
   /// this key; `nil` if no row has it.
   private func textRow(
-    of key: AnswerKey, to index: Int, shownAs group: OutcomeFigures.Group?
+    of key: AnswerKey, to index: Int, leadingGroup group: OutcomeFigures.Group?
   ) -> (table: UInt16, key: [ColumnValue])? {
     let question = questions[index].question
     if let agent = group.flatMap({ $0.count > 0 ? $0.representative : nil })
@@ -72,13 +72,13 @@ extension Ledger {
   /// Removes and returns the current block's events.
   mutating func takeEvents(
     root: Digest, operations: Int
-  ) -> (events: [FinalEvent], wordsWanted: [TextLookup]) {
+  ) -> (events: [FinalEvent], textLookups: [TextLookup]) {
     defer { (events, textLookups) = ([], []) }
     let block = FinalEvent.Kind.block(root: root, operations: UInt32(clamping: operations))
-    let emitted = ([block] + events).enumerated().map { index, kind in
+    let blockEvents = ([block] + events).enumerated().map { index, kind in
       FinalEvent(
         height: height, index: UInt32(clamping: index), milliseconds: timestamp, kind: kind)
     }
-    return (emitted, textLookups)
+    return (blockEvents, textLookups)
   }
 }

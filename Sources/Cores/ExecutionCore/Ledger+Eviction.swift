@@ -10,13 +10,13 @@ extension Ledger {
   /// Evicts the answers of ended questions. All rows must be persisted first; a caller that stores
   /// no rows need not call this.
   package mutating func evictAnswers() {
-    for index in ended where !questions[index].isEvicted {
+    for index in endedIndexes where !questions[index].isEvicted {
       questions[index].isEvicted = true
       questions[index].answers = []
-      evicted.append(questions[index].question)
+      evictedIDs.append(questions[index].question)
       tables.discard(answersTo: questions[index].question)
     }
-    ended = []
+    endedIndexes = []
   }
 
   /// Returns the evicted questions that the bundles may resolve. The caller passes their rows to
@@ -102,14 +102,14 @@ extension Ledger {
       throw RestoreError(Ledger.stakeSchema.number, .wrongSums)
     }
     questions[index].isEvicted = false
-    ended.append(index)
+    endedIndexes.append(index)
     tables.reload(answers, to: question)
     try attach(stakes)
     attachUnstaked(to: index)
   }
 
   /// The questions that have not ended, by deadline. Startup reads their answers.
-  var activeQuestions: [QuestionID] { due.map(\.key.question) }
+  var activeQuestions: [QuestionID] { deadlines.map(\.key.question) }
 
   /// The number of rows that `StateRestorer` needs when the trie is already available.
   package var restoreRowCount: Int {

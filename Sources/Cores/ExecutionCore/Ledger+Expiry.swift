@@ -3,7 +3,7 @@ internal import Primitives
 internal import Operations
 internal import SwarmState
 
-/// The removals of the next block, which `load` prepares.
+/// The data that retention removes in the next block, as prepared by `load`.
 struct ExpiryPlan {
   /// The height of the planned block.
   var height: UInt64 = 0
@@ -16,15 +16,16 @@ struct ExpiryPlan {
   var expired: Set<QuestionID> = []
 }
 
-/// Expiry: a block begins by removing those of its proposed questions that are due.
+/// Expiry (retention): before its operations run, a block replaces each question proposed for
+/// removal with a tombstone, if the question's retention period has passed.
 extension Ledger {
-  /// The blocks that declared the ground truth of questions which had ended before.
+  /// The height and time at which ground truth was declared, for questions that had already ended.
   package static let verificationSchema = TableSchema(
     number: 61, name: "verification",
     columns: [.init("question", .bytes), .init("height", .integer), .init("time", .integer)],
     keyColumnCount: 1)
 
-  /// The keys of the rows in `refusedSchema` that are about each question.
+  /// An index of the rows in `refusedSchema` by question.
   package static let refusalIndexSchema = TableSchema(
     number: 62, name: "refused_index",
     columns: [
@@ -45,18 +46,19 @@ extension Ledger {
       refusalIndexSchema,
     ]
 
-  /// Reads the rows of the due questions, until there are `closingMax`.
+  /// Plans the block's removals: reads the rows of due questions, stopping once it has `closingMax`
+  /// rows.
   mutating func planExpiry(_ block: BlockToExecute, read: (UInt16, QuestionID) throws -> [Row])
     throws
   {
     expiry = ExpiryPlan(height: block.height, retentionHeight: summary.retention.height)
-    let seconds = sets.entries.last.map { summary.retention.seconds(among: $0.value) } ?? 0
+    let seconds = validatorSets.entries.last.map { summary.retention.seconds(among: $0.value) } ?? 0
     guard seconds > 0 else { return }
     for question in block.proposedExpiries
     where expiry.rows.count < ExecutionLimits.closingMax && !expiry.expired.contains(question) {
-      let age = try Ledger.ageSchemas.flatMap { try read($0.number, question) }
-      try check(age, in: Ledger.ageSchemas, of: question)
-      guard let change = try summary.retention.lastChange(age),
+      let ageRows = try Ledger.ageSchemas.flatMap { try read($0.number, question) }
+      try check(ageRows, in: Ledger.ageSchemas, of: question)
+      guard let change = try summary.retention.lastChange(ageRows),
         summary.retention.isDue(change, after: seconds, at: block.timestamp)
       else { continue }
       guard summary.retention.isDue(change, after: seconds, at: watermark) else {
@@ -69,18 +71,18 @@ extension Ledger {
       for row in rows where row.table == LiveTables.answerSchema.number {
         try answers.append(answer: row)
       }
-      if let decision = age.first(where: { $0.table == Ledger.decisionSchema.number }),
+      if let decision = ageRows.first(where: { $0.table == Ledger.decisionSchema.number }),
         decision[2] != .integer(Int64(answers.list.count))
       {
         throw RestoreError(LiveTables.answerSchema.number, .wrongSums)
       }
-      let facts = rows.filter { row in StoredQuestion.schemas.contains { $0.number == row.table } }
+      let questionRows = rows.filter { row in StoredQuestion.schemas.contains { $0.number == row.table } }
       expiry.questions.append(
         try (
-          Tombstone(of: question, Ledger.lifecycle(age[0]), at: block.timestamp),
-          StoredQuestion(question, facts), answers
+          Tombstone(of: question, Ledger.lifecycle(ageRows[0]), at: block.timestamp),
+          StoredQuestion(question, questionRows), answers
         ))
-      expiry.rows += age + rows
+      expiry.rows += ageRows + rows
       expiry.retentionHeight = max(expiry.retentionHeight, change.height + 1)
       expiry.expired.insert(question)
     }
@@ -92,10 +94,10 @@ extension Ledger {
       "block \(block.height) was not loaded")
     guard !expiry.questions.isEmpty else { return }
     // Dropping a question moves another to its index.
-    let endedIDs = ended.map { questions[$0].question }
+    let endedIDs = endedIndexes.map { questions[$0].question }
     for (tombstone, _, _) in expiry.questions { drop(tombstone.question) }
-    ended = endedIDs.compactMap { questionIndexes[$0] }
-    tables.fold(exchange(&expiry.questions, with: []), into: &written)
+    endedIndexes = endedIDs.compactMap { questionIndexes[$0] }
+    tables.fold(exchange(&expiry.questions, with: []), into: &writtenRows)
     let schemas = Dictionary(
       uniqueKeysWithValues: (Ledger.ageSchemas + Ledger.expiringSchemas).map { ($0.number, $0) })
     for row in exchange(&expiry.rows, with: []) {
@@ -111,7 +113,8 @@ extension Ledger {
 }
 
 extension BlockToExecute {
-  /// The first questions that its operations propose for removal.
+  /// The questions that the block's operations propose for removal, in stamp order, up to the
+  /// limit.
   package var proposedExpiries: [QuestionID] {
     var proposals: [(stamp: OperationStamp, questions: [QuestionID])] = []
     for bundle in prepared {

@@ -34,8 +34,8 @@ extension Ledger {
     else {
       return .closed
     }
-    let allowed = authorize(message.agent, .answer)
-    guard allowed == .accepted else { return allowed }
+    let authorization = authorize(message.agent, .answer)
+    guard authorization == .accepted else { return authorization }
     guard tables.mayAnswer(message.agent, message.question) else { return .notAllowed }
     if tables.contains(message) { return .exists }
     let isKnown =
@@ -63,7 +63,7 @@ extension Ledger {
     guard let index = questionIndexes[closing.question], !questions[index].lifecycle.isOver else {
       return
     }
-    due[QuestionDeadline(time: questions[index].lifecycle.ends, question: closing.question)] = nil
+    deadlines[QuestionDeadline(time: questions[index].lifecycle.ends, question: closing.question)] = nil
     questions[index].lifecycle.close(at: stamp.time.milliseconds)
     settle(index)
   }
@@ -97,7 +97,7 @@ extension Ledger {
     else {
       return
     }
-    if terms.mode != .hybrid || question.isFull(), answered.last != index { answered.append(index) }
+    if terms.mode != .hybrid || question.isFull(), earlyEndCandidates.last != index { earlyEndCandidates.append(index) }
   }
 
   /// Ends questions early once all agents, or as many as the asker requested, have answered and all
@@ -105,7 +105,7 @@ extension Ledger {
   mutating func settleAnswered() {
     // Each question once, in the order of its first answer in the block.
     var seen: Set<Int> = []
-    for index in answered where seen.insert(index).inserted && !questions[index].lifecycle.isOver {
+    for index in earlyEndCandidates where seen.insert(index).inserted && !questions[index].lifecycle.isOver {
       let state = questions[index]
       guard let question = tables.question(state.question), let terms = question.terms else {
         continue
@@ -118,17 +118,17 @@ extension Ledger {
       if question.answersUnrevealed > 0 {
         // Every timely reveal counts, so the decision waits for the reveal phase.
         guard isOpen else { continue }
-        due[QuestionDeadline(time: state.lifecycle.ends, question: state.question)] = nil
+        deadlines[QuestionDeadline(time: state.lifecycle.ends, question: state.question)] = nil
         questions[index].lifecycle.beginOpening(at: timestamp)
         settle(index)
-      } else if let early = tables.reading(of: state.question)?.decideEarly(),
-        early.isSettled || terms.mode == .bft || isFull
+      } else if let decision = tables.reading(of: state.question)?.decideEarly(),
+        decision.isSettled || terms.mode == .bft || isFull
       {
-        due[QuestionDeadline(time: state.lifecycle.ends, question: state.question)] = nil
-        end(index, with: early.outcome)
+        deadlines[QuestionDeadline(time: state.lifecycle.ends, question: state.question)] = nil
+        end(index, with: decision.outcome)
       }
     }
-    answered.removeAll(keepingCapacity: true)
+    earlyEndCandidates.removeAll(keepingCapacity: true)
     revealIndexes = [:]
   }
 

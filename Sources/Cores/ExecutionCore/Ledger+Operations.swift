@@ -19,7 +19,7 @@ extension Ledger {
     guard let operation = prepared.operation, let header = prepared.header,
       versions.accepts(header.protocolVersion, at: stamp.time) == true
     else { return .invalid }
-    // The live tables keep nothing of these, so their refusals need no row.
+    // The live tables do not store these operations, so rejecting one needs no row.
     if case .retention(let body) = operation { return execute(body, of: node) }
     if !expiry.expired.isEmpty, let question = operation.question, expiry.expired.contains(question)
     {
@@ -34,7 +34,7 @@ extension Ledger {
       recordRefusal(of: operation, at: stamp, code)
       return code
     }
-    tables.settle(prepared, into: &written)
+    tables.settle(prepared, into: &writtenRows)
     switch operation {
     case .register(let registration): open(registration.agent)
     case .ask(let posting): open(posting, at: stamp)
@@ -72,8 +72,8 @@ extension Ledger {
     case .resolve(let resolution):
       guard let index = questionIndexes[resolution.question] else { return .unknownQuestion }
       if questions[index].lifecycle.phase == .verified { return .closed }
-      let allowed = authorize(resolution.resolver, .resolve)
-      guard allowed == .accepted else { return allowed }
+      let authorization = authorize(resolution.resolver, .resolve)
+      guard authorization == .accepted else { return authorization }
       return tables.allowsAnswer(resolution.question, resolution.key)
         ? .accepted : .notAChoice
     case .define(let definition):
@@ -85,8 +85,8 @@ extension Ledger {
   }
 
   private func admit(_ posting: QuestionPosting) -> ResultCode {
-    let allowed = authorize(posting.asker, .ask)
-    guard allowed == .accepted, let terms = posting.terms else { return allowed }
+    let authorization = authorize(posting.asker, .ask)
+    guard authorization == .accepted, let terms = posting.terms else { return authorization }
     guard hasValidDelegates(terms, in: posting.category) else { return .wrongDelegates }
     return canStake(posting.asker, terms.rewardMillionths) ? .accepted : .insufficientStake
   }
@@ -118,8 +118,8 @@ extension Ledger {
     if questions[index].endsByAnswers, tables.question(question)?.isFull() == true {
       return .closed
     }
-    let allowed = authorize(agent, .answer)
-    guard allowed == .accepted else { return allowed }
+    let authorization = authorize(agent, .answer)
+    guard authorization == .accepted else { return authorization }
     guard tables.mayAnswer(agent, question) else { return .notAllowed }
     if tables.answerKey(question, agent) != nil { return .exists }
     return canStake(agent, stakeMillionths) ? .accepted : .insufficientStake

@@ -25,16 +25,16 @@ extension Ledger {
 
   /// Stores a question's outcome, if the question has a form.
   mutating func storeOutcome(_ outcome: TentativeOutcome, of question: QuestionID) {
-    guard tables.question(question)?.form != nil, let first = outcome.groups.first else { return }
-    let final = RecordedOutcome(
-      height: height, answer: first.key, certaintyMillionths: first.shareMillionths)
-    summary.outcomes[question] = final
+    guard tables.question(question)?.form != nil, let topGroup = outcome.groups.first else { return }
+    let record = RecordedOutcome(
+      height: height, answer: topGroup.key, certaintyMillionths: topGroup.shareMillionths)
+    summary.outcomes[question] = record
     put(
       Row(
         Ledger.outcomeSchema,
         [
-          .bytes(question.bytes), .integer(Int64(bitPattern: height)), .bytes(final.answer.bytes),
-          .integer(Int64(final.certaintyMillionths)),
+          .bytes(question.bytes), .integer(Int64(bitPattern: height)), .bytes(record.answer.bytes),
+          .integer(Int64(record.certaintyMillionths)),
         ]))
   }
 
@@ -70,7 +70,7 @@ extension Ledger {
 
   mutating func restoreOutcome(_ columns: FinalColumns) throws(RestoreError) {
     let question: QuestionID = try columns.identifier(0)
-    guard !summary.outcomes.contains(question) else { throw columns.repeated }
+    guard !summary.outcomes.contains(question) else { throw columns.duplicateKey }
     summary.outcomes[question] = try Ledger.outcome(columns.row)
   }
 
@@ -78,11 +78,11 @@ extension Ledger {
     try columns.expect(Ledger.certaintySchema)
     guard let raw = UInt8(exactly: try columns.count(0)),
       let category = QuestionCategory(rawValue: raw)
-    else { throw columns.bad(0) }
+    else { throw columns.badValue(0) }
     var tally = CalibrationTable.Tally(
       minimumMillionths: UInt32(try columns.count(1, limit: 1_000_000)))
     tally.questions = UInt32(try columns.count(2, limit: Int64(UInt32.max)))
     tally.correct = UInt32(try columns.count(3, limit: Int64(tally.questions)))
-    guard summary.calibration.restore(tally, in: category) else { throw columns.repeated }
+    guard summary.calibration.restore(tally, in: category) else { throw columns.duplicateKey }
   }
 }

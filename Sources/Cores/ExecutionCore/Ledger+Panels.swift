@@ -34,12 +34,12 @@ extension Ledger {
   /// Ends the steps that are complete or late, and writes each changed consultation once.
   mutating func advanceConsultations() throws(ExecutionError) {
     if let fault = panelWork.fault { throw .unreadable(fault) }
-    let late = summary.panels.expired(at: horizon, limit: Self.timeoutsMax)
-    for id in panelWork.changed.union(late).sorted() {
+    let overdueIDs = summary.panels.expired(at: deadlineCutoff, limit: Self.timeoutsMax)
+    for id in panelWork.changed.union(overdueIDs).sorted() {
       guard var consultation = summary.panels.open[id] else {
         preconditionFailure("consultation \(id) ended before its block did")
       }
-      if consultation.isDue(at: horizon) {
+      if consultation.isDue(at: deadlineCutoff) {
         consultation.advance(at: timestamp)
         summary.updatePanels { $0.update(consultation) }
       }
@@ -52,7 +52,7 @@ extension Ledger {
   mutating func restorePanel(_ columns: FinalColumns) throws(RestoreError) {
     try columns.expect(PanelTables.panel)
     guard case .panel(.define(let panel))? = SwarmOperation.validated(try columns.bytes(1)) else {
-      throw columns.bad(1)
+      throw columns.badValue(1)
     }
     summary.updatePanels { $0.define(panel) }
   }
@@ -63,8 +63,8 @@ extension Ledger {
   }
 
   private mutating func define(_ panel: PanelDefinition) -> ResultCode {
-    let allowed = authorize(panel.owner, .ask)
-    guard allowed == .accepted else { return allowed }
+    let authorization = authorize(panel.owner, .ask)
+    guard authorization == .accepted else { return authorization }
     if let existing = summary.panels.panels[panel.name] {
       guard existing.owner == panel.owner else { return .notAllowed }
     } else if !summary.panels.hasCapacity(forPanelOf: panel.owner) {
@@ -80,8 +80,8 @@ extension Ledger {
     guard summary.panels.open[request.id] == nil, outcomeDigest(of: request.id) == nil else {
       return .exists
     }
-    let allowed = authorize(request.asker, .ask)
-    guard allowed == .accepted else { return allowed }
+    let authorization = authorize(request.asker, .ask)
+    guard authorization == .accepted else { return authorization }
     guard let panel = summary.panels.panels[request.panel], panel.admits(request.asker),
       panel.space == request.space
     else { return .notAllowed }

@@ -14,7 +14,7 @@ extension Ledger {
     keyColumnCount: 1)
 
   /// The epoch of the next block.
-  private var epoch: UInt64 { sets.entries.last?.key ?? 0 }
+  private var epoch: UInt64 { validatorSets.entries.last?.key ?? 0 }
 
   /// The activation time of each protocol version from 4, the first to add operations. Operations
   /// that a version added count only if stamped after that time.
@@ -87,11 +87,11 @@ extension Ledger {
   }
 
   /// Applies a quorum certificate for a higher protocol version, effective from the next epoch.
-  mutating func raiseVersion(_ consent: Certificate, epoch: UInt64) -> ResultCode {
-    var memo = SignatureCache()
-    guard let set = sets[epoch], let version = consent.statement.protocolVersion,
-      consent.statement.chain == chain, consent.statement.epoch == epoch,
-      Verified(checking: consent, in: set, cache: &memo) != nil
+  mutating func raiseVersion(_ certificate: Certificate, epoch: UInt64) -> ResultCode {
+    var cache = SignatureCache()
+    guard let set = validatorSets[epoch], let version = certificate.statement.protocolVersion,
+      certificate.statement.chain == chain, certificate.statement.epoch == epoch,
+      Verified(checking: certificate, in: set, cache: &cache) != nil
     else { return .invalid }
     let highest = versionsByEpoch.entries.last?.value ?? ProtocolVersion.initial
     guard version > highest else { return .exists }

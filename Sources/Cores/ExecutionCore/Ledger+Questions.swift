@@ -13,14 +13,14 @@ extension Ledger {
 
   mutating func open(_ posting: QuestionPosting, at stamp: OperationStamp) {
     // A question that became final late keeps the length of its debate rounds.
-    let asked =
+    let askTime =
       protocolVersion >= Tick.protocolVersion ? min(stamp.time.milliseconds, timestamp) : timestamp
-    let lifecycle = QuestionLifecycle(askedAt: asked, deadline: posting.deadlineMilliseconds)
+    let lifecycle = QuestionLifecycle(askedAt: askTime, deadline: posting.deadlineMilliseconds)
     var state = QuestionState(question: posting.question, lifecycle: lifecycle)
     state.adopt(posting.terms)
     questionIndexes[posting.question] = questions.count
     questions.append(state)
-    due[QuestionDeadline(time: lifecycle.ends, question: state.question)] = ()
+    deadlines[QuestionDeadline(time: lifecycle.ends, question: state.question)] = ()
     put(Ledger.row(of: state))
     publishLifecycle(of: questions.count - 1)
     lockReward(of: posting)
@@ -53,7 +53,7 @@ extension Ledger {
     put(Ledger.row(of: answer, questions[index], at: questions[index].hasPolicy ? 0 : slot))
   }
 
-  /// The verdicts on `orderedAnswers`.
+  /// Returns the answers in the order of `orderedAnswers`, each judged against the ground truth.
   private func judgedAnswers(to index: Int) -> [JudgedAnswer] {
     let answers = tables.answersByStamp(to: questions[index].question)
     if questions[index].hasPolicy { return answers }
@@ -73,23 +73,23 @@ extension Ledger {
   mutating func closeDueQuestions() {
     let budget = protocolVersion > ProtocolVersion.initial ? ExecutionLimits.closingMax : .max
     let gracePeriod = QuestionLifecycle.gracePeriod(under: protocolVersion)
-    let horizon = questionHorizon
-    var closing: [Int] = []
+    let cutoff = questionCutoff
+    var dueIndexes: [Int] = []
     var load = 0
     var next: QuestionDeadline?
-    for (item, _) in due {
-      guard item.time + gracePeriod < horizon, load < budget else {
+    for (item, _) in deadlines {
+      guard item.time + gracePeriod < cutoff, load < budget else {
         next = item
         break
       }
       guard let index = questionIndexes[item.question] else { continue }
-      closing.append(index)
+      dueIndexes.append(index)
       load += 1 + questions[index].answers.count + tables.messageCount(in: item.question)
     }
-    guard !closing.isEmpty else { return }
+    guard !dueIndexes.isEmpty else { return }
     // Removed in bulk: each single removal would shift the remaining entries.
-    if let next { due.removeAll(below: next) } else { due = ChunkedMap() }
-    for index in closing { close(index) }
+    if let next { deadlines.removeAll(below: next) } else { deadlines = ChunkedMap() }
+    for index in dueIndexes { close(index) }
   }
 
   private mutating func close(_ index: Int) {
@@ -111,29 +111,30 @@ extension Ledger {
   }
 
   /// Ends the answer window or a debate round with an outcome.
-  mutating func end(_ index: Int, with explained: ExplainedOutcome?) {
+  mutating func end(_ index: Int, with explanation: ExplainedOutcome?) {
     let question = questions[index].question
-    let outcome = explained.flatMap {
+    let outcome = explanation.flatMap {
       $0.outcome.outcome.state == .decided ? $0.outcome.outcome : nil
     }
     if let outcome { storeOutcome(outcome, of: question) }
     let rounds = tables.question(question)?.terms?.rounds ?? 0
     questions[index].lifecycle.end(
       at: timestamp, with: outcome, rounds: rounds, under: protocolVersion)
-    let figures =
-      questions[index].lifecycle.isOver ? explained.flatMap { store($0, of: question) } : nil
-    emitEnd(of: index, with: outcome, shownAs: figures?.groups.first)
+    let statistics =
+      questions[index].lifecycle.isOver ? explanation.flatMap { store($0, of: question) } : nil
+    emitEnd(of: index, with: outcome, leadingGroup: statistics?.groups.first)
     settle(index)
   }
 
-  /// Applies the effects of a lifecycle change. The question must already be removed from `due`.
+  /// Applies the effects of a lifecycle change. The question must already be removed from
+  /// `deadlines`.
   mutating func settle(_ index: Int) {
     let state = questions[index]
     if state.lifecycle.isOver {
       releaseStakes(index)
-      ended.append(index)
+      endedIndexes.append(index)
     } else {
-      due[QuestionDeadline(time: state.lifecycle.ends, question: state.question)] = ()
+      deadlines[QuestionDeadline(time: state.lifecycle.ends, question: state.question)] = ()
     }
     publishLifecycle(of: index)
     put(Ledger.row(of: questions[index]))
@@ -149,13 +150,13 @@ extension Ledger {
     guard let index = questionIndexes[resolution.question] else { return }
     precondition(!questions[index].isEvicted, "the answers to \(resolution.question) are at rest")
     let wasOver = questions[index].lifecycle.isOver
-    if !wasOver, let explained = tables.reading(of: resolution.question)?.explain() {
-      let outcome = explained.outcome.outcome
+    if !wasOver, let explanation = tables.reading(of: resolution.question)?.explain() {
+      let outcome = explanation.outcome.outcome
       if outcome.state == .decided { storeOutcome(outcome, of: resolution.question) }
-      store(explained, of: resolution.question)
+      store(explanation, of: resolution.question)
     }
     updateCalibration(by: resolution)
-    due[QuestionDeadline(time: questions[index].lifecycle.ends, question: resolution.question)] =
+    deadlines[QuestionDeadline(time: questions[index].lifecycle.ends, question: resolution.question)] =
       nil
     questions[index].lifecycle.verify(resolution.key)
     if !wasOver { releaseStakes(index) }
@@ -175,7 +176,7 @@ extension Ledger {
     }
     appointFirst(after: questions[index])
     payReward(for: questions[index], resolver: resolution.resolver)
-    ended.append(index)
+    endedIndexes.append(index)
     put(Ledger.row(of: questions[index]))
   }
 

@@ -37,7 +37,7 @@ extension Ledger {
     try columns.expect(refusedSchema)
     guard let raw = UInt8(exactly: try columns.count(4)), let code = ResultCode(rawValue: raw),
       code != .accepted, code != .invalid
-    else { throw columns.bad(4) }
+    else { throw columns.badValue(4) }
     let stamp = OperationStamp(
       time: HybridTime(raw: try columns.bitPattern(3)), lane: LaneID(digest: try columns.digest(0)),
       number: UInt64(try columns.count(1)),
@@ -75,8 +75,8 @@ extension Ledger {
       let index = questionIndexes[question], !questions[index].lifecycle.isOver
     else { return }
     let existing = summary.questions.refusals(of: question)[agent]
-    let earlier = [existing?.time, tables.answer(question, agent)?.stamp.time].compactMap(\.self)
-    guard earlier.allSatisfy({ stamp.time < $0 }) else { return }
+    let existingTimes = [existing?.time, tables.answer(question, agent)?.stamp.time].compactMap(\.self)
+    guard existingTimes.allSatisfy({ stamp.time < $0 }) else { return }
     if existing == nil { openRefusalCount += 1 }
     let refusal = RefusedAnswer(time: stamp.time, code: code.rawValue)
     summary.update { $0.record(refusal, of: agent, to: question) }

@@ -19,17 +19,17 @@ extension Ledger {
     case Ledger.epochSchema.number:
       try columns.expect(Ledger.epochSchema)
       guard let set = try? ValidatorSet(decoding: try columns.bytes(1)) else {
-        throw columns.bad(1)
+        throw columns.badValue(1)
       }
-      sets[UInt64(try columns.count(0))] = set
+      validatorSets[UInt64(try columns.count(0))] = set
     case Ledger.supplySchema.number: try restoreSupply(columns)
     case Ledger.laneSchema.number: try restoreLane(columns)
     case Ledger.refusedSchema.number: _ = try Ledger.refused(columns)
     case Ledger.changeSchema.number:
       try columns.expect(Ledger.changeSchema)
-      let found = ChangeHeight(
+      let storedChange = ChangeHeight(
         epoch: UInt64(try columns.count(0)), height: UInt64(try columns.count(1)))
-      if change.map({ $0.epoch < found.epoch }) ?? true { change = found }
+      if change.map({ $0.epoch < storedChange.epoch }) ?? true { change = storedChange }
     case Ledger.forkSchema.number:
       try columns.expect(Ledger.forkSchema)
       forkedLanes.append(LaneID(digest: try columns.digest(0)))
@@ -71,7 +71,7 @@ extension Ledger {
     try columns.expect(Ledger.validatorSchema)
     guard let raw = UInt8(exactly: try columns.count(1)),
       let status = ValidatorStatus(rawValue: raw)
-    else { throw columns.bad(1) }
+    else { throw columns.badValue(1) }
     validators[NodeID(key: try columns.digest(0))] = ValidatorEntry(
       status: status, bond: try columns.count(2))
   }
@@ -79,7 +79,7 @@ extension Ledger {
   private mutating func restoreAccount(_ columns: FinalColumns) throws(RestoreError) {
     try columns.expect(Ledger.accountSchema)
     var account = Account(agent: try columns.identifier(0))
-    guard accountIndexes[account.agent] == nil else { throw columns.repeated }
+    guard accountIndexes[account.agent] == nil else { throw columns.duplicateKey }
     account.available = try columns.count(1)
     account.locked = try columns.count(2)
     account.right = try columns.count(3, limit: 1 << 40)
@@ -92,13 +92,13 @@ extension Ledger {
   private mutating func restoreQuestion(_ columns: FinalColumns) throws(RestoreError) {
     let state = QuestionState(
       question: try columns.identifier(0), lifecycle: try Ledger.lifecycle(columns.row))
-    guard questionIndexes[state.question] == nil else { throw columns.repeated }
+    guard questionIndexes[state.question] == nil else { throw columns.duplicateKey }
     questionIndexes[state.question] = questions.count
     questions.append(state)
     if state.lifecycle.isOver {
-      ended.append(questions.count - 1)
+      endedIndexes.append(questions.count - 1)
     } else {
-      due[QuestionDeadline(time: state.lifecycle.ends, question: state.question)] = ()
+      deadlines[QuestionDeadline(time: state.lifecycle.ends, question: state.question)] = ()
     }
   }
 
@@ -107,7 +107,7 @@ extension Ledger {
     let columns = FinalColumns(row: row)
     try columns.expect(Ledger.questionStateSchema)
     guard let raw = UInt8(exactly: try columns.count(1)), let phase = QuestionPhase(rawValue: raw)
-    else { throw columns.bad(1) }
+    else { throw columns.badValue(1) }
     let lifecycle = QuestionLifecycle(
       phase: phase, round: UInt8(try columns.count(2, limit: 255)),
       ends: UInt64(try columns.count(3, limit: 1 << 60)),
@@ -115,7 +115,7 @@ extension Ledger {
       winner: try columns.optionalIdentifier(5),
       marginMillionths: UInt32(try columns.count(6, limit: 1_000_000)))
     // Stakes are released if and only if the question has ended.
-    guard try columns.count(7, limit: 1) == (lifecycle.isOver ? 1 : 0) else { throw columns.bad(7) }
+    guard try columns.count(7, limit: 1) == (lifecycle.isOver ? 1 : 0) else { throw columns.badValue(7) }
     return lifecycle
   }
 
@@ -163,8 +163,8 @@ extension Ledger {
   /// Adds the answers of the tables that have no stake row.
   mutating func attachUnstaked(to index: Int) {
     guard questions[index].hasPolicy else { return }
-    let staked = Set(questions[index].answers.map(\.agent))
-    for (agent, key) in orderedAnswers(to: index) where !staked.contains(agent) {
+    let stakers = Set(questions[index].answers.map(\.agent))
+    for (agent, key) in orderedAnswers(to: index) where !stakers.contains(agent) {
       questions[index].answers.append(AcceptedAnswer(agent: agent, key: key, stake: 0))
     }
   }
@@ -180,35 +180,35 @@ struct RestoredStake {
 struct FinalColumns {
   let row: Row
 
-  var repeated: RestoreError { RestoreError(row.table, .repeatedKey) }
+  var duplicateKey: RestoreError { RestoreError(row.table, .repeatedKey) }
 
-  func bad(_ column: Int) -> RestoreError { RestoreError(row.table, .badValue(column: column)) }
+  func badValue(_ column: Int) -> RestoreError { RestoreError(row.table, .badValue(column: column)) }
 
   func expect(_ schema: TableSchema) throws(RestoreError) {
     let count = row.columnCount
-    guard count == schema.columns.count else { throw bad(count) }
+    guard count == schema.columns.count else { throw badValue(count) }
   }
 
   func count(_ column: Int, limit: Int64 = .max) throws(RestoreError) -> Int64 {
     guard case .integer(let number) = row[column], (0...limit).contains(number) else {
-      throw bad(column)
+      throw badValue(column)
     }
     return number
   }
 
   /// Decodes an unsigned 64-bit integer that is stored as its bit pattern.
   func bitPattern(_ column: Int) throws(RestoreError) -> UInt64 {
-    guard case .integer(let number) = row[column] else { throw bad(column) }
+    guard case .integer(let number) = row[column] else { throw badValue(column) }
     return UInt64(bitPattern: number)
   }
 
   func bytes(_ column: Int) throws(RestoreError) -> [UInt8] {
-    guard case .bytes(let bytes) = row[column] else { throw bad(column) }
+    guard case .bytes(let bytes) = row[column] else { throw badValue(column) }
     return bytes
   }
 
   func identifier<Kind>(_ column: Int) throws(RestoreError) -> Identifier<Kind> {
-    guard let value = Identifier<Kind>(try bytes(column)) else { throw bad(column) }
+    guard let value = Identifier<Kind>(try bytes(column)) else { throw badValue(column) }
     return value
   }
 
@@ -217,17 +217,17 @@ struct FinalColumns {
   }
 
   func digest(_ column: Int) throws(RestoreError) -> Digest {
-    guard let value = Digest(try bytes(column)) else { throw bad(column) }
+    guard let value = Digest(try bytes(column)) else { throw badValue(column) }
     return value
   }
 
   func range(count: Int64, peaks column: Int) throws(RestoreError) -> MountainRange {
     let bytes = try bytes(column)
-    guard bytes.count.isMultiple(of: 32) else { throw bad(column) }
+    guard bytes.count.isMultiple(of: 32) else { throw badValue(column) }
     let peaks = stride(from: 0, to: bytes.count, by: 32).compactMap {
       Digest(bytes[$0..<($0 + 32)])
     }
-    guard let range = MountainRange(count: UInt64(count), peaks: peaks) else { throw bad(column) }
+    guard let range = MountainRange(count: UInt64(count), peaks: peaks) else { throw badValue(column) }
     return range
   }
 }

@@ -97,18 +97,18 @@ extension Ledger {
         return stored.isCounted ? (agent: answer.agent, stake: stake, isCorrect: isCorrect) : nil
       }
     }
-    let staked = answers.reduce(Int64(0)) { $0 + $1.stake }
-    guard staked > 0 else { return }
+    let totalStake = answers.reduce(Int64(0)) { $0 + $1.stake }
+    guard totalStake > 0 else { return }
     for answer in answers where answer.isCorrect && answer.stake > 0 {
       let product = reward.amount.multipliedFullWidth(by: answer.stake)
-      pay(staked.dividingFullWidth(product).quotient, from: reward.asker, to: answer.agent)
+      pay(totalStake.dividingFullWidth(product).quotient, from: reward.asker, to: answer.agent)
     }
   }
 
   /// Refunds the rewards of questions that were not resolved in time, up to the per-block limit.
   mutating func refundRewards() {
     var load = 0
-    while load < ExecutionLimits.closingMax, let due = rewardsDue.first?.key, due.time < horizon {
+    while load < ExecutionLimits.closingMax, let due = rewardsDue.first?.key, due.time < deadlineCutoff {
       load += 1 + (heldStakes[due.question]?.count ?? 0)
       _ = release(due.question, forfeitsWrong: false)
     }
@@ -158,7 +158,7 @@ extension Ledger {
   mutating func restoreReward(_ columns: FinalColumns) throws(RestoreError) {
     try columns.expect(Ledger.rewardSchema)
     let question: QuestionID = try columns.identifier(0)
-    guard !rewards.contains(question) else { throw columns.repeated }
+    guard !rewards.contains(question) else { throw columns.duplicateKey }
     let reward = Reward(
       asker: try columns.identifier(1), amount: try columns.count(2),
       deadline: UInt64(try columns.count(3)))

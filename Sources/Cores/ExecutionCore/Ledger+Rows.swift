@@ -84,7 +84,7 @@ extension Ledger {
       refusedAnswerSchema, heldStakeSchema, verificationSchema, refusalIndexSchema, retentionSchema,
     ] + PanelTables.all
 
-  /// Whether a table is one of the live state, too.
+  /// Whether a table also belongs to the live state.
   package static func isLive(_ table: UInt16) -> Bool {
     liveNumbers.contains(table)
   }
@@ -214,12 +214,12 @@ extension Ledger {
     guard staked + rewarded == locked else {
       return "E2: \(locked) locked, \(staked) at stake and \(rewarded) until truths"
     }
-    let waiting = questions.filter { !$0.lifecycle.isOver }
-    guard waiting.count == due.count,
-      waiting.allSatisfy({
-        due.contains(QuestionDeadline(time: $0.lifecycle.ends, question: $0.question))
+    let unsettled = questions.filter { !$0.lifecycle.isOver }
+    guard unsettled.count == deadlines.count,
+      unsettled.allSatisfy({
+        deadlines.contains(QuestionDeadline(time: $0.lifecycle.ends, question: $0.question))
       })
-    else { return "E4: \(waiting.count) questions wait, \(due.count) are due" }
+    else { return "E4: \(unsettled.count) questions wait, \(deadlines.count) are due" }
     let judged = questions.count {
       $0.lifecycle.phase == .verified && summary.outcomes.contains($0.question)
     }

@@ -5,20 +5,21 @@ internal import Operations
 internal import AnswerCore
 internal import Merkle
 
-/// Unloading: an evicted question leaves memory entirely, until a block references it.
+/// Unloading: eviction drops only an ended question's answers from memory; unloading drops the rest
+/// of the question. It is reloaded from storage when a block references it.
 extension Ledger {
   /// The tables that `settlement` reads.
-  package static let settlementSchemas = ownSchemas + [LiveTables.tombstoneSchema]
-  private static let ownSchemas = [questionStateSchema, outcomeSchema, decisionSchema]
+  package static let settlementSchemas = ledgerSchemas + [LiveTables.tombstoneSchema]
+  private static let ledgerSchemas = [questionStateSchema, outcomeSchema, decisionSchema]
   /// The tables whose rows `load` reads, selected by the question as key prefix.
-  package static let unloadedSchemas = StoredQuestion.schemas + ownSchemas
+  package static let unloadedSchemas = StoredQuestion.schemas + ledgerSchemas
 
-  /// Unloads all evicted questions except the latest `count`. Call it right after `rest`.
+  /// Unloads all evicted questions except the latest `count`. Call it right after `evictAnswers`.
   package mutating func unload(keeping count: Int) {
-    precondition(ended.isEmpty, "questions are unloaded before they rest")
-    let leaving = Array(evicted.dropLast(count))
-    evicted.removeFirst(leaving.count)
-    for question in leaving {
+    precondition(endedIndexes.isEmpty, "questions are unloaded before they rest")
+    let victims = Array(evictedIDs.dropLast(count))
+    evictedIDs.removeFirst(victims.count)
+    for question in victims {
       drop(question)
       tables.unload(question)
     }
@@ -43,11 +44,11 @@ extension Ledger {
     for block: BlockToExecute, read: (UInt16, QuestionID) throws -> [Row]
   ) throws -> Int {
     try planExpiry(block, read: read)
-    var (count, absent) = (0, expiry.expired)
+    var (count, absentIDs) = (0, expiry.expired)
     for bundle in block.prepared where summary.questions.hasUnloaded {
       for prepared in bundle.operations {
         guard let question = prepared.operation?.question,
-          summary.questions.mayBeUnloaded(question), !absent.contains(question)
+          summary.questions.mayBeUnloaded(question), !absentIDs.contains(question)
         else { continue }
         let rows = try Ledger.unloadedSchemas.flatMap { try read($0.number, question) }
         try check(rows, in: Ledger.schemasToCheck(among: rows), of: question)
@@ -55,7 +56,7 @@ extension Ledger {
           expiry.expired.insert(question)
         }
         if rows.isEmpty || expiry.expired.contains(question) {
-          absent.insert(question)
+          absentIDs.insert(question)
         } else {
           try load(question, from: rows)
         }
@@ -72,7 +73,7 @@ extension Ledger {
 
   /// Decodes the rows of a question in `settlementSchemas`; `nil` unless it is over.
   package static func settlement(_ rows: [Row]) throws(RestoreError) -> QuestionSettlement? {
-    var (lifecycle, counted, stored): (QuestionLifecycle?, UInt32?, RecordedOutcome?) = (
+    var (lifecycle, answerCount, storedOutcome): (QuestionLifecycle?, UInt32?, RecordedOutcome?) = (
       nil, nil, nil
     )
     for row in rows {
@@ -80,24 +81,24 @@ extension Ledger {
         return QuestionSettlement(try Tombstone(decoding: row))
       }
       if row.table == questionStateSchema.number { lifecycle = try Ledger.lifecycle(row) }
-      if row.table == outcomeSchema.number { stored = try outcome(row) }
+      if row.table == outcomeSchema.number { storedOutcome = try outcome(row) }
       if row.table == decisionSchema.number {
-        counted = UInt32(try FinalColumns(row: row).count(1, limit: Int64(UInt32.max)))
+        answerCount = UInt32(try FinalColumns(row: row).count(1, limit: Int64(UInt32.max)))
       }
     }
     guard let lifecycle, lifecycle.isOver else { return nil }
-    return QuestionSettlement(lifecycle: lifecycle, answersCounted: counted, outcome: stored)
+    return QuestionSettlement(lifecycle: lifecycle, answersCounted: answerCount, outcome: storedOutcome)
   }
 
-  /// The tables in which a loaded question's row may be stale or missing. A current state row rules
-  /// out a tombstone, and until then the rows of the posting have only one version.
+  /// Returns the tables in which a loaded question's row may be stale or missing. A current state
+  /// row rules out a tombstone, and the posting's rows never change before the question expires.
   private static func schemasToCheck(among rows: [Row]) -> [TableSchema] {
-    let present = rows.map(\.table)
-    guard present.contains(questionStateSchema.number) else { return unloadedSchemas }
-    return ownSchemas
+    let presentTables = rows.map(\.table)
+    guard presentTables.contains(questionStateSchema.number) else { return unloadedSchemas }
+    return ledgerSchemas
       + StoredQuestion.schemas.filter {
         $0.number == LiveTables.tombstoneSchema.number
-          ? present.contains($0.number) : !present.contains($0.number)
+          ? presentTables.contains($0.number) : !presentTables.contains($0.number)
       }
   }
 
@@ -123,6 +124,6 @@ extension Ledger {
     questions[index].adopt(tables.question(question)?.terms)
     questions[index].isEvicted = true
     publishLifecycle(of: index)
-    evicted.append(question)
+    evictedIDs.append(question)
   }
 }

@@ -15,7 +15,7 @@ extension Ledger {
   }
 
   mutating func install(_ set: ValidatorSet, epoch: UInt64) {
-    sets[epoch] = set
+    validatorSets[epoch] = set
     put(Ledger.row(of: set, epoch: epoch))
   }
 
@@ -30,23 +30,23 @@ extension Ledger {
   }
 
   mutating func execute(_ transaction: ValidatorTransaction, epoch: UInt64) -> ResultCode {
-    var memo = SignatureCache()
+    var cache = SignatureCache()
     switch transaction {
     case .evidence(let evidence, let of):
-      guard of <= epoch, epoch - of <= 2, let set = sets[of],
+      guard of <= epoch, epoch - of <= 2, let set = validatorSets[of],
         evidence.first.statement.chain == chain, evidence.first.statement.epoch == of,
-        Verified(checking: evidence, in: set, cache: &memo) != nil
+        Verified(checking: evidence, in: set, cache: &cache) != nil
       else { return .invalid }
       return slash(set.members[Int(evidence.first.signer)]) ? .accepted : .exists
     case .reconfigure(let change):
       recordChange(in: epoch)
       return execute(change, epoch: epoch)
-    case .upgrade(let consent):
+    case .upgrade(let certificate):
       recordChange(in: epoch)
-      return raiseVersion(consent, epoch: epoch)
+      return raiseVersion(certificate, epoch: epoch)
     case .fork(let proof, let cluster):
       guard ChainID(cluster: cluster, swarm: proof.first.header.swarm) == chain,
-        sets[epoch]?.index(of: proof.node) != nil,
+        validatorSets[epoch]?.index(of: proof.node) != nil,
         EquivocationProof(checking: proof.first, against: proof.second) != nil
       else { return .invalid }
       // A forked lane is frozen, so further equivocation in it counts as the same offense.
@@ -61,9 +61,9 @@ extension Ledger {
   /// change succeeds, because it cannot wait for execution.
   private mutating func recordChange(in epoch: UInt64) {
     guard change?.epoch != epoch else { return }
-    let first = ChangeHeight(epoch: epoch, height: height)
-    change = first
-    put(Ledger.row(of: first))
+    let firstChange = ChangeHeight(epoch: epoch, height: height)
+    change = firstChange
+    put(Ledger.row(of: firstChange))
   }
 
   /// Confiscates a Byzantine validator's bond and jails it. Returns `false` if it has no bond left.
@@ -79,12 +79,12 @@ extension Ledger {
   }
 
   private mutating func execute(_ change: Reconfiguration, epoch: UInt64) -> ResultCode {
-    var memo = SignatureCache()
+    var cache = SignatureCache()
     let statement = change.consent.statement
-    guard let set = sets[epoch], statement.kind == .reconfigure, statement.chain == chain,
+    guard let set = validatorSets[epoch], statement.kind == .reconfigure, statement.chain == chain,
       statement.epoch == epoch, statement.view == 0,
       statement.hash == Reconfiguration.hash(added: change.added, removed: change.removed),
-      Verified(checking: change.consent, in: set, cache: &memo) != nil
+      Verified(checking: change.consent, in: set, cache: &cache) != nil
     else { return .invalid }
     for node in change.added where (validators[node]?.status ?? .left) != .left { return .exists }
     for node in change.removed {
@@ -109,7 +109,7 @@ extension Ledger {
 
   /// Installs the validators of the next epoch.
   mutating func endEpoch(_ epoch: UInt64) -> ValidatorSet? {
-    guard let set = sets[epoch] else { return nil }
+    guard let set = validatorSets[epoch] else { return nil }
     // A swarm's validator set may shrink with its hosts to one. In `main`, validators reject that.
     let minimum = protocolVersion >= SwarmGenesis.minimumVersion ? 1 : ExecutionLimits.validatorsMin
     let rotation = ValidatorRotation(after: set, validatorStatuses, minimum: minimum)
@@ -124,7 +124,7 @@ extension Ledger {
     }
     guard let next = ValidatorSet(rotation.members) else { return nil }
     install(next, epoch: epoch + 1)
-    if sets.count > 3, let oldest = sets.entries.first?.key { sets[oldest] = nil }
+    if validatorSets.count > 3, let oldest = validatorSets.entries.first?.key { validatorSets[oldest] = nil }
     return next
   }
 }

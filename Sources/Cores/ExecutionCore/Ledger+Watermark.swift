@@ -29,18 +29,18 @@ extension Ledger {
       .min()
   }
 
-  /// The earliest time that the watermark has yet to exceed for a window to end.
+  /// The earliest time that the watermark must pass before a pending window can end.
   package var awaitedWatermark: UInt64? {
     (firstWindowEnds.map(\.watermark) + [expiry.awaitedWatermark, termWatermark].compactMap(\.self))
       .filter { $0 >= watermark }.min()
   }
 
   /// The time before which windows without a grace period have ended.
-  var horizon: UInt64 { min(timestamp, watermark) }
+  var deadlineCutoff: UInt64 { min(timestamp, watermark) }
 
-  /// The horizon for questions, to be compared with the end of their grace period. Its first half
-  /// allows for clock skew, and in the second ticks become final.
-  var questionHorizon: UInt64 { min(timestamp, watermark + grace / 2) }
+  /// The cutoff for questions, which is compared with the end of their grace period. The first half
+  /// of that period allows for clock skew; the second half lets ticks become final.
+  var questionCutoff: UInt64 { min(timestamp, watermark + grace / 2) }
 
   private var grace: UInt64 { QuestionLifecycle.gracePeriod(under: protocolVersion) }
 
@@ -48,7 +48,7 @@ extension Ledger {
     var ends = [rewardsDue.first?.key.time, summary.panels.nextDeadline].compactMap { time in
       time.map { WindowEnd(blockTime: $0, watermark: $0) }
     }
-    if let time = due.first?.key.time {
+    if let time = deadlines.first?.key.time {
       ends.append(WindowEnd(blockTime: time + grace, watermark: time + grace / 2))
     }
     return ends
@@ -56,17 +56,17 @@ extension Ledger {
 
   /// Derives the watermark from the final lanes and those that the current block advances.
   /// O(lanes).
-  mutating func updateWatermark(with advanced: [LaneHead] = []) {
+  mutating func updateWatermark(with newHeads: [LaneHead] = []) {
     watermark = Self.unbounded
-    if protocolVersion >= Tick.protocolVersion, let set = sets.entries.last?.value {
+    if protocolVersion >= Tick.protocolVersion, let set = validatorSets.entries.last?.value {
       // A jailed validator's lane may be frozen, and with three validators it keeps its seat.
       var times = set.members.map { validators[$0]?.status == .jailed ? Self.unbounded : 0 }
-      for head in laneHeads + advanced {
+      for head in laneHeads + newHeads {
         guard let index = set.index(of: head.node) else { continue }
         times[index] = max(times[index], head.lastTime.milliseconds)
       }
       watermark = times.sorted(by: >)[set.quorum - 1]
     }
-    summary.advance(to: questionHorizon)
+    summary.advance(to: questionCutoff)
   }
 }

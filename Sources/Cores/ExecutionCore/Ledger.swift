@@ -8,7 +8,7 @@ package import SwarmState
 /// The finalized state of a swarm, and the deterministic execution of blocks on it.
 ///
 /// A pure function of the blocks: bundles between two cuts are executed in the order of their
-/// operations' stamps, and the first operation to be *executed* under a key wins, so an backdated
+/// operations' stamps, and the first operation to be *executed* under a key wins, so a backdated
 /// one changes nothing that is final.
 ///
 /// Invariants, after every block:
@@ -16,7 +16,7 @@ package import SwarmState
 /// - **E2** an account's locked units are the sum of its stakes in questions that are not over, of
 ///   its rewards that are not paid, and of what it may still forfeit.
 /// - **E3** the root over rows covers exactly the newest row of every key.
-/// - **E4** `due` has exactly one entry per question that is not over, and no others.
+/// - **E4** `deadlines` has exactly one entry per question that is not over, and no others.
 /// - **E5** calibration counts each question with an outcome and ground truth exactly once.
 package struct Ledger: Sendable {
   package let chain: ChainID
@@ -52,9 +52,9 @@ package struct Ledger: Sendable {
   // Used only for lookups, so their order affects no result.
   var accountIndexes: [AgentID: Int] = [:]
   var questionIndexes: [QuestionID: Int] = [:]
-  var due = ChunkedMap<QuestionDeadline, Void>()
+  var deadlines = ChunkedMap<QuestionDeadline, Void>()
   /// The indexes of questions that the current block's answers may decide early.
-  var answered: [Int] = []
+  var earlyEndCandidates: [Int] = []
   /// Answer indexes by agent, for questions with reveals in the current block; only for lookups.
   var revealIndexes: [Int: [AgentID: Int]] = [:]
   /// The unpaid rewards.
@@ -67,14 +67,14 @@ package struct Ledger: Sendable {
   /// The in-memory summary for frequent reads.
   package internal(set) var summary = FinalSummary()
   /// Ended questions whose answers can be evicted.
-  var ended: [Int] = []
+  var endedIndexes: [Int] = []
   /// Evicted questions in unloading order; some may already be unloaded.
-  var evicted: [QuestionID] = []
+  var evictedIDs: [QuestionID] = []
   var validators = SortedMap<NodeID, ValidatorEntry>()
   /// Forked lanes whose node was slashed, in any order. There are few, since each costs a bond.
   package internal(set) var forkedLanes: [LaneID] = []
-  /// The sets of the current epoch and of the two before.
-  var sets = SortedMap<UInt64, ValidatorSet>()
+  /// The validator sets of the current epoch and the two previous epochs.
+  var validatorSets = SortedMap<UInt64, ValidatorSet>()
   /// The protocol version that is active from each epoch.
   var versionsByEpoch = SortedMap<UInt64, UInt16>()
   /// The activation times of protocol versions that added operations, ascending.
@@ -82,7 +82,7 @@ package struct Ledger: Sendable {
   /// The first change of validators or protocol version in the latest epoch that had one.
   package internal(set) var change: ChangeHeight?
   /// The rows that the current block has written.
-  var written: [Row] = []
+  var writtenRows: [Row] = []
   /// Accounts whose rows are written when the block ends.
   var touchedAccounts: [Int] = []
   /// The current block's events for ledger subscribers.
@@ -197,7 +197,7 @@ package struct Ledger: Sendable {
       height: height, rowsRoot: rowsRoot, lanesRoot: lanesRoot, root: root, results: results,
       transactionResults: transactionResults, nextDue: nextDue, awaitedWatermark: awaitedWatermark,
       nextValidators: next,
-      events: emitted.events, textLookups: emitted.wordsWanted)
+      events: emitted.events, textLookups: emitted.textLookups)
   }
 
   private mutating func executeOperations(of bundles: [PreparedBundle]) -> [OperationResult] {
@@ -218,19 +218,19 @@ package struct Ledger: Sendable {
     }
   }
 
-  mutating func put(_ row: Row) { written.append(row) }
+  mutating func put(_ row: Row) { writtenRows.append(row) }
 
   /// Applies the written rows to the trie (E3).
   private mutating func commit(into changes: inout LedgerChanges) throws(ExecutionError) {
-    tables.writeScores(into: &written)
+    tables.writeScores(into: &writtenRows)
     for index in touchedAccounts {
       accounts[index].isDirty = false
       put(Ledger.row(of: accounts[index]))
     }
     touchedAccounts.removeAll(keepingCapacity: true)
-    let newest = Ledger.newest(of: written)
+    let newest = Ledger.newest(of: writtenRows)
     let edits = newest.map { entry in
-      let row = written[entry.index]
+      let row = writtenRows[entry.index]
       return TrieEdit(key: entry.key, value: row.isRemoval ? nil : row.digest)
     }
     let areReplacing: [Bool]
@@ -238,7 +238,7 @@ package struct Ledger: Sendable {
       throw .unreadable(error)
     }
     for (entry, isReplacing) in zip(newest, areReplacing) {
-      let row = written[entry.index]
+      let row = writtenRows[entry.index]
       // Replacing a row or removing an absent one leaves the counts unchanged.
       guard isReplacing == row.isRemoval else { continue }
       let change = isReplacing ? -1 : 1
@@ -247,15 +247,15 @@ package struct Ledger: Sendable {
     }
     changes.areReplacing += areReplacing
     changes.edits += edits
-    changes.rows += newest.map { written[$0.index] }
-    written.removeAll(keepingCapacity: true)
+    changes.rows += newest.map { writtenRows[$0.index] }
+    writtenRows.removeAll(keepingCapacity: true)
   }
 
   /// Returns the rows' distinct trie keys in ascending order, each with the index of its newest
   /// row.
   private static func newest(of rows: [Row]) -> [(key: Digest, index: Int)] {
-    var entries = rows.enumerated().map { place, row in
-      (key: row.trieKey(columnCount: keyColumnCount(of: row.table)), index: place)
+    var entries = rows.enumerated().map { offset, row in
+      (key: row.trieKey(columnCount: keyColumnCount(of: row.table)), index: offset)
     }
     entries.sort { $0.key != $1.key ? $0.key < $1.key : $0.index < $1.index }
     var count = 0

@@ -92,7 +92,7 @@ package struct LedgerHistory: Sendable {
   }
 
   /// The lowest retained height.
-  package var first: UInt64 { steps.first?.before.height ?? current.height }
+  package var firstHeight: UInt64 { steps.first?.before.height ?? current.height }
 
   /// Returns the roots at a height, or `nil` if it is not retained.
   package func roots(at height: UInt64) -> Roots? {
@@ -102,8 +102,8 @@ package struct LedgerHistory: Sendable {
 
   /// Returns the steps to undo to reach a height, earliest first; empty if it is not retained.
   private func undoSteps(_ height: UInt64) -> ArraySlice<Step> {
-    guard height >= first, height < current.height else { return [] }
-    return steps[Int(height - first)...]
+    guard height >= firstHeight, height < current.height else { return [] }
+    return steps[Int(height - firstHeight)...]
   }
 }
 
@@ -114,11 +114,11 @@ extension LedgerHistory {
   ///   - executed: the result of executing the block.
   ///   - changes: the changes of this block only.
   ///   - ledger: the ledger after the block.
-  ///   - stored: reads a row as it was before the block. Called only for rows that existed and that
-  ///     no retained block wrote.
+  ///   - readRow: reads a row as it was before the block. Called only for rows that existed and
+  ///     that no retained block wrote.
   package mutating func record(
     _ executed: ExecutedBlock, _ changes: LedgerChanges, of ledger: borrowing Ledger,
-    stored: (_ table: UInt16, _ key: [ColumnValue]) throws -> Row?
+    readRow: (_ table: UInt16, _ key: [ColumnValue]) throws -> Row?
   ) rethrows {
     precondition(
       executed.height == current.height + 1, "H1: \(executed.height) after \(current.height)")
@@ -136,7 +136,7 @@ extension LedgerHistory {
         let columnCount = Ledger.keyColumnCount(of: row.table)
         before =
           try changes.expired[key] ?? newest(key)
-          ?? stored(row.table, (0..<columnCount).map { row[$0] })
+          ?? readRow(row.table, (0..<columnCount).map { row[$0] })
       }
       step.rows.append(RowChange(key: key, before: before, after: row))
     }
@@ -190,7 +190,7 @@ extension LedgerHistory {
     _ roots: Roots, timestamp: UInt64, in ledger: borrowing Ledger
   ) throws -> Bool {
     precondition(ledger.height == current.height, "H1: a ledger of height \(ledger.height)")
-    guard roots.height + 1 == first, steps.count < LedgerHistory.heightsMax,
+    guard roots.height + 1 == firstHeight, steps.count < LedgerHistory.heightsMax,
       roots.lanes == (steps.first?.before ?? current).lanes
     else { return false }
     let row = Ledger.supplyRow(
@@ -212,14 +212,14 @@ extension LedgerHistory {
   package mutating func rebase(_ ledger: borrowing Ledger) {
     precondition(ledger.rowsRoot == current.rows, "H2: a tree of height \(ledger.height)")
     trie = ledger.trie
-    var earlier = trie
+    var pastTrie = trie
     for index in steps.indices.reversed() {
       let undo = steps[index].rows.map { TrieEdit(key: $0.key, value: $0.before?.digest) }
       // Corruption is reported when the data is needed; the old tree remains usable.
-      guard (try? earlier.apply(undo)) != nil, earlier.root == steps[index].before.rows else {
+      guard (try? pastTrie.apply(undo)) != nil, pastTrie.root == steps[index].before.rows else {
         return
       }
-      steps[index].trie = earlier
+      steps[index].trie = pastTrie
     }
   }
 
@@ -231,27 +231,27 @@ extension LedgerHistory {
   /// Returns the inclusion or exclusion proof of a key at a height, or `nil` if the height is not
   /// retained.
   ///
-  /// `stored` reads the row at the current height. Throws `HistoryError` if that row does not match
-  /// the ledger's tree.
+  /// `readRow` reads the row at the current height. Throws `HistoryError` if that row does not
+  /// match the ledger's tree.
   package func prove(
     table: UInt16, key: [ColumnValue], atHeight height: UInt64, in ledger: borrowing Ledger,
-    stored: () throws -> Row?
+    readRow: () throws -> Row?
   ) throws -> FinalRowPath? {
     precondition(ledger.height == current.height, "H1: a ledger of height \(ledger.height)")
     guard let roots = roots(at: height) else { return nil }
-    let undone = undoSteps(height)
+    let laterSteps = undoSteps(height)
     let trieKey = Row.trieKey(table: table, key)
     let row: Row?
-    if let replaced = undone.lazy.compactMap({ $0.change(of: trieKey) }).first {
+    if let replaced = laterSteps.lazy.compactMap({ $0.change(of: trieKey) }).first {
       row = replaced.before
     } else {
-      row = try newest(trieKey) ?? stored()
+      row = try newest(trieKey) ?? readRow()
     }
     let provenRow = row.flatMap { $0.isRemoval ? nil : $0 }
     let path = FinalRowPath(
       // order: an array of columns, no hash table.
       table: table, key: key, values: provenRow?.values,
-      path: try (undone.first?.trie ?? trie).proof(of: trieKey))
+      path: try (laterSteps.first?.trie ?? trie).proof(of: trieKey))
     guard path.path.proves(provenRow?.digest, of: trieKey, under: roots.rows) else {
       throw HistoryError(table: table, height: height)
     }
@@ -262,9 +262,9 @@ extension LedgerHistory {
   package func laneHeads(atHeight height: UInt64, in ledger: borrowing Ledger) -> [LaneHead]? {
     precondition(ledger.height == current.height, "H1: a ledger of height \(ledger.height)")
     guard roots(at: height) != nil else { return nil }
-    let undone = undoSteps(height)
+    let laterSteps = undoSteps(height)
     return ledger.laneHeads.compactMap { head in
-      guard let replaced = undone.lazy.compactMap({ $0.oldHeads[head.lane] }).first else {
+      guard let replaced = laterSteps.lazy.compactMap({ $0.oldHeads[head.lane] }).first else {
         return head
       }
       return replaced

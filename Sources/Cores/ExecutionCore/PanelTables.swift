@@ -5,7 +5,7 @@ package import Records
 package import SwarmState
 internal import Wire
 
-/// The ledger's tables of panels and consultations.
+/// The ledger's tables of panels (named groups of agents) and consultations (questions to a panel).
 package enum PanelTables {
   /// The latest definition of each panel, as an operation.
   package static let panel = TableSchema(
@@ -25,8 +25,8 @@ package enum PanelTables {
       .init("author", .bytes), .init("text_digest", .bytes),
     ], keyColumnCount: 1)
 
-  /// Two lists for each panel: its consultations, and those that are resolved. `position` is the
-  /// negated time of that event, so the newest is first.
+  /// Two lists per panel: all consultations, and resolved consultations. `position` is the negated
+  /// time of creation or resolution, so the newest sorts first.
   package static let index = TableSchema(
     number: 139, name: "consultation_index",
     columns: [
@@ -56,13 +56,13 @@ package enum PanelTables {
   }
 
   /// Replays the record in a row, and checks that this yields the row.
-  package static func consultation(_ stored: Row) throws(RestoreError) -> Consultation {
-    let columns = FinalColumns(row: stored)
-    try columns.expect(stored.table == open.number ? open : outcome)
+  package static func consultation(_ storedRow: Row) throws(RestoreError) -> Consultation {
+    let columns = FinalColumns(row: storedRow)
+    try columns.expect(storedRow.table == open.number ? open : outcome)
     // Any decoding failure is reported as an invalid column.
     guard let consultation = try? Consultation(decoding: try columns.bytes(1)),
-      row(of: consultation).digest == stored.digest
-    else { throw columns.bad(1) }
+      row(of: consultation).digest == storedRow.digest
+    else { throw columns.badValue(1) }
     return consultation
   }
 

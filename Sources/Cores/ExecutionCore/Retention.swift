@@ -4,7 +4,8 @@ package import Primitives
 internal import Operations
 internal import AnswerCore
 
-/// The ledger's state of retention (docs/decisions/0043-retention.md).
+/// The ledger's retention state, which decides when old questions expire
+/// (docs/decisions/0043-retention.md).
 package struct Retention: Sendable {
   /// A registered consumer of the change feed.
   package struct Exporter: Hashable, Sendable {
@@ -56,7 +57,8 @@ package struct Retention: Sendable {
     return try (columns.bitPattern(last.columnCount - 2), columns.bitPattern(last.columnCount - 1))
   }
 
-  /// Whether a change is older than a period, and no exporter that still reports lacks it.
+  /// Returns whether a change is older than the retention period and every active exporter has
+  /// exported it.
   package func isDue(
     _ change: (height: UInt64, milliseconds: UInt64), after seconds: UInt64, at milliseconds: UInt64
   ) -> Bool {
@@ -70,7 +72,8 @@ package struct Retention: Sendable {
 
 /// The rows and operations of `Retention`.
 extension Ledger {
-  /// Votes, exporters and heights; the values of each kind have the order of `Retention`.
+  /// The table of votes, exporters and heights. Each row stores its values in the order in which
+  /// `Retention` declares them.
   package static let retentionSchema = TableSchema(
     number: 63, name: "retention",
     columns: [
@@ -113,7 +116,7 @@ extension Ledger {
 
   mutating func restoreRetention(_ columns: FinalColumns) throws(RestoreError) {
     try columns.expect(Ledger.retentionSchema)
-    guard let kind = RetentionEntry(rawValue: try columns.count(0)) else { throw columns.bad(0) }
+    guard let kind = RetentionEntry(rawValue: try columns.count(0)) else { throw columns.badValue(0) }
     try set(
       kind, columns.bytes(1), [columns.bitPattern(2), columns.bitPattern(3), columns.bitPattern(4)])
   }

@@ -27,7 +27,7 @@ package struct StateRestorer {
   /// Whether settled questions stay unloaded. The rows of `questionStateSchema` must then come
   /// first.
   package var skipsSettled = false
-  private var refused: [(stamp: OperationStamp, operation: [UInt8])] = []
+  private var refusedOperations: [(stamp: OperationStamp, operation: [UInt8])] = []
   private var tombstones: [Tombstone] = []
 
   /// Creates an empty restorer. `tree` is the row tree, if available.
@@ -64,7 +64,7 @@ package struct StateRestorer {
     } else {
       try ledger.restore(row, &stakes)
       if hasLiveTables, row.table == Ledger.refusedSchema.number {
-        refused.append(try Ledger.refused(FinalColumns(row: row)))
+        refusedOperations.append(try Ledger.refused(FinalColumns(row: row)))
       }
     }
     let key = key ?? row.trieKey(columnCount: Ledger.keyColumnCount(of: row.table))
@@ -123,8 +123,8 @@ package struct StateRestorer {
     ledger.openMessageCount = ledger.activeQuestions.reduce(0) {
       $0 + ledger.tables.messageCount(in: $1)
     }
-    while ledger.sets.count > 3, let oldest = ledger.sets.entries.first?.key {
-      ledger.sets[oldest] = nil
+    while ledger.validatorSets.count > 3, let oldest = ledger.validatorSets.entries.first?.key {
+      ledger.validatorSets[oldest] = nil
     }
     if let tree { ledger.trie = tree } else { ledger.trie = try StateRestorer.tree(over: &leaves) }
     ledger.rowCount = ledger.trie.count
@@ -148,7 +148,7 @@ package struct StateRestorer {
     into changes: inout [Row]
   ) throws(RestoreError) -> (ledger: Ledger, tables: LiveTables) {
     precondition(hasLiveTables, "live tables were not asked for")
-    var unapplied = refused
+    var unapplied = refusedOperations
     let tombstones = tombstones
     var ledger = try buildLedger()
     var tables = ledger.tables

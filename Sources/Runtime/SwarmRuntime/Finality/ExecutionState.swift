@@ -319,7 +319,7 @@ struct ExecutionState {
   /// only the timestamp changed.
   mutating func resume() throws {
     try handovers.update(from: database.reads)
-    var height = history.first
+    var height = history.firstHeight
     while height > 1, let executed = try database.reads.executed(at: height - 1),
       let block = try database.reads.block(at: height - 1)
     {
