@@ -47,7 +47,7 @@ import Testing
     let arrivals = arrivals()
     var reader = FeedReader(after: position([(one, 6)], height: 3), by: [.lanes, .height])
     #expect(drain(&reader, in: arrivals) == ["2-1", "1-7", "2-2", "h4"])
-    #expect(reader.seen == arrivals.position)
+    #expect(reader.cursor == arrivals.position)
     #expect(!reader.isAhead(of: arrivals.position))
   }
 
@@ -63,14 +63,14 @@ import Testing
         .lane(one), to: number, "1-\(number)", operationCount: 1, byteCount: 10)
     }
     #expect(drain(&reader, in: arrivals) == ["1-10"])
-    #expect(reader.seen[unknown] == 4)
+    #expect(reader.cursor[unknown] == 4)
   }
 
   @Test func `only the subscribed parts of a position are tracked`() {
     let arrivals = arrivals()
     var reader = FeedReader(after: position([(one, 1)], height: 3), by: .height)
     #expect(drain(&reader, in: arrivals) == ["h4"])
-    #expect(reader.seen.description == "h4")
+    #expect(reader.cursor.description == "h4")
     var emptyReader = FeedReader(after: SwarmPosition(), by: [])
     #expect(emptyReader.next(in: arrivals, before: arrivals.end) == .end)
   }
@@ -121,7 +121,7 @@ import Testing
     #expect(lagging.next(in: arrivals, before: arrivals.end) == .reset(.lanes, .behind))
     lagging.move(.lanes, to: arrivals.position, before: arrivals.end)
     #expect(lagging.next(in: arrivals, before: arrivals.end) == .end)
-    #expect(lagging.seen.description == position([(one, 5)]).description)
+    #expect(lagging.cursor.description == position([(one, 5)]).description)
 
     var early = FeedReader(after: position([(one, 5)]), by: [.lanes, .revision])
     #expect(early.next(in: arrivals, before: arrivals.end) == .reset(.revision, .expired))
@@ -155,7 +155,7 @@ import Testing
     caughtUp.move(.lanes, to: arrivals.position, before: arrivals.end)
     arrivals.append(.lane(colliding), to: 1, "twin", operationCount: 1, byteCount: 1)
     #expect(drain(&caughtUp, in: arrivals) == ["twin"])
-    var resumed = FeedReader(after: caughtUp.seen, by: .lanes)
+    var resumed = FeedReader(after: caughtUp.cursor, by: .lanes)
     #expect(resumed.next(in: arrivals, before: arrivals.end) == .reset(.lanes, .forked))
     resumed.move(.lanes, to: arrivals.position, before: arrivals.end)
     arrivals.append(.lane(colliding), to: 2, "twin 2", operationCount: 1, byteCount: 1)

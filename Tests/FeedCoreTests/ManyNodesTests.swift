@@ -94,7 +94,7 @@ import Testing
 
   private mutating func reconnect(_ subscriber: Int, to node: Int) throws {
     // Only the cursor string carries over.
-    let cursor = try #require(SwarmPosition(subscribers[subscriber].reader.seen.description))
+    let cursor = try #require(SwarmPosition(subscribers[subscriber].reader.cursor.description))
     subscribers[subscriber].reader = FeedReader(after: cursor, by: .lanes)
     subscribers[subscriber].node = node
   }
@@ -108,7 +108,7 @@ import Testing
         check(bundle, at: subscriber)
       }
     case .bundles:
-      let seen = subscribers[subscriber].reader.seen
+      let seen = subscribers[subscriber].reader.cursor
       let missing = node.disk.filter { seen[Self.lanes[$0.lane]] < $0.number }
       #expect(!missing.isEmpty)
       for bundle in missing.prefix(1 + random.next(below: 5)) {

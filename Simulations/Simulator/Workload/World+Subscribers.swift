@@ -64,7 +64,7 @@ extension World {
         deliver(bundle, to: client)
       }
     case .bundles:
-      let seen = subscribers.clients[client].reader.seen
+      let seen = subscribers.clients[client].reader.cursor
       let found = nodes[index].disk.bundles(after: seen, countMax: 5) ?? []
       if found.isEmpty {
         report(.exactlyOnceEvents, index, "events that a subscriber missed are not on disk")
@@ -81,7 +81,7 @@ extension World {
       report(.exactlyOnceEvents, index, "a subscriber is told to resync, but nothing was pruned")
       return false
     }
-    subscribers.clients[client].cursor = subscribers.clients[client].reader.seen.description
+    subscribers.clients[client].cursor = subscribers.clients[client].reader.cursor.description
     return true
   }
 

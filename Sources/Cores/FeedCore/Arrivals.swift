@@ -35,7 +35,7 @@ package struct Arrivals<Content> {
   /// A part's latest number, last evicted number, and the offsets of its buffered arrivals.
   private struct Extent {
     private(set) var last: UInt64 = 0
-    private(set) var evicted: UInt64 = 0
+    private(set) var lastEvicted: UInt64 = 0
     /// The arrivals that advanced the part, by number. The buffered ones start at `first`.
     private var entries: [(number: UInt64, index: UInt64)] = []
     private var first = 0
@@ -43,7 +43,7 @@ package struct Arrivals<Content> {
     /// Starts with everything through `number` treated as evicted.
     init(through number: UInt64 = 0) {
       last = number
-      evicted = number
+      lastEvicted = number
     }
 
     mutating func append(_ number: UInt64, at offset: UInt64) {
@@ -52,7 +52,7 @@ package struct Arrivals<Content> {
     }
 
     mutating func removeFirst() {
-      evicted = entries[first].number
+      lastEvicted = entries[first].number
       first += 1
       guard first >= 64, first >= entries.count / 2 else { return }
       entries.removeFirst(first)
@@ -63,7 +63,7 @@ package struct Arrivals<Content> {
     /// there is none.
     func offset(after number: UInt64) -> UInt64? {
       guard number < last else { return nil }
-      precondition(number >= evicted, "F2: \(number) lacks what is gone, through \(evicted)")
+      precondition(number >= lastEvicted, "F2: \(number) lacks what is gone, through \(lastEvicted)")
       let next = (first..<entries.count - 1).partitionPoint { entries[$0].number <= number }
       return entries[next].index
     }
@@ -158,40 +158,40 @@ package struct Arrivals<Content> {
   }
 
   /// Returns whether any arrival after a position was evicted.
-  func isEvicted(after seen: SwarmPosition, _ kind: PositionParts) -> Bool {
-    kind.contains(.lanes) && lanes.entries.contains { $0.value.evicted > seen[$0.key] }
-      || kind.contains(.height) && height.evicted > seen.height
-      || kind.contains(.revision) && revision.evicted > seen.revision
+  func isEvicted(after cursor: SwarmPosition, _ kind: PositionParts) -> Bool {
+    kind.contains(.lanes) && lanes.entries.contains { $0.value.lastEvicted > cursor[$0.key] }
+      || kind.contains(.height) && height.lastEvicted > cursor.height
+      || kind.contains(.revision) && revision.lastEvicted > cursor.revision
   }
 
   /// Returns whether a position's lanes may refer to other bundles than they do on this node.
-  func isAmbiguous(_ seen: SwarmPosition) -> Bool {
+  func isAmbiguous(_ cursor: SwarmPosition) -> Bool {
     hasPrefixCollision
       || forks.entries.contains {
-        seen[$0.key] > $0.value.common && seen.height <= $0.value.height
+        cursor[$0.key] > $0.value.common && cursor.height <= $0.value.height
       }
   }
 
   /// Returns whether an arrival is new to a subscriber. After a prefix collision a position cannot
   /// decide this, but resuming subscribers are reset, so every later arrival is new.
-  func isNew(_ part: PositionPart, _ number: UInt64, after seen: SwarmPosition) -> Bool {
-    hasPrefixCollision || seen[part] < number
+  func isNew(_ part: PositionPart, _ number: UInt64, after cursor: SwarmPosition) -> Bool {
+    hasPrefixCollision || cursor[part] < number
   }
 
   /// Returns the offset of the first arrival after a position; none of those may be evicted. Costs
   /// one binary search per lane however old the position is, because thousands of subscribers may
   /// resume at once.
-  func offset(after seen: SwarmPosition, _ parts: PositionParts) -> UInt64 {
+  func offset(after cursor: SwarmPosition, _ parts: PositionParts) -> UInt64 {
     var first = end
     if parts.contains(.lanes) {
       for (lane, extent) in lanes.entries {
-        if let offset = extent.offset(after: seen[lane]) { first = min(first, offset) }
+        if let offset = extent.offset(after: cursor[lane]) { first = min(first, offset) }
       }
     }
-    if parts.contains(.height), let offset = height.offset(after: seen.height) {
+    if parts.contains(.height), let offset = height.offset(after: cursor.height) {
       first = min(first, offset)
     }
-    if parts.contains(.revision), let offset = revision.offset(after: seen.revision) {
+    if parts.contains(.revision), let offset = revision.offset(after: cursor.revision) {
       first = min(first, offset)
     }
     return first
@@ -202,11 +202,11 @@ package struct Arrivals<Content> {
   private func slot(_ offset: UInt64) -> Int { Int(offset & UInt64(slots.count - 1)) }
 
   private mutating func grow() {
-    var larger: [Arrival?] = Array(repeating: nil, count: 2 * slots.count)
+    var newSlots: [Arrival?] = Array(repeating: nil, count: 2 * slots.count)
     for offset in first..<end {
-      larger[Int(offset & UInt64(larger.count - 1))] = slots[slot(offset)]
+      newSlots[Int(offset & UInt64(newSlots.count - 1))] = slots[slot(offset)]
     }
-    slots = larger
+    slots = newSlots
   }
 
   private mutating func removeFirst() {

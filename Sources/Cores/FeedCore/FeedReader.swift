@@ -35,9 +35,9 @@ package struct FeedReader: Sendable {
   package enum Step: Hashable, Sendable {
     /// Read a buffered arrival with `read`.
     case arrival
-    /// Read all bundles after `seen` from disk, in arrival order.
+    /// Read all bundles after `cursor` from disk, in arrival order.
     case bundles
-    /// Read final blocks from disk, starting at the height of `seen`.
+    /// Read final blocks from disk, starting at the height of `cursor`.
     case blocks
     /// Reset the subscriber: these parts of the history cannot resume from the cursor.
     case reset(PositionParts, ResetReason)
@@ -48,23 +48,23 @@ package struct FeedReader: Sendable {
   /// The position parts that this reader tracks.
   package let parts: PositionParts
   /// The subscriber's cursor: everything up to it was delivered by some node, or filtered out.
-  package private(set) var seen: SwarmPosition
+  package private(set) var cursor: SwarmPosition
   /// The offset of the next arrival; `nil` until it is looked up.
   private var offset: UInt64?
   private var operationsRead = 0
 
   /// Starts after a cursor.
-  package init(after cursor: SwarmPosition, by parts: PositionParts) {
+  package init(after start: SwarmPosition, by parts: PositionParts) {
     self.parts = parts
-    seen = cursor.limited(to: parts)
+    cursor = start.limited(to: parts)
   }
 
   /// Returns whether the subscriber has seen entries that this node does not have yet.
   package func isAhead(of position: SwarmPosition) -> Bool {
     let position = position.limited(to: parts)
-    if seen == position { return false }
+    if cursor == position { return false }
     var merged = position
-    merged.join(seen)
+    merged.join(cursor)
     return merged != position
   }
 
@@ -74,17 +74,17 @@ package struct FeedReader: Sendable {
   ) -> Step {
     if let offset, offset >= arrivals.first { return offset < end ? .arrival : .end }
     offset = nil
-    if arrivals.isEvicted(after: seen, parts.intersection(.revision)) {
+    if arrivals.isEvicted(after: cursor, parts.intersection(.revision)) {
       return .reset(.revision, .expired)
     }
     if parts.contains(.lanes) {
-      if arrivals.isAmbiguous(seen) { return .reset(parts, .forked) }
+      if arrivals.isAmbiguous(cursor) { return .reset(parts, .forked) }
       if operationsRead > FeedReader.operationsReadMax { return .reset(parts, .behind) }
-      if arrivals.isEvicted(after: seen, .lanes) { return .bundles }
+      if arrivals.isEvicted(after: cursor, .lanes) { return .bundles }
     }
-    if arrivals.isEvicted(after: seen, parts.intersection(.height)) { return .blocks }
+    if arrivals.isEvicted(after: cursor, parts.intersection(.height)) { return .blocks }
     operationsRead = 0
-    let next = arrivals.offset(after: seen, parts)
+    let next = arrivals.offset(after: cursor, parts)
     offset = next
     return next < end ? .arrival : .end
   }
@@ -94,8 +94,8 @@ package struct FeedReader: Sendable {
     guard let offset else { preconditionFailure("nobody asked what comes next") }
     let (part, number, content) = arrivals[offset]
     self.offset = offset + 1
-    guard parts.contains(part.kind), arrivals.isNew(part, number, after: seen) else { return nil }
-    seen.advance(part, to: number)
+    guard parts.contains(part.kind), arrivals.isNew(part, number, after: cursor) else { return nil }
+    cursor.advance(part, to: number)
     return content
   }
 
@@ -104,21 +104,21 @@ package struct FeedReader: Sendable {
     _ part: PositionPart, to number: UInt64, operationCount: Int
   ) -> Bool {
     operationsRead += operationCount
-    guard seen[part] < number else { return false }
-    seen.advance(part, to: number)
+    guard cursor[part] < number else { return false }
+    cursor.advance(part, to: number)
     return true
   }
 
   /// Seeks to a position that covers all arrivals before `offset`. After a reset, pass the parts
   /// that were reset.
   package mutating func move(
-    _ moved: PositionParts, to position: SwarmPosition, before offset: UInt64
+    _ movedParts: PositionParts, to position: SwarmPosition, before offset: UInt64
   ) {
-    var next = position.limited(to: parts.intersection(moved))
-    next.join(seen.limited(to: parts.subtracting(moved)))
-    seen = next
+    var next = position.limited(to: parts.intersection(movedParts))
+    next.join(cursor.limited(to: parts.subtracting(movedParts)))
+    cursor = next
     operationsRead = 0
     // The skipped range may contain new arrivals of the other parts.
-    self.offset = moved.isSuperset(of: parts) ? offset : nil
+    self.offset = movedParts.isSuperset(of: parts) ? offset : nil
   }
 }

@@ -103,7 +103,7 @@ extension EventFeed {
           for event in state.events { builder.add(event, in: state.topic) }
         }
       }
-      isBookmarkDue = subscription.cursor != subscription.reader.seen
+      isBookmarkDue = subscription.cursor != subscription.reader.cursor
       if subscription.reader.isAhead(of: target.position) {
         subscription.state = .ahead
         ahead.append(subscription)
@@ -135,7 +135,7 @@ extension EventFeed {
 
   private func deliver(_ builder: BatchBuilder, to subscription: EventSubscription) -> Bool {
     deliver(
-      builder.batches(cursor: subscription.reader.seen, orBookmarkOf: subscription.topics[0]),
+      builder.batches(cursor: subscription.reader.cursor, orBookmarkOf: subscription.topics[0]),
       to: subscription)
   }
 
@@ -171,7 +171,7 @@ extension EventFeed {
 
   private func readBundles(for subscription: EventSubscription) {
     readsInFlight += 1
-    backend.bundles(after: subscription.reader.seen) { [weak self] result in
+    backend.bundles(after: subscription.reader.cursor) { [weak self] result in
       self?.handleRead(result, for: subscription) { $0.replay($1, to: subscription) }
     }
   }
@@ -201,7 +201,7 @@ extension EventFeed {
   private func readBlocks(for subscription: EventSubscription) {
     guard let finality = shared.finality else { return enqueue(subscription) }
     readsInFlight += 1
-    let height = subscription.reader.seen.height
+    let height = subscription.reader.cursor.height
     finality.finalEvents(after: height, limit: EventFeed.finalEventsPerRead) { [weak self] result in
       self?.handleRead(result, for: subscription) { feed, page in
         let last = min(page.through, feed.arrivals.position.height)
