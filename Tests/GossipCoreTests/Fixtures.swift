@@ -116,7 +116,7 @@ struct Harness {
     knowing voters: VotersVersion? = nil
   ) {
     let progress = GossipMessage.progress([
-      LaneProgress(lane: lane, applied: applied, synced: synced, mark: mark)
+      LaneProgress(lane: lane, applied: applied, synced: synced, fingerprint: mark)
     ])
     let message = voters.map { GossipMessage.withVoters($0, progress) } ?? progress
     gossip.receive(message, from: peer, at: now, into: &effects)

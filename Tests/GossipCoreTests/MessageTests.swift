@@ -13,7 +13,7 @@ import Wire
       return LaneProgress(
         lane: LaneID(
           digest: Digest(words: random.next(), random.next(), random.next(), random.next())),
-        applied: applied, synced: random.next(in: 0...applied), mark: random.next())
+        applied: applied, synced: random.next(in: 0...applied), fingerprint: random.next())
     }.sorted { $0.lane < $1.lane }
     var one = Author(4)
     var other = one

@@ -98,7 +98,7 @@ import Testing
       harness.gossip.synced(harness.right.lane, at: harness.left.node) == 5, "durable while away")
     harness.connect(
       harness.leftPeer, harness.left.node,
-      [LaneProgress(lane: harness.right.lane, applied: 2, synced: 1, mark: 0)])
+      [LaneProgress(lane: harness.right.lane, applied: 2, synced: 1, fingerprint: 0)])
     #expect(harness.gossip.synced(harness.right.lane, at: harness.left.node) == 1)
   }
 
@@ -235,7 +235,7 @@ import Testing
   @Test func `progress with synced above applied traps`() async {
     await #expect(processExitsWith: .failure) {
       _ = LaneProgress(
-        lane: LaneID(digest: .zero), applied: 1, synced: 2, mark: 0)
+        lane: LaneID(digest: .zero), applied: 1, synced: 2, fingerprint: 0)
     }
   }
 

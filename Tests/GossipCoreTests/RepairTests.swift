@@ -19,7 +19,7 @@ import Testing
 
   @Test func `bundles advertised in a hello are pulled immediately`() {
     var harness = Harness()
-    let progress = LaneProgress(lane: harness.left.lane, applied: 3, synced: 3, mark: 0)
+    let progress = LaneProgress(lane: harness.left.lane, applied: 3, synced: 3, fingerprint: 0)
     harness.connect(harness.leftPeer, harness.left.node, [progress], at: 1_000)
     #expect(harness.wait(until: 1_000).map(\.request.last) == [3])
   }

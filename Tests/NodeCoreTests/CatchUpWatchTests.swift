@@ -31,7 +31,7 @@ struct CatchUpWatchTests {
     let hello = GossipMessage.Hello(
       version: GossipMessage.version, cluster: id, swarm: SwarmID(named: "tests", in: id),
       progress: bundles == 0
-        ? [] : [LaneProgress(lane: lane, applied: bundles, synced: bundles, mark: 1)])
+        ? [] : [LaneProgress(lane: lane, applied: bundles, synced: bundles, fingerprint: 1)])
     cluster.handle(
       .swarm(.main, .received(.hello(hello), from: cluster.peer(follower, peer))), at: follower)
   }

@@ -148,12 +148,12 @@ extension World {
     let progress = [
       // Claims that the target's own lane is longer than it is.
       LaneProgress(
-        lane: own, applied: nodes[target].disk.durable(own) + 7, synced: 0, mark: 1)
+        lane: own, applied: nodes[target].disk.durable(own) + 7, synced: 0, fingerprint: 1)
     ]
     let unknownLanes = (0..<8).map { _ in
       LaneProgress(
         lane: LaneID(digest: Digest(words: hostileRandom.next(), 0, 0, 1)), applied: 1_000_000,
-        synced: 1_000_000, mark: 2)
+        synced: 1_000_000, fingerprint: 2)
     }
     return [
       .control(GossipMessage.progress(progress).encoded),

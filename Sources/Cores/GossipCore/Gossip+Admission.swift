@@ -30,7 +30,7 @@ extension Gossip {
     guard let index = lane(of: header) else { return false }
     if lanes[index].fault != nil {
       if let mayAdvance = admitAgreed(bundle, arrival, inLane: index) { return mayAdvance }
-      return detectFork(lanes[index].refused, with: bundle, inLane: index, into: &effects)
+      return detectFork(lanes[index].invalidHeader, with: bundle, inLane: index, into: &effects)
     }
     if header.number <= lanes[index].number {
       compare(bundle.value.signedHeader, inLane: index, into: &effects)
@@ -143,7 +143,7 @@ extension Gossip {
       // An equivocation proof against the author already exists.
       if lanes[index].isForked { return false }
       freeze(index, .invalidBundle(number: bundle.value.header.number))
-      lanes[index].refused = bundle.value.signedHeader
+      lanes[index].invalidHeader = bundle.value.signedHeader
       return false
     case .apply:
       lanes[index].advance(
@@ -151,7 +151,7 @@ extension Gossip {
       thinOutline(ofLane: index)
       lanes[index].retryAt = nil
       lanes[index].blockedSince = nil
-      lanes[index].fruitlessPulls = 0
+      lanes[index].failedPullCount = 0
       lanes[index].pullNotBefore = min(lanes[index].pullNotBefore, now.instant)
       counters.applied += 1
       effects.delivered.append(bundle)
@@ -212,7 +212,7 @@ extension Gossip {
     }
     counters.parked += 1
     parkedBytes += byteCount
-    lanes[index].gained += 1
+    lanes[index].acceptedCount += 1
     lanes[index].parked[number] = ParkedBundle(bundle: bundle, byteCount: byteCount)
     return true
   }
@@ -226,7 +226,7 @@ extension Gossip {
   /// Stops a lane permanently and drops its parked bundles.
   mutating func freeze(_ index: Int, _ fault: LaneFault) {
     lanes[index].fault = fault
-    lanes[index].refused = nil
+    lanes[index].invalidHeader = nil
     lanes[index].retryAt = nil
     lanes[index].behindSince = nil
     dropParked(ofLane: index)

@@ -22,10 +22,10 @@ extension Gossip {
   package mutating func agree(on end: LanePosition, digest: Digest, at now: Moment) {
     guard let index = laneIndexes[end.lane], lanes[index].isForked,
       lanes[index].number < end.number,
-      lanes[index].agreed?.number != end.number || lanes[index].agreed?.digest != digest
+      lanes[index].agreedEnd?.number != end.number || lanes[index].agreedEnd?.digest != digest
     else { return }
     dropParked(ofLane: index)
-    lanes[index].agreed = AgreedEnd(number: end.number, digest: digest)
+    lanes[index].agreedEnd = AgreedEnd(number: end.number, digest: digest)
     lanes[index].pullNotBefore = now.instant
     updateLag(ofLane: index, at: now)
   }
@@ -84,7 +84,7 @@ extension Gossip {
     _ bundle: Verified<SignedBundle>, _ arrival: BundleArrival, inLane index: Int
   ) -> Bool? {
     let number = bundle.value.header.number
-    guard arrival == .pulled, let agreed = lanes[index].agreed, !agreed.isChained,
+    guard arrival == .pulled, let agreed = lanes[index].agreedEnd, !agreed.isChained,
       number > lanes[index].number, number <= agreed.number,
       number - lanes[index].number <= UInt64(Gossip.agreedBundlesMax)
     else { return nil }
@@ -95,14 +95,14 @@ extension Gossip {
       return false
     }
     agreedBytes += byteCount
-    lanes[index].gained += 1
+    lanes[index].acceptedCount += 1
     lanes[index].parked[number] = ParkedBundle(
       bundle: bundle, byteCount: byteCount, isAgreed: true)
     guard UInt64(lanes[index].parked.count) == agreed.number - lanes[index].number else {
       return false
     }
     if leadsToAgreedEnd(index) {
-      lanes[index].agreed?.isChained = true
+      lanes[index].agreedEnd?.isChained = true
       return true
     }
     // Some bundles belong to another branch, so pull all of them again from a random peer.
@@ -117,13 +117,13 @@ extension Gossip {
       guard entry.value.bundle.value.header.previous == digest else { return false }
       digest = entry.value.bundle.value.digest
     }
-    return digest == lanes[index].agreed?.digest
+    return digest == lanes[index].agreedEnd?.digest
   }
 
   /// Clears the agreed end once the lane has reached it.
   mutating func clearAgreedIfReached(_ index: Int) {
-    guard let agreed = lanes[index].agreed, lanes[index].number >= agreed.number else { return }
-    lanes[index].agreed = nil
+    guard let agreed = lanes[index].agreedEnd, lanes[index].number >= agreed.number else { return }
+    lanes[index].agreedEnd = nil
     lanes[index].behindSince = nil
   }
 

@@ -10,10 +10,10 @@ extension Gossip {
     let synced = lanes[index].synced
     let applied = lane == ownLane ? synced : lanes[index].number
     // The local lane is always durable at least up to its base.
-    guard applied > 0, let mark = lanes[index].mark(of: applied) else { return nil }
+    guard applied > 0, let fingerprint = lanes[index].fingerprint(of: applied) else { return nil }
     return LaneProgress(
       lane: lane, applied: applied, synced: min(synced, applied),
-      mark: mark)
+      fingerprint: fingerprint)
   }
 
   /// Returns the full frontier, sorted by lane.
@@ -66,14 +66,15 @@ extension Gossip {
     (digestDue, digestNotBefore) = (nil, now.instant + limits.digestInterval)
     var order = peers.indices.filter { peers[$0].isConnected }
     random.shuffle(&order)
-    let full = fullProgress()
+    let allProgress = fullProgress()
     var remaining = limits.digestFanout
     for peerIndex in order {
-      let updates = full.filter { peers[peerIndex].announced[$0.lane] != $0 }
+      let updates = allProgress.filter { peers[peerIndex].announced[$0.lane] != $0 }
       if updates.isEmpty { continue }
       guard remaining > 0 else {
-        // By then, any peer that lacks a bundle has learned of it from some node. The rest only
-        // learn which nodes hold it, and one digest can report that for many bundles.
+        // By the next digest, any peer that lacks a bundle has learned of it from some node. The
+        // remaining peers only need to learn which nodes hold it, and one digest can report that
+        // for many bundles.
         digestNotBefore = now.instant + limits.digestIdleInterval
         digestDue = digestNotBefore
         return

@@ -9,11 +9,11 @@ extension Gossip {
   ) {
     let number = other.header.number
     precondition(number <= lanes[index].number, "nothing is applied at \(number)")
-    let own = lanes[index].recentHeader(number)
+    let localHeader = lanes[index].recentHeader(number)
     if lanes[index].holds(other.digest, at: number) {
       counters.duplicates += 1
-    } else if let own {
-      acceptProof(EquivocationProof(checking: own, against: other), into: &effects)
+    } else if let localHeader {
+      acceptProof(EquivocationProof(checking: localHeader, against: other), into: &effects)
     } else {
       let position = LanePosition(lane: lanes[index].lane, number: number)
       effects.headerRequests.append(.init(position: position, conflicting: other))
@@ -35,8 +35,8 @@ extension Gossip {
     guard let proof, proof.first.header.swarm == swarm, isMember(proof.first.header.node)
     else { return }
     let index: Int
-    if let known = laneIndexes[proof.lane] {
-      index = known
+    if let existingIndex = laneIndexes[proof.lane] {
+      index = existingIndex
     } else {
       guard lanes.count < limits.lanesMax else { return }
       index = lanes.count

@@ -49,7 +49,7 @@ extension Gossip {
   }
 
   /// The connected peers that have reported their frontier.
-  package var greetedPeers: [NodeID] { peers.filter(\.hasHello).map(\.node) }
+  package var handshakenPeers: [NodeID] { peers.filter(\.hasHello).map(\.node) }
 
   /// Makes a peer pull-only because its push channel is full, or eager again.
   package mutating func setEager(_ isEager: Bool, _ peer: PeerIndex) {
@@ -66,13 +66,13 @@ extension Gossip {
     guard Int(peer.value) < peers.count, peers[Int(peer.value)].isConnected else { return }
     switch message {
     case .hello(let hello):
-      receiveHello(hello, knowing: nil, from: peer, at: now, into: &effects)
+      receiveHello(hello, votersVersion: nil, from: peer, at: now, into: &effects)
     case .progress(let progress):
-      receiveProgress(progress, knowing: nil, from: peer, at: now, into: &effects)
+      receiveProgress(progress, votersVersion: nil, from: peer, at: now, into: &effects)
     case .withVoters(let voters, .hello(let hello)):
-      receiveHello(hello, knowing: voters, from: peer, at: now, into: &effects)
+      receiveHello(hello, votersVersion: voters, from: peer, at: now, into: &effects)
     case .withVoters(let voters, .progress(let progress)):
-      receiveProgress(progress, knowing: voters, from: peer, at: now, into: &effects)
+      receiveProgress(progress, votersVersion: voters, from: peer, at: now, into: &effects)
     case .withVoters:
       // The decoder accepts no other inner message.
       return
@@ -84,7 +84,7 @@ extension Gossip {
   }
 
   private mutating func receiveHello(
-    _ hello: GossipMessage.Hello, knowing voters: VotersVersion?, from peer: PeerIndex,
+    _ hello: GossipMessage.Hello, votersVersion voters: VotersVersion?, from peer: PeerIndex,
     at now: Moment, into effects: inout GossipEffects
   ) {
     guard hello.version == GossipMessage.version else {
@@ -100,7 +100,7 @@ extension Gossip {
     peers[Int(peer.value)].voters.removeAll()
     peers[Int(peer.value)].bases.removeAll()
     peers[Int(peer.value)].confirmed.removeAll()
-    receiveProgress(hello.progress, knowing: voters, from: peer, at: now, into: &effects)
+    receiveProgress(hello.progress, votersVersion: voters, from: peer, at: now, into: &effects)
     // No push is in flight for bundles announced in a hello, so pull them immediately.
     for entry in hello.progress {
       if let index = laneIndexes[entry.lane], lanes[index].behindSince != nil {
@@ -111,30 +111,30 @@ extension Gossip {
   }
 
   /// Sets the Raft voter configuration that this node knows.
-  package mutating func setVoters(_ mark: VotersVersion?) {
-    guard mark != voters else { return }
+  package mutating func setVoters(_ version: VotersVersion?) {
+    guard version != voters else { return }
     // The configuration was rolled back, so resend the progress that was tagged with it.
-    if let mark, let voters, mark.index <= voters.index {
+    if let version, let voters, version.index <= voters.index {
       for index in peers.indices { peers[index].announced.removeAll() }
     }
-    voters = mark
+    voters = version
   }
 
   private mutating func receiveProgress(
-    _ progress: [LaneProgress], knowing voters: VotersVersion?, from peer: PeerIndex,
+    _ progress: [LaneProgress], votersVersion voters: VotersVersion?, from peer: PeerIndex,
     at now: Moment, into effects: inout GossipEffects
   ) {
     guard peers[Int(peer.value)].hasHello else { return }
     for entry in progress {
       guard let index = laneIndexes[entry.lane] ?? addUnverifiedLane(entry.lane) else { continue }
-      peers[Int(peer.value)].merge(entry, knowing: voters)
+      peers[Int(peer.value)].merge(entry, votersVersion: voters)
       let number = lanes[index].number
       if entry.lane == ownLane && entry.applied > number {
         // Any peer can claim this. Only a bundle with our own signature is a reason to stop.
         requestEvidence(inLane: index, at: number + 1, from: peer, now, into: &effects)
       }
-      if entry.applied <= number, let mark = lanes[index].mark(of: entry.applied),
-        mark != entry.mark
+      if entry.applied <= number, let fingerprint = lanes[index].fingerprint(of: entry.applied),
+        fingerprint != entry.fingerprint
       {
         requestEvidence(inLane: index, at: entry.applied, from: peer, now, into: &effects)
       }

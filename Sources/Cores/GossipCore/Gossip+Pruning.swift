@@ -16,7 +16,7 @@ extension Gossip {
   }
 
   /// The number of stored bundles in all lanes.
-  package var bundlesHeld: UInt64 {
+  package var storedBundleCount: UInt64 {
     lanes.indices.reduce(0) { $0 + lanes[$1].number - lanes[$1].base.number }
   }
 
@@ -35,9 +35,9 @@ extension Gossip {
       let end = lanes[index].outline.last(
         notAfter: settled, upTo: min(cut[lane], lanes[index].synced))
       guard end > base else { continue }
-      let old = lanes[index].outline.last(
+      let abandonedEnd = lanes[index].outline.last(
         notAfter: abandoned.time, upTo: min(abandoned.below[lane], end))
-      let number = max(stable(lane, upTo: end), old)
+      let number = max(stable(lane, upTo: end), abandonedEnd)
       if number > base { positions.append(LanePosition(lane: lane, number: number)) }
     }
     return positions
@@ -52,16 +52,16 @@ extension Gossip {
     return number
   }
 
-  /// Drops older marks when a lane's outline is full. It first checks the peers' reported marks,
-  /// because those of disconnected peers could not be verified later.
+  /// Drops older fingerprints when a lane's outline is full. It first checks the fingerprints that
+  /// peers reported, because a disconnected peer's could not be verified later.
   mutating func thinOutline(ofLane index: Int) {
     guard lanes[index].outline.isFull else { return }
     let lane = lanes[index].lane
     for peer in peers.indices {
-      guard let reported = peers[peer].progress[lane],
-        let mark = lanes[index].outline.fingerprint(of: reported.applied)
+      guard let progress = peers[peer].progress[lane],
+        let fingerprint = lanes[index].outline.fingerprint(of: progress.applied)
       else { continue }
-      peers[peer].confirmed[lane] = mark == reported.mark ? reported.applied : nil
+      peers[peer].confirmed[lane] = fingerprint == progress.fingerprint ? progress.applied : nil
     }
     lanes[index].outline.downsample()
   }

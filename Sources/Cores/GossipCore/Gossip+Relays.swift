@@ -39,13 +39,13 @@ extension Gossip {
   ) {
     let header = bundle.value.header
     guard arrival == .pushed, !routes.assignments.isEmpty,
-      let duty = routes.assignments[header.node],
+      let assignment = routes.assignments[header.node],
       Int(sender.value) < peers.count
     else { return }
     let node = peers[Int(sender.value)].node
-    guard node == header.node || duty.parents.contains(node) else { return }
+    guard node == header.node || assignment.parents.contains(node) else { return }
     var targets: [PeerIndex] = []
-    collect(duty.children, into: &targets)
+    collect(assignment.children, into: &targets)
     let lane = header.lane
     targets.removeAll { target in
       target == sender

@@ -7,7 +7,7 @@ extension Gossip {
   mutating func updateLag(ofLane index: Int, at now: Moment) {
     let lane = lanes[index].lane
     let isBehind = isAnyPeer(aheadInLane: index, pullable: false)
-    if !isBehind || lanes[index].isStopped || lane == ownLane && lanes[index].agreed == nil {
+    if !isBehind || lanes[index].isStopped || lane == ownLane && lanes[index].agreedEnd == nil {
       lanes[index].behindSince = nil
     } else if lanes[index].behindSince == nil {
       lanes[index].behindSince = now.instant
@@ -20,7 +20,7 @@ extension Gossip {
     for index in lanes.indices where lanes[index].behindSince != nil {
       let lane = lanes[index].lane
       for peer in peers where peer.isConnected {
-        if let reported = peer.progress[lane] { frontier.advance(lane, to: reported.synced) }
+        if let progress = peer.progress[lane] { frontier.advance(lane, to: progress.synced) }
       }
     }
     return frontier
@@ -52,13 +52,13 @@ extension Gossip {
   private func missingRange(ofLane index: Int, upTo peer: PeerIndex) -> ClosedRange<UInt64> {
     let lane = lanes[index]
     var first = lane.number + 1
-    if let agreed = lane.agreed {
+    if let agreed = lane.agreedEnd {
       while first < agreed.number, lane.parked[first] != nil { first += 1 }
       return first...min(agreed.number, first + limits.pullBundlesMax - 1)
     }
     if lane.isBlocked { return first...first }
-    let held = peers[Int(peer.value)].progress[lane.lane]?.applied ?? first
-    var last = min(max(held, first), first + limits.pullBundlesMax - 1)
+    let peerHead = peers[Int(peer.value)].progress[lane.lane]?.applied ?? first
+    var last = min(max(peerHead, first), first + limits.pullBundlesMax - 1)
     for parked in lane.parked.entries.reversed() where parked.key == last && last > first {
       last -= 1
     }
@@ -75,7 +75,7 @@ extension Gossip {
     // The next bundle may be here but invalid, or waiting for another lane or the clock. Pulling it
     // again helps only if its author equivocated, so retry rarely.
     let notBefore = lanes[index].pullNotBefore
-    if lanes[index].isBlocked && lanes[index].agreed == nil {
+    if lanes[index].isBlocked && lanes[index].agreedEnd == nil {
       return max((lanes[index].blockedSince ?? since) + limits.pullBackoffMax, notBefore)
     }
     return max(since + limits.pullDelay, notBefore)
@@ -130,7 +130,7 @@ extension Gossip {
         request: PullRequest(
           swarm: swarm, lane: lanes[index].lane, first: range.lowerBound, last: range.upperBound,
           bytesMax: UInt32(limits.pullBytesMax))))
-    gainedAtPullStart[identifier] = lanes[index].gained
+    acceptedAtPullStart[identifier] = lanes[index].acceptedCount
   }
 
   /// Records the end of a pull, after its bundles were received.
@@ -142,30 +142,30 @@ extension Gossip {
     else { return }
     lanes[index].pull = nil
     peers[Int(state.peer.value)].pullCount -= 1
-    let before = gainedAtPullStart[pull] ?? 0
-    gainedAtPullStart[pull] = nil
+    let countAtStart = acceptedAtPullStart[pull] ?? 0
+    acceptedAtPullStart[pull] = nil
     if case .refused(let base) = outcome {
       // Other peers are tried immediately. The peer reports only its own base, so a false one is
       // harmless.
       counters.pullsRefused += 1
       let lane = lanes[index].lane
-      let known = peers[Int(state.peer.value)].bases[lane] ?? 0
-      peers[Int(state.peer.value)].bases[lane] = max(known, base)
+      let knownBase = peers[Int(state.peer.value)].bases[lane] ?? 0
+      peers[Int(state.peer.value)].bases[lane] = max(knownBase, base)
     }
-    if outcome == .complete && lanes[index].gained > before {
-      lanes[index].fruitlessPulls = 0
+    if outcome == .complete && lanes[index].acceptedCount > countAtStart {
+      lanes[index].failedPullCount = 0
       lanes[index].pullNotBefore = now.instant
     } else if case .refused(let base) = outcome, base > lanes[index].number {
       lanes[index].pullNotBefore = now.instant
     } else {
       counters.pullsFruitless += 1
-      let doublings = min(lanes[index].fruitlessPulls, 16)
-      lanes[index].fruitlessPulls += 1
+      let doublings = min(lanes[index].failedPullCount, 16)
+      lanes[index].failedPullCount += 1
       let backoff = limits.pullBackoffMin * (1 << UInt64(doublings))
       lanes[index].pullNotBefore = now.instant + min(backoff, limits.pullBackoffMax)
     }
     updateLag(ofLane: index, at: now)
-    if lanes[index].behindSince != nil && lanes[index].gained > before {
+    if lanes[index].behindSince != nil && lanes[index].acceptedCount > countAtStart {
       // A lagging lane continues immediately: the delay only waits for pushes in flight.
       lanes[index].behindSince = .origin
     }

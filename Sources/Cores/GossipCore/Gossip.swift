@@ -75,7 +75,7 @@ package struct Gossip: Sendable {
   var nextPull: UInt64 = 1
   /// The lane's `gained` count at the start of each in-flight pull, to detect pulls without
   /// progress.
-  var gainedAtPullStart = SortedMap<PullID, UInt64>()
+  var acceptedAtPullStart = SortedMap<PullID, UInt64>()
   /// The last `GossipMessage.lazy`; `nil` while none was needed.
   var isOwnLaneLazy: Bool?
   var digestDue: Instant?
@@ -178,8 +178,8 @@ package struct Gossip: Sendable {
     guard reported.applied <= lanes[index].number else {
       return lane == ownLane ? 0 : reported.synced
     }
-    if let mark = lanes[index].mark(of: reported.applied) {
-      return mark == reported.mark ? reported.synced : 0
+    if let fingerprint = lanes[index].fingerprint(of: reported.applied) {
+      return fingerprint == reported.fingerprint ? reported.synced : 0
     }
     return peers[peer].confirmed[lane] == reported.applied ? reported.synced : 0
   }
@@ -220,7 +220,7 @@ package struct Gossip: Sendable {
   }
 
   /// Whether `node` has refused a pull because it pruned the next bundle of `lane`.
-  package func isDeleted(_ lane: LaneID, at node: NodeID) -> Bool {
+  package func isPruned(_ lane: LaneID, at node: NodeID) -> Bool {
     guard let peer = peerIndexes[node], let index = laneIndexes[lane] else { return false }
     return peers[peer].bases[lane] ?? 0 > lanes[index].number
   }
@@ -292,7 +292,7 @@ package struct Gossip: Sendable {
     var (bytes, agreed) = (0, 0)
     // By index: a copy of every lane's state would cost more than the checks.
     for index in lanes.indices {
-      if let broken = brokenInvariant(ofLane: index) { return broken }
+      if let violation = brokenInvariant(ofLane: index) { return violation }
       for entry in lanes[index].parked.entries {
         if entry.value.isAgreed {
           agreed += entry.value.byteCount
@@ -322,19 +322,19 @@ package struct Gossip: Sendable {
       return "G5: \(lanes[index].name) synced \(lanes[index].synced) of \(number)"
     }
     let base = lanes[index].base.number
-    let held = lanes[index].outline.count
-    if base + held != number || lanes[index].outline.base != base {
-      return "G1: \(lanes[index].name) at \(number) has an outline of \(held) after \(base)"
+    let count = lanes[index].outline.count
+    if base + count != number || lanes[index].outline.base != base {
+      return "G1: \(lanes[index].name) at \(number) has an outline of \(count) after \(base)"
     }
     if lanes[index].range.count != number {
       return "G1: \(lanes[index].name) has \(lanes[index].range.count) leaves"
     }
     let parkedMax =
-      lanes[index].agreed == nil ? limits.parkedPerLaneMax : Gossip.agreedBundlesMax
+      lanes[index].agreedEnd == nil ? limits.parkedPerLaneMax : Gossip.agreedBundlesMax
     if lanes[index].parked.count > parkedMax {
       return "G6: \(lanes[index].name) has \(lanes[index].parked.count) parked"
     }
-    if lanes[index].fault != nil && lanes[index].agreed == nil && !lanes[index].parked.isEmpty {
+    if lanes[index].fault != nil && lanes[index].agreedEnd == nil && !lanes[index].parked.isEmpty {
       return "G3: \(lanes[index].name) is frozen with parked bundles"
     }
     return nil

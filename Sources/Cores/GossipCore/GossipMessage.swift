@@ -10,15 +10,15 @@ package struct LaneProgress: Hashable, Sendable {
   package let synced: UInt64
   /// The first word of the last applied header's digest. It reveals when two nodes hold different
   /// bundles with the same number.
-  package let mark: UInt64
+  package let fingerprint: UInt64
 
   /// Requires `synced <= applied`.
-  package init(lane: LaneID, applied: UInt64, synced: UInt64, mark: UInt64) {
+  package init(lane: LaneID, applied: UInt64, synced: UInt64, fingerprint: UInt64) {
     precondition(synced <= applied, "G5: synced \(synced) beyond applied \(applied)")
     self.lane = lane
     self.applied = applied
     self.synced = synced
-    self.mark = mark
+    self.fingerprint = fingerprint
   }
 }
 
@@ -141,7 +141,7 @@ extension GossipMessage: WireCodable {
       writer.write(entry.lane.digest)
       writer.writeVariable(entry.applied)
       writer.writeVariable(entry.applied - entry.synced)
-      writer.write(entry.mark)
+      writer.write(entry.fingerprint)
     }
   }
 
@@ -155,11 +155,11 @@ extension GossipMessage: WireCodable {
       let lane = LaneID(digest: try cursor.readDigest(span))
       let applied = try cursor.readVariable(span)
       let lag = try cursor.readVariable(span)
-      let mark = try cursor.readUInt64(span)
+      let fingerprint = try cursor.readUInt64(span)
       if let last = progress.last, lane <= last.lane { throw .notCanonical }
       guard lag <= applied, applied > 0 else { throw .invalid("lane synced beyond applied") }
       progress.append(
-        LaneProgress(lane: lane, applied: applied, synced: applied - lag, mark: mark))
+        LaneProgress(lane: lane, applied: applied, synced: applied - lag, fingerprint: fingerprint))
     }
     return progress
   }

@@ -30,7 +30,8 @@ struct LaneState: Sendable {
   var range = MountainRange()
   /// The last durable bundle.
   var synced: UInt64 = 0
-  /// The times of the applied bundles after the base, and digest prefixes (marks) to detect forks.
+  /// The times of the applied bundles after the base, and digest prefixes (fingerprints) to detect
+  /// forks.
   var outline = LaneOutline()
   /// The latest signed headers, oldest first: the other half of an equivocation proof.
   var recentHeaders: [SignedHeader] = []
@@ -40,10 +41,10 @@ struct LaneState: Sendable {
   var fault: LaneFault?
   /// The invalid header that froze the lane. It is half of an equivocation proof if other nodes
   /// received a different bundle with its number.
-  var refused: SignedHeader?
+  var invalidHeader: SignedHeader?
 
   /// The bundle up to which the lane advances despite a fork.
-  var agreed: AgreedEnd?
+  var agreedEnd: AgreedEnd?
   /// An applied number at which a different bundle was finalized. Evidence is fetched for it.
   var suspectedFork: UInt64?
 
@@ -60,9 +61,9 @@ struct LaneState: Sendable {
   /// No pull before this instant.
   var pullNotBefore = Instant.origin
   /// The number of bundles applied or parked so far, which measures a pull's progress.
-  var gained: UInt64 = 0
+  var acceptedCount: UInt64 = 0
   /// The number of consecutive pulls without progress.
-  var fruitlessPulls = 0
+  var failedPullCount = 0
 
   /// The node and database incarnation that own a lane.
   struct Origin: Hashable, Sendable {
@@ -91,7 +92,7 @@ struct LaneState: Sendable {
 
   /// Returns the first word of an applied bundle's digest; `nil` if it is below the base or no
   /// longer in memory.
-  func mark(of number: UInt64) -> UInt64? {
+  func fingerprint(of number: UInt64) -> UInt64? {
     number == base.number ? base.digest.words.0 : outline.fingerprint(of: number)
   }
 
@@ -99,7 +100,7 @@ struct LaneState: Sendable {
   mutating func moveBase(to head: LaneHead) {
     precondition(
       head.lane == lane && head.number <= synced && head.number > base.number
-        && mark(of: head.number) ?? head.digest.words.0 == head.digest.words.0,
+        && fingerprint(of: head.number) ?? head.digest.words.0 == head.digest.words.0,
       "G1: lane \(name) based at \(base.number), synced to \(synced), is to begin at \(head.number)"
     )
     outline.moveBase(to: head.number)
@@ -115,16 +116,16 @@ struct LaneState: Sendable {
 
   /// Whether bundles can be applied: the lane has no fault, or its parked bundles chain to the
   /// agreed end.
-  var canAdvance: Bool { fault == nil || (agreed?.isChained ?? false) }
+  var canAdvance: Bool { fault == nil || (agreedEnd?.isChained ?? false) }
 
   /// Whether the lane is forked and has no agreed end to reach.
-  var isStopped: Bool { isForked && agreed == nil }
+  var isStopped: Bool { isForked && agreedEnd == nil }
 
   /// Whether evidence of a fork is being fetched.
   var isForkSuspected: Bool { suspectedFork != nil && fault == nil }
 
   /// Whether the next bundle is present but waiting or invalid.
-  var isBlocked: Bool { refused != nil || parked.entries.first?.key == number + 1 }
+  var isBlocked: Bool { invalidHeader != nil || parked.entries.first?.key == number + 1 }
 
   /// The short lane id for diagnostics.
   var name: String { lane.digest.short }
@@ -145,7 +146,7 @@ struct LaneState: Sendable {
     precondition(
       header.number == number + 1 && header.previous == digest,
       "G1: lane \(lane.digest.short) at \(number) advanced by \(header.number)")
-    gained += 1
+    acceptedCount += 1
     number = header.number
     lastSequence = header.lastSequence
     lastTime = header.lastTime
@@ -164,12 +165,12 @@ struct LaneState: Sendable {
   /// returns true, and leaves fork detection to nodes that still hold the bundle.
   ///
   /// Compares the full digest if it is in memory, because an author can produce two headers with
-  /// equal marks in about 2^32 attempts.
+  /// equal fingerprints in about 2^32 attempts.
   func holds(_ other: Digest, at number: UInt64) -> Bool {
     if number == self.number { return digest == other }
     if number == base.number { return base.digest == other }
     if let recent = recentHeader(number) { return recent.digest == other }
-    return number < base.number || mark(of: number) == other.words.0
+    return number < base.number || fingerprint(of: number) == other.words.0
   }
 
   /// The signed header of an applied bundle, when it is recent enough to be in memory.

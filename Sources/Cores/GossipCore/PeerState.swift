@@ -17,7 +17,8 @@ struct PeerState: Sendable {
   var progress = SortedMap<LaneID, LaneProgress>()
   /// The voter configuration under which the peer reported each lane's durable progress.
   var voters = SortedMap<LaneID, VotersVersion>()
-  /// Per lane, a number at which the peer's mark matched before this node dropped its own mark.
+  /// Per lane, a bundle number at which the peer's fingerprint matched before this node dropped its
+  /// own fingerprint.
   var confirmed = SortedMap<LaneID, UInt64>()
   /// The progress last sent to the peer on this connection.
   var announced = SortedMap<LaneID, LaneProgress>()
@@ -32,20 +33,20 @@ struct PeerState: Sendable {
   }
 
   /// Merges a report that may be late or duplicated. Progress never regresses.
-  mutating func merge(_ update: LaneProgress, knowing mark: VotersVersion?) {
-    guard let known = progress[update.lane] else {
+  mutating func merge(_ update: LaneProgress, votersVersion version: VotersVersion?) {
+    guard let previous = progress[update.lane] else {
       progress[update.lane] = update
-      voters[update.lane] = mark
+      voters[update.lane] = version
       return
     }
     // For equal progress, keep the earlier configuration: it shows that the peer knew no later
     // voters then. At the same index, another configuration may have replaced it.
     let isEarlier =
-      update.synced == known.synced && mark?.index ?? 0 <= voters[update.lane]?.index ?? 0
-    if update.synced > known.synced || isEarlier { voters[update.lane] = mark }
-    let isAhead = update.applied >= known.applied
+      update.synced == previous.synced && version?.index ?? 0 <= voters[update.lane]?.index ?? 0
+    if update.synced > previous.synced || isEarlier { voters[update.lane] = version }
+    let isAhead = update.applied >= previous.applied
     progress[update.lane] = LaneProgress(
-      lane: update.lane, applied: max(known.applied, update.applied),
-      synced: max(known.synced, update.synced), mark: isAhead ? update.mark : known.mark)
+      lane: update.lane, applied: max(previous.applied, update.applied),
+      synced: max(previous.synced, update.synced), fingerprint: isAhead ? update.fingerprint : previous.fingerprint)
   }
 }

@@ -65,7 +65,7 @@ package struct CatchUpWatch: Sendable {
       if shortfall(of: peers, machine) == nil { (isCaughtUp, hasCaughtUp) = (true, true) }
     }
     guard isCaughtUp else {
-      return shortfall(of: machine.swarms[swarmIndex].gossip.greetedPeers, machine) ?? .lanes
+      return shortfall(of: machine.swarms[swarmIndex].gossip.handshakenPeers, machine) ?? .lanes
     }
     return swarmIndex != 0 || CatchUpWatch.hasRole(machine.control) ? nil : .raftRole
   }
@@ -76,7 +76,7 @@ package struct CatchUpWatch: Sendable {
   private mutating func reachGoal(_ machine: borrowing NodeMachine, at now: Instant) -> [NodeID]? {
     let swarm = machine.swarms[swarmIndex]
     let ahead = swarm.gossip.frontierAhead
-    let connected = swarm.gossip.greetedPeers
+    let connected = swarm.gossip.handshakenPeers
     var goal = goal ?? Goal(frontier: ahead, peers: connected, since: now)
     // Until the ledger has reached the active protocol version, newer operations are not applied.
     if goal.batch == nil, !swarm.tables.hasPostponed,

@@ -60,7 +60,7 @@ extension SwarmMachine {
   private func isDeletedByMajority(_ lane: LaneID) -> Bool {
     cluster.voterSets.allSatisfy { voters in
       let others = voters.filter { $0 != node }
-      return others.count { gossip.isDeleted(lane, at: $0) } > others.count / 2
+      return others.count { gossip.isPruned(lane, at: $0) } > others.count / 2
     }
   }
 

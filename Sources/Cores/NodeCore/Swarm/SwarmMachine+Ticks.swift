@@ -12,7 +12,7 @@ extension SwarmMachine {
     guard let time = tickTime(), time <= now.wallMilliseconds else { return false }
     guard let validators = finality?.engine.validators else { return false }
     // In a minority it is of no use, and the others may know that this lane was rolled back.
-    return 2 * (1 + gossip.greetedPeers.count { validators.index(of: $0) != nil })
+    return 2 * (1 + gossip.handshakenPeers.count { validators.index(of: $0) != nil })
       > validators.count
   }
 

@@ -35,7 +35,7 @@ extension SwarmHost: MetricSource {
     "swarmoracle_bundles_pruned_total": Metric(
       "Final bundles pruned by this node.", \.machine.bundlesPruned),
     "swarmoracle_bundles_held": Metric(
-      "Bundles stored on this node, in all lanes.", \.machine.gossip.bundlesHeld),
+      "Bundles stored on this node, in all lanes.", \.machine.gossip.storedBundleCount),
   ]
 
   // An unreadable repair log is reported at the next startup.
