@@ -94,7 +94,7 @@ struct Harness {
     harness.wait(.seconds(5))
     #expect(harness.effects.sends.isEmpty)
     #expect(harness.core.localMember.state == .down && harness.core.nextDeadline == nil)
-    #expect(harness.core.present == [Harness.peer(0)])
+    #expect(harness.core.liveNodes == [Harness.peer(0)])
     harness.step(.incarnationPersisted(40))
     #expect(harness.effects.sends.isEmpty)
     harness.step(.incarnationPersisted(57))
@@ -240,7 +240,7 @@ struct Harness {
     }
     harness.step(.setMembers(known))
     #expect(harness.state(1) == nil && harness.state(8) == .down && harness.state(0) == .alive)
-    #expect(harness.core.present == [Harness.peer(0), Harness.local].sorted())
+    #expect(harness.core.liveNodes == [Harness.peer(0), Harness.local].sorted())
   }
 
   @Test func `removal is permanent`() {

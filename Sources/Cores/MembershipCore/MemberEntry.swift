@@ -40,9 +40,9 @@ struct MemberEntry: Sendable {
   /// The last time that the member was sent the full state on request.
   var exchangedAt: Instant?
 
-  init(_ known: KnownMember, isConnected: Bool, at now: Instant, backoff: TimeSpan) {
-    node = known.node
-    attributes = known.attributes
+  init(_ member: KnownMember, isConnected: Bool, at now: Instant, backoff: TimeSpan) {
+    node = member.node
+    attributes = member.attributes
     since = now
     self.isConnected = isConnected
     announceDue = now + backoff

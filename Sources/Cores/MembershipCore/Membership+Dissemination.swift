@@ -7,7 +7,7 @@ struct QueuedUpdate: Sendable {
   let byteCount: Int
   /// Higher for more recent updates.
   let order: UInt64
-  var sent = 0
+  var transmitCount = 0
 }
 
 /// Message sending, with piggybacked updates.
@@ -71,8 +71,9 @@ extension Membership {
     return picked
   }
 
-  /// Sends a message with as many updates as fit. Those about the receiver come first, so that it
-  /// can refute them, then requested ones, then the least sent, newest first.
+  /// Sends a message with as many updates as fit. Updates about the receiver come first, so that it
+  /// can refute them, then requested updates, then queued updates by lowest transmit count, newest
+  /// first.
   mutating func send(
     _ body: MembershipMessage.Body, to index: Int, over channel: MembershipChannel,
     withOwnRecord: Bool = false, about subject: Int? = nil,
@@ -110,13 +111,13 @@ extension Membership {
       else { continue }
       freeBytes -= queued.byteCount
       updates.append(queued.update)
-      queue[slot].sent += 1
+      queue[slot].transmitCount += 1
       didAppend = true
     }
     guard didAppend else { return }
     let limit = retransmitsMax
-    queue.removeAll { $0.sent >= limit }
-    queue.sort { $0.sent != $1.sent ? $0.sent < $1.sent : $0.order > $1.order }
+    queue.removeAll { $0.transmitCount >= limit }
+    queue.sort { $0.transmitCount != $1.transmitCount ? $0.transmitCount < $1.transmitCount : $0.order > $1.order }
   }
 
   /// Appends a message to the effects.

@@ -11,42 +11,42 @@ extension Membership {
         + TimeSpan(
           nanoseconds: random.next(below: max(1, limits.exchangeInterval.nanoseconds)))
     }
-    var listed = members.filter { $0.node != node }.sorted { $0.node < $1.node }
-    if listed.count > MembershipLimits.membersMax {
+    var peers = members.filter { $0.node != node }.sorted { $0.node < $1.node }
+    if peers.count > MembershipLimits.membersMax {
       counters.overflows += 1
-      listed.removeSubrange(MembershipLimits.membersMax...)
+      peers.removeSubrange(MembershipLimits.membersMax...)
     }
-    var kept: [MemberEntry] = []
-    kept.reserveCapacity(listed.count)
-    var old = entries[...]
-    for member in listed where kept.last?.node != member.node {
-      while let entry = old.first, entry.node < member.node {
-        old.removeFirst()
-        forget(entry, keepingIn: &kept, at: now)
+    var newEntries: [MemberEntry] = []
+    newEntries.reserveCapacity(peers.count)
+    var oldEntries = entries[...]
+    for member in peers where newEntries.last?.node != member.node {
+      while let entry = oldEntries.first, entry.node < member.node {
+        oldEntries.removeFirst()
+        forget(entry, keepingIn: &newEntries, at: now)
       }
-      if let entry = old.first, entry.node == member.node {
-        old.removeFirst()
-        kept.append(entry)
+      if let entry = oldEntries.first, entry.node == member.node {
+        oldEntries.removeFirst()
+        newEntries.append(entry)
         if entry.attributesIncarnation == 0 && entry.state != .removed {
-          kept[kept.count - 1].attributes = member.attributes
+          newEntries[newEntries.count - 1].attributes = member.attributes
         }
       } else {
-        kept.append(
+        newEntries.append(
           MemberEntry(
             member, isConnected: isConnected(member.node), at: now, backoff: limits.announceMin))
       }
     }
-    for entry in old { forget(entry, keepingIn: &kept, at: now) }
-    entries = kept
+    for entry in oldEntries { forget(entry, keepingIn: &newEntries, at: now) }
+    entries = newEntries
     queue = queue.filter { $0.update.node == node || index(of: $0.update.node) != nil }
   }
 
   /// Drops an unlisted entry unless it records a removal.
   private mutating func forget(
-    _ entry: MemberEntry, keepingIn kept: inout [MemberEntry], at now: Instant
+    _ entry: MemberEntry, keepingIn newEntries: inout [MemberEntry], at now: Instant
   ) {
     if entry.state == .removed {
-      kept.append(entry)
+      newEntries.append(entry)
     } else if entry.state.isPresent {
       leaveRound(entry.node)
       recordViewChange(at: now)
@@ -55,20 +55,20 @@ extension Membership {
 
   /// Marks a node as removed, whether or not it is listed.
   mutating func remove(
-    _ removed: NodeID, at now: Instant, into effects: inout MembershipEffects
+    _ peer: NodeID, at now: Instant, into effects: inout MembershipEffects
   ) {
-    guard removed != node else { return }
-    var slot = position(of: removed)
-    if slot == entries.count || entries[slot].node != removed {
+    guard peer != node else { return }
+    var slot = position(of: peer)
+    if slot == entries.count || entries[slot].node != peer {
       guard let placeholder = MemberAttributes.empty else { return }
       entries.insert(
         MemberEntry(
-          KnownMember(node: removed, attributes: placeholder), isConnected: isConnected(removed),
+          KnownMember(node: peer, attributes: placeholder), isConnected: isConnected(peer),
           at: now, backoff: limits.announceMin), at: slot)
     }
     if entries[slot].state != .removed { setState(.removed, at: slot, now, into: &effects) }
-    queue.removeAll { $0.update.node == removed }
-    relays.removeAll { $0.target == removed || $0.requester == removed }
+    queue.removeAll { $0.update.node == peer }
+    relays.removeAll { $0.target == peer || $0.requester == peer }
     while entries.count(where: { $0.state == .removed }) > MembershipLimits.removedMax {
       slot =
         entries.indices.filter { entries[$0].state == .removed }
@@ -80,14 +80,14 @@ extension Membership {
 
   /// Undoes a removal. The node's state is reset to down until it is seen again.
   mutating func restore(
-    _ restored: NodeID, at now: Instant, into effects: inout MembershipEffects
+    _ peer: NodeID, at now: Instant, into effects: inout MembershipEffects
   ) {
-    guard let index = index(of: restored), entries[index].state == .removed else { return }
+    guard let index = index(of: peer), entries[index].state == .removed else { return }
     entries[index] = MemberEntry(
-      KnownMember(node: restored, attributes: entries[index].attributes),
-      isConnected: isConnected(restored), at: now, backoff: limits.announceMin)
+      KnownMember(node: peer, attributes: entries[index].attributes),
+      isConnected: isConnected(peer), at: now, backoff: limits.announceMin)
     effects.changes.append(
-      MembershipEffects.Change(node: restored, old: .removed, new: .down, incarnation: 0))
+      MembershipEffects.Change(node: peer, old: .removed, new: .down, incarnation: 0))
   }
 
   /// Whether there is a connection to a node, listed or not.
@@ -144,15 +144,15 @@ extension Membership {
       counters.overflows += 1
       return
     }
-    wantedIncarnation = max(wantedIncarnation, claimed + 1)
+    targetIncarnation = max(targetIncarnation, claimed + 1)
     adoptIncarnation(at: now)
   }
 
-  /// Announces the wanted incarnation if it is durable.
+  /// Announces the target incarnation if it is durable.
   private mutating func adoptIncarnation(at now: Instant) {
-    guard wantedIncarnation > incarnation, wantedIncarnation <= durableIncarnation else { return }
-    incarnation = wantedIncarnation
-    attributes = wantedAttributes
+    guard targetIncarnation > incarnation, targetIncarnation <= durableIncarnation else { return }
+    incarnation = targetIncarnation
+    attributes = targetAttributes
     enqueue(ownRecord, at: now)
   }
 
@@ -173,9 +173,9 @@ extension Membership {
 
   /// Requests the reservation of more incarnations before they run out.
   mutating func reserveIncarnations(into effects: inout MembershipEffects) {
-    let isLow = requestedIncarnation < wantedIncarnation + limits.incarnationReserve / 2
+    let isLow = requestedIncarnation < targetIncarnation + limits.incarnationReserve / 2
     guard isLow, !hasLeft else { return }
-    requestedIncarnation = wantedIncarnation + limits.incarnationReserve
+    requestedIncarnation = targetIncarnation + limits.incarnationReserve
     effects.persistIncarnation = requestedIncarnation
   }
 

@@ -35,24 +35,24 @@ extension Membership {
       order.remove(at: slot)
       if slot < orderPosition { orderPosition -= 1 }
     }
-    urgent.removeAll { $0 == member }
+    urgentTargets.removeAll { $0 == member }
     if probe?.target == member, probe?.phase != .acked { probe?.phase = .acked }
   }
 
   /// Queues a live member to be probed out of turn.
   mutating func prioritizeProbe(_ member: NodeID) {
-    guard !urgent.contains(member) else { return }
-    guard urgent.count < MembershipLimits.membersMax else {
+    guard !urgentTargets.contains(member) else { return }
+    guard urgentTargets.count < MembershipLimits.membersMax else {
       counters.overflows += 1
       return
     }
-    urgent.append(member)
+    urgentTargets.append(member)
   }
 
   private mutating func nextTarget() -> NodeID? {
     // Every other probe follows the round, so that urgent probes cannot starve a member.
     isUrgentTurn.toggle()
-    if isUrgentTurn, !urgent.isEmpty { return urgent.removeFirst() }
+    if isUrgentTurn, !urgentTargets.isEmpty { return urgentTargets.removeFirst() }
     guard !order.isEmpty else { return nil }
     if orderPosition == order.count {
       random.shuffle(&order)
@@ -214,7 +214,7 @@ extension Membership {
 
   /// Pings a member on behalf of another node.
   mutating func relay(
-    _ sequence: UInt64, to target: NodeID, knownIncarnation known: UInt64, waitMilliseconds: UInt16,
+    _ sequence: UInt64, to target: NodeID, knownIncarnation targetIncarnation: UInt64, waitMilliseconds: UInt16,
     for requester: Int, at now: Instant, into effects: inout MembershipEffects
   ) {
     guard let index = index(of: target), entries[index].state != .removed,
@@ -230,7 +230,7 @@ extension Membership {
     relays.append(
       Relay(
         sequence: localSequence, target: target, requester: entries[requester].node,
-        requesterSequence: sequence, knownIncarnation: known,
+        requesterSequence: sequence, knownIncarnation: targetIncarnation,
         due: now + .milliseconds(UInt64(max(waitMilliseconds, 1)))))
     send(.ping(entries[index], localSequence), to: index, over: .datagram, into: &effects)
   }

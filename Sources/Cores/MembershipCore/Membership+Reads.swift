@@ -33,7 +33,7 @@ extension Membership {
   }
 
   /// The alive and suspected members, including this node, sorted.
-  package var present: [NodeID] {
+  package var liveNodes: [NodeID] {
     var nodes = entries.filter(\.state.isPresent).map(\.node)
     if isActive { nodes.insert(node, at: nodes.firstIndex { $0 > node } ?? nodes.count) }
     return nodes
@@ -53,7 +53,7 @@ extension Membership {
     entries.count { $0.state == state } + (localMember.state == state ? 1 : 0)
   }
 
-  /// A hash of `present`, for comparing views between nodes.
+  /// A hash of `liveNodes`, for comparing views between nodes.
   package var viewHash: UInt64 {
     var hash: UInt64 = 0xcbf2_9ce4_8422_2325
     // A hash is meant to wrap.
@@ -61,7 +61,7 @@ extension Membership {
       hash = (hash ^ word) &* 0x9e37_79b9_7f4a_7c15
       hash ^= hash >> 29
     }
-    for node in present {
+    for node in liveNodes {
       mix(node.key.words.0)
       mix(node.key.words.1)
       mix(node.key.words.2)
@@ -85,7 +85,7 @@ extension Membership {
     // By index: a copy of every member would cost more than the checks.
     var presentCount = 0
     for index in entries.indices {
-      if let broken = brokenInvariant(ofEntry: index) { return broken }
+      if let violation = brokenInvariant(ofEntry: index) { return violation }
       if entries[index].state.isPresent { presentCount += 1 }
       if index > 0, entries[index - 1].node >= entries[index].node {
         return "M7: \(entries[index].node.key.short) is out of order"
@@ -96,7 +96,7 @@ extension Membership {
       guard let index = index(of: order[slot]), entries[index].state.isPresent else {
         return "M6: \(order[slot].key.short) has a place in the round"
       }
-      for earlier in 0..<slot where order[earlier] == order[slot] {
+      for earlierSlot in 0..<slot where order[earlierSlot] == order[slot] {
         return "M6: \(order[slot].key.short) has two places in the round"
       }
     }

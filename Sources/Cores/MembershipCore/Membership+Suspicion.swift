@@ -17,7 +17,7 @@ extension Membership {
   var suspicionTimeouts: SuspicionTimeouts {
     let expected = min(limits.confirmationsMax, entries.count { $0.state == .alive })
     return SuspicionTimeouts(
-      shortest: suspicionMin, maxFactor: limits.suspicionMaxFactor, expected: expected,
+      minimum: suspicionMin, maxFactor: limits.suspicionMaxFactor, expectedCount: expected,
       health: healthFactor)
   }
 
@@ -83,7 +83,7 @@ extension Membership {
       if timeouts.end(of: suspicion) > now {
         entries[index].suspicion?.isChecked = true
         send(.ping(entries[index], 0), to: index, over: .reliable, into: &effects)
-      } else if let heard = entries[index].lastHeard, heard > suspicion.start {
+      } else if let lastHeard = entries[index].lastHeard, lastHeard > suspicion.start {
         counters.suspicionsHeld += 1
         suspicion.start = now
         suspicion.isChecked = false
@@ -109,9 +109,9 @@ extension Membership {
 
   /// Pings down members indefinitely with exponential backoff, so that a live one can refute.
   mutating func announceToDown(at now: Instant, into effects: inout MembershipEffects) {
-    let down = entries.count(where: \.needsAnnounce)
-    guard down > 0 else { return }
-    let longest = min(max(limits.announceSoftMax, .seconds(UInt64(down))), limits.announceMax)
+    let downCount = entries.count(where: \.needsAnnounce)
+    guard downCount > 0 else { return }
+    let backoffMax = min(max(limits.announceSoftMax, .seconds(UInt64(downCount))), limits.announceMax)
     for index in entries.indices
     where entries[index].needsAnnounce && entries[index].announceDue <= now {
       send(.ping(entries[index], 0), to: index, over: .reliable, into: &effects)
@@ -119,7 +119,7 @@ extension Membership {
       let backoff = entries[index].announceBackoff
       let jitter = random.next(in: 768...1_024)
       entries[index].announceDue = now + backoff.scaled(by: jitter, over: 1_024)
-      entries[index].announceBackoff = min(backoff * 2, longest)
+      entries[index].announceBackoff = min(backoff * 2, backoffMax)
     }
   }
 

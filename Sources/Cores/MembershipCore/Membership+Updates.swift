@@ -21,7 +21,7 @@ extension Membership {
     observeIncarnation(message.incarnation, of: index, at: now, into: &effects)
     guard isActive else { return }
     switch message.body {
-    case .ping(let sequence, let target, let known):
+    case .ping(let sequence, let target, let knownIncarnation):
       guard target == node else {
         counters.misdirected += 1
         send(
@@ -31,17 +31,17 @@ extension Membership {
       }
       send(
         .ack(sequence: sequence, target: node), to: index, over: channel,
-        withOwnRecord: known != incarnation, into: &effects)
+        withOwnRecord: knownIncarnation != incarnation, into: &effects)
       return
-    case .pingRequest(let sequence, let target, let known, let wait):
+    case .pingRequest(let sequence, let target, let knownIncarnation, let wait):
       guard target != node else {
         send(
           .ack(sequence: sequence, target: node), to: index, over: channel,
-          withOwnRecord: known != incarnation, into: &effects)
+          withOwnRecord: knownIncarnation != incarnation, into: &effects)
         return
       }
       relay(
-        sequence, to: target, knownIncarnation: known, waitMilliseconds: wait, for: index, at: now,
+        sequence, to: target, knownIncarnation: knownIncarnation, waitMilliseconds: wait, for: index, at: now,
         into: &effects)
     case .ack(let sequence, let target):
       receiveAck(sequence, of: target, from: index, over: channel, at: now, into: &effects)
@@ -103,9 +103,9 @@ extension Membership {
       counters.nonMembers += 1
       return
     }
-    let known = entries[index].incarnation
+    let knownIncarnation = entries[index].incarnation
     let isSecondHand = index != sender
-    if isSecondHand && update.incarnation > known + limits.incarnationJumpMax {
+    if isSecondHand && update.incarnation > knownIncarnation + limits.incarnationJumpMax {
       counters.implausible += 1
       return
     }
@@ -177,17 +177,17 @@ extension Membership {
     let isNew = attributes != entries[index].attributes
     entries[index].attributes = attributes
     entries[index].attributesIncarnation = incarnation
-    let old = entries[index].state
+    let oldState = entries[index].state
     if incarnation > entries[index].incarnation {
       setAlive(index, incarnation, at: now, into: &effects)
     }
     if incarnation == entries[index].incarnation, let record = entries[index].record {
       enqueue(record, at: now)
     }
-    guard isNew, entries[index].state == old else { return }
+    guard isNew, entries[index].state == oldState else { return }
     effects.changes.append(
       MembershipEffects.Change(
-        node: entries[index].node, old: old, new: old, incarnation: entries[index].incarnation))
+        node: entries[index].node, old: oldState, new: oldState, incarnation: entries[index].incarnation))
   }
 
   /// Marks a member as alive under a higher incarnation.
@@ -212,7 +212,7 @@ extension Membership {
       return
     }
     // A pending incarnation already refutes older claims.
-    guard update.incarnation >= wantedIncarnation else { return }
+    guard update.incarnation >= targetIncarnation else { return }
     counters.refutations += 1
     adjustHealth(by: 1)
     raiseIncarnation(above: update.incarnation, at: now)

@@ -67,11 +67,11 @@ package struct Membership: ProtocolCore {
   // Local member state.
   /// The announced incarnation. It is 0, and nothing is sent, until the first one is durable.
   var incarnation: UInt64 = 0
-  var wantedIncarnation: UInt64
+  var targetIncarnation: UInt64
   var durableIncarnation: UInt64
   var requestedIncarnation: UInt64
   var attributes: MemberAttributes
-  var wantedAttributes: MemberAttributes
+  var targetAttributes: MemberAttributes
   var load: UInt16 = 0
   var since = Instant.origin
   var hasLeft = false
@@ -81,7 +81,7 @@ package struct Membership: ProtocolCore {
   var order: [NodeID] = []
   var orderPosition = 0
   /// Members to probe out of turn.
-  var urgent: [NodeID] = []
+  var urgentTargets: [NodeID] = []
   var isUrgentTurn = false
   var probe: Probe?
   var nextProbe: Instant?
@@ -125,8 +125,8 @@ package struct Membership: ProtocolCore {
     self.node = node
     self.attributes = attributes
     self.limits = limits
-    wantedAttributes = attributes
-    wantedIncarnation = persistedIncarnation + 1
+    targetAttributes = attributes
+    targetIncarnation = persistedIncarnation + 1
     durableIncarnation = persistedIncarnation
     requestedIncarnation = persistedIncarnation
     random = Xoshiro256(seed: seed, purpose: "membership")
@@ -143,8 +143,8 @@ package struct Membership: ProtocolCore {
     case .removed(let node): remove(node, at: now, into: &effects)
     case .restored(let node): restore(node, at: now, into: &effects)
     case .setAttributes(let attributes):
-      wantedAttributes = attributes
-      if incarnation > 0 { raiseIncarnation(above: max(incarnation, wantedIncarnation), at: now) }
+      targetAttributes = attributes
+      if incarnation > 0 { raiseIncarnation(above: max(incarnation, targetIncarnation), at: now) }
     case .setLoad(let load): self.load = load
     case .connected(let peer): connect(peer, at: now, into: &effects)
     case .disconnected(let peer): disconnect(peer, at: now)
@@ -193,9 +193,9 @@ package struct Membership: ProtocolCore {
     var timeouts: SuspicionTimeouts?
     for index in entries.indices {
       if let suspicion = entries[index].suspicion {
-        let known = timeouts ?? suspicionTimeouts
-        timeouts = known
-        consider(known.deadline(of: suspicion))
+        let currentTimeouts = timeouts ?? suspicionTimeouts
+        timeouts = currentTimeouts
+        consider(currentTimeouts.deadline(of: suspicion))
       }
       if entries[index].needsAnnounce { consider(entries[index].announceDue) }
     }

@@ -65,16 +65,16 @@ package struct MembershipMessage: Hashable, Sendable {
 extension MembershipMessage: WireCodable {
   package func encode(into writer: inout WireWriter) {
     switch body {
-    case .ping(let sequence, let target, let known):
+    case .ping(let sequence, let target, let targetIncarnation):
       writer.write(UInt8(1))
       writer.writeVariable(sequence)
       writer.write(target.key)
-      writer.writeVariable(known)
-    case .pingRequest(let sequence, let target, let known, let wait):
+      writer.writeVariable(targetIncarnation)
+    case .pingRequest(let sequence, let target, let targetIncarnation, let wait):
       writer.write(UInt8(2))
       writer.writeVariable(sequence)
       writer.write(target.key)
-      writer.writeVariable(known)
+      writer.writeVariable(targetIncarnation)
       writer.write(wait)
     case .ack(let sequence, let target):
       writer.write(UInt8(3))
@@ -144,12 +144,12 @@ extension MembershipMessage: WireCodable {
     // Tag, incarnation, load, count of updates.
     let common = 1 + WireWriter.byteCount(ofVariable: incarnation) + 2 + 2
     switch body {
-    case .ping(let sequence, _, let known):
+    case .ping(let sequence, _, let targetIncarnation):
       return common + 32 + WireWriter.byteCount(ofVariable: sequence)
-        + WireWriter.byteCount(ofVariable: known)
-    case .pingRequest(let sequence, _, let known, _):
+        + WireWriter.byteCount(ofVariable: targetIncarnation)
+    case .pingRequest(let sequence, _, let targetIncarnation, _):
       return common + 34 + WireWriter.byteCount(ofVariable: sequence)
-        + WireWriter.byteCount(ofVariable: known)
+        + WireWriter.byteCount(ofVariable: targetIncarnation)
     case .ack(let sequence, _):
       return common + 32 + WireWriter.byteCount(ofVariable: sequence)
     case .nack(let sequence, _):

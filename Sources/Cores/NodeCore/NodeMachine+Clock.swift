@@ -15,7 +15,7 @@ extension NodeMachine {
     }
     let wasSkewed = time.isHostSkewed
     time.review(
-      cluster.voterSets, alive: control.membership.present, node: configuration.node, at: host)
+      cluster.voterSets, alive: control.membership.liveNodes, node: configuration.node, at: host)
     if time.isHostSkewed != wasSkewed { effects.isClockSkewed = !wasSkewed }
     let now = time.read(host)
     if time.untrustedUntil != cluster.clockUncertainUntil { notifySwarms(at: now, into: &effects) }

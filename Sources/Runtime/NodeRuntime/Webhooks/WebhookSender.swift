@@ -93,7 +93,7 @@ final class WebhookSender: WebhookBackend {
 
   var eligibleNodes: [NodeID] {
     node.withMachine { core in
-      core.control.membership.present.filter { node in
+      core.control.membership.liveNodes.filter { node in
         if let swarm { return core.control.state.swarm(swarm)?.host(node)?.state == .active }
         let role = core.control.desiredRole(of: node)
         return role == .voter || role == .learner

@@ -258,7 +258,7 @@ extension MemoryReplicator {
     else {
       return false
     }
-    return !node.withMachine { $0.control.membership.present.contains(member) }
+    return !node.withMachine { $0.control.membership.liveNodes.contains(member) }
   }
 
   /// Whether this node is an edge and has nothing left that belongs on another.
