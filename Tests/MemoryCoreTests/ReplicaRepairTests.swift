@@ -50,7 +50,7 @@ struct ReplicaRepairTests {
     (cluster.nodes[2].isUp, cluster.nodes[2].isSilent) = (isSilent, isSilent)
     try cluster.wait(for: 0, \.isChecked)
     let status = cluster.status(0)
-    #expect(!status.isReady && status.lostCount == 0 && status.absent == [cluster.nodes[2].id])
+    #expect(!status.isReady && status.lostCount == 0 && status.absentMembers == [cluster.nodes[2].id])
     var returned = cluster
     (returned.nodes[2].isUp, returned.nodes[2].isSilent) = (true, false)
     try returned.wait(for: 0)
@@ -206,7 +206,7 @@ struct ReplicaRepairTests {
     #expect(KeepReceipt().encoded == [2, 0, 0])
     #expect(try KeepReceipt(decoding: [1]).isChecked == false)
     var receipt = KeepReceipt()
-    receipt.foreign = [SpaceID(high: 0, low: 3)]
+    receipt.foreignSpaces = [SpaceID(high: 0, low: 3)]
     let bytes = receipt.encoded
     #expect(bytes == [2, 0, 1] + [UInt8](repeating: 0, count: 15) + [3])
     #expect(try KeepReceipt(decoding: bytes) == receipt)

@@ -83,7 +83,7 @@ extension World {
     }
     if let lag = memories.lag { return "it has not caught up: \(lag)" }
     let status = memories.core.status
-    let isExempt = status.isChecked && !lost.isEmpty && status.absent.allSatisfy(lost.contains)
+    let isExempt = status.isChecked && !lost.isEmpty && status.absentMembers.allSatisfy(lost.contains)
     return status.isReady || isExempt ? nil : "\(status)"
   }
 

@@ -58,19 +58,20 @@ extension SpaceContents {
 
   /// A memory; `nil` while it has no card.
   package func memory(_ memory: MemoryID) -> MemorySummary? {
-    guard let entry = entries[memory], var found = summary(entry) else { return nil }
+    guard let entry = entries[memory], var result = summary(entry) else { return nil }
     if let original = entry.original.flatMap({ entries[$0] }).flatMap(summary),
       original.copies.contains(memory)
     {
-      found.original = original.card.memory
-      found.stamp = original.stamp
-      found.replacement = original.replacement
-      found.isForgotten = found.isForgotten || original.isForgotten || original.textID != memory
+      result.original = original.card.memory
+      result.stamp = original.stamp
+      result.replacement = original.replacement
+      result.isForgotten = result.isForgotten || original.isForgotten || original.textID != memory
     }
-    return found
+    return result
   }
 
-  /// The copies and the original that restorations name for a memory, valid or not.
+  /// Returns the copies and the original that any restoration, valid or not, associates with a
+  /// memory.
   package func relatives(of memory: MemoryID) -> [MemoryID] {
     guard let entry = entries[memory] else { return [] }
     return entry.restorations.map(\.restoration.copy) + (entry.original.map { [$0] } ?? [])
@@ -86,14 +87,14 @@ extension SpaceContents {
       endorsements.append((card.agent, stamp))
     }
     let stamps = endorsements.map(\.stamp).sorted()
-    let formed = stamps.count >= SpaceContents.supportersMin ? stamps[2].time.milliseconds : nil
+    let formedAt = stamps.count >= SpaceContents.supportersMin ? stamps[2].time.milliseconds : nil
     let copies = entry.restorations.filter { $0.restoration.agent == card.agent }
       .sorted { $0.stamp < $1.stamp }.map(\.restoration.copy)
     return MemorySummary(
       card: card, stamp: stamp, replacement: entry.replacements.last?.memory,
       isForgotten: entry.forgottenBy.contains { $0 == card.agent || $0 == owner },
       tally: entry.tally, supporters: endorsements.map(\.agent).sorted(),
-      formedMilliseconds: formed,
+      formedMilliseconds: formedAt,
       copies: copies,
       textByteCount: Int((copies.last.flatMap { entries[$0]?.card?.card } ?? card).byteCount))
   }
@@ -124,7 +125,7 @@ extension SpaceContents {
 
   /// Returns the observed uplift between two memories, even if no link was claimed.
   package func uplift(from source: MemoryID, to target: MemoryID) -> Uplift? {
-    effects[MemoryPair(source: source, target: target)]?.uplift
+    upliftEstimators[MemoryPair(source: source, target: target)]?.uplift
   }
 
   /// The agents' claims about one link, ascending by agent.
@@ -148,7 +149,7 @@ extension SpaceContents {
     entries[memory]?.supporters[agent] != nil
   }
 
-  /// The memory that replaces one, even if that one has no card yet.
+  /// Returns the replacement of `memory`, even if `memory` has no card yet.
   package func replacement(of memory: MemoryID) -> MemoryID? {
     guard let entry = entries[memory] else { return nil }
     // The author is unknown until the card arrives, so restrictions cannot be checked.

@@ -29,7 +29,7 @@ package struct SpaceContents: Sendable {
   var entries: [MemoryID: MemoryEntry] = [:]
   var uses: [CountKey: (stamp: OperationStamp, use: MemoryUse)] = [:]
   var observations: [CountKey: (stamp: OperationStamp, observation: MemoryObservation)] = [:]
-  var effects: [MemoryPair: UpliftEstimator] = [:]
+  var upliftEstimators: [MemoryPair: UpliftEstimator] = [:]
 
   package init(space: SpaceID, owner: AgentID?) {
     self.space = space
@@ -43,20 +43,20 @@ package struct SpaceContents: Sendable {
     case .use(let use): apply(use, stamp)
     case .link(let link): apply(link, stamp)
     case .observe(let observation): apply(observation, stamp)
-    case .forget(let forgetting):
-      guard let memory = forgetting.memory else { return }
-      entries[memory, default: MemoryEntry()].forgottenBy.append(forgetting.agent)
+    case .forget(let deletion):
+      guard let memory = deletion.memory else { return }
+      entries[memory, default: MemoryEntry()].forgottenBy.append(deletion.agent)
     case .support(let support):
       var entry = entries[support.memory] ?? MemoryEntry()
-      let known = entry.supporters[support.agent]
-      if known.map({ $0.stamp < stamp }) ?? true {
+      let existing = entry.supporters[support.agent]
+      if existing.map({ $0.stamp < stamp }) ?? true {
         entry.supporters[support.agent] = (stamp, support.isSupporting)
       }
       entries[support.memory] = entry
     case .restore(let restoration):
       entries[restoration.memory, default: MemoryEntry()].restorations.append((stamp, restoration))
-      let known = entries[restoration.copy]?.original ?? restoration.memory
-      entries[restoration.copy, default: MemoryEntry()].original = min(known, restoration.memory)
+      let existing = entries[restoration.copy]?.original ?? restoration.memory
+      entries[restoration.copy, default: MemoryEntry()].original = min(existing, restoration.memory)
     case .describe, .admit, .label, .erase, .addKey: break
     }
   }
@@ -73,11 +73,11 @@ package struct SpaceContents: Sendable {
 
   private mutating func apply(_ use: MemoryUse, _ stamp: OperationStamp) {
     let key = CountKey(request: use.request, memory: use.memory)
-    let known = uses[key]
-    if let known, known.stamp <= stamp { return }
+    let existing = uses[key]
+    if let existing, existing.stamp <= stamp { return }
     uses[key] = (stamp, use)
     var tally = entries[use.memory]?.tally ?? MemoryTally()
-    if let known { tally.add(known.use, times: -1) }
+    if let existing { tally.add(existing.use, times: -1) }
     tally.add(use, times: 1)
     entries[use.memory, default: MemoryEntry()].tally = tally
   }
@@ -99,13 +99,13 @@ package struct SpaceContents: Sendable {
 
   private mutating func apply(_ observation: MemoryObservation, _ stamp: OperationStamp) {
     let key = CountKey(request: observation.request, memory: observation.source)
-    let known = observations[key]
-    if let known, known.stamp <= stamp { return }
+    let existing = observations[key]
+    if let existing, existing.stamp <= stamp { return }
     observations[key] = (stamp, observation)
-    if let old = known?.observation {
-      effects[MemoryPair(old), default: UpliftEstimator()].add(old, times: -1)
+    if let old = existing?.observation {
+      upliftEstimators[MemoryPair(old), default: UpliftEstimator()].add(old, times: -1)
     }
-    effects[MemoryPair(observation), default: UpliftEstimator()].add(observation, times: 1)
+    upliftEstimators[MemoryPair(observation), default: UpliftEstimator()].add(observation, times: 1)
   }
 }
 

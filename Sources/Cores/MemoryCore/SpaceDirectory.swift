@@ -74,14 +74,14 @@ package struct SpaceDirectory: Sendable {
     case .describe(let description): apply(description, stamp)
     case .admit(let admission): apply(admission, stamp)
     case .addKey(let key): entries[key.space, default: Entry()].add(key.key, at: stamp)
-    case .forget(let forgetting):
-      guard forgetting.memory == nil else { return }
-      entries[forgetting.space, default: Entry()].forgottenBy.append(forgetting.agent)
-      forgetRequests.append(forgetting.space)
+    case .forget(let deletion):
+      guard deletion.memory == nil else { return }
+      entries[deletion.space, default: Entry()].forgottenBy.append(deletion.agent)
+      forgetRequests.append(deletion.space)
     case .erase(let erasure):
       entries[erasure.space, default: Entry()].erasures.append(stamp.lane)
     case .label(let labels):
-      if let known = labelsByLane[stamp.lane], stamp < known.stamp { return }
+      if let existing = labelsByLane[stamp.lane], stamp < existing.stamp { return }
       labelsByLane[stamp.lane] = (stamp, labels.list)
     case .remember, .use, .link, .observe, .support, .restore: break
     }
@@ -155,9 +155,9 @@ extension SpaceDirectory {
 
   /// Returns an agent's current private space.
   package func ownSpace(of agent: AgentID) -> SpaceID {
-    var forgotten: UInt64 = 0
-    while isForgotten(.own(of: agent, after: forgotten)) { forgotten += 1 }
-    return .own(of: agent, after: forgotten)
+    var generation: UInt64 = 0
+    while isForgotten(.own(of: agent, after: generation)) { generation += 1 }
+    return .own(of: agent, after: generation)
   }
 
   /// The spaces that are forgotten, ascending.

@@ -121,29 +121,30 @@ package struct SpaceExport: Sendable {
     return lineage
   }
 
-  /// Whether a memory is in the history of a current one that is exported before this one.
+  /// Returns whether `older` is in the history of another current memory that is exported before
+  /// `head`.
   private func isExportedEarlier(
     _ older: MemorySummary, besides successor: MemoryID, _ reader: SpaceReader
   ) throws -> Bool {
     let id = older.card.memory
     return try (reader.contents(id).entries[id]?.replacements ?? []).contains { _, other in
       guard other != successor else { return false }
-      let found = try reader.contents(other).head(other, asOf: asOfMilliseconds, now: now)
-      return found.map { head.stamp < $0.stamp } ?? false
+      let otherHead = try reader.contents(other).head(other, asOf: asOfMilliseconds, now: now)
+      return otherHead.map { head.stamp < $0.stamp } ?? false
     }
   }
 
   private mutating func addItems(
     of memory: MemoryID, in contents: SpaceContents, _ reader: SpaceReader
   ) throws {
-    var isKept: [MemoryID: Bool] = [:]
+    var isExported: [MemoryID: Bool] = [:]
     func canLink(to target: MemoryID) throws -> Bool {
-      if let known = isKept[target] { return known }
+      if let cachedResult = isExported[target] { return cachedResult }
       let found = try reader.memory(target).map { [asOfMilliseconds, now] in
         !$0.isForgotten && $0.stamp.time.milliseconds <= asOfMilliseconds
           && ($0.replacement != nil || !$0.isExpired(at: now))
       }
-      isKept[target] = found ?? false
+      isExported[target] = found ?? false
       return found ?? false
     }
     var counts: [(stamp: OperationStamp, item: Item)] = []

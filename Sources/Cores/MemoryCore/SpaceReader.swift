@@ -48,10 +48,11 @@ package struct SpaceReader {
     try contents(memory).memory(memory)
   }
 
-  /// The memory whose text a card holds: its own, or the one that it is a copy of.
+  /// Returns the memory that a text id belongs to: the original if the id is a restored copy's,
+  /// otherwise the memory with that id.
   package func memory(withText text: MemoryID) throws -> MemorySummary? {
-    let found = try memory(text)
-    return try found?.original.flatMap { try memory($0) } ?? found
+    let summary = try memory(text)
+    return try summary?.original.flatMap { try memory($0) } ?? summary
   }
 
   /// The memories that a card has replaced, ascending.
@@ -60,30 +61,30 @@ package struct SpaceReader {
       .filter { $0.card.form != .transcript && (!card.isRestricted || $0.card.agent == card.agent) }
   }
 
-  /// The older versions of a memory that are not forgotten, the newest first; without
-  /// `crossesGaps` only those before a forgotten one.
+  /// Returns the older versions of a memory that are not forgotten, newest first. Without
+  /// `crossesGaps`, stops at a forgotten version.
   package func history(
     of card: MemoryMetadata, limit: Int = resultsMax, crossesGaps: Bool = true
   ) throws -> [MemorySummary] {
     var seen: Set<MemoryID> = [card.memory]
-    var found: [MemorySummary] = []
-    var next = [(card: card, gap: 0)]
-    while let (card, gap) = next.popLast(), found.count < limit, seen.count < 2 * Self.resultsMax {
-      for old in try replaced(by: card).reversed() where seen.insert(old.card.memory).inserted {
-        if !old.isForgotten { found.append(old) }
-        let gap = old.isForgotten ? gap + 1 : 0
-        if gap <= (crossesGaps ? Self.gapMax : 0) { next.append((old.card, gap)) }
+    var versions: [MemorySummary] = []
+    var stack = [(card: card, gap: 0)]
+    while let (card, gap) = stack.popLast(), versions.count < limit, seen.count < 2 * Self.resultsMax {
+      for version in try replaced(by: card).reversed() where seen.insert(version.card.memory).inserted {
+        if !version.isForgotten { versions.append(version) }
+        let gap = version.isForgotten ? gap + 1 : 0
+        if gap <= (crossesGaps ? Self.gapMax : 0) { stack.append((version.card, gap)) }
       }
     }
-    return Array(found.prefix(limit))
+    return Array(versions.prefix(limit))
   }
 
   /// Returns the links within `depth` hops of a memory in either direction, breadth first,
   /// optionally filtered by `relation`.
   package func links(around memory: MemoryID, depth: Int, relation: String?) throws -> [LinkSummary]
   {
-    var found: [LinkSummary] = []
-    var reached: [MemoryID: Int64] = [memory: 1_000_000]
+    var summaries: [LinkSummary] = []
+    var confidences: [MemoryID: Int64] = [memory: 1_000_000]
     var level = [memory]
     var seen: Set<LinkKey> = []
     for step in 1...max(depth, 1) {
@@ -93,26 +94,26 @@ package struct SpaceReader {
           let link = claims[0]
           guard relation ?? link.relation == link.relation, seen.insert(LinkKey(link)).inserted
           else { continue }
-          guard found.count < Self.resultsMax else { return found }
+          guard summaries.count < Self.resultsMax else { return summaries }
           let uplift = try contents(link.source).uplift(from: link.source, to: link.target)
           // Observations take precedence over claims.
           let confidence =
             uplift?.confidenceMillionths
             ?? claims.reduce(0) { $0 + Int64($1.confidenceMillionths) } / Int64(claims.count)
-          let pathConfidence = (reached[current] ?? 0) * confidence / 1_000_000
-          found.append(
+          let pathConfidence = (confidences[current] ?? 0) * confidence / 1_000_000
+          summaries.append(
             LinkSummary(
               source: link.source, target: link.target, relation: link.relation, depth: step,
               claims: claims, uplift: uplift, confidenceMillionths: pathConfidence))
           let other = link.source == current ? link.target : link.source
-          if reached[other] == nil {
-            reached[other] = pathConfidence
+          if confidences[other] == nil {
+            confidences[other] = pathConfidence
             next.append(other)
           }
         }
       }
       level = next
     }
-    return found
+    return summaries
   }
 }

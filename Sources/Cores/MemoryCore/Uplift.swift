@@ -36,29 +36,29 @@ struct UpliftEstimator {
     }
   }
 
-  private var with = Sample()
-  private var without = Sample()
+  private var treatment = Sample()
+  private var control = Sample()
 
   mutating func add(_ observation: MemoryObservation, times: Int64) {
     if observation.isSourcePresent {
-      with.add(observation.outcome.millionths, times: times)
+      treatment.add(observation.outcome.millionths, times: times)
     } else {
-      without.add(observation.outcome.millionths, times: times)
+      control.add(observation.outcome.millionths, times: times)
     }
   }
 
   /// Welch's test of the two means, with a normal approximation.
   var uplift: Uplift? {
-    guard with.count >= UpliftEstimator.samplesMin, without.count >= UpliftEstimator.samplesMin
+    guard treatment.count >= UpliftEstimator.samplesMin, control.count >= UpliftEstimator.samplesMin
     else { return nil }
-    let difference = with.mean - without.mean
-    let variance = with.variance + without.variance
+    let difference = treatment.mean - control.mean
+    let variance = treatment.variance + control.variance
     // The square of the z-score in hundredths. With zero variance, any difference is significant.
     let zSquared = variance == 0 ? Int128.max : difference * difference * 10_000 / variance
     return Uplift(
       millionths: Int64(difference),
       confidenceMillionths: difference == 0 ? 0 : confidence(zSquared),
-      with: with.count, without: without.count)
+      with: treatment.count, without: control.count)
   }
 
   /// Returns the two-sided normal probability for a squared z-score, in millionths.

@@ -4,46 +4,47 @@ internal import Operations
 internal import Primitives
 internal import Records
 
-/// The progress of comparing what a node should store with what it stores.
+/// The progress of the audit, which compares the texts that a node should store with the texts that
+/// it stores. It scans facts: durable operations on one memory, such as its card (metadata).
 struct Audit: Sendable {
   /// Whether the placement of any space may have changed.
   var isPlacementStale = true
   /// Spaces whose placement or keys may have changed.
-  var unchecked: Set<SpaceID> = []
+  var uncheckedSpaces: Set<SpaceID> = []
   /// The spaces that this node replicates, as of their last check.
-  private(set) var replicated: Set<SpaceID> = []
-  /// The sum of their ids, which identifies the set in a checkpoint.
-  private(set) var replicatedSum = SpaceID(high: 0, low: 0)
+  private(set) var replicatedSpaces: Set<SpaceID> = []
+  /// The sum of the replicated spaces' ids, which identifies the set in a checkpoint.
+  private(set) var spacesChecksum = SpaceID(high: 0, low: 0)
   /// Unchecked spaces that were first described after the scan began, so that it has skipped none
   /// of their cards.
-  var created: Set<SpaceID> = []
+  var newSpaces: Set<SpaceID> = []
   /// Newly replicated spaces, whose earlier cards the scan has skipped.
-  var acquired: [SpaceID] = []
-  /// Spaces of which the scan has skipped a card that came before their description. Operations
-  /// that waited for a protocol version are applied after later ones.
-  var undescribed: Set<SpaceID> = []
+  var acquiredSpaces: [SpaceID] = []
+  /// Spaces for which the scan skipped a card that arrived before the space's description. This
+  /// happens because operations deferred for a protocol version are applied out of order.
+  var undescribedSpaces: Set<SpaceID> = []
   /// The unexamined memories of one acquired space.
   var backlog: [MemoryReference] = []
   /// The last fact that was scanned; `nil` until the checkpoint is loaded.
   var cursor: (row: Int64, mark: [UInt8])?
   var hasMoreFacts = true
-  var recorded: ScanCheckpoint?
+  var lastCheckpoint: ScanCheckpoint?
 
-  var arePlacementsChecked: Bool { !isPlacementStale && unchecked.isEmpty }
+  var arePlacementsChecked: Bool { !isPlacementStale && uncheckedSpaces.isEmpty }
 
   var isComplete: Bool {
-    arePlacementsChecked && acquired.isEmpty && backlog.isEmpty && !hasMoreFacts
+    arePlacementsChecked && acquiredSpaces.isEmpty && backlog.isEmpty && !hasMoreFacts
   }
 
   /// Returns whether the set changed.
   mutating func setReplicated(_ isReplicated: Bool, _ space: SpaceID) -> Bool {
-    guard isReplicated ? replicated.insert(space).inserted : replicated.remove(space) != nil else {
+    guard isReplicated ? replicatedSpaces.insert(space).inserted : replicatedSpaces.remove(space) != nil else {
       return false
     }
     // The sum is a checksum and is meant to wrap.
     let sign: UInt64 = isReplicated ? 1 : .max
-    replicatedSum = SpaceID(
-      high: replicatedSum.high &+ sign &* space.high, low: replicatedSum.low &+ sign &* space.low)
+    spacesChecksum = SpaceID(
+      high: spacesChecksum.high &+ sign &* space.high, low: spacesChecksum.low &+ sign &* space.low)
     return true
   }
 }
@@ -71,10 +72,10 @@ extension MemoryReplication {
   ) throws {
     if audit.isPlacementStale {
       audit.isPlacementStale = false
-      audit.unchecked.formUnion(directory.spaces)
+      audit.uncheckedSpaces.formUnion(directory.spaces)
     }
-    for space in audit.unchecked.sorted().prefix(MemoryReplication.auditBatch) {
-      audit.unchecked.remove(space)
+    for space in audit.uncheckedSpaces.sorted().prefix(MemoryReplication.auditBatch) {
+      audit.uncheckedSpaces.remove(space)
       try check(space, store)
     }
     guard audit.arePlacementsChecked else { return }
@@ -90,13 +91,13 @@ extension MemoryReplication {
 
   private mutating func check(_ space: SpaceID, _ store: some ReplicaStore) throws {
     let isReplicated = replicates(space)
-    let isNew = audit.created.remove(space) != nil && !audit.undescribed.contains(space)
-    if isKnown(space) { audit.undescribed.remove(space) }
+    let isNew = audit.newSpaces.remove(space) != nil && !audit.undescribedSpaces.contains(space)
+    if isKnown(space) { audit.undescribedSpaces.remove(space) }
     if audit.setReplicated(isReplicated, space) {
       if !isReplicated {
         repair.abandon(space)
       } else if audit.cursor != nil, !isNew {
-        audit.acquired.append(space)
+        audit.acquiredSpaces.append(space)
       }
     }
     if isReplicated { return try checkKeys(of: space, store) }
@@ -112,26 +113,26 @@ extension MemoryReplication {
   // MARK: The checkpoint
 
   private mutating func loadCheckpoint(_ store: some ReplicaStore) throws {
-    audit.recorded = try store.checkpoint()
+    audit.lastCheckpoint = try store.checkpoint()
     audit.cursor = (0, [])
-    guard let recorded = audit.recorded, recorded.row > 0,
-      let fact = try store.facts(after: recorded.row - 1, limit: 1).first,
-      fact.row == recorded.row, recorded.fingerprint == fact.mark + audit.replicatedSum.bytes
+    guard let checkpoint = audit.lastCheckpoint, checkpoint.row > 0,
+      let fact = try store.facts(after: checkpoint.row - 1, limit: 1).first,
+      fact.row == checkpoint.row, checkpoint.fingerprint == fact.mark + audit.spacesChecksum.bytes
     else { return }
     audit.cursor = (fact.row, fact.mark)
   }
 
-  /// The checkpoint to record, if it has changed. While skipped cards or stray copies remain it
-  /// matches no set.
+  /// Returns the checkpoint to record, if it has changed. While skipped cards or stray copies
+  /// remain, its fingerprint is empty, which forces a full scan after a restart.
   private mutating func nextCheckpoint() -> ScanCheckpoint? {
-    guard let cursor = audit.cursor, cursor.row > 0 || audit.recorded != nil else { return nil }
+    guard let cursor = audit.cursor, cursor.row > 0 || audit.lastCheckpoint != nil else { return nil }
     let coversAllCards =
-      audit.acquired.isEmpty && audit.backlog.isEmpty && audit.undescribed.isEmpty
+      audit.acquiredSpaces.isEmpty && audit.backlog.isEmpty && audit.undescribedSpaces.isEmpty
       && cleanup.strayCopies.isEmpty
     let next = ScanCheckpoint(
-      row: cursor.row, fingerprint: coversAllCards ? cursor.mark + audit.replicatedSum.bytes : [])
-    defer { audit.recorded = next }
-    return next == audit.recorded ? nil : next
+      row: cursor.row, fingerprint: coversAllCards ? cursor.mark + audit.spacesChecksum.bytes : [])
+    defer { audit.lastCheckpoint = next }
+    return next == audit.lastCheckpoint ? nil : next
   }
 
   // MARK: Cards
@@ -147,7 +148,7 @@ extension MemoryReplication {
       switch operation {
       case .remember(let card):
         cleanup.orphans[card.memory] = nil
-        if !audit.replicated.contains(space), !isKnown(space) { audit.undescribed.insert(space) }
+        if !audit.replicatedSpaces.contains(space), !isKnown(space) { audit.undescribedSpaces.insert(space) }
         if try tryFastPath(card, store, &findings) { continue }
       case .forget: cleanup.strayCopies[memory.memory] = nil
       case .restore: break
@@ -163,10 +164,10 @@ extension MemoryReplication {
     _ card: MemoryMetadata, _ store: some ReplicaStore, _ findings: inout Findings
   ) throws -> Bool {
     guard try store.text(of: .spare(card.digest)) == nil else { return false }
-    guard audit.replicated.contains(card.space) else { return true }
-    if let stored = try store.text(of: card.memory) {
-      guard stored.digest == card.digest else { return false }
-      recordStored(stored, card, &findings)
+    guard audit.replicatedSpaces.contains(card.space) else { return true }
+    if let storedText = try store.text(of: card.memory) {
+      guard storedText.digest == card.digest else { return false }
+      recordStored(storedText, card, &findings)
       return true
     }
     // A forgotten memory is detected later, before its text is stored or reported.
@@ -190,7 +191,7 @@ extension MemoryReplication {
     for _ in 0..<MemoryReplication.auditBatch {
       if let memory = audit.backlog.popLast() {
         try examine(memory, store, &findings)
-      } else if let space = audit.acquired.popLast() {
+      } else if let space = audit.acquiredSpaces.popLast() {
         audit.backlog = try store.referencedMemories(in: space).map {
           MemoryReference($0, in: space)
         }
@@ -208,36 +209,36 @@ extension MemoryReplication {
       return
     }
     let card = lookup.summary.card
-    var stored = try store.text(of: memory.memory)
-    let isNameTaken = try isClaimed(stored, outside: memory.space, store)
+    var storedText = try store.text(of: memory.memory)
+    let isIDTaken = try isClaimed(storedText, outside: memory.space, store)
     var spare: EncryptedContent?
     for digest in lookup.digests {
-      guard let found = try store.text(of: .spare(digest)) else { continue }
-      if digest == card.digest { spare = found }
-      findings.changes.dropped.append(found.reference)
+      guard let candidate = try store.text(of: .spare(digest)) else { continue }
+      if digest == card.digest { spare = candidate }
+      findings.changes.deletions.append(candidate.reference)
     }
     if isObsolete(lookup.summary) {
       try recordStrayCopies(of: lookup.summary, store)
       repair.abandon(memory.memory)
       findings.obsolete.insert(memory)
-      if !isNameTaken { findings.changes.dropped.append(memory) }
-      if lookup.summary.isForgotten, stored != nil || spare != nil { findings.mustPurge = true }
+      if !isIDTaken { findings.changes.deletions.append(memory) }
+      if lookup.summary.isForgotten, storedText != nil || spare != nil { findings.mustPurge = true }
       return
     }
-    if !isNameTaken, stored?.digest != card.digest {
-      if let other = stored {
-        findings.changes.dropped.append(memory)
+    if !isIDTaken, storedText?.digest != card.digest {
+      if let other = storedText {
+        findings.changes.deletions.append(memory)
         if !lookup.digests.contains(other.digest) { keepAsSpare(other, &findings.changes) }
       }
-      stored = spare.map {
+      storedText = spare.map {
         EncryptedContent(memory: memory.memory, space: memory.space, bytes: $0.bytes)
       }
-      findings.changes.kept[memory.memory] = stored
+      findings.changes.insertions[memory.memory] = storedText
     }
-    guard audit.replicated.contains(memory.space) else { return }
-    if let stored, !isNameTaken { return recordStored(stored, card, &findings) }
+    guard audit.replicatedSpaces.contains(memory.space) else { return }
+    if let storedText, !isIDTaken { return recordStored(storedText, card, &findings) }
     findings.missing.append(memory)
-    if card.expiresMilliseconds > 0, !isNameTaken {
+    if card.expiresMilliseconds > 0, !isIDTaken {
       findings.expiring.append((card.memory, card.expiresMilliseconds))
     }
   }

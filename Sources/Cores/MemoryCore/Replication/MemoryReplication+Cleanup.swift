@@ -3,13 +3,14 @@ internal import Operations
 internal import Primitives
 internal import Records
 
-/// The state of erasure and garbage collection.
+/// The state of erasure and garbage collection. An orphan is a stored text without a card
+/// (metadata); the sweep is a periodic scan of all stored texts.
 struct Cleanup: Sendable {
   let orphanGrace: TimeSpan
   /// Forgotten spaces whose erasure this node's lane does not confirm yet.
-  var forgotten: Set<SpaceID> = []
+  var forgottenSpaces: Set<SpaceID> = []
   /// Forgotten spaces that are erased from the store.
-  var erased: Set<SpaceID> = []
+  var erasedSpaces: Set<SpaceID> = []
   /// The erasures still to be written for copies of forgotten memories, by copy.
   var strayCopies: [MemoryID: MemoryDeletion] = [:]
   /// The time at which unapplied operations are resubmitted.
@@ -21,7 +22,7 @@ struct Cleanup: Sendable {
   /// The time of the next step of the sweep over all stored texts; `nil` before the first.
   var sweepDue: Instant?
   /// The last text that the current sweep has visited.
-  var swept: MemoryID?
+  var sweepCursor: MemoryID?
   /// The time at which to resume a deletion that did not fit one step.
   var due: Instant?
 
@@ -31,9 +32,9 @@ struct Cleanup: Sendable {
 /// Erasure, expiry, and the collection of texts whose write was rejected or never finished.
 extension MemoryReplication {
   private static let announcementInterval = TimeSpan.seconds(5)
-  /// Operations that one step submits.
+  /// The maximum number of operations that one step submits.
   private static let announcementsMax = 1_000
-  /// Orphans that are tracked; the next sweep finds the others.
+  /// The maximum number of tracked orphans; the next sweep finds the rest.
   private static let orphansMax = 262_144
   /// The sweep finds orphans from before startup. It is throttled to keep its load negligible.
   private static let sweepBatch = 32
@@ -52,22 +53,22 @@ extension MemoryReplication {
     _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
   ) throws {
     var operations: [MemoryOperation] = areLabelsAnnounced ? [] : [.label(NodeLabels(view.labels))]
-    for space in cleanup.forgotten.sorted() {
-      if !cleanup.erased.contains(space) {
+    for space in cleanup.forgottenSpaces.sorted() {
+      if !cleanup.erasedSpaces.contains(space) {
         try store.erase(space)
-        cleanup.erased.insert(space)
+        cleanup.erasedSpaces.insert(space)
         cleanup.announcementDue = .origin
         handover.surplus.remove(space)
         effects.changedKeys.append(space)
       }
       if view.ownLane.map(directory.erasures(of: space).contains) == true {
-        cleanup.forgotten.remove(space)
+        cleanup.forgottenSpaces.remove(space)
       } else {
         operations.append(.erase(SpaceErasure(space: space)))
       }
     }
     for copy in cleanup.strayCopies.keys.sorted() {
-      if let forgetting = cleanup.strayCopies[copy] { operations.append(.forget(forgetting)) }
+      if let deletion = cleanup.strayCopies[copy] { operations.append(.forget(deletion)) }
     }
     guard !operations.isEmpty, view.protocolVersion >= MemoryOperation.protocolVersion,
       view.ownLane != nil,
@@ -81,7 +82,7 @@ extension MemoryReplication {
   /// restore on another node. Replicas and backups evaluate a copy only by its own facts.
   mutating func recordStrayCopies(of memory: MemorySummary, _ store: some ReplicaStore) throws {
     let card = memory.card
-    guard memory.isForgotten, audit.replicated.contains(card.space) else { return }
+    guard memory.isForgotten, audit.replicatedSpaces.contains(card.space) else { return }
     for copy in memory.copies {
       let isErased = try store.facts(about: MemoryReference(copy, in: card.space)).contains {
         if case .forget? = $0.operation { true } else { false }
@@ -121,12 +122,12 @@ extension MemoryReplication {
     let due = cleanup.sweepDue ?? now.instant + MemoryReplication.sweepDelay
     cleanup.sweepDue = due
     guard due <= now.instant else { return }
-    if cleanup.swept == nil {
+    if cleanup.sweepCursor == nil {
       // Expiry deletes texts without reporting their ids.
-      repair.undecryptable = try repair.undecryptable.filter { try store.text(of: $0.key) != nil }
+      repair.undecryptableTexts = try repair.undecryptableTexts.filter { try store.text(of: $0.key) != nil }
     }
     var findings = Findings()
-    let texts = try store.references(after: cleanup.swept, limit: MemoryReplication.sweepBatch)
+    let texts = try store.references(after: cleanup.sweepCursor, limit: MemoryReplication.sweepBatch)
     for text in texts {
       if let lookup = try lookUp(text, store) {
         if isObsolete(lookup.summary) { try examine(text, store, &findings) }
@@ -136,7 +137,7 @@ extension MemoryReplication {
     }
     try commit(findings, &store, &effects)
     let isDone = texts.count < MemoryReplication.sweepBatch
-    cleanup.swept = isDone ? nil : texts.last?.memory
+    cleanup.sweepCursor = isDone ? nil : texts.last?.memory
     cleanup.sweepDue =
       now.instant + (isDone ? MemoryReplication.sweepInterval : MemoryReplication.sweepBatchDelay)
   }
@@ -146,20 +147,20 @@ extension MemoryReplication {
     _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
   ) throws {
     let grace = cleanup.orphanGrace
-    guard view.isCaughtUp, let complete = view.completeAsOf, let oldest = cleanup.oldestOrphan,
-      oldest + grace <= complete
+    guard view.isCaughtUp, let completeAsOf = view.completeAsOf, let oldest = cleanup.oldestOrphan,
+      oldest + grace <= completeAsOf
     else { return }
-    let expired = cleanup.orphans.filter { $0.value + grace <= complete }.keys.sorted()
+    let expired = cleanup.orphans.filter { $0.value + grace <= completeAsOf }.keys.sorted()
     var changes = TextChanges()
     for memory in expired.prefix(MemoryReplication.auditBatch) {
       cleanup.orphans[memory] = nil
       guard let text = try store.text(of: memory), try lookUp(text.reference, store) == nil else {
         continue
       }
-      changes.dropped.append(text.reference)
+      changes.deletions.append(text.reference)
     }
     try changes.commit(to: &store)
-    counters.orphansDeleted += UInt64(changes.dropped.count)
+    counters.orphansDeleted += UInt64(changes.deletions.count)
     // order: the minimum does not depend on it
     cleanup.oldestOrphan = cleanup.orphans.values.min()
     if expired.count > MemoryReplication.auditBatch { cleanup.due = now.instant }

@@ -4,7 +4,7 @@ package import Records
 
 /// The state of moving surplus: texts and keys of spaces that this node does not replicate.
 struct Handover: Sendable {
-  /// Spaces that are handed over at the same time.
+  /// The maximum number of concurrent handovers.
   static let activeMax = 8
 
   /// One batch in flight to the replicas.
@@ -19,7 +19,7 @@ struct Handover: Sendable {
   var queue: [SpaceID] = []
   /// The start of the next pass.
   var due: Instant?
-  var active = SortedMap<SpaceID, Batch>()
+  var activeBatches = SortedMap<SpaceID, Batch>()
 
   var nextDeadline: Instant? { queue.isEmpty ? due : nil }
 }
@@ -34,7 +34,8 @@ extension MemoryReplication {
     directory.spaces.contains { replicaSet(of: $0) == [member] }
   }
 
-  /// Schedules a handover if a space belongs elsewhere. Without a description that is unknown.
+  /// Schedules a handover if a space is placed on other nodes. An undescribed space has no known
+  /// placement.
   mutating func recordSurplus(of space: SpaceID) {
     guard directory.space(space) != nil, !isReplica(of: space) else { return }
     handover.surplus.insert(space)
@@ -43,7 +44,7 @@ extension MemoryReplication {
 
   /// Discards the confirmations received so far, because the placement has changed.
   mutating func cancelHandover(of space: SpaceID) {
-    guard handover.active[space].take() != nil else { return }
+    guard handover.activeBatches[space].take() != nil else { return }
     handover.queue.append(space)
   }
 
@@ -53,8 +54,8 @@ extension MemoryReplication {
     if handover.nextDeadline.map({ $0 <= now.instant }) == true {
       (handover.queue, handover.due) = (handover.surplus.sorted(), nil)
     }
-    while handover.active.count < Handover.activeMax, let space = handover.queue.popLast() {
-      if handover.active[space] == nil { try beginHandover(of: space, store) }
+    while handover.activeBatches.count < Handover.activeMax, let space = handover.queue.popLast() {
+      if handover.activeBatches[space] == nil { try beginHandover(of: space, store) }
     }
   }
 
@@ -62,8 +63,8 @@ extension MemoryReplication {
     handover.surplus.remove(space)
     let replicas = replicaSet(of: space)
     guard directory.space(space) != nil, !replicas.contains(node) else { return }
-    let reachable = replicas.filter(isReachable)
-    guard reachable.count > replicas.count / 2 else { return recordSurplus(of: space) }
+    let reachableReplicas = replicas.filter(isReachable)
+    guard reachableReplicas.count > replicas.count / 2 else { return recordSurplus(of: space) }
     var payload = ReplicaBatch()
     payload.secrets = try seeds(of: space, store)
     var byteCount = 0
@@ -76,7 +77,7 @@ extension MemoryReplication {
     guard !payload.isEmpty else { return }
     transfers.lastNumber += 1
     var batch = Handover.Batch(number: transfers.lastNumber, payload: payload)
-    for member in reachable {
+    for member in reachableReplicas {
       batch.deliveries[member] = startDelivery(
         payload, to: member, for: .handover(space, batch.number))
     }
@@ -84,17 +85,18 @@ extension MemoryReplication {
       return recordSurplus(of: space)
     }
     handover.surplus.insert(space)
-    handover.active[space] = batch
+    handover.activeBatches[space] = batch
   }
 
-  /// Deletes what all reachable replicas have confirmed; an absent one fetches it from them.
+  /// Deletes the data that all reachable replicas have confirmed. An unreachable replica fetches it
+  /// from the others later.
   mutating func finishHandovers(
     _ store: inout some ReplicaStore, _ effects: inout ReplicationEffects
   ) throws {
-    for (space, batch) in handover.active.entries {
+    for (space, batch) in handover.activeBatches.entries {
       let deliveries = batch.deliveries.entries.map(\.value)
       guard deliveries.allSatisfy({ $0.pendingCount == 0 }) else { continue }
-      handover.active[space] = nil
+      handover.activeBatches[space] = nil
       guard deliveries.allSatisfy({ $0.isStored && !$0.isForeign }) else {
         recordSurplus(of: space)
         continue
@@ -103,7 +105,7 @@ extension MemoryReplication {
       precondition(!isReplica(of: space), "R2: a replica of \(space) deletes its texts")
       var changes = TextChanges()
       for text in batch.payload.texts where try store.text(of: text.memory) == text {
-        changes.dropped.append(text.reference)
+        changes.deletions.append(text.reference)
         cleanup.orphans[text.memory] = nil
       }
       try changes.commit(to: &store)

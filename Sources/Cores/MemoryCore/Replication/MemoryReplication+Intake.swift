@@ -39,9 +39,9 @@ extension MemoryReplication {
 
   private func receipt(for batch: ReplicaBatch, _ store: some ReplicaStore) throws -> KeepReceipt {
     var receipt = KeepReceipt()
-    receipt.foreign = batch.spaces.filter { !replicates($0) }
+    receipt.foreignSpaces = batch.spaces.filter { !replicates($0) }
     for text in batch.texts where try canDecrypt(text, store) == false {
-      receipt.unreadable.append(text.memory)
+      receipt.unreadableTexts.append(text.memory)
     }
     return receipt
   }
@@ -80,13 +80,13 @@ extension MemoryReplication {
   ) throws -> Set<MemoryID> {
     try accept(batch.secrets, &store, &effects)
     var changes = TextChanges()
-    var satisfied: Set<MemoryID> = []
+    var matchedIDs: Set<MemoryID> = []
     for text in batch.texts where !directory.isForgotten(text.space) {
       let summary = try lookUp(text.reference, store)?.summary
       if let summary, isObsolete(summary) { continue }
-      let stored = try changes.kept[text.memory] ?? store.text(of: text.memory)
+      let storedText = try changes.insertions[text.memory] ?? store.text(of: text.memory)
       if try summary.map({ $0.card.digest != text.digest }) == true
-        || isClaimed(stored, outside: text.space, store)
+        || isClaimed(storedText, outside: text.space, store)
       {
         keepAsSpare(text, &changes)
         continue
@@ -94,19 +94,19 @@ extension MemoryReplication {
       if summary == nil {
         suspectOrphan(text.reference)
       } else {
-        satisfied.insert(text.memory)
+        matchedIDs.insert(text.memory)
         repair.recordStored(text)
       }
-      if stored == text { continue }
-      if let stored {
-        changes.dropped.append(stored.reference)
-        if summary == nil { keepAsSpare(stored, &changes) }
+      if storedText == text { continue }
+      if let storedText {
+        changes.deletions.append(storedText.reference)
+        if summary == nil { keepAsSpare(storedText, &changes) }
       }
-      changes.kept[text.memory] = text
+      changes.insertions[text.memory] = text
     }
     try changes.commit(to: &store)
     for space in batch.spaces { recordSurplus(of: space) }
-    return satisfied
+    return matchedIDs
   }
 
   private mutating func accept(
@@ -118,7 +118,7 @@ extension MemoryReplication {
     for key in seeds where seen.insert(key).inserted && !directory.isForgotten(key.space) {
       if try store.secrets(of: key.space).contains(where: { $0.seed == key.seed }) { continue }
       secrets.append((SpaceSecret(seed: key.seed), key.space))
-      audit.unchecked.insert(key.space)
+      audit.uncheckedSpaces.insert(key.space)
       effects.changedKeys.append(key.space)
     }
     try store.keep(secrets)
@@ -126,16 +126,16 @@ extension MemoryReplication {
 
   mutating func keepAsSpare(_ text: EncryptedContent, _ changes: inout TextChanges) {
     let spare = EncryptedContent(memory: .spare(text.digest), space: text.space, bytes: text.bytes)
-    changes.kept[spare.memory] = spare
+    changes.insertions[spare.memory] = spare
     suspectOrphan(spare.reference)
   }
 
   /// Whether a stored text belongs to a memory with the same id in another space.
   func isClaimed(
-    _ stored: EncryptedContent?, outside space: SpaceID, _ store: some ReplicaStore
+    _ storedText: EncryptedContent?, outside space: SpaceID, _ store: some ReplicaStore
   ) throws -> Bool {
-    guard let stored, stored.space != space, !directory.isForgotten(stored.space),
-      let summary = try lookUp(stored.reference, store)?.summary
+    guard let storedText, storedText.space != space, !directory.isForgotten(storedText.space),
+      let summary = try lookUp(storedText.reference, store)?.summary
     else { return false }
     return !isObsolete(summary)
   }
@@ -167,19 +167,19 @@ extension MemoryReplication {
 
 /// Changes to stored texts, collected so that a step needs few transactions.
 struct TextChanges {
-  /// An id that is also in `kept` gets the new text.
-  var dropped: [MemoryReference] = []
-  var kept: [MemoryID: EncryptedContent] = [:]
+  /// An id that is also in `insertions` gets the new text.
+  var deletions: [MemoryReference] = []
+  var insertions: [MemoryID: EncryptedContent] = [:]
 
   func commit(to store: inout some ReplicaStore) throws {
-    let texts = kept.keys.sorted().compactMap { kept[$0] }
+    let texts = insertions.keys.sorted().compactMap { insertions[$0] }
     // In this order, a renamed text has at least one id at every crash point.
-    let freed = Set(dropped.map(\.memory))
-    let reusing = texts.filter { freed.contains($0.memory) }
-    try store.keep(texts.filter { !freed.contains($0.memory) })
-    try store.drop(reusing.map(\.memory))
-    try store.keep(reusing)
-    try store.drop(dropped.map(\.memory).filter { kept[$0] == nil })
+    let freedIDs = Set(deletions.map(\.memory))
+    let replacements = texts.filter { freedIDs.contains($0.memory) }
+    try store.keep(texts.filter { !freedIDs.contains($0.memory) })
+    try store.drop(replacements.map(\.memory))
+    try store.keep(replacements)
+    try store.drop(deletions.map(\.memory).filter { insertions[$0] == nil })
   }
 }
 

@@ -6,8 +6,8 @@ internal import Wire
 
 /// Anti-entropy: a replica asks the members in turn for the keys and texts that it lacks.
 extension MemoryReplication {
-  /// Spaces whose keys one request asks for: few enough that all their keys fit the response.
-  private static let keyPage = 128
+  /// The number of spaces per key request, small enough that all their keys fit the response.
+  private static let keyPageSize = 128
   /// The retry delay after a round in which a reachable member did not respond.
   private static let roundRetryDelay = TimeSpan.seconds(1)
   /// The interval at which lost or unavailable items are requested again if nothing changes.
@@ -17,8 +17,8 @@ extension MemoryReplication {
   /// node cannot tell.
   package func lost(in space: SpaceID) -> [MemoryID]? {
     guard repair.isVerified, view.isCaughtUp, isReplica(of: space) else { return nil }
-    let lost = repair.lost.filter { $0.value == space }
-    let undecryptable = repair.undecryptable.filter { $0.value == space }
+    let lost = repair.lostTexts.filter { $0.value == space }
+    let undecryptable = repair.undecryptableTexts.filter { $0.value == space }
     return lost.merging(undecryptable) { first, _ in first }.keys.sorted()
   }
 
@@ -28,8 +28,8 @@ extension MemoryReplication {
   }
 
   private func missingKeys(of space: SpaceID, _ store: some ReplicaStore) throws -> [Digest] {
-    let stored = try store.secrets(of: space).map(\.publicKey)
-    return publicKeys(of: space).filter { !stored.contains($0) }
+    let storedKeys = try store.secrets(of: space).map(\.publicKey)
+    return publicKeys(of: space).filter { !storedKeys.contains($0) }
   }
 
   mutating func checkKeys(of space: SpaceID, _ store: some ReplicaStore) throws {
@@ -46,8 +46,8 @@ extension MemoryReplication {
   /// Detects entries that the store added to the missing list itself, for corrupt texts.
   mutating func compareMissingList(_ store: some ReplicaStore) throws {
     repair.missingCount = try store.missingCount()
-    guard repair.round == nil, repair.recent.isEmpty,
-      repair.missingCount > repair.lost.count + repair.unavailable.count
+    guard repair.round == nil, repair.recentTexts.isEmpty,
+      repair.missingCount > repair.lostTexts.count + repair.unavailableTexts.count
     else { return }
     repair.restart()
   }
@@ -57,17 +57,17 @@ extension MemoryReplication {
   mutating func beginRound() {
     guard repair.nextDeadline.map({ $0 <= now.instant }) == true else { return }
     let isFull = repair.fullDue.map { $0 <= now.instant } ?? false
-    var keys = isFull ? repair.keyless : repair.recentKeys
-    var texts = isFull ? [] : repair.recent
+    var keys = isFull ? repair.keylessSpaces : repair.recentKeys
+    var texts = isFull ? [] : repair.recentTexts
     if isFull {
       (repair.fullDue, repair.retryDue) = (nil, nil)
     } else if repair.retryDue.map({ $0 <= now.instant }) == true {
       repair.retryDue = nil
       keys.formUnion(repair.unavailableKeys)
-      texts += repair.unavailable.sorted { $0.key < $1.key }
+      texts += repair.unavailableTexts.sorted { $0.key < $1.key }
         .map { MemoryReference($0.key, in: $0.value) }
     }
-    (repair.recent, repair.recentKeys, repair.recentDue, repair.unresponsive) = ([], [], nil, [])
+    (repair.recentTexts, repair.recentKeys, repair.recentDue, repair.unresponsiveNodes) = ([], [], nil, [])
     repair.round = Repair.Round(
       isFull: isFull, keysLeft: keys.sorted(), textsLeft: texts, hasMoreRows: isFull)
   }
@@ -105,17 +105,17 @@ extension MemoryReplication {
     // Only texts that no member supplies are rechecked against their cards, when the page ends.
     var stale: [MemoryReference] = []
     for memory in page {
-      if try audit.replicated.contains(memory.space) && store.text(of: memory.memory) == nil {
+      if try audit.replicatedSpaces.contains(memory.space) && store.text(of: memory.memory) == nil {
         round.texts.append(memory)
       } else if round.isFull {
         stale.append(memory)
       }
     }
     round.texts += try stillMissing(stale, &store, &effects)
-    round.spaces = round.keysLeft.suffix(MemoryReplication.keyPage).filter(repair.keyless.contains)
-    round.keysLeft = round.keysLeft.dropLast(MemoryReplication.keyPage)
+    round.spaces = round.keysLeft.suffix(MemoryReplication.keyPageSize).filter(repair.keylessSpaces.contains)
+    round.keysLeft = round.keysLeft.dropLast(MemoryReplication.keyPageSize)
     let members = otherMembers
-    let responsive = members.filter { $0.isReachable && !repair.unresponsive.contains($0.node) }
+    let responsive = members.filter { $0.isReachable && !repair.unresponsiveNodes.contains($0.node) }
       .map(\.node)
     let replicas = (round.texts.first?.space ?? round.spaces.first).map(replicaSet) ?? []
     round.sources =
@@ -135,12 +135,12 @@ extension MemoryReplication {
     for memory in page where seen.insert(memory.memory).inserted {
       let count = findings.missing.count
       try examine(memory, store, &findings)
-      guard findings.missing.count == count, findings.changes.kept[memory.memory] == nil,
-        findings.changes.dropped.last != memory
+      guard findings.missing.count == count, findings.changes.insertions[memory.memory] == nil,
+        findings.changes.deletions.last != memory
       else { continue }
       // Storing a text again clears its entry, and so does deleting one that is not there.
-      findings.changes.kept[memory.memory] = try store.text(of: memory.memory)
-      if findings.changes.kept[memory.memory] == nil { findings.changes.dropped.append(memory) }
+      findings.changes.insertions[memory.memory] = try store.text(of: memory.memory)
+      if findings.changes.insertions[memory.memory] == nil { findings.changes.deletions.append(memory) }
     }
     try commit(findings, &store, &effects)
     return findings.missing
@@ -152,21 +152,21 @@ extension MemoryReplication {
     _ effects: inout ReplicationEffects
   ) throws {
     let keyChanges = effects.changedKeys.count
-    let satisfied = try batch.map { try accept($0, &store, &effects) } ?? []
-    counters.textsFetched += UInt64(satisfied.count)
-    repair.missingCount -= min(repair.missingCount, satisfied.count)
+    let matchedIDs = try batch.map { try accept($0, &store, &effects) } ?? []
+    counters.textsFetched += UInt64(matchedIDs.count)
+    repair.missingCount -= min(repair.missingCount, matchedIDs.count)
     guard repair.round?.request == request, var round = repair.round.take() else { return }
     round.request = nil
-    let wantedCount = round.texts.count
-    round.texts.removeAll { satisfied.contains($0.memory) }
+    let requestedCount = round.texts.count
+    round.texts.removeAll { matchedIDs.contains($0.memory) }
     if effects.changedKeys.count > keyChanges {
       round.spaces = try round.spaces.filter { try missingKeys(of: $0, store).count > 0 }
     }
     if batch == nil {
-      repair.unresponsive.insert(member)
+      repair.unresponsiveNodes.insert(member)
       round.isConclusive = false
       round.sources.removeAll { $0 == member }
-    } else if round.texts.count == wantedCount, effects.changedKeys.count == keyChanges {
+    } else if round.texts.count == requestedCount, effects.changedKeys.count == keyChanges {
       round.sources.removeFirst()
     }
     repair.round = round
@@ -180,20 +180,20 @@ extension MemoryReplication {
   ) throws {
     // A text may have arrived or been forgotten while the members were asked.
     for memory in try stillMissing(round.texts, &store, &effects) {
-      let isLost = round.isConclusive || repair.lost[memory.memory] != nil
+      let isLost = round.isConclusive || repair.lostTexts[memory.memory] != nil
       repair.abandon(memory.memory)
       if isLost {
-        repair.lost[memory.memory] = memory.space
+        repair.lostTexts[memory.memory] = memory.space
       } else {
-        repair.unavailable[memory.memory] = memory.space
+        repair.unavailableTexts[memory.memory] = memory.space
       }
     }
-    for space in round.spaces where repair.keyless.contains(space) {
+    for space in round.spaces where repair.keylessSpaces.contains(space) {
       let missing = try missingKeys(of: space, store)
       repair.unavailableKeys.remove(space)
       if missing.isEmpty || missing == repair.lostKeys[space] { continue }
       // A key added after the page was loaded has not been requested from every member.
-      if round.isConclusive, !repair.recentKeys.contains(space), !audit.unchecked.contains(space) {
+      if round.isConclusive, !repair.recentKeys.contains(space), !audit.uncheckedSpaces.contains(space) {
         try recordLost(missing, of: space, store)
       } else {
         repair.unavailableKeys.insert(space)
@@ -206,7 +206,7 @@ extension MemoryReplication {
     _ keys: [Digest], of space: SpaceID, _ store: some ReplicaStore
   ) throws {
     repair.abandonKeys(of: space)
-    repair.keyless.insert(space)
+    repair.keylessSpaces.insert(space)
     repair.lostKeys[space] = keys
     for memory in try store.memories(of: space, limit: .max) {
       guard let text = try store.text(of: memory), keys.contains(where: text.isEncrypted),
@@ -219,11 +219,11 @@ extension MemoryReplication {
   private mutating func endRound(_ round: Repair.Round, _ store: some ReplicaStore) throws {
     repair.missingCount = try store.missingCount()
     if round.isFull { repair.isVerified = true }
-    let isAnyUnavailable = !repair.unavailable.isEmpty || !repair.unavailableKeys.isEmpty
-    if isAnyUnavailable, !repair.unresponsive.isEmpty {
+    let isAnyUnavailable = !repair.unavailableTexts.isEmpty || !repair.unavailableKeys.isEmpty
+    if isAnyUnavailable, !repair.unresponsiveNodes.isEmpty {
       repair.retryDue = repair.retryDue ?? now.instant + MemoryReplication.roundRetryDelay
     }
-    if isAnyUnavailable || !repair.lost.isEmpty || !repair.lostKeys.isEmpty {
+    if isAnyUnavailable || !repair.lostTexts.isEmpty || !repair.lostKeys.isEmpty {
       repair.fullDue = repair.fullDue ?? now.instant + MemoryReplication.fullRoundInterval
     }
   }

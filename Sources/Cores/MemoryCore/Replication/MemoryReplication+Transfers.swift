@@ -28,11 +28,11 @@ struct Delivery: Sendable {
     pendingCount -= 1
     guard let receipt else { return hasFailed = true }
     if !receipt.isChecked { isUnchecked = true }
-    if !receipt.unreadable.isEmpty {
-      let unreadable = Set(receipt.unreadable)
+    if !receipt.unreadableTexts.isEmpty {
+      let unreadable = Set(receipt.unreadableTexts)
       if part.texts.contains(where: { unreadable.contains($0.memory) }) { lacksKey = true }
     }
-    if !receipt.foreign.isEmpty, part.spaces.contains(where: receipt.foreign.contains) {
+    if !receipt.foreignSpaces.isEmpty, part.spaces.contains(where: receipt.foreignSpaces.contains) {
       isForeign = true
     }
   }
@@ -203,8 +203,8 @@ extension MemoryReplication {
         writes[write]?.deliveries[member]?.end(chunk.batch, receipt)
         writes[write]?.due = now.instant
       case .handover(let space, let number):
-        guard handover.active[space]?.number == number else { continue }
-        handover.active[space]?.deliveries[member]?.end(chunk.batch, receipt)
+        guard handover.activeBatches[space]?.number == number else { continue }
+        handover.activeBatches[space]?.deliveries[member]?.end(chunk.batch, receipt)
       case nil: break
       }
     }

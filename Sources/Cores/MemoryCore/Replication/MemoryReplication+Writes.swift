@@ -19,7 +19,7 @@ struct PendingWrite: Sendable {
   let keyDeadline: Instant
   var deliveries = SortedMap<NodeID, Delivery>()
   /// Replicas that stored the write without having the key, and are being retried.
-  var keyless: Set<NodeID> = []
+  var keylessReplicas: Set<NodeID> = []
   /// The time of the next retry for replicas that failed or lacked the key.
   var retryDue: Instant
   /// The time of the next evaluation.
@@ -34,18 +34,18 @@ extension MemoryReplication {
   private static let keyTimeout = TimeSpan.seconds(1)
   private static let writeRetryDelay = TimeSpan.milliseconds(200)
 
-  /// Chooses the key for a write. With `renewing`, after the outcome `needsKey`, it is one whose
-  /// secret this node has; `newSeed` supplies the randomness for a new one.
+  /// Chooses the key for a write. With `renewing`, used after the outcome `needsKey`, returns a key
+  /// whose secret this node has. `newSeed` supplies the randomness for a new key.
   package func writeKey(
     of space: SpaceID, renewing: Bool, store: inout some ReplicaStore, newSeed: () -> Digest
   ) throws -> WriteKey {
-    let announced = publicKeys(of: space)
+    let announcedKeys = publicKeys(of: space)
     let secrets = try store.secrets(of: space)
-    for key in announced.reversed() {
+    for key in announcedKeys.reversed() {
       guard let secret = secrets.first(where: { $0.publicKey == key }) else { continue }
       return WriteKey(publicKey: key, secret: secret)
     }
-    if let newest = announced.last, !renewing, !isLost(newest, of: space) {
+    if let newest = announcedKeys.last, !renewing, !isLost(newest, of: space) {
       return WriteKey(publicKey: newest, secret: nil)
     }
     // A secret that the space does not list is left over from a failed write.
@@ -58,20 +58,20 @@ extension MemoryReplication {
   package func announcement(
     of key: WriteKey, in space: SpaceID, by agent: AgentID
   ) -> MemoryOperation? {
-    guard let known = directory.space(space) else {
+    guard let summary = directory.space(space) else {
       let isCommon = space == .common
       return .describe(
         SpaceDescription(
           agent: agent, space: space, name: isCommon ? "common" : "own",
           readers: isCommon ? .swarm : .owner, key: key.publicKey))
     }
-    if known.keys.contains(key.publicKey) { return nil }
+    if summary.keys.contains(key.publicKey) { return nil }
     if view.protocolVersion >= SpaceKey.protocolVersion {
       return .addKey(SpaceKey(agent: agent, space: space, key: key.publicKey))
     }
-    // Any description adds its key (D2). The owner's also competes with a concurrent change of the
-    // description, which is why `evaluate` does not renew keys in a partition before version 7.
-    var description = known.description
+    // Any description adds its key (D2). The owner's description can also overwrite a concurrent
+    // change, which is why `evaluate` does not renew keys in a partition before version 7.
+    var description = summary.description
     (description.agent, description.key) = (agent, key.publicKey)
     return .describe(description)
   }
@@ -143,7 +143,7 @@ extension MemoryReplication {
         guard isRetryDue, delivery.pendingCount == 0, !isConfirmed(delivery, pending),
           isReachable(member)
         else { continue }
-        if delivery.isStored { pending.keyless.insert(member) }
+        if delivery.isStored { pending.keylessReplicas.insert(member) }
       }
       pending.deliveries[member] = startDelivery(batch, to: member, for: .write(pending.write.id))
     }
@@ -161,7 +161,7 @@ extension MemoryReplication {
     if !pending.write.batch.secrets.isEmpty || confirmed.contains(where: { !$0.isUnchecked }) {
       return confirmed.count
     }
-    let isDenied = !pending.keyless.isEmpty || deliveries.contains(where: \.lacksKey)
+    let isDenied = !pending.keylessReplicas.isEmpty || deliveries.contains(where: \.lacksKey)
     let isOpen = now.instant < pending.keyDeadline && deliveries.contains { $0.pendingCount > 0 }
     return isDenied || isOpen ? 0 : confirmed.count
   }
@@ -173,18 +173,18 @@ extension MemoryReplication {
     let deliveries = replicas.compactMap { member in pending.deliveries[member].map { (member, $0) }
     }
     let majority = replicas.count / 2 + 1
-    let needed = write.isQuorum ? majority : 1
-    let confirmed = confirmations(among: deliveries.map(\.1), pending)
-    if confirmed >= needed { return .replicated }
-    let possible = deliveries.filter { member, delivery in
+    let requiredCount = write.isQuorum ? majority : 1
+    let confirmedCount = confirmations(among: deliveries.map(\.1), pending)
+    if confirmedCount >= requiredCount { return .replicated }
+    let viableDeliveries = deliveries.filter { member, delivery in
       member == node || !delivery.hasFailed || isReachable(member)
     }
-    let isAlone = possible.allSatisfy { $0.0 == node }
-    if write.batch.secrets.isEmpty, confirmed == 0, isAlone || pending.keyDeadline <= now.instant {
-      let stored = deliveries.count { $0.1.isStored || pending.keyless.contains($0.0) }
-      if stored >= majority { return .needsKey }
+    let isAlone = viableDeliveries.allSatisfy { $0.0 == node }
+    if write.batch.secrets.isEmpty, confirmedCount == 0, isAlone || pending.keyDeadline <= now.instant {
+      let storedCount = deliveries.count { $0.1.isStored || pending.keylessReplicas.contains($0.0) }
+      if storedCount >= majority { return .needsKey }
       if !write.isQuorum, view.protocolVersion >= SpaceKey.protocolVersion { return .needsKey }
     }
-    return isAlone || possible.count < needed || write.deadline <= now.instant ? .unavailable : nil
+    return isAlone || viableDeliveries.count < requiredCount || write.deadline <= now.instant ? .unavailable : nil
   }
 }

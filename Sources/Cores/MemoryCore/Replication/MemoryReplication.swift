@@ -22,8 +22,8 @@ package import Records
 /// before it performs the effects. The state is rebuilt from the store after a restart.
 ///
 /// Invariants:
-/// - **R1** A write is `replicated` only if some node durably has its texts with their key; for a
-///   quorum write, a majority of the replicas.
+/// - **R1** A write is `replicatedSpaces` only if some node durably has its texts with their key;
+///   for a quorum write, a majority of the replicas.
 /// - **R2** A node deletes surplus only after a majority of the replicas, each of which regarded
 ///   itself as one, has stored it, and only if it was no replica itself in the meantime.
 /// - **R3** Nothing forgotten is stored again, whatever arrives later.
@@ -78,16 +78,16 @@ package struct MemoryReplication: Sendable {
     }
     let before = directory.space(space)?.description
     directory.apply(operation, at: stamp)
-    audit.unchecked.insert(space)
+    audit.uncheckedSpaces.insert(space)
     if before == nil, audit.cursor != nil, case .describe = operation {
-      audit.created.insert(space)
+      audit.newSpaces.insert(space)
     }
-    if directory.isForgotten(space) { cleanup.forgotten.insert(space) }
+    if directory.isForgotten(space) { cleanup.forgottenSpaces.insert(space) }
     guard let before, let after = directory.space(space)?.description,
       before.label != after.label || before.replicas != after.replicas
     else { return }
     cancelHandover(of: space)
-    if isReplica(of: space), !audit.replicated.contains(space) { repair.restart() }
+    if isReplica(of: space), !audit.replicatedSpaces.contains(space) { repair.restart() }
   }
 
   /// Handles one event. After a store error the effects must be discarded, and the core rechecks
@@ -134,14 +134,14 @@ package struct MemoryReplication: Sendable {
     var status = ReplicaStatus()
     status.isChecked = repair.isVerified && view.isCaughtUp && areLabelsAnnounced
     status.missingCount = repair.missingCount
-    status.unavailableCount = repair.unavailable.count + repair.unavailableKeys.count
+    status.unavailableCount = repair.unavailableTexts.count + repair.unavailableKeys.count
     if status.unavailableCount > 0 {
-      status.absent = otherMembers.filter {
-        !$0.isReachable || repair.unresponsive.contains($0.node)
+      status.absentMembers = otherMembers.filter {
+        !$0.isReachable || repair.unresponsiveNodes.contains($0.node)
       }
       .map(\.node)
     }
-    status.lostCount = repair.lost.count + repair.undecryptable.count
+    status.lostCount = repair.lostTexts.count + repair.undecryptableTexts.count
     status.isLeaving = isEdge
     status.surplusCount = handover.surplus.count
     return status
@@ -200,7 +200,7 @@ package struct MemoryReplication: Sendable {
     guard next != candidates else { return }
     candidates = next
     audit.isPlacementStale = true
-    for entry in handover.active.entries { cancelHandover(of: entry.key) }
+    for entry in handover.activeBatches.entries { cancelHandover(of: entry.key) }
     repair.restart()
   }
 

@@ -5,9 +5,10 @@ internal import Records
 struct Repair: Sendable {
   /// The time that a text may trail its card before it is fetched. It is usually in flight.
   private static let fetchDelay = TimeSpan.milliseconds(100)
-  /// The longest that later findings postpone the fetch.
+  /// The maximum time by which newly missing items can postpone a fetch.
   private static let fetchDelayMax = TimeSpan.seconds(1)
-  /// Newly missing texts that are listed in RAM; beyond that the missing list is read.
+  /// The maximum number of newly missing texts tracked in RAM; beyond it, the stored missing list
+  /// is read.
   private static let recentMax = 16_384
 
   /// One pass over missing keys and texts.
@@ -34,29 +35,29 @@ struct Repair: Sendable {
   /// Whether a full round has ended since the last restart (R4).
   var isVerified = false
   var fullDue: Instant? = .origin
-  /// The time at which `recent` and `recentKeys` are fetched.
+  /// The time at which `recentTexts` and `recentKeys` are fetched.
   var recentDue: Instant?
   private var recentSince = Instant.origin
-  /// The time at which `unavailable` and `unavailableKeys` are retried.
+  /// The time at which `unavailableTexts` and `unavailableKeys` are retried.
   var retryDue: Instant?
-  var recent: [MemoryReference] = []
+  var recentTexts: [MemoryReference] = []
   var recentKeys: Set<SpaceID> = []
-  /// Replicated spaces of which a key is not stored.
-  var keyless: Set<SpaceID> = []
+  /// Replicated spaces with a missing key.
+  var keylessSpaces: Set<SpaceID> = []
   /// Members that failed to respond in the latest round.
-  var unresponsive: Set<NodeID> = []
+  var unresponsiveNodes: Set<NodeID> = []
   /// The length of the missing list: exact after a round, an estimate in between.
   var missingCount = 0
 
   /// Texts that an absent member may have.
-  var unavailable: [MemoryID: SpaceID] = [:]
+  var unavailableTexts: [MemoryID: SpaceID] = [:]
   var unavailableKeys: Set<SpaceID> = []
   /// Texts that no member has.
-  var lost: [MemoryID: SpaceID] = [:]
+  var lostTexts: [MemoryID: SpaceID] = [:]
   /// The public keys whose secrets no member has.
   var lostKeys: [SpaceID: [Digest]] = [:]
-  /// Stored texts that were encrypted with such a key.
-  var undecryptable: [MemoryID: SpaceID] = [:]
+  /// Stored texts that were encrypted with a lost key.
+  var undecryptableTexts: [MemoryID: SpaceID] = [:]
 
   /// Whether a round is active and has no request in flight.
   var canContinue: Bool { round.map { $0.request == nil } ?? false }
@@ -75,18 +76,18 @@ struct Repair: Sendable {
   /// Retries all failed fetches after a member has become reachable.
   mutating func retryAll(at now: Instant) {
     retryDue = now
-    if !lost.isEmpty || !lostKeys.isEmpty { fullDue = min(fullDue ?? now, now) }
+    if !lostTexts.isEmpty || !lostKeys.isEmpty { fullDue = min(fullDue ?? now, now) }
   }
 
   mutating func requestTexts(_ memories: [MemoryReference], at now: Instant) {
     guard !memories.isEmpty else { return }
-    guard recent.count + memories.count <= Repair.recentMax else { return restart() }
-    recent += memories
+    guard recentTexts.count + memories.count <= Repair.recentMax else { return restart() }
+    recentTexts += memories
     scheduleFetch(at: now)
   }
 
   mutating func requestKeys(of space: SpaceID, at now: Instant) {
-    keyless.insert(space)
+    keylessSpaces.insert(space)
     recentKeys.insert(space)
     scheduleFetch(at: now)
   }
@@ -100,28 +101,28 @@ struct Repair: Sendable {
   mutating func recordStored(_ text: EncryptedContent) {
     abandon(text.memory)
     if lostKeys[text.space]?.contains(where: text.isEncrypted) == true {
-      undecryptable[text.memory] = text.space
+      undecryptableTexts[text.memory] = text.space
     }
   }
 
   /// Stops reporting a text.
   mutating func abandon(_ memory: MemoryID) {
-    unavailable[memory] = nil
-    lost[memory] = nil
-    undecryptable[memory] = nil
+    unavailableTexts[memory] = nil
+    lostTexts[memory] = nil
+    undecryptableTexts[memory] = nil
   }
 
-  /// Stops reporting anything of a space.
+  /// Stops reporting the texts and keys of a space.
   mutating func abandon(_ space: SpaceID) {
     abandonKeys(of: space)
-    unavailable = unavailable.filter { $0.value != space }
-    lost = lost.filter { $0.value != space }
+    unavailableTexts = unavailableTexts.filter { $0.value != space }
+    lostTexts = lostTexts.filter { $0.value != space }
   }
 
   mutating func abandonKeys(of space: SpaceID) {
-    keyless.remove(space)
+    keylessSpaces.remove(space)
     unavailableKeys.remove(space)
     guard lostKeys.removeValue(forKey: space) != nil else { return }
-    undecryptable = undecryptable.filter { $0.value != space }
+    undecryptableTexts = undecryptableTexts.filter { $0.value != space }
   }
 }

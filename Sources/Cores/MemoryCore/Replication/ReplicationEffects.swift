@@ -19,15 +19,15 @@ package struct ReplicationEffects: Sendable {
 
 /// The completeness of a node's replicas.
 package struct ReplicaStatus: Hashable, Sendable {
-  /// Whether every text and key that the node should store was looked for since it caught up and
-  /// since the placement last changed.
+  /// Whether the node has checked for all its texts and keys since it caught up and since the
+  /// placement last changed.
   package var isChecked = false
   /// Texts that the node should store and does not, for whatever reason.
   package var missingCount = 0
   /// Texts and keys that no reachable member has and an absent one may have.
   package var unavailableCount = 0
   /// Members that are unreachable or did not respond.
-  package var absent: [NodeID] = []
+  package var absentMembers: [NodeID] = []
   /// Memories of this node's spaces whose text or key no member has.
   package var lostCount = 0
   /// Whether the node is an edge, so that it hands over everything.

@@ -107,7 +107,7 @@ extension SwarmHost {
       found.append((.memoriesBehind, "this node is handing over \(status.surplusCount) spaces"))
     }
     if status.isChecked, status.unavailableCount > 0 {
-      let names = status.absent.map(\.key.short).joined(separator: ", ")
+      let names = status.absentMembers.map(\.key.short).joined(separator: ", ")
       found.append(
         (
           .memoriesUnavailable,
