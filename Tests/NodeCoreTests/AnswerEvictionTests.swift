@@ -93,12 +93,12 @@ private struct StoredRows: RowSource {
       at: 5_020)
     var batch = swarm.endTurn(at: 5_021)
     #expect(batch == nil)
-    #expect(swarm.effects.answersWanted == [.answersTo(question)])
+    #expect(swarm.effects.loadRequests == [.answersTo(question)])
     swarm.submit([AnswerEvictionTests.registration(AgentID(high: 1, low: 2))], at: 5_022)
     batch = swarm.endTurn(at: 5_030)
     #expect(batch == nil)
     // The answers are requested only once, and readers do not see the operation yet.
-    #expect(swarm.effects.answersWanted.isEmpty)
+    #expect(swarm.effects.loadRequests.isEmpty)
     #expect(swarm.machine.tables.question(question)?.resolution == nil)
     swarm.handle(.answersLoaded([try swarm.storedAnswers(question)]), at: 5_031)
     batch = swarm.endTurn(at: 5_032)
@@ -123,7 +123,7 @@ private struct StoredRows: RowSource {
       }, at: 5_020)
     let early = swarm.endTurn(at: 5_021)
     #expect(early == nil)
-    #expect(swarm.effects.answersWanted == questions.map { .answersTo($0) })
+    #expect(swarm.effects.loadRequests == questions.map { .answersTo($0) })
     swarm.handle(.answersLoaded(try questions.map { try swarm.storedAnswers($0) }), at: 5_022)
     let batch = swarm.endTurn(at: 5_023)
     #expect(batch?.bundles.count == 1)
@@ -153,7 +153,7 @@ private struct StoredRows: RowSource {
     // A swarm without blocks has every protocol version active from the start.
     var swarm = try SingleNodeSwarm(tables)
     var batch = swarm.endTurn(at: 1)
-    #expect(batch == nil && swarm.effects.answersWanted == [.postponed(part: 0)])
+    #expect(batch == nil && swarm.effects.loadRequests == [.postponed(part: 0)])
     swarm.submit([AnswerEvictionTests.registration(AnswerEvictionTests.agent)], at: 2)
     swarm.handle(.answersLoaded(try disk.find([.postponed(part: 0)])), at: 3)
     batch = swarm.endTurn(at: 4)
@@ -174,7 +174,7 @@ private struct StoredRows: RowSource {
             value: "yes"))
       ], at: 5_020)
     _ = swarm.endTurn(at: 5_021)
-    #expect(swarm.effects.answersWanted == [.answersTo(AnswerEvictionTests.question)])
+    #expect(swarm.effects.loadRequests == [.answersTo(AnswerEvictionTests.question)])
     swarm.handle(
       .answersLoaded([.answersTo(AnswerEvictionTests.question, StoredAnswers())]), at: 5_022)
     let isReported = swarm.effects.notices.contains {

@@ -7,7 +7,7 @@ import Testing
 
 /// The conditions under which a node counts as caught up with the lanes and the Raft log.
 struct CatchUpWatchTests {
-  private var watch = CatchUpWatch()
+  private var watch = CatchUpTracker()
   private var cluster: Cluster
   private let leader: Int
   private let follower: Int
@@ -20,7 +20,7 @@ struct CatchUpWatchTests {
     (follower, third) = ((leader + 1) % 3, (leader + 2) % 3)
   }
 
-  private mutating func check() -> CatchUpWatch.Lag? {
+  private mutating func check() -> CatchUpTracker.Lag? {
     watch.check(at: cluster.machines[follower], now: cluster.now)
   }
 
@@ -37,7 +37,7 @@ struct CatchUpWatchTests {
   }
 
   @Test func `a node that has not heard from a leader is not caught up`() throws {
-    var fresh = CatchUpWatch()
+    var fresh = CatchUpTracker()
     #expect(fresh.check(at: try Cluster(3).machines[0], now: .origin) == .raftLog)
   }
 

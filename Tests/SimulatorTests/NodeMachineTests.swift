@@ -27,7 +27,7 @@ private struct IsolatedNode {
       key: keys[0], epoch: Identifier(high: 1, low: 1), cluster: cluster,
       swarm: SwarmID(named: "tests", in: cluster), seed: 1)
     configuration.waitersMax = 4
-    configuration.effortPerTurn = effortPerTurn
+    configuration.workBudgetPerTurn = effortPerTurn
     let start = Moment(instant: .origin, wallMilliseconds: 1_700_000_000_000)
     machine = try NodeMachine(
       control, recovery: ControlRecovery(raftIncarnation: 0),

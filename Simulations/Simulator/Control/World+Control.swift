@@ -22,7 +22,7 @@ extension World {
       addToTrace { "node \(index + 1) disconnects: rules \(outdated.rules) are not enough" }
       breakLink(index, nodes[index].peersByIndex[Int(outdated.peer.value)])
     }
-    if let snapshotRequest = batch.value.control.snapshotWanted {
+    if let snapshotRequest = batch.value.control.snapshotJob {
       encode(snapshotRequest, of: index)
     }
     for (request, reply) in batch.value.control.replies { receive(reply, of: request, at: index) }
@@ -91,7 +91,7 @@ extension World {
     .microseconds(controlDiskRandom.next(in: 1_000...30_000))
   }
 
-  private func encode(_ snapshotRequest: ControlPlaneEffects.SnapshotWanted, of index: Int) {
+  private func encode(_ snapshotRequest: ControlPlaneEffects.SnapshotJob, of index: Int) {
     probes[.snapshotTaken] += 1
     queue.add(
       .localEvent(

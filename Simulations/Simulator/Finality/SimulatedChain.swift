@@ -318,7 +318,7 @@ struct SimulatedChain {
     let segment = FinalSegment(found, count: request.count)
     return BlockRange(
       first: first, blocks: segment?.blocks ?? [], certificate: segment?.certificate,
-      ending: found.first.flatMap { final in
+      handover: found.first.flatMap { final in
         let header = final.block.header
         return header.parentView == 0 ? handovers[header.epoch - 1] : nil
       })

@@ -78,15 +78,15 @@ extension World {
     if !effects.execute.isEmpty, nodes[index].chain?.submit(effects.execute) == true {
       scheduleExecution(index)
     }
-    for request in effects.blocksWanted {
+    for request in effects.blockRequests {
       guard let range = nodes[index].chain?.range(request) else { continue }
       reply(.blocksLoaded(range, to: request.peer), to: index)
     }
-    for certificate in effects.comparisonsWanted {
+    for certificate in effects.comparisonRequests {
       guard let block = nodes[index].chain?.block(covering: certificate.statement) else { continue }
       reply(.compared(certificate, with: block), to: index)
     }
-    for request in effects.outlinesWanted {
+    for request in effects.outlineRequests {
       var outlines: [BundleOutline] = []
       while outlines.count < request.count,
         let bundle = nodes[index].disk.retained(

@@ -34,9 +34,9 @@ final class SimulatedMemories {
   }
 
   var core: MemoryReplication
-  var watch = CatchUpWatch()
+  var watch = CatchUpTracker()
   /// The node's lag in lanes and Raft log at the last check.
-  var lag: CatchUpWatch.Lag? = .raftLog
+  var lag: CatchUpTracker.Lag? = .raftLog
   var timerAt: Instant?
 
   /// Effects that wait for the sync of the store.

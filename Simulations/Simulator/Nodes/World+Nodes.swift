@@ -107,7 +107,7 @@ extension World {
       key: nodes[index].key, epoch: nodes[index].epoch, cluster: cluster, swarm: swarm,
       seed: nodes[index].coreSeed &+ nodes[index].incarnation)
     configuration.waitersMax = 64
-    if index % 2 == 1 { configuration.effortPerTurn = 1 + 9 * index }
+    if index % 2 == 1 { configuration.workBudgetPerTurn = 1 + 9 * index }
     // Evict answers early, after a delay that varies by node.
     configuration.evictionDelayMilliseconds = 200 * UInt64(index % 3)
     configuration.finality = finalityConfiguration(of: index)
@@ -297,8 +297,8 @@ extension World {
     for send in requested.sends { self.send(send, from: index) }
     for push in requested.pushes { hasEvents = self.push(push, from: index) || hasEvents }
     for pull in requested.pulls { hasEvents = start(pull, from: index) || hasEvents }
-    for request in requested.headersWanted { loadHeader(request, at: index) }
-    if !requested.answersWanted.isEmpty { loadAnswers(requested.answersWanted, at: index) }
+    for request in requested.headerRequests { loadHeader(request, at: index) }
+    if !requested.loadRequests.isEmpty { loadAnswers(requested.loadRequests, at: index) }
     for disconnect in requested.disconnects {
       addToTrace { "node \(index + 1) disconnects: \(disconnect.reason)" }
       breakLink(index, nodes[index].peersByIndex[Int(disconnect.peer.value)])

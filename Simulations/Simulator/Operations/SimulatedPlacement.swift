@@ -11,8 +11,8 @@ final class SimulatedPlacement {
 
   private struct Host {
     let incarnation: UInt64
-    var catchUp: CatchUpWatch
-    var change = HostChangeWatch()
+    var catchUp: CatchUpTracker
+    var change = HostChangeTracker()
   }
 
   private unowned let world: World
@@ -106,16 +106,16 @@ final class SimulatedPlacement {
     for other in world.nodes where swarm.host(other.id) == nil {
       world.breakLink(index, other.index)
     }
-    if let event = node.withSwarm({ HostChangeWatch.consent(for: swarm, in: $0) }) ?? nil {
+    if let event = node.withSwarm({ HostChangeTracker.consent(for: swarm, in: $0) }) ?? nil {
       world.enqueue(.finality(event), to: index)
     }
     var host =
       hosts[index].flatMap { $0.incarnation == node.incarnation ? $0 : nil }
-      ?? Host(incarnation: node.incarnation, catchUp: CatchUpWatch(of: world.swarmIndex))
+      ?? Host(incarnation: node.incarnation, catchUp: CatchUpTracker(of: world.swarmIndex))
     _ = node.withMachine { host.catchUp.check(at: $0, now: world.now) }
     let wait =
       node.withSwarm {
-        host.change.wait(
+        host.change.blocker(
           for: swarm, in: $0, isCaughtUp: host.catchUp.isCaughtUp, areMemoriesPlaced: true,
           isReachable: { _ in true })
       } ?? nil

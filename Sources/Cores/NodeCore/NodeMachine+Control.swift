@@ -16,7 +16,7 @@ internal import Wire
 /// routes.
 extension NodeMachine {
   /// A node's write totals since startup.
-  struct Work: Sendable {
+  struct WriteTotals: Sendable {
     /// Bytes of own bundles.
     var bytes: UInt64 = 0
     /// Operations and commands accepted.
@@ -26,20 +26,20 @@ extension NodeMachine {
   /// Updates the nodes whose lanes are accepted: initial and announced members. The writes of
   /// removed members are kept.
   mutating func updateMembers(at now: Moment, into effects: inout ControlPlaneEffects) {
-    let own = configuration.node
-    var known = SortedMap<NodeID, KnownMember>()
+    let localNode = configuration.node
+    var members = SortedMap<NodeID, KnownMember>()
     for founder in configuration.founders {
-      known[founder] = KnownMember(node: founder, attributes: .unknown)
+      members[founder] = KnownMember(node: founder, attributes: .unknown)
     }
     for member in swarms[0].tables.members {
       let attributes = MemberAttributes(
         address: member.transportAddress, apiAddress: member.apiAddress, region: "", zone: "",
         role: member.role == .voter ? .voter : .learner, protocolVersion: 0)
-      known[member.node] = KnownMember(node: member.node, attributes: attributes ?? .unknown)
+      members[member.node] = KnownMember(node: member.node, attributes: attributes ?? .unknown)
     }
-    known[own] = KnownMember(node: own, attributes: configuration.attributes)
-    cluster.members = known.entries.map(\.key)
-    control.setKnown(known.entries.map(\.value), at: now, into: &effects)
+    members[localNode] = KnownMember(node: localNode, attributes: configuration.attributes)
+    cluster.members = members.entries.map(\.key)
+    control.setKnownMembers(members.entries.map(\.value), at: now, into: &effects)
   }
 
   /// Copies the Raft voters into the cluster view.
@@ -56,13 +56,14 @@ extension NodeMachine {
 
   /// Returns one swarm's view of the cluster.
   func view(of index: Int) -> ClusterView {
-    guard let number = numbers[index] else { return cluster }
+    guard let number = swarmNumbers[index] else { return cluster }
     var view = cluster
     let swarm = control.state.swarm(number)
     view.members = swarm?.authors ?? []
     view.writesPerMinute = control.state.scope(number).settings.writesPerMinute
-    // After a restart the node may have forgotten a change of hosts that it has confirmed. Until it
-    // knows, it counts no quorum, and its mark counts toward no other node's.
+    // After a restart the node may have forgotten a host change that it confirmed. Until its
+    // control state has caught up, it reports no quorum, and its acknowledgements count toward no
+    // other node's quorum.
     let current = control.hasBeenCurrent ? swarm : nil
     view.voterSets = current?.voterSets ?? []
     view.changes = current?.version ?? .max
@@ -88,23 +89,23 @@ extension NodeMachine {
   /// relays, and its write rate to the other members.
   mutating func reportLoad(at now: Moment) {
     guard let (since, before) = lastLoadReport else {
-      lastLoadReport = (now.instant, Work())
+      lastLoadReport = (now.instant, WriteTotals())
       return
     }
     let elapsed = now.instant.since(since)
     guard elapsed >= .seconds(1) else { return }
     let milliseconds = elapsed.nanoseconds / 1_000_000
-    var work = Work(count: control.counters.submitted)
+    var totals = WriteTotals(count: control.counters.submitted)
     for index in swarms.indices {
-      work.bytes += swarms[index].bytesWritten
-      work.count += swarms[index].operationsWritten
+      totals.bytes += swarms[index].bytesWritten
+      totals.count += swarms[index].operationsWritten
     }
     // A restarted swarm's counters reset to zero.
-    let bytes = work.bytes - min(work.bytes, before.bytes)
-    let count = work.count - min(work.count, before.count)
+    let bytes = totals.bytes - min(totals.bytes, before.bytes)
+    let count = totals.count - min(totals.count, before.count)
     control.recordDemand(bytesPerSecond: bytes * 1_000 / milliseconds, at: now)
     control.recordLoad(count * 1_000 / milliseconds, at: now)
-    lastLoadReport = (now.instant, work)
+    lastLoadReport = (now.instant, totals)
   }
 
   /// Propagates changes in `main` to the control plane.
@@ -126,13 +127,14 @@ extension NodeMachine {
       || control.commonVersion != cluster.commonVersion
       || control.state.settings.writesPerMinute != cluster.writesPerMinute
       || control.roundTrip != cluster.roundTrip
-      || !numbers.isEmpty && lastPropagated != (control.state.swarmsChanged, control.hasBeenCurrent)
+      || !swarmNumbers.isEmpty && lastPropagated != (control.state.swarmsChanged, control.hasBeenCurrent)
     {
       notifySwarms(at: now, into: &effects)
     }
     guard effects.control.comparePeer != nil || effects.control.routes != nil else { return }
-    // Relays and partners are planned among all members, who need not host a placed swarm.
-    for index in swarms.indices where numbers[index] == nil {
+    // Relays and anti-entropy peers are chosen among all members, so they do not apply to a swarm
+    // with its own host list.
+    for index in swarms.indices where swarmNumbers[index] == nil {
       swarms[index].hasNewEvents = true
       switch effects.control.comparePeer {
       case .node(let node): swarms[index].gossip.setAntiEntropyPeer(node)

@@ -33,12 +33,12 @@ package struct NodeMachine: ProtocolCore {
 
   /// The swarms' view of the cluster.
   var cluster = ClusterView()
-  /// The numbers of the hosted swarms that the control state places, by `SwarmIndex`.
-  var numbers = SortedMap<Int, SwarmNumber>()
-  /// The control state revision last propagated to them.
+  /// The numbers of the swarms whose hosts the control state assigns, by `SwarmIndex`.
+  var swarmNumbers = SortedMap<Int, SwarmNumber>()
+  /// The control state revision last propagated to the swarms.
   var lastPropagated = (revision: UInt64(0), isCurrent: false)
   /// The time of the last load report, and the totals at that time.
-  var lastLoadReport: (at: Instant, work: Work)?
+  var lastLoadReport: (at: Instant, work: WriteTotals)?
 
   /// Creates the core of a node that hosts `main` from recovered state; throws if the stored
   /// control state cannot be read.
@@ -71,7 +71,7 @@ package struct NodeMachine: ProtocolCore {
     precondition(swarm.node == configuration.node, "a swarm of another node")
     if index == .main { swarm.hasMembersChanged = true }
     var effects = SwarmEffects()
-    numbers[slot] = number
+    swarmNumbers[slot] = number
     swarm.handle(.cluster(view(of: slot)), at: peekClock(at: now), into: &effects)
     if slot == swarms.count { swarms.append(swarm) } else { swarms[slot] = swarm }
   }

@@ -49,7 +49,7 @@ extension NodeHost {
     for send in effects.sends { self.send(send) }
     for disconnect in effects.disconnects { links.drop(disconnect.peer, disconnect.reason) }
     for outdated in effects.outdated { links.drop(outdated.peer, withVersion: outdated.rules) }
-    if let snapshotRequest = effects.snapshotWanted { encode(snapshotRequest) }
+    if let snapshotRequest = effects.snapshotJob { encode(snapshotRequest) }
     for (request, reply) in effects.replies {
       waits.end(WaitID(request.value), with: reply)
     }
@@ -85,7 +85,7 @@ extension NodeHost {
   }
 
   /// Encodes a snapshot and writes its file on a new thread; both are slow and rare.
-  private func encode(_ snapshotRequest: ControlPlaneEffects.SnapshotWanted) {
+  private func encode(_ snapshotRequest: ControlPlaneEffects.SnapshotJob) {
     let handle = loop.handle
     let host = LoopBound(self)
     let storage = controlStorage

@@ -184,7 +184,7 @@ package final class SwarmHost {
       if node.fatal == nil { endWrites(effects.notices) }
       return false
     }
-    if !effects.answersWanted.isEmpty { loadAnswers(effects.answersWanted) }
+    if !effects.loadRequests.isEmpty { loadAnswers(effects.loadRequests) }
     for send in effects.sends {
       // A full control channel drops the digest; the next one supersedes it.
       links.send(send.message.encoded, on: .control, to: send.peer)
@@ -196,7 +196,7 @@ package final class SwarmHost {
       }
     }
     for pull in effects.pulls { hasEvents = start(pull) || hasEvents }
-    for request in effects.headersWanted { load(request) }
+    for request in effects.headerRequests { load(request) }
     if !effects.prune.isEmpty { prune(to: effects.prune) }
     for disconnect in effects.disconnects {
       links.drop(disconnect.peer, "disconnected a peer", "\(disconnect.reason)")

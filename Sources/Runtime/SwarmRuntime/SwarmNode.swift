@@ -15,7 +15,7 @@ package protocol SwarmNode: NodeServices {
   /// The fatal error that is stopping the node, if any.
   var fatal: String? { get }
   /// The node's progress in catching up with the cluster.
-  var catchUp: CatchUpWatch { get }
+  var catchUp: CatchUpTracker { get }
   /// The time since which the node has known the current leader; `nil` while it knows none.
   var leaderKnownSince: Instant? { get }
   /// The swarm's latest record in the control state; `nil` for `main`.

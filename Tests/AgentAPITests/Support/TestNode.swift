@@ -111,7 +111,7 @@ final class TestNode {
       key: key, epoch: TestNode.epoch, cluster: TestNode.cluster, swarm: TestNode.swarm, seed: 1)
     configuration.evictionDelayMilliseconds = TestNode.evictionMilliseconds
     // Applying in slices needs time to pass between them.
-    configuration.effortPerTurn = 1 << 40
+    configuration.workBudgetPerTurn = 1 << 40
     var recovery = SwarmRecovery()
     if finalizes, let validators = ValidatorSet([node]) {
       var changes = LedgerChanges()
@@ -242,8 +242,8 @@ final class TestNode {
   /// Performs the effects on lanes and rows, and returns their completion events.
   private func store(_ effects: SwarmEffects) -> [SwarmEvent] {
     var events: [SwarmEvent] = []
-    if !effects.answersWanted.isEmpty {
-      events.append(.answersLoaded(must { try database.find(effects.answersWanted) }))
+    if !effects.loadRequests.isEmpty {
+      events.append(.answersLoaded(must { try database.find(effects.loadRequests) }))
     }
     if let batch = effects.batch {
       rowCache.invalidate()

@@ -237,14 +237,14 @@ struct FinalityPlaneTests {
     rig.plane.markLanesChanged()
     var out = FinalityPlaneEffects()
     rig.plane.endTurn(rig.lanes.gossip, at: rig.now, into: &out)
-    let request = try #require(out.outlinesWanted.first)
-    #expect(out.outlinesWanted.count == 1)
+    let request = try #require(out.outlineRequests.first)
+    #expect(out.outlineRequests.count == 1)
     #expect(request.lane == second.lane && request.first == 4)
     #expect(rig.plane.executed(second.lane) == 3 && rig.plane.executedBundles == 3)
     // The outlines are requested only once.
     var again = FinalityPlaneEffects()
     rig.plane.endTurn(rig.lanes.gossip, at: rig.now, into: &again)
-    #expect(again.outlinesWanted.isEmpty && rig.blockCount == 0)
+    #expect(again.outlineRequests.isEmpty && rig.blockCount == 0)
     let outlines = bundles[3...].map { BundleOutline($0.value.signedHeader) }
     rig.plane.handle(.outlines(second.lane, first: 4, outlines), at: rig.now)
     rig.run()

@@ -14,7 +14,7 @@ extension ControlPlane {
   private static let diskStallTimeout = TimeSpan.seconds(1)
   /// The interval at which the leader checks whether a member has caught up.
   private static let reconcileInterval = TimeSpan.milliseconds(500)
-  /// The interval at which it checks whether the proposed voters have responded.
+  /// The interval at which the leader checks whether the proposed voters have responded.
   private static let contactCheckInterval = TimeSpan.milliseconds(100)
 
   /// Starts a term as leader. Every lease restarts its TTL: leaders share no clock, and no lease
@@ -151,7 +151,7 @@ extension ControlPlane {
     isReconfiguring = true
     counters.reconfigurations += 1
     raft.handle(
-      .changeConfiguration(target, requestID: RaftTicket.reconfiguration.value), at: now,
+      .changeConfiguration(target, requestID: RaftRequestID.reconfiguration.value), at: now,
       into: &raftEffects)
   }
 

@@ -20,8 +20,8 @@ extension ControlPlane {
       if !batch.committed.isEmpty || batch.restored != nil {
         releaseReads(at: now, into: &effects)
       }
-      if let wanted = batch.snapshotRequest {
-        effects.snapshotWanted = .init(wanted: wanted, state: state)
+      if let request = batch.snapshotRequest {
+        effects.snapshotJob = .init(request: request, state: state)
       }
       for send in batch.sends { self.send(send, into: &effects) }
       if let write = batch.write { addStep(write, into: &effects) }
@@ -37,7 +37,7 @@ extension ControlPlane {
   private mutating func response(
     _ response: RaftEffects.Response, at now: Moment, into effects: inout ControlPlaneEffects
   ) {
-    switch RaftTicket(response.requestID) {
+    switch RaftRequestID(response.requestID) {
     case .command(let sequence):
       process(response.outcome, ofCommand: sequence, at: now, into: &effects)
     case .forwarded(let number): handleForwardedOutcome(number, response.outcome, into: &effects)
@@ -89,7 +89,7 @@ extension ControlPlane {
       return
     }
     guard state.allows(command.operation) else {
-      // Members that do not support it yet skip it, too.
+      // Members that do not support the operation yet skip it, too.
       counters.malformed += 1
       return
     }
@@ -119,7 +119,7 @@ extension ControlPlane {
     case .memberChanged(let member):
       effects.notices.append(.membersSet([member], revision: state.revision))
       applyRemovalStatus(member, at: now)
-      admitKnown(at: now)
+      admitKnownMembers(at: now)
       dropRemoved(into: &effects)
       hasMembersChanged = true
       isViewStale = true
@@ -140,7 +140,7 @@ extension ControlPlane {
       if role == .leader { beginTerm(at: now) } else { endTerm() }
     case .leader(let leader, _):
       isViewStale = true
-      // Perhaps only the link to it has failed.
+      // Only the link to the leader may have failed.
       if leader == nil, let lastLeader {
         membership.handle(.silent(lastLeader), at: now, into: &membershipEffects)
       }

@@ -111,9 +111,9 @@ extension ControlPlane {
       effects.disconnects.append((peer, "belongs to another cluster"))
       return
     }
-    if let known = peers[Int(peer.value)].member {
+    if let previousMember = peers[Int(peer.value)].member {
       // Older releases send two handshakes when they connect twice in one iteration.
-      if known.incarnation != hello.incarnation {
+      if previousMember.incarnation != hello.incarnation {
         effects.disconnects.append((peer, "changed its incarnation"))
       }
       return

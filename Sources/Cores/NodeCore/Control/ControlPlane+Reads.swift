@@ -40,15 +40,15 @@ extension ControlPlane {
       effects.replies.append((request, .overloaded))
       return
     }
-    let ticket = nextTicket
-    nextTicket += 1
+    let number = nextRequestNumber
+    nextRequestNumber += 1
     var pending = PendingRead(request: request, query: query, deadline: deadline, wait: .index)
     if case .after(let revision) = level { pending.wait = .revision(revision) }
-    reads[ticket] = pending
+    reads[number] = pending
     armReadTimer(due: deadline)
     if case .linearizable = level {
       raft.handle(
-        .read(requestID: RaftTicket.read(ticket).value), at: now, into: &raftEffects)
+        .read(requestID: RaftRequestID.read(number).value), at: now, into: &raftEffects)
     }
   }
 
@@ -73,18 +73,18 @@ extension ControlPlane {
 
   /// Handles Raft's response to a read.
   mutating func handleOutcome(
-    _ outcome: RaftOutcome, ofRead ticket: UInt64, at now: Moment,
+    _ outcome: RaftOutcome, ofRead number: UInt64, at now: Moment,
     into effects: inout ControlPlaneEffects
   ) {
-    guard let read = reads[ticket], read.wait == .index else { return }
+    guard let read = reads[number], read.wait == .index else { return }
     switch outcome {
     case .readable(let index):
       precondition(raft.applied >= index, "C3: a read at \(index) before it is applied")
-      reads[ticket] = nil
+      reads[number] = nil
       reply(to: read.request, read.query, isFresh: true, at: now, into: &effects)
     case .readFailed, .notLeader, .dropped, .busy:
       let retryAt = now.instant + .milliseconds(25)
-      reads[ticket]?.wait = .leader(retryAt: retryAt)
+      reads[number]?.wait = .leader(retryAt: retryAt)
       armReadTimer(due: retryAt)
     case .appended: preconditionFailure("a read was answered as a command")
     }
@@ -96,7 +96,7 @@ extension ControlPlane {
       guard case .leader = entry.value.wait else { continue }
       reads[entry.key]?.wait = .index
       raft.handle(
-        .read(requestID: RaftTicket.read(entry.key).value), at: now, into: &raftEffects)
+        .read(requestID: RaftRequestID.read(entry.key).value), at: now, into: &raftEffects)
     }
   }
 
@@ -127,7 +127,7 @@ extension ControlPlane {
       if retryAt <= now.instant {
         reads[entry.key]?.wait = .index
         raft.handle(
-          .read(requestID: RaftTicket.read(entry.key).value), at: now, into: &raftEffects)
+          .read(requestID: RaftRequestID.read(entry.key).value), at: now, into: &raftEffects)
       } else {
         armReadTimer(due: retryAt)
       }

@@ -29,7 +29,7 @@ struct PendingCommand: Sendable {
 }
 
 /// The correlation id of a request to Raft; the two lowest bits encode the kind.
-enum RaftTicket: Sendable {
+enum RaftRequestID: Sendable {
   /// A local command, by its sequence number in the session.
   case command(UInt64)
   /// A command that another node forwarded, by a locally assigned number.
@@ -39,7 +39,6 @@ enum RaftTicket: Sendable {
   /// A Raft configuration change.
   case reconfiguration
 
-  /// Decodes a ticket.
   init(_ value: UInt64) {
     switch value & 3 {
     case 0: self = .command(value >> 2)
@@ -50,7 +49,6 @@ enum RaftTicket: Sendable {
     }
   }
 
-  /// The encoded ticket.
   var value: UInt64 {
     switch self {
     case .command(let number): number << 2
@@ -100,7 +98,7 @@ extension ControlPlane {
     if raft.role == .leader {
       recordSend(sequence, to: nil, at: now)
       raft.handle(
-        .propose(command.bytes, requestID: RaftTicket.command(sequence).value), at: now,
+        .propose(command.bytes, requestID: RaftRequestID.command(sequence).value), at: now,
         into: &raftEffects)
     } else if let leader = raft.leader, let peer = peers.peerIndex(of: leader) {
       let remaining = command.deadline.since(now.instant).nanoseconds / 1_000_000
@@ -149,17 +147,17 @@ extension ControlPlane {
     _ command: ControlCommand, _ result: ControlResult, at now: Moment,
     into effects: inout ControlPlaneEffects
   ) {
-    guard command.session == session, let waiting = pending[command.sequence] else { return }
+    guard command.session == session, let entry = pending[command.sequence] else { return }
     if case .refused(.sessionExpired) = result.outcome {
       reopenSession(at: now, into: &effects)
       return
     }
     // The result of an earlier copy is equally valid; a pending command never gets `stale`.
     pending[command.sequence] = nil
-    guard let request = waiting.request else { return }
+    guard let request = entry.request else { return }
     // Every member knows this session, so a Byzantine one can use its next sequence number for
     // another command.
-    guard command.operation == waiting.command.operation, result.fits(command.operation) else {
+    guard command.operation == entry.command.operation, result.fits(command.operation) else {
       counters.unknown += 1
       effects.replies.append((request, .unknown))
       return
@@ -173,11 +171,11 @@ extension ControlPlane {
     at now: Moment, into effects: inout ControlPlaneEffects
   ) {
     counters.sessionsReopened += 1
-    let waiting = pending.entries.map(\.value)
+    let commands = pending.entries.map(\.value)
     pending.removeAll()
     session = ControlSession(number: max(1, sessionRandom.next()), openedAt: raft.applied)
     // Sequence numbers continue, so that a refusal for the old session cannot match a new command.
-    for command in waiting {
+    for command in commands {
       if command.sends > 1 {
         counters.unknown += 1
         if let request = command.request { effects.replies.append((request, .unknown)) }
@@ -271,11 +269,11 @@ extension ControlPlane {
       refuse(command.sequence, .malformed, to: peer, into: &effects)
       return
     }
-    let number = nextTicket
-    nextTicket += 1
+    let number = nextRequestNumber
+    nextRequestNumber += 1
     forwarded[number] = (peer, command.sequence)
     raft.handle(
-      .propose(forward.command, requestID: RaftTicket.forwarded(number).value), at: now,
+      .propose(forward.command, requestID: RaftRequestID.forwarded(number).value), at: now,
       into: &raftEffects)
     if let sender = peers[Int(peer.value)].member {
       raft.handle(.awaited(by: sender.id), at: now, into: &raftEffects)
@@ -283,10 +281,10 @@ extension ControlPlane {
   }
 
   mutating func handleForwardedOutcome(
-    _ ticket: UInt64, _ outcome: RaftOutcome, into effects: inout ControlPlaneEffects
+    _ number: UInt64, _ outcome: RaftOutcome, into effects: inout ControlPlaneEffects
   ) {
-    guard let (peer, sequence) = forwarded[ticket] else { return }
-    forwarded[ticket] = nil
+    guard let (peer, sequence) = forwarded[number] else { return }
+    forwarded[number] = nil
     switch outcome {
     case .appended, .readable, .readFailed: break
     case .dropped: refuse(sequence, .overloaded, to: peer, into: &effects)

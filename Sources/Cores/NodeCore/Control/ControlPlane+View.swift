@@ -9,27 +9,27 @@ package import Records
 /// Membership and coordination.
 extension ControlPlane {
   /// Sets the eligible members: initial members and announced nodes, including this one.
-  package mutating func setKnown(
+  package mutating func setKnownMembers(
     _ members: [KnownMember], at now: Moment, into effects: inout ControlPlaneEffects
   ) {
     let sorted = members.sorted { $0.node < $1.node }
-    guard sorted != known else { return }
-    known = sorted
-    admitKnown(at: now)
+    guard sorted != knownMembers else { return }
+    knownMembers = sorted
+    admitKnownMembers(at: now)
     isViewStale = true
     scheduleReconciliation(at: now, after: .zero)
   }
 
   /// Passes the eligible members to the membership protocol.
-  mutating func admitKnown(at now: Moment) {
-    let admitted = known.filter { desiredRole(of: $0.node) != nil }
+  mutating func admitKnownMembers(at now: Moment) {
+    let admitted = knownMembers.filter { desiredRole(of: $0.node) != nil }
     membership.handle(.setMembers(admitted), at: now, into: &membershipEffects)
   }
 
   /// Updates membership and connections for removed and restored members.
   mutating func applyRemovals(at now: Moment, into effects: inout ControlPlaneEffects) {
     for member in state.members { applyRemovalStatus(member, at: now) }
-    admitKnown(at: now)
+    admitKnownMembers(at: now)
     dropRemoved(into: &effects)
   }
 

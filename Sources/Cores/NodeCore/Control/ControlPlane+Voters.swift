@@ -39,7 +39,7 @@ extension ControlPlane {
     let current = raft.configuration
     var members = SortedMap<RaftID, RaftMember>()
     for old in current.members where desiredRole(of: old.node) != nil { members[old.id] = old }
-    for node in known.map(\.node) {
+    for node in knownMembers.map(\.node) {
       guard desiredRole(of: node) != nil, !isExcludedEdge(node),
         let latest = currentIncarnation(of: node)
       else { continue }
@@ -84,8 +84,8 @@ extension ControlPlane {
     if other == member { return true }
     if let latest = currentIncarnation(of: other.node), latest != other { return false }
     guard raft.isLeader else {
-      guard let seen = membership.member(other.node) else { return true }
-      return seen.state.isPresent || seen.incarnation == 0
+      guard let swimMember = membership.member(other.node) else { return true }
+      return swimMember.state.isPresent || swimMember.incarnation == 0
     }
     guard peers.peerIndex(of: other.id) != nil,
       let progress = raft.peers.first(where: { $0.id == other.id })
@@ -100,25 +100,25 @@ extension ControlPlane {
   /// majority would remain. Empty if the operation can proceed, demotes no voter, or there is no
   /// leader.
   func votersMissing(for operation: ControlOperation, at now: Moment) -> [NodeID] {
-    let leaving: NodeID
+    let leavingNode: NodeID
     switch operation {
     case .setMember(let node, let role), .restoreMember(let node, let role):
       guard role != .voter else { return [] }
-      leaving = node
-    case .removeMember(let node): leaving = node
+      leavingNode = node
+    case .removeMember(let node): leavingNode = node
     case .put, .delete, .grantLease, .renewLease, .revokeLease, .expireLease, .acquireLock,
       .cancelWait, .releaseLock, .setSetting, .awaitLock, .endWait, .pruneIdempotency, .setWebhook,
       .deleteWebhook, .updateWebhooks, .setBackupRecipients, .setSuspension, .asAgent, .createSwarm,
       .swarm, .inSwarm, .expireSwarmTimers:
       return []
     }
-    guard raft.leader != nil, desiredRole(of: leaving) == .voter else { return [] }
+    guard raft.leader != nil, desiredRole(of: leavingNode) == .voter else { return [] }
     var choice = voterChoice(among: admissibleMembers(), at: now)
-    for index in choice.candidates.indices where choice.candidates[index].node == leaving {
+    for index in choice.candidates.indices where choice.candidates[index].node == leavingNode {
       choice.candidates[index].shouldVote = false
     }
     let voters = choice.voters
-    guard voters.contains(where: { $0.node == leaving }) else { return [] }
-    return voters.filter { !$0.isReady && $0.node != leaving }.map(\.node).sorted()
+    guard voters.contains(where: { $0.node == leavingNode }) else { return [] }
+    return voters.filter { !$0.isReady && $0.node != leavingNode }.map(\.node).sorted()
   }
 }

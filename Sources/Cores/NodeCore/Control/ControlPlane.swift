@@ -48,7 +48,7 @@ package struct ControlPlane: Sendable {
   package internal(set) var membership: Membership
   package internal(set) var coordinator: Coordinator
   /// The eligible members, initial and announced, ascending.
-  var known: [KnownMember] = []
+  var knownMembers: [KnownMember] = []
   var peers: [ControlPeer] = []
   /// The round-trip time to a majority of the voters, to which timeouts adapt.
   package internal(set) var roundTrip = TimeSpan.zero
@@ -62,12 +62,12 @@ package struct ControlPlane: Sendable {
   var commandsDue: Instant?
   /// The leader and term to which pending commands were sent last.
   var sentTo: (leader: RaftID, term: UInt64)?
-  /// Forwarded commands proposed in this iteration, by ticket.
+  /// Forwarded commands proposed in this iteration, by request number.
   var forwarded = SortedMap<UInt64, (peer: PeerIndex, sequence: UInt64)>()
 
   // Reads.
   var reads = SortedMap<UInt64, PendingRead>()
-  var nextTicket: UInt64 = 1
+  var nextRequestNumber: UInt64 = 1
   /// A lower bound on the deadlines and retry times of pending reads.
   var readsDue: Instant?
   /// The last time that this node knew it had applied every committed entry.
@@ -94,7 +94,7 @@ package struct ControlPlane: Sendable {
   /// The value of `finalVersion` at startup.
   var versionAtStart = ProtocolVersion.initial
 
-  // Steps.
+  // Steps: numbered disk writes.
   var nextStep: UInt64 = 1
   /// Steps that were emitted and are not yet durable.
   var stepsInFlight: [StepInFlight] = []

@@ -18,13 +18,13 @@ package struct ControlPlaneEffects: Sendable {
   }
 
   /// A state to encode on any thread; a copy-on-write copy of the live one.
-  package struct SnapshotWanted: Sendable {
+  package struct SnapshotJob: Sendable {
     /// Raft's request.
-    let wanted: RaftEffects.SnapshotRequest
+    let request: RaftEffects.SnapshotRequest
     let state: ControlState
 
     /// The snapshot, chunked and hashed. O(size), so compute it on a worker thread.
-    package var snapshot: RaftSnapshot { wanted.snapshot(of: state.snapshotBytes) }
+    package var snapshot: RaftSnapshot { request.snapshot(of: state.snapshotBytes) }
   }
 
   /// Messages, in order per peer and channel.
@@ -38,7 +38,7 @@ package struct ControlPlaneEffects: Sendable {
   /// Replies to completed requests.
   package var replies: [(request: ControlRequestID, reply: ControlReply)] = []
   /// A state to encode.
-  package var snapshotWanted: SnapshotWanted?
+  package var snapshotJob: SnapshotJob?
   package var notices: [ControlPlaneNotice] = []
   /// The peer with which gossip compares frontiers, if it changed.
   package var comparePeer: ComparePeer?
@@ -63,7 +63,7 @@ package struct ControlPlaneEffects: Sendable {
     outdated.clear()
     write = nil
     replies.clear()
-    snapshotWanted = nil
+    snapshotJob = nil
     notices.clear()
     comparePeer = nil
     routes = nil

@@ -75,7 +75,7 @@ package enum ControlPlaneEvent: Sendable {
   case refused(PeerIndex)
   /// Every step up to this one is durable.
   case persisted(through: UInt64)
-  /// The snapshot that `ControlPlaneEffects.snapshotWanted` requested.
+  /// The snapshot that `ControlPlaneEffects.snapshotJob` requested.
   case snapshotEncoded(RaftSnapshot)
   /// A request to transfer leadership, if this node leads, to the given node or the best candidate.
   case transferLeadership(NodeID?)

@@ -25,14 +25,14 @@ struct VoterChoice: Sendable {
 
   /// The next voters, in ascending order of id.
   var voters: [Candidate] {
-    var chosen = candidates.filter(\.isVoter)
-    guard VoterChoice.hasMajority(chosen) else { return chosen }
-    replaceOldIncarnations(in: &chosen)
-    chosen.removeAll { !$0.shouldVote && !$0.isReady }
-    addNewVoters(to: &chosen)
-    removeSurplus(from: &chosen)
-    removeDemoted(from: &chosen)
-    return chosen.sorted { $0.id < $1.id }
+    var selection = candidates.filter(\.isVoter)
+    guard VoterChoice.hasMajority(selection) else { return selection }
+    replaceOldIncarnations(in: &selection)
+    selection.removeAll { !$0.shouldVote && !$0.isReady }
+    addNewVoters(to: &selection)
+    removeSurplus(from: &selection)
+    removeDemoted(from: &selection)
+    return selection.sorted { $0.id < $1.id }
   }
 
   /// Whether the ready voters form a majority.
@@ -41,41 +41,41 @@ struct VoterChoice: Sendable {
   }
 
   /// Moves the vote of an incarnation that lost its disk to its successor.
-  private func replaceOldIncarnations(in chosen: inout [Candidate]) {
+  private func replaceOldIncarnations(in selection: inout [Candidate]) {
     for candidate in candidates
     where !candidate.isVoter && candidate.shouldVote && candidate.isReady {
-      if let index = chosen.firstIndex(where: { $0.node == candidate.node }) {
-        chosen[index] = candidate
+      if let index = selection.firstIndex(where: { $0.node == candidate.node }) {
+        selection[index] = candidate
       }
     }
   }
 
-  private func addNewVoters(to chosen: inout [Candidate]) {
+  private func addNewVoters(to selection: inout [Candidate]) {
     for candidate in candidates
     where !candidate.isVoter && candidate.shouldVote && candidate.isReady {
-      guard chosen.count(where: \.shouldVote) < votersMax else { return }
-      if !chosen.contains(where: { $0.node == candidate.node }) { chosen.append(candidate) }
+      guard selection.count(where: \.shouldVote) < votersMax else { return }
+      if !selection.contains(where: { $0.node == candidate.node }) { selection.append(candidate) }
     }
   }
 
   /// Enforces the limit: removes unavailable voters first, then the last in order, never the
   /// leader.
-  private func removeSurplus(from chosen: inout [Candidate]) {
-    while chosen.count(where: \.shouldVote) > max(1, votersMax) {
-      let surplus = chosen.indices.filter { chosen[$0].shouldVote && chosen[$0].id != leader }
-      guard let index = surplus.last(where: { !chosen[$0].isReady }) ?? surplus.last else { return }
-      chosen.remove(at: index)
+  private func removeSurplus(from selection: inout [Candidate]) {
+    while selection.count(where: \.shouldVote) > max(1, votersMax) {
+      let surplus = selection.indices.filter { selection[$0].shouldVote && selection[$0].id != leader }
+      guard let index = surplus.last(where: { !selection[$0].isReady }) ?? surplus.last else { return }
+      selection.remove(at: index)
     }
   }
 
   /// Removes demoted voters, the leader last, as long as a live majority remains.
-  private func removeDemoted(from chosen: inout [Candidate]) {
-    let demoted = chosen.filter { !$0.shouldVote }
+  private func removeDemoted(from selection: inout [Candidate]) {
+    let demoted = selection.filter { !$0.shouldVote }
     for leaving in demoted.filter({ $0.id != leader }) + demoted.filter({ $0.id == leader }) {
-      let remaining = chosen.filter { $0.id != leaving.id }
+      let remaining = selection.filter { $0.id != leaving.id }
       // Leadership can be transferred only to a current voter.
       let hasSuccessor = leaving.id != leader || remaining.contains { $0.isVoter && $0.isReady }
-      if hasSuccessor, VoterChoice.hasMajority(remaining) { chosen = remaining }
+      if hasSuccessor, VoterChoice.hasMajority(remaining) { selection = remaining }
     }
   }
 }

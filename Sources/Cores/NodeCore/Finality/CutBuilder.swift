@@ -5,18 +5,18 @@ package import Records
 /// The base of an unfinalized block's cut: the final cut plus the advances of its ancestors.
 package struct CutBase: Sendable {
   /// The lanes that unfinalized ancestors advance.
-  private var advanced = SortedMap<LaneID, UInt64>()
+  private var laneEnds = SortedMap<LaneID, UInt64>()
 
   /// The cut after `chain`, blocks on top of the final one.
   package init(after chain: [Block]) {
     for block in chain {
-      for advance in block.body.advances { advanced[advance.lane] = advance.number }
+      for advance in block.body.advances { laneEnds[advance.lane] = advance.number }
     }
   }
 
   /// Returns the number of a lane's last bundle in the cut.
   func number(of lane: LaneID, over windows: SortedMap<LaneID, LaneWindow>) -> UInt64 {
-    advanced[lane] ?? windows[lane]?.final ?? 0
+    laneEnds[lane] ?? windows[lane]?.final ?? 0
   }
 }
 

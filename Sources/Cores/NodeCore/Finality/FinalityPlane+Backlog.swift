@@ -83,7 +83,8 @@ extension FinalityPlane {
     where final.block.header.height <= height { append(final) }
   }
 
-  /// Prepends its parent to the fetched suffix of the evicted blocks, until the gap is closed.
+  /// Prepends `block` to the fetched suffix of the evicted blocks if it is the suffix's parent.
+  /// Queues the suffix once the gap is closed.
   mutating func extendSuffix(with block: Block) {
     guard let suffix = fetchedSuffix, suffix.blocks[0].header.parentHash == block.hash else {
       return

@@ -7,12 +7,12 @@ internal import SwarmState
 
 /// The blocks that clients wait for. Demand is a hint: if it is lost, timers make the block.
 struct Demand: Sendable {
-  /// The last wanted bundle of each lane, while it is not final.
+  /// The last demanded bundle of each lane, until it is final.
   var bundles = SortedMap<LaneID, UInt64>()
-  /// The latest wanted bundles that are not final, oldest first.
+  /// The latest demanded bundles that are not final, oldest first.
   var recent: [LanePosition] = []
-  /// The wait for the next writes of the clients whose writes the last block finalized.
-  var returning: BatchWait?
+  /// The batching wait that lets the clients unblocked by the last block send their next writes.
+  var writerWait: BatchWait?
   /// The height whose root is to be certified.
   var height: UInt64 = 0
   /// Demand not yet sent to the validators.
@@ -25,19 +25,19 @@ struct Demand: Sendable {
 /// Finality on demand: a block costs every node the same whatever it carries, so bundles that no
 /// client waits for share one.
 extension FinalityPlane {
-  /// Operations that are worth a block without demand.
+  /// The operation count above which a block is proposed without demand.
   private static let lazyOperationsMax = CutBuilder.operationsMax / 4
 
   /// The lowest height whose state has every write that this node has executed.
   package var changedHeight: UInt64 { min(lastChange, executedHeight) }
 
-  /// Whether a vote, an execution or a wanted block may be waiting for this node's disk.
-  var awaitsSync: Bool { !awaited.isEmpty || !missing.isEmpty || !demand.bundles.isEmpty }
+  /// Whether a vote, an execution or a demanded block may be waiting for this node's disk.
+  var awaitsSync: Bool { !awaitedCuts.isEmpty || !missingBundles.isEmpty || !demand.bundles.isEmpty }
 
   /// Records demand, and queues it for the validators if it is new and `isAnnounced`.
-  mutating func recordDemand(_ wanted: BlockDemand, isAnnounced: Bool) {
+  mutating func recordDemand(_ request: BlockDemand, isAnnounced: Bool) {
     guard protocolVersion.current >= BlockDemand.requiredVersion else { return }
-    switch wanted {
+    switch request {
     case .bundle(let end):
       guard end.number > demand.bundles[end.lane] ?? windows[end.lane]?.final ?? 0,
         windows[end.lane] != nil || demand.bundles.count < BlockLimits.entriesMax
@@ -49,20 +49,20 @@ extension FinalityPlane {
       guard height > demand.height else { return }
       demand.height = height
     }
-    if isAnnounced, demand.unsent.count < BlockLimits.entriesMax { demand.unsent.append(wanted) }
+    if isAnnounced, demand.unsent.count < BlockLimits.entriesMax { demand.unsent.append(request) }
   }
 
   /// Sends new demand. Demand for a local bundle waits for the disk, and so travels with the
   /// bundle.
   mutating func announceDemand(_ gossip: borrowing Gossip) {
     guard !demand.unsent.isEmpty else { return }
-    for wanted in exchange(&demand.unsent, with: []) {
-      if case .bundle(let end) = wanted, end.lane == gossip.ownLane,
+    for request in exchange(&demand.unsent, with: []) {
+      if case .bundle(let end) = request, end.lane == gossip.ownLane,
         end.number > gossip.synced(end.lane), end.number <= windows[end.lane]?.last ?? 0
       {
-        demand.unsent.append(wanted)
+        demand.unsent.append(request)
       } else {
-        engine.sendToValidators(.wanted(wanted), into: &effects)
+        engine.sendToValidators(.wanted(request), into: &effects)
       }
     }
   }

@@ -38,8 +38,8 @@ extension FinalityPlane {
     refetch(at: now, into: &out)
     dispatchExecution(gossip, into: &out)
     out.sends.append(contentsOf: effects.sends)
-    out.blocksWanted.append(contentsOf: effects.loadRequests)
-    out.comparisonsWanted.append(contentsOf: effects.comparisonRequests)
+    out.blockRequests.append(contentsOf: effects.loadRequests)
+    out.comparisonRequests.append(contentsOf: effects.comparisonRequests)
     out.notices.append(contentsOf: effects.notices)
     if let step = effects.journal {
       precondition(out.journal == nil, "a journal step is made before the last one was taken")
@@ -57,7 +57,7 @@ extension FinalityPlane {
     armDue(at: now)
   }
 
-  /// Requests the outlines that are not in memory.
+  /// Requests the outlines (bundle metadata) that are not in memory.
   private mutating func requestOutlines(
     _ gossip: borrowing Gossip, into out: inout FinalityPlaneEffects
   ) {
@@ -68,7 +68,7 @@ extension FinalityPlane {
         window.count < LaneWindow.countMax / 2
       else { continue }
       windows[lane]?.isLoading = true
-      out.outlinesWanted.append(
+      out.outlineRequests.append(
         .init(lane: lane, first: window.last + 1, count: LaneWindow.countMax / 2))
     }
   }
@@ -84,16 +84,16 @@ extension FinalityPlane {
       fork = unreportedFork(gossip)
       updateLazyTimer(at: now)
     }
-    for wanted in checks {
-      validate(AwaitedCut(wanted.block, over: CutBase(after: wanted.parentChain)), gossip, at: now)
+    for request in checks {
+      validate(AwaitedCut(request.block, over: CutBase(after: request.parentChain)), gossip, at: now)
     }
-    for wanted in bodies { propose(wanted, gossip, at: now) }
+    for request in bodies { propose(request, gossip, at: now) }
     return !(checks.isEmpty && bodies.isEmpty && finalized.isEmpty)
   }
 
   private mutating func handleFinalized(_ block: FinalizedBlock, at now: Moment) {
     let change = lastChange
-    demand.returning = waitForWriters(at: now)
+    demand.writerWait = waitForWriters(at: now)
     for advance in block.block.body.advances {
       let before = windows[advance.lane]?.final ?? 0
       counters.bundlesFinalized += advance.number - min(advance.number, before)
@@ -125,11 +125,11 @@ extension FinalityPlane {
 
   /// Revalidates the awaited blocks whose missing bundle has arrived.
   private mutating func revalidateAwaited(_ gossip: borrowing Gossip, at now: Moment) {
-    let cuts = awaited
-    awaited.clear()
+    let cuts = awaitedCuts
+    awaitedCuts.clear()
     for cut in cuts where cut.block.header.height > engine.finalized.height {
       if isBacklogged || cut.isBlocked(gossip) {
-        awaited.append(cut)
+        awaitedCuts.append(cut)
       } else {
         validate(cut, gossip, at: now)
       }
@@ -149,54 +149,54 @@ extension FinalityPlane {
     case .missing:
       counters.cutsAwaited += 1
       // Each block appears once, and the engine holds no more than this.
-      if awaited.count < BFT.blocksMax { awaited.append(cut.updatingMissing(gossip)) }
+      if awaitedCuts.count < BFT.blocksMax { awaitedCuts.append(cut.updatingMissing(gossip)) }
     }
   }
 
   private mutating func propose(
-    _ wanted: BodyRequest, _ gossip: borrowing Gossip, at now: Moment
+    _ request: BodyRequest, _ gossip: borrowing Gossip, at now: Moment
   ) {
-    (deferred, deferredUntil, batchTarget) = (nil, nil, nil)
+    (deferredBody, deferredUntil, batchTarget) = (nil, nil, nil)
     if isBacklogged {
-      deferred = wanted
+      deferredBody = request
       return
     }
-    let advances = advances(wanted, gossip)
-    let isWanted = !advances.isEmpty && isAdvanceDue(after: wanted.parentChain)
-    if isWanted, beginBatch(wanted, advances, gossip, at: now) { return }
-    guard !isWanted, isExecutionLagging(wanted) || !isDue(at: now, after: wanted.parentChain) else {
-      return offer(wanted, advances, at: now)
+    let advances = advances(request, gossip)
+    let isWanted = !advances.isEmpty && isAdvanceDue(after: request.parentChain)
+    if isWanted, beginBatch(request, advances, gossip, at: now) { return }
+    guard !isWanted, isExecutionLagging(request) || !isDue(at: now, after: request.parentChain) else {
+      return offer(request, advances, at: now)
     }
     // Empty blocks only add consensus and execution work: wait for execution or for bundles, but
     // not until the other validators time out.
-    deferred = wanted
+    deferredBody = request
     deferredUntil = now.instant + configuration.emptyDelay
   }
 
   /// Whether execution is so far behind that a block after this parent must be empty
   /// (back-pressure).
-  private mutating func isExecutionLagging(_ wanted: BodyRequest) -> Bool {
-    wanted.parent.height > executedHeight + BFTConfiguration.executionLagMax
+  private mutating func isExecutionLagging(_ request: BodyRequest) -> Bool {
+    request.parent.height > executedHeight + BFTConfiguration.executionLagMax
   }
 
   /// Returns the advances for a block after this parent.
-  private mutating func advances(_ wanted: BodyRequest, _ gossip: borrowing Gossip) -> [CutAdvance]
+  private mutating func advances(_ request: BodyRequest, _ gossip: borrowing Gossip) -> [CutAdvance]
   {
-    if isExecutionLagging(wanted) { return [] }
+    if isExecutionLagging(request) { return [] }
     // A failed view may have been caused by bundles that other validators lack.
-    let isCautious = wanted.parent.view + 1 < wanted.view
+    let isCautious = request.parent.view + 1 < request.view
     return CutBuilder.advances(
-      over: CutBase(after: wanted.parentChain), windows, gossip,
+      over: CutBase(after: request.parentChain), windows, gossip,
       validators: isCautious ? engine.validators : nil)
   }
 
-  private mutating func offer(_ wanted: BodyRequest, _ advances: [CutAdvance], at now: Moment) {
-    let reported = wanted.parentChain.flatMap(\.body.transactions).map(\.equivocator)
+  private mutating func offer(_ request: BodyRequest, _ advances: [CutAdvance], at now: Moment) {
+    let reported = request.parentChain.flatMap(\.body.transactions).map(\.equivocator)
     let transactions = [fork].compactMap(\.self).filter { !reported.contains($0.equivocator) }
     engine.handle(
       .body(
-        BlockBody(advances: advances, transactions: transactions), parent: wanted.parent.hash,
-        view: wanted.view), at: now, into: &effects)
+        BlockBody(advances: advances, transactions: transactions), parent: request.parent.hash,
+        view: request.view), at: now, into: &effects)
   }
 
   /// Returns a fork proof against a current validator that is not yet in a final block.
@@ -212,23 +212,23 @@ extension FinalityPlane {
 
   /// Offers the deferred body once it has content, or once the delay has passed and work remains.
   private mutating func offerDeferred(_ gossip: borrowing Gossip, at now: Moment) {
-    guard let wanted = deferred else { return }
+    guard let request = deferredBody else { return }
     if let until = deferredUntil, until <= now.instant { deferredUntil = nil }
     guard !isBacklogged else { return }
     if let target = batchTarget, deferredUntil != nil,
-      wantedOperations(after: wanted.parentChain, gossip) < target
+      demandedOperations(after: request.parentChain, gossip) < target
     {
       return
     }
     let hasTimedOut = deferredUntil == nil && (hasWork(at: now) || engine.hasUnfinalized)
-    let isDue = !isExecutionLagging(wanted) && isDue(at: now, after: wanted.parentChain)
-    guard hasTimedOut || isDue || isAdvanceDue(after: wanted.parentChain) else { return }
-    let advances = hasAdvance ? advances(wanted, gossip) : []
+    let isDue = !isExecutionLagging(request) && isDue(at: now, after: request.parentChain)
+    guard hasTimedOut || isDue || isAdvanceDue(after: request.parentChain) else { return }
+    let advances = hasAdvance ? advances(request, gossip) : []
     guard hasTimedOut || isDue || !advances.isEmpty else { return }
-    if batchTarget == nil, !isDue, beginBatch(wanted, advances, gossip, at: now) { return }
-    deferred = nil
+    if batchTarget == nil, !isDue, beginBatch(request, advances, gossip, at: now) { return }
+    deferredBody = nil
     deferredUntil = nil
-    offer(wanted, advances, at: now)
+    offer(request, advances, at: now)
   }
 
   /// Whether there is something to finalize: bundles that are due, proof of a fork, changes whose
@@ -263,14 +263,14 @@ extension FinalityPlane {
   private mutating func dispatchExecution(
     _ gossip: borrowing Gossip, into out: inout FinalityPlaneEffects
   ) {
-    missing = []
+    missingBundles = []
     var end = dispatchedCount
     for index in unexecuted.indices.dropFirst(dispatchedCount) {
       if index >= FinalityPlane.executingMax, end > 0 { break }
-      missing = unexecuted[index].block.body.advances.filter {
+      missingBundles = unexecuted[index].block.body.advances.filter {
         gossip.synced($0.lane) < $0.number
       }
-      guard missing.isEmpty else { break }
+      guard missingBundles.isEmpty else { break }
       if unexecuted[index].certificate != nil { end = index + 1 }
     }
     guard end > dispatchedCount else { return }

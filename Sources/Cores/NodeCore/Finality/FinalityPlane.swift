@@ -57,7 +57,7 @@ package struct FinalityPlane: Sendable {
   private(set) var contradiction: (position: LanePosition, after: UInt64)?
 
   /// The missing bundles that keep the next final block from being dispatched.
-  var missing: [CutAdvance] = []
+  var missingBundles: [CutAdvance] = []
 
   /// The height of the last executed block.
   package internal(set) var executedHeight: UInt64
@@ -71,10 +71,10 @@ package struct FinalityPlane: Sendable {
   var lastChange: UInt64
   /// The time of the ledger's next time-triggered change.
   var nextDue: UInt64?
-  /// The earliest time that the watermark has yet to exceed for a window to end.
+  /// The earliest end of a question's time window that the watermark has not passed.
   private(set) var awaitedWatermark: UInt64?
   /// Blocks whose cut this node lacks; revalidated when lanes change.
-  var awaited: [AwaitedCut] = []
+  var awaitedCuts: [AwaitedCut] = []
   var lanesChanged = false
   /// Whether a window may have capacity for outlines that are on the disk and not in memory.
   var isRefillDue = true
@@ -87,9 +87,10 @@ package struct FinalityPlane: Sendable {
   var reportedForks: (lanes: [LaneID], nodes: [NodeID])
   /// The engine's request for a body, deferred for lack of content, and its deadline, which is
   /// `nil` while it waits for work.
-  var deferred: BodyRequest?
+  var deferredBody: BodyRequest?
   var deferredUntil: Instant?
-  /// The wanted operations that it waits for, if it has something to carry; see `BatchWait`.
+  /// The number of demanded operations at which a deferred non-empty block is proposed; see
+  /// `BatchWait`.
   var batchTarget: Int?
   /// The earliest time for a block whose only purpose is to certify the execution root.
   var certifyAt: Instant?
@@ -167,7 +168,7 @@ package struct FinalityPlane: Sendable {
 
   // MARK: Lanes
 
-  /// Records a bundle that is now part of this node's history. `load` is that of its outline.
+  /// Records a bundle that is now part of this node's history. For `load`, see `BundleOutline`.
   package mutating func recordBundle(_ bundle: SignedBundle, load: Int = 0) {
     let header = bundle.header
     // In place: a window taken out and put back would be copied.
@@ -207,10 +208,10 @@ package struct FinalityPlane: Sendable {
       }
       if case .block(let block) = message.value { extendSuffix(with: block) }
       // A non-validator may be connected to only some of the validators.
-      if case .wanted(let wanted) = message.value {
-        recordDemand(wanted, isAnnounced: !engine.isValidator(peer))
+      if case .wanted(let request) = message.value {
+        recordDemand(request, isAnnounced: !engine.isValidator(peer))
       }
-    case .wanted(let wanted): recordDemand(wanted, isAnnounced: true)
+    case .wanted(let request): recordDemand(request, isAnnounced: true)
     case .pathFull(let peer): disconnect(peer, at: now)
     case .pathFree(let peer, let node): connect(peer, node, at: now)
     case .journalled(let sequence):
@@ -229,7 +230,7 @@ package struct FinalityPlane: Sendable {
     case .blocksLoaded(let blocks, let peer):
       engine.handle(
         .blocksLoaded(
-          first: blocks.first, blocks.blocks, blocks.certificate, handover: blocks.ending,
+          first: blocks.first, blocks.blocks, blocks.certificate, handover: blocks.handover,
           to: peer),
         at: now, into: &effects)
     case .compared(let certificate, let block):

@@ -14,9 +14,11 @@ package struct FinalityPlaneConfiguration: Sendable {
   /// The time that an execution root waits for a regular block to certify it, before a block is
   /// made only for that.
   package var certifyDelay = TimeSpan.milliseconds(250)
-  /// The same from `BlockDemand.protocolVersion` on, unless there is demand.
+  /// The replacement for `certifyDelay` from `BlockDemand.requiredVersion` on; demand ends it
+  /// early.
   package var lazyCertifyDelay = TimeSpan.seconds(5)
-  /// The time for which bundles wait for a block from that version on, unless there is demand.
+  /// The time for which bundles without demand wait for a block, from `BlockDemand.requiredVersion`
+  /// on.
   package var lazyDelay = TimeSpan.milliseconds(200)
   /// The capacity of the execution queue, in blocks. Half of it must exceed the blocks that are
   /// voted for and not yet final.
@@ -37,7 +39,7 @@ package struct FinalityRecovery: Sendable {
   package var cut: [LanePosition] = []
   /// The time of the ledger's next time-triggered change, in Unix milliseconds.
   package var nextDue: UInt64?
-  /// The earliest time that the watermark has yet to exceed for a window to end.
+  /// The earliest end of a question's time window that the watermark has not passed.
   package var awaitedWatermark: UInt64?
   /// Lanes whose fork proof is in a block.
   package var forkedLanes: [LaneID] = []
@@ -78,8 +80,8 @@ package enum FinalityPlaneEvent: Sendable {
   case unconfirmed(EpochEnd?)
   /// The operator of this node consents to a change of validators.
   case proposeChange(added: [NodeID], removed: [NodeID])
-  /// This node's operator has it nullify the views in which it may have voted before it lost its
-  /// journal.
+  /// The operator instructs this node to nullify the views in which it may have voted before it
+  /// lost its journal.
   case resumeVoting
   /// A client of this node waits for a block.
   case wanted(BlockDemand)
@@ -94,15 +96,15 @@ package struct BlockRange: Sendable {
   /// The certificate that finalizes the last block.
   package let certificate: Certificate?
   /// The certificate for the end of the previous epoch, if the first block starts an epoch.
-  package let ending: Certificate?
+  package let handover: Certificate?
 
   package init(
-    first: UInt64, blocks: [Block], certificate: Certificate?, ending: Certificate? = nil
+    first: UInt64, blocks: [Block], certificate: Certificate?, handover: Certificate? = nil
   ) {
     self.first = first
     self.blocks = blocks
     self.certificate = certificate
-    self.ending = ending
+    self.handover = handover
   }
 }
 
@@ -113,7 +115,7 @@ package struct ExecutionReport: Hashable, Sendable {
   package let root: Digest
   /// The time of the ledger's next time-triggered change, in Unix milliseconds.
   package let nextDue: UInt64?
-  /// The earliest time that the watermark has yet to exceed for a window to end.
+  /// The earliest end of a question's time window that the watermark has not passed.
   package let awaitedWatermark: UInt64?
   /// The next validators, when the block ends its epoch.
   package let nextValidators: ValidatorSet?
@@ -136,8 +138,8 @@ package struct ExecutionReport: Hashable, Sendable {
 
 /// The actions that the finality plane requests from its driver.
 package struct FinalityPlaneEffects: Sendable {
-  /// Outlines to be read from the log.
-  package struct OutlinesWanted: Hashable, Sendable {
+  /// A request to read outlines (bundle metadata) from the log.
+  package struct OutlineRequest: Hashable, Sendable {
     package let lane: LaneID
     /// The first bundle.
     package let first: UInt64
@@ -152,13 +154,12 @@ package struct FinalityPlaneEffects: Sendable {
   /// Blocks to execute after all earlier ones, whose bundles are on this node's disk; the last one
   /// has a certificate.
   package var execute: [FinalizedBlock] = []
-  /// Outlines to be read.
-  package var outlinesWanted: [OutlinesWanted] = []
+  package var outlineRequests: [OutlineRequest] = []
   /// Blocks to be read for peers.
-  package var blocksWanted: [BlockLoadRequest] = []
+  package var blockRequests: [BlockLoadRequest] = []
   /// Finalizations to be compared with the first stored block of their epoch that is of their view
   /// or a later one; no event follows if there is none.
-  package var comparisonsWanted: [Certificate] = []
+  package var comparisonRequests: [Certificate] = []
   package var notices: [BFTNotice] = []
   /// A lane whose local branch did not become final. The driver must truncate it after this
   /// position and restart the node from the remaining log.
@@ -171,9 +172,9 @@ package struct FinalityPlaneEffects: Sendable {
     sends.clear()
     journal = nil
     execute.clear()
-    outlinesWanted.clear()
-    blocksWanted.clear()
-    comparisonsWanted.clear()
+    outlineRequests.clear()
+    blockRequests.clear()
+    comparisonRequests.clear()
     notices.clear()
     withdrawal = nil
   }

@@ -10,8 +10,8 @@ package struct BundleOutline: Hashable, Sendable {
   package let operationCount: Int
   /// The total size of its operations' bodies.
   package let byteCount: Int
-  /// The number of answers that its ground truths score, by this node's live tables; 0 when it was
-  /// read from the log.
+  /// The number of answers that the bundle's ground truths score, according to this node's live
+  /// tables; 0 if the outline was read from the log.
   package let load: Int
 
   package init(_ header: SignedHeader, load: Int = 0) {
@@ -58,23 +58,23 @@ package struct LaneWindow: Sendable {
   /// The last bundle that is final.
   package private(set) var final: UInt64 = 0
   private var outlines: [BundleOutline] = []
-  /// Outlines at the front that are final by now: dropped in bulk.
-  private var dropped = 0
+  /// The number of leading outlines that are already final; they are removed in bulk.
+  private var finalCount = 0
   /// Whether a read of outlines is in flight.
   var isLoading = false
 
   package init() {}
 
   /// The last bundle that is in memory.
-  package var last: UInt64 { final + UInt64(outlines.count - dropped) }
+  package var last: UInt64 { final + UInt64(outlines.count - finalCount) }
 
   /// The number of outlines in memory.
-  package var count: Int { outlines.count - dropped }
+  package var count: Int { outlines.count - finalCount }
 
   /// The outline of a bundle; `nil` when it is final or not in memory.
   package subscript(number: UInt64) -> BundleOutline? {
     guard number > final, number <= last else { return nil }
-    return outlines[dropped + Int(number - final - 1)]
+    return outlines[finalCount + Int(number - final - 1)]
   }
 
   /// Returns the end of the longest run of bundles after `from`, up to `through`, that fits
@@ -100,12 +100,12 @@ package struct LaneWindow: Sendable {
     guard number > final else { return }
     if number >= last {
       outlines.removeAll(keepingCapacity: true)
-      dropped = 0
+      finalCount = 0
     } else {
-      dropped += Int(number - final)
-      if dropped * 2 > outlines.count {
-        outlines.removeFirst(dropped)
-        dropped = 0
+      finalCount += Int(number - final)
+      if finalCount * 2 > outlines.count {
+        outlines.removeFirst(finalCount)
+        finalCount = 0
       }
     }
     final = number

@@ -15,11 +15,10 @@ package struct StoredChain: Sendable {
   package var epochs: [LedgerEpoch] = []
   /// The latest executed blocks, ascending, at most `recentMax`.
   package var recent: [FinalizedBlock] = []
-  /// The latest execution roots, ascending, at most `rootsMax`; the last one is the last block's,
-  /// or that of the state with which the chain began, if it began with one.
+  /// The latest execution roots, ascending, at most `rootsMax`. The last is the root of the last
+  /// block or, before the first block, of the chain's initial state, if any.
   package var roots: [(height: UInt64, root: Digest)] = []
-  /// The time of the state with which the chain began, in milliseconds since 1970; 0 when it began
-  /// without one.
+  /// The timestamp of the chain's initial state, in Unix milliseconds; 0 if the chain began empty.
   package var startTimestamp: UInt64 = 0
   /// The cut at the last block.
   package var cut: [LanePosition] = []
@@ -29,7 +28,7 @@ package struct StoredChain: Sendable {
   package var jailed: [NodeID] = []
   /// The time of the ledger's next time-triggered change, in Unix milliseconds.
   package var nextDue: UInt64?
-  /// The earliest time that the watermark has yet to exceed for a window to end.
+  /// The earliest end of a question's time window that the watermark has not passed.
   package var awaitedWatermark: UInt64?
   /// The latest epoch with a validator change, and the first height that announces it.
   package var change: (epoch: UInt64, height: UInt64)?
@@ -76,8 +75,8 @@ package struct StoredChain: Sendable {
     engine.handover = epoch.handover
     engine.unconfirmedEnd = unconfirmed
     if epoch.parent.height > 0 { engine.genesis = epoch.parent }
-    for earlier in epochs where earlier.epoch < epoch.epoch && epoch.epoch - earlier.epoch <= 3 {
-      engine.earlierSets.append((earlier.epoch, earlier.validators))
+    for pastEpoch in epochs where pastEpoch.epoch < epoch.epoch && epoch.epoch - pastEpoch.epoch <= 3 {
+      engine.earlierSets.append((pastEpoch.epoch, pastEpoch.validators))
     }
     engine.recent = recent
     if let change, change.epoch == epoch.epoch { engine.changeHeight = change.height }

@@ -1,10 +1,11 @@
 internal import Primitives
 
-/// The commit delay of own writes.
+/// The adaptive group commit delay for local writes.
 ///
-/// A bundle costs every node a signature check and a sync, whatever it holds. Clients that were
-/// acknowledged together return one by one, so the first waits for the others, for a time that
-/// follows the last commit's, as in Linux's jbd2. Futile waits back off.
+/// A bundle costs every node a signature check and a sync, regardless of its size. Clients that
+/// were acknowledged together send their next writes one by one, so the first write waits for the
+/// others. The delay is proportional to the last commit's duration, as in Linux's jbd2. Waits that
+/// gain no write trigger exponential backoff.
 struct CommitDelay: Sendable {
   private static let delayMax = TimeSpan.milliseconds(10)
   private static let backoffMax = 31
@@ -16,11 +17,13 @@ struct CommitDelay: Sendable {
   private var commitStart = Instant.origin
   private var delay = TimeSpan.zero
   /// Whether a write has arrived during the current wait.
-  private var isJoined = false
-  /// The bundles that skip the wait after the next futile one, and those that still do.
+  private var hasNewWrite = false
+  /// The backoff, in bundles committed without waiting: `next` is the length of the next backoff,
+  /// and `left` is the remainder of the current one.
   private var backoff = (next: 0, left: 0)
 
-  /// Forgets the writers if no bundle was made for a second, and returns whether that is so.
+  /// Resets the concurrency estimate and the backoff after a second without a commit; returns
+  /// whether it did.
   mutating func resetIfIdle(at now: Instant) -> Bool {
     guard deadline == nil, commitStart + .seconds(1) < now else { return false }
     (concurrency, backoff) = (0, (0, 0))
@@ -30,22 +33,22 @@ struct CommitDelay: Sendable {
   /// Records a new write.
   mutating func observe(pending count: Int) {
     concurrency = max(concurrency, count)
-    isJoined = true
+    hasNewWrite = true
   }
 
-  /// Whether the queued writes wait for more.
-  mutating func waits(pending count: Int, at now: Instant) -> Bool {
+  /// Returns whether to delay the commit for more writes.
+  mutating func shouldWait(pending count: Int, at now: Instant) -> Bool {
     guard let end = deadline else {
       if count < concurrency, backoff.left == 0, delay > .zero {
-        (deadline, isJoined) = (now + delay, false)
+        (deadline, hasNewWrite) = (now + delay, false)
       } else {
         (concurrency, backoff.left) = (count, max(backoff.left - 1, 0))
       }
       return deadline != nil
     }
     if count < concurrency, now < end { return true }
-    concurrency = isJoined ? (count + concurrency + 1) / 2 : count
-    backoff = isJoined ? (0, 0) : (min(2 * backoff.next + 1, Self.backoffMax), backoff.next)
+    concurrency = hasNewWrite ? (count + concurrency + 1) / 2 : count
+    backoff = hasNewWrite ? (0, 0) : (min(2 * backoff.next + 1, Self.backoffMax), backoff.next)
     deadline = nil
     return false
   }
@@ -61,17 +64,19 @@ struct CommitDelay: Sendable {
 struct LazySync: Sendable {
   /// The protocol version from which peers understand `GossipMessage.lazy`.
   static let protocolVersion: UInt16 = 7
-  /// The least time from one batch to a lazy one, so that an idle node delays nothing.
+  /// The minimum interval between a batch and the next lazy one; an idle node therefore syncs at
+  /// once.
   static let interval = TimeSpan.milliseconds(20)
-  /// The time after a read had to wait for the disk in which no batch is lazy.
+  /// The time for which lazy syncs are suspended after a read had to wait for the disk.
   static let suspension = TimeSpan.milliseconds(250)
-  /// The `streak` at which peers are asked to sync lazily, until it is 0 again.
-  static let streakMax = 64
-  /// The rows that are worth a sync of their own.
+  /// The `score` at which peers are asked to sync lazily; they continue until it returns to 0.
+  static let scoreMax = 64
+  /// The row count at which a batch is synced without delay.
   static let rowsMax = 1_024
 
-  /// Rises with each own bundle of concurrent `local` writers, and falls with a lone writer's.
-  var streak = 0
+  /// A saturating counter for hysteresis: it rises with each local bundle from concurrent `local`
+  /// writers, and falls with each bundle from a single writer.
+  var score = 0
   /// The time until which a lazy batch waits.
   var due = Instant.origin
   var suspendedUntil = Instant.origin

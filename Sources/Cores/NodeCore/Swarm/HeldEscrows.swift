@@ -98,27 +98,27 @@ struct HeldEscrows: Sendable {
 
   /// Returns the secret that this node shares with `node`.
   mutating func secret(with node: NodeID) -> Digest? {
-    if let known = secrets[node] { return known }
+    if let cachedSecret = secrets[node] { return cachedSecret }
     let secret = key.secret(sharedWith: node.key)
     secrets[node] = secret
     return secret
   }
 
   /// Stores an escrow if this node has a share of it and capacity; returns whether it was added.
-  mutating func hold(_ held: HeldEscrow, until deadline: UInt64) -> Bool {
-    let (questionID, agent) = (held.commitment.question, held.commitment.agent)
-    guard let secret = secret(with: held.home),
-      held.escrow.index(of: held.escrow.pad(by: secret)) != nil,
-      questions[questionID]?.answers[agent]?.contains(where: { $0.home == held.home }) != true
+  mutating func hold(_ entry: HeldEscrow, until deadline: UInt64) -> Bool {
+    let (questionID, agent) = (entry.commitment.question, entry.commitment.agent)
+    guard let secret = secret(with: entry.home),
+      entry.escrow.index(of: entry.escrow.pad(by: secret)) != nil,
+      questions[questionID]?.answers[agent]?.contains(where: { $0.home == entry.home }) != true
     else { return false }
-    guard byteCounts[held.home, default: 0] + held.stored.bytes.count <= Self.bytesPerNodeMax else {
+    guard byteCounts[entry.home, default: 0] + entry.stored.bytes.count <= Self.bytesPerNodeMax else {
       refusedCount += 1
       return false
     }
     var question = questions.removeValue(forKey: questionID) ?? Question(deadline: deadline)
-    question.answers[agent] = (question.answers[agent] ?? []) + [held]
+    question.answers[agent] = (question.answers[agent] ?? []) + [entry]
     questions[questionID] = question
-    byteCounts[held.home, default: 0] += held.stored.bytes.count
+    byteCounts[entry.home, default: 0] += entry.stored.bytes.count
     count += 1
     return true
   }
@@ -140,9 +140,9 @@ struct HeldEscrows: Sendable {
     var revealed: [HeldEscrow] = []
     update(answer.posting.question, answer.posting.agent) { escrows in
       let commitmentHash = answer.commitment.commitmentHash
-      let isRevealed = { (held: HeldEscrow) in
-        held.commitment.commitmentHash == commitmentHash
-          && (answer.commitStamp.map { $0 == held.stamp } ?? (lane == held.stamp.lane))
+      let isRevealed = { (entry: HeldEscrow) in
+        entry.commitment.commitmentHash == commitmentHash
+          && (answer.commitStamp.map { $0 == entry.stamp } ?? (lane == entry.stamp.lane))
       }
       revealed = escrows.filter(isRevealed)
       escrows.removeAll(where: isRevealed)
@@ -162,12 +162,12 @@ struct HeldEscrows: Sendable {
 
   private mutating func release(_ escrows: [HeldEscrow]) -> [Digest] {
     count -= escrows.count
-    for held in escrows {
-      let remaining = byteCounts[held.home, default: 0] - held.stored.bytes.count
+    for entry in escrows {
+      let remaining = byteCounts[entry.home, default: 0] - entry.stored.bytes.count
       precondition(
         remaining >= 0 && remaining <= Self.bytesPerNodeMax,
         "K4: \(remaining) bytes held for one node")
-      byteCounts[held.home] = remaining
+      byteCounts[entry.home] = remaining
     }
     return escrows.map(\.stored.digest)
   }
@@ -209,21 +209,21 @@ struct HeldEscrows: Sendable {
     return operations
   }
 
-  private mutating func next(for held: inout HeldEscrow, checks: Int) -> SwarmOperation? {
-    guard let pad = secret(with: held.home).map(held.escrow.pad) else { return nil }
-    guard held.isReleased else {
-      held.isReleased = true
-      return .share(ReleasedShare(of: held.commitment, pad: pad))
+  private mutating func next(for entry: inout HeldEscrow, checks: Int) -> SwarmOperation? {
+    guard let pad = secret(with: entry.home).map(entry.escrow.pad) else { return nil }
+    guard entry.isReleased else {
+      entry.isReleased = true
+      return .share(ReleasedShare(of: entry.commitment, pad: pad))
     }
-    guard held.pads.count >= held.escrow.threshold,
-      checks > min(held.escrow.index(of: pad) ?? 0, 3)
+    guard entry.pads.count >= entry.escrow.threshold,
+      checks > min(entry.escrow.index(of: pad) ?? 0, 3)
     else { return nil }
     // Try once: retrying cannot decrypt a Byzantine node's invalid escrow.
-    defer { held.pads = [] }
-    guard var answer = held.escrow.open(with: held.pads).flatMap(SwarmOperation.revealedAnswer),
-      answer.commitment.commitmentHash == held.commitment.commitmentHash
+    defer { entry.pads = [] }
+    guard var answer = entry.escrow.open(with: entry.pads).flatMap(SwarmOperation.revealedAnswer),
+      answer.commitment.commitmentHash == entry.commitment.commitmentHash
     else { return nil }
-    answer.commitStamp = held.stamp
+    answer.commitStamp = entry.stamp
     recoveredCount += 1
     return .reveal(answer)
   }

@@ -182,10 +182,10 @@ struct PendingReveals: Sendable {
     at milliseconds: UInt64
   ) -> (question: QuestionID, answers: [PendingReveal], isLate: Bool)? {
     guard let next = schedule.first?.key, next.time <= milliseconds,
-      let found = questions.removeValue(forKey: next.question)
+      let entry = questions.removeValue(forKey: next.question)
     else { return nil }
     schedule.popFirst()
-    return (next.question, found.answers, milliseconds > found.expiresAt)
+    return (next.question, entry.answers, milliseconds > entry.expiresAt)
   }
 
   /// Queues a popped answer for writing.

@@ -51,9 +51,9 @@ extension SwarmMachine {
   /// Whether final blocks name more of a lane than this node holds.
   private func isFinalBeyond(_ lane: LaneID) -> Bool {
     guard let finality else { return false }
-    let local = gossip.head(of: lane)?.number ?? 0
-    let wanted = finality.missing.first { $0.lane == lane }?.number ?? 0
-    return max(wanted, finality.executed(lane)) > local
+    let localNumber = gossip.head(of: lane)?.number ?? 0
+    let finalNumber = finality.missingBundles.first { $0.lane == lane }?.number ?? 0
+    return max(finalNumber, finality.executed(lane)) > localNumber
   }
 
   /// Whether a majority of the other voters has deleted what this node lacks of a lane.

@@ -28,7 +28,7 @@ package struct SwarmConfiguration: Sendable {
   /// Own bundles made and not yet durable, when full bundles are waiting.
   package var ownBundlesInFlightMax = 4
   /// The live tables' work budget per iteration, roughly in microseconds.
-  package var effortPerTurn = 5_000
+  package var workBudgetPerTurn = 5_000
   /// The time after a question's deadline for which its answers stay resident.
   package var evictionDelayMilliseconds: UInt64 = 60_000
   /// Committed answers that await their reveal.

@@ -57,11 +57,11 @@ package struct SwarmEffects: Sendable {
   /// Pulls to start.
   package var pulls: [GossipEffects.Pull] = []
   /// Headers to be read from the log.
-  package var headersWanted: [GossipEffects.HeaderRequest] = []
+  package var headerRequests: [GossipEffects.HeaderRequest] = []
   /// Peers to be disconnected, with the reason.
   package var disconnects: [(peer: PeerIndex, reason: StaticString)] = []
   /// Evicted answers to load in one batch; applying waits for the first of them.
-  package var answersWanted: [LoadRequest] = []
+  package var loadRequests: [LoadRequest] = []
   /// A step to make durable, after all earlier ones.
   package var batch: StorageBatch?
   /// Bundles that were applied, for the driver to cache until they are executed.
@@ -87,9 +87,9 @@ package struct SwarmEffects: Sendable {
     sends.clear()
     pushes.clear()
     pulls.clear()
-    headersWanted.clear()
+    headerRequests.clear()
     disconnects.clear()
-    answersWanted.clear()
+    loadRequests.clear()
     batch = nil
     prepared.clear()
     prune.clear()

@@ -3,10 +3,11 @@ package import Wire
 ///
 /// Gossip and BFT exchange their state when a connection begins, but hosts open and close a swarm
 /// while the connection stays. So each side draws a nonce, and the session is up once the peer has
-/// echoed it. Greetings travel in order with gossip, so a hello never arrives before that.
+/// echoed it. Handshake messages are ordered with gossip, so a gossip hello never arrives before
+/// the session is up.
 package struct SwarmLink: Sendable {
-  /// The message of the handshake.
-  package struct Greeting: Hashable, Sendable, WireCodable {
+  /// A message of the nonce exchange.
+  package struct Handshake: Hashable, Sendable, WireCodable {
     /// The sender's nonce; 0 when it has closed the swarm.
     let nonce: UInt64
     /// The receiver's nonce as the sender knows it.
@@ -23,25 +24,25 @@ package struct SwarmLink: Sendable {
   private let localNonce: UInt64
   private var peerNonce: UInt64 = 0
 
-  /// Begins a handshake with a fresh nonce; with 0, `greeting` ends the session.
+  /// Begins a session with a fresh nonce; with 0, sending `handshake` ends the session.
   package init(nonce: UInt64) { localNonce = nonce }
 
-  /// The greeting to send.
-  package var greeting: Greeting { Greeting(nonce: localNonce, echo: peerNonce) }
+  /// The message to send.
+  package var handshake: Handshake { Handshake(nonce: localNonce, echo: peerNonce) }
 
-  /// Handles a greeting. If the peer has a new nonce, the previous session has ended, and the
-  /// caller must send `greeting` before anything else.
-  package mutating func receive(_ greeting: Greeting) -> (
+  /// Handles the peer's message. If the peer has a new nonce, the previous session has ended, and
+  /// the caller must send `handshake` before anything else.
+  package mutating func receive(_ handshake: Handshake) -> (
     hasExited: Bool, mustReply: Bool, hasBegun: Bool
   ) {
-    let (wasUp, isNew) = (isUp, greeting.nonce != peerNonce)
-    peerNonce = greeting.nonce
-    isUp = peerNonce != 0 && greeting.echo == localNonce
+    let (wasUp, isNew) = (isUp, handshake.nonce != peerNonce)
+    peerNonce = handshake.nonce
+    isUp = peerNonce != 0 && handshake.echo == localNonce
     return (wasUp && (isNew || !isUp), isNew && peerNonce != 0, isUp && (isNew || !wasUp))
   }
 }
 
-extension SwarmLink.Greeting {
+extension SwarmLink.Handshake {
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
     nonce = try cursor.readUInt64(span)
     echo = try cursor.readUInt64(span)

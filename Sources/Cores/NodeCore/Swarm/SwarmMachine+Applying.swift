@@ -49,16 +49,16 @@ extension SwarmMachine {
     tables.recentWrites.advance(to: now.wallMilliseconds)
     guard isApplying, !isReadingAnswers else { return }
     let before = batch.rows.count
-    while isApplying, effort > 0, tables.pendingLoad == nil {
-      guard tables.replayPostponed(within: &effort, into: &batch.rows),
-        tables.expire(within: &effort, into: &batch.rows)
+    while isApplying, workBudget > 0, tables.pendingLoad == nil {
+      guard tables.replayPostponed(within: &workBudget, into: &batch.rows),
+        tables.expire(within: &workBudget, into: &batch.rows)
       else { continue }
       guard applied.bundles < batch.bundles.count else {
-        tables.writeDeferredScores(within: &effort, into: &batch.rows)
+        tables.writeDeferredScores(within: &workBudget, into: &batch.rows)
         break
       }
       let isComplete = tables.apply(
-        batch.bundles[applied.bundles], from: &applied.operations, within: &effort,
+        batch.bundles[applied.bundles], from: &applied.operations, within: &workBudget,
         into: &batch.rows, prepared: &prepared)
       guard isComplete else { continue }
       effects.prepared.append(
@@ -82,14 +82,14 @@ extension SwarmMachine {
   mutating func resumeApplying(at now: Moment) {
     guard let due = applyAt, due <= now.instant else { return }
     applyAt = nil
-    effort = configuration.effortPerTurn
+    workBudget = configuration.workBudgetPerTurn
   }
 
   /// Removes rows that the active protocol version does not retain, within this iteration's budget.
   private mutating func trimExcessWrites(at now: Moment) {
     if tables.protocolVersion < protocolVersion { tables.adopt(protocolVersion: protocolVersion) }
     guard tables.hasExcessWrites else { return }
-    tables.pruneWrites(within: &effort, into: &batch.rows)
+    tables.pruneWrites(within: &workBudget, into: &batch.rows)
     batch.countRows()
     if tables.hasExcessWrites { applyAt = now.instant + SwarmMachine.applyDelay }
   }
@@ -101,11 +101,11 @@ extension SwarmMachine {
   }
 
   /// Whether the last page of tombstones is not applied yet.
-  package var isExpiring: Bool { nextExpired != nil || tables.isExpiring }
+  package var isExpiring: Bool { nextExpiryPage != nil || tables.isExpiring }
 
   mutating func beginExpiry(into effects: inout SwarmEffects) {
-    guard let page = nextExpired, !isApplying, tables.beginExpiry(page) else { return }
-    nextExpired = nil
+    guard let page = nextExpiryPage, !isApplying, tables.beginExpiry(page) else { return }
+    nextExpiryPage = nil
     requestAnswers(into: &effects)
   }
 
@@ -113,11 +113,11 @@ extension SwarmMachine {
   mutating func emitBatch(at now: Moment, into effects: inout SwarmEffects) {
     lazySync.isHolding = false
     guard !isApplying else { return }
-    // Evict first: trimming may take many iterations, and a batch is never emitted without its
-    // sums.
+    // Evict first: trimming may take many iterations, and a batch is never emitted without the
+    // aggregates of its evicted answers.
     guard evictAnswers(at: now) else { return }
     trimExcessWrites(at: now)
-    effort = configuration.effortPerTurn
+    workBudget = configuration.workBudgetPerTurn
     lazySync.isHolding = holdsBatch(at: now)
     guard !batch.isEmpty, !lazySync.isHolding else { return }
     (applied, lazySync.due) = ((0, 0), now.instant + LazySync.interval)

@@ -23,9 +23,9 @@ extension SwarmMachine {
 
   /// The number of other nodes' committed answers of which this node holds a share.
   package var escrowsHeld: Int { escrows.count }
-  /// The number of those that it has recovered since it started.
+  /// The number of answers recovered from escrows since startup.
   package var escrowsRecovered: UInt64 { escrows.recoveredCount }
-  /// The number that it has dropped for lack of capacity since it started.
+  /// The number of escrows rejected for lack of capacity since startup.
   package var escrowsRefused: UInt64 { escrows.refusedCount }
 
   /// Whether this node can hold `count` more unrevealed answers of an agent.
@@ -61,17 +61,17 @@ extension SwarmMachine {
     guard !withheld.isEmpty, !tables.hasDuePostponed else { return }
     defer { withheld = [] }
     for operation in withheld {
-      if let held = HeldEscrow(stored: operation.bytes), hold(held) { continue }
+      if let entry = HeldEscrow(stored: operation.bytes), hold(entry) { continue }
       guard let answer = SwarmOperation.revealedAnswer(operation.bytes),
         let question = tables.question(answer.posting.question)
       else {
         batch.released.append(operation.digest)
         continue
       }
-      let restored = PendingReveal(
+      let reveal = PendingReveal(
         answer, operation, deadline: question.deadlineMilliseconds, usesClock: finality == nil)
-      reveals.reserve([restored])
-      reveals.add(restored)
+      reveals.reserve([reveal])
+      reveals.add(reveal)
       if question.resolution != nil { reveals.revealNow(question.question) }
     }
   }
@@ -86,9 +86,9 @@ extension SwarmMachine {
       reveals.revealNow(
         question, until: finalVersion ?? 0 >= Tick.protocolVersion ? nil : lifecycle.ends)
     }
-    let late = reveals.popEnded(phases)
-    reveals.drop(late)
-    batch.released += late.map(\.operation.digest)
+    let lateAnswers = reveals.popEnded(phases)
+    reveals.drop(lateAnswers)
+    batch.released += lateAnswers.map(\.operation.digest)
   }
 
   /// Schedules the pending answers to questions whose ground truth the batch declares.

@@ -4,26 +4,26 @@ internal import Operations
 internal import Records
 internal import SwarmState
 
-/// Escrows, which let a committed answer survive the loss of its home node. See `AnswerEscrow` and
-/// `HeldEscrows`.
+/// Escrows: threshold-encrypted copies that let a committed answer survive the loss of its home
+/// node. See `AnswerEscrow` and `HeldEscrows`.
 extension SwarmMachine {
   /// Encrypts an answer for the other validators; `nil` when they are too few.
   mutating func escrow(of answer: [UInt8]) -> AnswerEscrow? {
     guard let validators = finality?.engine.validators else { return nil }
-    let own = node
-    let holders = validators.members.filter { $0 != own }.compactMap { escrows.secret(with: $0) }
+    let localNode = node
+    let holders = validators.members.filter { $0 != localNode }.compactMap { escrows.secret(with: $0) }
     let threshold = AnswerEscrow.threshold(among: validators)
     guard holders.count >= threshold else { return nil }
     return AnswerEscrow(answer, by: configuration.key, holders: holders, threshold: threshold)
   }
 
   /// Holds an escrow until its question is opened, if this node has a share of it.
-  mutating func hold(_ held: HeldEscrow) -> Bool {
-    guard let question = tables.question(held.commitment.question), question.terms?.policy != nil
+  mutating func hold(_ entry: HeldEscrow) -> Bool {
+    guard let question = tables.question(entry.commitment.question), question.terms?.policy != nil
     else {
       return false
     }
-    return escrows.hold(held, until: question.deadlineMilliseconds)
+    return escrows.hold(entry, until: question.deadlineMilliseconds)
   }
 
   /// Records the escrows, shares and reveals in an applied bundle. An escrow is stored in the same
@@ -41,10 +41,10 @@ extension SwarmMachine {
       } else if case .reveal(let answer) = operation {
         batch.released += escrows.drop(revealed: answer, in: header.lane)
       } else if header.node != node,
-        let held = HeldEscrow(bytes, at: bundle.stamp(ofOperation: index), by: header.node),
-        hold(held)
+        let entry = HeldEscrow(bytes, at: bundle.stamp(ofOperation: index), by: header.node),
+        hold(entry)
       {
-        batch.withheld.append(held.stored)
+        batch.withheld.append(entry.stored)
       }
     }
   }
@@ -52,9 +52,9 @@ extension SwarmMachine {
   /// Queues the due shares and recovered answers for writing.
   mutating func openEscrows(at now: Moment) {
     for (commitment, operation) in escrows.due(at: now.instant) {
-      let due = PendingReveal(operation, about: commitment)
-      reveals.reserve([due])
-      reveals.enqueueReveal(due)
+      let reveal = PendingReveal(operation, about: commitment)
+      reveals.reserve([reveal])
+      reveals.enqueueReveal(reveal)
     }
   }
 }

@@ -3,15 +3,15 @@ internal import Primitives
 internal import Records
 internal import SwarmState
 
-/// Incremental eviction of the answers to ended questions, which are reloaded when an operation
-/// needs them.
+/// Incremental eviction: the answers to ended questions are dropped from memory, leaving only their
+/// aggregates, and are reloaded from disk when an operation needs them.
 extension SwarmMachine {
   private static var evictionInterval: TimeSpan { .milliseconds(5) }
   /// The work budget per eviction step, roughly in microseconds.
-  private static var evictionEffort: Int { 500 }
+  private static var evictionBudget: Int { 500 }
 
-  /// Evicts answers and writes their sums to the batch, within this iteration's budget; returns
-  /// false while sums are missing.
+  /// Evicts answers and writes their aggregates to the batch, within this iteration's budget;
+  /// returns false while aggregates remain unwritten.
   mutating func evictAnswers(at now: Moment) -> Bool {
     // The host's clock may be wrong, and peers will soon report theirs.
     if let end = cluster.clockUncertainUntil { evictAt = max(evictAt, end) }
@@ -22,15 +22,15 @@ extension SwarmMachine {
         tables.unloadEnded(settlement.phases)
         settlement.sweepAt = now.instant + .milliseconds(100)
       }
-      var budget = min(effort, SwarmMachine.evictionEffort)
+      var budget = min(workBudget, SwarmMachine.evictionBudget)
       isEvictionDue = !tables.evict(
         endedBefore: now.wallMilliseconds - delay, stored: durableOperations, within: &budget)
       evictAt = now.instant + SwarmMachine.evictionInterval
     }
-    // Finish a partly evicted question first: its sums are written together.
+    // Finish a partly evicted question first: its aggregates are written together.
     let isComplete =
-      tables.resumeEviction(within: &effort)
-      && tables.writeSums(within: &effort, into: &batch.rows)
+      tables.resumeEviction(within: &workBudget)
+      && tables.writeSums(within: &workBudget, into: &batch.rows)
     batch.countRows()
     if !isComplete { applyAt = applyAt ?? now.instant + SwarmMachine.applyDelay }
     return isComplete
@@ -42,15 +42,15 @@ extension SwarmMachine {
     if tables.areAnswersCorrupt {
       effects.notices.append(.answersCorrupt)
     } else {
-      effects.answersWanted = tables.loadRequests(
+      effects.loadRequests = tables.loadRequests(
         of: batch.bundles[applied.bundles...], from: applied.operations)
     }
   }
 
   /// Resumes applying with the loaded answers.
-  mutating func receiveAnswers(_ loaded: [LoadResult]) {
+  mutating func receiveAnswers(_ results: [LoadResult]) {
     precondition(isReadingAnswers, "S6: answers were read that nobody asked for")
-    tables.load(loaded)
+    tables.load(results)
     isReadingAnswers = false
   }
 }

@@ -9,18 +9,19 @@ extension SwarmMachine {
   package var heldBatch: UInt64? { lazySync.isHolding ? batch.sequence : nil }
 
   /// Announces to peers whether writes wait for their acknowledgements.
-  mutating func announcePace(isAwaited: Bool) {
-    let streak = lazySync.streak + (commitDelay.concurrency > 1 ? 2 : -1)
-    lazySync.streak = isAwaited ? 0 : min(max(streak, 0), LazySync.streakMax)
+  mutating func announceSyncMode(isAwaited: Bool) {
+    let score = lazySync.score + (commitDelay.concurrency > 1 ? 2 : -1)
+    lazySync.score = isAwaited ? 0 : min(max(score, 0), LazySync.scoreMax)
     guard protocolVersion >= LazySync.protocolVersion,
-      lazySync.streak.isMultiple(of: LazySync.streakMax)
+      lazySync.score.isMultiple(of: LazySync.scoreMax)
     else {
       return
     }
-    gossip.setLazy(lazySync.streak > 0, into: &gossipEffects)
+    gossip.setLazy(lazySync.score > 0, into: &gossipEffects)
   }
 
-  /// Whether the batch waits for more. Mutating, so that the machine is not copied.
+  /// Whether to delay the batch's sync for more bundles. Mutating, so that the machine is not
+  /// copied.
   mutating func holdsBatch(at now: Moment) -> Bool {
     guard now.instant < lazySync.due, lazySync.suspendedUntil <= now.instant,
       !batch.bundles.isEmpty, batch.proofs.isEmpty, batch.rows.count < LazySync.rowsMax,
@@ -34,11 +35,11 @@ extension SwarmMachine {
 
   /// The end of the earliest delay.
   mutating func pacingDeadline(at now: Moment) -> Instant? {
-    // A commit delay that has passed without a bundle waits for something else.
-    let own = commitDelay.deadline.flatMap { $0 > now.instant ? $0 : nil }
-    guard lazySync.isHolding else { return own }
-    // Finality has run since, and may need the batch.
-    let held = finality?.awaitsSync == true ? now.instant : lazySync.due
-    return min(held, own ?? held)
+    // Ignore an expired commit delay: if no bundle was written, something else blocks the writes.
+    let commitDue = commitDelay.deadline.flatMap { $0 > now.instant ? $0 : nil }
+    guard lazySync.isHolding else { return commitDue }
+    // The finality plane has run since the batch was delayed, and may now need it synced.
+    let syncDue = finality?.awaitsSync == true ? now.instant : lazySync.due
+    return min(syncDue, commitDue ?? syncDue)
   }
 }

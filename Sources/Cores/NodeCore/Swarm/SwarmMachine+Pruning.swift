@@ -43,7 +43,7 @@ struct Pruner: Sendable {
   let configuration: PruningConfiguration
   /// The cut of the oldest snapshot that this node serves.
   private var snapshot = Frontier()
-  /// Recent such cuts since startup, oldest first, with the time each was recorded.
+  /// Recent values of `snapshot` since startup, oldest first, with the time each was recorded.
   private var cuts: [(at: Instant, cut: Frontier)] = []
   /// The number of cuts sampled per `absenceMilliseconds`.
   private static let cutsMax: UInt64 = 16

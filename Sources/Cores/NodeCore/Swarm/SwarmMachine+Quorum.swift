@@ -54,21 +54,21 @@ extension SwarmMachine {
   mutating func completeWaiters(into effects: inout SwarmEffects) {
     waitersDue = false
     guard !waiters.isEmpty else { return }
-    var known = SortedMap<LaneID, LaneLevels>()
-    var kept = 0
+    var levelsByLane = SortedMap<LaneID, LaneLevels>()
+    var pendingCount = 0
     for index in waiters.indices {
       let position = waiters[index].position
-      if known[position.lane] == nil { known[position.lane] = levels(of: position.lane) }
-      if known[position.lane]?.has(waiters[index].level, position.number) == true {
+      if levelsByLane[position.lane] == nil { levelsByLane[position.lane] = levels(of: position.lane) }
+      if levelsByLane[position.lane]?.has(waiters[index].level, position.number) == true {
         effects.notices.append(
           .write(
             waiters[index].identifier, .reached(waiters[index].level, waiters[index].operations)))
       } else {
-        waiters.swapAt(kept, index)
-        kept += 1
+        waiters.swapAt(pendingCount, index)
+        pendingCount += 1
       }
     }
-    waiters.removeSubrange(kept...)
+    waiters.removeSubrange(pendingCount...)
   }
 
   /// Reports the writes that have timed out. Their outcome is unknown, except for those still
@@ -77,28 +77,28 @@ extension SwarmMachine {
     completeWaiters(into: &effects)
     expireQueue(at: now, into: &effects)
     expireWaiters(at: now, into: &effects)
-    let queued = queue.lazy.map(\.deadline).min()
-    let waiting = waiters.lazy.map(\.deadline).min()
-    nextExpiry = [queued, waiting].compactMap(\.self).min()
+    let queueDeadline = queue.lazy.map(\.deadline).min()
+    let waiterDeadline = waiters.lazy.map(\.deadline).min()
+    nextExpiry = [queueDeadline, waiterDeadline].compactMap(\.self).min()
   }
 
   private mutating func expireQueue(at now: Moment, into effects: inout SwarmEffects) {
     guard queue.contains(where: { $0.deadline <= now.instant }) else { return }
-    var kept: [QueuedWrite] = []
+    var pendingWrites: [QueuedWrite] = []
     for write in queue {
       if write.deadline > now.instant {
-        kept.append(write)
+        pendingWrites.append(write)
         continue
       }
       recordDequeued(write)
       self.reveals.release(write.answers)
       effects.notices.append(.write(write.identifier, .overloaded))
     }
-    queue = kept
+    queue = pendingWrites
   }
 
   private mutating func expireWaiters(at now: Moment, into effects: inout SwarmEffects) {
-    var kept = 0
+    var pendingCount = 0
     for index in waiters.indices {
       let waiter = waiters[index]
       if waiter.deadline <= now.instant {
@@ -107,10 +107,10 @@ extension SwarmMachine {
         effects.notices.append(
           .write(waiter.identifier, .undecided(reached: level, waiter.operations)))
       } else {
-        waiters.swapAt(kept, index)
-        kept += 1
+        waiters.swapAt(pendingCount, index)
+        pendingCount += 1
       }
     }
-    waiters.removeSubrange(kept...)
+    waiters.removeSubrange(pendingCount...)
   }
 }

@@ -4,28 +4,29 @@ internal import GossipCore
 internal import Primitives
 internal import Records
 
-/// A validator's part in the ledger's watermark: once a deadline has passed it writes a bundle, if
-/// only with a `Tick`. The methods are `mutating` so that they do not copy the machine.
+/// Ticks: empty operations by which an idle validator advances the ledger's watermark once a
+/// deadline has passed. The methods are `mutating` so that they do not copy the machine.
 extension SwarmMachine {
   /// Whether the ledger is waiting for a bundle of this node.
   mutating func isTickDue(at now: Moment) -> Bool {
     guard let time = tickTime(), time <= now.wallMilliseconds else { return false }
     guard let validators = finality?.engine.validators else { return false }
-    // In a minority it is of no use, and the others may know that this lane was rolled back.
+    // A tick is useless in a minority partition, and the unreachable validators may know that this
+    // lane was rolled back.
     return 2 * (1 + gossip.handshakenPeers.count { validators.index(of: $0) != nil })
       > validators.count
   }
 
-  /// The instant of the next tick, unless that only waits for an event.
+  /// Returns the time of the next tick; `nil` if none is needed or it is already due.
   mutating func tickDeadline(at now: Moment) -> Instant? {
     guard let time = tickTime(), time > now.wallMilliseconds else { return nil }
     return now.instant + .milliseconds(min(time - now.wallMilliseconds, 60_000))
   }
 
   private mutating func tickTime() -> UInt64? {
-    guard let awaited = finality?.awaitedWatermark, finality?.engine.isValidator == true,
-      gossip.lastOwnTime.milliseconds <= awaited
+    guard let deadline = finality?.awaitedWatermark, finality?.engine.isValidator == true,
+      gossip.lastOwnTime.milliseconds <= deadline
     else { return nil }
-    return awaited + 1
+    return deadline + 1
   }
 }

@@ -89,7 +89,7 @@ extension SwarmMachine {
     waiters.append(
       Waiter(
         identifier: write, operations: [], position: position, level: level, deadline: deadline))
-    if level > .local { announcePace(isAwaited: true) }
+    if level > .local { announceSyncMode(isAwaited: true) }
     if level == .final { finality?.recordDemand(.bundle(position), isAnnounced: true) }
     nextExpiry = min(nextExpiry ?? deadline, deadline)
     waitersDue = true
@@ -104,7 +104,7 @@ extension SwarmMachine {
     // No peer accepts bundles after a fork, so the queued writes expire.
     guard stampAt == nil, !isApplying, gossip.fault(of: gossip.ownLane) == nil else { return }
     revealAnswers(at: now)
-    if commitDelay.resetIfIdle(at: now.instant) { announcePace(isAwaited: true) }
+    if commitDelay.resetIfIdle(at: now.instant) { announceSyncMode(isAwaited: true) }
     if needsTick, queue.isEmpty, reveals.due.isEmpty, ownInFlight.isEmpty { writeTick(at: now) }
     while !queue.isEmpty || !reveals.due.isEmpty,
       ownInFlight.count < configuration.ownBundlesInFlightMax
@@ -114,7 +114,7 @@ extension SwarmMachine {
         || queuedBytes + reveals.dueByteCount >= BundleLimits.bodyBytesMax / 2
       guard ownInFlight.isEmpty || isFull else { return }
       if !isFull, reveals.due.isEmpty,
-        commitDelay.waits(pending: queue.count + waiters.count, at: now.instant)
+        commitDelay.shouldWait(pending: queue.count + waiters.count, at: now.instant)
       {
         return
       }
@@ -169,14 +169,14 @@ extension SwarmMachine {
   private mutating func writeBundle(at now: Moment) -> Bool {
     let (revealCount, writeCount, count) = nextBundleCounts()
     precondition(count > 0, "a queued write does not fit a bundle")
-    guard let first = stampOrWait(count, at: now) else { return false }
+    guard let firstTime = stampOrWait(count, at: now) else { return false }
     let writes = Array(queue[..<writeCount])
     queue.removeFirst(writeCount)
     let operations = writes.flatMap(\.operations)
     for write in writes { recordDequeued(write) }
     let answers = reveals.takeDue(revealCount).map(\.operation)
     batch.released += answers.map(\.digest)
-    let bundle = sign(answers.map(\.bytes) + operations, first)
+    let bundle = sign(answers.map(\.bytes) + operations, firstTime)
     let position = LanePosition(lane: gossip.ownLane, number: bundle.value.header.number)
     var index = revealCount
     for write in writes {
@@ -194,7 +194,7 @@ extension SwarmMachine {
     if writes.contains(where: { $0.level == .final }) {
       finality?.recordDemand(.bundle(position), isAnnounced: true)
     }
-    announcePace(isAwaited: revealCount > 0 || writes.contains { $0.level > .local })
+    announceSyncMode(isAwaited: revealCount > 0 || writes.contains { $0.level > .local })
     operationsWritten += UInt64(count)
     gossip.appendOwn(bundle, at: now, into: &gossipEffects)
     ownInFlight.append(bundle)
@@ -286,9 +286,9 @@ extension SwarmMachine {
     }
     guard !synced.isEmpty else { return }
     let peers = gossip.ownPushPeers
-    if let own = synced.last(where: { $0.lane == gossip.ownLane }) {
+    if let localHead = synced.last(where: { $0.lane == gossip.ownLane }) {
       commitDelay.endCommit(at: now.instant)
-      while let bundle = ownInFlight.first, bundle.value.header.number <= own.number {
+      while let bundle = ownInFlight.first, bundle.value.header.number <= localHead.number {
         ownInFlight.removeFirst()
         let bytes = bundle.value.encoded
         bytesWritten += UInt64(bytes.count)

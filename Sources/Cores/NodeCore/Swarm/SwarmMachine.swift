@@ -101,7 +101,7 @@ package struct SwarmMachine: ProtocolCore {
   /// The applied operations of that next bundle.
   var prepared: [PreparedOperation] = []
   /// The remaining work budget of this iteration, and the time to resume applying.
-  var effort: Int
+  var workBudget: Int
   var applyAt: Instant?
   /// Batches emitted and not yet durable, each with its lane positions and the tables' operation
   /// count at the time.
@@ -117,7 +117,7 @@ package struct SwarmMachine: ProtocolCore {
   var evictAt: Instant
   var isEvictionDue = false
   /// Tombstones that wait for the end of the batch.
-  var nextExpired: ExpiryPage?
+  var nextExpiryPage: ExpiryPage?
   /// The final phases of questions, and the next time to look for settled ones.
   var settlement = (phases: FinalPhases(), sweepAt: Instant.origin)
 
@@ -152,7 +152,7 @@ package struct SwarmMachine: ProtocolCore {
     tables.defersScores = true
     durableOperations = recovery.tables.counts.operations
     evictAt = now.instant
-    effort = configuration.effortPerTurn
+    workBudget = configuration.workBudgetPerTurn
     for lane in recovery.lanes { clock.observe(lane.head.lastTime) }
     batch = StorageBatch(sequence: recovery.nextBatch)
     reveals = PendingReveals(countMax: configuration.pendingRevealsMax)
@@ -208,8 +208,8 @@ package struct SwarmMachine: ProtocolCore {
     case .syncAwaited: lazySync.suspend(at: now.instant)
     case .headerLoaded(let stored, let conflicting):
       gossip.completeProof(stored, against: conflicting, at: now, into: &gossipEffects)
-    case .answersLoaded(let found): receiveAnswers(found)
-    case .expired(let page): nextExpired = page
+    case .answersLoaded(let results): receiveAnswers(results)
+    case .expired(let page): nextExpiryPage = page
     case .snapshotRetained(let cut): pruner?.recordSnapshot(cut, at: now)
     case .pruned(let heads): pruner?.complete(heads, &gossip, at: now)
     case .phases(let phases):
@@ -302,16 +302,16 @@ package struct SwarmMachine: ProtocolCore {
     guard finality != nil else { return }
     finality?.commonVersion = cluster.commonVersion
     finality?.endTurn(gossip, at: now, into: &effects)
-    for end in finality?.missing ?? [] {
+    for end in finality?.missingBundles ?? [] {
       gossip.agree(
         on: LanePosition(lane: end.lane, number: end.number), digest: end.digest, at: now)
     }
-    guard let found = finality?.contradiction else { return }
-    gossip.suspectFork(found.position, at: now)
+    guard let conflict = finality?.contradiction else { return }
+    gossip.suspectFork(conflict.position, at: now)
     // Wait for the fork proof: without it, lanes that depend on the removed bundles would stall
     // forever.
-    guard gossip.isForked(found.position.lane) else { return }
-    effects.withdrawal = LanePosition(lane: found.position.lane, number: found.after)
+    guard gossip.isForked(conflict.position.lane) else { return }
+    effects.withdrawal = LanePosition(lane: conflict.position.lane, number: conflict.after)
   }
 
   /// Moves gossip's effects into the swarm's, and applies the delivered bundles.
@@ -323,7 +323,7 @@ package struct SwarmMachine: ProtocolCore {
     for relayed in gossipEffects.forwards {
       effects.pushes.append(.init(peers: relayed.peers, bytes: relayed.bundle.value.encoded))
     }
-    effects.headersWanted.append(contentsOf: gossipEffects.headerRequests)
+    effects.headerRequests.append(contentsOf: gossipEffects.headerRequests)
     if let position = gossipEffects.ownLaneAhead {
       effects.notices.append(.ownLaneAhead(position))
     }

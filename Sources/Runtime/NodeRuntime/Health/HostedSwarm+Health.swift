@@ -65,7 +65,7 @@ extension HostedSwarm {
     found += swarm.memoryConditions
   }
 
-  private static func reason(for lag: CatchUpWatch.Lag) -> String {
+  private static func reason(for lag: CatchUpTracker.Lag) -> String {
     switch lag {
     case .raftLog: "this node has not applied all that the Raft leader has committed"
     case .peers(let reported, let needed):

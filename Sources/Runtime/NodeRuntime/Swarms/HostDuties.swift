@@ -27,8 +27,8 @@ final class HostDuties {
   /// The version whose confirmation this host has proposed.
   private(set) var confirmedVersion: UInt64?
   private var running: Set<Task> = []
-  private var change = HostChangeWatch()
-  private var wait: HostChangeWatch.Wait?
+  private var change = HostChangeTracker()
+  private var wait: HostChangeTracker.Blocker?
   private var measured: (operations: Int, at: Instant, milliseconds: UInt64)?
   private var history: [SwarmUsage] = []
   private var sampleDue = Instant.origin
@@ -50,7 +50,7 @@ final class HostDuties {
     guard let budget = service.shared.budget else { return }
     measure(budget)
     wait = nil
-    if let event = swarm.withMachine({ [record] in HostChangeWatch.consent(for: record, in: $0) }) {
+    if let event = swarm.withMachine({ [record] in HostChangeTracker.consent(for: record, in: $0) }) {
       swarm.step(.finality(event))
     }
     if tenant.replica?.hasConfirmed == false, !running.contains(.confirming) {
@@ -151,7 +151,7 @@ final class HostDuties {
     )
     let reachable = record.hosts.map(\.node).filter(tenant.peers.isReachable)
     wait = swarm.withMachine {
-      change.wait(
+      change.blocker(
         for: record, in: $0, isCaughtUp: isCaughtUp, areMemoriesPlaced: arePlaced,
         isReachable: reachable.contains)
     }

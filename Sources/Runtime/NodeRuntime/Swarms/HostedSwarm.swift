@@ -32,7 +32,7 @@ final class HostedSwarm {
   private var webhooks: WebhookSender?
   private var isStopping = false
 
-  var catchUp: CatchUpWatch
+  var catchUp: CatchUpTracker
   var debouncer = ConditionDebouncer()
   var healthCheckedAt: Instant?
   private(set) lazy var history = NodeHistory(at: node.moment.instant)
@@ -44,7 +44,7 @@ final class HostedSwarm {
   init(_ setup: SwarmSetup, as index: SwarmIndex, at node: NodeHost, tenant: Tenant? = nil) {
     (self.setup, self.index, self.node, self.tenant) = (setup, index, node, tenant)
     logger = tenant?.logger ?? node.logger
-    catchUp = CatchUpWatch(of: index)
+    catchUp = CatchUpTracker(of: index)
   }
 
   var links: any SwarmLinks { tenant?.peers ?? node.links }
@@ -80,7 +80,7 @@ final class HostedSwarm {
     node.install(machine, as: index, number: tenant?.record.number)
     links.didReplaceCore()
     // The disk may have lost what it held.
-    catchUp = CatchUpWatch(of: index)
+    catchUp = CatchUpTracker(of: index)
   }
 
   func swarm(_: SwarmHost, did change: SwarmChange) {

@@ -82,7 +82,7 @@ final class SwarmNetwork: SwarmLinks {
   }
 
   private func greet(_ peer: PeerIndex, _ link: SwarmLink) {
-    links.send(wrap([SwarmNetwork.tag] + link.greeting.encoded), on: .control, to: peer)
+    links.send(wrap([SwarmNetwork.tag] + link.handshake.encoded), on: .control, to: peer)
   }
 
   /// Whether a frame is for a swarm other than `main`, whose number is never 0.
@@ -95,7 +95,7 @@ final class SwarmNetwork: SwarmLinks {
   /// Processes the content of an envelope.
   func receive(_ frame: [UInt8], on channel: Channel, from peer: PeerIndex) throws(WireError) {
     if channel == .control, frame.first == SwarmNetwork.tag {
-      return handleGreeting(try SwarmLink.Greeting(decoding: Array(frame.dropFirst())), from: peer)
+      return handleGreeting(try SwarmLink.Handshake(decoding: Array(frame.dropFirst())), from: peer)
     }
     guard isUp(peer) else {
       if channel == .consensus, sessions[peer]?.early.count ?? 0 < SwarmNetwork.earlyFramesMax {
@@ -111,7 +111,7 @@ final class SwarmNetwork: SwarmLinks {
     }
   }
 
-  private func handleGreeting(_ greeting: SwarmLink.Greeting, from peer: PeerIndex) {
+  private func handleGreeting(_ greeting: SwarmLink.Handshake, from peer: PeerIndex) {
     guard let step = sessions[peer]?.link.receive(greeting), let session = sessions[peer] else {
       return
     }

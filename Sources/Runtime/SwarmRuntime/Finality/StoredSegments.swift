@@ -25,7 +25,7 @@ enum StoredSegments {
       let epoch = try reads.epoch(header.epoch), epoch.parent.height + 1 == first
     else { return range }
     return BlockRange(
-      first: first, blocks: range.blocks, certificate: range.certificate, ending: epoch.handover)
+      first: first, blocks: range.blocks, certificate: range.certificate, handover: epoch.handover)
   }
 
   private static func segment(

@@ -55,9 +55,9 @@ extension SwarmHost {
       }
       _ = stores?.worker.submit(.execute(effects.execute))
     }
-    for request in effects.blocksWanted { load(request) }
-    for certificate in effects.comparisonsWanted { compare(certificate) }
-    for request in effects.outlinesWanted { load(request) }
+    for request in effects.blockRequests { load(request) }
+    for certificate in effects.comparisonRequests { compare(certificate) }
+    for request in effects.outlineRequests { load(request) }
     for notice in effects.notices where isRunning { handleBFTNotice(notice) }
     if let position = effects.withdrawal { withdraw(after: position) }
   }
@@ -88,7 +88,7 @@ extension SwarmHost {
   }
 
   /// Reads bundle outlines from the log, and retries if the read is rejected.
-  private func load(_ request: FinalityPlaneEffects.OutlinesWanted) {
+  private func load(_ request: FinalityPlaneEffects.OutlineRequest) {
     guard let stores else { return }
     let result = stores.storage.read { reader in
       try reader.headers(of: request.lane, from: request.first, count: request.count)
@@ -125,14 +125,14 @@ extension SwarmHost {
     }
   }
 
-  private func loadLater(_ request: FinalityPlaneEffects.OutlinesWanted) {
+  private func loadLater(_ request: FinalityPlaneEffects.OutlineRequest) {
     loop.schedule(at: loop.now() + 50_000_000) { [inbox = stores?.inbox] in
       inbox?.call { $0.load(request) }
     }
   }
 
   private func handleLoadedHeaders(
-    _ outcome: Result<[SignedHeader], any Error>, for request: FinalityPlaneEffects.OutlinesWanted
+    _ outcome: Result<[SignedHeader], any Error>, for request: FinalityPlaneEffects.OutlineRequest
   ) {
     switch outcome {
     case .success(let headers):

@@ -3,14 +3,15 @@ internal import GossipCore
 internal import BFTCore
 package import ControlCore
 
-/// One host's part in a change of a swarm's hosts.
+/// A tracker that decides when this host can confirm a change to a swarm's hosts.
 ///
-/// Raft orders the change, but holds none of the data. So each host that learns of it fixes a goal,
-/// which is all that it holds, and confirms once a majority of the future hosts has that on disk.
-/// From then on its acknowledgements carry the new version and count toward no earlier quorum.
-package struct HostChangeWatch: Sendable {
+/// Raft orders the change, but holds none of the swarm's data. So each host that learns of the
+/// change records its current frontier as a target, and confirms once the target is durable on a
+/// majority of the future hosts. From then on the host's acknowledgements carry the new version and
+/// count toward no earlier quorum.
+package struct HostChangeTracker: Sendable {
   /// An unmet precondition of a host's confirmation.
-  package enum Wait: String, Sendable {
+  package enum Blocker: String, Sendable {
     case catchingUp = "it is catching up"
     case replication = "its writes are not on a majority of the future hosts yet"
     case validators = "the validator set has not changed yet"
@@ -18,29 +19,30 @@ package struct HostChangeWatch: Sendable {
     case memories = "memories are being moved"
   }
 
-  private var goal: (version: UInt64, frontier: Frontier)?
+  private var target: (version: UInt64, frontier: Frontier)?
 
   package init() {}
 
   /// Returns the condition that blocks this host from confirming the swarm's version, if any.
   ///
-  /// `areMemoriesPlaced` is true if it stores the memories assigned to it, or has handed them over.
-  package mutating func wait(
+  /// `areMemoriesPlaced` is true if the host stores the memories assigned to it, or has handed them
+  /// over.
+  package mutating func blocker(
     for swarm: SwarmRecord, in machine: borrowing SwarmMachine, isCaughtUp: Bool,
     areMemoriesPlaced: Bool, isReachable: (NodeID) -> Bool
-  ) -> Wait? {
+  ) -> Blocker? {
     guard let subject = swarm.changingHost else { return nil }
-    let (gossip, own) = (machine.gossip, machine.node)
-    let isSurvivor = subject.state == .evicting && swarm.activeHosts == [own]
+    let (gossip, localNode) = (machine.gossip, machine.node)
+    let isSurvivor = subject.state == .evicting && swarm.activeHosts == [localNode]
     guard isCaughtUp || isSurvivor, gossip.voters?.index == swarm.version else {
       return .catchingUp
     }
-    if subject.node == own, !areMemoriesPlaced { return .memories }
+    if subject.node == localNode, !areMemoriesPlaced { return .memories }
     if subject.state == .joining { return nil }
     var frontier =
-      goal.flatMap { $0.version == swarm.version ? $0.frontier : nil } ?? gossip.frontier
-    goal = (swarm.version, frontier)
-    if subject.node == own, subject.isLeaving {
+      target.flatMap { $0.version == swarm.version ? $0.frontier : nil } ?? gossip.frontier
+    target = (swarm.version, frontier)
+    if subject.node == localNode, subject.isLeaving {
       guard machine.reveals.isEmpty, machine.withheld.isEmpty else { return .hiddenAnswers }
       guard machine.queue.isEmpty, machine.waiters.isEmpty else { return .replication }
       frontier[gossip.ownLane] = gossip.head(of: gossip.ownLane)?.number ?? 0
@@ -48,7 +50,7 @@ package struct HostChangeWatch: Sendable {
     let voters = swarm.nextVoters
     for (lane, number) in frontier.entries where gossip.fault(of: lane) == nil {
       let copies = voters.count {
-        ($0 == own ? gossip.synced(lane) : gossip.synced(lane, at: $0)) >= number
+        ($0 == localNode ? gossip.synced(lane) : gossip.synced(lane, at: $0)) >= number
       }
       guard 2 * copies > voters.count else { return .replication }
     }
@@ -59,12 +61,12 @@ package struct HostChangeWatch: Sendable {
     let canFinalize =
       engine.validators.members.count(where: isReachable) >= engine.validators.quorum
     if subject.state == .evicting, !canFinalize { return nil }
-    let validates = engine.validators.index(of: subject.node) != nil
+    let isValidator = engine.validators.index(of: subject.node) != nil
     // Consent to a change that was then reversed stays valid until the epoch ends.
     let isConsentOpen =
       engine.ownChange.map { ($0.added + $0.removed).contains(subject.node) } ?? false
     let isSettled = engine.areValidatorsSettled && !(isConsentOpen && subject.state == .promoting)
-    return isSettled && validates != subject.isLeaving ? nil : .validators
+    return isSettled && isValidator != subject.isLeaving ? nil : .validators
   }
 
   /// Returns the change of validators that this host has yet to consent to. A host is added only
@@ -75,7 +77,7 @@ package struct HostChangeWatch: Sendable {
     guard swarm.genesis.followsHosts, machine.gossip.voters?.index == swarm.version,
       let engine = machine.finality?.engine, engine.consentBlocker == nil
     else { return nil }
-    let (own, validators) = (machine.node, engine.validators.members)
+    let (localNode, validators) = (machine.node, engine.validators.members)
     let removed = Array(
       validators.filter { swarm.host($0)?.isLeaving ?? true }.prefix(min(1, validators.count - 1)))
     // Adding a validator again ends the epoch, which voids consent to its reversed removal.
@@ -83,10 +85,10 @@ package struct HostChangeWatch: Sendable {
     let added = swarm.hosts.filter { $0.state == .promoting }.map(\.node).filter {
       !validators.contains($0) || proposed.contains($0)
     }
-    let isGiven = engine.proposedChanges.contains {
-      $0.added == added && $0.removed == removed && $0.supporters.contains(own)
+    let hasConsented = engine.proposedChanges.contains {
+      $0.added == added && $0.removed == removed && $0.supporters.contains(localNode)
     }
-    return isGiven || added.isEmpty && removed.isEmpty
+    return hasConsented || added.isEmpty && removed.isEmpty
       ? nil : .proposeChange(added: added, removed: removed)
   }
 }

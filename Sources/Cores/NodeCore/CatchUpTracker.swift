@@ -6,33 +6,33 @@ internal import RaftCore
 internal import Records
 internal import SwarmState
 
-/// An observer that decides whether a node has caught up with the lanes and the Raft log.
+/// A tracker that decides whether a node has caught up with the lanes and the Raft log.
 ///
-/// Under load a node always trails its peers a little. So the watch sets a goal, which is what the
-/// peers have at that moment, and the node has caught up once the goal is on its disk. It has to do
-/// that after its start, and again whenever it lost contact with the leader.
-package struct CatchUpWatch: Sendable {
+/// Under load a node always trails its peers a little. So the tracker fixes the peers' current
+/// frontier as a target, and the node has caught up once the target is durable locally. A node must
+/// catch up after startup, and again after losing contact with the leader.
+package struct CatchUpTracker: Sendable {
   /// The longest time without the leader's commit index; longer than an election takes.
   private static let staleMillisecondsMax: UInt64 = 5_000
 
   /// The reason that a node has not caught up.
   package enum Lag: Hashable, Sendable {
-    /// It has not applied what the leader has recently committed.
+    /// The node has not applied the leader's recent commits.
     case raftLog
     /// Too few voters have reported their lanes to include every quorum write.
     case peers(reported: Int, needed: Int)
     /// Bundles that peers have are not durable and applied here.
     case lanes
-    /// The Raft configuration does not assign it its role yet.
+    /// The Raft configuration does not assign the node its role yet.
     case raftRole
   }
 
-  private struct Goal: Sendable {
+  private struct Target: Sendable {
     let frontier: Frontier
-    /// The peers whose progress it includes.
+    /// The peers whose progress the frontier includes.
     let peers: [NodeID]
     let since: Instant
-    /// The batch that makes it durable, once it is applied.
+    /// The storage batch that makes the target durable; set once the target is applied.
     var batch: UInt64?
   }
 
@@ -40,78 +40,79 @@ package struct CatchUpWatch: Sendable {
   package private(set) var isCaughtUp = false
   /// An instant such that this node has every bundle that any member had then.
   package private(set) var completeAsOf: Instant?
-  /// Whether it has caught up since its start, so that its own disk counts as a copy.
+  /// Whether the node has caught up since startup, so that its own disk counts as a copy.
   private var hasCaughtUp = false
-  private var goal: Goal?
+  private var target: Target?
   private var checkedAt: Instant?
 
   private let swarmIndex: Int
 
-  /// Creates the watch of a swarm that has just been opened.
+  /// Creates the tracker for a swarm that has just been opened.
   package init(of swarm: SwarmIndex = .main) { swarmIndex = Int(swarm.value) }
 
-  /// Returns what the node lacks now. Call it at least once a second.
+  /// Returns the reason that the node lags, or `nil` if it has caught up. Call at least once a
+  /// second.
   package mutating func check(at machine: borrowing NodeMachine, now: Instant) -> Lag? {
-    let isLogCurrent = CatchUpWatch.isLogCurrent(machine.control, at: now)
+    let isLogCurrent = CatchUpTracker.isLogCurrent(machine.control, at: now)
     let wasPaused = checkedAt.map {
-      now.since($0) > .milliseconds(CatchUpWatch.staleMillisecondsMax)
+      now.since($0) > .milliseconds(CatchUpTracker.staleMillisecondsMax)
     }
     checkedAt = now
-    if !isLogCurrent || wasPaused == true { (isCaughtUp, goal) = (false, nil) }
+    if !isLogCurrent || wasPaused == true { (isCaughtUp, target) = (false, nil) }
     guard isLogCurrent else { return .raftLog }
-    // The second attempt is for a goal that is reached as soon as it is set.
+    // The second attempt is for a target that is reached as soon as it is set.
     for _ in 0..<2 {
-      guard let peers = reachGoal(machine, at: now) else { break }
+      guard let peers = checkTarget(machine, at: now) else { break }
       if shortfall(of: peers, machine) == nil { (isCaughtUp, hasCaughtUp) = (true, true) }
     }
     guard isCaughtUp else {
       return shortfall(of: machine.swarms[swarmIndex].gossip.handshakenPeers, machine) ?? .lanes
     }
-    return swarmIndex != 0 || CatchUpWatch.hasRole(machine.control) ? nil : .raftRole
+    return swarmIndex != 0 || CatchUpTracker.hasRole(machine.control) ? nil : .raftRole
   }
 
   // MARK: Lanes
 
-  /// Sets a goal if there is none. Returns the peers that it covers once it is reached.
-  private mutating func reachGoal(_ machine: borrowing NodeMachine, at now: Instant) -> [NodeID]? {
+  /// Sets a target if there is none. Returns the target's peers once it is reached.
+  private mutating func checkTarget(_ machine: borrowing NodeMachine, at now: Instant) -> [NodeID]? {
     let swarm = machine.swarms[swarmIndex]
-    let ahead = swarm.gossip.frontierAhead
-    let connected = swarm.gossip.handshakenPeers
-    var goal = goal ?? Goal(frontier: ahead, peers: connected, since: now)
+    let peerFrontier = swarm.gossip.frontierAhead
+    let connectedPeers = swarm.gossip.handshakenPeers
+    var target = target ?? Target(frontier: peerFrontier, peers: connectedPeers, since: now)
     // Until the ledger has reached the active protocol version, newer operations are not applied.
-    if goal.batch == nil, !swarm.tables.hasPostponed,
+    if target.batch == nil, !swarm.tables.hasPostponed,
       swarm.protocolVersion >= machine.cluster.protocolVersion
     {
       // Skip bundles that no peer offers any more, such as those of a forked lane.
-      let isDelivered = goal.frontier.entries.allSatisfy { lane, number in
-        swarm.gossip.head(of: lane)?.number ?? 0 >= min(number, ahead[lane])
+      let isDelivered = target.frontier.entries.allSatisfy { lane, number in
+        swarm.gossip.head(of: lane)?.number ?? 0 >= min(number, peerFrontier[lane])
       }
-      if isDelivered { goal.batch = swarm.lastBatch }
+      if isDelivered { target.batch = swarm.lastBatch }
     }
-    guard let batch = goal.batch, swarm.isDurable(batch: batch) else {
-      self.goal = goal
+    guard let batch = target.batch, swarm.isDurable(batch: batch) else {
+      self.target = target
       return nil
     }
-    self.goal = nil
-    let peers = goal.peers.filter(connected.contains)
+    self.target = nil
+    let peers = target.peers.filter(connectedPeers.contains)
     let control = machine.control
-    let hosts = machine.numbers[swarmIndex].flatMap(control.state.swarm)?.hosts.map(\.node)
-    let isComplete = (hosts ?? control.known.map(\.node)).allSatisfy {
+    let hosts = machine.swarmNumbers[swarmIndex].flatMap(control.state.swarm)?.hosts.map(\.node)
+    let isComplete = (hosts ?? control.knownMembers.map(\.node)).allSatisfy {
       $0 == swarm.node || peers.contains($0) || control.isRemoved($0)
     }
-    if isComplete { completeAsOf = goal.since }
+    if isComplete { completeAsOf = target.since }
     return peers
   }
 
   /// Checks that some peers intersect every majority of the voters. A node that has just started
   /// does not count itself: its disk may have been replaced.
   private func shortfall(of peers: [NodeID], _ machine: borrowing NodeMachine) -> Lag? {
-    let own = machine.configuration.node
+    let localNode = machine.configuration.node
     for voters in machine.view(of: swarmIndex).voterSets {
-      let others = voters.filter { $0 != own }
-      let ownCount = hasCaughtUp ? voters.count - others.count : 0
-      let needed = min((voters.count + 1) / 2 - ownCount, others.count)
-      let reported = others.count(where: peers.contains)
+      let otherVoters = voters.filter { $0 != localNode }
+      let localCount = hasCaughtUp ? voters.count - otherVoters.count : 0
+      let needed = min((voters.count + 1) / 2 - localCount, otherVoters.count)
+      let reported = otherVoters.count(where: peers.contains)
       if reported < needed { return .peers(reported: reported, needed: needed) }
     }
     return nil
@@ -130,13 +131,13 @@ package struct CatchUpWatch: Sendable {
   /// Whether the node is listed in its current incarnation, and is a voter if it should be.
   private static func hasRole(_ control: ControlPlane) -> Bool {
     if control.isEdgeWithoutLog { return true }
-    let (own, configuration) = (control.member, control.raft.configuration)
-    guard configuration.member(own.id) != nil,
-      !configuration.members(of: own.node).contains(where: {
-        $0 != own && configuration.isVoter($0.id)
+    let (localMember, configuration) = (control.member, control.raft.configuration)
+    guard configuration.member(localMember.id) != nil,
+      !configuration.members(of: localMember.node).contains(where: {
+        $0 != localMember && configuration.isVoter($0.id)
       })
     else { return false }
-    return configuration.isVoter(own.id) || control.desiredRole(of: own.node) != .voter
+    return configuration.isVoter(localMember.id) || control.desiredRole(of: localMember.node) != .voter
       || configuration.voters.count >= Int(control.state.settings.votersMax)
   }
 }
