@@ -121,7 +121,7 @@ struct RecordRouteTests {
     _ = put("notes/a", "1")
     let context = http.get("/v1/records/notes/a").json["context"]?.string ?? ""
     http.node.wallMilliseconds += 10
-    receive("notes", "a", .put(value: "2", priority: 0, seen: []))
+    receive("notes", "a", .put(value: "2", priority: 0, observed: []))
     http.node.wallMilliseconds += 10
     let stale = put("notes/a", "3", extraFields: #","context":"\#(context)""#)
     #expect(stale.status == 201)
@@ -131,7 +131,7 @@ struct RecordRouteTests {
     #expect(read.json["writes"]?.array?.map { $0["value"]?.integer } == [2, 3])
     let all = read.json["context"]?.string ?? ""
     http.node.wallMilliseconds += 10
-    receive("notes", "a", .put(value: "4", priority: 0, seen: []), lane: 78)
+    receive("notes", "a", .put(value: "4", priority: 0, observed: []), lane: 78)
     let query = "/v1/records/notes/a?context=\(all)"
     http.node.wallMilliseconds += 10
     #expect(http.send(.delete, query, token: ada.token).status == 201)
@@ -151,7 +151,7 @@ struct RecordRouteTests {
       put("notes/b", "2", extraFields: #","context":"\#(context)""#).errors == ["context format"])
     // The node has seen this write from the same millisecond, so its clock is already past it.
     #expect(put("notes/a", "2", extraFields: #","context":"\#(context)""#).status == 201)
-    receive("notes", "a", .put(value: "4", priority: 0, seen: []), after: 300)
+    receive("notes", "a", .put(value: "4", priority: 0, observed: []), after: 300)
     let ahead = http.get("/v1/records/notes/a").json["context"]?.string ?? ""
     #expect(put("notes/a", "5", extraFields: #","context":"\#(ahead)""#).status == 201)
     let other = TestClient()
@@ -180,7 +180,7 @@ struct RecordRouteTests {
   @Test func `the highest priority wins, and the other writes remain as siblings`() {
     _ = define("plans", "priority")
     _ = put("plans/a", #""mine""#, extraFields: #","priority":7"#)
-    receive("plans", "a", .put(value: #""theirs""#, priority: 2, seen: []), after: 5)
+    receive("plans", "a", .put(value: #""theirs""#, priority: 2, observed: []), after: 5)
     let read = http.get("/v1/records/plans/a")
     #expect(read.json["value"]?.string == "mine")
     #expect(read.json["conflict"]?.bool == true)
@@ -202,7 +202,7 @@ struct RecordRouteTests {
     #expect(change("tags/a/set", #"{"add":"red"}"#).status == 201)
     #expect(change("tags/a/set", #"{"add":"blue"}"#).status == 201)
     #expect(change("tags/a/set", #"{"remove":"red"}"#).status == 201)
-    receive("tags", "a", .insert(element: "red", seen: []), after: -50)
+    receive("tags", "a", .insert(element: "red", observed: []), after: -50)
     let read = http.get("/v1/records/tags/a")
     #expect(read.json["elements"]?.array?.map(\.string) == ["blue", "red"])
     #expect(read.json["count"]?.integer == 2)
@@ -273,7 +273,7 @@ struct RecordRouteTests {
     _ = define("notes", "siblings")
     for key in ["a", "ab", "abc", "ac", "b"] { _ = put("notes/\(key)", #""\#(key)""#) }
     http.send(.delete, "/v1/records/notes/abc", token: ada.token)
-    receive("notes", "ac", .put(value: "2", priority: 0, seen: []))
+    receive("notes", "ac", .put(value: "2", priority: 0, observed: []))
     let keys = { (reply: Reply) in reply.json["records"]?.array?.map { $0["key"]?.string } }
     let all = http.get("/v1/records/notes")
     #expect(keys(all) == ["a", "ab", "ac", "b"])
@@ -293,10 +293,10 @@ struct RecordRouteTests {
     for key in ["a", "b", "c"] {
       _ = put("notes/\(key)", "1")
       http.node.wallMilliseconds += 1_000
-      receive("notes", key, .put(value: "2", priority: 3, seen: []), lane: 77)
+      receive("notes", key, .put(value: "2", priority: 3, observed: []), lane: 77)
     }
     _ = put("plans/a", "1")
-    receive("plans", "a", .delete(priority: 0, seen: []), after: 20)
+    receive("plans", "a", .delete(priority: 0, observed: []), after: 20)
     let first = http.get("/v1/conflicts?limit=3")
     let names = { (reply: Reply) in
       reply.json["conflicts"]?.array?.map {
@@ -329,7 +329,7 @@ struct RecordRouteTests {
     let long = #""\#(String(repeating: "x", count: 2_000))""#
     for key in ["a", "b", "c"] {
       _ = put("notes/\(key)", long)
-      receive("notes", key, .put(value: "2", priority: 3, seen: []), lane: 77)
+      receive("notes", key, .put(value: "2", priority: 3, observed: []), lane: 77)
       http.node.wallMilliseconds += 1_000
       _ = put("notes/\(key)", long)
     }
@@ -353,7 +353,7 @@ struct RecordRouteTests {
       RecordDot(
         lane: LaneID(digest: Digest(words: UInt64($0), 9, 9, 9)), time: HybridTime(raw: 5))
     }
-    receive("notes", "a", .put(value: "}{", priority: 0, seen: unknownDots))
+    receive("notes", "a", .put(value: "}{", priority: 0, observed: unknownDots))
     #expect(http.get("/v1/records/notes/a").json["value"]?.string == "}{")
     let resolved = http.get("/v1/conflicts?status=resolved")
     #expect(resolved.json["conflicts"]?.array?.first?["writes"]?.array?.isEmpty == true)
@@ -378,7 +378,7 @@ struct RecordRouteTests {
     _ = define("tags", "set")
     for index in 0..<4 {
       _ = put("notes/\(index)", "1")
-      receive("notes", "\(index)", .put(value: "2", priority: 3, seen: []))
+      receive("notes", "\(index)", .put(value: "2", priority: 3, observed: []))
       http.node.wallMilliseconds += 100
       if index % 2 == 0 { _ = put("notes/\(index)", "1") }
     }

@@ -18,7 +18,7 @@ import Testing
     .change(
       RecordChange(
         name: name, agent: Make.agent(1), request: nil,
-        action: .put(value: "\(number)", priority: 0, seen: last.map { [$0] } ?? [])))
+        action: .put(value: "\(number)", priority: 0, observed: last.map { [$0] } ?? [])))
   }
 
   private static func writes(of history: History) -> [Row] {

@@ -34,11 +34,11 @@ import Testing
         CollectionDefinition(
           name: name.collection, policy: CollectionPolicy.allCases[random.next(below: 2)],
           agent: Make.agent(agent)))
-    case 6: return change(.put(value: "1", priority: 1, seen: seen))
-    case 7: return change(.delete(priority: 0, seen: seen))
+    case 6: return change(.put(value: "1", priority: 1, observed: seen))
+    case 7: return change(.delete(priority: 0, observed: seen))
     case 8: return change(.add(delta: Int64(random.next() % 100)))
-    case 9: return change(.insert(element: "e\(random.next() % 3)", seen: seen))
-    case 10: return change(.remove(element: "e\(random.next() % 3)", seen: seen))
+    case 9: return change(.insert(element: "e\(random.next() % 3)", observed: seen))
+    case 10: return change(.remove(element: "e\(random.next() % 3)", observed: seen))
     default: return Make.answer(question, by: agent, value, stake: random.next() % 600_000_000)
     }
   }

@@ -167,7 +167,7 @@ import Testing
       let seen = count == 1 ? [] : [Samples.dot(1, count - 1)]
       run.apply(
         StampedOperation(
-          .change(Samples.change(.put(value: "\(count)", priority: 0, seen: seen))),
+          .change(Samples.change(.put(value: "\(count)", priority: 0, observed: seen))),
           at: Samples.stamp(count)))
     }
     #expect(RecordHistoryTests.stamps(run).count == 17)

@@ -25,13 +25,13 @@ private struct CollectionFixture {
     lane: UInt64 = 1
   ) {
     apply(
-      .change(Samples.change(.put(value: value, priority: priority, seen: seen))),
+      .change(Samples.change(.put(value: value, priority: priority, observed: seen))),
       at: milliseconds, lane: lane)
   }
 
   mutating func delete(seen: [RecordDot] = [], at milliseconds: UInt64, lane: UInt64 = 1) {
     apply(
-      .change(Samples.change(.delete(priority: 0, seen: seen))), at: milliseconds, lane: lane)
+      .change(Samples.change(.delete(priority: 0, observed: seen))), at: milliseconds, lane: lane)
   }
 
   static let name = RecordName(collection: "notes", key: "first")
@@ -122,17 +122,17 @@ private struct CollectionFixture {
 
   @Test func `an addition wins over a concurrent removal`() {
     var notes = CollectionFixture(.set)
-    notes.apply(.change(Samples.change(.insert(element: "red", seen: []))), at: 2)
-    notes.apply(.change(Samples.change(.insert(element: "red", seen: []))), at: 3, lane: 2)
-    let remove = RecordAction.remove(element: "red", seen: [Samples.dot(1, 2)])
+    notes.apply(.change(Samples.change(.insert(element: "red", observed: []))), at: 2)
+    notes.apply(.change(Samples.change(.insert(element: "red", observed: []))), at: 3, lane: 2)
+    let remove = RecordAction.remove(element: "red", observed: [Samples.dot(1, 2)])
     notes.apply(.change(Samples.change(remove)), at: 4, lane: 3)
     #expect(notes.record?.elements == 1)
     #expect(
       notes.tables.additions(of: "red", in: CollectionFixture.name.record) == [Samples.dot(2, 3)])
-    let removeAll = RecordAction.remove(element: "red", seen: [Samples.dot(2, 3)])
+    let removeAll = RecordAction.remove(element: "red", observed: [Samples.dot(2, 3)])
     notes.apply(.change(Samples.change(removeAll)), at: 5)
     #expect(notes.record?.elements == 0)
-    notes.apply(.change(Samples.change(.insert(element: "red", seen: []))), at: 6)
+    notes.apply(.change(Samples.change(.insert(element: "red", observed: []))), at: 6)
     #expect(notes.record?.elements == 1)
   }
 
@@ -180,7 +180,7 @@ private struct CollectionFixture {
     // A late write at or below the floor is already superseded.
     notes.put(at: 3, lane: 70)
     #expect(notes.liveTimes == (4...66).map { $0 } + [100])
-    #expect(notes.record?.seen.count == OperationLimits.seenCount.upperBound)
+    #expect(notes.record?.seen.count == OperationLimits.contextCount.upperBound)
   }
 
   @Test func `an oversized context is reduced to each lane's last write and supersedes all`() {
@@ -205,20 +205,20 @@ private struct CollectionFixture {
   }
 
   @Test func `a request's fingerprint covers everything except its context`() {
-    let put = Samples.change(.put(value: "1", priority: 1, seen: []))
+    let put = Samples.change(.put(value: "1", priority: 1, observed: []))
     let others = [
-      Samples.change(.put(value: "2", priority: 1, seen: [])),
-      Samples.change(.put(value: "1", priority: 2, seen: [])),
-      Samples.change(.put(value: "1", priority: 1, seen: []), of: "second"),
-      Samples.change(.put(value: "1", priority: 1, seen: []), in: "other"),
-      Samples.change(.put(value: "1", priority: 1, seen: []), by: Samples.bob),
-      Samples.change(.delete(priority: 1, seen: [])), Samples.change(.add(delta: 1)),
-      Samples.change(.add(delta: -1)), Samples.change(.insert(element: "1", seen: [])),
-      Samples.change(.remove(element: "1", seen: [])),
+      Samples.change(.put(value: "2", priority: 1, observed: [])),
+      Samples.change(.put(value: "1", priority: 2, observed: [])),
+      Samples.change(.put(value: "1", priority: 1, observed: []), of: "second"),
+      Samples.change(.put(value: "1", priority: 1, observed: []), in: "other"),
+      Samples.change(.put(value: "1", priority: 1, observed: []), by: Samples.bob),
+      Samples.change(.delete(priority: 1, observed: [])), Samples.change(.add(delta: 1)),
+      Samples.change(.add(delta: -1)), Samples.change(.insert(element: "1", observed: [])),
+      Samples.change(.remove(element: "1", observed: [])),
     ]
     let fingerprints = ([put] + others).map(\.fingerprint)
     #expect(Set(fingerprints).count == fingerprints.count)
-    let seen = Samples.change(.put(value: "1", priority: 1, seen: [Samples.dot(1, 1)]))
+    let seen = Samples.change(.put(value: "1", priority: 1, observed: [Samples.dot(1, 1)]))
     #expect(seen.fingerprint == put.fingerprint)
   }
 }

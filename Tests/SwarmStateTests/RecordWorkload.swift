@@ -122,17 +122,17 @@ struct RecordWorkload {
     }
     if node == 3 { seen = forgedContext(before: time) }
     switch generator.next(below: 9) {
-    case 0..<4: return .put(value: #"{"n":\#(time)}"#, priority: priority, seen: seen)
-    case 4: return .delete(priority: priority, seen: seen)
+    case 0..<4: return .put(value: #"{"n":\#(time)}"#, priority: priority, observed: seen)
+    case 4: return .delete(priority: priority, observed: seen)
     case 5: return .add(delta: Int64(generator.next(below: 2_000)) - 1_001)
     case 6..<8:
       return .insert(
         element: element,
-        seen: node == 3 ? seen : replicas[reader].additions(of: element, in: name.record))
+        observed: node == 3 ? seen : replicas[reader].additions(of: element, in: name.record))
     default:
       return .remove(
         element: element,
-        seen: node == 3 ? seen : replicas[reader].additions(of: element, in: name.record))
+        observed: node == 3 ? seen : replicas[reader].additions(of: element, in: name.record))
     }
   }
 

@@ -95,12 +95,12 @@ import Wire
   @Test func `a causal context must be sorted, unique and bounded`() {
     let dots = [Samples.dot(1, 2), Samples.dot(1, 3)]
     for seen in [dots.reversed(), [dots[0], dots[0]]] {
-      let change = Samples.change(.delete(priority: 0, seen: seen))
+      let change = Samples.change(.delete(priority: 0, observed: seen))
       #expect(throws: WireError.notCanonical) {
         try SwarmOperation(decoding: SwarmOperation.change(change).encoded)
       }
     }
-    let many = Samples.change(.delete(priority: 0, seen: (1...65).map { Samples.dot(1, $0) }))
+    let many = Samples.change(.delete(priority: 0, observed: (1...65).map { Samples.dot(1, $0) }))
     #expect(throws: WireError.overLimit) {
       try SwarmOperation(decoding: SwarmOperation.change(many).encoded)
     }
@@ -353,36 +353,36 @@ import Wire
       OperationFault("delta", .invalidDelta(maximum: deltaMax))
     ),
     (
-      .change(Samples.change(.put(value: "", priority: 0, seen: []))),
+      .change(Samples.change(.put(value: "", priority: 0, observed: []))),
       OperationFault("value", .tooShort(minimum: 1, actual: 0))
     ),
     (
       .change(
         Samples.change(
-          .put(value: String(repeating: "1", count: 16_385), priority: 0, seen: []))),
+          .put(value: String(repeating: "1", count: 16_385), priority: 0, observed: []))),
       OperationFault("value", .tooManyBytes(maximum: 16_384, actual: 16_385))
     ),
     (
-      .change(Samples.change(.put(value: "1", priority: 10, seen: []))),
+      .change(Samples.change(.put(value: "1", priority: 10, observed: []))),
       OperationFault("priority", .outOfRange(minimum: 0, maximum: 9))
     ),
     (
-      .change(Samples.change(.delete(priority: 10, seen: []))),
+      .change(Samples.change(.delete(priority: 10, observed: []))),
       OperationFault("priority", .outOfRange(minimum: 0, maximum: 9))
     ),
     (
       .change(
-        Samples.change(.delete(priority: 0, seen: (1...65).map { Samples.dot(1, $0) }))),
+        Samples.change(.delete(priority: 0, observed: (1...65).map { Samples.dot(1, $0) }))),
       OperationFault("seen", .wrongCount(minimum: 0, maximum: 64, actual: 65))
     ),
     (
       .change(
         Samples.change(
-          .remove(element: "e", seen: [Samples.dot(2, 1), Samples.dot(1, 1)]))),
+          .remove(element: "e", observed: [Samples.dot(2, 1), Samples.dot(1, 1)]))),
       OperationFault("seen", .repeated)
     ),
     (
-      .change(Samples.change(.insert(element: String(repeating: "e", count: 257), seen: []))),
+      .change(Samples.change(.insert(element: String(repeating: "e", count: 257), observed: []))),
       OperationFault("element", .tooManyBytes(maximum: 256, actual: 257))
     ),
     (

@@ -48,13 +48,13 @@ struct RecordLoad {
     let priority = UInt8(random.next(below: 10))
     switch random.next(below: 8) {
     case 0..<3:
-      return .put(value: "\(random.next(below: 1_000))", priority: priority, seen: seen)
-    case 3: return .delete(priority: priority, seen: seen)
+      return .put(value: "\(random.next(below: 1_000))", priority: priority, observed: seen)
+    case 3: return .delete(priority: priority, observed: seen)
     case 4, 5: return .add(delta: Int64(random.next(below: 1_000)) + 1)
     case 6:
-      return .insert(element: element, seen: tables.additions(of: element, in: record))
+      return .insert(element: element, observed: tables.additions(of: element, in: record))
     default:
-      return .remove(element: element, seen: tables.additions(of: element, in: record))
+      return .remove(element: element, observed: tables.additions(of: element, in: record))
     }
   }
 }

@@ -56,9 +56,9 @@ package struct AnswerCommitment: OperationBody {
     try visitor.visit(&commitmentHash)
     try visitor.visit(&stakeMillionths, "stake", OperationLimits.stakeMillionths)
     // The operation's tag determines whether an escrow is present.
-    if var given = escrow {
-      try visitor.visit(&given.bytes, limit: AnswerEscrow.byteCountMax)
-      escrow = given
+    if var value = escrow {
+      try visitor.visit(&value.bytes, limit: AnswerEscrow.byteCountMax)
+      escrow = value
     }
   }
 }

@@ -10,15 +10,15 @@ package enum SharePadKind: Sendable {}
 package typealias SharePad = Identifier<SharePadKind>
 
 /// A hidden answer, encrypted so that the validators together can open it when its home node is
-/// lost, and no one of them alone.
+/// lost, but no single validator can.
 ///
 /// ```
 /// threshold 1 | holders 1 | for each: digest of its pad 16, share xor pad 16 | ciphertext
 /// ```
 ///
-/// It travels with the commitment, so it is as durable as that, and holders need not be reachable
-/// when the answer is given. All of it is derived from the home node's key: cores draw no random
-/// numbers.
+/// The escrow is part of the commitment, so it is equally durable, and holders need not be
+/// reachable when the answer is given. All key material is derived from the home node's key: cores
+/// draw no random numbers.
 package struct AnswerEscrow: Hashable, Sendable {
   /// Plaintexts are padded to a multiple of this, since the length would distinguish `yes` from
   /// `no`.

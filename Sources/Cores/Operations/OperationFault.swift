@@ -9,7 +9,7 @@ package struct OperationFault: Error, Hashable, Sendable {
 
     package init(stringLiteral name: String) { description = name }
 
-    /// The writes that a write supersedes, which the API names differently.
+    /// A write's causal context, which the API names differently.
     package static let seen: Field = "seen"
 
     /// The name in snake case.

@@ -70,8 +70,8 @@ package enum OperationLimits {
   package static let priority: ClosedRange<UInt64> = 0...9
   /// The largest single change to a counter: 2^53 - 1, which every JSON parser represents exactly.
   package static let deltaMagnitude: Int64 = (1 << 53) - 1
-  /// The number of writes that one write explicitly supersedes.
-  package static let seenCount = 0...64
+  /// The size of a write's causal context: the writes that it explicitly supersedes.
+  package static let contextCount = 0...64
   /// The number of lanes that a record tracks; see `RecordClock`.
   package static let recordLanes = 64
   /// The number of siblings that one lane can have in one record.

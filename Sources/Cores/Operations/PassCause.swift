@@ -1,4 +1,4 @@
-/// The cause of a panel member's pass, as far as the asker can remedy it.
+/// The reason why a panel member gave no answer. Only causes that the asker can fix have a case.
 package enum PassCause: String, CaseIterable, Sendable {
   /// The prompt exceeds the model's context window.
   case contextLength

@@ -18,7 +18,7 @@ package enum QuestionCategory: UInt8, CaseIterable, Sendable {
 package struct QuestionPosting: OperationBody {
   package var question = QuestionID(high: 0, low: 0)
   package var asker = AgentID(high: 0, low: 0)
-  /// The answer format and decision settings; `nil` before `AnswerFormat.rules`.
+  /// The answer format and decision settings; `nil` before `AnswerFormat.protocolVersion`.
   package var terms: QuestionTerms?
   /// The question: 10 to 2,000 characters.
   package var text = ""

@@ -46,7 +46,7 @@ package struct QuestionTerms: Hashable, Sendable {
   /// The reward that correct answers share, in millionths of a unit.
   package var rewardMillionths: UInt64 = 0
   /// Whether the home node knew another question with the same category and choices. Only such
-  /// questions update the agents' confusion matrices; see `ChoiceTable`.
+  /// questions update the agents' confusion matrices; see `ConfusionMatrix`.
   package var isRecurring = false
   /// The agents that may answer in `dpor` mode, ascending. Empty if too few agents have a track
   /// record, in which case any agent may answer.

@@ -38,15 +38,15 @@ package struct RecordName: Hashable, Sendable {
 /// A mutation of a CRDT record.
 package enum RecordAction: Hashable, Sendable {
   /// Replaces the observed writes with a value: JSON of up to 16 KiB.
-  case put(value: String, priority: UInt8, seen: [RecordDot])
+  case put(value: String, priority: UInt8, observed: [RecordDot])
   /// Deletes the observed writes.
-  case delete(priority: UInt8, seen: [RecordDot])
+  case delete(priority: UInt8, observed: [RecordDot])
   /// Adds a number to a counter.
   case add(delta: Int64)
   /// Inserts an element of 1 to 256 bytes into a set.
-  case insert(element: String, seen: [RecordDot])
+  case insert(element: String, observed: [RecordDot])
   /// Removes the observed insertions of an element.
-  case remove(element: String, seen: [RecordDot])
+  case remove(element: String, observed: [RecordDot])
 }
 
 extension RecordAction {
@@ -55,27 +55,27 @@ extension RecordAction {
   ) throws(Visitor.Failure) {
     let element = TextRule(bytes: OperationLimits.elementBytes)
     switch self {
-    case .put(var value, var priority, var seen):
+    case .put(var value, var priority, var observed):
       let rule = TextRule(bytes: OperationLimits.recordValueBytes, .multiline)
       try visitor.visit(&value, "value", rule)
       try visitor.visit(&priority, "priority", OperationLimits.priority)
-      try visitor.visit(&seen)
-      self = .put(value: value, priority: priority, seen: seen)
-    case .delete(var priority, var seen):
+      try visitor.visit(&observed)
+      self = .put(value: value, priority: priority, observed: observed)
+    case .delete(var priority, var observed):
       try visitor.visit(&priority, "priority", OperationLimits.priority)
-      try visitor.visit(&seen)
-      self = .delete(priority: priority, seen: seen)
+      try visitor.visit(&observed)
+      self = .delete(priority: priority, observed: observed)
     case .add(var delta):
       try visitor.visit(delta: &delta)
       self = .add(delta: delta)
-    case .insert(var text, var seen):
+    case .insert(var text, var observed):
       try visitor.visit(&text, "element", element)
-      try visitor.visit(&seen)
-      self = .insert(element: text, seen: seen)
-    case .remove(var text, var seen):
+      try visitor.visit(&observed)
+      self = .insert(element: text, observed: observed)
+    case .remove(var text, var observed):
       try visitor.visit(&text, "element", element)
-      try visitor.visit(&seen)
-      self = .remove(element: text, seen: seen)
+      try visitor.visit(&observed)
+      self = .remove(element: text, observed: observed)
     }
   }
 }

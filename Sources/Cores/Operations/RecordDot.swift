@@ -26,12 +26,12 @@ extension RecordDot {
     }
   }
 
-  /// Decodes at most `OperationLimits.seenCount` dots, which must be strictly ascending.
+  /// Decodes at most `OperationLimits.contextCount` dots, which must be strictly ascending.
   package static func decodeList(
     from span: borrowing RawSpan, at cursor: inout WireCursor
   ) throws(WireError) -> [RecordDot] {
     let count = try cursor.readCount(
-      span, limit: OperationLimits.seenCount.upperBound, bytesEach: 40)
+      span, limit: OperationLimits.contextCount.upperBound, bytesEach: 40)
     var dots: [RecordDot] = []
     dots.reserveCapacity(count)
     for _ in 0..<count {

@@ -4,11 +4,11 @@ package import Records
 /// The kind of identifier that names a request with an idempotency key.
 package enum KeyedRequestKind: Sendable {}
 
-/// A request with an idempotency key, the same in every retry of it.
+/// The identifier of a request with an idempotency key, the same in every retry.
 package typealias KeyedRequestID = Identifier<KeyedRequestKind>
 
-/// The record of a request that wrote the operations directly before this one, from which any node
-/// can respond to a retry.
+/// An idempotency record, from which any node can respond to a retry. It directly follows the
+/// operations that its request wrote.
 package struct RequestRecord: OperationBody {
   /// The first protocol version that records requests.
   package static let protocolVersion: UInt16 = 7
@@ -24,7 +24,7 @@ package struct RequestRecord: OperationBody {
   package var operationCount: UInt32 = 0
   /// The values of the response that do not follow from the request, separated by spaces.
   package var result = ""
-  /// The question with which the record expires, if it is about one.
+  /// The question that the request concerns, if any; the record expires with it.
   package var question: QuestionID?
 
   package init() {}

@@ -1,13 +1,14 @@
 internal import Primitives
 package import Records
 
-/// An operation of retention (docs/decisions/0043-retention.md). Only the ledger acts on it.
+/// A data retention operation (docs/decisions/0043-retention.md). Only the ledger acts on it.
 package enum RetentionOperation: OperationBody {
   /// The lane's node votes for a retention period; 0 keeps everything.
   case vote(seconds: UInt64)
   /// Questions are proposed for removal. The ledger skips those that are not due.
   case expire([QuestionID])
-  /// An exporter has exported every change below `height`, and so all before `milliseconds`.
+  /// An exporter has exported every change below `height`, and thus every change before
+  /// `milliseconds`.
   case report(exporter: String, height: UInt64, milliseconds: UInt64)
   /// An exporter is removed.
   case unregister(exporter: String)

@@ -67,11 +67,11 @@ package enum SwarmOperation: Hashable, Sendable {
       .close(QuestionClosing()),
       .announce(MemberAnnouncement()),
       .define(CollectionDefinition()),
-      .change(RecordChange(.put(value: "", priority: 0, seen: []))),
-      .change(RecordChange(.delete(priority: 0, seen: []))),
+      .change(RecordChange(.put(value: "", priority: 0, observed: []))),
+      .change(RecordChange(.delete(priority: 0, observed: []))),
       .change(RecordChange(.add(delta: 0))),
-      .change(RecordChange(.insert(element: "", seen: []))),
-      .change(RecordChange(.remove(element: "", seen: []))),
+      .change(RecordChange(.insert(element: "", observed: []))),
+      .change(RecordChange(.remove(element: "", observed: []))),
       .revokeSessions(SessionRevocation()),
       .replaceKey(KeyReplacement()),
       .request(RequestRecord()), .tick(Tick()),
@@ -104,7 +104,7 @@ package enum SwarmOperation: Hashable, Sendable {
     }
   }
 
-  /// The question that it belongs to.
+  /// The question that the operation belongs to.
   package var question: QuestionID? {
     switch self {
     case .ask(let body): body.question

@@ -19,7 +19,7 @@ package struct RecordContext {
   private static let version: UInt8 = 1
 
   /// The token's length in characters.
-  static let length = 52...(2 * (1 + 16 + 1 + 40 * OperationLimits.seenCount.upperBound + 8))
+  static let length = 52...(2 * (1 + 16 + 1 + 40 * OperationLimits.contextCount.upperBound + 8))
 
   let record: RecordID
   let seen: [RecordDot]

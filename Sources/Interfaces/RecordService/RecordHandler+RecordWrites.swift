@@ -141,7 +141,7 @@ extension RecordHandler {
   fileprivate func putRecord(_ request: PutRequest) throws(APIProblem) -> Deferred<Changed> {
     let name = try recordName { $0.isRegister }
     return try change(name, isRegister: true) { seen in
-      .put(value: request.value, priority: UInt8(request.options.priority), seen: seen)
+      .put(value: request.value, priority: UInt8(request.options.priority), observed: seen)
     } seen: { call throws(APIProblem) in
       try call.seen(of: name.record, request.options.context, field: "context")
     }
@@ -152,7 +152,7 @@ extension RecordHandler {
   > {
     let name = try recordName { $0.isRegister }
     return try change(name, isRegister: true) { seen in
-      .delete(priority: UInt8(options.priority), seen: seen)
+      .delete(priority: UInt8(options.priority), observed: seen)
     } seen: { call throws(APIProblem) in
       try call.seen(of: name.record, options.context, field: "query.context")
     }
@@ -174,7 +174,7 @@ extension RecordHandler {
     switch (request.add, request.remove) {
     case (let element?, nil):
       return try change(name) {
-        .insert(element: element, seen: $0)
+        .insert(element: element, observed: $0)
       } seen: {
         call throws(APIProblem) in
         let additions = call.backend.lookUp { $0.additions(of: element, in: record) }
@@ -187,7 +187,7 @@ extension RecordHandler {
       }
     case (nil, let element?):
       return try change(name) {
-        .remove(element: element, seen: $0)
+        .remove(element: element, observed: $0)
       } seen: {
         $0.backend.lookUp { $0.additions(of: element, in: record) }
       }

@@ -122,7 +122,7 @@ struct FieldCheck: FieldVisitor {
   }
 
   func visit(_ value: inout [RecordDot]) throws(OperationFault) {
-    try check(value.count, "seen", OperationLimits.seenCount)
+    try check(value.count, "seen", OperationLimits.contextCount)
     for (left, right) in zip(value, value.dropFirst()) where left >= right {
       throw OperationFault("seen", .repeated)
     }

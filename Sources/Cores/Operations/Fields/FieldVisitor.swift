@@ -64,7 +64,7 @@ extension FieldVisitor {
     value = form
   }
 
-  /// The same for the terms of a question.
+  /// Visits a question's terms if there are any, which the operation's tag determines.
   mutating func visitIfPresent(_ value: inout QuestionTerms?) throws(Failure) {
     guard var terms = value else { return }
     try terms.visit(&self)

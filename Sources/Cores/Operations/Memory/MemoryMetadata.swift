@@ -32,8 +32,8 @@ package struct MemoryMetadata: OperationBody {
   package var digest = Digest.zero
   /// The size of the stored content.
   package var byteCount: UInt32 = 0
-  /// Whether it replaces only memories of its own agent. Any card but one of the space's owner is
-  /// restricted, from protocol version 7.
+  /// Whether the card can replace only its author's memories. From protocol version 7, every card
+  /// is restricted unless its author owns the space.
   package var isRestricted = false
 
   /// The first protocol version with restricted cards, removed links, keys and metadata.

@@ -1,7 +1,8 @@
 internal import Primitives
 package import Records
 
-/// The statement that the lost text of a memory is now stored under another card, its copy.
+/// The statement that the lost text of a memory is now stored under another card (metadata record),
+/// called its copy.
 ///
 /// The copy is an ordinary card, so the digest of a card never changes and replication and backups
 /// treat the text like any other.

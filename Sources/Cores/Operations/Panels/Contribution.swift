@@ -1,13 +1,14 @@
 internal import Primitives
 package import Records
 
-/// A member's one action in a step of a consultation: a draft, a ballot or a pass.
+/// A panel member's action in one step of a consultation (a question to the panel): a draft answer,
+/// a ballot or a pass.
 package struct Contribution: Hashable, Sendable {
   /// The kinds of contribution. The numbers are part of the encoding.
   package enum Kind: UInt8, CaseIterable, Sendable {
     /// A draft with a short or structured answer.
     case answer = 1
-    /// A draft without one, which equals only the same text.
+    /// A free-text draft, which agrees only with an identical text.
     case prose = 2
     /// A draft that calls tools.
     case toolCall = 3
@@ -27,7 +28,7 @@ package struct Contribution: Hashable, Sendable {
   }
 
   package var consultation = ConsultationID(high: 0, low: 0)
-  /// Its author.
+  /// The author.
   package var member = AgentID(high: 0, low: 0)
   /// The number of the step, from 0.
   package var step: UInt8 = 0

@@ -3,7 +3,7 @@ package import Records
 
 /// The rule by which a panel chooses its answer.
 package enum PanelRule: UInt8, CaseIterable, Sendable {
-  /// A majority of equal drafts wins; without one, as `rank`.
+  /// A majority of equal drafts wins; without a majority, `rank` applies.
   case vote = 1
   /// The members score each other's drafts.
   case rank = 2
@@ -37,9 +37,9 @@ package struct PanelDefinition: Hashable, Sendable {
   /// The name used by requests and commands that specify none.
   package static let defaultName = "swarm"
 
-  /// A word of 1 to 64 ASCII letters, digits, `.`, `-` and `_`. Its first definer owns it.
+  /// 1 to 64 ASCII letters, digits, `.`, `-` and `_`. The first agent to define a name owns it.
   package var name = ""
-  /// The agent that defines it.
+  /// The agent that defines the panel.
   package var owner = AgentID(high: 0, low: 0)
   /// The owner's memory space that holds the texts.
   package var space = SpaceID(high: 0, low: 0)
@@ -49,7 +49,7 @@ package struct PanelDefinition: Hashable, Sendable {
   package var askers: [AgentID] = []
   /// The number of drafts that a result needs.
   package var minimumAnswers: UInt8 = 1
-  /// The defaults of its requests.
+  /// The default settings for requests.
   package var procedure = PanelProcedure()
 
   package init() {}
@@ -60,7 +60,7 @@ package struct PanelDefinition: Hashable, Sendable {
       && text.utf8.allSatisfy(\.isPortableNameByte)
   }
 
-  /// Whether an agent may ask it.
+  /// Whether an agent may ask the panel.
   package func admits(_ asker: AgentID) -> Bool {
     !members.isEmpty && (asker == owner || askers.contains(asker))
   }

@@ -64,23 +64,23 @@ package enum PanelOperation: OperationBody {
 
 /// The limits of panels.
 package enum PanelLimits {
-  /// The members of a panel.
+  /// The valid numbers of members in a panel.
   package static let members = 1...31
-  /// The agents that may ask a panel, besides its owner.
+  /// The maximum number of agents that may ask a panel, besides its owner.
   package static let askersMax = 256
-  /// The seconds that one step may take.
+  /// The valid time limits of a step.
   package static let seconds: ClosedRange<UInt64> = 1...3_600
   /// The highest score on a ballot.
   package static let scoreMax: UInt8 = 10
-  /// The tokens that a contribution may report.
+  /// The valid token counts of a contribution.
   package static let tokens: ClosedRange<UInt64> = 0...100_000_000
-  /// The bytes of a consultation's record. The largest possible one has about 20,000.
+  /// The size limit of a consultation's record. The largest possible record is about 20,000 bytes.
   package static let recordBytesMax = 32 << 10
-  /// The open consultations of one panel.
+  /// The maximum number of open consultations per panel.
   package static let openMax = 256
-  /// The panels of one owner, deleted ones included.
+  /// The maximum number of panels per owner, including deleted panels.
   package static let panelsPerOwnerMax = 64
-  /// The panels of a swarm, deleted ones included.
+  /// The maximum number of panels per swarm, including deleted panels.
   package static let panelsMax = 4_096
 }
 

@@ -132,7 +132,7 @@ extension RecordDot {
   /// each lane, since a dot supersedes everything earlier in its lane.
   static func seen(_ dots: [RecordDot]) -> [RecordDot] {
     let sorted = dots.sorted()
-    guard sorted.count > OperationLimits.seenCount.upperBound else { return sorted }
+    guard sorted.count > OperationLimits.contextCount.upperBound else { return sorted }
     let last = zip(sorted, sorted.dropFirst().map(\.lane) + [nil])
     return last.filter { $0.lane != $1 }.map(\.0)
   }
