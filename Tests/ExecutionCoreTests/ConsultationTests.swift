@@ -79,7 +79,7 @@ struct ConsultationTests {
   @Test func `a majority of the drafts wins with the text of its first member`() {
     let decided = Consultation([7, 8, 0, 8, 9, 8])
     #expect(decided.result == "8 by vote" && decided.winner?.member == Make.agent(2))
-    #expect(decided.agreeing == 3 && decided.dissent.map { $0.map(\.member.low) } == [[1], [5]])
+    #expect(decided.agreeingCount == 3 && decided.dissent.map { $0.map(\.member.low) } == [[1], [5]])
     #expect(Consultation([7, 7, 8, 8]).step.phase == .ranking)
     #expect(Consultation([7, 7, 7], .rank).step.phase == .ranking)
   }
@@ -123,7 +123,7 @@ struct ConsultationTests {
     #expect(debated.candidates(for: Make.agent(1), in: 1).map(\.value.low) == [8, 9])
     debated.draft([7, 7, 8, 7, 7])
     debated.draft([0, 0, 7, 0, 0])
-    #expect(debated.result == "7 by vote" && debated.agreeing == 5 && debated.steps.count == 3)
+    #expect(debated.result == "7 by vote" && debated.agreeingCount == 5 && debated.steps.count == 3)
   }
 
   @Test func `a member that timed out keeps its draft and is not awaited again`() {

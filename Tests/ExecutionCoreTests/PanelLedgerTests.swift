@@ -58,7 +58,7 @@ struct PanelLedgerTests {
     _ = try history.run(history.block(at: 122_001))
     #expect(try outcome() == nil)
     _ = try history.run(history.block(at: 122_002))
-    #expect(try outcome()?.agreeing == 2)
+    #expect(try outcome()?.agreeingCount == 2)
   }
 
   @Test mutating func `only the owner changes a panel, and open consultations keep their members`()

@@ -9,9 +9,9 @@ extension Consultation {
 
   /// Returns each member's latest draft as of the start of a step.
   package func drafts(before step: Int) -> [Contribution] {
-    let earlier = steps.prefix(step).filter { $0.phase != .synthesizing }
+    let priorSteps = steps.prefix(step).filter { $0.phase != .synthesizing }
     return panel.members.compactMap { member in
-      earlier.compactMap { $0[member] }.last(where: \.kind.isDraft)
+      priorSteps.compactMap { $0[member] }.last(where: \.kind.isDraft)
     }
   }
 
@@ -22,13 +22,13 @@ extension Consultation {
   /// answer, so that no member can follow the majority.
   package func candidates(for member: AgentID, in step: Int) -> [Contribution] {
     let drafts = drafts(before: step)
-    guard let own = drafts.firstIndex(where: { $0.member == member }) else { return [] }
-    let others = Array(drafts[(own + 1)...] + drafts[..<own])
+    guard let ownIndex = drafts.firstIndex(where: { $0.member == member }) else { return [] }
+    let others = Array(drafts[(ownIndex + 1)...] + drafts[..<ownIndex])
     switch steps[step].phase {
     case .drafting, .ranking, .synthesizing: return others
     case .debating:
-      var seen: Set = [drafts[own].value]
-      return others.filter { seen.insert($0.value).inserted }
+      var seenValues: Set = [drafts[ownIndex].value]
+      return others.filter { seenValues.insert($0.value).inserted }
     case .reviewing:
       guard let synthesis, let index = steps[step].members.firstIndex(of: member) else { return [] }
       return index.isMultiple(of: 2) ? [leader.draft, synthesis] : [synthesis, leader.draft]
@@ -56,14 +56,14 @@ extension Consultation {
   }
 
   /// The number of drafts with the winner's answer.
-  package var agreeing: Int { drafts.count { $0.value == winner?.value } }
+  package var agreeingCount: Int { drafts.count { $0.value == winner?.value } }
 
   /// The drafts that differ from the winner, grouped by answer, the largest group first.
   package var dissent: [[Contribution]] {
     guard let winner else { return [] }
     let drafts = drafts
-    var seen: Set = [winner.value]
-    return drafts.filter { seen.insert($0.value).inserted }
+    var seenValues: Set = [winner.value]
+    return drafts.filter { seenValues.insert($0.value).inserted }
       .map { first in drafts.filter { $0.value == first.value } }.sorted { $0.count > $1.count }
   }
 
@@ -76,10 +76,10 @@ extension Consultation {
   /// The best ranked draft. Ties go to the most common answer, and then by panel order.
   var leader: (draft: Contribution, basis: Basis) {
     let (drafts, results) = (drafts, ranking)
-    let merits = drafts.enumerated().map { index, draft in
+    let sortKeys = drafts.enumerated().map { index, draft in
       (results.isEmpty ? 0 : results[index], drafts.count { $0.value == draft.value })
     }
-    let best = merits.indices.reduce(0) { merits[$1] > merits[$0] ? $1 : $0 }
+    let best = sortKeys.indices.reduce(0) { sortKeys[$1] > sortKeys[$0] ? $1 : $0 }
     return (drafts[best], results.max() == results.min() ? .order : .rank)
   }
 

@@ -18,9 +18,9 @@ extension Consultation: WireCodable {
     write(.consult(request))
     writer.writeVariable(steps[0].start)
     for (step, next) in zip(steps, steps.dropFirst().map(\.start) + [end ?? 0]) {
-      let present = step.contributions.compactMap(\.self)
-      writer.writeVariable(UInt64(present.count))
-      for contribution in present { write(.contribute(contribution)) }
+      let contributions = step.contributions.compactMap(\.self)
+      writer.writeVariable(UInt64(contributions.count))
+      for contribution in contributions { write(.contribute(contribution)) }
       writer.writeVariable(next)
     }
     writer.writeVariable(resolution == nil ? 0 : 1)

@@ -26,11 +26,11 @@ package struct Consultation: Hashable, Sendable {
   /// One phase, or one round of the debate.
   package struct Step: Hashable, Sendable {
     package let phase: Phase
-    /// The time of the block that began it, in Unix milliseconds.
+    /// The time of the block that began the step, in Unix milliseconds.
     package fileprivate(set) var start: UInt64
-    /// The members that it asks, in panel order.
+    /// The members asked to contribute, in panel order.
     package let members: [AgentID]
-    /// The contribution of each of these, if any.
+    /// The contributions, indexed like `members`.
     package fileprivate(set) var contributions: [Contribution?]
 
     /// The members that have not contributed.
@@ -60,11 +60,11 @@ package struct Consultation: Hashable, Sendable {
   package let request: ConsultationRequest
   /// The steps so far; never empty.
   package private(set) var steps: [Step] = []
-  /// The time of the block that ended it, in Unix milliseconds.
+  /// The time of the block that ended the consultation, in Unix milliseconds.
   package private(set) var end: UInt64?
   /// The chosen draft; `nil` while open, and if there were too few drafts.
   package private(set) var winner: Contribution?
-  /// The way in which it was chosen.
+  /// The method that chose the winner.
   package private(set) var basis: Basis?
   /// The ground truth, without its witness.
   package private(set) var resolution: ConsultationResolution?
@@ -140,7 +140,7 @@ package struct Consultation: Hashable, Sendable {
     case .drafting, .debating: endDrafting(at: time)
     case .ranking: endRanking(at: time)
     case .synthesizing:
-      let reviewers = responsive.filter { !step.members.contains($0) }
+      let reviewers = responsiveMembers.filter { !step.members.contains($0) }
       guard synthesis != nil, !reviewers.isEmpty else { return decide(leader, at: time) }
       begin(.reviewing, for: reviewers, at: time)
     case .reviewing: decide(approvedSynthesis.map { ($0, .synthesis) } ?? leader, at: time)
@@ -148,7 +148,7 @@ package struct Consultation: Hashable, Sendable {
     precondition(steps.count <= Int(request.procedure.rounds) + 4, "P3: \(steps.count) steps")
   }
 
-  /// Whether an agent may resolve it and erase its texts.
+  /// Whether an agent may resolve the consultation and erase its texts.
   package func isControlled(by agent: AgentID) -> Bool {
     agent == request.asker || agent == panel.owner
   }
@@ -163,7 +163,7 @@ package struct Consultation: Hashable, Sendable {
   }
 
   private mutating func endDrafting(at time: UInt64) {
-    let (drafts, members) = (drafts, responsive)
+    let (drafts, members) = (drafts, responsiveMembers)
     guard drafts.count >= Int(panel.minimumAnswers) else { return end = time }
     let isUnanimous = drafts.allSatisfy { $0.value == drafts[0].value }
     if !isUnanimous, steps.count <= Int(request.procedure.rounds), !members.isEmpty {
@@ -178,7 +178,7 @@ package struct Consultation: Hashable, Sendable {
   }
 
   private mutating func endRanking(at time: UInt64) {
-    let (best, members) = (leader, responsive)
+    let (best, members) = (leader, responsiveMembers)
     guard request.procedure.rule == .synthesize, best.draft.kind != .toolCall, members.count > 1,
       members.contains(best.draft.member)
     else { return decide(best, at: time) }
@@ -186,7 +186,7 @@ package struct Consultation: Hashable, Sendable {
   }
 
   /// The authors of drafts that have missed no deadline: a dead member costs one timeout at most.
-  private var responsive: [AgentID] {
+  private var responsiveMembers: [AgentID] {
     let missing = steps.flatMap(\.missing)
     return drafts.map(\.member).filter { !missing.contains($0) }
   }

@@ -37,7 +37,7 @@ package struct PrivateText: Hashable, Sendable {
     }
   }
 
-  /// Returns the value of an answer to this prompt, given in canonical form.
+  /// Returns the keyed hash of a canonical answer to this prompt.
   package func value(of answer: String) -> KeyedHash {
     KeyedHash(truncating: Blake2b.hash(salt.bytes + answer.utf8, .panelValue))
   }

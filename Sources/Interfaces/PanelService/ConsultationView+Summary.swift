@@ -27,7 +27,7 @@ extension ConsultationView {
       case .order: " No ballots separated the drafts; panel order chose that of \(author)."
       }
     // Differently worded long answers do not count as dissent.
-    if winner.kind == .prose, consultation.agreeing <= 1 {
+    if winner.kind == .prose, consultation.agreeingCount <= 1 {
       return
         "\(count) of \(names.count) answered, without a short answer to"
         + " compare.\(choice)\(absences)"
@@ -38,7 +38,7 @@ extension ConsultationView {
     let others = groups.isEmpty ? "" : " Dissent: \(groups.joined(separator: "; "))."
     let rounds = consultation.steps.count { $0.phase == .debating }
     let debate = rounds == 0 ? "" : " after \(rounds) debate round\(rounds == 1 ? "" : "s")"
-    return "\(consultation.agreeing) of \(count) agree\(debate).\(choice)\(others)\(absences)"
+    return "\(consultation.agreeingCount) of \(count) agree\(debate).\(choice)\(others)\(absences)"
   }
 
   /// The members without a draft, and why.

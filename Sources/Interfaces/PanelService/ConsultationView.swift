@@ -108,7 +108,7 @@ package struct ConsultationView: DescribedObject, Listed {
     ) { $0.consultation.basis?.rawValue },
     Property(optional: "author", note: "The name of the winning draft's author.") { $0.author },
     Property("agreeing", note: "The number of drafts with the winning answer.") {
-      $0.consultation.agreeing
+      $0.consultation.agreeingCount
     },
     Property("dissent", note: "The other answers, the most common first.") { $0.dissent },
     Property(optional: "receipt", note: "The path of the receipt, once it has ended.") {

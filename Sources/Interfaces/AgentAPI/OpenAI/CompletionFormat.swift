@@ -56,7 +56,7 @@ extension ConsultationView {
     return .present([
       "question": .string(id), "decidedBy": .text(consultation.basis?.rawValue),
       "asked": .number(names.count),
-      "answered": .number(consultation.drafts.count), "agreeing": .number(consultation.agreeing),
+      "answered": .number(consultation.drafts.count), "agreeing": .number(consultation.agreeingCount),
       "author": .text(author),
       "final": .bool(true), "value": answer?["value"], "summary": .string(summary),
       "reasoning": answer?["reasoning"],

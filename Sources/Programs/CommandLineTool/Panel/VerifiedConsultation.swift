@@ -58,7 +58,7 @@ struct VerifiedConsultation {
       ("answer", answer?["toolCalls"]?.compactText ?? answer?["content"]?.string),
       ("decided by", consultation.basis?.rawValue ?? "nothing: too few answers"),
       ("author", consultation.winner?.member.description),
-      ("agreement", "\(consultation.agreeing) of \(consultation.drafts.count) drafts"),
+      ("agreement", "\(consultation.agreeingCount) of \(consultation.drafts.count) drafts"),
       ("texts", "\(texts.count) of \(Set(consultation.texts).count) included and verified"),
     ]
     return facts.compactMap { name, value in value.map { (name, $0) } }
