@@ -16,13 +16,13 @@ struct PendingReads: Sendable {
     let readers: [Reader]
   }
 
-  private struct Forwarded: Sendable {
+  private struct ForwardedBatch: Sendable {
     let context: UInt64
     let requestIDs: [UInt64]
     let deadline: Instant
   }
 
-  private struct Confirmed: Sendable {
+  private struct ConfirmedBatch: Sendable {
     let index: UInt64
     let requestIDs: [UInt64]
     let deadline: Instant
@@ -33,8 +33,8 @@ struct PendingReads: Sendable {
 
   private var queued: [Reader] = []
   private var rounds: [Round] = []
-  private var forwarded: [Forwarded] = []
-  private var awaitingApply: [Confirmed] = []
+  private var forwarded: [ForwardedBatch] = []
+  private var awaitingApply: [ConfirmedBatch] = []
   /// Starts at a random value, so that no context is reused, even across restarts.
   private var nextContext: UInt64
   /// The number of pending local reads in all stages.
@@ -58,16 +58,16 @@ struct PendingReads: Sendable {
 
   /// Queues a peer's read. Drops it if the peer has too many pending; the peer must retry.
   mutating func enqueue(_ context: UInt64, from reader: RaftID, _ settings: RaftSettings) {
-    var waiting = 0
+    var pendingCount = 0
     for other in queued {
-      if case .remote(reader, _) = other { waiting += 1 }
+      if case .remote(reader, _) = other { pendingCount += 1 }
     }
     for round in rounds {
       for other in round.readers {
-        if case .remote(reader, _) = other { waiting += 1 }
+        if case .remote(reader, _) = other { pendingCount += 1 }
       }
     }
-    guard waiting < PendingReads.perMemberMax else { return }
+    guard pendingCount < PendingReads.perMemberMax else { return }
     queued.append(.remote(reader, context: context))
   }
 
@@ -91,7 +91,7 @@ struct PendingReads: Sendable {
     guard !requestIDs.isEmpty else { return nil }
     let context = nextContext
     nextContext += 1
-    forwarded.append(Forwarded(context: context, requestIDs: requestIDs, deadline: deadline))
+    forwarded.append(ForwardedBatch(context: context, requestIDs: requestIDs, deadline: deadline))
     return context
   }
 
@@ -100,7 +100,7 @@ struct PendingReads: Sendable {
     guard let offset = forwarded.firstIndex(where: { $0.context == context }) else { return }
     let request = forwarded.remove(at: offset)
     awaitingApply.append(
-      Confirmed(index: index, requestIDs: request.requestIDs, deadline: request.deadline))
+      ConfirmedBatch(index: index, requestIDs: request.requestIDs, deadline: request.deadline))
   }
 
   /// Completes the rounds that a quorum has confirmed. Local reads then wait for their index to be
@@ -109,10 +109,10 @@ struct PendingReads: Sendable {
     rounds confirmed: UInt64, until deadline: Instant,
     respond: (_ reader: RaftID, _ context: UInt64, _ index: UInt64) -> Void
   ) {
-    var done = 0
+    var completedCount = 0
     for round in rounds {
       guard round.number <= confirmed else { break }
-      done += 1
+      completedCount += 1
       var requestIDs: [UInt64] = []
       for reader in round.readers {
         switch reader {
@@ -122,10 +122,10 @@ struct PendingReads: Sendable {
       }
       if !requestIDs.isEmpty {
         awaitingApply.append(
-          Confirmed(index: round.index, requestIDs: requestIDs, deadline: deadline))
+          ConfirmedBatch(index: round.index, requestIDs: requestIDs, deadline: deadline))
       }
     }
-    rounds.removeFirst(done)
+    rounds.removeFirst(completedCount)
   }
 
   /// Completes the reads whose index is applied.
@@ -213,7 +213,7 @@ extension Raft {
         isRoundDue = true
         reads.begin(round: round + 1, index: commit)
       }
-      let confirmed = quorumValue(own: .max) { $0.round }
+      let confirmed = quorumValue(local: .max) { $0.round }
       let (id, term) = (id, term)
       reads.confirm(rounds: confirmed, until: deadline) { reader, context, index in
         effects.sends.append(

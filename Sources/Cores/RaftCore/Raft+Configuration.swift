@@ -25,8 +25,8 @@ extension Raft {
     if target.voters == current.voters {
       next = target
     } else {
-      let leaving = current.voters.filter { target.member($0) == nil }
-      let members = target.members + leaving.compactMap { current.member($0) }
+      let removedVoters = current.voters.filter { target.member($0) == nil }
+      let members = target.members + removedVoters.compactMap { current.member($0) }
       guard members.count <= RaftConfiguration.membersMax else {
         effects.responses.append(.init(requestID: requestID, outcome: .dropped))
         return
@@ -46,11 +46,11 @@ extension Raft {
     guard current.isJoint, commit >= configurationIndex, commit >= termStart,
       log.lastIndex < RaftLimits.numberMax
     else { return }
-    let staying = current.members.filter {
+    let remainingMembers = current.members.filter {
       current.voters.contains($0.id) || current.isLearner($0.id)
     }
     let next = RaftConfiguration(
-      members: staying, voters: current.voters, learners: current.learners)
+      members: remainingMembers, voters: current.voters, learners: current.learners)
     append(next, at: now, into: &effects)
   }
 

@@ -23,7 +23,7 @@ extension Raft {
     case .preCandidate, .candidate: timers.failedRounds += 1
     case .follower, .leader: break
     }
-    granted.removeAll(keepingCapacity: true)
+    votesGranted.removeAll(keepingCapacity: true)
     become(.preCandidate, into: &effects)
     resetElectionTimer(at: now)
     let (index, entryTerm) = lastDurableEntry
@@ -37,7 +37,7 @@ extension Raft {
     setLeader(nil, into: &effects)
     advanceTerm(to: term + 1)
     vote = id
-    granted.removeAll(keepingCapacity: true)
+    votesGranted.removeAll(keepingCapacity: true)
     become(.candidate, into: &effects)
     resetElectionTimer(at: now)
     let (index, entryTerm) = lastDurableEntry
@@ -82,7 +82,7 @@ extension Raft {
   }
 
   private var hasQuorum: Bool {
-    configuration.isQuorum { $0 == id || granted.contains($0) }
+    configuration.isQuorum { $0 == id || votesGranted.contains($0) }
   }
 
   /// Takes over as leader after winning an election.
@@ -102,7 +102,7 @@ extension Raft {
     timers.stallExtension = .zero
     round = 0
     isRoundDue = true
-    incoming = nil
+    incomingSnapshot = nil
     progress.removeAll()
     updateProgress(at: now)
     uncommittedBytes = 0
@@ -175,9 +175,9 @@ extension Raft {
       return
     }
     guard isGranted, role == expectedRole, message.term == expectedTerm,
-      configuration.isVoter(message.from), !granted.contains(message.from)
+      configuration.isVoter(message.from), !votesGranted.contains(message.from)
     else { return }
-    granted.append(message.from)
+    votesGranted.append(message.from)
     tallyVotes(at: now, into: &effects)
   }
 
@@ -196,9 +196,9 @@ extension Raft {
     vote = nil
     voteDue = nil
     termLeader = nil
-    matched = 0
+    matchIndex = 0
     leaderCommit = 0
-    acknowledged = 0
+    ackedIndex = 0
     isAcknowledgementDue = false
   }
 
@@ -212,7 +212,7 @@ extension Raft {
     if wasLeader { clearLeaderState(into: &effects) }
     let isChange = role != .follower || isNewTerm
     role = .follower
-    granted.removeAll(keepingCapacity: true)
+    votesGranted.removeAll(keepingCapacity: true)
     if isChange { effects.notices.append(.role(.follower, term: term)) }
     setLeader(leader, into: &effects)
     // A running election timer continues: only leader contact or a granted vote resets it.

@@ -35,15 +35,15 @@ extension Raft {
     if !progress.isEmpty || transfer != nil || isRoundDue || leader == id {
       return "R7: \(role) with the office of a leader"
     }
-    if matched > log.lastIndex || acknowledged > matched {
-      return "R2: acknowledged \(acknowledged), matched \(matched), last \(log.lastIndex)"
+    if matchIndex > log.lastIndex || ackedIndex > matchIndex {
+      return "R2: acknowledged \(ackedIndex), matched \(matchIndex), last \(log.lastIndex)"
     }
     if let voteDue, vote != voteDue { return "R1: a vote due to \(voteDue)" }
     return nil
   }
 
   private var brokenInvariantOfLeader: String? {
-    if leader != id || termLeader != id || vote != id || disk.term != term || incoming != nil {
+    if leader != id || termLeader != id || vote != id || disk.term != term || incomingSnapshot != nil {
       return "R1: a leader of term \(term) that \(String(describing: leader)) leads"
     }
     for (left, right) in zip(progress, progress.dropFirst()) where left.id >= right.id {

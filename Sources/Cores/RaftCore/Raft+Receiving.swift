@@ -28,9 +28,9 @@ extension Raft {
     case .heartbeat(let heartbeat):
       guard acceptLeader(message, at: now, into: &effects) else { return }
       receive(heartbeat, from: message.from, at: now, into: &effects)
-    case .snapshotOffer(let head):
+    case .snapshotOffer(let metadata):
       guard acceptLeader(message, at: now, into: &effects) else { return }
-      receive(head, message, at: now, into: &effects)
+      receive(metadata, message, at: now, into: &effects)
     case .timeoutNow:
       guard acceptLeader(message, at: now, into: &effects), isPromotable else { return }
       campaign(isTransfer: true, at: now, into: &effects)
@@ -132,15 +132,15 @@ extension Raft {
     let (latest, overflowed) = heartbeat.commit.addingReportingOverflow(heartbeat.lag)
     if !overflowed { leaderCommit = max(leaderCommit, latest) }
     learnCommit(heartbeat.commit)
-    // A restart resets `matched`, so the leader must probe again.
-    let isBehind = matched < heartbeat.commit
+    // A restart resets `matchIndex`, so the leader must probe again.
+    let isBehind = matchIndex < heartbeat.commit
     send(
       .heartbeatResponse(round: heartbeat.round, isBehind: isBehind), to: sender, into: &effects)
   }
 
   /// Advances the commit index to the leader's, as far as the logs are known to match.
   private mutating func learnCommit(_ index: UInt64) {
-    commit = max(commit, min(index, matched))
+    commit = max(commit, min(index, matchIndex))
   }
 
   /// Handles AppendEntries: checks the previous entry, truncates any conflict and appends.
@@ -155,7 +155,7 @@ extension Raft {
     if append.previousIndex < commit {
       // Committed entries match every leader's log.
       entries = entries.dropFirst(Int(min(commit - append.previousIndex, UInt64(entries.count))))
-      matched = max(matched, commit)
+      matchIndex = max(matchIndex, commit)
     } else if log.term(at: append.previousIndex) != append.previousTerm {
       return reject(append, message, into: &effects)
     }
@@ -166,7 +166,7 @@ extension Raft {
     if let first = entries.first {
       // A leader's log only grows within a term. Terms must also not decrease from the local
       // committed prefix, which a message that starts inside that prefix may contradict.
-      guard first.index > matched, let before = log.term(at: first.index - 1), first.term >= before
+      guard first.index > matchIndex, let priorTerm = log.term(at: first.index - 1), first.term >= priorTerm
       else {
         return reportViolation(message, .entries, into: &effects)
       }
@@ -177,7 +177,7 @@ extension Raft {
       log.append(contentsOf: entries)
       for (index, configuration) in decoded { activate(configuration, index, into: &effects) }
     }
-    matched = max(matched, last)
+    matchIndex = max(matchIndex, last)
     isAcknowledgementDue = true
     learnCommit(append.commit)
   }

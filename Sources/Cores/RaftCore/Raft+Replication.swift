@@ -59,21 +59,21 @@ extension Raft {
 
   /// Returns the largest value that a quorum has reached; in a joint configuration, a majority of
   /// each half.
-  mutating func quorumValue(own: UInt64, _ value: (RaftProgress) -> UInt64) -> UInt64 {
+  mutating func quorumValue(local: UInt64, _ value: (RaftProgress) -> UInt64) -> UInt64 {
     let current = configuration
-    let incoming = majorityValue(current.voters, own: own, value)
+    let incoming = majorityValue(current.voters, local: local, value)
     guard current.isJoint else { return incoming }
-    return min(incoming, majorityValue(current.outgoing, own: own, value))
+    return min(incoming, majorityValue(current.outgoing, local: local, value))
   }
 
   private mutating func majorityValue(
-    _ voters: [RaftID], own: UInt64, _ value: (RaftProgress) -> UInt64
+    _ voters: [RaftID], local: UInt64, _ value: (RaftProgress) -> UInt64
   ) -> UInt64 {
     guard !voters.isEmpty else { return 0 }
     scratch.removeAll(keepingCapacity: true)
     for voter in voters {
       if voter == id {
-        scratch.append(own)
+        scratch.append(local)
       } else {
         scratch.append(progressIndex(of: voter).map { value(progress[$0]) } ?? 0)
       }
@@ -85,7 +85,7 @@ extension Raft {
   /// Commits the entries that are durable on a quorum, in which the leader counts like any voter.
   /// Only entries of the current term are counted; earlier ones commit with them.
   mutating func advanceCommit() {
-    let index = quorumValue(own: disk.persistedIndex) { $0.match }
+    let index = quorumValue(local: disk.persistedIndex) { $0.match }
     guard index > commit, log.term(at: index) == term else { return }
     commit = index
   }
@@ -93,7 +93,7 @@ extension Raft {
   /// Steps down if no quorum has responded within an election timeout.
   mutating func checkQuorum(at now: Instant, into effects: inout RaftEffects) {
     guard timers.quorum <= now else { return }
-    let lastContact = quorumValue(own: now.nanoseconds) { $0.lastContact.nanoseconds }
+    let lastContact = quorumValue(local: now.nanoseconds) { $0.lastContact.nanoseconds }
     let end = Instant(nanoseconds: lastContact) + electionTimeout
     guard end <= now else {
       timers.quorum = end
@@ -140,18 +140,18 @@ extension Raft {
 
   /// Sends each peer the entries or snapshot chunks that it lacks.
   mutating func replicate(at now: Instant, into effects: inout RaftEffects) {
-    var shared = Batch()
+    var batch = Batch()
     let noticeAt = timers.commitNotice ?? now + settings.commitNoticeDelay
     timers.commitNotice = nil
     for slot in progress.indices {
       switch progress[slot].state {
       case .probe:
         if !progress[slot].isPaused {
-          sendAppend(slot, &shared, at: now, into: &effects)
+          sendAppend(slot, &batch, at: now, into: &effects)
           progress[slot].isPaused = true
         }
       case .replicate:
-        stream(slot, &shared, commitNoticeAt: noticeAt, at: now, into: &effects)
+        stream(slot, &batch, commitNoticeAt: noticeAt, at: now, into: &effects)
       case .snapshot:
         sendChunks(slot, at: now, into: &effects)
       }
@@ -160,14 +160,14 @@ extension Raft {
   }
 
   private mutating func stream(
-    _ slot: Int, _ shared: inout Batch, commitNoticeAt noticeAt: Instant, at now: Instant,
+    _ slot: Int, _ batch: inout Batch, commitNoticeAt noticeAt: Instant, at now: Instant,
     into effects: inout RaftEffects
   ) {
     var didSend = false
     while progress[slot].state == .replicate, progress[slot].next <= log.lastIndex,
       progress[slot].hasCapacity(settings)
     {
-      sendAppend(slot, &shared, at: now, into: &effects)
+      sendAppend(slot, &batch, at: now, into: &effects)
       didSend = true
     }
     if didSend || progress[slot].state != .replicate { return }
@@ -186,23 +186,23 @@ extension Raft {
 
   /// Sends one append message, or offers a snapshot if the entries were compacted.
   private mutating func sendAppend(
-    _ slot: Int, _ shared: inout Batch, at now: Instant,
+    _ slot: Int, _ batch: inout Batch, at now: Instant,
     into effects: inout RaftEffects
   ) {
     let next = progress[slot].next
     guard next <= log.lastIndex, log.term(at: next - 1) != nil else {
       return sendEmpty(slot, at: now, into: &effects)
     }
-    if shared.first != next {
+    if batch.first != next {
       let end = log.batchEnd(
         from: next, bytesMax: settings.entriesBytesPerMessageMax,
         countMax: RaftLimits.entriesPerMessageMax)
-      shared = Batch(first: next, entries: Array(log.slice(next, end)))
+      batch = Batch(first: next, entries: Array(log.slice(next, end)))
     }
-    let last = next + UInt64(shared.entries.count) - 1
-    send(slot, next - 1, shared.entries, into: &effects)
+    let last = next + UInt64(batch.entries.count) - 1
+    send(slot, next - 1, batch.entries, into: &effects)
     if progress[slot].state == .replicate {
-      progress[slot].recordSent(through: last, bytes: shared.byteCount)
+      progress[slot].recordSent(through: last, bytes: batch.byteCount)
     }
   }
 

@@ -3,17 +3,17 @@ internal import Records
 
 /// A snapshot that is being fetched, chunk by chunk.
 struct IncomingSnapshot: Sendable {
-  let head: RaftSnapshotMetadata
+  let metadata: RaftSnapshotMetadata
   var chunks: [[UInt8]?]
-  var received = 0
+  var receivedCount = 0
   /// The chunks that were requested and have not arrived.
   var outstanding: [UInt32] = []
   /// The time of the next retry.
   var deadline: Instant
 
-  init(_ head: RaftSnapshotMetadata, deadline: Instant) {
-    self.head = head
-    chunks = Array(repeating: nil, count: head.chunkDigests.count)
+  init(_ metadata: RaftSnapshotMetadata, deadline: Instant) {
+    self.metadata = metadata
+    chunks = Array(repeating: nil, count: metadata.chunkDigests.count)
     self.deadline = deadline
   }
 }
@@ -46,23 +46,23 @@ extension Raft {
   }
 
   /// Stores the owner's snapshot and compacts the log.
-  mutating func receive(_ created: RaftSnapshot) {
-    let index = created.metadata.index
+  mutating func receive(_ newSnapshot: RaftSnapshot) {
+    let index = newSnapshot.metadata.index
     // A snapshot from a leader may have been installed in the meantime.
     guard pendingSnapshotIndex == index else { return }
     pendingSnapshotIndex = nil
-    guard index > snapshotIndex, log.term(at: index) == created.metadata.term else { return }
-    snapshot = created
+    guard index > snapshotIndex, log.term(at: index) == newSnapshot.metadata.term else { return }
+    snapshot = newSnapshot
     snapshotJitter = random.next(in: 0...settings.snapshotJitterMax)
     bytesSinceSnapshot = 0
     if applied > index {
       for entry in log.slice(index + 1, applied) { bytesSinceSnapshot += entry.byteCount }
     }
-    disk.localSnapshot = created
+    disk.localSnapshot = newSnapshot
     let firstRetained = firstRetainedIndex(snapshotAt: index)
     if firstRetained > log.baseIndex + 1 {
       log.compact(through: firstRetained - 1)
-      disk.compacted = firstRetained - 1
+      disk.compactedThrough = firstRetained - 1
     }
     configurations.compact(through: index)
   }
@@ -100,9 +100,9 @@ extension Raft {
   mutating func handlePull(
     _ slot: Int, _ snapshotID: (index: UInt64, term: UInt64), _ chunk: UInt32, at now: Instant
   ) {
-    guard let offered = progress[slot].snapshot else { return }
-    guard offered.metadata.index == snapshotID.index, offered.metadata.term == snapshotID.term,
-      Int(chunk) < offered.chunks.count
+    guard let offer = progress[slot].snapshot else { return }
+    guard offer.metadata.index == snapshotID.index, offer.metadata.term == snapshotID.term,
+      Int(chunk) < offer.chunks.count
     else {
       progress[slot].isOfferDue = true
       return
@@ -116,7 +116,7 @@ extension Raft {
 
   /// Sends the requested chunks, and repeats the offer if the peer seems to have missed it.
   mutating func sendChunks(_ slot: Int, at now: Instant, into effects: inout RaftEffects) {
-    guard let offered = progress[slot].snapshot else {
+    guard let offer = progress[slot].snapshot else {
       preconditionFailure("R3: \(progress[slot].id) is to fetch nothing")
     }
     let peer = progress[slot].id
@@ -125,13 +125,13 @@ extension Raft {
       && progress[slot].snapshotActivity + pullTimeout <= now
     if progress[slot].isOfferDue || isIdle {
       progress[slot].isOfferDue = false
-      send(.snapshotOffer(offered.metadata), to: peer, into: &effects)
+      send(.snapshotOffer(offer.metadata), to: peer, into: &effects)
     }
     for chunk in progress[slot].chunksDue {
       send(
         .snapshotChunk(
-          index: offered.metadata.index, entryTerm: offered.metadata.term, chunk: chunk,
-          bytes: offered.chunks[Int(chunk)]),
+          index: offer.metadata.index, entryTerm: offer.metadata.term, chunk: chunk,
+          bytes: offer.chunks[Int(chunk)]),
         to: peer, into: &effects)
     }
     progress[slot].chunksDue.removeAll(keepingCapacity: true)
@@ -141,58 +141,58 @@ extension Raft {
 
   /// Handles a snapshot offer: fetches the snapshot unless the log already covers it.
   mutating func receive(
-    _ head: RaftSnapshotMetadata, _ message: RaftMessage, at now: Instant,
+    _ metadata: RaftSnapshotMetadata, _ message: RaftMessage, at now: Instant,
     into effects: inout RaftEffects
   ) {
-    guard head.term <= message.term, !head.configuration.voters.isEmpty,
-      head.index <= RaftLimits.numberMax
+    guard metadata.term <= message.term, !metadata.configuration.voters.isEmpty,
+      metadata.index <= RaftLimits.numberMax
     else { return reportViolation(message, .content, into: &effects) }
-    if head.index <= commit || log.term(at: head.index) == head.term {
+    if metadata.index <= commit || log.term(at: metadata.index) == metadata.term {
       // Log matching: two logs that share an entry share all earlier ones.
-      commit = max(commit, head.index)
+      commit = max(commit, metadata.index)
       // Committed entries match every leader's log; the offered entry may be compacted here.
-      matched = max(matched, commit)
+      matchIndex = max(matchIndex, commit)
       isAcknowledgementDue = true
-      incoming = nil
+      incomingSnapshot = nil
       return
     }
-    if incoming?.head != head {
-      incoming = IncomingSnapshot(head, deadline: now + pullTimeout)
+    if incomingSnapshot?.metadata != metadata {
+      incomingSnapshot = IncomingSnapshot(metadata, deadline: now + pullTimeout)
     }
     retryPull(at: now, into: &effects)
   }
 
   /// Requests all outstanding chunks again.
   mutating func retryPull(at now: Instant, into effects: inout RaftEffects) {
-    incoming?.outstanding.removeAll(keepingCapacity: true)
+    incomingSnapshot?.outstanding.removeAll(keepingCapacity: true)
     pull(at: now, into: &effects)
   }
 
   /// Requests as many chunks as the window allows, and installs the snapshot once complete.
   private mutating func pull(at now: Instant, into effects: inout RaftEffects) {
-    guard var fetching = incoming else { return }
+    guard var download = incomingSnapshot else { return }
     // Keep the reference unique to avoid a copy-on-write of the chunks.
-    incoming = nil
-    if fetching.head.index <= commit { return }
-    if fetching.received == fetching.chunks.count {
-      return install(fetching, into: &effects)
+    incomingSnapshot = nil
+    if download.metadata.index <= commit { return }
+    if download.receivedCount == download.chunks.count {
+      return install(download, into: &effects)
     }
-    fetching.deadline = now + pullTimeout
+    download.deadline = now + pullTimeout
     if role == .follower, let leader {
-      for chunk in fetching.chunks.indices {
-        if fetching.outstanding.count >= settings.pullWindow { break }
+      for chunk in download.chunks.indices {
+        if download.outstanding.count >= settings.pullWindow { break }
         let number = UInt32(chunk)
-        guard fetching.chunks[chunk] == nil, !fetching.outstanding.contains(number) else {
+        guard download.chunks[chunk] == nil, !download.outstanding.contains(number) else {
           continue
         }
-        fetching.outstanding.append(number)
+        download.outstanding.append(number)
         send(
           .snapshotPull(
-            index: fetching.head.index, entryTerm: fetching.head.term, chunk: number),
+            index: download.metadata.index, entryTerm: download.metadata.term, chunk: number),
           to: leader, into: &effects)
       }
     }
-    incoming = fetching
+    incomingSnapshot = download
   }
 
   /// Accepts a chunk from any sender, since its digest authenticates it.
@@ -200,38 +200,38 @@ extension Raft {
     chunk: UInt32, of snapshotID: (index: UInt64, term: UInt64), _ bytes: [UInt8],
     _ message: RaftMessage, at now: Instant, into effects: inout RaftEffects
   ) {
-    guard role == .follower, let head = incoming?.head, head.index == snapshotID.index,
-      head.term == snapshotID.term,
-      Int(chunk) < head.chunkDigests.count, incoming?.chunks[Int(chunk)] == nil
+    guard role == .follower, let metadata = incomingSnapshot?.metadata, metadata.index == snapshotID.index,
+      metadata.term == snapshotID.term,
+      Int(chunk) < metadata.chunkDigests.count, incomingSnapshot?.chunks[Int(chunk)] == nil
     else { return }
-    guard head.verifies(bytes, chunk: Int(chunk)) else {
+    guard metadata.verifies(bytes, chunk: Int(chunk)) else {
       return reportViolation(message, .content, into: &effects)
     }
-    incoming?.chunks[Int(chunk)] = bytes
-    incoming?.received += 1
-    incoming?.outstanding.removeAll { $0 == chunk }
+    incomingSnapshot?.chunks[Int(chunk)] = bytes
+    incomingSnapshot?.receivedCount += 1
+    incomingSnapshot?.outstanding.removeAll { $0 == chunk }
     pull(at: now, into: &effects)
   }
 
   /// Replaces the log and the state with a complete snapshot.
   private mutating func install(
-    _ fetched: IncomingSnapshot, into effects: inout RaftEffects
+    _ download: IncomingSnapshot, into effects: inout RaftEffects
   ) {
-    let complete = RaftSnapshot(metadata: fetched.head, verified: fetched.chunks.compactMap(\.self))
-    let (index, entryTerm) = (complete.metadata.index, complete.metadata.term)
+    let newSnapshot = RaftSnapshot(metadata: download.metadata, verified: download.chunks.compactMap(\.self))
+    let (index, entryTerm) = (newSnapshot.metadata.index, newSnapshot.metadata.term)
     precondition(
       role == .follower && index > commit, "R3: \(role) takes snapshot \(index) over \(commit)")
     log.reset(index: index, term: entryTerm)
-    disk.install(complete)
-    configurations = ConfigurationHistory(index: index, complete.metadata.configuration)
-    snapshot = complete
-    toRestore = complete
+    disk.install(newSnapshot)
+    configurations = ConfigurationHistory(index: index, newSnapshot.metadata.configuration)
+    snapshot = newSnapshot
+    pendingRestore = newSnapshot
     commit = index
     applied = index
     bytesSinceSnapshot = 0
     pendingSnapshotIndex = nil
     // This holds for any leader: committed entries are in every leader's log.
-    matched = max(matched, index)
+    matchIndex = max(matchIndex, index)
     isAcknowledgementDue = true
     effects.notices.append(.snapshotInstalled(index: index))
     effects.notices.append(.configuration(index: index))

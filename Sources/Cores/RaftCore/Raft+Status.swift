@@ -45,6 +45,6 @@ extension Raft {
 
   /// The received and total chunk counts of the incoming snapshot; `nil` if there is none.
   package var snapshotFetched: (chunks: Int, of: Int)? {
-    incoming.map { ($0.received, $0.chunks.count) }
+    incomingSnapshot.map { ($0.receivedCount, $0.chunks.count) }
   }
 }

@@ -26,9 +26,9 @@ extension Raft {
 
   /// Emits the newly committed entries, preceded by any snapshot to restore.
   private mutating func emitCommitted(into effects: inout RaftEffects) {
-    if let toRestore {
-      effects.restored = toRestore
-      self.toRestore = nil
+    if let pendingRestore {
+      effects.restored = pendingRestore
+      self.pendingRestore = nil
     }
     guard applied < commit else { return }
     let entries = log.slice(applied + 1, commit)
@@ -68,12 +68,12 @@ extension Raft {
       send(.voteResponse(isGranted: true), to: candidate, into: &effects)
     }
     guard role == .follower, let leader, !disk.isInstalling else { return }
-    let index = min(matched, disk.persistedIndex)
-    guard index > acknowledged || (isAcknowledgementDue && index == matched),
+    let index = min(matchIndex, disk.persistedIndex)
+    guard index > ackedIndex || (isAcknowledgementDue && index == matchIndex),
       let entryTerm = log.term(at: index)
     else { return }
-    acknowledged = index
-    if index == matched { isAcknowledgementDue = false }
+    ackedIndex = index
+    if index == matchIndex { isAcknowledgementDue = false }
     send(.appendAccepted(index: index, entryTerm: entryTerm), to: leader, into: &effects)
   }
 
@@ -86,7 +86,7 @@ extension Raft {
         progress[slot].probe()
       }
     }
-    if peer == leader { incoming?.deadline = now }
+    if peer == leader { incomingSnapshot?.deadline = now }
   }
 
   /// Handles a lost connection by treating in-flight messages to the peer as lost.

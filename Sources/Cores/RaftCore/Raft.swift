@@ -69,7 +69,7 @@ package struct Raft: ProtocolCore {
   /// The highest index emitted as committed or included in the restored snapshot.
   package internal(set) var applied: UInt64
   var snapshot: RaftSnapshot?
-  var toRestore: RaftSnapshot?
+  var pendingRestore: RaftSnapshot?
 
   // The disk.
   var disk: RaftDisk
@@ -82,18 +82,18 @@ package struct Raft: ProtocolCore {
   package internal(set) var leader: RaftID?
   /// The leader observed in this term; there can be no other.
   var termLeader: RaftID?
-  var granted: [RaftID] = []
+  var votesGranted: [RaftID] = []
 
   // Follower state.
   /// The highest index known to match the current leader's log.
-  var matched: UInt64 = 0
+  var matchIndex: UInt64 = 0
   /// The highest commit index that the current leader has reported.
   package internal(set) var leaderCommit: UInt64 = 0
-  var acknowledged: UInt64 = 0
+  var ackedIndex: UInt64 = 0
   var isAcknowledgementDue = false
   var ranks: [RaftID] = []
   var heartbeatInterval: TimeSpan
-  var incoming: IncomingSnapshot?
+  var incomingSnapshot: IncomingSnapshot?
 
   // Leader state.
   var progress: [RaftProgress] = []
@@ -137,7 +137,7 @@ package struct Raft: ProtocolCore {
     log = recovered.log
     configurations = recovered.configurations
     snapshot = recovery.snapshot
-    toRestore = recovery.snapshot
+    pendingRestore = recovery.snapshot
     applied = recovery.snapshot?.metadata.index ?? 0
     commit = max(recovery.hardState.commit, applied)
     disk = RaftDisk(recovery.hardState, lastIndex: recovered.log.lastIndex)

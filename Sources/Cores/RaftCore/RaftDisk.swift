@@ -6,7 +6,7 @@ internal import Records
 /// Writes complete in order. An in-flight write may contain entries that a later one replaces; its
 /// completion makes neither them nor their replacements count as durable.
 struct RaftDisk: Sendable {
-  private struct InFlight: Sendable {
+  private struct InFlightWrite: Sendable {
     let sequence: UInt64
     let term: UInt64
     let vote: RaftID?
@@ -18,7 +18,7 @@ struct RaftDisk: Sendable {
 
   /// The sequence number of the next write.
   private(set) var sequence: UInt64 = 1
-  private var inFlight: [InFlight] = []
+  private var inFlight: [InFlightWrite] = []
   /// The highest durable index that no in-flight write will undo.
   private(set) var persistedIndex: UInt64
   /// The durable term and vote.
@@ -31,9 +31,9 @@ struct RaftDisk: Sendable {
   private(set) var submittedIndex: UInt64
 
   /// A received snapshot, a local snapshot and a compaction that await submission.
-  var installed: RaftSnapshot?
+  var installedSnapshot: RaftSnapshot?
   var localSnapshot: RaftSnapshot?
-  var compacted: UInt64?
+  var compactedThrough: UInt64?
 
   init(_ state: RaftHardState, lastIndex: UInt64) {
     (term, submittedTerm) = (state.term, state.term)
@@ -42,7 +42,7 @@ struct RaftDisk: Sendable {
   }
 
   /// Whether a received snapshot is not yet durable, so that the log has no durable base.
-  var isInstalling: Bool { installed != nil || inFlight.contains(where: \.isInstall) }
+  var isInstalling: Bool { installedSnapshot != nil || inFlight.contains(where: \.isInstall) }
 
   /// The start of the oldest write that is not durable.
   var oldestStart: Instant? { inFlight.first?.start }
@@ -60,9 +60,9 @@ struct RaftDisk: Sendable {
   mutating func install(_ snapshot: RaftSnapshot) {
     truncate(after: 0)
     submittedIndex = snapshot.metadata.index
-    installed = snapshot
+    installedSnapshot = snapshot
     localSnapshot = nil
-    compacted = nil
+    compactedThrough = nil
   }
 
   /// Returns the next write, or `nil` if nothing has changed.
@@ -73,12 +73,12 @@ struct RaftDisk: Sendable {
   {
     var write = ControlWrite(sequence: sequence)
     let hardStateChanged = term != submittedTerm || vote != submittedVote
-    write.installedSnapshot = installed
+    write.installedSnapshot = installedSnapshot
     if submittedIndex < log.lastIndex {
       write.entries = Array(log.slice(submittedIndex + 1, log.lastIndex))
     }
     write.localSnapshot = localSnapshot
-    write.compactedThrough = compacted
+    write.compactedThrough = compactedThrough
     if hardStateChanged || !write.isEmpty {
       // The stored commit index covers only entries that are already durable: a write can be torn.
       write.hardState = RaftHardState(
@@ -86,12 +86,12 @@ struct RaftDisk: Sendable {
     }
     guard !write.isEmpty else { return nil }
     inFlight.append(
-      InFlight(
+      InFlightWrite(
         sequence: sequence, term: term, vote: vote, lastIndex: log.lastIndex,
-        isInstall: installed != nil, start: now))
+        isInstall: installedSnapshot != nil, start: now))
     sequence += 1
     (submittedTerm, submittedVote, submittedIndex) = (term, vote, log.lastIndex)
-    (installed, localSnapshot, compacted) = (nil, nil, nil)
+    (installedSnapshot, localSnapshot, compactedThrough) = (nil, nil, nil)
     return write
   }
 

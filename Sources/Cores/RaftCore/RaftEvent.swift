@@ -36,7 +36,7 @@ package enum RaftEvent: Sendable {
   case measured(roundTrip: TimeSpan)
   /// Every write up to this one is durable.
   case persisted(through: UInt64)
-  /// The response to `RaftEffects.snapshotWanted`.
+  /// The response to `RaftEffects.snapshotRequest`.
   case snapshotTaken(RaftSnapshot)
   /// `nextDeadline` has passed, and all messages received before it were handled.
   case deadline

@@ -95,8 +95,8 @@ extension RaftMessage.Body {
       writer.writeVariable(hintTerm)
     case .heartbeat(let heartbeat):
       heartbeat.encode(into: &writer)
-    case .snapshotOffer(let head):
-      head.encode(into: &writer)
+    case .snapshotOffer(let metadata):
+      metadata.encode(into: &writer)
     case .snapshotPull(let index, let entryTerm, let chunk):
       writer.writeVariable(index)
       writer.writeVariable(entryTerm)
@@ -145,11 +145,11 @@ extension RaftMessage.Body {
     case 11: self = .timeoutNow
     case 12: self = .readIndex(context: try RaftMessage.readNumber(span, &cursor))
     case 14:
-      let head = try RaftSnapshotMetadata(from: span, at: &cursor)
-      guard head.index <= RaftLimits.numberMax, head.term <= RaftLimits.numberMax else {
+      let metadata = try RaftSnapshotMetadata(from: span, at: &cursor)
+      guard metadata.index <= RaftLimits.numberMax, metadata.term <= RaftLimits.numberMax else {
         throw .overLimit
       }
-      self = .snapshotOffer(head)
+      self = .snapshotOffer(metadata)
     case 15, 16: self = try RaftMessage.Body.readChunk(tag, span, &cursor)
     // open set: tags of later versions
     default: throw .unknownTag(tag)
@@ -184,8 +184,8 @@ extension RaftMessage.Append: WireCodable {
     commit = try RaftMessage.readNumber(span, &cursor)
     let count = try cursor.readCount(
       span, limit: RaftLimits.entriesPerMessageMax, bytesEach: 4)
-    var read: [RaftEntry] = []
-    read.reserveCapacity(count)
+    var decoded: [RaftEntry] = []
+    decoded.reserveCapacity(count)
     var term = previousTerm
     for offset in 0..<UInt64(count) {
       let entry = try RaftEntry(from: span, at: &cursor)
@@ -197,9 +197,9 @@ extension RaftMessage.Append: WireCodable {
         entry.index <= RaftLimits.numberMax
       else { throw .invalid("appended entries whose terms fall") }
       term = entry.term
-      read.append(entry)
+      decoded.append(entry)
     }
-    entries = read
+    entries = decoded
   }
 }
 
@@ -219,8 +219,8 @@ extension RaftMessage.Heartbeat: WireCodable {
     round = try RaftMessage.readNumber(span, &cursor)
     intervalMilliseconds = try cursor.readUInt16(span)
     let count = try cursor.readCount(span, limit: RaftLimits.ranksMax, bytesEach: 8)
-    var read: [RaftID] = []
-    for _ in 0..<count { read.append(try RaftMessage.readID(span, &cursor)) }
-    ranks = read
+    var decoded: [RaftID] = []
+    for _ in 0..<count { decoded.append(try RaftMessage.readID(span, &cursor)) }
+    ranks = decoded
   }
 }

@@ -36,11 +36,11 @@ struct RecoveredLog {
   init(
     _ recovery: ControlRecovery, bootstrap: RaftConfiguration?
   ) throws(RaftRecoveryFault) {
-    let head = recovery.snapshot?.metadata
-    let (snapshotIndex, snapshotTerm) = (head?.index ?? 0, head?.term ?? 0)
+    let metadata = recovery.snapshot?.metadata
+    let (snapshotIndex, snapshotTerm) = (metadata?.index ?? 0, metadata?.term ?? 0)
     var log = RaftLog(baseIndex: snapshotIndex, baseTerm: snapshotTerm)
-    var stored = recovery.entries[...]
-    if let last = stored.last, last.index > snapshotIndex, let first = stored.first {
+    var entries = recovery.entries[...]
+    if let last = entries.last, last.index > snapshotIndex, let first = entries.first {
       guard first.index <= snapshotIndex + 1 else {
         throw RaftRecoveryFault(reason: .gap, index: first.index)
       }
@@ -49,10 +49,10 @@ struct RecoveredLog {
       } else if first.index <= snapshotIndex {
         // The term before the first entry is not stored, so that entry becomes the base.
         log.reset(index: first.index, term: first.term)
-        stored = stored.dropFirst()
+        entries = entries.dropFirst()
       }
-      try RecoveredLog.check(stored, after: log, termMax: recovery.hardState.term)
-      log.append(contentsOf: stored)
+      try RecoveredLog.check(entries, after: log, termMax: recovery.hardState.term)
+      log.append(contentsOf: entries)
     }
     guard log.term(at: snapshotIndex) == snapshotTerm else {
       throw RaftRecoveryFault(reason: .snapshot, index: snapshotIndex)
@@ -64,7 +64,7 @@ struct RecoveredLog {
       throw RaftRecoveryFault(reason: .short, index: recovery.hardState.commit)
     }
     var history = ConfigurationHistory(
-      index: snapshotIndex, head?.configuration ?? bootstrap ?? RaftConfiguration())
+      index: snapshotIndex, metadata?.configuration ?? bootstrap ?? RaftConfiguration())
     for entry in log.entries where entry.kind == .configuration && entry.index > snapshotIndex {
       guard let configuration = try? RaftConfiguration(decoding: entry.payload) else {
         // The cause is irrelevant: this member decoded the entry before writing it.

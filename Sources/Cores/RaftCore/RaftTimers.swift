@@ -55,7 +55,7 @@ extension Raft {
     case .follower, .preCandidate, .candidate:
       next = earlier(next, timers.election)
       next = earlier(next, probeDue)
-      next = earlier(next, incoming?.deadline)
+      next = earlier(next, incomingSnapshot?.deadline)
     }
     return next
   }
@@ -157,7 +157,7 @@ extension Raft {
         timers.lastProbe = now
         send(.probe, to: leader, into: &effects)
       }
-      if let due = incoming?.deadline, due <= now { retryPull(at: now, into: &effects) }
+      if let due = incomingSnapshot?.deadline, due <= now { retryPull(at: now, into: &effects) }
     }
   }
 
