@@ -39,10 +39,10 @@ extension SnapshotFetch {
   // MARK: Responses
 
   /// Removes a pending request and marks its part as missing again.
-  private mutating func removeRequest(_ id: SnapshotRequestID) -> Pending? {
+  private mutating func removeRequest(_ id: SnapshotRequestID) -> PendingRequest? {
     guard let pending = requests[id] else { return nil }
     requests[id] = nil
-    if let slot = slot(of: pending.peer) { peers[slot].pending -= 1 }
+    if let slot = slot(of: pending.peer) { peers[slot].pendingCount -= 1 }
     if case .part(let height, let index) = pending.request, height == manifest?.height,
       states[Int(index)] == .requested
     {
@@ -115,14 +115,14 @@ extension SnapshotFetch {
     }
     guard case .seeking = phase else { return }
     // Reuse the identical parts of an abandoned snapshot.
-    var kept: [Int] = []
-    if let before = abandoned, before.manifest.parts.count == manifest.parts.count {
-      kept = before.stored.filter { before.manifest.parts[$0] == manifest.parts[$0] }
+    var reusedParts: [Int] = []
+    if let previous = abandoned, previous.manifest.parts.count == manifest.parts.count {
+      reusedParts = previous.stored.filter { previous.manifest.parts[$0] == manifest.parts[$0] }
     }
     abandoned = nil
-    begin(manifest, keeping: kept)
+    begin(manifest, keeping: reusedParts)
     source = peer
-    effects.started = (manifest, kept)
+    effects.started = (manifest, reusedParts)
   }
 
   // MARK: Time
@@ -146,7 +146,7 @@ extension SnapshotFetch {
     {
       consider(progressAt + limits.stallTimeout)
     }
-    for peer in peers where isUsable(peer) && peer.pending == 0 {
+    for peer in peers where isUsable(peer) && peer.pendingCount == 0 {
       if needsOffer(peer) {
         consider(max(peer.notBefore, (peer.offerRequestedAt ?? .origin) + limits.offerInterval))
       } else if peer.notBefore != .origin {
@@ -219,7 +219,7 @@ extension SnapshotFetch {
   }
 
   private mutating func requestOffers(at now: Instant, into effects: inout Effects) {
-    for slot in peers.indices where isUsable(peers[slot]) && peers[slot].pending == 0 {
+    for slot in peers.indices where isUsable(peers[slot]) && peers[slot].pendingCount == 0 {
       let peer = peers[slot]
       guard peer.notBefore <= now, needsOffer(peer) else { continue }
       if let requested = peer.offerRequestedAt, requested + limits.offerInterval > now { continue }
@@ -237,15 +237,15 @@ extension SnapshotFetch {
   private mutating func requestManifest(at now: Instant, into effects: inout Effects) {
     guard !isRequestingManifest else { return }
     guard let chooseAt, chooseAt <= now || !isRequestingOffers else { return }
-    let offering = peers.indices.filter { isUsable(peers[$0]) && (peers[$0].offer ?? 0) > 0 }
-    let candidates = offering.filter { peers[$0].notBefore <= now }
+    let offeringPeers = peers.indices.filter { isUsable(peers[$0]) && (peers[$0].offer ?? 0) > 0 }
+    let candidates = offeringPeers.filter { peers[$0].notBefore <= now }
     guard
       let best = candidates.max(by: {
         (peers[$1].stalls, peers[$0].offer ?? 0, peers[$1].failures)
           < (peers[$0].stalls, peers[$1].offer ?? 0, peers[$0].failures)
       }), let height = peers[best].offer
     else {
-      self.chooseAt = offering.map { peers[$0].notBefore }.min()
+      self.chooseAt = offeringPeers.map { peers[$0].notBefore }.min()
       return
     }
     _ = send(.manifest(height: height), best, at: now, into: &effects)
@@ -258,10 +258,10 @@ extension SnapshotFetch {
       while firstMissing < states.count, states[firstMissing] != .missing { firstMissing += 1 }
       guard firstMissing < states.count else { return }
       let servers = peers.indices.filter {
-        isServing(peers[$0], manifest.height) && peers[$0].pending < limits.perPeerMax
+        isServing(peers[$0], manifest.height) && peers[$0].pendingCount < limits.perPeerMax
           && peers[$0].notBefore <= now
       }
-      guard let server = servers.min(by: { peers[$0].pending < peers[$1].pending }),
+      guard let server = servers.min(by: { peers[$0].pendingCount < peers[$1].pendingCount }),
         send(
           .part(height: manifest.height, index: UInt32(firstMissing)), server, at: now,
           into: &effects)
@@ -273,15 +273,15 @@ extension SnapshotFetch {
   private mutating func send(
     _ request: SnapshotRequest, _ slot: Int, at now: Instant, into effects: inout Effects
   ) -> Bool {
-    guard requests.count < limits.requestsMax, peers[slot].pending < limits.perPeerMax else {
+    guard requests.count < limits.requestsMax, peers[slot].pendingCount < limits.perPeerMax else {
       return false
     }
     precondition(isUsable(peers[slot]), "N3: peer \(peers[slot].index.value) is asked")
     let id = SnapshotRequestID(value: nextRequest)
     nextRequest += 1
     counters.requests += 1
-    peers[slot].pending += 1
-    requests[id] = Pending(
+    peers[slot].pendingCount += 1
+    requests[id] = PendingRequest(
       peer: peers[slot].index, request: request, deadline: now + limits.requestTimeout)
     effects.requests.append(.init(identifier: id, peer: peers[slot].index, request: request))
     return true
@@ -293,7 +293,7 @@ extension SnapshotFetch {
   package var brokenInvariant: String? {
     for peer in peers {
       let pending = requests.entries.count { $0.value.peer == peer.index }
-      if pending != peer.pending { return "N2: \(pending) requests counted as \(peer.pending)" }
+      if pending != peer.pendingCount { return "N2: \(pending) requests counted as \(peer.pendingCount)" }
       if pending > limits.perPeerMax { return "N2: \(pending) requests at one peer" }
       if peer.isBanned && pending > 0 { return "N3: \(pending) requests at a banned peer" }
     }

@@ -60,7 +60,7 @@ package struct SnapshotFetch: ProtocolCore {
   /// The effects that the owner must perform, in this order: store, then send.
   package struct Effects: Sendable {
     /// A request to send.
-    package struct Outgoing: Sendable {
+    package struct OutgoingRequest: Sendable {
       package let identifier: SnapshotRequestID
       package let peer: PeerIndex
       package let request: SnapshotRequest
@@ -72,7 +72,7 @@ package struct SnapshotFetch: ProtocolCore {
     /// Verified parts to store.
     package var store: [(part: Int, height: UInt64, rows: [[UInt8]])] = []
     /// Requests to send.
-    package var requests: [Outgoing] = []
+    package var requests: [OutgoingRequest] = []
     /// Requests whose responses are no longer needed.
     package var cancelled: [SnapshotRequestID] = []
     /// Peers to disconnect, with their violations.
@@ -105,14 +105,14 @@ package struct SnapshotFetch: ProtocolCore {
     var isSuspended = false
     /// The number of the peer's manifests that were abandoned.
     var stalls = 0
-    var pending = 0
+    var pendingCount = 0
     var failures = 0
     var notBefore = Instant.origin
     /// The time of the last offer request.
     var offerRequestedAt: Instant?
   }
 
-  struct Pending: Sendable {
+  struct PendingRequest: Sendable {
     let peer: PeerIndex
     let request: SnapshotRequest
     let deadline: Instant
@@ -125,7 +125,7 @@ package struct SnapshotFetch: ProtocolCore {
   package let limits: SnapshotLimits
   var phase = Phase.seeking
   var peers: [Peer] = []
-  var requests = SortedMap<SnapshotRequestID, Pending>()
+  var requests = SortedMap<SnapshotRequestID, PendingRequest>()
   var nextRequest: UInt64 = 1
   var states: [PartState] = []
   /// Nothing before this part is missing.
@@ -234,7 +234,7 @@ package struct SnapshotFetch: ProtocolCore {
     effects.isComplete = true
     effects.cancelled += requests.entries.map(\.key)
     requests.removeAll()
-    for index in peers.indices { peers[index].pending = 0 }
+    for index in peers.indices { peers[index].pendingCount = 0 }
   }
 }
 

@@ -58,7 +58,7 @@ package struct SnapshotManifest: Hashable, Sendable {
   /// The subsequent headers, up to one that a quorum finalized directly. One of them certifies the
   /// state.
   package let links: [BlockHeader]
-  /// A quorum's `finalize` for the last of them.
+  /// A quorum's `finalize` certificate for the last header in `links`.
   package let certificate: Certificate
   /// The handovers from the first epoch to the certificate's, as selected by `form`.
   package let epochs: [EpochLink]
@@ -134,22 +134,22 @@ extension SnapshotManifest {
     guard block.isConsistent, isCertified else { return .unvouched }
     var validators = genesis
     var epoch: UInt64 = 1
-    var atCheckpoint = genesis
-    var memo = SignatureCache()
+    var checkpointSet = genesis
+    var cache = SignatureCache()
     for link in epochs {
       if form == .changes { epoch = max(epoch, link.boundary.epoch) }
       let statement = Handover.statement(
         chain: chain, boundary: link.boundary.reference, next: link.validators)
       guard link.boundary.epoch == epoch, link.boundary.chain == chain,
         link.handover.statement == statement,
-        Verified(checking: link.handover, in: validators, cache: &memo) != nil
+        Verified(checking: link.handover, in: validators, cache: &cache) != nil
       else { return .handover(epoch: epoch) }
       validators = link.validators
       epoch += 1
-      if let checkpoint, epoch <= checkpoint.epoch { atCheckpoint = validators }
+      if let checkpoint, epoch <= checkpoint.epoch { checkpointSet = validators }
     }
     if let checkpoint, last.epoch >= checkpoint.epoch,
-      !checkpoint.allows(atCheckpoint, in: checkpoint.epoch)
+      !checkpoint.allows(checkpointSet, in: checkpoint.epoch)
     {
       return .checkpoint(epoch: checkpoint.epoch)
     }
@@ -158,7 +158,7 @@ extension SnapshotManifest {
     guard form == .changes ? last.epoch >= epoch : last.epoch == epoch,
       last.validatorSetHash == validators.hash,
       certificate.statement == statement,
-      Verified(checking: certificate, in: validators, cache: &memo) != nil
+      Verified(checking: certificate, in: validators, cache: &cache) != nil
     else { return .unsigned }
     return nil
   }

@@ -6,7 +6,7 @@ package enum SnapshotRequest: Hashable, Sendable {
   case offer
   /// The manifest of the snapshot at a height.
   case manifest(height: UInt64)
-  /// One of its parts.
+  /// One part of the snapshot at a height.
   case part(height: UInt64, index: UInt32)
 
   /// The longest encoded request, in bytes.

@@ -35,7 +35,7 @@ package struct SnapshotRequests {
   }
 }
 
-extension SnapshotFetch.Effects.Outgoing {
+extension SnapshotFetch.Effects.OutgoingRequest {
   /// The request as it is sent.
   package var frame: [UInt8] { [RequestKind.snapshot.rawValue] + request.encoded }
 }
