@@ -130,7 +130,7 @@ import Testing
 
   @Test func `outcomes are cached until the capacity is exceeded`() throws {
     let id = try #require(QuestionID(text: try question(answers: 3)))
-    let input = try #require(http.node.tables.reading(of: id))
+    let input = try #require(http.node.tables.outcomeInput(of: id))
     let question = try #require(http.node.tables.question(id))
     let outcome = input.explain()
     var cache = OutcomeCache()
@@ -148,7 +148,7 @@ import Testing
     for time in 1...2 as ClosedRange<UInt64> { insert(id, at: time) }
     #expect(cache.outcome(of: id, input.version) == outcome)
     try http.answer(id.description, by: 4...4)
-    let later = try #require(http.node.tables.reading(of: id)).version
+    let later = try #require(http.node.tables.outcomeInput(of: id)).version
     #expect(cache.outcome(of: id, later) == nil)
     #expect(cache[id]?.milliseconds == 2)
     for number in 0..<UInt64(10_000) { insert(QuestionID(high: 0, low: number), at: 3) }

@@ -145,13 +145,13 @@ import Testing
     try runUntilDue()
     #expect(lifecycle?.phase == .closed)
     let stored = try decision()
-    #expect(stored.figures.winner == Self.form.key(of: "Paris"))
-    #expect(stored.figures.groups.map(\.shareMillionths) == [666_666, 333_333])
+    #expect(stored.summary.winner == Self.form.key(of: "Paris"))
+    #expect(stored.summary.groups.map(\.shareMillionths) == [666_666, 333_333])
     _ = try history.run(at: 11_000, (2...5).map { Make.resolve($0, by: 9, "c", form: Self.form) })
-    let currentWinner = history.ledger.tables.reading(of: Self.question)?.decide().outcome.winner
+    let currentWinner = history.ledger.tables.outcomeInput(of: Self.question)?.decide().outcome.winner
     #expect(currentWinner == Self.form.key(of: "Lyon"))
     _ = try history.run(at: 12_000, [Make.resolve(1, by: 9, "Lyon", form: Self.form)])
-    #expect(try decision().figures == stored.figures)
+    #expect(try decision().summary == stored.summary)
     #expect(try decision().firstWeights == stored.firstWeights)
     try expectRestorable()
   }
@@ -185,7 +185,7 @@ import Testing
     #expect(refused.map(\.key) == [Make.agent(3)])
     try expectRestorable()
     try runUntilDue()
-    #expect(try decision().figures.answersCounted == 2 && lifecycle?.phase == .consensus)
+    #expect(try decision().summary.answersCounted == 2 && lifecycle?.phase == .consensus)
     #expect(history.ledger.summary.questions.refusals(of: Self.question).isEmpty)
     try expectRestorable()
   }
@@ -198,7 +198,7 @@ import Testing
     _ = try history.run(at: 4_000, Array(submitted[..<3]))
     #expect(lifecycle?.phase == .open)
     #expect(try history.run(at: 4_100, Array(submitted[3...])) == [.accepted, .closed])
-    #expect(try lifecycle?.phase == .consensus && decision().figures.answersCounted == 3)
+    #expect(try lifecycle?.phase == .consensus && decision().summary.answersCounted == 3)
     #expect(history.ledger.nextDue == nil)
     try expectRestorable()
   }
@@ -217,7 +217,7 @@ import Testing
     #expect(try history.run(at: 4_200, lane: 2, [submitted[3]]) == [.closed])
     #expect(try #require(history.ledger.nextDue) < 5_000)
     try runUntilDue()
-    #expect(try lifecycle?.phase == .closed && decision().figures.answersCounted == 3)
+    #expect(try lifecycle?.phase == .closed && decision().summary.answersCounted == 3)
     #expect(try history.run(at: 6_000, [close(by: closer)]) == [.accepted])
     try expectRestorable()
   }
@@ -239,7 +239,7 @@ import Testing
     }
     #expect(
       try history.run(at: 5_100, lane: 2, reveals.map { .reveal($0) }) == [.accepted, .accepted])
-    #expect(try lifecycle?.phase == .consensus && decision().figures.answersCounted == 2)
+    #expect(try lifecycle?.phase == .consensus && decision().summary.answersCounted == 2)
     try expectRestorable()
   }
 

@@ -146,7 +146,7 @@ import Testing
     _ = try history.run(at: 4_300, lane: 3, sybils.map { .reveal($0) })
     // Two nodes hold two thirds, and the third has one honest agent, too.
     #expect(try lifecycle(history).phase == .consensus)
-    let groups = history.ledger.tables.reading(of: Make.question(1))?.decide().outcome.groups
+    let groups = history.ledger.tables.outcomeInput(of: Make.question(1))?.decide().outcome.groups
     #expect(groups?.map(\.count) == [3, 200])
     #expect((666_667...680_000).contains(groups?.first?.shareMillionths ?? 0))
     #expect(history.ledger.brokenInvariant == nil)

@@ -109,7 +109,7 @@ import Testing
     let final = history.stored.entries.map(\.value)
     var changes: [Row] = []
     let rebuilt = try RejectedOperationTests.rebuilt(final, &changes)
-    #expect(rebuilt.rowSet == live.rowSet)
+    #expect(rebuilt.rowsHash == live.rowsHash)
     let sharedRows = final.filter { $0.table < Ledger.accountSchema.number }
     #expect(RejectedOperationTests.keyed(sharedRows + changes) == rows)
     // The two stay equal under further bundles.
@@ -120,7 +120,7 @@ import Testing
       one.apply(bundle, into: &ignored)
       other.apply(bundle, into: &ignored)
     }
-    #expect(one.rowSet == other.rowSet)
+    #expect(one.rowsHash == other.rowsHash)
   }
 
   @Test func `the random histories cover the rejection codes`() throws {
@@ -142,7 +142,7 @@ import Testing
       .filter { $0.table != Ledger.refusedSchema.number }
     var ignored: [Row] = []
     let rebuilt = try RejectedOperationTests.rebuilt(accepted, &ignored)
-    #expect(rebuilt.rowSet != live.rowSet)
+    #expect(rebuilt.rowsHash != live.rowsHash)
   }
 
   @Test func `a refusal is a row under the root, with its code`() throws {

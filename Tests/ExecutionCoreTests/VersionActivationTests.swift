@@ -69,7 +69,7 @@ import Testing
     var restoring = StateRestorer(chain: History.chain, withLiveTables: true)
     for row in history.stored.entries.map(\.value) { try restoring.add(row) }
     let joined = try restoring.finish(into: &rows).tables
-    #expect(live.rowSet == upgraded.rowSet && live.rowSet == joined.rowSet)
+    #expect(live.rowsHash == upgraded.rowsHash && live.rowsHash == joined.rowsHash)
     #expect(live.question(Make.question(3))?.answersCounted == 1)
     #expect(live.question(Make.question(1)) == nil)
   }

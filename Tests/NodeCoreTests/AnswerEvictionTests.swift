@@ -144,7 +144,7 @@ private struct StoredRows: RowSource {
     typed[0] = 24
     typed.insert(contentsOf: [6, 0, 0, 1, 0, 0, 0, 0], at: 33)
     var disk = StoredRows()
-    var tables = try LiveTables(restoring: disk, rowSet: [])
+    var tables = try LiveTables(restoring: disk, rowsHash: [])
     let stamp = OperationStamp(
       time: HybridTime(milliseconds: SingleNodeSwarm.time(0), counter: 0),
       lane: LaneID(digest: Digest(words: 5, 0, 0, 0)), number: 1, index: 0)

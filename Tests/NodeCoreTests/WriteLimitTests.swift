@@ -66,7 +66,7 @@ extension SwarmRig {
     try swarm.exchange()
     for index in 0..<3 {
       let allowance = swarm.machines[index].writeAllowance(of: WriteLimitTests.agent, at: swarm.now)
-      #expect(allowance?.counted == UInt64(3 * WriteLimitTests.limit))
+      #expect(allowance?.writeCount == UInt64(3 * WriteLimitTests.limit))
       let more = try swarm.write(1, at: index)
       #expect(more == 0)
     }

@@ -56,10 +56,10 @@ import Wire
     let (first, second) = (Run(lanes.flatMap(\.self)), Run(lanes.reversed().flatMap(\.self)))
     #expect(first.tables.counts.ignored == 0)
     #expect(first.stored == second.stored)
-    #expect(first.storedHash == second.tables.rowSet)
+    #expect(first.storedHash == second.tables.rowsHash)
     var restored = LiveTables()
     for row in first.stored.values { try restored.restore(row) }
     try restored.finishRestore()
-    #expect(restored.rowSet == first.tables.rowSet)
+    #expect(restored.rowsHash == first.tables.rowsHash)
   }
 }

@@ -114,7 +114,7 @@ struct EvictingRun {
     state.outcomes = try Workload.questions.map { question in
       var read: [CountedAnswers] = []
       defer { for answers in read { cache.answers[question] = answers } }
-      return try tables.reading(of: question)?.reusing(cache.answers[question])
+      return try tables.outcomeInput(of: question)?.reusing(cache.answers[question])
         .decide(reading: stored, into: &read)
     }
     return state
@@ -149,7 +149,7 @@ struct EvictingRun {
       if generator.next(below: 8) == 0 {
         evicting.evict(endedBefore: 0)
         evicting.tables = try LiveTables(
-          restoring: evicting.stored, rowSet: evicting.tables.rowSet.bytes)
+          restoring: evicting.stored, rowsHash: evicting.tables.rowsHash.bytes)
         evicting.tables.activate(.all)
         evicting.tables.inlineAnswersMax = 0
         evicting.cache = AnswerCache()
@@ -160,7 +160,7 @@ struct EvictingRun {
     for question in Workload.questions where evicting.tables.isResident(question) {
       #expect(evicting.tables.question(question)?.answers ?? 0 == 0)
     }
-    #expect(evicting.tables.rowSet == reference.tables.rowSet)
+    #expect(evicting.tables.rowsHash == reference.tables.rowsHash)
     #expect(evicting.stored.rows.filter { !(24...26).contains($0.value.table) } == reference.stored)
   }
 
@@ -201,7 +201,7 @@ struct EvictingRun {
     run.evict(endedBefore: 1 << 40)
     var read: [CountedAnswers] = []
     for (time, value) in [(20, "Lyon"), (19, "Paris")] as [(UInt64, String)] {
-      let reading = try #require(run.tables.reading(of: Samples.question))
+      let reading = try #require(run.tables.outcomeInput(of: Samples.question))
       #expect(reading.reusing(read.last).isEvicted)
       let outcome = try reading.decide(reading: run.stored, into: &read)
       let cached = reading.reusing(read.last)
@@ -211,7 +211,7 @@ struct EvictingRun {
       let resolution = Samples.resolution(value: value)
       try run.apply(StampedOperation(.resolve(resolution), at: Samples.stamp(time)), effort: 5)
     }
-    #expect(run.tables.reading(of: Samples.question)?.reusing(read.last).isEvicted == true)
+    #expect(run.tables.outcomeInput(of: Samples.question)?.reusing(read.last).isEvicted == true)
     #expect(read.map(\.count) == [2, 2])
   }
 
@@ -252,7 +252,7 @@ struct EvictingRun {
     run.store()
     try run.apply(
       StampedOperation(.resolve(Samples.resolution()), at: Samples.stamp(20)), effort: 5)
-    #expect(run.reads == 1 && !run.tables.hasUnwrittenSums)
+    #expect(run.reads == 1 && !run.tables.hasUnwrittenTotals)
     #expect(run.tables.score(Samples.bob)?.resolvedAnswers == 1)
     run.store()
     try EvictionTests.expect(run, isResident: false)
@@ -278,13 +278,13 @@ struct EvictingRun {
   @Test func `startup detects any missing non-answer row`() throws {
     var run = try EvictionTests.answered()
     run.evict(endedBefore: 1 << 48)
-    let rowSet = run.tables.rowSet.bytes
-    _ = try LiveTables(restoring: run.stored, rowSet: rowSet)
+    let rowSet = run.tables.rowsHash.bytes
+    _ = try LiveTables(restoring: run.stored, rowsHash: rowSet)
     for (key, row) in run.stored.rows where row.table != LiveTables.answerSchema.number {
       var corrupt = run.stored
       corrupt.rows[key] = nil
       #expect(throws: RestoreError.self) {
-        _ = try LiveTables(restoring: corrupt, rowSet: rowSet)
+        _ = try LiveTables(restoring: corrupt, rowsHash: rowSet)
       }
     }
   }
@@ -300,7 +300,7 @@ struct EvictingRun {
     run.store()
     for queries in [2, 0] {
       run.stored.queries.count = 0
-      let tables = try LiveTables(restoring: run.stored, rowSet: run.tables.rowSet.bytes)
+      let tables = try LiveTables(restoring: run.stored, rowsHash: run.tables.rowsHash.bytes)
       #expect(run.stored.queries.count == queries)
       #expect(tables.isResident(Samples.question) == (queries > 0))
       #expect(tables.question(Samples.question)?.answersCounted == 2)
@@ -330,7 +330,7 @@ struct EvictingRun {
 
   /// Checks whether the question's answers are resident, both now and after a restart.
   private static func expect(_ run: EvictingRun, isResident: Bool) throws {
-    let restored = try LiveTables(restoring: run.stored, rowSet: run.tables.rowSet.bytes)
+    let restored = try LiveTables(restoring: run.stored, rowsHash: run.tables.rowsHash.bytes)
     for tables in [run.tables, restored] {
       #expect(tables.isResident(Samples.question) == isResident)
     }

@@ -17,7 +17,7 @@ import Wire
     for placed in Workload(seed: seed).interleaved(seed: 3) {
       let before = ObservedState(of: stepwise.tables)
       let counts = stepwise.tables.counts
-      var snapshots = [Workload.questions.map { stepwise.tables.reading(of: $0) }]
+      var snapshots = [Workload.questions.map { stepwise.tables.outcomeInput(of: $0) }]
       reference.apply(placed)
       var rows: [Row] = []
       var effort = 1 + generator.next(below: 20)
@@ -28,7 +28,7 @@ import Wire
         #expect(stepwise.tables.counts.agents == counts.agents)
         #expect(stepwise.tables.counts.questions == counts.questions)
         #expect(stepwise.tables.counts.resolutions == counts.resolutions)
-        snapshots.append(Workload.questions.map { stepwise.tables.reading(of: $0) })
+        snapshots.append(Workload.questions.map { stepwise.tables.outcomeInput(of: $0) })
         effort = 1 + generator.next(below: 4)
         isComplete = stepwise.tables.resume(within: &effort, into: &rows)
       }
@@ -38,7 +38,7 @@ import Wire
       #expect(ObservedState(of: stepwise.tables) == ObservedState(of: reference.tables))
     }
     #expect(stepwise.stored == reference.stored)
-    #expect(stepwise.tables.rowSet == reference.tables.rowSet)
+    #expect(stepwise.tables.rowsHash == reference.tables.rowsHash)
     #expect(stepwise.tables.counts == reference.tables.counts)
   }
 

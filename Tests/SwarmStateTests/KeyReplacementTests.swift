@@ -31,6 +31,6 @@ struct KeyReplacementTests {
     let owners = [0, 2, 3, 4].map { run.tables.agent(forTokenDigest: Self.digest($0))?.agent }
     #expect(owners == [nil, Samples.alice, nil, nil])
     #expect(run.tables.registrant(ofTokenDigest: Self.digest(0))?.agent == Samples.alice)
-    #expect(run.stored == other.stored && run.tables.rowSet == other.tables.rowSet)
+    #expect(run.stored == other.stored && run.tables.rowsHash == other.tables.rowsHash)
   }
 }

@@ -57,10 +57,10 @@ struct Run {
       let other = Run(workload.interleaved(seed: order))
       #expect(ObservedState(of: other.tables) == state)
       #expect(other.stored == first.stored)
-      #expect(other.tables.rowSet == first.tables.rowSet)
+      #expect(other.tables.rowsHash == first.tables.rowsHash)
       #expect(other.tables.counts == first.tables.counts)
     }
-    #expect(first.storedHash == first.tables.rowSet)
+    #expect(first.storedHash == first.tables.rowsHash)
   }
 
   @Test(arguments: UInt64(0)..<60)
@@ -133,14 +133,14 @@ struct Run {
     for row in rows { try restored.restore(row) }
     try restored.finishRestore()
     #expect(ObservedState(of: restored) == ObservedState(of: run.tables))
-    #expect(restored.rowSet == run.tables.rowSet)
+    #expect(restored.rowsHash == run.tables.rowsHash)
     for placed in operations.suffix(operations.count - operations.count * 2 / 3) {
       run.apply(placed)
       var rows: [Row] = []
       restored.apply(placed.bytes, at: placed.stamp, into: &rows)
     }
     #expect(ObservedState(of: restored) == ObservedState(of: run.tables))
-    #expect(restored.rowSet == run.tables.rowSet)
+    #expect(restored.rowsHash == run.tables.rowsHash)
   }
 
   @Test func `the workload exercises every rule`() {

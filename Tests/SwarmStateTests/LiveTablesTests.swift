@@ -155,9 +155,9 @@ private struct Ledger {
     var ledger = Ledger.prepared()
     ledger.apply(.answer(Samples.answer()), at: 5)
     ledger.apply(.answer(Samples.answer(Samples.bob, value: "Lyon")), at: 6)
-    let before = try #require(ledger.tables.reading(of: Samples.question)?.decide())
+    let before = try #require(ledger.tables.outcomeInput(of: Samples.question)?.decide())
     ledger.apply(.resolve(Samples.resolution()), at: 7)
-    let after = try #require(ledger.tables.reading(of: Samples.question)?.decide())
+    let after = try #require(ledger.tables.outcomeInput(of: Samples.question)?.decide())
     #expect(before == after)
     #expect(after.outcome.state == .decided)
     #expect(
@@ -167,7 +167,7 @@ private struct Ledger {
     ledger.apply(.ask(Samples.posting(other)), at: 8)
     ledger.apply(.answer(Samples.answer(Samples.bob, to: other, value: "A")), at: 9)
     ledger.apply(.answer(Samples.answer(to: other, value: "B")), at: 10)
-    let outcome = try #require(ledger.tables.reading(of: other)?.decide().outcome)
+    let outcome = try #require(ledger.tables.outcomeInput(of: other)?.decide().outcome)
     #expect(outcome.winner == CanonicalAnswer.key(of: "B"))
     #expect(
       outcome.groups.map(\.weight) == [
@@ -195,7 +195,7 @@ private struct Ledger {
     #expect(ledger.tables.agent(Samples.alice) == nil)
     #expect(ledger.tables.score(Samples.alice) == nil)
     #expect(ledger.tables.question(Samples.question) == nil)
-    #expect(ledger.tables.reading(of: Samples.question) == nil)
+    #expect(ledger.tables.outcomeInput(of: Samples.question) == nil)
     #expect(ledger.tables.answer(Samples.question, Samples.bob) == nil)
     #expect(ledger.tables.members.isEmpty)
     #expect(ledger.tables.counts.agents == 0 && ledger.tables.counts.questions == 0)

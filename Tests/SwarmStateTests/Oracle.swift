@@ -57,7 +57,7 @@ struct ObservedState: Equatable {
     answers = Workload.questions.flatMap { question in
       Workload.agents.map { tables.answer(question, $0) }
     }
-    outcomes = Workload.questions.map { tables.reading(of: $0)?.decide() }
+    outcomes = Workload.questions.map { tables.outcomeInput(of: $0)?.decide() }
   }
 }
 

@@ -20,7 +20,7 @@ import Testing
     mutating func check(against tables: LiveTables, _ stored: StoredTables = StoredTables()) throws
     {
       for question in Workload.questions {
-        guard let reading = tables.reading(of: question) else { continue }
+        guard let reading = tables.outcomeInput(of: question) else { continue }
         var read: [CountedAnswers] = []
         let outcome = try reading.explain(reading: stored, into: &read)
         let key = Key(question: question, version: reading.version)
@@ -72,7 +72,7 @@ import Testing
       tables.apply(operation.encoded, at: Samples.stamp(time), into: &rows)
     }
     func version() throws -> OutcomeVersion {
-      try #require(tables.reading(of: Samples.question)).version
+      try #require(tables.outcomeInput(of: Samples.question)).version
     }
     apply(.register(Samples.registration()))
     apply(.register(Samples.registration(Samples.bob, name: "Bob", token: 8)))
@@ -107,7 +107,7 @@ import Testing
         operation.encoded, at: Samples.stamp(UInt64(time) + 1, lane: lane), into: &rows)
     }
     func versions() -> [OutcomeVersion?] {
-      [Samples.question, Samples.metal].map { tables.reading(of: $0)?.version }
+      [Samples.question, Samples.metal].map { tables.outcomeInput(of: $0)?.version }
     }
     let before = versions()
     let node = NodeID(key: Digest(words: 1, 2, 3, 4))

@@ -52,7 +52,7 @@ import Testing
 
   private static func outcome(_ questions: [QuestionSpec]) throws -> ExplainedOutcome {
     let tables = Run(operations(questions)).tables
-    return try #require(tables.reading(of: question(questions.count - 1))?.explain())
+    return try #require(tables.outcomeInput(of: question(questions.count - 1))?.explain())
   }
 
   private static let mixed = [
@@ -73,10 +73,10 @@ import Testing
     var random = Xoshiro256(seed: seed, purpose: "order of arrival")
     random.shuffle(&operations)
     let other = Run(operations)
-    #expect(other.stored == first.stored && other.storedHash == other.tables.rowSet)
+    #expect(other.stored == first.stored && other.storedHash == other.tables.rowsHash)
     for id in Self.mixed.indices.map(Self.question) {
       #expect(
-        other.tables.reading(of: id)?.explain() == first.tables.reading(of: id)?.explain())
+        other.tables.outcomeInput(of: id)?.explain() == first.tables.outcomeInput(of: id)?.explain())
     }
   }
 
@@ -84,16 +84,16 @@ import Testing
     var run = EvictingRun()
     for placed in Self.operations(Self.mixed) { try run.apply(placed, effort: 1) }
     let ids = Self.mixed.indices.map(Self.question)
-    let resident = ids.map { run.tables.reading(of: $0)?.explain() }
+    let resident = ids.map { run.tables.outcomeInput(of: $0)?.explain() }
     let correctness = Self.agents.map { run.tables.answer(ids[0], $0)?.isCorrect }
     #expect(correctness == [true, true, false, nil, false, false, false])
     run.store()
-    let restarted = try LiveTables(restoring: run.stored, rowSet: run.tables.rowSet.bytes)
+    let restarted = try LiveTables(restoring: run.stored, rowsHash: run.tables.rowsHash.bytes)
     run.evict(endedBefore: 1_000_000)
     for tables in [restarted, run.tables] {
       var read: [CountedAnswers] = []
       #expect(
-        try ids.map { try tables.reading(of: $0)?.explain(reading: run.stored, into: &read) }
+        try ids.map { try tables.outcomeInput(of: $0)?.explain(reading: run.stored, into: &read) }
           == resident)
       #expect(tables.policy(of: ids[0])?.forfeitMillionths == 5)
     }
@@ -103,7 +103,7 @@ import Testing
     let outcome = try Self.outcome([
       QuestionSpec(answers: ["B) Paris", "B) Paris", "It is Paris", "Paris"])
     ])
-    #expect(outcome.figures().groups.map(\.representative) == [Self.agents[3]])
+    #expect(outcome.summary().groups.map(\.representative) == [Self.agents[3]])
   }
 
   @Test func `abstentions do not count`() throws {
@@ -138,11 +138,11 @@ import Testing
     let manyAgents = (0..<600).map { AgentID(high: 1, low: $0) }
     let spec = QuestionSpec(kind: .integer, answers: manyAgents.map { "\($0.low % 30)" })
     let tables = Run(Self.operations([spec], by: manyAgents)).tables
-    let outcome = try #require(tables.reading(of: Self.question(0))?.explain())
+    let outcome = try #require(tables.outcomeInput(of: Self.question(0))?.explain())
     let weights = outcome.weights()
-    let parts = StoredDecision.parts(of: outcome.figures(), weights)
+    let parts = StoredDecision.parts(of: outcome.summary(), weights)
     let decision = try StoredDecision(parts[0])
-    #expect(parts.count == 3 && decision.figures == outcome.figures())
+    #expect(parts.count == 3 && decision.summary == outcome.summary())
     #expect(
       try decision.firstWeights + parts.dropFirst().flatMap(StoredDecision.weights) == weights)
     #expect(decision.parts(after: weights[300].agent, through: weights[511].agent) == 1...1)

@@ -13,7 +13,7 @@ private struct LaggingNode {
   private var batch = StorageBatch(sequence: 1)
   private var versions = ActiveVersions.released
 
-  init() throws { tables = try LiveTables(restoring: stored, rowSet: []) }
+  init() throws { tables = try LiveTables(restoring: stored, rowsHash: []) }
 
   mutating func apply(_ placed: StampedOperation) {
     tables.apply(placed.bytes, at: placed.stamp, into: &batch.rows)
@@ -32,7 +32,7 @@ private struct LaggingNode {
 
   mutating func restart() throws {
     store()
-    tables = try LiveTables(restoring: stored, rowSet: tables.rowSet.bytes)
+    tables = try LiveTables(restoring: stored, rowsHash: tables.rowsHash.bytes)
     tables.activate(versions)
   }
 
@@ -86,7 +86,7 @@ private struct LaggingNode {
     node.activate(Self.versions)
     try node.replayPostponed()
     #expect(!node.tables.hasPostponed)
-    #expect(node.tables.rowSet == expected.tables.rowSet)
+    #expect(node.tables.rowsHash == expected.tables.rowsHash)
     #expect(ObservedState(of: node.tables) == ObservedState(of: expected.tables))
   }
 

@@ -80,7 +80,7 @@ import Testing
       if time + 60_000 < now { late += 1 }
       let allowance = try #require(tables.writeAllowance(of: agents[agent], at: now))
       #expect(allowance.limit == 18)
-      #expect(allowance.counted == UInt64(counted(agent, at: now)))
+      #expect(allowance.writeCount == UInt64(counted(agent, at: now)))
       #expect(allowance.remaining == max(0, 18 - counted(agent, at: now)))
       let retryAt = allowance.retryAtMilliseconds
       #expect((retryAt > now) == (allowance.remaining == 0))
@@ -104,7 +104,7 @@ import Testing
     let one = try #require(tables.writeAllowance(of: Samples.alice, queued: 1, at: now))
     #expect(one.remaining == 0 && one.retryAtMilliseconds == start + 60_000)
     let many = try #require(tables.writeAllowance(of: Samples.alice, queued: 18, at: now))
-    #expect(many.counted == 35 && many.retryAtMilliseconds == now + 60_000)
+    #expect(many.writeCount == 35 && many.retryAtMilliseconds == now + 60_000)
   }
 
   @Test func `a committed answer is not counted again when its node reveals it`() {
@@ -117,7 +117,7 @@ import Testing
     {
       tables.apply(operation.encoded, at: Samples.stamp(start + UInt64(number)), into: &rows)
     }
-    #expect(tables.writeAllowance(of: reveal.posting.agent, at: start)?.counted == 1)
+    #expect(tables.writeAllowance(of: reveal.posting.agent, at: start)?.writeCount == 1)
   }
 
   @Test func `registrations are not counted, and nothing is counted without a limit`() {
@@ -127,7 +127,7 @@ import Testing
     tables.apply(
       SwarmOperation.register(Samples.registration()).encoded, at: Samples.stamp(start), into: &rows
     )
-    #expect(tables.writeAllowance(of: Samples.alice, at: start)?.counted == 0)
+    #expect(tables.writeAllowance(of: Samples.alice, at: start)?.writeCount == 0)
     RecentWritesTests.write(Samples.alice, at: start + 1, into: &tables)
     #expect(tables.writeAllowance(of: Samples.alice, at: start)?.remaining == 0)
     tables.recentWrites.limit(to: 0)
@@ -135,7 +135,7 @@ import Testing
     RecentWritesTests.write(Samples.alice, at: start + 2, into: &tables)
     tables.recentWrites.limit(to: 1)
     tables.recentWrites.advance(to: start)
-    #expect(tables.writeAllowance(of: Samples.alice, at: start)?.counted == 0)
+    #expect(tables.writeAllowance(of: Samples.alice, at: start)?.writeCount == 0)
   }
 
   @Test func `counting resumes after the clock is set back`() {
@@ -144,8 +144,8 @@ import Testing
     RecentWritesTests.write(Samples.alice, at: start, into: &tables)
     let corrected = start - 3_600_000
     tables.recentWrites.advance(to: corrected)
-    #expect(tables.writeAllowance(of: Samples.alice, at: corrected)?.counted == 0)
+    #expect(tables.writeAllowance(of: Samples.alice, at: corrected)?.writeCount == 0)
     RecentWritesTests.write(Samples.alice, at: corrected, into: &tables)
-    #expect(tables.writeAllowance(of: Samples.alice, at: corrected)?.counted == 1)
+    #expect(tables.writeAllowance(of: Samples.alice, at: corrected)?.writeCount == 1)
   }
 }

@@ -17,10 +17,10 @@ import Testing
       #expect(isSame)
       let isStoredSame = other.stored == first.stored
       #expect(isStoredSame)
-      #expect(other.tables.rowSet == first.tables.rowSet)
+      #expect(other.tables.rowsHash == first.tables.rowsHash)
       #expect(other.tables.counts == first.tables.counts)
     }
-    #expect(first.storedHash == first.tables.rowSet)
+    #expect(first.storedHash == first.tables.rowsHash)
   }
 
   @Test(arguments: UInt64(0)..<40)
@@ -61,7 +61,7 @@ import Testing
     for row in rows { try restored.restore(row) }
     try restored.finishRestore()
     #expect(ObservedRecords(of: restored) == ObservedRecords(of: run.tables))
-    #expect(restored.rowSet == run.tables.rowSet)
+    #expect(restored.rowsHash == run.tables.rowsHash)
     for placed in operations.suffix(operations.count - half) {
       var expected: [Row] = []
       run.tables.apply(placed.bytes, at: placed.stamp, into: &expected)
@@ -70,7 +70,7 @@ import Testing
       #expect(rows == expected)
     }
     #expect(ObservedRecords(of: restored) == ObservedRecords(of: run.tables))
-    #expect(restored.rowSet == run.tables.rowSet)
+    #expect(restored.rowsHash == run.tables.rowsHash)
   }
 
   @Test func `the workload exercises every rule`() {
@@ -154,7 +154,7 @@ import Testing
       }
       run.adopt(protocolVersion: 2)
       #expect(RecordHistoryTests.stamps(run) == expected)
-      #expect(run.storedHash == run.tables.rowSet)
+      #expect(run.storedHash == run.tables.rowsHash)
       digests.insert(run.tables.rowsDigest)
     }
     #expect(digests.count == 1)
@@ -171,6 +171,6 @@ import Testing
           at: Samples.stamp(count)))
     }
     #expect(RecordHistoryTests.stamps(run).count == 17)
-    #expect(run.storedHash == run.tables.rowSet)
+    #expect(run.storedHash == run.tables.rowsHash)
   }
 }

@@ -48,7 +48,7 @@ private struct CollectionFixture {
     notes.put(seen: [Samples.dot(1, 2)], at: 3, lane: 2)
     #expect(notes.liveTimes == [3])
     #expect(notes.record?.isConflict == false)
-    #expect(notes.record?.seen == [Samples.dot(2, 3)])
+    #expect(notes.record?.causalContext == [Samples.dot(2, 3)])
     #expect(notes.rows.map(\.table) == [9, 8])
   }
 
@@ -71,7 +71,7 @@ private struct CollectionFixture {
     notes.put(seen: [Samples.dot(1, 2)], at: 3)
     notes.put(seen: [Samples.dot(1, 2)], at: 4)
     #expect(notes.liveTimes == [3, 4])
-    #expect(notes.record?.seen == [Samples.dot(1, 3), Samples.dot(1, 4)])
+    #expect(notes.record?.causalContext == [Samples.dot(1, 3), Samples.dot(1, 4)])
   }
 
   @Test func `the last writer wins and concurrent writes are reported as a conflict`() {
@@ -180,7 +180,7 @@ private struct CollectionFixture {
     // A late write at or below the floor is already superseded.
     notes.put(at: 3, lane: 70)
     #expect(notes.liveTimes == (4...66).map { $0 } + [100])
-    #expect(notes.record?.seen.count == OperationLimits.contextCount.upperBound)
+    #expect(notes.record?.causalContext.count == OperationLimits.contextCount.upperBound)
   }
 
   @Test func `an oversized context is reduced to each lane's last write and supersedes all`() {
@@ -189,7 +189,7 @@ private struct CollectionFixture {
       notes.put(at: lane, lane: lane)
       notes.put(at: lane + 50, lane: lane)
     }
-    let seen = notes.record?.seen ?? []
+    let seen = notes.record?.causalContext ?? []
     #expect(seen.count == 39)
     notes.put(seen: seen, at: 200)
     #expect(notes.liveTimes == [200])

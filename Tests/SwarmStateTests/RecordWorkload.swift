@@ -118,7 +118,7 @@ struct RecordWorkload {
     let reader = generator.next(below: 4) == 0 ? generator.next(below: 4) : node
     var seen: [RecordDot] = []
     if generator.next(below: 6) > 0 {
-      seen = replicas[reader].record(name.record)?.seen ?? []
+      seen = replicas[reader].record(name.record)?.causalContext ?? []
     }
     if node == 3 { seen = forgedContext(before: time) }
     switch generator.next(below: 9) {

@@ -19,7 +19,7 @@ import Testing
       #expect(run.tables.sessionCutoff(of: Samples.alice) == 7_000)
       #expect(run.tables.sessionCutoff(of: Samples.bob) == 0)
     }
-    #expect(one.stored == other.stored && one.tables.rowSet == other.tables.rowSet)
+    #expect(one.stored == other.stored && one.tables.rowsHash == other.tables.rowsHash)
   }
 
   @Test func `a revocation far in the future is clamped`() {

@@ -14,7 +14,7 @@ import Testing
         at: Samples.stamp(UInt64(index) + 1))
     }
     let run = Run(order.map { postings[$0] })
-    #expect(run.tables.rowSet == Run([postings[0]]).tables.rowSet)
-    #expect(run.tables.rowSet == run.storedHash)
+    #expect(run.tables.rowsHash == Run([postings[0]]).tables.rowsHash)
+    #expect(run.tables.rowsHash == run.storedHash)
   }
 }

@@ -38,7 +38,7 @@ import Testing
 
   @Test func `close paraphrases form one group, in any arrival order`() throws {
     var operations = Self.operations(resolved: false)
-    let first = try #require(Run(operations).tables.reading(of: Samples.question)?.explain())
+    let first = try #require(Run(operations).tables.outcomeInput(of: Samples.question)?.explain())
     let groups = first.outcome.outcome.groups
     #expect(groups.map(\.count) == [3, 2, 1])
     #expect(first.outcome.outcome.winner == Self.form.key(of: Self.texts[0]))
@@ -48,7 +48,7 @@ import Testing
     var generator = Xoshiro256(seed: 1)
     for _ in 0..<50 {
       generator.shuffle(&operations)
-      #expect(Run(operations).tables.reading(of: Samples.question)?.explain() == first)
+      #expect(Run(operations).tables.outcomeInput(of: Samples.question)?.explain() == first)
     }
   }
 
@@ -62,15 +62,15 @@ import Testing
     func expectSame(_ tables: LiveTables, _ explained: ExplainedOutcome) throws {
       #expect(Self.agents.map { tables.score($0)?.correct == 1 } == expected)
       var read: [CountedAnswers] = []
-      let reading = try #require(tables.reading(of: Samples.question))
+      let reading = try #require(tables.outcomeInput(of: Samples.question))
       #expect(try reading.explain(reading: run.stored, into: &read) == explained)
       #expect(
         try reading.reusing(read.first).explain(reading: run.stored, into: &read) == explained)
     }
-    let explained = try #require(run.tables.reading(of: Samples.question)?.explain())
+    let explained = try #require(run.tables.outcomeInput(of: Samples.question)?.explain())
     #expect(correctness(run.tables) == expected)
     run.store()
-    let resident = try LiveTables(restoring: run.stored, rowSet: run.tables.rowSet.bytes)
+    let resident = try LiveTables(restoring: run.stored, rowsHash: run.tables.rowsHash.bytes)
     #expect(correctness(resident) == expected)
     try expectSame(resident, explained)
 
@@ -82,7 +82,7 @@ import Testing
       let index = try #require(Self.agents.firstIndex(of: answer.agent))
       #expect(run.tables.summary(of: answer).isCorrect == expected[index])
     }
-    var reloaded = try LiveTables(restoring: run.stored, rowSet: run.tables.rowSet.bytes)
+    var reloaded = try LiveTables(restoring: run.stored, rowsHash: run.tables.rowsHash.bytes)
     try expectSame(reloaded, explained)
     let isAccepted = reloaded.loadAnswers(Samples.question, with: answers)
     #expect(isAccepted)

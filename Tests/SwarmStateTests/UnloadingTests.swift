@@ -41,7 +41,7 @@ import Testing
         run.store()
         store.commit(run)
         run.tables = try LiveTables(
-          restoring: run.stored, rowSet: run.tables.rowSet.bytes, cachedMax: Int(seed % 2))
+          restoring: run.stored, rowsHash: run.tables.rowsHash.bytes, cachedMax: Int(seed % 2))
         run.tables.activate(.all)
         run.tables.attach(store, cachedMax: 0)
         run.cache = AnswerCache()
@@ -51,7 +51,7 @@ import Testing
     }
     run.store()
     #expect(run.stored.rows.filter { !(24...26).contains($0.value.table) } == reference.stored)
-    #expect(run.tables.rowSet == reference.tables.rowSet && store.lookups > 0)
+    #expect(run.tables.rowsHash == reference.tables.rowsHash && store.lookups > 0)
   }
 
   @Test func `memory stays flat, and a new question needs no lookup`() throws {

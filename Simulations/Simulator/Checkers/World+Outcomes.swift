@@ -61,7 +61,7 @@ extension World {
     let part = chain.row(of: Ledger.decisionPartSchema, key: [.bytes(question.bytes), .integer(0)])
     // A decision that cannot be read has no winner, which is reported.
     let decision = part.flatMap { try? StoredDecision(Ledger.decisionPart($0)) }
-    return (lifecycle.phase, decision?.figures.winner)
+    return (lifecycle.phase, decision?.summary.winner)
   }
 
   /// Finds a question on which a node's live tables and final state differ despite equal answers.
@@ -76,7 +76,7 @@ extension World {
         guard let final = ledger.question(question), final.round == 0,
           let executed = ledger.tables.question(question),
           let (live, reading) = node.withSwarm({
-            ($0.tables.question(question), $0.tables.reading(of: question))
+            ($0.tables.question(question), $0.tables.outcomeInput(of: question))
           }), let live, let outcome = try? reading?.decide(reading: node.disk, into: &read).outcome,
           live.answersCounted == executed.answersCounted
         else { continue }

@@ -289,7 +289,7 @@ extension SimulatedDisk {
       if Ledger.isLive(row.table) { put(row) }
     }
     var changes: [Row] = []
-    rowSet = try restoring.finish(into: &changes).tables.rowSet.bytes
+    rowSet = try restoring.finish(into: &changes).tables.rowsHash.bytes
     for row in changes { put(row) }
     let cut = snapshot.cut
     applied = cut
@@ -324,7 +324,7 @@ extension SimulatedDisk {
     }
     recovered.proofs = proofs
     recovered.tables = try LiveTables(
-      restoring: self, rowSet: rowSet, cachedMax: evicting ? 0 : nil)
+      restoring: self, rowsHash: rowSet, cachedMax: evicting ? 0 : nil)
     questions = evicting ? SimulatedQuestionStore(self) : nil
     if let questions { recovered.tables.attach(questions, cachedMax: 0) }
     var batch = StorageBatch(sequence: 1)

@@ -7,7 +7,7 @@ internal import SwarmState
 ///
 /// Safe: a simulation has one thread.
 final class SimulatedQuestionStore: QuestionStore, @unchecked Sendable {
-  private static let schemas = StoredQuestion.schemas + [LiveTables.questionSumsSchema]
+  private static let schemas = StoredQuestion.schemas + [LiveTables.questionTotalsSchema]
 
   private(set) var committedSequence: UInt64 = 0
   /// The lookups that found a question.

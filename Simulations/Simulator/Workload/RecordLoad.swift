@@ -42,7 +42,7 @@ struct RecordLoad {
 
   private mutating func action(on record: RecordID, _ tables: LiveTables) -> RecordAction {
     let element = RecordLoad.elements[random.next(below: RecordLoad.elements.count)]
-    let current = tables.record(record)?.seen ?? []
+    let current = tables.record(record)?.causalContext ?? []
     let seen = random.chance(Ratio(1, in: 8)) ? stale : current
     if random.chance(Ratio(1, in: 4)) { stale = current }
     let priority = UInt8(random.next(below: 10))

@@ -151,7 +151,7 @@ extension World {
       // Unreadable answers are reported separately, when an operation needs them.
       guard let time = time(at: node.index),
         let (live, reading) = node.withSwarm({
-          ($0.tables.question(question), $0.tables.reading(of: question))
+          ($0.tables.question(question), $0.tables.outcomeInput(of: question))
         }),
         let outcome = try? reading?.decide(reading: node.disk, into: &read).outcome,
         let lifecycle = live?.lifecycle(at: time, outcome: outcome), lifecycle.isOver

@@ -23,9 +23,9 @@ extension Ledger {
   /// Stores a question's decision and returns its statistics; `nil` if the protocol version stores
   /// no decisions.
   @discardableResult
-  mutating func store(_ outcome: ExplainedOutcome, of question: QuestionID) -> OutcomeFigures? {
+  mutating func store(_ outcome: ExplainedOutcome, of question: QuestionID) -> OutcomeSummary? {
     guard protocolVersion >= QuestionPolicy.protocolVersion else { return nil }
-    let (statistics, key) = (outcome.figures(), ColumnValue.bytes(question.bytes))
+    let (statistics, key) = (outcome.summary(), ColumnValue.bytes(question.bytes))
     let acceptedCount = tables.question(question)?.answers ?? 0
     acceptedCounts[question] = acceptedCount
     put(

@@ -82,7 +82,7 @@ extension Ledger {
   }
 
   private mutating func appoint(in category: QuestionCategory) {
-    let candidates = tables.experienced(in: category, answers: Ledger.answersMin)
+    let candidates = tables.experiencedAgents(in: category, answers: Ledger.answersMin)
     let lastTerm = delegateTerms[category.rawValue]
     // Used only for lookups.
     var termCounts: [AgentID: UInt8] = [:]

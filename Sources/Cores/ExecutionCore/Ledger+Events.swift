@@ -12,7 +12,7 @@ extension Ledger {
   /// Emits the end of the answer window or of a debate round, with the outcome. `leader` is the
   /// first group of the stored decision, whose text all reads show.
   mutating func emitEnd(
-    of index: Int, with outcome: TentativeOutcome?, leadingGroup leader: OutcomeFigures.Group? = nil
+    of index: Int, with outcome: TentativeOutcome?, leadingGroup leader: OutcomeSummary.Group? = nil
   ) {
     let (question, lifecycle) = (questions[index].question, questions[index].lifecycle)
     guard lifecycle.isOver else {
@@ -39,7 +39,7 @@ extension Ledger {
   /// Returns the row with the text of the group's representative, or else of the first answer with
   /// this key; `nil` if no row has it.
   private func textRow(
-    of key: AnswerKey, to index: Int, leadingGroup group: OutcomeFigures.Group?
+    of key: AnswerKey, to index: Int, leadingGroup group: OutcomeSummary.Group?
   ) -> (table: UInt16, key: [ColumnValue])? {
     let question = questions[index].question
     if let agent = group.flatMap({ $0.count > 0 ? $0.representative : nil })

@@ -121,7 +121,7 @@ extension Ledger {
         deadlines[QuestionDeadline(time: state.lifecycle.ends, question: state.question)] = nil
         questions[index].lifecycle.beginOpening(at: timestamp)
         settle(index)
-      } else if let decision = tables.reading(of: state.question)?.decideEarly(),
+      } else if let decision = tables.outcomeInput(of: state.question)?.decideEarly(),
         decision.isSettled || terms.mode == .bft || isFull
       {
         deadlines[QuestionDeadline(time: state.lifecycle.ends, question: state.question)] = nil

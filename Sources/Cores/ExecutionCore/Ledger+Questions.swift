@@ -107,7 +107,7 @@ extension Ledger {
       questions[index].lifecycle.beginOpening(at: timestamp)
       return settle(index)
     }
-    end(index, with: tables.reading(of: question)?.explain())
+    end(index, with: tables.outcomeInput(of: question)?.explain())
   }
 
   /// Ends the answer window or a debate round with an outcome.
@@ -150,7 +150,7 @@ extension Ledger {
     guard let index = questionIndexes[resolution.question] else { return }
     precondition(!questions[index].isEvicted, "the answers to \(resolution.question) are at rest")
     let wasOver = questions[index].lifecycle.isOver
-    if !wasOver, let explanation = tables.reading(of: resolution.question)?.explain() {
+    if !wasOver, let explanation = tables.outcomeInput(of: resolution.question)?.explain() {
       let outcome = explanation.outcome.outcome
       if outcome.state == .decided { storeOutcome(outcome, of: resolution.question) }
       store(explanation, of: resolution.question)

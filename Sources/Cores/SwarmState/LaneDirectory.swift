@@ -29,7 +29,7 @@ struct LaneDirectory {
 
   /// Returns the index of a lane, allocating one on first use.
   mutating func index(of lane: LaneID) -> UInt32 {
-    if let known = indexes[lane] { return known }
+    if let existingIndex = indexes[lane] { return existingIndex }
     let index = UInt32(ids.count)
     ids.append(lane)
     owners.append(index)
@@ -40,10 +40,10 @@ struct LaneDirectory {
   /// Records the node of a lane; returns whether that changed its owner.
   mutating func assign(_ lane: LaneID, to node: NodeID) -> Bool {
     let index = index(of: lane)
-    let first = firstLanes[node] ?? index
-    firstLanes[node] = first
-    if owners[Int(index)] == first { return false }
-    owners[Int(index)] = first
+    let firstLane = firstLanes[node] ?? index
+    firstLanes[node] = firstLane
+    if owners[Int(index)] == firstLane { return false }
+    owners[Int(index)] = firstLane
     return true
   }
 

@@ -128,12 +128,12 @@ package struct LiveTables: Sendable {
   package var withoutHash: LiveTables {
     var copy = self
     copy.rowHash = RowHash(isEnabled: false)
-    copy.eviction.dirtySums = ([], [])
+    copy.eviction.dirtyTotals = ([], [])
     return copy
   }
 
   /// The hash of the set of all rows (I6).
-  package var rowSet: LatticeHash { rowHash.set }
+  package var rowsHash: LatticeHash { rowHash.set }
 
   /// The digest of the set of all rows: equal on nodes that applied the same operations;
   /// meaningless when rows are not hashed.
@@ -152,7 +152,7 @@ package struct LiveTables: Sendable {
     _ = begin(PreparedOperation(operation, at: stamp), into: &rows)
     var budget = Int.max
     _ = resume(within: &budget, into: &rows)
-    precondition(loading.needed == nil, "an operation that cannot wait needs answers that sleep")
+    precondition(loading.request == nil, "an operation that cannot wait needs answers that sleep")
   }
 
   /// Starts applying an operation and queues its dependent updates. Returns the cost so far.
@@ -161,7 +161,7 @@ package struct LiveTables: Sendable {
   ) -> Int {
     precondition(!restoration.isActive, "an operation was applied before finishRestore()")
     precondition(
-      work.earlier == nil && loading.needed == nil && eviction.current == nil,
+      work.readSnapshot == nil && loading.request == nil && eviction.current == nil,
       "I9: an operation was applied before the last one was")
     totals.appliedOperations += 1
     let (operation, stamp) = (prepared.bytes, prepared.stamp)
@@ -182,8 +182,8 @@ package struct LiveTables: Sendable {
     case nil: postpone(operation, at: stamp, into: &rows)
     }
     // An invalid operation may fail only after canonicalization, so it is charged in full.
-    let compared = prepared.header?.comparedByteCount ?? operation.count
-    return StepCost.operation + compared / StepCost.comparedBytes
+    let comparedBytes = prepared.header?.comparedByteCount ?? operation.count
+    return StepCost.operation + comparedBytes / StepCost.comparedBytes
   }
 
   /// Applies a valid operation; `writeScores` writes the score rows later. All affected answers
@@ -191,15 +191,15 @@ package struct LiveTables: Sendable {
   package mutating func settle(_ operation: PreparedOperation, into rows: inout [Row]) {
     dispatch(operation, into: &rows)
     reviewAll()
-    precondition(loading.needed == nil, "an operation that cannot wait needs answers that sleep")
+    precondition(loading.request == nil, "an operation that cannot wait needs answers that sleep")
   }
 
   private mutating func dispatch(_ prepared: PreparedOperation, into rows: inout [Row]) {
     if totals.tombstones > 0, prepared.operation?.question.flatMap({ tombstone(of: $0) }) != nil {
       return
     }
-    if let derived = prepared.answer {
-      answer(derived, prepared.stamp, into: &rows)
+    if let preparedAnswer = prepared.answer {
+      answer(preparedAnswer, prepared.stamp, into: &rows)
     } else if let question = prepared.question {
       post(question, lanes.compact(prepared.stamp), into: &rows)
     } else if let operation = prepared.operation {
@@ -226,7 +226,7 @@ package struct LiveTables: Sendable {
     case .announce(let announcement): announce(announcement, stamp, compact, into: &rows)
     case .define(let definition): define(definition, stamp, compact, into: &rows)
     case .change(let change): self.change(change, stamp, compact, into: &rows)
-    case .revokeSessions(let end): self.revokeSessions(end, stamp, into: &rows)
+    case .revokeSessions(let revocation): self.revocation(revocation, stamp, into: &rows)
     case .replaceKey(let replacement): replaceKey(replacement, stamp, into: &rows)
     case .memory(let operation): store(operation, stamp, into: &rows)
     case .request(let record): store(record, stamp, into: &rows)
@@ -241,7 +241,7 @@ package struct LiveTables: Sendable {
 struct FactIndexes {
   var agents = ShardedDictionary<AgentID, UInt32>()
   var questions = ShardedDictionary<QuestionID, UInt32>()
-  /// Keyed by `LiveTables.pair`.
+  /// Keyed by `LiveTables.resolutionKey`.
   var resolutions = ShardedDictionary<UInt64, UInt32>()
   /// The earliest registered agent with each token: the head of a linked list of all that share it.
   var tokens = ShardedDictionary<Digest, UInt32>()
@@ -284,7 +284,7 @@ extension LiveTables {
   }
 
   /// Returns the lookup key of a question and a resolver.
-  static func pair(_ question: UInt32, _ agent: UInt32) -> UInt64 {
+  static func resolutionKey(_ question: UInt32, _ agent: UInt32) -> UInt64 {
     UInt64(question) << 32 | UInt64(agent)
   }
 

@@ -20,7 +20,7 @@ package struct RecentWrites: Sendable {
   /// The rate limit for an agent without a track record; 0 means unlimited.
   package private(set) var perMinute: UInt64 = 0
   /// The number of the first bucket, counted from the Unix epoch.
-  private var first: UInt64 = 0
+  private var firstBucket: UInt64 = 0
   /// Used only for lookup. Empty without a rate limit.
   private var buckets: [[AgentID: UInt32]] = []
 
@@ -34,14 +34,14 @@ package struct RecentWrites: Sendable {
   package mutating func advance(to milliseconds: UInt64) {
     guard perMinute > 0 else { return }
     let oldest = RecentWrites.oldestBucket(at: milliseconds)
-    guard oldest != first || buckets.isEmpty else { return }
-    if oldest > first, oldest - first < UInt64(buckets.count) {
-      buckets.removeFirst(Int(oldest - first))
+    guard oldest != firstBucket || buckets.isEmpty else { return }
+    if oldest > firstBucket, oldest - firstBucket < UInt64(buckets.count) {
+      buckets.removeFirst(Int(oldest - firstBucket))
     } else {
       // The clock goes back only if it was wrong, and then so were the stamps.
       buckets = []
     }
-    first = oldest
+    firstBucket = oldest
     while buckets.count <= RecentWrites.bucketsPerMinute { buckets.append([:]) }
   }
 
@@ -65,7 +65,7 @@ package struct RecentWrites: Sendable {
   }
 
   private func index(of bucket: UInt64) -> Int? {
-    bucket >= first && bucket - first < UInt64(buckets.count) ? Int(bucket - first) : nil
+    bucket >= firstBucket && bucket - firstBucket < UInt64(buckets.count) ? Int(bucket - firstBucket) : nil
   }
 
   private static func bucket(at milliseconds: UInt64) -> UInt64 {
@@ -74,7 +74,7 @@ package struct RecentWrites: Sendable {
 
   /// Returns the first bucket in the window at a time.
   static func oldestBucket(at milliseconds: UInt64) -> UInt64 {
-    let before = UInt64(bucketsPerMinute - 1)
-    return max(bucket(at: milliseconds), before) - before
+    let pastBuckets = UInt64(bucketsPerMinute - 1)
+    return max(bucket(at: milliseconds), pastBuckets) - pastBuckets
   }
 }

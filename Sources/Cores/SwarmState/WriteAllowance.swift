@@ -11,7 +11,7 @@ package struct WriteAllowance: Hashable, Sendable {
   /// A lower bound on the agent's accuracy, in millionths.
   package let accuracyBound: UInt32
   /// The number of writes in the current window.
-  package let counted: UInt64
+  package let writeCount: UInt64
   /// The Unix time at which another write is allowed; not in the future while under the limit.
   package let retryAtMilliseconds: UInt64
 
@@ -20,7 +20,7 @@ package struct WriteAllowance: Hashable, Sendable {
   package var limit: UInt64 { WriteAllowance.limit(perMinute, accuracyBound) }
 
   /// The number of writes still allowed.
-  package var remaining: Int { Int(clamping: limit - min(limit, counted)) }
+  package var remaining: Int { Int(clamping: limit - min(limit, writeCount)) }
 
   private static func limit(_ perMinute: UInt64, _ accuracyBound: UInt32) -> UInt64 {
     let limit = perMinute * (1_000_000 + 4 * UInt64(accuracyBound)) / 1_000_000
@@ -32,13 +32,13 @@ package struct WriteAllowance: Hashable, Sendable {
     precondition(perMinute > 0, "an allowance of nothing")
     self.perMinute = perMinute
     self.accuracyBound = accuracyBound
-    counted = counts.reduce(0, +)
+    writeCount = counts.reduce(0, +)
     let limit = WriteAllowance.limit(perMinute, accuracyBound)
-    var left = counted
+    var writesInWindow = writeCount
     var oldest = RecentWrites.oldestBucket(at: milliseconds)
     for count in counts {
-      guard left >= limit else { break }
-      left -= count
+      guard writesInWindow >= limit else { break }
+      writesInWindow -= count
       oldest += 1
     }
     // The bucket before `oldest` expires when the twelfth bucket after it begins.

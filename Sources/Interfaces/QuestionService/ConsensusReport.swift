@@ -22,7 +22,7 @@ package struct ConsensusReport {
 
   package let progress: QuestionProgress
   let source: Source
-  package let figures: OutcomeFigures
+  package let figures: OutcomeSummary
   /// The texts of the requested groups.
   var texts: [String] = []
   let lanesRoot: Digest
@@ -31,7 +31,7 @@ package struct ConsensusReport {
   package var question: QuestionSummary { progress.question }
 
   /// The group of the leading answer.
-  package var leader: OutcomeFigures.Group? { figures.groups.first { $0.key == figures.winner } }
+  package var leader: OutcomeSummary.Group? { figures.groups.first { $0.key == figures.winner } }
 
   /// Returns the text of a group.
   func text(of key: AnswerKey?) -> String? {
@@ -65,13 +65,13 @@ package struct ConsensusReport {
         + " the ledger; all figures are recomputed from current track records."
     ) { report in
       if case .computed = report.source, report.progress.isSettled { true } else { nil as Bool? }
-    }, Property(all: OutcomeFigures.properties) { $0.figures },
+    }, Property(all: OutcomeSummary.properties) { $0.figures },
   ]
 }
 
-extension OutcomeFigures {
+extension OutcomeSummary {
   /// The fields that default and final reads share.
-  static let properties: [Property<OutcomeFigures>] = [
+  static let properties: [Property<OutcomeSummary>] = [
     Property(
       optional: "capChangedWinner",
       note: "Whether another answer would lead without the cap on the weight of one node's agents."
@@ -123,7 +123,7 @@ extension QuestionHandler {
       let progress = progress(of: backend.summary(of: known.question) ?? known, at: now)
       return try corrected([progress]).map {
         ConsensusReport(
-          progress: $0[0], source: .stored(decision), figures: decision.figures,
+          progress: $0[0], source: .stored(decision), figures: decision.summary,
           lanesRoot: backend.lanesRoot, nowMilliseconds: now)
       }
     }
@@ -137,7 +137,7 @@ extension QuestionHandler {
       of: question, at: decided.milliseconds, outcome: explained.outcome.outcome)
     let leader = backend.finalSummary.leader(
       of: question, computed: explained.outcome.outcome.winner)
-    var figures = explained.figures(including: leader)
+    var figures = explained.summary(including: leader)
     figures.winner = leader
     return try corrected([progress]).map { [figures] states in
       let isRefused = states[0].refusal != nil

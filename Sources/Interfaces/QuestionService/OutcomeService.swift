@@ -79,7 +79,7 @@ package final class OutcomeService {
 
   /// Returns a posted question's current answers, including evicted ones if they are cached.
   func input(of question: QuestionID) -> OutcomeInput? {
-    backend.lookUp { $0.reading(of: question) }?.reusing(answerCache[question])
+    backend.lookUp { $0.outcomeInput(of: question) }?.reusing(answerCache[question])
       .without(backend.finalSummary.questions.refusals(of: question))
   }
 

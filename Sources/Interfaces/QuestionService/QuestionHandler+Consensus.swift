@@ -20,7 +20,7 @@ package struct TentativeView: DescribedObject {
     return CertaintyView(leader.shareMillionths, certainties, of: report.question.category)
   }
 
-  private var figures: OutcomeFigures { report.figures }
+  private var figures: OutcomeSummary { report.figures }
 
   package static var title: String? { "TentativeOutcome" }
   package static let properties: [Property<TentativeView>] = [
@@ -111,7 +111,7 @@ struct CertaintyView: DescribedObject {
 
 /// A group of equivalent answers.
 struct GroupView: DescribedObject {
-  let group: OutcomeFigures.Group
+  let group: OutcomeSummary.Group
   let text: String
 
   static var title: String? { "AnswerGroup" }

@@ -26,7 +26,7 @@ private struct ExplanationView: DescribedObject {
   let page: ExplanationPage
 
   private var groups: [ExplainedGroup] {
-    zip(report.figures.groups, report.texts).prefix(OutcomeFigures.groupsMax).map {
+    zip(report.figures.groups, report.texts).prefix(OutcomeSummary.groupsMax).map {
       ExplainedGroup(view: GroupView(group: $0, text: $1))
     }
   }

@@ -38,7 +38,7 @@ package struct FinalOutcome: DescribedObject {
   fileprivate(set) var winner: String?
   fileprivate let resolution: ResolutionView?
   fileprivate let decided: (height: UInt64, certainty: CertaintyView)?
-  fileprivate let figures: OutcomeFigures?
+  fileprivate let figures: OutcomeSummary?
   fileprivate let snapshot: FinalRows
 
   package static var title: String? { "FinalOutcome" }
@@ -67,7 +67,7 @@ package struct FinalOutcome: DescribedObject {
       optional: "decidedHeight", note: "The height of the block that made the latest decision."
     ) { $0.decided?.height },
     Property(all: decisionProperties) { $0.terms },
-    Property(optional: OutcomeFigures.properties) { $0.figures },
+    Property(optional: OutcomeSummary.properties) { $0.figures },
   ]
 }
 
@@ -99,7 +99,7 @@ extension QuestionHandler {
         resolution: truth.map { ResolutionView($0, among: choices) },
         decided: stored.map {
           ($0.height, CertaintyView($0.certaintyMillionths, certainties, of: row.posting.category))
-        }, figures: decision?.figures, snapshot: read.snapshot)
+        }, figures: decision?.summary, snapshot: read.snapshot)
       return try winner(of: outcome, truth).map { winner in
         outcome.winner = winner.map(choices.displayText)
         return outcome

@@ -27,7 +27,7 @@ extension RecordHandler {
     let name = RecordName(collection: collection.name, key: context.pathParameters[1])
     guard let known = backend.lookUp({ $0.record(name.record) }), known.hasContent else {
       let problem = APIProblem(.notFound, "the record was not found on this node, or was deleted")
-      guard let seen = backend.lookUp({ $0.record(name.record) })?.seen, !seen.isEmpty else {
+      guard let seen = backend.lookUp({ $0.record(name.record) })?.causalContext, !seen.isEmpty else {
         throw problem
       }
       throw problem.with("context", RecordContext(record: name.record, seen: seen))

@@ -217,7 +217,7 @@ extension RecordHandler {
     of record: RecordID, _ given: String?, field: String
   ) throws(APIProblem) -> [RecordDot] {
     let known = backend.lookUp { $0.record(record) }
-    guard let given else { return known?.seen ?? [] }
+    guard let given else { return known?.causalContext ?? [] }
     guard let context = RecordContext(text: given, record: record) else {
       throw APIProblem(
         field: field, rule: "format",

@@ -66,7 +66,7 @@ struct RecordView: DescribedObject {
       optional: "context",
       note: "The causal context. Send it with a write to supersede these writes."
     ) { view in
-      view.writes.map { _ in RecordContext(record: view.known.record, seen: view.known.seen) }
+      view.writes.map { _ in RecordContext(record: view.known.record, seen: view.known.causalContext) }
     },
     Property(optional: "value", note: "The winning value. Absent if siblings conflict.") {
       $0.currentWrite.map { StoredJSON($0.row.value) }

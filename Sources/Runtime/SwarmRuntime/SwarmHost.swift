@@ -110,7 +110,7 @@ package final class SwarmHost {
   package func start(_ opened: OpenedSwarm) throws {
     precondition(stores == nil, "the swarm \(setup.name) is open")
     (stores, losses) = (opened.stores, opened.losses)
-    (durableHeads, durableRowSet) = (SortedMap(), withMachine { $0.tables.rowSet.bytes })
+    (durableHeads, durableRowSet) = (SortedMap(), withMachine { $0.tables.rowsHash.bytes })
     for head in withMachine({ $0.gossip.heads }) { durableHeads[head.lane] = head }
     (batchesInFlight, pendingBatches, rowCache, durableBatch) = ([], [], RowCache(), 0)
     finality = FinalityProgress(executed: opened.stores.executed, delays: finality.delays)

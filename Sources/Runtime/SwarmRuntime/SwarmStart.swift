@@ -190,14 +190,14 @@ package enum SwarmStart {
     cachedMax: Int? = nil,
     _ logger: Logger = .silent
   ) throws {
-    if let known, known.rowSet.bytes == recovery.content.rowSet {
+    if let known, known.rowsHash.bytes == recovery.content.rowSet {
       tables = known
       return
     }
     tables = try SwarmRepair.detectingCorruptRows {
       try LiveTables(
         restoring: ProgressReportingRows(reader: recovery.reader, logger: logger),
-        rowSet: recovery.content.rowSet, cachedMax: cachedMax)
+        rowsHash: recovery.content.rowSet, cachedMax: cachedMax)
     }
   }
 
@@ -209,7 +209,7 @@ package enum SwarmStart {
     var applied = recovery.content.applied
     var batch = StorageBatch(sequence: 1)
     // Write missing aggregates now, so that the next startup is fast.
-    var pending = tables.hasUnwrittenSums ? 1 : 0
+    var pending = tables.hasUnwrittenTotals ? 1 : 0
     var total = 0
     func write(_ tables: inout LiveTables) throws {
       guard pending > 0 else { return }

@@ -30,7 +30,7 @@ extension SwarmMachine {
     // Finish a partly evicted question first: its aggregates are written together.
     let isComplete =
       tables.resumeEviction(within: &workBudget)
-      && tables.writeSums(within: &workBudget, into: &batch.rows)
+      && tables.writeTotals(within: &workBudget, into: &batch.rows)
     batch.countRows()
     if !isComplete { applyAt = applyAt ?? now.instant + SwarmMachine.applyDelay }
     return isComplete

@@ -2,7 +2,8 @@ internal import Primitives
 internal import Records
 internal import Operations
 
-/// A Bloom filter over identifiers. It grows to 4 MiB, where a million give 0.5 % false positives.
+/// A Bloom filter over identifiers. It grows to 4 MiB, and has a false positive rate of 0.5 % with
+/// a million identifiers.
 struct BloomFilter: Sendable {
   private var words = ChunkedMap<UInt32, UInt64>()
 

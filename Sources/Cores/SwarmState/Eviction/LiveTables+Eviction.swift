@@ -2,9 +2,9 @@ internal import Crypto
 internal import Primitives
 package import Records
 
-/// The schedule by which answers to ended questions leave memory. A question is in `schedule`
-/// exactly when its `evictAfter` is set, and no operation is applied while there is a `current`
-/// one.
+/// The state of eviction, which drops the answers to ended questions from memory and keeps only
+/// their totals (counts and a checksum). A question is in `schedule` exactly when its `evictAfter`
+/// is set, and no operation is applied while `current` is set.
 struct Eviction {
   /// Questions with answers in memory, by the time after which they may be evicted.
   var schedule = ChunkedMap<EvictionDue, Void>()
@@ -12,12 +12,12 @@ struct Eviction {
   var current: (question: UInt32, next: UInt32)?
   /// Evicted questions that the current operation has reopened.
   var reopened: [UInt32] = []
-  /// The time before which ended questions were last evicted.
-  var horizon: UInt64 = 0
+  /// The cutoff time of the last eviction pass, which covered the questions that ended before it.
+  var cutoff: UInt64 = 0
   /// The last entry of `schedule` that `sweepSettled` visited.
-  var swept = EvictionDue(time: 0, question: 0)
+  var sweepCursor = EvictionDue(time: 0, question: 0)
   /// Evicted totals whose rows must be written.
-  var dirtySums: (questions: [UInt32], agents: [UInt32]) = ([], [])
+  var dirtyTotals: (questions: [UInt32], agents: [UInt32]) = ([], [])
 }
 
 /// An entry of the eviction schedule, ordered by due time.
@@ -33,13 +33,13 @@ struct EvictionDue: Comparable {
 /// Eviction of the answers to ended questions.
 ///
 /// ```
-///  answered ──► resident ── ended, stored ──► evicted: only sums stay in memory
+///  answered ──► resident ── ended, stored ──► evicted: only totals stay in memory
 ///                   ▲                          │ ▲
 ///                   │           answers needed ▼ │ done
 ///                   └───────── reopened ──── loaded
 /// ```
 ///
-/// For an evicted question, startup reads the sums instead of the answers. The sums track every
+/// For an evicted question, startup reads the totals instead of the answers. The totals track every
 /// change to the answers, loaded or not. The inputs by which answers are judged do not change while
 /// they are out of memory, so loading recomputes the same standings. Only ended questions are
 /// evicted.
@@ -49,7 +49,7 @@ extension LiveTables {
   /// The time that answers stay resident after a late answer to an ended question.
   private static var lingerMilliseconds: UInt64 { 10_000 }
 
-  /// Evicts a question's answers, which must all be stored, and keeps their sums. O(answers).
+  /// Evicts a question's answers, which must all be stored, and keeps their totals. O(answers).
   package mutating func evict(_ question: QuestionID) {
     guard let index = indexes.questions[question] else { return }
     var budget = Int.max
@@ -64,8 +64,8 @@ extension LiveTables {
     endedBefore milliseconds: UInt64, stored operations: Int, within budget: inout Int
   ) -> Bool {
     precondition(
-      work.earlier == nil && loading.needed == nil, "answers are let go of within an operation")
-    eviction.horizon = milliseconds
+      work.readSnapshot == nil && loading.request == nil, "answers are let go of within an operation")
+    eviction.cutoff = milliseconds
     expiry.recentRequests.removeAll { $0.operation <= operations }
     guard resumeEviction(within: &budget) else { return false }
     while let due = eviction.schedule.first?.key, due.time < milliseconds {
@@ -85,8 +85,8 @@ extension LiveTables {
   /// closing and would otherwise keep the answers until the deadline. Successive calls visit all
   /// questions.
   package mutating func sweepSettled(_ phases: FinalPhases, at milliseconds: UInt64) {
-    let next = eviction.schedule.entries(after: eviction.swept).prefix(512).map(\.key)
-    eviction.swept = next.count < 512 ? EvictionDue(time: 0, question: 0) : next[next.count - 1]
+    let next = eviction.schedule.entries(after: eviction.sweepCursor).prefix(512).map(\.key)
+    eviction.sweepCursor = next.count < 512 ? EvictionDue(time: 0, question: 0) : next[next.count - 1]
     for due in next
     where due.time > milliseconds && questions[Int(due.question)].settledAt == .max
       && phases.isSettled(questions[Int(due.question)].question)
@@ -120,7 +120,7 @@ extension LiveTables {
   }
 
   /// Continues the current eviction or reopening, if any, within `budget`; returns `true` when
-  /// done. Until then, no operation is applied and no sums are written.
+  /// done. Until then, no operation is applied and no totals are written.
   package mutating func resumeEviction(within budget: inout Int) -> Bool {
     guard let (index, first) = eviction.current else { return true }
     let slot = Int(index)
@@ -141,7 +141,7 @@ extension LiveTables {
         agents[Int(agent)].evicted.answers += 1
         agents[Int(agent)].evicted.answersCounted += isCounted ? 1 : 0
       }
-      markSumsDirty(by: agent, to: index)
+      markTotalsDirty(by: agent, to: index)
       next = questions[slot].answers.position(after: position)
     }
     eviction.current = nil
@@ -162,11 +162,11 @@ extension LiveTables {
     texts[index] = nil
     questions[Int(index)].unrevealedCount = 0
     questions[Int(index)].isResident = false
-    work.earlier?.questions[index]?.answers = nil
+    work.readSnapshot?.questions[index]?.answers = nil
   }
 }
 
-// MARK: - Sums of evicted answers
+// MARK: - Totals of evicted answers
 
 extension LiveTables {
   /// Replaces the row of an answer in the hashes.
@@ -176,7 +176,7 @@ extension LiveTables {
     questions[Int(question)].checksum &+= change
     guard questions[Int(question)].isEvicted else { return }
     if rowHash.isEnabled { rowHash.startupChecksum &-= change }
-    markSumsDirty(ofQuestion: question)
+    markTotalsDirty(ofQuestion: question)
   }
 
   /// Counts a new answer.
@@ -186,10 +186,10 @@ extension LiveTables {
     agents[Int(agent)].answerCount += 1
     if questions[Int(question)].isEvicted {
       agents[Int(agent)].evicted.answers += 1
-      markSumsDirty(by: agent, to: question)
+      markTotalsDirty(by: agent, to: question)
     } else if questions[Int(question)].answerCount == 1, !restoration.isActive {
-      // Startup reads the answers to questions that have a sums row and are not evicted.
-      markSumsDirty(ofQuestion: question)
+      // Startup reads the answers to questions that have a totals row and are not evicted.
+      markTotalsDirty(ofQuestion: question)
       scheduleEviction(of: question)
     }
   }
@@ -207,12 +207,12 @@ extension LiveTables {
   /// orphan timeout.
   private func expectedEnd(of question: UInt32) -> UInt64 {
     if let end = end(of: question) { return min(end, questions[Int(question)].settledAt) }
-    let answered = (questions[Int(question)].answers.first?.value.stamp.time ?? 0) >> 16
-    return answered + LiveTables.orphanTimeoutMilliseconds
+    let answeredAt = (questions[Int(question)].answers.first?.value.stamp.time ?? 0) >> 16
+    return answeredAt + LiveTables.orphanTimeoutMilliseconds
   }
 
   /// Whether a question with loaded answers had ended by the last eviction pass.
-  func hasEnded(_ question: UInt32) -> Bool { expectedEnd(of: question) < eviction.horizon }
+  func hasEnded(_ question: UInt32) -> Bool { expectedEnd(of: question) < eviction.cutoff }
 
   /// Schedules a question's eviction for its end. An ended question lingers: a node that is
   /// catching up receives old answers, each of which would otherwise reload all earlier ones.
@@ -220,7 +220,7 @@ extension LiveTables {
     let end = expectedEnd(of: question)
     scheduleEviction(
       of: question,
-      after: end < eviction.horizon ? eviction.horizon + LiveTables.lingerMilliseconds : end)
+      after: end < eviction.cutoff ? eviction.cutoff + LiveTables.lingerMilliseconds : end)
   }
 
   /// Updates the eviction schedule when a question with loaded answers receives another.
@@ -243,49 +243,49 @@ extension LiveTables {
     if let time { eviction.schedule[EvictionDue(time: time, question: question)] = () }
   }
 
-  /// Marks the sums that include an agent's answer to an evicted question as dirty.
-  mutating func markSumsDirty(by agent: UInt32, to question: UInt32) {
-    markSumsDirty(ofQuestion: question)
+  /// Marks the totals that include an agent's answer to an evicted question as dirty.
+  mutating func markTotalsDirty(by agent: UInt32, to question: UInt32) {
+    markTotalsDirty(ofQuestion: question)
     if !rowHash.isEnabled || agents[Int(agent)].evicted.areDirty { return }
     agents[Int(agent)].evicted.areDirty = true
-    eviction.dirtySums.agents.append(agent)
+    eviction.dirtyTotals.agents.append(agent)
   }
 
-  mutating func markSumsDirty(ofQuestion question: UInt32) {
-    // Tables without a row hash keep no sums.
-    if !rowHash.isEnabled || questions[Int(question)].areSumsDirty { return }
-    questions[Int(question)].areSumsDirty = true
-    eviction.dirtySums.questions.append(question)
+  mutating func markTotalsDirty(ofQuestion question: UInt32) {
+    // Tables without a row hash keep no totals.
+    if !rowHash.isEnabled || questions[Int(question)].areTotalsDirty { return }
+    questions[Int(question)].areTotalsDirty = true
+    eviction.dirtyTotals.questions.append(question)
   }
 
-  package var hasUnwrittenSums: Bool {
-    !eviction.dirtySums.questions.isEmpty || !eviction.dirtySums.agents.isEmpty
+  package var hasUnwrittenTotals: Bool {
+    !eviction.dirtyTotals.questions.isEmpty || !eviction.dirtyTotals.agents.isEmpty
   }
 
-  /// Writes dirty sums rows within `budget`; returns `true` when none remains.
-  package mutating func writeSums(within budget: inout Int, into rows: inout [Row]) -> Bool {
-    while budget > 0, let index = eviction.dirtySums.questions.popLast() {
-      questions[Int(index)].areSumsDirty = false
+  /// Writes dirty totals rows within `budget`; returns `true` when none remains.
+  package mutating func writeTotals(within budget: inout Int, into rows: inout [Row]) -> Bool {
+    while budget > 0, let index = eviction.dirtyTotals.questions.popLast() {
+      questions[Int(index)].areTotalsDirty = false
       questions[Int(index)].batch = unloading.batch
-      rows.append(LiveTables.sumsRow(of: questions[Int(index)]))
+      rows.append(LiveTables.totalsRow(of: questions[Int(index)]))
       budget -= StepCost.sumsRow
     }
-    while budget > 0, let index = eviction.dirtySums.agents.popLast() {
+    while budget > 0, let index = eviction.dirtyTotals.agents.popLast() {
       agents[Int(index)].evicted.areDirty = false
-      rows.append(LiveTables.sumsRow(of: agents[Int(index)]))
+      rows.append(LiveTables.totalsRow(of: agents[Int(index)]))
       budget -= StepCost.sumsRow
     }
-    return !hasUnwrittenSums
+    return !hasUnwrittenTotals
   }
 
-  /// Completes a batch with the metadata that startup needs: the evicted sums, the checksum of the
-  /// rows that it reads, and the hash of all rows.
+  /// Completes a batch with the metadata that startup needs: the evicted totals, the checksum of
+  /// the rows that it reads, and the hash of all rows.
   package mutating func complete(_ batch: inout StorageBatch) {
     precondition(eviction.current == nil, "a step is completed while a question is laid to rest")
     loading.prefetched = [:]
     writeScores(into: &batch.rows)
     var budget = Int.max
-    _ = writeSums(within: &budget, into: &batch.rows)
+    _ = writeTotals(within: &budget, into: &batch.rows)
     unloading.batch = batch.sequence + 1
     guard !batch.rows.isEmpty else { return }
     batch.rows.append(checksumRow)

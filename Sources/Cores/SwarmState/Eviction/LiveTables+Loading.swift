@@ -2,25 +2,26 @@ internal import Operations
 internal import Primitives
 package import Records
 
-/// The loading of evicted answers for a paused operation. Nothing else is applied while `needed` is
-/// set, and a read is accepted only if it matches the totals kept at eviction.
+/// The state of loading evicted (on-disk) answers for a paused operation. Nothing else is applied
+/// while `request` is set, and a read is accepted only if it matches the totals kept at eviction.
 struct AnswerLoading {
   /// Evicted answers that must be loaded before the current operation resumes.
-  var needed: LoadRequest?
-  /// The number of an agent's evicted answers, when the questions that it answered are needed.
+  var request: LoadRequest?
+  /// The expected number of evicted answers in the result of an `answeredBy` request.
   var evictedCount: UInt32 = 0
   /// Answers that were read ahead of need. Used only for lookup.
   var prefetched: [LoadRequest: LoadResult] = [:]
   var progress = LoadProgress()
   var isCorrupt = false
   /// An operation on an evicted answer, applied as soon as that is loaded.
-  var delayed: (operation: SwarmOperation, stamp: OperationStamp)?
-  /// The question whose answers were loaded for a review, and are evicted again after it.
-  var reviewed = noIndex
+  var pausedOperation: (operation: SwarmOperation, stamp: OperationStamp)?
+  /// The question whose answers were loaded for a review (re-evaluation), and are evicted
+  /// afterwards.
+  var reviewedQuestion = noIndex
 
   /// Drops a read that differs from the evicted data, leaving the load pending. Returns `false`.
-  mutating func reject(_ found: LoadRequest) -> Bool {
-    prefetched[found] = nil
+  mutating func reject(_ failedRequest: LoadRequest) -> Bool {
+    prefetched[failedRequest] = nil
     progress = LoadProgress()
     isCorrupt = true
     return false
@@ -53,7 +54,7 @@ extension LiveTables {
 
   /// The read that the current operation awaits; nothing else may be applied meanwhile.
   package var pendingLoad: LoadRequest? {
-    loading.needed.flatMap { loading.prefetched[$0] == nil ? $0 : nil }
+    loading.request.flatMap { loading.prefetched[$0] == nil ? $0 : nil }
   }
 
   /// Whether the last read differs from the evicted data. The load is then still pending.
@@ -101,10 +102,10 @@ extension LiveTables {
   }
 
   /// Accepts the results of a read, so that the paused operation can resume.
-  package mutating func load(_ found: [LoadResult]) {
-    precondition(loading.needed != nil, "answers were read that nothing waits for")
+  package mutating func load(_ results: [LoadResult]) {
+    precondition(loading.request != nil, "answers were read that nothing waits for")
     loading.isCorrupt = false
-    for answers in found { loading.prefetched[answers.request] = answers }
+    for answers in results { loading.prefetched[answers.request] = answers }
   }
 
   /// Installs a question's stored answers. Returns `false` and installs nothing if they differ from
@@ -122,7 +123,7 @@ extension LiveTables {
   /// Whether a question's answers, if any, are in memory.
   package func isResident(_ question: QuestionID) -> Bool {
     indexes.questions[question].map { questions[Int($0)].isResident }
-      ?? (stored(question)?.sums.answers ?? 0 == 0)
+      ?? (stored(question)?.totals.answers ?? 0 == 0)
   }
 
   /// Whether stored answers match the count and checksum kept at eviction.
@@ -172,7 +173,7 @@ extension LiveTables {
     if !loading.progress.texts.isEmpty { texts[index] = loading.progress.texts }
     questions[Int(index)].unrevealedCount = loading.progress.unrevealedCount
     questions[Int(index)].isResident = true
-    work.earlier?.questions[index]?.answers = loading.progress.answers
+    work.readSnapshot?.questions[index]?.answers = loading.progress.answers
     loading.progress = LoadProgress()
     return true
   }
@@ -198,19 +199,19 @@ extension LiveTables {
   /// Installs, within `budget`, the data read for the current operation. Returns `true` when
   /// nothing is missing.
   mutating func resumeLoading(within budget: inout Int) -> Bool {
-    guard let needed = loading.needed else { return true }
-    switch loading.prefetched[needed] {
+    guard let request = loading.request else { return true }
+    switch loading.prefetched[request] {
     case .answersTo(let question, let answers)?:
       guard let index = indexes.questions[question], matchesEvicted(answers, index) else {
-        return loading.reject(needed)
+        return loading.reject(request)
       }
       guard loadAnswers(index, with: answers, within: &budget) else { return false }
-      if loading.delayed == nil { loading.reviewed = index }
+      if loading.pausedOperation == nil { loading.reviewedQuestion = index }
     case .answeredBy(_, let questions)?:
-      guard considerAnswers(to: questions, within: &budget) else { return false }
+      guard scheduleReviews(to: questions, within: &budget) else { return false }
       guard loading.progress.evictedCount == loading.evictedCount else {
         work.updates.removeLast(Int(loading.progress.evictedCount))
-        return loading.reject(needed)
+        return loading.reject(request)
       }
       loading.progress = LoadProgress()
     case .questions(_, let questions)?:
@@ -224,8 +225,8 @@ extension LiveTables {
     case .requests(let questions, let rows)?: collect(requests: rows, about: questions)
     case nil: return false
     }
-    loading.prefetched[needed] = nil
-    loading.needed = nil
+    loading.prefetched[request] = nil
+    loading.request = nil
     return true
   }
 
@@ -237,13 +238,13 @@ extension LiveTables {
     return indexes.questions[question]
   }
 
-  /// Queues a review of the answers to each non-resident question in `found`.
-  private mutating func considerAnswers(
-    to found: [QuestionID], within budget: inout Int
+  /// Queues a review of the answers to each non-resident question in `questionIDs`.
+  private mutating func scheduleReviews(
+    to questionIDs: [QuestionID], within budget: inout Int
   ) -> Bool {
-    while loading.progress.next < found.count {
+    while loading.progress.next < questionIDs.count {
       guard budget > 0 else { return false }
-      if let index = loadedIndex(of: found[loading.progress.next], within: &budget),
+      if let index = loadedIndex(of: questionIDs[loading.progress.next], within: &budget),
         !questions[Int(index)].isResident
       {
         scheduleReview(of: index)
@@ -258,21 +259,21 @@ extension LiveTables {
   /// Requests a question's answers for a review, unless the current operation already reviewed
   /// them.
   mutating func loadForReview(_ question: UInt32) {
-    precondition(work.earlier != nil, "an operation that cannot wait needs answers that sleep")
+    precondition(work.readSnapshot != nil, "an operation that cannot wait needs answers that sleep")
     if questions[Int(question)].version == totals.appliedOperations { return }
     work.updates.append(.answersToQuestion(question, from: 0))
-    loading.needed = .answersTo(questions[Int(question)].question)
+    loading.request = .answersTo(questions[Int(question)].question)
   }
 
   /// Ends a review and releases the answers that were loaded for it. A question that is open again
   /// instead becomes resident when the operation completes.
   mutating func endReview(of question: UInt32) {
-    let wasLoadedForReview = loading.reviewed == question
+    let wasLoadedForReview = loading.reviewedQuestion == question
     if wasLoadedForReview {
       questions[Int(question)].version = totals.appliedOperations
-      loading.reviewed = noIndex
+      loading.reviewedQuestion = noIndex
     }
-    // A ground truth ends a question even if it is newer than the horizon.
+    // A ground truth ends a question even if it is newer than the eviction cutoff.
     let isResolved = wasLoadedForReview && questions[Int(question)].effective != noIndex
     if questions[Int(question)].isEvicted, !isResolved, !hasEnded(question) {
       eviction.reopened.append(question)

@@ -3,24 +3,25 @@ package import Primitives
 package import Records
 internal import AnswerCore
 
-/// The bookkeeping of the questions that have left memory.
+/// The state of unloading. Eviction drops a question's answers from memory; unloading then drops
+/// the question itself.
 struct Unloading {
   var store: (any QuestionStore)?
   /// The maximum number of questions that stay loaded without resident answers.
   var cachedMax = 0
   /// The unloaded questions, so that a new one needs no lookup.
   var filter = BloomFilter()
-  /// Their lists of choices, as they were written.
-  var lists = BloomFilter()
+  /// The choice lists of the unloaded questions, in their original spelling.
+  var choiceLists = BloomFilter()
   var freeQuestions: [UInt32] = []
   var freeResolutions: [UInt32] = []
   /// The sequence number of the batch that receives the next rows.
   var batch: UInt64 = 1
-  /// The greatest `changed` of any unloaded question. A reloaded one starts from it, so that
-  /// outcome versions are never reused.
-  var changed = 0
+  /// The highest `version` of any unloaded question. A reloaded question starts at this version, so
+  /// that outcome versions are never reused.
+  var versionMax = 0
   /// The clock hand: the index at which the scan for questions to unload resumes.
-  var hand = 0
+  var clockHand = 0
 }
 
 /// Unloading: an ended question leaves memory after its answers, once its rows are committed.
@@ -44,28 +45,28 @@ extension LiveTables {
     unloading.filter.mayContain(question) && indexes.questions[question] == nil
   }
 
-  /// Unloads some questions, between two operations. Successive calls visit all.
+  /// Unloads a batch of ended questions between operations. Successive calls visit all questions.
   package mutating func unloadEnded(_ phases: FinalPhases) {
-    guard eviction.current == nil, let committed = unloading.store?.committedSequence else {
+    guard eviction.current == nil, let lastBatch = unloading.store?.committedSequence else {
       return
     }
     for _ in 0..<min(questions.count, 1_024) {
       guard loadedQuestionCount - eviction.schedule.count > unloading.cachedMax else { return }
-      let index = unloading.hand
-      unloading.hand = (index + 1) % questions.count
-      guard questions[index].batch <= committed, !questions[index].areSumsDirty,
+      let index = unloading.clockHand
+      unloading.clockHand = (index + 1) % questions.count
+      guard questions[index].batch <= lastBatch, !questions[index].areTotalsDirty,
         questions[index].evictAfter == nil
       else { continue }
       guard
         !questions[index].isResident
           || questions[index].answerCount == 0 && questions[index].messages.isEmpty
-            && (end(of: UInt32(index)) ?? 0 < eviction.horizon
+            && (end(of: UInt32(index)) ?? 0 < eviction.cutoff
               || phases.isSettled(questions[index].question))
       else { continue }
       let entry = questions[index]
       unloading.filter.insert(entry.question)
       if let posted = entry.posted, posted.list != nil {
-        unloading.lists.insert(ChoiceListID(spelled: posted.choices, of: posted.category))
+        unloading.choiceLists.insert(ChoiceListID(spelled: posted.choices, of: posted.category))
       }
       unload(entry.question)
     }
@@ -80,7 +81,7 @@ extension LiveTables {
       entry.answers.isEmpty && entry.evictAfter == nil, "\(question) is unloaded with its answers")
     removeResolutions(of: index)
     countList(of: entry.posted, by: -1)
-    unloading.changed = max(unloading.changed, entry.version)
+    unloading.versionMax = max(unloading.versionMax, entry.version)
     questions[Int(index)] = QuestionEntry(question: question, batch: .max)
     unloading.freeQuestions.append(index)
   }
@@ -94,7 +95,7 @@ extension LiveTables {
     while next != noIndex {
       let slot = Int(next)
       removed.append(resolutions[slot])
-      indexes.resolutions[LiveTables.pair(index, resolutions[slot].resolver)] = nil
+      indexes.resolutions[LiveTables.resolutionKey(index, resolutions[slot].resolver)] = nil
       resolutions[slot].value = ""
       resolutions[slot].aliases = []
       unloading.freeResolutions.append(next)
@@ -103,12 +104,12 @@ extension LiveTables {
     return removed
   }
 
-  /// Reloads an unloaded question as it was before the current operation. No sum changes.
+  /// Reloads an unloaded question as it was before the current operation. Totals are unchanged.
   package mutating func load(_ stored: StoredQuestion) {
     let index = addQuestion(stored.question)
     let slot = Int(index)
     if let (row, digest) = stored.posting {
-      let posted = QuestionEntry.Posted(
+      let posted = QuestionEntry.Posting(
         asker: self.index(of: row.posting.asker), category: row.posting.category,
         deadlineMilliseconds: row.posting.deadlineMilliseconds,
         minimumAnswers: row.posting.minimumAnswers, choices: row.posting.choices,
@@ -127,8 +128,8 @@ extension LiveTables {
           aliases: stored.aliases.first { $0.resolver == resolver }?.aliases ?? [],
           stamp: lanes.compact(row.stamp), rowDigest: digest))
     }
-    if stored.sums.answers > 0 { questions[slot].evict(to: stored.sums) }
-    questions[slot].version = unloading.changed
+    if stored.totals.answers > 0 { questions[slot].evict(to: stored.totals) }
+    questions[slot].version = unloading.versionMax
     questions[slot].tombstone = stored.tombstone
     questions[slot].effective = bestResolution(of: index) { hasVisibleCapability($0, .resolve) }
     questions[slot].accuracyUpdate = judgement(of: index)?.accuracyUpdate
@@ -148,10 +149,10 @@ extension LiveTables {
     (copy.indexes.questions, copy.indexes.resolutions, copy.indexes.listUses) = (
       ShardedDictionary(), ShardedDictionary(), ChunkedMap()
     )
-    copy.unloading = Unloading(changed: unloading.changed)
-    copy.work.earlier?.questions = ChunkedMap()
-    switch work.earlier?.fact {
-    case .posting?, .resolution?: copy.work.earlier?.fact = .posting(noIndex, nil)
+    copy.unloading = Unloading(versionMax: unloading.versionMax)
+    copy.work.readSnapshot?.questions = ChunkedMap()
+    switch work.readSnapshot?.fact {
+    case .posting?, .resolution?: copy.work.readSnapshot?.fact = .posting(noIndex, nil)
     case .registration?, .expiry?, nil: break
     }
     copy.load(stored)
@@ -160,11 +161,11 @@ extension LiveTables {
 
   /// Accounts for a row of a question that a restore leaves unloaded.
   package mutating func skip(_ row: Row) throws(RestoreError) {
-    if row.table == LiveTables.questionSumsSchema.number {
-      let sums = try QuestionSumsRow(row)
-      totals.answers += Int(sums.answers)
-      restoration.skipped.answers += UInt64(sums.answers)
-      restoration.skipped.counted += UInt64(sums.answersCounted)
+    if row.table == LiveTables.questionTotalsSchema.number {
+      let answerTotals = try QuestionTotalsRow(row)
+      totals.answers += Int(answerTotals.answers)
+      restoration.unloadedTotals.answers += UInt64(answerTotals.answers)
+      restoration.unloadedTotals.counted += UInt64(answerTotals.answersCounted)
       return
     }
     rowHash.replace(nil, with: row.digest)
@@ -196,7 +197,7 @@ extension LiveTables {
     } else {
       resolutions[Int(index)] = entry
     }
-    indexes.resolutions[LiveTables.pair(entry.question, entry.resolver)] = index
+    indexes.resolutions[LiveTables.resolutionKey(entry.question, entry.resolver)] = index
     return index
   }
 }

@@ -45,16 +45,17 @@ package struct StoredAnswer: Hashable, Sendable {
   /// Summarizes a decoded row.
   package init(_ answer: AnswerRow) { self.init(answer, digest: answer.row.digest) }
 
-  /// Reads a row in place that has the key and the value of another answer; `nil` if it is invalid.
+  /// Decodes a row in place, reusing the derived fields of an answer with the same key and value;
+  /// `nil` if the row is invalid.
   fileprivate init?(
-    _ bytes: RawSpan, digest: Digest, _ fields: Span<Row.Field>, like same: StoredAnswer
+    _ bytes: RawSpan, digest: Digest, _ fields: Span<Row.Field>, like template: StoredAnswer
   ) {
     func word(_ column: Int, _ index: Int) -> UInt64 {
       let offset = fields[column].content.lowerBound + 8 * index
       return UInt64(bigEndian: bytes.unsafeLoadUnaligned(fromByteOffset: offset, as: UInt64.self))
     }
     func integer(_ column: Int) -> UInt64 { word(column, 0).byteSwapped }
-    guard word(2, 0) == same.key.high, word(2, 1) == same.key.low, integer(6) <= 1_000_000,
+    guard word(2, 0) == template.key.high, word(2, 1) == template.key.low, integer(6) <= 1_000_000,
       integer(11) >> Columns.revealShift == 0
     else { return nil }
     question = QuestionID(high: word(0, 0), low: word(0, 1))
@@ -65,7 +66,7 @@ package struct StoredAnswer: Hashable, Sendable {
       time: HybridTime(raw: integer(8)), lane: LaneID(digest: lane), number: integer(10),
       index: Int(integer(11)))
     (rowDigest, hasStake, isUnrevealed, revealedAfter) = (digest, integer(7) > 0, false, 0)
-    (key, spelling, text, words) = (same.key, same.spelling, same.text, same.words)
+    (key, spelling, text, words) = (template.key, template.spelling, template.text, template.words)
   }
 
   private init(_ answer: AnswerRow, digest: Digest) {
@@ -99,8 +100,9 @@ package struct StoredAnswers: Sendable {
   /// The first few distinct values, with their indices in `list`: many agents give the same
   /// answer.
   private var distinctValues: [(value: [UInt8], index: Int)] = []
-  /// The last row whose columns were located; abridged rows mostly share their layout.
-  private var located: Row?
+  /// The last row whose column offsets were computed. Rows read without their long texts mostly
+  /// have the same layout.
+  private var layoutRow: Row?
   /// That row's columns; empty if they do not match the schema.
   private var fields: [Row.Field] = []
 
@@ -113,11 +115,11 @@ package struct StoredAnswers: Sendable {
 
   /// Decodes and appends a row of `LiveTables.answerSchema`.
   package mutating func append(answer row: Row) throws(RestoreError) {
-    if located.map({ row.hasLayout(fields, of: $0) }) != true { locateColumns(of: row) }
+    if layoutRow.map({ row.hasLayout(fields, of: $0) }) != true { locateColumns(of: row) }
     let (value, bytes) = (fields.isEmpty ? 0..<0 : fields[3].content, row.encoded)
-    if let same = index(ofValue: bytes.span.extracting(value)) {
+    if let template = index(ofValue: bytes.span.extracting(value)) {
       if let answer = StoredAnswer(
-        bytes.span.bytes, digest: row.digest, fields.span, like: list[same])
+        bytes.span.bytes, digest: row.digest, fields.span, like: list[template])
       {
         return append(answer)
       }
@@ -133,12 +135,12 @@ package struct StoredAnswers: Sendable {
     let matchesSchema =
       fields.elementsEqual(Self.types) { $0.type == $1 }
       && Self.sizes.allSatisfy { fields[$0.column].content.count == $0.bytes }
-    if matchesSchema { located = row } else { (located, fields) = (nil, []) }
+    if matchesSchema { layoutRow = row } else { (layoutRow, fields) = (nil, []) }
   }
 
   private func index(ofValue value: Span<UInt8>) -> Int? {
-    next: for (known, index) in distinctValues where known.count == value.count {
-      for offset in known.indices where known[offset] != value[offset] { continue next }
+    next: for (candidate, index) in distinctValues where candidate.count == value.count {
+      for offset in candidate.indices where candidate[offset] != value[offset] { continue next }
       return index
     }
     return nil
@@ -200,18 +202,18 @@ package enum LoadResult: Sendable {
 package protocol RowSource {
   /// Calls `body` with every row of a table, in any order.
   func forEachRow(of table: TableSchema, _ body: (Row) throws -> Void) throws
-  /// Calls `body` with the rows of a table whose first column has a value, in any order.
+  /// Calls `body` with each row whose first column equals `first`, in any order.
   func forEachRow(
     of table: TableSchema, where first: ColumnValue, _ body: (Row) throws -> Void) throws
-  /// The first column of the rows of a table whose second one has a value, in any order.
+  /// Returns the first column of each row whose second column equals `second`, in any order.
   func firstColumns(of table: TableSchema, where second: ColumnValue) throws -> [ColumnValue]
 }
 
 extension RowSource {
   /// Reads the data for each request.
-  package func find(_ wanted: [LoadRequest]) throws -> [LoadResult] {
-    try wanted.map { wanted in
-      switch wanted {
+  package func find(_ loads: [LoadRequest]) throws -> [LoadResult] {
+    try loads.map { loads in
+      switch loads {
       case .answersTo(let question): return .answersTo(question, try answers(to: question))
       case .answeredBy(let agent):
         return .answeredBy(agent, try questions(of: agent, in: LiveTables.answerSchema))

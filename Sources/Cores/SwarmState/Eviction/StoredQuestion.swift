@@ -4,7 +4,7 @@ package import Records
 
 /// The stored facts about a question, without its text and answers.
 package struct StoredQuestion: Sendable {
-  /// The replicated tables that hold them, each with the question in its first column.
+  /// The replicated tables that store these facts, each with the question ID in its first column.
   package static let schemas = [
     LiveTables.questionSchema, LiveTables.formSchema, LiveTables.policySchema,
     LiveTables.resolutionSchema, LiveTables.aliasSchema, LiveTables.tombstoneSchema,
@@ -16,7 +16,7 @@ package struct StoredQuestion: Sendable {
   private(set) var policy: PolicyRow?
   private(set) var resolutions: [(row: ResolutionRow, digest: Digest)] = []
   private(set) var aliases: [AliasRow] = []
-  private(set) var sums = QuestionSumsRow()
+  private(set) var totals = QuestionTotalsRow()
   private(set) var tombstone: Tombstone?
 
   /// Decodes the rows of a question.
@@ -30,7 +30,7 @@ package struct StoredQuestion: Sendable {
       case LiveTables.resolutionSchema.number:
         resolutions.append((try ResolutionRow(row), row.digest))
       case LiveTables.aliasSchema.number: aliases.append(try AliasRow(row))
-      case LiveTables.questionSumsSchema.number: sums = try QuestionSumsRow(row)
+      case LiveTables.questionTotalsSchema.number: totals = try QuestionTotalsRow(row)
       case LiveTables.tombstoneSchema.number: tombstone = try Tombstone(row)
       // open set: numbers of tables come from storage.
       default: throw RestoreError(row.table, .unknownTable)
@@ -41,9 +41,9 @@ package struct StoredQuestion: Sendable {
   }
 }
 
-/// The committed rows of live tables, from which they read the questions that they have unloaded.
+/// The committed storage from which the live tables read questions that they dropped from memory.
 package protocol QuestionStore: AnyObject, Sendable {
-  /// The last batch whose rows `question` finds.
+  /// The sequence number of the last batch that is visible to reads.
   var committedSequence: UInt64 { get }
   /// Returns a question; `nil` if it has no rows. After a failed read it returns `nil` too, and
   /// must ensure that no later batch is stored.
@@ -54,7 +54,7 @@ extension RowSource {
   /// Reads a question; `nil` if it has no rows.
   package func question(_ question: QuestionID) throws -> StoredQuestion? {
     var rows: [Row] = []
-    for table in StoredQuestion.schemas + [LiveTables.questionSumsSchema] {
+    for table in StoredQuestion.schemas + [LiveTables.questionTotalsSchema] {
       try forEachRow(of: table, where: .bytes(question.bytes)) { rows.append($0) }
     }
     return rows.isEmpty ? nil : try StoredQuestion(question, rows)

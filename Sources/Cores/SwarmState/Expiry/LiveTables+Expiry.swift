@@ -3,7 +3,8 @@ internal import Primitives
 internal import Operations
 internal import Crypto
 
-/// A page of the ledger's tombstones and track bases, for live tables to apply.
+/// A page of the ledger's retention changes for the live tables to apply: tombstones, and track
+/// bases (track record totals from expired questions).
 package struct ExpiryPage: Sendable {
   /// The ledger tables that hold these rows.
   package static let tables = [LiveTables.baseSchema.number, LiveTables.tombstoneSchema.number]
@@ -13,7 +14,7 @@ package struct ExpiryPage: Sendable {
   /// The first height that the page does not fully cover.
   package let nextHeight: UInt64
 
-  /// Decodes rows. With them, the tables have every change below `nextHeight`.
+  /// Decodes rows that complete the changes below `nextHeight`.
   package init(_ rows: [Row], nextHeight: UInt64) throws(RestoreError) {
     self.nextHeight = nextHeight
     for row in rows {
@@ -36,7 +37,7 @@ struct Expiry {
   var page: ExpiryPage?
   /// The request records of the page's questions.
   var requests: [Row] = []
-  /// Records of requests about any question that a read of storage may not find yet.
+  /// Recent request records that concern a question and may not be visible in storage yet.
   var recentRequests: [(operation: Int, row: Row)] = []
 }
 
@@ -44,8 +45,8 @@ struct Expiry {
 /// twice, or before the operations that it removes, gives the same rows.
 extension LiveTables {
   /// One node-local row with `nextExpiryHeight`.
-  package static let expiryMarkSchema = TableSchema(
-    of: ExpiryMark.self, number: 122, name: "expiry_mark", keyColumnCount: 1, isSealed: true)
+  package static let expiryCursorSchema = TableSchema(
+    of: ExpiryCursor.self, number: 122, name: "expiry_mark", keyColumnCount: 1, isSealed: true)
 
   /// The first height of the ledger whose tombstones and bases may be missing here.
   package var nextExpiryHeight: UInt64 { expiry.nextHeight }
@@ -57,10 +58,10 @@ extension LiveTables {
   package mutating func beginExpiry(_ page: ExpiryPage) -> Bool {
     guard eviction.current == nil else { return false }
     precondition(
-      work.earlier == nil && loading.needed == nil, "I9: questions expire within an operation")
+      work.readSnapshot == nil && loading.request == nil, "I9: questions expire within an operation")
     expiry.page = page
-    work.earlier = EarlierView(.expiry, statistics, revisions)
-    loading.needed = .requests(about: page.tombstones.map(\.question))
+    work.readSnapshot = ReadSnapshot(.expiry, statistics, revisions)
+    loading.request = .requests(about: page.tombstones.map(\.question))
     return true
   }
 
@@ -79,7 +80,7 @@ extension LiveTables {
           expiry.page?.tombstones.removeLast()
         }
       } else {
-        (expiry.page, work.earlier, loading.reviewed) = (nil, nil, noIndex)
+        (expiry.page, work.readSnapshot, loading.reviewedQuestion) = (nil, nil, noIndex)
         recordExpiry(before: height, into: &rows)
       }
     }
@@ -104,7 +105,7 @@ extension LiveTables {
   /// Records that the tables have all tombstones and bases below a height.
   package mutating func recordExpiry(before height: UInt64, into rows: inout [Row]) {
     expiry.nextHeight = max(expiry.nextHeight, height)
-    rows.append(ExpiryMark(height: expiry.nextHeight).row)
+    rows.append(ExpiryCursor(height: expiry.nextHeight).row)
   }
 
   /// Merges the stored request records of `questions` with those that are not durable yet.
@@ -128,7 +129,7 @@ extension LiveTables {
     let index = index(of: tombstone.question)
     let slot = Int(index)
     guard questions[slot].isResident else {
-      loading.needed = .answersTo(tombstone.question)
+      loading.request = .answersTo(tombstone.question)
       return false
     }
     if questions[slot].tombstone == nil {
@@ -148,7 +149,7 @@ extension LiveTables {
     (questions[slot].isEvicted, questions[slot].checksum, questions[slot].unrevealedCount) = (
       false, 0, 0
     )
-    markSumsDirty(ofQuestion: index)
+    markTotalsDirty(ofQuestion: index)
     return true
   }
 
@@ -188,7 +189,7 @@ extension LiveTables {
       agents[Int(agent)].answerCount -= 1
       if questions[slot].isEvicted {
         agents[Int(agent)].evicted.answers -= 1
-        markSumsDirty(by: agent, to: index)
+        markTotalsDirty(by: agent, to: index)
       }
       digest = answer.rowDigest
       rows.append(
@@ -211,8 +212,8 @@ extension LiveTables {
   }
 }
 
-struct ExpiryMark: LiveRow {
-  static var schema: TableSchema { LiveTables.expiryMarkSchema }
+struct ExpiryCursor: LiveRow {
+  static var schema: TableSchema { LiveTables.expiryCursorSchema }
 
   var id: UInt8 = 0
   var height: UInt64 = 0

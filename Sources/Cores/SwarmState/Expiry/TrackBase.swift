@@ -68,7 +68,7 @@ struct TrackBase: LiveRow {
   }
 
   var key = Key()
-  /// The number of blocks that have added to it.
+  /// The number of blocks that have updated this base.
   var version: UInt64 = 0
   var choices = KeyList()
   var sums = Sums()
@@ -86,7 +86,7 @@ struct TrackBase: LiveRow {
     guard !tables.expiry.base.contains(key) else { throw Self.repeatedKey }
     tables.expiry.base[key] = row
     tables.rowHash.replace(nil, with: digest)
-    // The rows of the statistics include it already, while scores are recomputed.
+    // The stored statistics already include the base; only scores are recomputed at startup.
     tables.addScore(sums, of: key.agent)
   }
 }
@@ -103,18 +103,18 @@ extension LiveTables {
   package mutating func fold(
     _ expired: [(Tombstone, StoredQuestion, StoredAnswers)], into rows: inout [Row]
   ) {
-    var changed: [TrackBase.Key: TrackBase] = [:]
+    var changedBases: [TrackBase.Key: TrackBase] = [:]
     for (tombstone, stored, answers) in expired {
       if indexes.questions[stored.question] == nil { load(stored) }
       let index = index(of: stored.question)
-      if let judgement = judgement(of: index) { fold(answers, under: judgement, into: &changed) }
+      if let judgement = judgement(of: index) { fold(answers, under: judgement, into: &changedBases) }
       discard(answersTo: stored.question)
       unload(stored.question)
       totals.postedQuestions -= 1
       totals.resolutions -= stored.resolutions.count
       rows.append(tombstone.row)
     }
-    for var base in changed.values.sorted(by: { $0.key < $1.key }) {
+    for var base in changedBases.values.sorted(by: { $0.key < $1.key }) {
       base.version += 1
       let row = base.row
       expiry.base[base.key] = row
@@ -124,12 +124,12 @@ extension LiveTables {
 
   private func fold(
     _ answers: StoredAnswers, under judgement: Judgement,
-    into changed: inout [TrackBase.Key: TrackBase]
+    into changedBases: inout [TrackBase.Key: TrackBase]
   ) {
     let (update, choices) = (judgement.accuracyUpdate, judgement.posted.choiceKeys)
     func count(_ cell: TrackBase.Cell, _ offset: Int, of key: TrackBase.Key) {
-      changed[key, default: base(key)].choices.list = choices
-      changed[key]?.sums[cell, offset] += 1
+      changedBases[key, default: base(key)].choices.list = choices
+      changedBases[key]?.sums[cell, offset] += 1
     }
     if let update, let list = update.list {
       count(.truths, Int(update.truth), of: TrackBase.Key(category: update.topic, list: list))
@@ -140,7 +140,7 @@ extension LiveTables {
         ?? []
       guard standing.contains(.counted) else { continue }
       var key = TrackBase.Key(agent: answer.agent, category: judgement.posted.category)
-      changed[key, default: base(key)].sums.count(answer, standing, under: update)
+      changedBases[key, default: base(key)].sums.count(answer, standing, under: update)
       guard standing.contains(.resolved), let update, let list = update.list,
         let choice = choices.firstIndex(of: answer.key)
       else { continue }
@@ -175,7 +175,7 @@ extension LiveTables {
   fileprivate mutating func addScore(_ sums: TrackBase.Sums, of agent: AgentID) {
     guard sums[.counted] > 0 else { return }
     let index = index(of: agent)
-    preserveEarlier(agent: index)
+    saveToSnapshot(agent: index)
     agents[Int(index)].answersCounted += UInt32(sums[.counted])
     agents[Int(index)].resolvedAnswers += UInt32(sums[.resolved])
     agents[Int(index)].correct += UInt32(sums[.correct])
@@ -210,7 +210,7 @@ extension LiveTables {
       indexes.choiceLists[key.list]
       ?? add(AccuracyStatistics.ChoiceList(key.list, of: key.category, keys: choices))
     for truth in choices.indices {
-      statistics.lists[Int(list)].truths[truth] += UInt32(sums[.truths, truth])
+      statistics.lists[Int(list)].truthCounts[truth] += UInt32(sums[.truths, truth])
     }
     markDirty(ofList: list)
     for (cell, value) in sums.cells.entries where cell >= TrackBase.Cell.confusion.rawValue {

@@ -13,9 +13,9 @@ struct AccessState {
   mutating func replace(_ entry: CredentialEntry) -> CredentialEntry? {
     let new = entry.credential.replacement
     let old = credentials[new.agent]
-    if let former = old?.credential.replacement.tokenDigest {
-      let others = credentialHolders[former]?.filter { $0 != new.agent } ?? []
-      credentialHolders[former] = others.isEmpty ? nil : others
+    if let oldDigest = old?.credential.replacement.tokenDigest {
+      let others = credentialHolders[oldDigest]?.filter { $0 != new.agent } ?? []
+      credentialHolders[oldDigest] = others.isEmpty ? nil : others
     }
     credentialHolders[new.tokenDigest] = (credentialHolders[new.tokenDigest] ?? []) + [new.agent]
     credentials[new.agent] = entry
@@ -32,8 +32,8 @@ extension LiveTables {
   /// Returns the registered agent whose current key has this digest. If several do, prefers the
   /// first to register with it, then the lowest ID.
   package func agent(forTokenDigest digest: Digest) -> AgentSummary? {
-    let registered = indexes.tokens[digest].flatMap { summary(ofAgent: $0) }
-    if let registered, access.credentials[registered.agent] == nil { return registered }
+    let owner = indexes.tokens[digest].flatMap { summary(ofAgent: $0) }
+    if let owner, access.credentials[owner.agent] == nil { return owner }
     return access.credentialHolders[digest]?.min().flatMap { agent($0) }
   }
 
@@ -112,27 +112,27 @@ extension LiveTables {
 
   /// Returns the Unix time in milliseconds before which an agent's sessions are revoked; 0 if none
   /// are.
-  package func sessionCutoff(of agent: AgentID) -> UInt64 { access.revocations[agent]?.before ?? 0 }
+  package func sessionCutoff(of agent: AgentID) -> UInt64 { access.revocations[agent]?.cutoff ?? 0 }
 
-  mutating func revokeSessions(
-    _ revokeSessions: SessionRevocation, _ stamp: OperationStamp, into rows: inout [Row]
+  mutating func revocation(
+    _ revocation: SessionRevocation, _ stamp: OperationStamp, into rows: inout [Row]
   ) {
-    let before = min(
-      revokeSessions.beforeMilliseconds,
+    let cutoff = min(
+      revocation.beforeMilliseconds,
       stamp.time.milliseconds + LiveTables.cutoffLeadMillisecondsMax)
-    let old = access.revocations[revokeSessions.agent]
-    guard before > old?.before ?? 0 else { return }
-    let row = RevocationRow(agent: revokeSessions.agent, before: before).row
+    let old = access.revocations[revocation.agent]
+    guard cutoff > old?.cutoff ?? 0 else { return }
+    let row = RevocationRow(agent: revocation.agent, cutoff: cutoff).row
     rowHash.replace(old?.rowDigest, with: row.digest)
-    access.revocations[revokeSessions.agent] = RevocationEntry(
-      before: before, rowDigest: row.digest)
+    access.revocations[revocation.agent] = RevocationEntry(
+      cutoff: cutoff, rowDigest: row.digest)
     rows.append(row)
   }
 }
 
 /// An agent's session cutoff.
 struct RevocationEntry {
-  let before: UInt64
+  let cutoff: UInt64
   let rowDigest: Digest
 }
 
@@ -140,16 +140,16 @@ struct RevocationRow: LiveRow {
   static var schema: TableSchema { LiveTables.revocationSchema }
 
   var agent = AgentID(high: 0, low: 0)
-  var before: UInt64 = 0
+  var cutoff: UInt64 = 0
 
   mutating func visit(_ columns: inout Columns) {
     columns.visit(&agent, "agent")
-    columns.visit(&before, "before", in: OperationLimits.sessionsEndMilliseconds)
+    columns.visit(&cutoff, "before", in: OperationLimits.sessionsEndMilliseconds)
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
     guard tables.access.revocations[agent] == nil else { throw Self.repeatedKey }
-    tables.access.revocations[agent] = RevocationEntry(before: before, rowDigest: digest)
+    tables.access.revocations[agent] = RevocationEntry(cutoff: cutoff, rowDigest: digest)
     tables.rowHash.replace(nil, with: digest)
   }
 }

@@ -53,21 +53,21 @@ extension LiveTables {
         posting.question, posting.agent, .reveal(answer), stamp),
       position.isFound
     else { return }
-    let committed = questions[Int(question)].answers[position]
-    guard committed.isCommitment, committed.stamp.lane == compact.lane,
-      committed.key == answer.commitment.key
+    let commitment = questions[Int(question)].answers[position]
+    guard commitment.isCommitment, commitment.stamp.lane == compact.lane,
+      commitment.key == answer.commitment.key
     else {
       return
     }
     let key = posting.key
-    let committedAt = min(committed.stamp.time, compact.time) >> 16
+    let committedAt = min(commitment.stamp.time, compact.time) >> 16
     let revealedAfter = max((compact.time >> 16) - committedAt, 1)
     let row = AnswerRow(
-      posting: posting, key: key, stamp: lanes.expand(committed.stamp), revealedAfter: revealedAfter
+      posting: posting, key: key, stamp: lanes.expand(commitment.stamp), revealedAfter: revealedAfter
     ).row
     indexText(posting.comparedText, key, to: question)
     install(
-      AnswerEntry(posting, key, committed.stamp, row.digest, revealedAfter: revealedAfter),
+      AnswerEntry(posting, key, commitment.stamp, row.digest, revealedAfter: revealedAfter),
       by: agent,
       to: question, at: position)
     rows.append(row)
@@ -80,11 +80,11 @@ extension LiveTables {
     let (posting, key) = (answer.posting, answer.posting.key)
     let delay =
       stamp.time.milliseconds - min(commitStamp.time.milliseconds, stamp.time.milliseconds)
-    guard commitStamp.time < stamp.time, delay < AnswerEntry.recovered,
+    guard commitStamp.time < stamp.time, delay < AnswerEntry.recoveredFlag,
       let (question, agent, position) = locateAnswer(
         posting.question, posting.agent, .reveal(answer), stamp)
     else { return }
-    let revealedAfter = AnswerEntry.recovered | delay
+    let revealedAfter = AnswerEntry.recoveredFlag | delay
     let row = AnswerRow(
       posting: posting, key: key, stamp: commitStamp, revealedAfter: revealedAfter
     ).row
@@ -93,7 +93,7 @@ extension LiveTables {
     if position.isFound {
       let old = questions[Int(question)].answers[position]
       let isBetter =
-        old.revealedAfter < AnswerEntry.recovered
+        old.revealedAfter < AnswerEntry.recoveredFlag
         || (revealedAfter, row.digest) < (old.revealedAfter, old.rowDigest)
       guard entry.stamp == old.stamp ? isBetter : lanes.precedes(entry.stamp, old.stamp) else {
         return
@@ -112,8 +112,8 @@ extension LiveTables {
   ) -> (question: UInt32, agent: UInt32, index: ChunkedMap<UInt32, AnswerEntry>.Position)? {
     let index = index(of: question)
     guard questions[Int(index)].isResident else {
-      loading.delayed = (operation(), stamp)
-      loading.needed = .answersTo(question)
+      loading.pausedOperation = (operation(), stamp)
+      loading.request = .answersTo(question)
       return nil
     }
     expectMoreAnswers(to: index)
@@ -124,7 +124,7 @@ extension LiveTables {
 
 extension AnswerEntry {
   /// The bit of `revealedAfter` that marks a recovered answer.
-  static let recovered: UInt64 = 1 << 41
+  static let recoveredFlag: UInt64 = 1 << 41
 
   /// Creates an entry from a posting; one without text is an unrevealed commitment.
   init(

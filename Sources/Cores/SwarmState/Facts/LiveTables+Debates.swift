@@ -65,22 +65,22 @@ extension LiveTables {
   mutating func install(_ entry: DebateEntry, at slot: DebateEntryKey, about question: UInt32)
     -> Bool
   {
-    let found = questions[Int(question)].messages.search(slot)
+    let position = questions[Int(question)].messages.search(slot)
     var old: Digest?
-    if found.isFound {
-      let existing = questions[Int(question)].messages[found]
+    if position.isFound {
+      let existing = questions[Int(question)].messages[position]
       guard lanes.precedes(entry.stamp, existing.stamp) else { return false }
       old = existing.rowDigest
-      questions[Int(question)].messages[found] = entry
+      questions[Int(question)].messages[position] = entry
     } else {
-      questions[Int(question)].messages.insert(slot, entry, at: found)
+      questions[Int(question)].messages.insert(slot, entry, at: position)
     }
     replaceAnswer(old, with: entry.rowDigest, to: question)
     questions[Int(question)].version = totals.appliedOperations
-    // Startup reads the rows of questions that have a sums row and are not evicted. Answered
+    // Startup reads the rows of questions that have a totals row and are not evicted. Answered
     // questions already have one.
     if questions[Int(question)].answerCount == 0, !restoration.isActive {
-      markSumsDirty(ofQuestion: question)
+      markTotalsDirty(ofQuestion: question)
     }
     return true
   }
@@ -255,14 +255,14 @@ extension LiveTables {
     matching key: AnswerKey, to question: QuestionID
   ) -> [ColumnValue]? {
     guard let index = indexes.questions[question] else { return nil }
-    var first: (index: DebateEntryKey, stamp: CompactStamp)?
+    var earliest: (index: DebateEntryKey, stamp: CompactStamp)?
     for (slot, message) in questions[Int(index)].messages
     where slot.kind == .revision && message.key == key {
-      if first.map({ lanes.precedes(message.stamp, $0.stamp) }) ?? true {
-        first = (slot, message.stamp)
+      if earliest.map({ lanes.precedes(message.stamp, $0.stamp) }) ?? true {
+        earliest = (slot, message.stamp)
       }
     }
-    guard let slot = first?.index else { return nil }
+    guard let slot = earliest?.index else { return nil }
     var row = DebateRow()
     row.question = question
     row.round = slot.round

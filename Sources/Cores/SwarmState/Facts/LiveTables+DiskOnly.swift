@@ -2,10 +2,10 @@ package import Operations
 internal import Primitives
 package import Records
 
-/// Memory operations, each stored as a row on disk and not kept in RAM.
+/// Operations on agents' memories, each stored as a row on disk and not kept in RAM.
 ///
-/// Their resulting state also depends only on the set of operations, but few nodes need all of it,
-/// and none all at once. Readers therefore derive it from the rows of a space (`MemoryCore`).
+/// The resulting state depends only on the set of operations. Few nodes need the whole state, and
+/// never at once, so readers derive it on demand from the rows of a space (`MemoryCore`).
 extension LiveTables {
   /// The operations on whole spaces, and nodes' declarations of their roles.
   package static let spaceFactSchema = TableSchema(
@@ -106,8 +106,8 @@ struct MemoryFactRow: LiveRow {
 
 /// Records of requests with an idempotency key: one row each on disk, and nothing in memory.
 extension LiveTables {
-  /// Every record of a request. Nodes that were partitioned may each have recorded the same one.
-  /// `subject` is its question, or else the request.
+  /// The request records. Partitioned nodes may each have recorded the same request. `subject` is
+  /// the question ID, or the request ID if there is no question.
   package static let requestRecordSchema = TableSchema(
     of: StoredRequest.self, number: 18, name: "request_record", keyColumnCount: 6)
 

@@ -13,7 +13,7 @@ extension LiveTables {
     if let old = agents[Int(index)].registration, !lanes.precedes(compact, old.stamp) { return }
     let row = AgentRow(registration: registration, stamp: stamp).row
     install(
-      AgentEntry.Registered(
+      AgentEntry.Registration(
         name: registration.name, capabilities: registration.capabilities,
         tokenDigest: registration.tokenDigest, stamp: compact, rowDigest: row.digest),
       as: index)
@@ -26,7 +26,7 @@ extension LiveTables {
     let index = index(of: posting.question)
     if let old = questions[Int(index)].posted, !lanes.precedes(compact, old.stamp) { return }
     let delegates = (posting.terms?.delegates ?? []).map { self.index(of: $0) }
-    let posted = QuestionEntry.Posted(
+    let posted = QuestionEntry.Posting(
       asker: self.index(of: posting.asker), category: posting.category,
       deadlineMilliseconds: posting.deadlineMilliseconds, minimumAnswers: posting.minimumAnswers,
       choices: posting.choices, terms: posting.terms, words: question.words, delegates: delegates,
@@ -71,7 +71,7 @@ extension LiveTables {
   ) {
     let question = index(of: resolution.question)
     let resolver = index(of: resolution.resolver)
-    let old = indexes.resolutions[LiveTables.pair(question, resolver)].map { resolutions[Int($0)] }
+    let old = indexes.resolutions[LiveTables.resolutionKey(question, resolver)].map { resolutions[Int($0)] }
     if let old, !lanes.precedes(compact, old.stamp) { return }
     replace(
       AliasRow(old?.aliases ?? [], of: resolution),
@@ -112,7 +112,7 @@ extension LiveTables {
       announcement: MemberAnnouncement(
         node: announcement.node, role: entry.role, transportAddress: entry.transportAddress,
         apiAddress: entry.apiAddress),
-      first: lanes.expand(entry.firstStamp), last: lanes.expand(entry.lastStamp)
+      firstStamp: lanes.expand(entry.firstStamp), lastStamp: lanes.expand(entry.lastStamp)
     ).row
     entry.rowDigest = row.digest
     rowHash.replace(old?.rowDigest, with: entry.rowDigest)
@@ -124,25 +124,25 @@ extension LiveTables {
 // MARK: - Installing the winning fact
 
 extension LiveTables {
-  mutating func install(_ new: AgentEntry.Registered, as index: UInt32) {
+  mutating func install(_ new: AgentEntry.Registration, as index: UInt32) {
     let old = agents[Int(index)].registration
     agents[Int(index)].registration = new
     rowHash.replace(old?.rowDigest, with: new.rowDigest)
     if old == nil { markScoreDirty(of: index) }
     let changed = new.capabilities.symmetricDifference(old?.capabilities ?? [])
     if !restoration.isActive { scheduleDependents(of: index, changed) }
-    replaced(.registration(index, old), isLong: !work.updates.isEmpty)
+    recordReplacement(.registration(index, old), isLong: !work.updates.isEmpty)
     revisions.agents += 1
   }
 
-  mutating func install(_ new: QuestionEntry.Posted, as index: UInt32) {
+  mutating func install(_ new: QuestionEntry.Posting, as index: UInt32) {
     let old = questions[Int(index)].posted
     questions[Int(index)].posted = new
     countList(of: old, by: -1)
     countList(of: new, by: 1)
     agents[Int(new.asker)].hasQuestions = true
     rowHash.replace(old?.rowDigest, with: new.rowDigest)
-    replaced(.posting(index, old), isLong: hasManyAnswers(index))
+    recordReplacement(.posting(index, old), isLong: hasManyAnswers(index))
     if old != nil { revisions.records += 1 }
     if questions[Int(index)].evictAfter != nil { scheduleEviction(of: index) }
     if !restoration.isActive {
@@ -196,11 +196,11 @@ extension LiveTables {
   }
 
   mutating func install(_ entry: ResolutionEntry) {
-    let pair = LiveTables.pair(entry.question, entry.resolver)
+    let pair = LiveTables.resolutionKey(entry.question, entry.resolver)
     let index: UInt32
     let old: ResolutionEntry?
-    if let known = indexes.resolutions[pair] {
-      index = known
+    if let existingIndex = indexes.resolutions[pair] {
+      index = existingIndex
       old = resolutions[Int(index)]
       rowHash.replace(resolutions[Int(index)].rowDigest, with: entry.rowDigest)
       resolutions[Int(index)].key = entry.key
@@ -215,7 +215,7 @@ extension LiveTables {
       agents[Int(entry.resolver)].hasQuestions = true
     }
     if restoration.isActive { return }
-    replaced(.resolution(index, old), isLong: hasManyAnswers(entry.question))
+    recordReplacement(.resolution(index, old), isLong: hasManyAnswers(entry.question))
     let changed = electResolution(of: entry.question)
     if changed || questions[Int(entry.question)].effective == index {
       scheduleReview(of: entry.question)
@@ -254,12 +254,12 @@ extension LiveTables {
   /// Unlinks an agent from a token's list and recomputes the head.
   private mutating func unlinkToken(_ token: Digest, of index: UInt32) {
     guard let head = indexes.tokens.removeValue(forKey: token) else { return }
-    var rest: [UInt32] = []
+    var otherAgents: [UInt32] = []
     var next = head
     while next != noIndex {
-      if next != index { rest.append(next) }
+      if next != index { otherAgents.append(next) }
       next = agents[Int(next)].nextWithToken
     }
-    for other in rest { linkToken(of: other) }
+    for other in otherAgents { linkToken(of: other) }
   }
 }

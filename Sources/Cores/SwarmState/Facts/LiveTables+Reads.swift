@@ -29,19 +29,18 @@ extension LiveTables {
       return view(of: question)?.question(question)
     }
     guard let posted = visiblePosting(of: index) else { return nil }
-    let sums = visibleSums(of: index)
+    let questionTotals = visibleSums(of: index)
     return QuestionSummary(
       question: question, asker: agents[Int(posted.asker)].agent,
       askerMayAsk: visibleRegistration(of: posted.asker)?.capabilities.contains(.ask) ?? false,
       category: posted.category, deadlineMilliseconds: posted.deadlineMilliseconds,
       minimumAnswers: posted.minimumAnswers, choices: posted.choices, terms: posted.terms,
       answers: questions[Int(index)].answerCount,
-      answersUnrevealed: questions[Int(index)].unrevealedCount, answersCounted: sums.answersCounted,
-      resolution: resolution(at: sums.effective), stamp: lanes.expand(posted.stamp))
+      answersUnrevealed: questions[Int(index)].unrevealedCount, answersCounted: questionTotals.answersCounted,
+      resolution: resolution(at: questionTotals.effective), stamp: lanes.expand(posted.stamp))
   }
 
-  /// The number of answers to the questions whose ground truth some operations declare.
-  /// O(operations).
+  /// Returns the total number of answers to the questions that `operations` resolve. O(operations).
   package func answersJudged(by operations: [[UInt8]]) -> Int {
     var count = 0
     for operation in operations {
@@ -55,7 +54,7 @@ extension LiveTables {
   /// The number of answers to a question, evicted or not.
   package func answerCount(of question: QuestionID) -> Int {
     Int(
-      indexes.questions[question].map { questions[Int($0)].answerCount } ?? stored(question)?.sums
+      indexes.questions[question].map { questions[Int($0)].answerCount } ?? stored(question)?.totals
         .answers ?? 0)
   }
 
@@ -63,17 +62,17 @@ extension LiveTables {
   package func answersByStamp(to question: QuestionID) -> [JudgedAnswer] {
     guard let index = indexes.questions[question] else { return [] }
     let (lanes, answers) = (lanes, questions[Int(index)].answers)
-    var (found, stamps) = ([JudgedAnswer](), [CompactStamp]())
-    found.reserveCapacity(answers.count)
+    var (results, stamps) = ([JudgedAnswer](), [CompactStamp]())
+    results.reserveCapacity(answers.count)
     stamps.reserveCapacity(answers.count)
     for (agent, answer) in answers {
-      found.append(
+      results.append(
         JudgedAnswer(
           agent: agents[Int(agent)].agent, key: answer.key, isCorrect: answer.standing.isCorrect,
           score: agents[Int(agent)].score))
       stamps.append(answer.stamp)
     }
-    return stamps.indices.sorted { lanes.precedes(stamps[$0], stamps[$1]) }.map { found[$0] }
+    return stamps.indices.sorted { lanes.precedes(stamps[$0], stamps[$1]) }.map { results[$0] }
   }
 
   /// The policy of a posted question, if it has one.

@@ -21,7 +21,7 @@ extension LiveTables {
 
   /// Replaces or removes the terms and policy rows of a question.
   mutating func replaceTerms(
-    of question: QuestionID, _ old: QuestionEntry.Posted?, with new: QuestionEntry.Posted?,
+    of question: QuestionID, _ old: QuestionEntry.Posting?, with new: QuestionEntry.Posting?,
     into rows: inout [Row]
   ) {
     let terms = [old, new].map { $0?.terms.map { TermsRow(question: question, terms: $0) } }
@@ -53,7 +53,7 @@ extension LiveTables {
   /// Attaches the restored aliases to their resolutions.
   mutating func attachAliases() throws(RestoreError) {
     for row in restoration.aliases {
-      let pair = LiveTables.pair(index(of: row.question), index(of: row.resolver))
+      let pair = LiveTables.resolutionKey(index(of: row.question), index(of: row.resolver))
       guard let index = indexes.resolutions[pair], resolutions[Int(index)].aliases.isEmpty else {
         throw AliasRow.repeatedKey
       }
@@ -70,7 +70,7 @@ extension LiveTables {
       }
       let policy = restoration.policies.removeValue(forKey: question)
       terms.policy = policy?.policy
-      let new = QuestionEntry.Posted(
+      let new = QuestionEntry.Posting(
         asker: posted.asker, category: posted.category,
         deadlineMilliseconds: posted.deadlineMilliseconds, minimumAnswers: posted.minimumAnswers,
         choices: posted.choices, terms: terms, words: policy?.words ?? QuestionWords(),

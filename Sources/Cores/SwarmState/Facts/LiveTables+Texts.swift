@@ -5,13 +5,13 @@ internal import Primitives
 /// The text features of a question's answers, by canonical key.
 typealias AnswerTexts = ChunkedMap<AnswerKey, TextFeatures>
 
-/// The matcher for a ground truth that has several wordings.
-struct JudgedTexts {
+/// The matcher for a ground truth that has several accepted phrasings.
+struct TruthMatcher {
   let truth: TrueAnswer
   let answers: AnswerTexts
 }
 
-extension QuestionEntry.Posted {
+extension QuestionEntry.Posting {
   /// Whether paraphrases count as one answer, see `TextGroups`.
   var asksForText: Bool { terms?.form.kind == .free }
 

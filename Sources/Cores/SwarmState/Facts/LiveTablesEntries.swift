@@ -9,7 +9,7 @@ let noIndex = UInt32.max
 /// An agent, or a placeholder for one that operations reference before it is registered.
 struct AgentEntry {
   let agent: AgentID
-  var registration: Registered?
+  var registration: Registration?
   var answersCounted: UInt32 = 0
   var resolvedAnswers: UInt32 = 0
   var correct: UInt32 = 0
@@ -24,7 +24,7 @@ struct AgentEntry {
   /// The next agent with the same token.
   var nextWithToken = noIndex
 
-  struct Registered {
+  struct Registration {
     let name: String
     let capabilities: Capabilities
     let tokenDigest: Digest
@@ -52,7 +52,7 @@ struct EvictedTotals {
 /// A question, or a placeholder for one that operations reference before it is posted.
 struct QuestionEntry {
   let question: QuestionID
-  var posted: Posted?
+  var posted: Posting?
   var tombstone: Tombstone?
   /// The answers by agent index; empty unless resident.
   var answers = ChunkedMap<UInt32, AnswerEntry>()
@@ -67,39 +67,39 @@ struct QuestionEntry {
   /// verifies them when they are reloaded.
   var checksum: UInt64 = 0
   var firstResolution = noIndex
-  /// The resolution that closes the question.
+  /// The index of the effective resolution, which closes the question.
   var effective = noIndex
   /// The accuracy update that the last review of the answers applied.
   var accuracyUpdate: AccuracyUpdate?
 
-  /// Whether the question is evicted: startup reads its sums instead of its answers.
+  /// Whether the question is evicted: startup reads its totals instead of its answers.
   var isEvicted = false
   /// Whether the answers are in memory.
   var isResident = true
-  /// Whether its sums row needs to be written.
-  var areSumsDirty = false
+  /// Whether the totals row needs to be written.
+  var areTotalsDirty = false
   /// The number of the last operation that changed its answers or their standing, or reviewed them
   /// while evicted.
   var version = 0
   /// The time after which it may be evicted: its key in the eviction schedule.
   var evictAfter: UInt64?
-  /// The time from which it counts as over because the ledger has settled it; not stored.
+  /// The time at which the question was found to be settled by the ledger; not persisted.
   var settledAt = UInt64.max
-  /// The last batch that may have changed its rows; the maximum in a free slot.
+  /// The last batch that may have changed the question's rows; `.max` in a free slot.
   var batch: UInt64
 
-  mutating func evict(to sums: QuestionSumsRow) {
+  mutating func evict(to totals: QuestionTotalsRow) {
     (isEvicted, isResident) = (true, false)
-    (answerCount, answersCounted, checksum) = (sums.answers, sums.answersCounted, sums.checksum)
+    (answerCount, answersCounted, checksum) = (totals.answers, totals.answersCounted, totals.checksum)
   }
 
-  var sums: EarlierView.Question {
-    EarlierView.Question(
+  var totals: ReadSnapshot.Question {
+    ReadSnapshot.Question(
       answersCounted: answersCounted, effective: effective, version: version,
       answers: isResident ? answers : nil)
   }
 
-  struct Posted {
+  struct Posting {
     let asker: UInt32
     let category: QuestionCategory
     let deadlineMilliseconds: UInt64

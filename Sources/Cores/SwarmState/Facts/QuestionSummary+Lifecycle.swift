@@ -41,10 +41,10 @@ extension QuestionSummary {
   /// Whether enough answers count for an outcome.
   package var hasEnoughAnswers: Bool { answersCounted >= minimumAnswers }
 
-  /// Whether it has as many answers as its asker wanted, excluding `refused` commitments.
+  /// Whether it has as many answers as its asker wanted, excluding `refusedCount` commitments.
   /// Abstentions count only while they are unrevealed.
-  package func isFull(excludingCommitments refused: Int = 0) -> Bool {
-    let wanted = Int(terms?.policy?.closeAfterAnswers ?? 0)
-    return wanted > 0 && Int(answersCounted) + max(Int(answersUnrevealed) - refused, 0) >= wanted
+  package func isFull(excludingCommitments refusedCount: Int = 0) -> Bool {
+    let answerLimit = Int(terms?.policy?.closeAfterAnswers ?? 0)
+    return answerLimit > 0 && Int(answersCounted) + max(Int(answersUnrevealed) - refusedCount, 0) >= answerLimit
   }
 }

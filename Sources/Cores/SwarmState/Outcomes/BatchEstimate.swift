@@ -38,49 +38,50 @@ package struct BatchEstimate: Sendable {
   ) throws {
     // Used only for lookup.
     var agents: [UInt32: Int] = [:]
-    var (answered, options): ([AnsweredQuestion], [[Group]]) = ([], [])
+    var (answeredQuestions, candidates): ([AnsweredQuestion], [[Group]]) = ([], [])
     for (reading, truth) in questions {
-      var read: [CountedAnswers] = []
-      let counted = try reading.counted(reading: source, into: &read)
-      let explained = reading.explain(counted)
-      let groups = BatchEstimate.groups(of: explained, list: list)
+      var loadedAnswers: [CountedAnswers] = []
+      let counted = try reading.counted(reading: source, into: &loadedAnswers)
+      let explanation = reading.explain(counted)
+      let groups = BatchEstimate.groups(of: explanation, list: list)
       // order: these groups are an array.
       let choices = Dictionary(zip(groups.map(\.key), groups.indices)) { $1 }
       var correct = truth.flatMap { choices[$0] }
       // order: an array parallel to the answers, not a hash table.
-      let answers = zip(counted.list, explained.keys).compactMap { answer, key in
+      let answers = zip(counted.list, explanation.keys).compactMap { answer, key in
         let agent = agents[answer.agent] ?? agents.count
         agents[answer.agent] = agent
         if correct == nil, answer.standing.contains(.correct) { correct = choices[key] }
         return choices[key].map { ChosenAnswer(agent: agent, choice: $0) }
       }
-      answered.append(
+      answeredQuestions.append(
         AnsweredQuestion(
           choiceCount: groups.count, answers: answers,
           truth: truth == nil ? .unknown : correct.map { .choice($0) } ?? .other))
-      options.append(groups)
+      candidates.append(groups)
       answerCount += answers.count
       truthCount += truth == nil ? 0 : 1
     }
-    let found = JointDecision.decide(answered, agentCount: agents.count, choiceCount: list?.count)
+    let probabilities = JointDecision.decide(answeredQuestions, agentCount: agents.count, choiceCount: list?.count)
     for index in questions.indices {
-      for choice in found[index].indices {
-        options[index][choice].probability = found[index][choice]
+      for choice in probabilities[index].indices {
+        candidates[index][choice].probability = probabilities[index][choice]
       }
-      let ranked = options[index].filter { $0.probability > 0 || $0.count > 0 }.sorted {
+      let ranking = candidates[index].filter { $0.probability > 0 || $0.count > 0 }.sorted {
         ($1.probability, $1.count, $0.key) < ($0.probability, $0.count, $1.key)
       }
-      groups[questions[index].reading.question] = Array(ranked.prefix(OutcomeFigures.groupsMax))
+      groups[questions[index].reading.question] = Array(ranking.prefix(OutcomeSummary.groupsMax))
     }
   }
 
-  /// The choices of a list in its order, or else the groups of first answers.
-  private static func groups(of explained: ExplainedOutcome, list: [AnswerKey]?) -> [Group] {
-    let given = explained.outcome.outcome.groups.filter { $0.count > 0 }.map {
-      Group(key: $0.key, count: $0.count, representative: explained.representative(of: $0))
+  /// Returns a group for each choice of `list`, in order; without a list, the groups of first-round
+  /// answers.
+  private static func groups(of explanation: ExplainedOutcome, list: [AnswerKey]?) -> [Group] {
+    let answerGroups = explanation.outcome.outcome.groups.filter { $0.count > 0 }.map {
+      Group(key: $0.key, count: $0.count, representative: explanation.representative(of: $0))
     }
     return list?.map { key in
-      given.first { $0.key == key } ?? Group(key: key, count: 0, representative: nil)
-    } ?? given
+      answerGroups.first { $0.key == key } ?? Group(key: key, count: 0, representative: nil)
+    } ?? answerGroups
   }
 }

@@ -172,10 +172,10 @@ package struct FinalPhases: Sendable {
     guard let lifecycle = self[question.question] else { return question }
     var corrected = question
     if lifecycle.phase == .open { corrected.deadlineMilliseconds = lifecycle.ends }
-    let refused = UInt32(refusals(of: question.question).count { isCounted($0.key) })
+    let refusedCount = UInt32(refusals(of: question.question).count { isCounted($0.key) })
     corrected.answersCounted =
       decision(on: question.question) ?? question.answersCounted
-      - min(refused, question.answersCounted)
+      - min(refusedCount, question.answersCounted)
     return corrected
   }
 
@@ -188,8 +188,8 @@ package struct FinalPhases: Sendable {
   package func lifecycle(of question: QuestionSummary, at milliseconds: UInt64)
     -> QuestionLifecycle?
   {
-    let final = self[question.question]
-    if var lifecycle = final, lifecycle.isOver {
+    let finalLifecycle = self[question.question]
+    if var lifecycle = finalLifecycle, lifecycle.isOver {
       // This node's ground truth is about to become final.
       if lifecycle.phase != .verified, let truth = question.resolution {
         lifecycle.verify(truth.key)
@@ -198,17 +198,17 @@ package struct FinalPhases: Sendable {
     }
     // Debates of earlier protocol versions accept no messages, and ground truth ends any phase.
     guard let terms = question.terms, question.resolution == nil else { return nil }
-    if let final, final.phase != .open { return final }
+    if let finalLifecycle, finalLifecycle.phase != .open { return finalLifecycle }
     let deadline = question.deadlineMilliseconds
-    guard milliseconds > deadline, final != nil || !hasPassed(deadline) else { return nil }
+    guard milliseconds > deadline, finalLifecycle != nil || !hasPassed(deadline) else { return nil }
     var lifecycle = QuestionLifecycle(askedAt: question.stamp.time.milliseconds, deadline: deadline)
     if terms.mode == .bft, question.answersUnrevealed > 0 {
       lifecycle.beginOpening(at: deadline)
       return lifecycle
     }
-    let isExpected =
-      terms.rounds > 0 && final?.isClosedEarly != true && question.hasEnoughAnswers
+    let expectsDebate =
+      terms.rounds > 0 && finalLifecycle?.isClosedEarly != true && question.hasEnoughAnswers
       && milliseconds <= deadline + QuestionLifecycle.revealTimeout
-    return isExpected ? lifecycle : nil
+    return expectsDebate ? lifecycle : nil
   }
 }

@@ -15,12 +15,12 @@ extension LiveTables {
     by rows: (_ table: TableSchema, _ first: [ColumnValue]) throws -> [Row]
   ) throws -> ExplainedOutcome? {
     let key = [ColumnValue.bytes(question.bytes)]
-    var found = try rows(questionSchema, key)
-    guard let questionRow = found.first else { return nil }
+    var inputRows = try rows(questionSchema, key)
+    guard let questionRow = inputRows.first else { return nil }
     let terms = try rows(formSchema, key)
     let answers = try rows(answerSchema, key) + rows(resolutionSchema, key)
     let messages = try rows(debateSchema, key)
-    found += try terms + answers + messages + rows(policySchema, key) + rows(aliasSchema, key)
+    inputRows += try terms + answers + messages + rows(policySchema, key) + rows(aliasSchema, key)
     // The asker, answerer or resolver is in the second column, and a debate message's author in the
     // fourth. order: arrays of columns, not hash tables.
     let authors = ([questionRow] + answers).map { $0.values[1] } + messages.map { $0.values[3] }
@@ -33,20 +33,20 @@ extension LiveTables {
     let list = try terms.first.flatMap { row in
       try choiceList(questionRow, try LiveTables.terms(row))
     }
-    if let list { found += try rows(choiceListSchema, [.bytes(list.bytes)]) }
+    if let list { inputRows += try rows(choiceListSchema, [.bytes(list.bytes)]) }
     for agent in agents {
       for table in [agentSchema, scoreSchema, topicRecordSchema, errorsSchema] {
-        found += try rows(table, [agent])
+        inputRows += try rows(table, [agent])
       }
-      if let list { found += try rows(choiceTableSchema, [.bytes(list.bytes), agent]) }
+      if let list { inputRows += try rows(choiceTableSchema, [.bytes(list.bytes), agent]) }
     }
     var tables = LiveTables(hashesRows: false)
-    for row in found { try tables.restore(row) }
+    for row in inputRows { try tables.restore(row) }
     try tables.finishRestore()
     for lane in tables.lanes.ids {
       if let node = try owner(lane) { tables.recordOwner(node, of: lane) }
     }
-    return tables.reading(of: question)?.explain()
+    return tables.outcomeInput(of: question)?.explain()
   }
 
   /// Returns the choice list whose confusion matrices a question uses.

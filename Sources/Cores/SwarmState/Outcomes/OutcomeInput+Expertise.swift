@@ -11,7 +11,7 @@ private struct RoundTally {
   let shares: [Int64]?
 }
 
-/// The rule of `Expertise`, for questions with a form and without a policy.
+/// Weighs answers with `Expertise`, for questions with an answer format and without a policy.
 extension OutcomeInput {
   /// Decides from the answers, in stamp order, and the final votes of a debate. Both rounds count
   /// equally.
@@ -19,23 +19,23 @@ extension OutcomeInput {
     var castVotes = castVotes(in: counted)
     let count = counted.list.count
     let similarity = group(&castVotes, by: counted.texts).prefix(count)
-    var first: RoundTally?
-    var last: RoundTally?
+    var firstRound: RoundTally?
+    var finalRound: RoundTally?
     let outcome = TentativeOutcome.decide(
       answers: castVotes.map { WrittenAnswer(key: $0.key, spelling: $0.spelling) },
       initialCount: count, minimumAnswers: Int(posted.minimumAnswers)
     ) { keys, groupIndices in
-      let before = tally(of: castVotes[..<count], in: counted, groupIndices, keys)
-      first = before
-      guard castVotes.count > count else { return before.weighing }
-      let after = tally(of: castVotes[count...], in: counted, groupIndices, keys)
-      last = after
-      return before.weighing.averaged(with: after.weighing)
+      let firstTally = tally(of: castVotes[..<count], in: counted, groupIndices, keys)
+      firstRound = firstTally
+      guard castVotes.count > count else { return firstTally.weighing }
+      let finalTally = tally(of: castVotes[count...], in: counted, groupIndices, keys)
+      finalRound = finalTally
+      return firstTally.weighing.averaged(with: finalTally.weighing)
     }
-    guard let first else { preconditionFailure("an outcome without a decision") }
+    guard let firstRound else { preconditionFailure("an outcome without a decision") }
     let decisions =
-      first.decision.weights.indices.map { (first, $0) }
-      + (last.map { last in last.decision.weights.indices.map { (last, $0) } } ?? [])
+      firstRound.decision.weights.indices.map { (firstRound, $0) }
+      + (finalRound.map { finalRound in finalRound.decision.weights.indices.map { (finalRound, $0) } } ?? [])
     let reasons = zip(castVotes, decisions).map { vote, entry in
       let record = record(of: vote, in: counted)
       return AnswerReasons(
@@ -45,7 +45,7 @@ extension OutcomeInput {
     }
     return explained(
       outcome, castVotes, reasons, answers: count,
-      blend: last == nil ? blend(first.decision, of: outcome) : nil, similarity: Array(similarity))
+      blend: finalRound == nil ? blend(firstRound.decision, of: outcome) : nil, similarity: Array(similarity))
   }
 
   /// Merges equivalent texts. Returns each one's similarity to its group's representative, in
@@ -62,20 +62,20 @@ extension OutcomeInput {
 
   /// Returns the first answers, followed by every agent's final vote if there was a debate.
   func castVotes(in counted: CountedAnswers) -> [CastVote] {
-    let first = counted.list.enumerated().map {
+    let firstVotes = counted.list.enumerated().map {
       CastVote(agent: $1.agent, key: $1.key, spelling: $1.spelling, answer: $0)
     }
     let finalVotes = debateVotes(in: counted)
-    if finalVotes.isEmpty { return first }
+    if finalVotes.isEmpty { return firstVotes }
     // Used only for lookup.
     var byAgent: [UInt32: CastVote] = [:]
-    for latest in finalVotes { byAgent[latest.agent] = latest }
-    let last = first.map { vote in
-      guard var latest = byAgent.removeValue(forKey: vote.agent) else { return vote }
-      latest.answer = vote.answer
-      return latest
+    for finalVote in finalVotes { byAgent[finalVote.agent] = finalVote }
+    let updatedVotes = firstVotes.map { vote in
+      guard var finalVote = byAgent.removeValue(forKey: vote.agent) else { return vote }
+      finalVote.answer = vote.answer
+      return finalVote
     }
-    return first + last + finalVotes.filter { byAgent[$0.agent] != nil }
+    return firstVotes + updatedVotes + finalVotes.filter { byAgent[$0.agent] != nil }
   }
 
   /// Tallies a slice of the votes; `groupIndices` and `keys` cover all votes.
@@ -98,9 +98,9 @@ extension OutcomeInput {
       posted.terms?.requiresQuorum == true ? cappedWeights(decision, castVotes.map(\.agent)) : nil
     let probabilities =
       capped.map { capped in
-        var sums = [Int64](repeating: 0, count: question.choiceCount)
-        for (answer, weight) in zip(question.answers, capped) { sums[answer.choice] += weight }
-        return OutcomeInput.shares(of: sums)
+        var choiceWeights = [Int64](repeating: 0, count: question.choiceCount)
+        for (answer, weight) in zip(question.answers, capped) { choiceWeights[answer.choice] += weight }
+        return OutcomeInput.shares(of: choiceWeights)
       } ?? decision.probabilities
     return RoundTally(
       weighing: AnswerWeighing(
@@ -146,9 +146,9 @@ extension OutcomeInput {
   /// Returns an agent's track record on other questions.
   func record(of vote: CastVote, in counted: CountedAnswers) -> AgentRecord {
     var record = statistics.record(of: vote.agent, in: posted.category)
-    if let own = sample(by: vote, in: counted) {
-      let error = ErrorSketch.hash(question: question.high, answer: own.key.high)
-      record.count(error: own.isCorrect ? nil : error, times: -1)
+    if let ownSample = sample(by: vote, in: counted) {
+      let error = ErrorSketch.hash(question: question.high, answer: ownSample.key.high)
+      record.count(error: ownSample.isCorrect ? nil : error, times: -1)
     }
     return record
   }
@@ -173,24 +173,24 @@ extension OutcomeInput {
         truths: [UInt32](repeating: 0, count: count)
       ) { _ in nil }
     }
-    let known = statistics.lists[Int(list)]
-    var (common, truths) = (known.common, known.truths)
+    let listStatistics = statistics.lists[Int(list)]
+    var (common, truths) = (listStatistics.pooledMatrix, listStatistics.truthCounts)
     if let accuracyUpdate { truths[Int(accuracyUpdate.truth)] -= 1 }
     for answer in counted.list {
       if let cell = cell(of: answer.standing.sample(answer.key, under: accuracyUpdate)) {
         common[cell] -= 1
       }
     }
-    let first = castVotes.startIndex
+    let offset = castVotes.startIndex
     return ConfusionTables(pooledCells: common, truths: truths) {
-      table(of: castVotes[first + $0], in: counted)
+      table(of: castVotes[offset + $0], in: counted)
     }
   }
 
   /// One agent's record on other questions with the same choices; `nil` if there is none.
   func table(of vote: CastVote, in counted: CountedAnswers) -> [UInt32]? {
     guard let list, list < statistics.lists.count,
-      var cells = statistics.lists[Int(list)].tables[vote.agent]?.cells
+      var cells = statistics.lists[Int(list)].matrices[vote.agent]?.cells
     else { return nil }
     if let cell = cell(of: sample(by: vote, in: counted)) { cells[cell] -= 1 }
     return cells
@@ -217,26 +217,26 @@ extension OutcomeInput {
   /// Whether the leading answer wins a quorum question however the missing delegates answer.
   ///
   /// Assumes that all of them dissent, and that every dissenter has its maximum possible weight.
-  func isSettled(_ found: ExplainedOutcome, _ counted: CountedAnswers) -> Bool {
-    let outcome = found.outcome.outcome
+  func isSettled(_ explanation: ExplainedOutcome, _ counted: CountedAnswers) -> Bool {
+    let outcome = explanation.outcome.outcome
     guard posted.terms?.requiresQuorum == true, outcome.state == .decided,
-      let first = outcome.groups.first
+      let leader = outcome.groups.first
     else { return false }
-    let missing = missing
+    let missing = missingDelegates
     if missing.isEmpty { return true }
-    if posted.terms?.policy != nil { return isSettledByVote(found, counted, missing: missing) }
-    let weights = found.reasons.map { $0.weight.raw >> 6 }
+    if posted.terms?.policy != nil { return isSettledByVote(explanation, counted, missing: missing) }
+    let weights = explanation.reasons.map { $0.weight.raw >> 6 }
     let isByEqualVotes = !weights.contains { $0 > 0 }
     // order: an array parallel to the answers, not a hash table.
-    let areAgreeing = found.keys.map { $0 == first.key }
+    let areAgreeing = explanation.keys.map { $0 == leader.key }
     let agreeing = counted.list.indices.filter { areAgreeing[$0] }
     let dissenters = counted.list.indices.filter { !areAgreeing[$0] }
-    let others = dissenters.map { counted.list[$0].agent } + missing
+    let opponents = dissenters.map { counted.list[$0].agent } + missing
     let maxWeights = Expertise.maximumWeights(
-      of: others.map { statistics.record(of: $0, in: posted.category) }, besides: weights.count)
+      of: opponents.map { statistics.record(of: $0, in: posted.category) }, besides: weights.count)
     let cappedWeights = OwnerShares.cap(
       agreeing.map { isByEqualVotes ? 1 << 10 : weights[$0] } + maxWeights,
-      of: owners(of: agreeing.map { counted.list[$0].agent } + others))
+      of: owners(of: agreeing.map { counted.list[$0].agent } + opponents))
     let sum = cappedWeights.prefix(agreeing.count).reduce(0, +)
     return sum > 2 * (cappedWeights.reduce(0, +) - sum)
   }

@@ -3,7 +3,7 @@ internal import DecisionCore
 internal import Operations
 internal import Primitives
 
-/// The rule of `WeightedVote`, for questions with a policy.
+/// Weighs answers with `WeightedVote`, for questions with a policy.
 extension OutcomeInput {
   /// The voters of one round and their weighted vote.
   private struct Ballot {
@@ -38,28 +38,28 @@ extension OutcomeInput {
       ballots = [votes[..<count], votes[count...]].prefix(votes.count > count ? 2 : 1).map {
         ballot(of: $0, in: counted, terms, choices)
       }
-      let last = ballots[ballots.count - 1]
-      let superseded = [Int64](repeating: 0, count: votes.count - last.voters.count)
+      let finalBallot = ballots[ballots.count - 1]
+      let superseded = [Int64](repeating: 0, count: votes.count - finalBallot.voters.count)
       return AnswerWeighing(
-        weights: (superseded + last.vote.weights).map { FixedPoint(raw: $0) },
-        sharesMillionths: keys.map { last.vote.sharesMillionths[choices[$0] ?? 0] },
-        usesEqualVotes: last.voters.allSatisfy { $0.answers == 0 })
+        weights: (superseded + finalBallot.vote.weights).map { FixedPoint(raw: $0) },
+        sharesMillionths: keys.map { finalBallot.vote.sharesMillionths[choices[$0] ?? 0] },
+        usesEqualVotes: finalBallot.voters.allSatisfy { $0.answers == 0 })
     }
-    let last = ballots[ballots.count - 1]
+    let finalBallot = ballots[ballots.count - 1]
     let groups = outcome.groups.compactMap { choices[$0.key] }
-    let blend = last.vote.estimates.map { opinions in
+    let blend = finalBallot.vote.estimates.map { estimates in
       OutcomeBlend(
-        byRecords: groups.map { opinions.byRecords[$0] },
-        byTables: groups.map { opinions.byTables[$0] }, weightOfTables: opinions.weightOfTables)
+        byRecords: groups.map { estimates.byRecords[$0] },
+        byTables: groups.map { estimates.byTables[$0] }, weightOfTables: estimates.weightOfTables)
     }
     var result = explained(
       outcome, votes, ballots.flatMap { $0.voters.indices.map($0.reasons) }, answers: count,
       blend: blend, similarity: Array(similarity.prefix(count)))
-    result.capChangedWinner = terms.requiresQuorum ? last.vote.capChangedWinner : nil
+    result.capChangedWinner = terms.requiresQuorum ? finalBallot.vote.capChangedWinner : nil
     if terms.form.isEstimated, outcome.state == .decided {
       result.estimate = NumericEstimate(
-        originalKeys.suffix(last.voters.count), in: terms.form,
-        weights: last.vote.numericWeights(of: last.voters, capsOwners: terms.requiresQuorum))
+        originalKeys.suffix(finalBallot.voters.count), in: terms.form,
+        weights: finalBallot.vote.numericWeights(of: finalBallot.voters, capsOwners: terms.requiresQuorum))
     }
     return result
   }
@@ -70,15 +70,15 @@ extension OutcomeInput {
     _ votes: inout [CastVote], in counted: CountedAnswers, _ form: AnswerFormat
   ) -> [UInt32] {
     guard form.isLenient else { return [] }
-    let textual = group(&votes, by: counted.texts)
-    let written =
+    let textSimilarity = group(&votes, by: counted.texts)
+    let answerWords =
       counted.list.map { ($0.key, $0.words) } + counted.messages.map { ($0.1.key, $0.1.words) }
     let matching = AnswerMatching(
-      votes.map(\.key), variants: written.compactMap { key, words in words.map { (key, $0) } },
+      votes.map(\.key), variants: answerWords.compactMap { key, words in words.map { (key, $0) } },
       in: form, to: posted.words)
     let similarity = votes.indices.map { index in
       min(
-        matching.similarityMillionths(of: votes[index].key), textual.isEmpty ? .max : textual[index]
+        matching.similarityMillionths(of: votes[index].key), textSimilarity.isEmpty ? .max : textSimilarity[index]
       )
     }
     for index in votes.indices { votes[index].key = matching.representative(of: votes[index].key) }
@@ -100,11 +100,11 @@ extension OutcomeInput {
     _ choices: [AnswerKey: Int]
   ) -> Ballot {
     let owners = terms.requiresQuorum ? owners(of: votes.map(\.agent)) : []
-    let voters = votes.enumerated().map { index, cast in
-      var voter = voter(cast, in: counted)
-      voter.choice = choices[cast.key] ?? 0
+    let voters = votes.enumerated().map { index, castVote in
+      var voter = voter(castVote, in: counted)
+      voter.choice = choices[castVote.key] ?? 0
       voter.owner = owners.isEmpty ? 0 : owners[index]
-      if usesTables { voter.table = table(of: cast, in: counted) }
+      if usesTables { voter.table = table(of: castVote, in: counted) }
       return voter
     }
     let vote = WeightedVote(
@@ -117,27 +117,27 @@ extension OutcomeInput {
   }
 
   /// An agent's track record on other questions.
-  private func voter(_ cast: CastVote, in counted: CountedAnswers) -> Voter {
+  private func voter(_ castVote: CastVote, in counted: CountedAnswers) -> Voter {
     var voter = Voter()
-    let record = record(of: cast, in: counted)
+    let record = record(of: castVote, in: counted)
     (voter.answers, voter.correct) = (record.answers, record.correctAnswers)
-    let errors = statistics.errors[AccuracyStatistics.key(of: cast.agent, in: posted.category)]
+    let errors = statistics.errors[AccuracyStatistics.key(of: castVote.agent, in: posted.category)]
     voter.errors = errors?.record ?? ErrorRecord()
-    sample(by: cast, in: counted)?.count(in: &voter.errors, question: question, times: -1)
+    sample(by: castVote, in: counted)?.count(in: &voter.errors, question: question, times: -1)
     return voter
   }
 
   /// Whether the leading answer wins even if all missing delegates dissent, and every dissenter has
   /// its maximum possible weight.
   func isSettledByVote(
-    _ found: ExplainedOutcome, _ counted: CountedAnswers, missing: [UInt32]
+    _ explanation: ExplainedOutcome, _ counted: CountedAnswers, missing: [UInt32]
   ) -> Bool {
     // An estimate moves with every answer.
     guard posted.terms?.form.isEstimated == false else { return false }
-    let leader = found.outcome.outcome.groups.first?.key
+    let leader = explanation.outcome.outcome.groups.first?.key
     let agents = counted.list.map(\.agent) + missing
     // order: an array parallel to the answers, not a hash table.
-    let agrees = found.keys.map { $0 == leader } + missing.map { _ in false }
+    let agrees = explanation.keys.map { $0 == leader } + missing.map { _ in false }
     let voters = zip(agents, owners(of: agents)).map { agent, owner in
       var voter = voter(CastVote(agent: agent, key: .abstention, spelling: 0), in: counted)
       voter.owner = owner
@@ -145,12 +145,12 @@ extension OutcomeInput {
     }
     let weights = voters.indices.map { index in
       agrees[index]
-        ? found.reasons[index].weight.raw
+        ? explanation.reasons[index].weight.raw
         : WeightedVote.maximumWeight(of: voters[index], optionCount: offeredCount)
     }
     let capped = OwnerShares.cap(weights, of: voters)
     let sum = zip(capped, agrees).reduce(0) { $0 + ($1.1 ? $1.0 : 0) }
-    return found.outcome.outcome.hasSupermajority && sum > 2 * (capped.reduce(0, +) - sum)
+    return explanation.outcome.outcome.hasSupermajority && sum > 2 * (capped.reduce(0, +) - sum)
   }
 }
 
@@ -158,15 +158,15 @@ extension NumericEstimate {
   /// Estimates from weighted answers; `nil` without any number. If answers use different units,
   /// only those in the unit with the most weight count. O(n log n).
   fileprivate init?(_ answers: ArraySlice<AnswerKey>, in form: AnswerFormat, weights: [Int64]) {
-    let all = zip(answers, weights).compactMap { answer, weight in
+    let samples = zip(answers, weights).compactMap { answer, weight in
       form.number(of: answer).map { (number: $0, unit: answer.unit, weight: max(weight, 1)) }
     }
     var units = ChunkedMap<UInt32, Int64>()
-    for answer in all {
+    for answer in samples {
       if let unit = answer.unit { units[unit] = (units[unit] ?? 0) + answer.weight }
     }
-    let dominant = units.max { $0.value < $1.value }?.key
-    let sorted = all.filter { $0.unit == nil || $0.unit == dominant }.sorted {
+    let dominantUnit = units.max { $0.value < $1.value }?.key
+    let sorted = samples.filter { $0.unit == nil || $0.unit == dominantUnit }.sorted {
       $0.number < $1.number
     }
     guard !sorted.isEmpty else { return nil }

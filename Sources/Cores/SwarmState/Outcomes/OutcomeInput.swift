@@ -14,13 +14,13 @@ package struct OutcomeInput: Sendable {
       ChunkedMap<UInt32, AnswerEntry>, messages: ChunkedMap<DebateEntryKey, DebateEntry>,
       texts: AnswerTexts?, lanes: [LaneID])
     case storage(EvictedAnswers)
-    case known(CountedAnswers)
+    case cached(CountedAnswers)
   }
 
   package let question: QuestionID
   /// The cache key of the outcome.
   package private(set) var version: OutcomeVersion
-  let posted: QuestionEntry.Posted
+  let posted: QuestionEntry.Posting
   /// The statistics from all ground truth, including this question's.
   let statistics: AccuracyStatistics
   /// The update from this question's own ground truth, if any.
@@ -30,10 +30,10 @@ package struct OutcomeInput: Sendable {
   let agents: ChunkedList<AgentEntry>
   /// For each lane that stamps reference, the first lane of the same node.
   let owners: [UInt32]
-  fileprivate let earlier: EarlierView?
+  fileprivate let readSnapshot: ReadSnapshot?
   fileprivate var location: Location
   /// Answers to exclude even if the tables count them.
-  fileprivate var refused = RefusedAnswers()
+  fileprivate var refusals = RefusedAnswers()
 
   /// Whether the answers are evicted, so that only `decide(reading:into:)` finds them.
   package var isEvicted: Bool { if case .storage = location { true } else { false } }
@@ -44,27 +44,27 @@ package struct OutcomeInput: Sendable {
       answers.question == question, answers.version == version
     else { return self }
     var input = self
-    input.location = .known(answers)
+    input.location = .cached(answers)
     return input
   }
 
   /// Returns a copy without the answers that the ledger refused. O(refused answers).
-  package func without(_ refused: RefusedAnswers) -> OutcomeInput {
+  package func without(_ refusals: RefusedAnswers) -> OutcomeInput {
     var input = self
-    input.refused = refused
-    input.version.refused = refused.reduce(0) { $0 &+ $1.key.high &+ $1.key.low }
+    input.refusals = refusals
+    input.version.refusalChecksum = refusals.reduce(0) { $0 &+ $1.key.high &+ $1.key.low }
     return input
   }
 
   /// Computes the outcome of the counted answers. O(n log n) in the answers.
   package func decide() -> QuestionOutcome { explain().outcome }
 
-  /// Computes the outcome, reading evicted answers and appending them to `read`. Throws
+  /// Computes the outcome, reading evicted answers and appending them to `loadedAnswers`. Throws
   /// `AnswersChanged` if the stored answers have changed since the snapshot.
   package func decide(
-    reading source: some RowSource, into read: inout [CountedAnswers]
+    reading source: some RowSource, into loadedAnswers: inout [CountedAnswers]
   ) throws -> QuestionOutcome {
-    try explain(reading: source, into: &read).outcome
+    try explain(reading: source, into: &loadedAnswers).outcome
   }
 
   /// Computes and explains the outcome of the counted answers.
@@ -74,36 +74,36 @@ package struct OutcomeInput: Sendable {
   package func explain() -> ExplainedOutcome {
     switch location {
     case .memory: explain(countedInMemory)
-    case .known(let answers): explain(withoutRefused(answers))
+    case .cached(let answers): explain(withoutRefused(answers))
     case .storage: preconditionFailure("answers that sleep are to be decided on")
     }
   }
 
   /// Explains the outcome, reading evicted answers like `decide(reading:into:)`.
   package func explain(
-    reading source: some RowSource, into read: inout [CountedAnswers]
+    reading source: some RowSource, into loadedAnswers: inout [CountedAnswers]
   ) throws -> ExplainedOutcome {
-    explain(try counted(reading: source, into: &read))
+    explain(try counted(reading: source, into: &loadedAnswers))
   }
 
   /// Returns the counted answers, from memory or storage.
   func counted(
-    reading source: some RowSource, into read: inout [CountedAnswers]
+    reading source: some RowSource, into loadedAnswers: inout [CountedAnswers]
   ) throws -> CountedAnswers {
-    if case .known(let answers) = location { return withoutRefused(answers) }
+    if case .cached(let answers) = location { return withoutRefused(answers) }
     guard case .storage(let evicted) = location else { return countedInMemory }
     let stored = try source.answers(to: question)
     guard stored.list.count == evicted.count, stored.checksum == evicted.checksum,
       let counted = counted(stored, evicted)
     else { throw AnswersChanged(question: question, checksum: evicted.checksum) }
-    read.append(counted)
+    loadedAnswers.append(counted)
     return withoutRefused(counted)
   }
 
   private func withoutRefused(_ answers: CountedAnswers) -> CountedAnswers {
-    if refused.isEmpty { return answers }
+    if refusals.isEmpty { return answers }
     var answers = answers
-    answers.list.removeAll { refused.contains(agents[Int($0.agent)].agent) }
+    answers.list.removeAll { refusals.contains(agents[Int($0.agent)].agent) }
     return answers
   }
 
@@ -122,8 +122,8 @@ package struct OutcomeInput: Sendable {
 
   /// Decides a question of an earlier protocol version, see `AnswerWeight`.
   private func weighByScores(_ answers: [CountedAnswers.Answer]) -> ExplainedOutcome {
-    let weighed = answers.map { answer in
-      let score = earlier?.scores[answer.agent] ?? agents[Int(answer.agent)].score
+    let weighedAnswers = answers.map { answer in
+      let score = readSnapshot?.scores[answer.agent] ?? agents[Int(answer.agent)].score
       return WeighedAnswer(
         key: answer.key,
         resolved: score.resolvedAnswers - (answer.standing.contains(.resolved) ? 1 : 0),
@@ -131,8 +131,8 @@ package struct OutcomeInput: Sendable {
         spelling: answer.spelling)
     }
     let outcome = TentativeOutcome.decide(
-      answers: weighed, minimumAnswers: Int(posted.minimumAnswers))
-    let reasons = weighed.map { answer in
+      answers: weighedAnswers, minimumAnswers: Int(posted.minimumAnswers))
+    let reasons = weighedAnswers.map { answer in
       AnswerReasons(
         resolvedAnswers: answer.resolved, correct: answer.correct, independence: 256,
         weight: AnswerWeight.weight(
@@ -164,7 +164,7 @@ package struct OutcomeInput: Sendable {
     }
     var counted: [(agent: UInt32, answer: AnswerEntry)] = []
     for (agent, answer) in answers
-    where answer.standing.contains(.counted) && !refused.contains(agents[Int(agent)].agent) {
+    where answer.standing.contains(.counted) && !refusals.contains(agents[Int(agent)].agent) {
       counted.append((agent, answer))
     }
     counted.sort { $0.answer.stamp.precedes($1.answer.stamp, lanes) }
@@ -185,10 +185,10 @@ package struct OutcomeInput: Sendable {
   }
 
   /// The delegates that have not answered yet.
-  var missing: [UInt32] {
+  var missingDelegates: [UInt32] {
     guard case .memory(let answers, _, _, _) = location else { return [] }
-    let silent = (posted.delegates ?? []).filter { !answers.search($0).isFound }
-    return silent.sorted()
+    let delegates = (posted.delegates ?? []).filter { !answers.search($0).isFound }
+    return delegates.sorted()
   }
 
   /// Returns each agent's position in the last debate round in which it stated one: its vote, or
@@ -196,15 +196,15 @@ package struct OutcomeInput: Sendable {
   func debateVotes(in counted: CountedAnswers) -> [CastVote] {
     let rounds = posted.terms?.rounds ?? 0
     // Messages ascend by round, with votes after revisions, so an agent's last one wins.
-    var last = ChunkedMap<UInt32, DebateEntry>()
+    var lastMessages = ChunkedMap<UInt32, DebateEntry>()
     for (key, message) in counted.messages {
       guard key.round <= rounds, key.kind != .critique, posted.admits(key.agent),
         mayAnswer(key.agent), posted.offers(message.key)
       else { continue }
-      last[key.agent] = message
+      lastMessages[key.agent] = message
     }
     // Indices of agents differ from node to node.
-    return last.map { CastVote(agent: $0.key, key: $0.value.key, spelling: $0.value.spelling) }
+    return lastMessages.map { CastVote(agent: $0.key, key: $0.value.key, spelling: $0.value.spelling) }
       .sorted { agents[Int($0.agent)].agent < agents[Int($1.agent)].agent }
   }
 
@@ -216,7 +216,7 @@ package struct OutcomeInput: Sendable {
     for answer in stored.list {
       guard let agent = evicted.agents[answer.agent] else { return nil }
       guard let judgement = evicted.judgement, mayAnswer(agent) else { continue }
-      let standing = judgement.standing(of: answer, by: agent, before: evicted.end)
+      let standing = judgement.standing(of: answer, by: agent, before: evicted.resolutionStamp)
       guard standing.contains(.counted) else { continue }
       counted.append(
         (
@@ -228,11 +228,11 @@ package struct OutcomeInput: Sendable {
     }
     counted.sort { $0.stamp < $1.stamp }
     var messages: [(DebateEntryKey, DebateEntry)] = []
-    var areKnown = true
+    var areAgentsKnown = true
     for message in stored.messages where message.kind != .critique {
       // An unregistered agent's messages do not count, but it may register at any time.
       guard let agent = evicted.agents[message.agent] else {
-        areKnown = false
+        areAgentsKnown = false
         continue
       }
       // Decisions do not use these stamps.
@@ -247,7 +247,7 @@ package struct OutcomeInput: Sendable {
     }
     messages.sort { $0.0 < $1.0 }
     return CountedAnswers(
-      question: question, version: areKnown ? evicted.version : nil,
+      question: question, version: areAgentsKnown ? evicted.version : nil,
       list: counted.map(\.answer), messages: messages,
       texts: posted.asksForText
         ? CountedAnswers.texts(
@@ -261,8 +261,8 @@ package struct OutcomeInput: Sendable {
   }
 
   /// The registration that readers see.
-  private func registration(of agent: UInt32) -> AgentEntry.Registered? {
-    if case .registration(agent, let old)? = earlier?.fact { return old }
+  private func registration(of agent: UInt32) -> AgentEntry.Registration? {
+    if case .registration(agent, let old)? = readSnapshot?.fact { return old }
     return agents[Int(agent)].registration
   }
 
@@ -279,7 +279,7 @@ private struct EvictedAnswers {
   let version: Int?
   let judgement: Judgement?
   /// The stamp of the resolution that closes the question.
-  let end: OperationStamp?
+  let resolutionStamp: OperationStamp?
   let agents: ShardedDictionary<AgentID, UInt32>
 }
 
@@ -310,10 +310,10 @@ package struct CountedAnswers: Sendable {
   package var count: Int { list.count + messages.count }
 
   fileprivate static func texts(
-    _ known: [(AnswerKey, TextFeatures?)]
+    _ features: [(AnswerKey, TextFeatures?)]
   ) -> [AnswerKey: TextFeatures] {
     var texts: [AnswerKey: TextFeatures] = [:]
-    for case (let key, let text?) in known { texts[key] = text }
+    for case (let key, let text?) in features { texts[key] = text }
     return texts
   }
 }
@@ -339,9 +339,9 @@ package struct AnswersChanged: Error, Hashable {
 
 extension LiveTables {
   /// Returns a snapshot of the answers to a posted question.
-  package func reading(of question: QuestionID) -> OutcomeInput? {
+  package func outcomeInput(of question: QuestionID) -> OutcomeInput? {
     guard let index = indexes.questions[question] else {
-      return view(of: question)?.reading(of: question)
+      return view(of: question)?.outcomeInput(of: question)
     }
     guard let posted = visiblePosting(of: index) else { return nil }
     return OutcomeInput(
@@ -349,7 +349,7 @@ extension LiveTables {
       statistics: visibleStatistics,
       accuracyUpdate: visibleJudgement(of: index)?.accuracyUpdate,
       list: posted.list.flatMap { indexes.choiceLists[$0] },
-      agents: agents, owners: lanes.owners, earlier: work.earlier,
+      agents: agents, owners: lanes.owners, readSnapshot: work.readSnapshot,
       location: questions[Int(index)].isResident
         ? .memory(
           visibleAnswers(to: index), messages: questions[Int(index)].messages,
@@ -362,13 +362,13 @@ extension LiveTables {
     let judgement = visibleJudgement(of: question)
     return EvictedAnswers(
       count: Int(entry.answerCount), checksum: entry.checksum,
-      version: work.earlier == nil ? entry.version : nil, judgement: judgement,
-      end: judgement?.resolution.map { lanes.expand($0.stamp) }, agents: indexes.agents)
+      version: work.readSnapshot == nil ? entry.version : nil, judgement: judgement,
+      resolutionStamp: judgement?.resolution.map { lanes.expand($0.stamp) }, agents: indexes.agents)
   }
 
   /// Returns the checksum of a question's answers, which changes when one is added or replaced.
   package func checksum(of question: QuestionID) -> UInt64 {
-    indexes.questions[question].map { questions[Int($0)].checksum } ?? stored(question)?.sums
+    indexes.questions[question].map { questions[Int($0)].checksum } ?? stored(question)?.totals
       .checksum ?? 0
   }
 }

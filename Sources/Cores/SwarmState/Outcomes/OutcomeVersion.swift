@@ -12,7 +12,7 @@ package struct OutcomeVersion: Hashable, Sendable {
   let answers: Int
   let revisions: OutcomeRevisions
   /// The sum of the IDs of the agents whose answers the ledger refused.
-  var refused: UInt64 = 0
+  var refusalChecksum: UInt64 = 0
 }
 
 /// Change counters for the inputs of an outcome other than its question's answers and debate.
@@ -26,12 +26,12 @@ struct OutcomeRevisions: Hashable {
 extension LiveTables {
   /// Returns the version visible to readers, even while an operation is in progress.
   func visibleVersion(of question: UInt32) -> OutcomeVersion {
-    var visible = work.earlier?.revisions ?? revisions
+    var visibleRevisions = work.readSnapshot?.revisions ?? revisions
     let terms = visiblePosting(of: question)?.terms
-    // For other questions, the answers' standings already reflect changes to agents.
-    if terms?.requiresQuorum != true, terms?.rounds ?? 0 == 0 { visible.agents = 0 }
+    // Without a quorum or a debate, the answers' standings already reflect changes to agents.
+    if terms?.requiresQuorum != true, terms?.rounds ?? 0 == 0 { visibleRevisions.agents = 0 }
     return OutcomeVersion(
       checksum: questions[Int(question)].checksum, answers: visibleSums(of: question).version,
-      revisions: visible)
+      revisions: visibleRevisions)
   }
 }

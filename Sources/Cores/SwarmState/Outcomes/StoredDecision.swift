@@ -7,8 +7,8 @@ package import Wire
 /// with the answers.
 ///
 /// ```
-/// part 0:  figures | the first agent of each further part | weights
-/// part n:  weights: those of 256 agents, ordered by ID
+/// part 0:  summary | the first agent of each further part | weights
+/// part n:  the weights of 256 agents, ordered by ID
 /// ```
 ///
 /// Numbers are base-128 varints. An optional is 0 when absent, and otherwise its value plus one.
@@ -16,21 +16,21 @@ package struct StoredDecision: Sendable {
   package static let agentsPerPart = 256
 
   /// The outcome.
-  package let figures: OutcomeFigures
+  package let summary: OutcomeSummary
   /// The first agent of each part from 1 on.
-  private let starts: [AgentID]
+  private let partStarts: [AgentID]
   /// The weights in part 0.
   package let firstWeights: [AgentWeight]
 
   /// Encodes a decision into parts.
-  package static func parts(of figures: OutcomeFigures, _ weights: [AgentWeight]) -> [[UInt8]] {
-    let starts = Array(stride(from: 0, to: max(weights.count, 1), by: agentsPerPart))
-    return starts.map { start in
+  package static func parts(of summary: OutcomeSummary, _ weights: [AgentWeight]) -> [[UInt8]] {
+    let partStarts = Array(stride(from: 0, to: max(weights.count, 1), by: agentsPerPart))
+    return partStarts.map { start in
       var writer = WireWriter()
       if start == 0 {
-        writer.write(figures)
-        writer.writeVariable(UInt64(starts.count - 1))
-        for later in starts.dropFirst() { writer.write(weights[later].agent) }
+        writer.write(summary)
+        writer.writeVariable(UInt64(partStarts.count - 1))
+        for partStart in partStarts.dropFirst() { writer.write(weights[partStart].agent) }
       }
       let part = weights.dropFirst(start).prefix(agentsPerPart)
       writer.writeVariable(UInt64(part.count))
@@ -42,8 +42,8 @@ package struct StoredDecision: Sendable {
   /// Reads part 0.
   package init(_ bytes: [UInt8]) throws(WireError) {
     var reader = DecisionReader(bytes)
-    figures = try reader.figures()
-    starts = try reader.list { reader throws(WireError) in try reader.identifier() }
+    summary = try reader.summary()
+    partStarts = try reader.list { reader throws(WireError) in try reader.identifier() }
     firstWeights = try reader.weights()
   }
 
@@ -56,8 +56,8 @@ package struct StoredDecision: Sendable {
   /// Returns the parts that cover a range of agents.
   package func parts(after first: AgentID? = nil, through last: AgentID? = nil) -> ClosedRange<Int>
   {
-    let lower = first.map { first in starts.count { $0 <= first } } ?? 0
-    return lower...max(lower, last.map { last in starts.count { $0 <= last } } ?? starts.count)
+    let lower = first.map { first in partStarts.count { $0 <= first } } ?? 0
+    return lower...max(lower, last.map { last in partStarts.count { $0 <= last } } ?? partStarts.count)
   }
 }
 
@@ -66,9 +66,9 @@ extension WireWriter {
     writeVariable(number.map { UInt64($0) + 1 } ?? 0)
   }
 
-  fileprivate mutating func write(_ figures: OutcomeFigures) {
-    writeVariable(UInt64(figures.groups.count))
-    for group in figures.groups {
+  fileprivate mutating func write(_ summary: OutcomeSummary) {
+    writeVariable(UInt64(summary.groups.count))
+    for group in summary.groups {
       write(group.key)
       write(group.representative)
       for number in [group.count, Int(group.weight.raw), Int(group.shareMillionths)] {
@@ -76,16 +76,16 @@ extension WireWriter {
       }
       for share in [group.byRecords, group.byTables] { write(optional: share) }
     }
-    for number in [figures.groupCount, figures.answersCounted, Int(figures.marginMillionths)] {
+    for number in [summary.groupCount, summary.answersCounted, Int(summary.marginMillionths)] {
       writeVariable(UInt64(number))
     }
-    for key in [figures.winner, figures.plurality] {
-      write(optional: figures.groups.firstIndex { $0.key == key })
+    for key in [summary.winner, summary.plurality] {
+      write(optional: summary.groups.firstIndex { $0.key == key })
     }
-    writeVariable(figures.usedEqualVotes ? 1 : 0)
-    write(optional: figures.weightOfTables)
-    write(optional: figures.capChangedWinner.map { $0 ? 1 : 0 })
-    let numbers = figures.estimate.map { [$0.median, $0.low, $0.high] } ?? []
+    writeVariable(summary.usedEqualVotes ? 1 : 0)
+    write(optional: summary.weightOfTables)
+    write(optional: summary.capChangedWinner.map { $0 ? 1 : 0 })
+    let numbers = summary.estimate.map { [$0.median, $0.low, $0.high] } ?? []
     writeVariable(UInt64(numbers.count))
     for number in numbers { writeVariable(number.bits) }
   }
@@ -137,17 +137,17 @@ private struct DecisionReader {
     return items
   }
 
-  mutating func figures() throws(WireError) -> OutcomeFigures {
+  mutating func summary() throws(WireError) -> OutcomeSummary {
     let groups = try list { reader throws(WireError) in
       let (key, agent): (AnswerKey, AgentID) = try (reader.identifier(), reader.identifier())
-      return try OutcomeFigures.Group(
+      return try OutcomeSummary.Group(
         key: key, count: reader.number(), weight: FixedPoint(raw: reader.number()),
         shareMillionths: reader.number(), representative: agent, byRecords: reader.optional(),
         byTables: reader.optional())
     }
     let (count, answers, margin): (Int, Int, UInt32) = try (number(), number(), number())
     let key = { (rank: Int?) in rank.flatMap { groups.dropFirst($0).first?.key } }
-    return try OutcomeFigures(
+    return try OutcomeSummary(
       groups: groups, groupCount: count, answersCounted: answers, winner: key(optional()),
       plurality: key(optional()), marginMillionths: margin, usedEqualVotes: number() as Int == 1,
       weightOfTables: optional(), capChangedWinner: (optional() as Int?).map { $0 == 1 },

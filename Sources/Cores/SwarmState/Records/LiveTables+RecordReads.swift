@@ -7,24 +7,24 @@ extension LiveTables {
   /// A defined collection. O(1).
   package func collection(_ name: String) -> CollectionSummary? {
     guard let index = recordStore.collectionIndexes[name],
-      let defined = recordStore.collections[Int(index)].defined
+      let definition = recordStore.collections[Int(index)].definition
     else {
       return nil
     }
     return CollectionSummary(
-      name: name, policy: defined.policy, agent: defined.agent, stamp: lanes.expand(defined.stamp))
+      name: name, policy: definition.policy, agent: definition.agent, stamp: lanes.expand(definition.stamp))
   }
 
   /// Returns a record under its collection's policy; `nil` if it was never changed or the
   /// collection is not defined.
   package func record(_ record: RecordID) -> RecordSummary? {
     guard let index = recordStore.recordIndexes[record],
-      let defined = recordStore.collections[Int(recordStore.records[Int(index)].collection)].defined
+      let definition = recordStore.collections[Int(recordStore.records[Int(index)].collection)].definition
     else { return nil }
     let entry = recordStore.records[Int(index)]
     return RecordSummary(
-      record: record, policy: defined.policy,
-      writes: entry.clock.live.sorted { lanes.precedes($0.stamp, $1.stamp) }.map {
+      record: record, policy: definition.policy,
+      writes: entry.clock.liveWrites.sorted { lanes.precedes($0.stamp, $1.stamp) }.map {
         RecordVersion(stamp: lanes.expand($0.stamp), priority: $0.priority, isDelete: $0.isDelete)
       }, total: entry.total, elements: entry.elements)
   }
@@ -33,8 +33,8 @@ extension LiveTables {
   /// not in the set.
   package func additions(of element: String, in record: RecordID) -> [RecordDot] {
     guard let entry = recordStore.elements[record.key(of: element)] else { return [] }
-    return RecordDot.seen(
-      entry.clock.live.map {
+    return RecordDot.causalContext(
+      entry.clock.liveWrites.map {
         RecordDot(lane: lanes.ids[Int($0.stamp.lane)], time: HybridTime(raw: $0.stamp.time))
       })
   }
@@ -122,19 +122,19 @@ package struct RecordSummary: Hashable, Sendable {
   package var isConflict: Bool { policy.isRegister && writes.count > 1 }
 
   /// The causal context: the dots that a write based on this state supersedes.
-  package var seen: [RecordDot] {
-    RecordDot.seen(writes.map { RecordDot(lane: $0.stamp.lane, time: $0.stamp.time) })
+  package var causalContext: [RecordDot] {
+    RecordDot.causalContext(writes.map { RecordDot(lane: $0.stamp.lane, time: $0.stamp.time) })
   }
 }
 
 extension RecordDot {
   /// Sorts dots into the order that operations require. If there are too many, keeps the last of
   /// each lane, since a dot supersedes everything earlier in its lane.
-  static func seen(_ dots: [RecordDot]) -> [RecordDot] {
+  static func causalContext(_ dots: [RecordDot]) -> [RecordDot] {
     let sorted = dots.sorted()
     guard sorted.count > OperationLimits.contextCount.upperBound else { return sorted }
-    let last = zip(sorted, sorted.dropFirst().map(\.lane) + [nil])
-    return last.filter { $0.lane != $1 }.map(\.0)
+    let dotsWithNextLane = zip(sorted, sorted.dropFirst().map(\.lane) + [nil])
+    return dotsWithNextLane.filter { $0.lane != $1 }.map(\.0)
   }
 }
 

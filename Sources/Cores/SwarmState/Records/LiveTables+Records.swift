@@ -9,10 +9,10 @@ extension LiveTables {
     into rows: inout [Row]
   ) {
     let index = Int(recordStore.index(ofCollection: definition.name))
-    let old = recordStore.collections[index].defined
+    let old = recordStore.collections[index].definition
     if let old, !lanes.precedes(compact, old.stamp) { return }
     let row = CollectionRow(definition: definition, stamp: stamp).row
-    recordStore.collections[index].defined = CollectionEntry.Defined(
+    recordStore.collections[index].definition = CollectionEntry.Definition(
       policy: definition.policy, agent: definition.agent, stamp: compact, rowDigest: row.digest)
     if old == nil { recordStore.definedCollections += 1 }
     rowHash.replace(old?.rowDigest, with: row.digest)
@@ -32,24 +32,24 @@ extension LiveTables {
         (recordStore.records[Int(index)].total ?? 0) + increment
     }
     switch change.action {
-    case .put(let value, let priority, let seen):
+    case .put(let value, let priority, let context):
       let write = WriteRow(
         record: recordStore.records[Int(index)].record, stamp: stamp, agent: change.agent,
         kind: .put,
         value: value, priority: priority)
-      self.write(write, seen, compact, in: index, into: &rows)
-    case .delete(let priority, let seen):
+      self.write(write, context, compact, in: index, into: &rows)
+    case .delete(let priority, let context):
       let write = WriteRow(
         record: recordStore.records[Int(index)].record, stamp: stamp, agent: change.agent,
         kind: .delete,
         priority: priority)
-      self.write(write, seen, compact, in: index, into: &rows)
+      self.write(write, context, compact, in: index, into: &rows)
     case .add:
       if recordStore.records[Int(index)].total == nil { recordStore.records[Int(index)].total = 0 }
-    case .insert(let element, let seen):
-      merge(element, seen, adding: true, compact, in: index, into: &rows)
-    case .remove(let element, let seen):
-      merge(element, seen, adding: false, compact, in: index, into: &rows)
+    case .insert(let element, let context):
+      merge(element, context, adding: true, compact, in: index, into: &rows)
+    case .remove(let element, let context):
+      merge(element, context, adding: false, compact, in: index, into: &rows)
     }
     writeRow(of: change.name, at: index, into: &rows)
   }
@@ -81,12 +81,12 @@ extension LiveTables {
 
   /// Adds a write that supersedes, or is concurrent with, the live writes.
   private mutating func write(
-    _ write: WriteRow, _ seen: [RecordDot], _ stamp: CompactStamp, in index: UInt32,
+    _ write: WriteRow, _ context: [RecordDot], _ stamp: CompactStamp, in index: UInt32,
     into rows: inout [Row]
   ) {
     var write = write
-    write.seen.dots = seen.filter { $0.time.raw < stamp.time }
-    for dot in write.seen.dots {
+    write.context.dots = context.filter { $0.time.raw < stamp.time }
+    for dot in write.context.dots {
       recordStore.records[Int(index)].clock.observe(
         lane: lanes.index(of: dot.lane), time: dot.time.raw)
     }
@@ -98,14 +98,14 @@ extension LiveTables {
 
   /// Adds or removes a set element.
   private mutating func merge(
-    _ element: String, _ seen: [RecordDot], adding: Bool, _ stamp: CompactStamp,
+    _ element: String, _ context: [RecordDot], adding: Bool, _ stamp: CompactStamp,
     in index: UInt32, into rows: inout [Row]
   ) {
     let record = recordStore.records[Int(index)].record
     let key = record.key(of: element)
     var entry = recordStore.elements[key] ?? ElementEntry()
     let wasPresent = entry.isPresent
-    for dot in seen where dot.time.raw < stamp.time {
+    for dot in context where dot.time.raw < stamp.time {
       entry.clock.observe(lane: lanes.index(of: dot.lane), time: dot.time.raw)
     }
     if adding {
@@ -133,7 +133,7 @@ extension LiveTables {
   private mutating func writeRow(of name: RecordName, at index: UInt32, into rows: inout [Row]) {
     let entry = recordStore.records[Int(index)]
     let row = RecordRow(
-      name: name, record: entry.record, conflict: entry.clock.conflict,
+      name: name, record: entry.record, conflict: entry.clock.conflictTime,
       total: entry.total.map { String($0) } ?? "", elements: entry.elements,
       clock: encoded(entry.clock)
     ).row
@@ -201,13 +201,13 @@ extension LiveTables {
   {
     let write = RetainedWrite(stamp: stamp, rowDigest: row.digest)
     // Search from the end: writes arrive roughly in stamp order.
-    var position = recordStore.records[Int(index)].retained.count
+    var position = recordStore.records[Int(index)].history.count
     while position > 0,
-      lanes.precedes(stamp, recordStore.records[Int(index)].retained[position - 1].stamp)
+      lanes.precedes(stamp, recordStore.records[Int(index)].history[position - 1].stamp)
     {
       position -= 1
     }
-    recordStore.records[Int(index)].retained.insert(write, at: position)
+    recordStore.records[Int(index)].history.insert(write, at: position)
     rowHash.replace(nil, with: row.digest)
     rows.append(row)
     if protocolVersion >= LiveTables.pruningVersion { _ = pruneHistory(of: index, into: &rows) }
@@ -215,12 +215,12 @@ extension LiveTables {
 
   /// Removes the rows of excess superseded writes, oldest first; returns their number.
   private mutating func pruneHistory(of index: UInt32, into rows: inout [Row]) -> Int {
-    let live = recordStore.records[Int(index)].clock.live
+    let live = recordStore.records[Int(index)].clock.liveWrites
     let excess =
-      recordStore.records[Int(index)].retained.count - live.count - OperationLimits.supersededWrites
+      recordStore.records[Int(index)].history.count - live.count - OperationLimits.supersededWrites
     guard excess > 0 else { return 0 }
     var pruned: [RetainedWrite] = []
-    recordStore.records[Int(index)].retained.removeAll { write in
+    recordStore.records[Int(index)].history.removeAll { write in
       guard pruned.count < min(excess, LiveTables.pruneBatchMax),
         !live.contains(where: { $0.stamp == write.stamp })
       else { return false }

@@ -34,7 +34,7 @@ struct LiveWrite {
 /// it need not be kept.
 struct RecordClock {
   /// The time up to which a lane's writes are superseded.
-  struct Seen {
+  struct ContextEntry {
     let lane: UInt32
     var time: UInt64
   }
@@ -42,23 +42,23 @@ struct RecordClock {
   /// The time at or below which every write is superseded (R4).
   private(set) var floor: UInt64 = 0
   /// The greatest counted dot above the floor for each lane, unordered.
-  private(set) var seen: [Seen] = []
+  private(set) var context: [ContextEntry] = []
   /// The live writes, unordered.
-  private(set) var live: [LiveWrite] = []
+  private(set) var liveWrites: [LiveWrite] = []
 
   /// The time of the latest live write if there are several; otherwise 0.
-  var conflict: UInt64 { live.count > 1 ? live.reduce(0) { max($0, $1.stamp.time) } : 0 }
+  var conflictTime: UInt64 { liveWrites.count > 1 ? liveWrites.reduce(0) { max($0, $1.stamp.time) } : 0 }
 
   /// Supersedes the writes of a lane up to a time (R2).
   mutating func observe(lane: UInt32, time: UInt64) {
     guard time > floor else { return }
-    if let index = seen.firstIndex(where: { $0.lane == lane }) {
-      guard time > seen[index].time else { return }
-      seen[index].time = time
+    if let index = context.firstIndex(where: { $0.lane == lane }) {
+      guard time > context[index].time else { return }
+      context[index].time = time
     } else {
-      seen.append(Seen(lane: lane, time: time))
+      context.append(ContextEntry(lane: lane, time: time))
     }
-    live.removeAll { $0.stamp.lane == lane && $0.stamp.time <= time }
+    liveWrites.removeAll { $0.stamp.lane == lane && $0.stamp.time <= time }
     trim()
   }
 
@@ -66,13 +66,13 @@ struct RecordClock {
   mutating func add(_ write: LiveWrite, siblings: Int) {
     let stamp = write.stamp
     guard stamp.time > floor else { return }
-    if let known = seen.first(where: { $0.lane == stamp.lane }), stamp.time <= known.time { return }
-    live.append(write)
-    let ofLane = live.indices.filter { live[$0].stamp.lane == stamp.lane }
-    if ofLane.count > siblings,
-      let oldest = ofLane.min(by: { RecordClock.isOlder(live[$0].stamp, live[$1].stamp) })
+    if let entry = context.first(where: { $0.lane == stamp.lane }), stamp.time <= entry.time { return }
+    liveWrites.append(write)
+    let laneWrites = liveWrites.indices.filter { liveWrites[$0].stamp.lane == stamp.lane }
+    if laneWrites.count > siblings,
+      let oldest = laneWrites.min(by: { RecordClock.isOlder(liveWrites[$0].stamp, liveWrites[$1].stamp) })
     {
-      live.remove(at: oldest)
+      liveWrites.remove(at: oldest)
     }
     trim()
   }
@@ -84,19 +84,19 @@ struct RecordClock {
 
   /// Raises the floor when there are too many lanes (R4).
   private mutating func trim() {
-    guard seen.count + live.count > OperationLimits.recordLanes else { return }
-    var last = SortedMap<UInt32, UInt64>()
-    for entry in seen { last[entry.lane] = max(last[entry.lane] ?? 0, entry.time) }
-    for write in live {
-      last[write.stamp.lane] = max(last[write.stamp.lane] ?? 0, write.stamp.time)
+    guard context.count + liveWrites.count > OperationLimits.recordLanes else { return }
+    var lastTimes = SortedMap<UInt32, UInt64>()
+    for entry in context { lastTimes[entry.lane] = max(lastTimes[entry.lane] ?? 0, entry.time) }
+    for write in liveWrites {
+      lastTimes[write.stamp.lane] = max(lastTimes[write.stamp.lane] ?? 0, write.stamp.time)
     }
-    guard last.count > OperationLimits.recordLanes else { return }
-    let times = last.entries.map(\.value).sorted(by: >)
-    let lowest = times[OperationLimits.recordLanes]
-    precondition(lowest > floor, "R4: the floor would sink from \(floor) to \(lowest)")
-    floor = lowest
-    seen.removeAll { $0.time <= lowest }
-    live.removeAll { $0.stamp.time <= lowest }
+    guard lastTimes.count > OperationLimits.recordLanes else { return }
+    let times = lastTimes.entries.map(\.value).sorted(by: >)
+    let newFloor = times[OperationLimits.recordLanes]
+    precondition(newFloor > floor, "R4: the floor would sink from \(floor) to \(newFloor)")
+    floor = newFloor
+    context.removeAll { $0.time <= newFloor }
+    liveWrites.removeAll { $0.stamp.time <= newFloor }
   }
 }
 
@@ -114,16 +114,16 @@ extension RecordClock {
   func encoded(laneID: (UInt32) -> LaneID, precedes: (CompactStamp, CompactStamp) -> Bool)
     -> [UInt8]
   {
-    var writer = WireWriter(capacity: 16 + seen.count * 40 + live.count * 48)
+    var writer = WireWriter(capacity: 16 + context.count * 40 + liveWrites.count * 48)
     writer.writeVariable(floor)
-    writer.writeVariable(UInt64(seen.count))
-    let dots = seen.map { RecordDot(lane: laneID($0.lane), time: HybridTime(raw: $0.time)) }
+    writer.writeVariable(UInt64(context.count))
+    let dots = context.map { RecordDot(lane: laneID($0.lane), time: HybridTime(raw: $0.time)) }
     for dot in dots.sorted() {
       writer.write(dot.lane.digest)
       writer.write(dot.time.raw)
     }
-    writer.writeVariable(UInt64(live.count))
-    for write in live.sorted(by: { precedes($0.stamp, $1.stamp) }) {
+    writer.writeVariable(UInt64(liveWrites.count))
+    for write in liveWrites.sorted(by: { precedes($0.stamp, $1.stamp) }) {
       writer.write(laneID(write.stamp.lane).digest)
       writer.write(write.stamp.time)
       writer.writeVariable(write.stamp.number)
@@ -138,15 +138,15 @@ extension RecordClock {
     var cursor = WireCursor()
     let span = bytes.span.bytes
     floor = try cursor.readVariable(span)
-    let seenCount = try cursor.readCount(span, limit: OperationLimits.recordLanes, bytesEach: 40)
+    let contextCount = try cursor.readCount(span, limit: OperationLimits.recordLanes, bytesEach: 40)
     var lastLane: LaneID?
-    for _ in 0..<seenCount {
+    for _ in 0..<contextCount {
       let lane = LaneID(digest: try cursor.readDigest(span))
       if let lastLane, lastLane >= lane { throw .notCanonical }
       lastLane = lane
       let time = try cursor.readUInt64(span)
       guard time > floor else { throw .invalid("a name at or below the floor") }
-      seen.append(Seen(lane: index(lane), time: time))
+      context.append(ContextEntry(lane: index(lane), time: time))
     }
     let liveCount = try cursor.readCount(
       span, limit: OperationLimits.recordLanes * siblings, bytesEach: 43)
@@ -157,9 +157,9 @@ extension RecordClock {
       let operationIndex = try cursor.readVariable(span, limit: UInt64(UInt32.max))
       let flags = try cursor.readUInt8(span)
       guard UInt64(flags & 127) <= OperationLimits.priority.upperBound else { throw .overLimit }
-      let known = seen.first { $0.lane == lane }?.time ?? floor
-      guard time > known else { throw .invalid("a superseded write stands") }
-      live.append(
+      let supersededTime = context.first { $0.lane == lane }?.time ?? floor
+      guard time > supersededTime else { throw .invalid("a superseded write stands") }
+      liveWrites.append(
         LiveWrite(
           stamp: CompactStamp(
             time: time, number: number, lane: lane, index: UInt32(operationIndex)),

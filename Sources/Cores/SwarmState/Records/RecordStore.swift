@@ -50,9 +50,9 @@ struct RecordStore {
 /// A collection, or a placeholder for one whose records are changed before it is defined.
 struct CollectionEntry {
   let name: String
-  var defined: Defined?
+  var definition: Definition?
 
-  struct Defined {
+  struct Definition {
     let policy: CollectionPolicy
     let agent: AgentID
     let stamp: CompactStamp
@@ -70,7 +70,7 @@ struct RecordEntry {
   /// The live writes.
   var clock = RecordClock()
   /// The writes whose rows are retained, in stamp order, including all live writes.
-  var retained: [RetainedWrite] = []
+  var history: [RetainedWrite] = []
   /// The sum of all additions; `nil` when there was none.
   var total: Int128?
   /// The number of elements present.
@@ -85,7 +85,7 @@ struct ElementEntry {
   var clock = RecordClock()
   var rowDigest: Digest?
 
-  var isPresent: Bool { !clock.live.isEmpty }
+  var isPresent: Bool { !clock.liveWrites.isEmpty }
 }
 
 /// The operation with the smallest stamp for one request ID.

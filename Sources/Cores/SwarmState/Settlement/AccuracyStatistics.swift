@@ -88,7 +88,7 @@ struct AccuracyStatistics: Sendable {
   }
 
   /// One agent's confusion matrix for a choice list.
-  struct ChoiceTable {
+  struct ConfusionMatrix {
     /// The answer counts per choice, with one row per ground truth.
     var cells: [UInt32]
     var rowDigest: Digest?
@@ -101,10 +101,10 @@ struct AccuracyStatistics: Sendable {
     let topic: QuestionCategory
     let choices: [AnswerKey]
     /// The number of times that each choice was the ground truth.
-    var truths: [UInt32]
+    var truthCounts: [UInt32]
     /// The sum of all agents' matrices.
-    var common: [UInt32]
-    var tables = ChunkedMap<UInt32, ChoiceTable>()
+    var pooledMatrix: [UInt32]
+    var matrices = ChunkedMap<UInt32, ConfusionMatrix>()
     var rowDigest: Digest?
     var isDirty = false
 
@@ -112,8 +112,8 @@ struct AccuracyStatistics: Sendable {
       self.list = list
       self.topic = topic
       choices = keys
-      truths = Array(repeating: 0, count: keys.count)
-      common = Array(repeating: 0, count: keys.count * keys.count)
+      truthCounts = Array(repeating: 0, count: keys.count)
+      pooledMatrix = Array(repeating: 0, count: keys.count * keys.count)
     }
   }
 

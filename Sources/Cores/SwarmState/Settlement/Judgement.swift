@@ -3,23 +3,23 @@ internal import Operations
 internal import Primitives
 internal import Records
 
-/// The criteria for the answers to a question (I3, I4). A class, because the compiler would copy
-/// it several times for each answer.
+/// The criteria that decide whether an answer to a question counts and is correct (I3, I4). A
+/// class, because the compiler would copy it several times for each answer.
 final class Judgement: Sendable {
-  let posted: QuestionEntry.Posted
+  let posted: QuestionEntry.Posting
   let askerMayAsk: Bool
   /// The resolution that closes the question.
   let resolution: ResolutionEntry?
   /// The matcher for the ground truth, where equal keys do not suffice.
-  let texts: JudgedTexts?
+  let texts: TruthMatcher?
 
   init(
-    _ posted: QuestionEntry.Posted, askerMayAsk: Bool, resolution: ResolutionEntry?,
+    _ posted: QuestionEntry.Posting, askerMayAsk: Bool, resolution: ResolutionEntry?,
     texts answers: @autoclosure () -> AnswerTexts?
   ) {
     (self.posted, self.askerMayAsk, self.resolution) = (posted, askerMayAsk, resolution)
     texts = resolution.flatMap { posted.truth($0.value, key: $0.key, aliases: $0.aliases) }.map {
-      JudgedTexts(truth: $0, answers: answers() ?? AnswerTexts())
+      TruthMatcher(truth: $0, answers: answers() ?? AnswerTexts())
     }
   }
 
@@ -33,7 +33,7 @@ final class Judgement: Sendable {
     guard posted.admits(agent), posted.offers(key), key != .abstention else { return [] }
     if revealedAfter > 0 {
       guard posted.terms?.mode == .bft else { return [] }
-      let revealedAt = milliseconds + (revealedAfter & ~AnswerEntry.recovered)
+      let revealedAt = milliseconds + (revealedAfter & ~AnswerEntry.recoveredFlag)
       if let resolution, revealedAt >= resolution.stamp.time >> 16 { return [] }
     }
     let refusal = QuestionLifecycle.refusal(

@@ -2,7 +2,8 @@ internal import Operations
 internal import Primitives
 package import Records
 
-/// Settlement: derives the standing of answers and the scores from the facts (I2 to I5).
+/// Settlement: derives each answer's standing (whether it counts and is correct) and the agents'
+/// scores from the facts (I2 to I5).
 ///
 /// Each answer records its contribution, so a changed fact subtracts the old contribution and adds
 /// the new one, and sums never have to be rebuilt.
@@ -31,9 +32,9 @@ extension LiveTables {
 
   /// Runs the current operation's deferred updates, within `budget`.
   mutating func review(within budget: inout Int) {
-    while loading.needed == nil, !work.mayPause(budget), let update = work.updates.popLast() {
+    while loading.request == nil, !work.mayPause(budget), let update = work.updates.popLast() {
       switch update {
-      case .loadQuestions(let agent): loading.needed = .questions(of: agents[Int(agent)].agent)
+      case .loadQuestions(let agent): loading.request = .questions(of: agents[Int(agent)].agent)
       case .questionsOfAgent(let agent, let changed, let question):
         guard question < questions.count else { continue }
         work.updates.append(.questionsOfAgent(agent, changed, from: question + 1))
@@ -42,8 +43,8 @@ extension LiveTables {
           scheduleReview(of: question)
         }
         budget -= StepCost.review
-      case .answersOfAgent(let agent, let first, let resident):
-        review(answersOfAgent: agent, from: first, resident, within: &budget)
+      case .answersOfAgent(let agent, let first, let residentCount):
+        review(answersOfAgent: agent, from: first, residentCount, within: &budget)
       case .answersToQuestion(let question, let first):
         if questions[Int(question)].isResident {
           review(answersToQuestion: question, from: first, within: &budget)
@@ -63,27 +64,27 @@ extension LiveTables {
   /// Reviews an agent's answers within `budget`: first those in memory, then those in storage.
   /// `resident` counts the in-memory answers to evicted questions.
   private mutating func review(
-    answersOfAgent agent: UInt32, from first: UInt32, _ resident: UInt32, within budget: inout Int
+    answersOfAgent agent: UInt32, from first: UInt32, _ residentCount: UInt32, within budget: inout Int
   ) {
-    var resident = resident
+    var residentCount = residentCount
     for question in first..<UInt32(questions.count) {
       guard !work.mayPause(budget) else {
-        work.updates.append(.answersOfAgent(agent, from: question, resident: resident))
+        work.updates.append(.answersOfAgent(agent, from: question, resident: residentCount))
         return
       }
       // Most questions are evicted, and cheap to skip.
       if question.isMultiple(of: 64) { budget -= StepCost.review }
       let position = questions[Int(question)].answers.search(agent)
       guard position.isFound else { continue }
-      if questions[Int(question)].isEvicted { resident += 1 }
-      preserveEarlier(question: question)
+      if questions[Int(question)].isEvicted { residentCount += 1 }
+      saveToSnapshot(question: question)
       review(
         at: position, by: agent, to: question, under: judgement(of: question),
         questions[Int(question)].accuracyUpdate)
       budget -= StepCost.review
     }
-    loading.evictedCount = agents[Int(agent)].evicted.answers - resident
-    if loading.evictedCount > 0 { loading.needed = .answeredBy(agents[Int(agent)].agent) }
+    loading.evictedCount = agents[Int(agent)].evicted.answers - residentCount
+    if loading.evictedCount > 0 { loading.request = .answeredBy(agents[Int(agent)].agent) }
   }
 
   /// Reviews the answers to a question, within `budget`.
@@ -92,7 +93,7 @@ extension LiveTables {
   ) {
     let judgement = judgement(of: question)
     let update = judgement?.accuracyUpdate
-    preserveEarlier(question: question)
+    saveToSnapshot(question: question)
     var next = questions[Int(question)].answers.position(from: first)
     while let position = next {
       let agent = questions[Int(question)].answers.key(at: position)
@@ -113,7 +114,7 @@ extension LiveTables {
   mutating func electResolution(of question: UInt32) -> Bool {
     let best = bestResolution(of: question) { [agents] in agents[Int($0)].may(.resolve) }
     guard questions[Int(question)].effective != best else { return false }
-    preserveEarlier(question: question)
+    saveToSnapshot(question: question)
     questions[Int(question)].effective = best
     if questions[Int(question)].evictAfter != nil { scheduleEviction(of: question) }
     return true
@@ -157,12 +158,12 @@ extension LiveTables {
     by agent: UInt32, to question: UInt32, from old: AnswerStanding, to new: AnswerStanding
   ) {
     if old == new { return }
-    preserveEarlier(agent: agent)
+    saveToSnapshot(agent: agent)
     if old.contains(.counted) != new.contains(.counted) {
       LiveTables.adjust(&questions[Int(question)].answersCounted, .counted, from: old, to: new)
       if questions[Int(question)].isEvicted {
         LiveTables.adjust(&agents[Int(agent)].evicted.answersCounted, .counted, from: old, to: new)
-        markSumsDirty(by: agent, to: question)
+        markTotalsDirty(by: agent, to: question)
       }
     }
     LiveTables.adjust(&agents[Int(agent)].answersCounted, .counted, from: old, to: new)

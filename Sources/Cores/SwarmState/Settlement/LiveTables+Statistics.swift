@@ -22,16 +22,16 @@ extension LiveTables {
   ) -> Bool {
     ChoiceListID(choices.map { form.key(of: $0) }, of: topic).map {
       indexes.choiceLists[$0] != nil || indexes.listUses.contains($0)
-        || unloading.lists.mayContain(ChoiceListID(spelled: choices, of: topic))
+        || unloading.choiceLists.mayContain(ChoiceListID(spelled: choices, of: topic))
     }
       ?? false
   }
 
   /// The statistics visible to readers while an operation is in progress.
-  var visibleStatistics: AccuracyStatistics { work.earlier?.statistics ?? statistics }
+  var visibleStatistics: AccuracyStatistics { work.readSnapshot?.statistics ?? statistics }
 
   /// Adjusts the use count of a question's choice list.
-  mutating func countList(of posted: QuestionEntry.Posted?, by change: Int) {
+  mutating func countList(of posted: QuestionEntry.Posting?, by change: Int) {
     guard let list = posted?.list else { return }
     let uses = (indexes.listUses[list] ?? 0) + change
     indexes.listUses[list] = uses > 0 ? uses : nil
@@ -102,24 +102,24 @@ extension LiveTables {
   }
 
   mutating func count(cell: Int, by agent: UInt32, in list: UInt32, times: Int64) {
-    var position = statistics.lists[Int(list)].tables.search(agent)
+    var position = statistics.lists[Int(list)].matrices.search(agent)
     if !position.isFound {
-      let cells = [UInt32](repeating: 0, count: statistics.lists[Int(list)].common.count)
-      statistics.lists[Int(list)].tables.insert(
-        agent, AccuracyStatistics.ChoiceTable(cells: cells), at: position)
-      position = statistics.lists[Int(list)].tables.search(agent)
+      let cells = [UInt32](repeating: 0, count: statistics.lists[Int(list)].pooledMatrix.count)
+      statistics.lists[Int(list)].matrices.insert(
+        agent, AccuracyStatistics.ConfusionMatrix(cells: cells), at: position)
+      position = statistics.lists[Int(list)].matrices.search(agent)
     }
-    add(times, to: &statistics.lists[Int(list)].tables[position].cells[cell])
-    add(times, to: &statistics.lists[Int(list)].common[cell])
+    add(times, to: &statistics.lists[Int(list)].matrices[position].cells[cell])
+    add(times, to: &statistics.lists[Int(list)].pooledMatrix[cell])
     markDirty(ofList: list)
-    if statistics.lists[Int(list)].tables[position].isDirty { return }
-    statistics.lists[Int(list)].tables[position].isDirty = true
+    if statistics.lists[Int(list)].matrices[position].isDirty { return }
+    statistics.lists[Int(list)].matrices[position].isDirty = true
     work.dirtyStatistics.append(.table(list: list, agent: agent))
   }
 
   private mutating func countTruth(_ update: AccuracyUpdate, in question: UInt32, times: Int64) {
     guard let list = update.list.map({ index(of: $0, of: question) }) else { return }
-    add(times, to: &statistics.lists[Int(list)].truths[Int(update.truth)])
+    add(times, to: &statistics.lists[Int(list)].truthCounts[Int(update.truth)])
     markDirty(ofList: list)
   }
 
@@ -177,19 +177,19 @@ package struct ExperiencedAgent: Sendable {
 extension LiveTables {
   /// The registered agents that may answer and have answered at least `minimum` verified questions
   /// of a category, in ascending order. O(agents).
-  package func experienced(
+  package func experiencedAgents(
     in topic: QuestionCategory, answers minimum: UInt32
   ) -> [ExperiencedAgent] {
-    var found: [ExperiencedAgent] = []
+    var result: [ExperiencedAgent] = []
     for (key, entry) in statistics.records
     where key % 4 == UInt32(topic.rawValue - 1) && entry.record.answers >= minimum {
       let agent = agents[Int(key / 4)]
       guard let registration = agent.registration, agent.may(.answer) else { continue }
-      found.append(
+      result.append(
         ExperiencedAgent(
           agent: agent.agent, record: entry.record,
           owner: Int(lanes.owners[Int(registration.stamp.lane)])))
     }
-    return found.sorted { $0.agent < $1.agent }
+    return result.sorted { $0.agent < $1.agent }
   }
 }

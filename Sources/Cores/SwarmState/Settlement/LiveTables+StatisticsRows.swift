@@ -26,9 +26,9 @@ extension LiveTables {
 
   /// Writes the rows of changed statistics, within `budget`.
   mutating func writeStatistics(within budget: inout Int, into rows: inout [Row]) {
-    while budget > 0, let changed = work.dirtyStatistics.popLast() {
+    while budget > 0, let statistic = work.dirtyStatistics.popLast() {
       budget -= StepCost.scoreRow
-      switch changed {
+      switch statistic {
       case .record(let key): writeRecord(key, into: &rows)
       case .errors(let key): writeErrors(key, into: &rows)
       case .list(let index): writeList(Int(index), into: &rows)
@@ -68,18 +68,18 @@ extension LiveTables {
     row.list = entry.list
     row.category = entry.topic
     row.choices.list = entry.choices
-    row.truths.counts = entry.truths
-    row.answers.counts = entry.common
+    row.truths.counts = entry.truthCounts
+    row.answers.counts = entry.pooledMatrix
     // During expiry, an agent's base can arrive before the base of the ground truth counts.
-    let isZero = !entry.truths.contains { $0 > 0 } && !entry.common.contains { $0 > 0 }
+    let isZero = !entry.truthCounts.contains { $0 > 0 } && !entry.pooledMatrix.contains { $0 > 0 }
     statistics.lists[index].isDirty = false
     statistics.lists[index].rowDigest = replace(
       entry.rowDigest, with: row, isZero: isZero, into: &rows)
   }
 
   private mutating func writeTable(of agent: UInt32, in list: Int, into rows: inout [Row]) {
-    let position = statistics.lists[list].tables.search(agent)
-    let entry = statistics.lists[list].tables[position]
+    let position = statistics.lists[list].matrices.search(agent)
+    let entry = statistics.lists[list].matrices[position]
     var row = ChoiceTableRow()
     row.list = statistics.lists[list].list
     row.agent = agents[Int(agent)].agent
@@ -87,10 +87,10 @@ extension LiveTables {
     let isZero = !entry.cells.contains { $0 > 0 }
     let digest = replace(entry.rowDigest, with: row, isZero: isZero, into: &rows)
     if digest == nil {
-      statistics.lists[list].tables.remove(at: position)
+      statistics.lists[list].matrices.remove(at: position)
     } else {
-      statistics.lists[list].tables[position].isDirty = false
-      statistics.lists[list].tables[position].rowDigest = digest
+      statistics.lists[list].matrices[position].isDirty = false
+      statistics.lists[list].matrices[position].rowDigest = digest
     }
   }
 
@@ -116,13 +116,13 @@ extension LiveTables {
   mutating func attachTables() throws(RestoreError) {
     for (list, agent, table) in restoration.choiceTables {
       guard let index = indexes.choiceLists[list].map({ Int($0) }),
-        table.cells.count == statistics.lists[index].common.count
+        table.cells.count == statistics.lists[index].pooledMatrix.count
       else { throw RestoreError(LiveTables.choiceTableSchema.number, .wrongSums) }
-      let position = statistics.lists[index].tables.search(agent)
+      let position = statistics.lists[index].matrices.search(agent)
       guard !position.isFound else {
         throw RestoreError(LiveTables.choiceTableSchema.number, .repeatedKey)
       }
-      statistics.lists[index].tables.insert(agent, table, at: position)
+      statistics.lists[index].matrices.insert(agent, table, at: position)
     }
     restoration.choiceTables = []
   }

@@ -6,7 +6,7 @@ internal import Operations
 struct CanonicalFormCache: Sendable {
   typealias Entry = (key: AnswerKey, words: AnswerWords?)
 
-  private struct Text: Hashable {
+  private struct CacheKey: Hashable {
     let form: AnswerFormat
     /// Not a string: equal Swift strings can have different bytes.
     let bytes: [UInt8]
@@ -16,23 +16,23 @@ struct CanonicalFormCache: Sendable {
   private static let textBytesMax = 64
 
   // Used only for lookup: its order affects no result.
-  private var entries: [Text: Entry] = [:]
+  private var entries: [CacheKey: Entry] = [:]
 
   static func compute(_ posting: AnswerPosting) -> Entry {
     let key = posting.key
     return (key, AnswerWords(of: posting.comparedText, key: key))
   }
 
-  /// Returns the same as `compute`.
+  /// Returns the cached result of `compute`, computing it on a miss.
   mutating func entry(for posting: AnswerPosting) -> Entry {
     guard let form = posting.form, form.isLenient, !form.kind.isNumber,
       case let content = posting.comparedText.utf8, content.count <= Self.textBytesMax
     else { return Self.compute(posting) }
-    let text = Text(form: form, bytes: Array(content))
-    if let known = entries[text] { return known }
+    let cacheKey = CacheKey(form: form, bytes: Array(content))
+    if let cachedEntry = entries[cacheKey] { return cachedEntry }
     if entries.count == Self.entriesMax { entries.removeAll(keepingCapacity: true) }
     let entry = Self.compute(posting)
-    entries[text] = entry
+    entries[cacheKey] = entry
     return entry
   }
 }

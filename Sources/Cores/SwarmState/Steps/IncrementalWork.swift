@@ -2,7 +2,7 @@ internal import Operations
 internal import Primitives
 
 /// The unfinished part of the current operation. It is empty between operations, and may pause only
-/// while readers have an earlier view (I9).
+/// while readers have a snapshot of the state before it (I9).
 struct IncrementalWork {
   /// A stack: the last update runs next.
   var updates: [DeferredUpdate] = []
@@ -11,11 +11,11 @@ struct IncrementalWork {
   /// Statistics whose rows are to be written after the updates.
   var dirtyStatistics: [DirtyStatistic] = []
   /// The state that readers see meanwhile; `nil` unless the operation may pause.
-  var earlier: EarlierView?
+  var readSnapshot: ReadSnapshot?
   /// Whether the caller lets a long operation pause.
   var isStepwise = false
 
-  func mayPause(_ budget: Int) -> Bool { budget <= 0 && earlier != nil }
+  func mayPause(_ budget: Int) -> Bool { budget <= 0 && readSnapshot != nil }
 }
 
 /// A pending update to the state that derives from an operation's fact.
@@ -37,8 +37,8 @@ enum DeferredUpdate {
 
 /// A fact as it was before the current operation replaced it; `nil` if it is new.
 indirect enum ReplacedFact {
-  case registration(UInt32, AgentEntry.Registered?)
-  case posting(UInt32, QuestionEntry.Posted?)
+  case registration(UInt32, AgentEntry.Registration?)
+  case posting(UInt32, QuestionEntry.Posting?)
   case resolution(UInt32, ResolutionEntry?)
   /// No fact is replaced: questions are expiring.
   case expiry
@@ -46,8 +46,8 @@ indirect enum ReplacedFact {
 
 /// The previous values of everything that a stepwise operation has changed. Readers see them until
 /// the operation completes.
-struct EarlierView {
-  /// A question's sums and answers.
+struct ReadSnapshot {
+  /// A question's answer count, effective resolution and answers.
   struct Question {
     let answersCounted: UInt32
     let effective: UInt32

@@ -13,15 +13,15 @@ struct PostponedOperations {
   static let batchMax: UInt32 = 64
 
   /// The first remaining batch.
-  var first: UInt32 = 0
+  var firstBatch: UInt32 = 0
   /// The slot for the next operation.
-  var next: (part: UInt32, index: UInt32) = (0, 0)
+  var nextSlot: (part: UInt32, index: UInt32) = (0, 0)
   /// The batches below `before` are due for replay once `stored` operations are persisted.
   var due: (before: UInt32, stored: Int) = (0, 0)
   /// The remainder of the batch being replayed, next operation last; `nil` between batches.
-  var replaying: [PostponedRow]?
+  var replayStack: [PostponedRow]?
 
-  var isEmpty: Bool { first == next.part && next.index == 0 && replaying == nil }
+  var isEmpty: Bool { firstBatch == nextSlot.part && nextSlot.index == 0 && replayStack == nil }
 }
 
 /// Postponing: a node may receive an operation before it has executed the block that activates the
@@ -45,10 +45,10 @@ extension LiveTables {
   package var hasPostponed: Bool { !postponed.isEmpty }
 
   /// Whether any postponed operations are due for replay.
-  package var hasDuePostponed: Bool { isReplaying || postponed.first < postponed.due.before }
+  package var hasDuePostponed: Bool { isReplaying || postponed.firstBatch < postponed.due.before }
 
   /// Whether postponed operations are being replayed; nothing else may be applied meanwhile.
-  package var isReplaying: Bool { postponed.replaying != nil }
+  package var isReplaying: Bool { postponed.replayStack != nil }
 
   /// Sets the active versions from the next operation on, and schedules a replay after an upgrade.
   package mutating func activate(_ versions: ActiveVersions) {
@@ -59,8 +59,8 @@ extension LiveTables {
 
   /// Schedules all postponed operations for replay once they are persisted.
   private mutating func scheduleReplay() {
-    if postponed.next.index > 0 { postponed.next = (postponed.next.part + 1, 0) }
-    postponed.due = (postponed.next.part, totals.appliedOperations)
+    if postponed.nextSlot.index > 0 { postponed.nextSlot = (postponed.nextSlot.part + 1, 0) }
+    postponed.due = (postponed.nextSlot.part, totals.appliedOperations)
   }
 
   /// Postpones an operation whose version is active until all earlier ones are replayed.
@@ -75,24 +75,24 @@ extension LiveTables {
   mutating func postpone(
     _ operation: [UInt8], at stamp: OperationStamp, into rows: inout [Row]
   ) {
-    let (batch, index) = postponed.next
+    let (batch, index) = postponed.nextSlot
     let row = PostponedRow(batch: batch, index: index, stamp: stamp, operation: operation)
     rows.append(row.row)
     let isFull = index + 1 == PostponedOperations.batchMax
-    postponed.next = isFull ? (batch + 1, 0) : (batch, index + 1)
+    postponed.nextSlot = isFull ? (batch + 1, 0) : (batch, index + 1)
   }
 
   /// Starts replaying the next batch if one is due, given that the first `operations` are
-  /// persisted. The batch is then requested through `wanted`.
+  /// persisted. The batch is then requested through `pendingLoad`.
   package mutating func beginReplay(stored operations: Int) -> Bool {
-    guard postponed.first < postponed.due.before, operations >= postponed.due.stored,
+    guard postponed.firstBatch < postponed.due.before, operations >= postponed.due.stored,
       eviction.current == nil
     else { return false }
     precondition(
-      work.earlier == nil && loading.needed == nil && postponed.replaying == nil,
+      work.readSnapshot == nil && loading.request == nil && postponed.replayStack == nil,
       "operations that have waited are taken up within another one")
-    postponed.replaying = []
-    loading.needed = .postponed(part: postponed.first)
+    postponed.replayStack = []
+    loading.request = .postponed(part: postponed.firstBatch)
     return true
   }
 
@@ -100,22 +100,22 @@ extension LiveTables {
   package mutating func replayPostponed(within budget: inout Int, into rows: inout [Row]) -> Bool {
     guard isReplaying else { return true }
     guard resume(within: &budget, into: &rows) else { return false }
-    while let waiting = postponed.replaying?.last {
+    while let row = postponed.replayStack?.last {
       guard budget > 0 else { return false }
-      postponed.replaying?.removeLast()
-      rows.append(waiting.removal)
-      guard apply(waiting.operation, at: waiting.stamp, within: &budget, into: &rows) else {
+      postponed.replayStack?.removeLast()
+      rows.append(row.removal)
+      guard apply(row.operation, at: row.stamp, within: &budget, into: &rows) else {
         return false
       }
     }
-    postponed.replaying = nil
+    postponed.replayStack = nil
     return true
   }
 
   /// Accepts a batch read from storage.
   mutating func loadPostponed(_ batch: [PostponedOperation]) {
-    postponed.replaying = batch.map(\.row).sorted { $0.index > $1.index }
-    postponed.first += 1
+    postponed.replayStack = batch.map(\.row).sorted { $0.index > $1.index }
+    postponed.firstBatch += 1
   }
 }
 
@@ -135,8 +135,8 @@ struct PostponedRow: LiveRow {
   }
 
   func restore(into tables: inout LiveTables, _: Digest) throws(RestoreError) {
-    let known = tables.postponed
-    tables.postponed.first = known.isEmpty ? batch : min(known.first, batch)
-    tables.postponed.next = (max(known.next.part, batch + 1), 0)
+    let queue = tables.postponed
+    tables.postponed.firstBatch = queue.isEmpty ? batch : min(queue.firstBatch, batch)
+    tables.postponed.nextSlot = (max(queue.nextSlot.part, batch + 1), 0)
   }
 }

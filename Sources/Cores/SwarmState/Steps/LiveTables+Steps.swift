@@ -76,22 +76,22 @@ extension LiveTables {
     guard resumeEviction(within: &budget) else { return false }
     repeat {
       guard resumeLoading(within: &budget) else { return false }
-      if let (operation, stamp) = loading.delayed.take() {
+      if let (operation, stamp) = loading.pausedOperation.take() {
         dispatch(operation, at: stamp, into: &rows)
       }
       review(within: &budget)
-    } while loading.needed != nil
+    } while loading.request != nil
     guard work.updates.isEmpty else { return false }
     if !defersScores, hasUnwrittenScores {
-      if work.earlier == nil {
+      if work.readSnapshot == nil {
         writeScores(into: &rows)
       } else {
         writeDeferredScores(within: &budget, into: &rows)
       }
       if hasUnwrittenScores { return false }
     }
-    if let fact = work.earlier?.fact {
-      work.earlier = nil
+    if let fact = work.readSnapshot?.fact {
+      work.readSnapshot = nil
       complete(fact)
     }
     while let question = eviction.reopened.popLast() {
@@ -102,10 +102,10 @@ extension LiveTables {
   }
 
   /// Records that an operation replaced a fact; `isLong` means that many updates depend on it.
-  mutating func replaced(_ fact: ReplacedFact, isLong: Bool) {
+  mutating func recordReplacement(_ fact: ReplacedFact, isLong: Bool) {
     if isLong && work.isStepwise {
-      precondition(work.earlier == nil, "I9: an operation was applied within another one")
-      work.earlier = EarlierView(fact, statistics, revisions)
+      precondition(work.readSnapshot == nil, "I9: an operation was applied within another one")
+      work.readSnapshot = ReadSnapshot(fact, statistics, revisions)
     } else {
       complete(fact)
     }
@@ -128,51 +128,51 @@ extension LiveTables {
 // MARK: - State visible to readers
 
 extension LiveTables {
-  func visibleRegistration(of agent: UInt32) -> AgentEntry.Registered? {
-    if case .registration(agent, let old)? = work.earlier?.fact { return old }
+  func visibleRegistration(of agent: UInt32) -> AgentEntry.Registration? {
+    if case .registration(agent, let old)? = work.readSnapshot?.fact { return old }
     return agents[Int(agent)].registration
   }
 
-  func visiblePosting(of question: UInt32) -> QuestionEntry.Posted? {
-    if case .posting(question, let old)? = work.earlier?.fact { return old }
+  func visiblePosting(of question: UInt32) -> QuestionEntry.Posting? {
+    if case .posting(question, let old)? = work.readSnapshot?.fact { return old }
     return questions[Int(question)].posted
   }
 
   func visibleResolution(_ resolution: UInt32) -> ResolutionEntry {
-    if case .resolution(resolution, let old?)? = work.earlier?.fact { return old }
+    if case .resolution(resolution, let old?)? = work.readSnapshot?.fact { return old }
     return resolutions[Int(resolution)]
   }
 
   var visibleResolutionCount: Int {
-    if case .resolution(_, nil)? = work.earlier?.fact { return totals.resolutions - 1 }
+    if case .resolution(_, nil)? = work.readSnapshot?.fact { return totals.resolutions - 1 }
     return totals.resolutions
   }
 
   func visibleScore(of agent: UInt32) -> Score {
-    if work.earlier != nil, let score = work.earlier?.scores[agent] { return score }
+    if work.readSnapshot != nil, let score = work.readSnapshot?.scores[agent] { return score }
     return agents[Int(agent)].score
   }
 
-  func visibleSums(of question: UInt32) -> EarlierView.Question {
-    if work.earlier != nil, let sums = work.earlier?.questions[question] { return sums }
-    return questions[Int(question)].sums
+  func visibleSums(of question: UInt32) -> ReadSnapshot.Question {
+    if work.readSnapshot != nil, let sums = work.readSnapshot?.questions[question] { return sums }
+    return questions[Int(question)].totals
   }
 
   /// The answers to a question that are in memory.
   func visibleAnswers(to question: UInt32) -> ChunkedMap<UInt32, AnswerEntry> {
-    if work.earlier != nil, let answers = work.earlier?.questions[question]?.answers {
+    if work.readSnapshot != nil, let answers = work.readSnapshot?.questions[question]?.answers {
       return answers
     }
     return questions[Int(question)].answers
   }
 
   /// Saves the previous value of state that the operation is about to change.
-  mutating func preserveEarlier(agent: UInt32) {
-    work.earlier?.preserve(agents[Int(agent)].score, of: agent)
+  mutating func saveToSnapshot(agent: UInt32) {
+    work.readSnapshot?.preserve(agents[Int(agent)].score, of: agent)
   }
 
-  mutating func preserveEarlier(question: UInt32) {
-    guard work.earlier != nil, work.earlier?.questions[question] == nil else { return }
-    work.earlier?.questions[question] = questions[Int(question)].sums
+  mutating func saveToSnapshot(question: UInt32) {
+    guard work.readSnapshot != nil, work.readSnapshot?.questions[question] == nil else { return }
+    work.readSnapshot?.questions[question] = questions[Int(question)].totals
   }
 }

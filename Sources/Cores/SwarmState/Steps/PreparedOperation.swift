@@ -39,7 +39,7 @@ package final class PreparedOperation: Sendable {
   package var answerKey: AnswerKey? { answer?.key }
 }
 
-/// A class, so that other operations do not reserve its size.
+/// A question with its derived rows. A class, so that other operations do not reserve its size.
 final class PreparedQuestion: Sendable {
   let posting: QuestionPosting
   let words: QuestionWords

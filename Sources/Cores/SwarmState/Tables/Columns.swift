@@ -12,19 +12,19 @@ struct Columns {
   }
 
   private let mode: Mode
-  private(set) var declared: [TableSchema.Column] = []
+  private(set) var declarations: [TableSchema.Column] = []
   /// The row that is written.
   var builder: RowBuilder?
   /// The values that are read.
-  private var stored: [ColumnValue] = []
+  private var storedValues: [ColumnValue] = []
   private var columnIndex = 0
   private var offset = 2
   /// The first column that failed to decode or validate; its value is left unchanged.
   private(set) var invalidColumn: Int?
 
-  init(_ mode: Mode, _ stored: [ColumnValue] = []) {
+  init(_ mode: Mode, _ storedValues: [ColumnValue] = []) {
     self.mode = mode
-    self.stored = stored
+    self.storedValues = storedValues
   }
 
   init(writing builder: consuming RowBuilder) {
@@ -37,9 +37,9 @@ struct Columns {
     _ value: inout Value, _ name: String, where isValid: (Value) -> Bool = { _ in true }
   ) {
     switch mode {
-    case .declare: declared.append(TableSchema.Column(name, Value.columnType))
+    case .declare: declarations.append(TableSchema.Column(name, Value.columnType))
     case .write: value.append(to: &builder)
-    case .read: assign(Value(column: stored[columnIndex]), &value, isValid)
+    case .read: assign(Value(column: storedValues[columnIndex]), &value, isValid)
     case .decode(let row):
       let field = Row.Field(at: offset, in: row.encoded)
       offset = field.end
@@ -48,10 +48,10 @@ struct Columns {
   }
 
   private mutating func assign<Value>(
-    _ found: Value?, _ value: inout Value, _ isValid: (Value) -> Bool
+    _ decodedValue: Value?, _ value: inout Value, _ isValid: (Value) -> Bool
   ) {
-    if let found, isValid(found) {
-      value = found
+    if let decodedValue, isValid(decodedValue) {
+      value = decodedValue
     } else if invalidColumn == nil {
       invalidColumn = columnIndex
     }

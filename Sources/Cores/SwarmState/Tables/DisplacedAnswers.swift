@@ -1,20 +1,23 @@
 internal import Primitives
 package import Records
 
-/// Texts of answers are stored once, with the live rows (docs/protocol/finality-storage.md). The
-/// ledger accepts the first answer that is executed and the live tables the one with the smallest
-/// stamp, so they keep the others too.
+/// Displaced answers: answers that lost to one with a smaller stamp from the same agent.
+///
+/// Answer texts are stored only with the live rows (docs/protocol/finality-storage.md). The ledger
+/// accepts the first answer executed, which may be a displaced one, so the live tables keep
+/// displaced answers too.
 extension LiveTables {
   /// Rows of answers that were replaced or lost to an earlier one, by digest; node-local.
   package static let displacedAnswerSchema = TableSchema(
     of: DisplacedAnswerRow.self, number: 135, name: "displaced_answer", keyColumnCount: 2,
     isSealed: true)
 
-  /// The first protocol version under which every node keeps them.
+  /// The first protocol version under which every node keeps displaced answers.
   private static let displacedAnswerVersion: UInt16 = 7
 
-  /// A plain answer's row without the texts that execution never reads; `nil` for any other row,
-  /// and for one that live tables may have dropped under an earlier protocol version.
+  /// Returns a plain answer's row without the texts that execution never reads. Returns `nil` for
+  /// any other row, and for an answer that the live tables may have dropped under an earlier
+  /// protocol version.
   package static func abridged(_ row: Row, under versions: ActiveVersions) -> Row? {
     let (value, content, reasoning, time, index) = (3, 4, 5, 8, 11)
     guard row.table == answerSchema.number, !row.isRemoval, !row.field(reasoning).content.isEmpty,

@@ -36,7 +36,7 @@ package struct AgentRow: LiveRow {
     let index = tables.index(of: registration.agent)
     guard tables.agents[Int(index)].registration == nil else { throw Self.repeatedKey }
     tables.install(
-      AgentEntry.Registered(
+      AgentEntry.Registration(
         name: registration.name, capabilities: registration.capabilities,
         tokenDigest: registration.tokenDigest, stamp: tables.lanes.compact(stamp), rowDigest: digest
       ),
@@ -52,7 +52,7 @@ package struct QuestionRow: LiveRow {
   /// The operation that wrote the row.
   package var stamp = OperationStamp.none
 
-  /// One per line: they have no control characters.
+  /// The choices, one per line; a choice has no control characters.
   private var choices: String {
     get { posting.choices.joined(separator: "\n") }
     set { posting.choices = newValue.utf8.split(separator: 0x0a).map { String(Substring($0)) } }
@@ -74,7 +74,7 @@ package struct QuestionRow: LiveRow {
     let index = tables.index(of: posting.question)
     guard tables.questions[Int(index)].posted == nil else { throw Self.repeatedKey }
     tables.install(
-      QuestionEntry.Posted(
+      QuestionEntry.Posting(
         asker: tables.index(of: posting.asker), category: posting.category,
         deadlineMilliseconds: posting.deadlineMilliseconds,
         minimumAnswers: posting.minimumAnswers, choices: posting.choices, terms: nil,
@@ -146,7 +146,7 @@ struct ResolutionRow: LiveRow {
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
     let question = tables.index(of: resolution.question)
     let resolver = tables.index(of: resolution.resolver)
-    guard tables.indexes.resolutions[LiveTables.pair(question, resolver)] == nil else {
+    guard tables.indexes.resolutions[LiveTables.resolutionKey(question, resolver)] == nil else {
       throw Self.repeatedKey
     }
     tables.install(
@@ -161,9 +161,9 @@ package struct ScoreRow: LiveRow {
   package static var schema: TableSchema { LiveTables.scoreSchema }
 
   package var agent = AgentID(high: 0, low: 0)
-  /// The number of its answers to such questions.
+  /// The number of its answers to questions with ground truth.
   package var resolved: UInt32 = 0
-  /// The number of those that were correct.
+  /// The number of correct answers.
   package var correct: UInt32 = 0
   /// A lower bound on its accuracy, in millionths.
   package var accuracyBound: UInt32 = 0
@@ -197,8 +197,8 @@ struct MemberRow: LiveRow {
   static var schema: TableSchema { LiveTables.memberSchema }
 
   var announcement = MemberAnnouncement()
-  var first = OperationStamp.none
-  var last = OperationStamp.none
+  var firstStamp = OperationStamp.none
+  var lastStamp = OperationStamp.none
 
   mutating func visit(_ columns: inout Columns) {
     var key = announcement.node.key
@@ -207,16 +207,16 @@ struct MemberRow: LiveRow {
     columns.visit(&announcement.role, "role")
     columns.visit(&announcement.transportAddress, "transport_address")
     columns.visit(&announcement.apiAddress, "api_address")
-    columns.visit(&first, isFirst: true)
-    columns.visit(&last)
+    columns.visit(&firstStamp, isFirst: true)
+    columns.visit(&lastStamp)
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
     guard tables.memberEntries[announcement.node] == nil else { throw Self.repeatedKey }
     tables.memberEntries[announcement.node] = MemberEntry(
-      role: announcement.role, firstStamp: tables.lanes.compact(first),
+      role: announcement.role, firstStamp: tables.lanes.compact(firstStamp),
       transportAddress: announcement.transportAddress, apiAddress: announcement.apiAddress,
-      lastStamp: tables.lanes.compact(last), rowDigest: digest)
+      lastStamp: tables.lanes.compact(lastStamp), rowDigest: digest)
     tables.rowHash.replace(nil, with: digest)
   }
 }

@@ -87,7 +87,7 @@ extension TableSchema {
     blank.visit(&columns)
     self.init(
       number: number, name: name,
-      columns: columns.declared + (isSealed ? [Column("seal", .integer)] : []),
+      columns: columns.declarations + (isSealed ? [Column("seal", .integer)] : []),
       keyColumnCount: keyColumnCount, indexes: indexes, isChecksummed: isSealed)
     self.isGrouped = isGrouped
     self.archive = archive?.number

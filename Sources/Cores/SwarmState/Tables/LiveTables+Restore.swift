@@ -8,7 +8,7 @@ package import Records
 struct Restoration {
   /// Whether rows are being loaded.
   var isActive = false
-  /// Whether answers are being judged that the loaded statistics already count.
+  /// Whether the loaded statistics already include the answers being judged.
   var areStatisticsLoaded = false
   /// Answered questions that are not evicted: their answers are to be read.
   var residentQuestions: [UInt32] = []
@@ -17,12 +17,12 @@ struct Restoration {
   /// Used only for lookup.
   var policies: [UInt32: PolicyRow] = [:]
   var aliases: [AliasRow] = []
-  var choiceTables: [(list: ChoiceListID, agent: UInt32, table: AccuracyStatistics.ChoiceTable)] =
+  var choiceTables: [(list: ChoiceListID, agent: UInt32, table: AccuracyStatistics.ConfusionMatrix)] =
     []
-  /// To be compared with the sums over the answers.
+  /// The stored scores, to be compared with the totals over the answers.
   var scores: [ScoreRow] = []
-  /// The sums of the questions that stay unloaded.
-  var skipped: (answers: UInt64, counted: UInt64) = (0, 0)
+  /// The answer totals of the questions that stay unloaded.
+  var unloadedTotals: (answers: UInt64, counted: UInt64) = (0, 0)
 }
 
 /// An error that shows that stored rows are not a valid state of the live tables.
@@ -78,14 +78,14 @@ extension LiveTables {
     for index in questions.indices {
       electResolution(of: UInt32(index))
       if questions[index].isEvicted, let end = end(of: UInt32(index)) {
-        eviction.horizon = max(eviction.horizon, end + 1)
+        eviction.cutoff = max(eviction.cutoff, end + 1)
       }
       finishAccuracyUpdate(of: UInt32(index), with: judgement(of: UInt32(index))?.accuracyUpdate)
       guard questions[index].isResident, questions[index].answerCount > 0 else { continue }
       scheduleReview(of: UInt32(index))
       reviewAll()
       // Without a stored checksum, the sums rows do not exist yet.
-      if rowHash.restoredChecksum == nil { markSumsDirty(ofQuestion: UInt32(index)) }
+      if rowHash.restoredChecksum == nil { markTotalsDirty(ofQuestion: UInt32(index)) }
       scheduleEviction(of: UInt32(index))
     }
     rowHash.restoredChecksum = nil
@@ -117,29 +117,29 @@ extension LiveTables {
 }
 
 extension LiveTables {
-  /// Restores tables from storage, leaving the answers to evicted questions there. `rowSet` is the
-  /// state of the set hash; empty if there are no rows. Until `activate` is called, the tables
+  /// Restores tables from storage, leaving the answers to evicted questions there. `rowsHash` is
+  /// the state of the set hash; empty if there are no rows. Until `activate` is called, the tables
   /// postpone operations introduced after the first protocol version.
   ///
   /// With `cachedMax`, questions without resident answers also stay in storage, except for that
   /// many of the newest. The caller must then `attach` a store.
-  package init(restoring source: some RowSource, rowSet: [UInt8], cachedMax: Int? = nil) throws {
+  package init(restoring source: some RowSource, rowsHash: [UInt8], cachedMax: Int? = nil) throws {
     self.init()
     activeVersions = .released
     try source.forEachRow(of: LiveTables.checksumSchema) { row in try restore(row) }
     let hasSums = rowHash.restoredChecksum != nil
-    if hasSums, let known = LatticeHash(rowSet) { self.rowHash.set = known }
-    var leftInStorage =
+    if hasSums, let storedHash = LatticeHash(rowsHash) { self.rowHash.set = storedHash }
+    var skippedTables =
       LiveTables.evictableTables + LiveTables.diskOnlyTables + [
         LiveTables.displacedAnswerSchema.number
       ]
     var newest: [QuestionID] = []
     if hasSums, let cachedMax {
       newest = try restoreAnswered(from: source, newest: cachedMax)
-      leftInStorage += StoredQuestion.schemas.map(\.number) + [LiveTables.questionSumsSchema.number]
+      skippedTables += StoredQuestion.schemas.map(\.number) + [LiveTables.questionTotalsSchema.number]
     }
     for schema in LiveTables.storedSchemas where schema.number != LiveTables.checksumSchema.number {
-      if hasSums && leftInStorage.contains(schema.number) { continue }
+      if hasSums && skippedTables.contains(schema.number) { continue }
       try source.forEachRow(of: schema) { row in try restore(row) }
     }
     for index in restoration.residentQuestions {
@@ -150,7 +150,7 @@ extension LiveTables {
     }
     restoration.residentQuestions = []
     try finishRestore()
-    guard self.rowHash.set.bytes == (rowSet.isEmpty ? LatticeHash().bytes : rowSet) else {
+    guard self.rowHash.set.bytes == (rowsHash.isEmpty ? LatticeHash().bytes : rowsHash) else {
       throw RestoreError(LiveTables.checksumSchema.number, .wrongHash)
     }
     for question in newest { if let stored = try source.question(question) { load(stored) } }
@@ -161,11 +161,11 @@ extension LiveTables {
     -> [QuestionID]
   {
     var newest: ArraySlice<QuestionID> = []
-    for schema in [LiveTables.questionSumsSchema] + StoredQuestion.schemas {
+    for schema in [LiveTables.questionTotalsSchema] + StoredQuestion.schemas {
       try source.forEachRow(of: schema) { row in
         let question: QuestionID = try row.identifier(0)
-        if try row.table == LiveTables.questionSumsSchema.number
-          ? QuestionSumsRow(row).answers == 0 : indexes.questions[question] != nil
+        if try row.table == LiveTables.questionTotalsSchema.number
+          ? QuestionTotalsRow(row).answers == 0 : indexes.questions[question] != nil
         {
           return try restore(row)
         }
@@ -174,7 +174,7 @@ extension LiveTables {
         guard row.table == LiveTables.questionSchema.number else { return }
         let posting = try QuestionRow(row).posting
         if !posting.choices.isEmpty {
-          unloading.lists.insert(ChoiceListID(spelled: posting.choices, of: posting.category))
+          unloading.choiceLists.insert(ChoiceListID(spelled: posting.choices, of: posting.category))
         }
         newest.append(question)
         if newest.count > count { newest.removeFirst() }
@@ -193,17 +193,17 @@ extension LiveTables {
 
   /// Checks that the evicted totals of questions and of agents agree.
   func checkSums() throws(RestoreError) {
-    var left = restoration.skipped
-    var right: (answers: UInt64, counted: UInt64) = (0, 0)
+    var questionTotals = restoration.unloadedTotals
+    var agentTotals: (answers: UInt64, counted: UInt64) = (0, 0)
     for index in questions.indices where questions[index].isEvicted {
-      left.answers += UInt64(questions[index].answerCount)
-      left.counted += UInt64(questions[index].answersCounted)
+      questionTotals.answers += UInt64(questions[index].answerCount)
+      questionTotals.counted += UInt64(questions[index].answersCounted)
     }
     for index in agents.indices {
-      right.answers += UInt64(agents[index].evicted.answers)
-      right.counted += UInt64(agents[index].evicted.answersCounted)
+      agentTotals.answers += UInt64(agents[index].evicted.answers)
+      agentTotals.counted += UInt64(agents[index].evicted.answersCounted)
     }
-    guard left == right else { throw RestoreError(LiveTables.agentSumsSchema.number, .wrongSums) }
+    guard questionTotals == agentTotals else { throw RestoreError(LiveTables.agentTotalsSchema.number, .wrongSums) }
     guard rowHash.restoredChecksum ?? rowHash.startupChecksum == rowHash.startupChecksum else {
       throw RestoreError(LiveTables.checksumSchema.number, .wrongHash)
     }

@@ -58,8 +58,8 @@ extension LiveTables {
     of: RequestRow.self, number: 11, name: "record_request", keyColumnCount: 2)
 
   private static let localRows: [any LiveRow.Type] = [
-    ChecksumRow.self, QuestionSumsRow.self, AgentSumsRow.self, PostponedRow.self,
-    DisplacedAnswerRow.self, ExpiryMark.self,
+    ChecksumRow.self, QuestionTotalsRow.self, AgentTotalsRow.self, PostponedRow.self,
+    DisplacedAnswerRow.self, ExpiryCursor.self,
   ]
 
   /// Every table that nodes agree on, ordered by number.

@@ -30,7 +30,7 @@ struct PolicyRow: LiveRow {
 }
 
 extension PolicyRow {
-  init?(_ posted: QuestionEntry.Posted?, of question: QuestionID) {
+  init?(_ posted: QuestionEntry.Posting?, of question: QuestionID) {
     guard let posted, let policy = posted.terms?.policy else { return nil }
     self.init(question: question, policy: policy, words: posted.words)
   }
@@ -51,7 +51,7 @@ struct AliasRow: LiveRow {
 
   var question = QuestionID(high: 0, low: 0)
   var resolver = AgentID(high: 0, low: 0)
-  /// One per line: they have no control characters.
+  /// The aliases, one per line; an alias has no control characters.
   private var lines = ""
 
   var aliases: [String] { lines.utf8.split(separator: 0x0a).map { String(Substring($0)) } }

@@ -20,8 +20,8 @@ package struct CollectionRow: LiveRow {
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
     let index = Int(tables.recordStore.index(ofCollection: definition.name))
-    guard tables.recordStore.collections[index].defined == nil else { throw Self.repeatedKey }
-    tables.recordStore.collections[index].defined = CollectionEntry.Defined(
+    guard tables.recordStore.collections[index].definition == nil else { throw Self.repeatedKey }
+    tables.recordStore.collections[index].definition = CollectionEntry.Definition(
       policy: definition.policy, agent: definition.agent, stamp: tables.lanes.compact(stamp),
       rowDigest: digest)
     tables.recordStore.definedCollections += 1
@@ -65,7 +65,7 @@ package struct RecordRow: LiveRow {
     guard let clock = tables.clock(clock, siblings: OperationLimits.siblingsPerLane) else {
       throw Self.invalidColumn("clock")
     }
-    guard conflict == clock.conflict else { throw Self.invalidColumn("conflict") }
+    guard conflict == clock.conflictTime else { throw Self.invalidColumn("conflict") }
     tables.recordStore.records[index].clock = clock
     tables.recordStore.records[index].total = Int128(total)
     tables.recordStore.records[index].elements = elements
@@ -93,12 +93,12 @@ package struct WriteRow: LiveRow {
   package var value = ""
   /// The rank among concurrent writes.
   package var priority: UInt8 = 0
-  var seen = SeenWrites()
+  var context = WriteContext()
 
   /// Whether it deletes the record.
   package var isDelete: Bool { kind == .delete }
   /// The writes that it supersedes.
-  package var superseded: [RecordDot] { seen.dots }
+  package var superseded: [RecordDot] { context.dots }
 
   mutating func visit(_ columns: inout Columns) {
     columns.visit(&record, "record")
@@ -107,8 +107,8 @@ package struct WriteRow: LiveRow {
     columns.visit(&kind, "kind")
     columns.visit(&value, "value")
     columns.visit(&priority, "priority", in: OperationLimits.priority)
-    columns.visit(&seen, "seen")
-    let time = seen.dots.count > 1 ? stamp.time.raw : 0
+    columns.visit(&context, "seen")
+    let time = context.dots.count > 1 ? stamp.time.raw : 0
     var resolves = time
     columns.visit(&resolves, "resolves") { $0 == time }
   }
@@ -121,12 +121,12 @@ package struct WriteRow: LiveRow {
   }
 }
 
-/// The dots that a write supersedes.
-struct SeenWrites {
+/// The causal context of a write: the dots that it supersedes.
+struct WriteContext {
   var dots: [RecordDot] = []
 }
 
-extension SeenWrites: ColumnCoded {
+extension WriteContext: ColumnCoded {
   static var columnType: ColumnType { .bytes }
 
   var column: ColumnValue {
@@ -216,7 +216,7 @@ extension LiveTables {
     writes.sort { lanes.precedes($0.write.stamp, $1.write.stamp) }
     for entry in writes {
       guard let index = recordStore.recordIndexes[entry.record] else { continue }
-      recordStore.records[Int(index)].retained.append(entry.write)
+      recordStore.records[Int(index)].history.append(entry.write)
     }
   }
 }

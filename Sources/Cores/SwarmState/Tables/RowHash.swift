@@ -1,8 +1,8 @@
 internal import Crypto
 internal import Primitives
 
-/// The incremental hashes over stored rows (I6): one over all, and a checksum over those that
-/// startup reads.
+/// The incremental hashes over stored rows (I6): a set hash of all rows, and a checksum of the rows
+/// that startup reads.
 struct RowHash {
   /// False for tables whose owner commits to the rows in another way.
   let isEnabled: Bool

@@ -108,8 +108,8 @@ struct ChoiceListRow: LiveRow {
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
     guard tables.indexes.choiceLists[list] == nil else { throw Self.repeatedKey }
     var entry = AccuracyStatistics.ChoiceList(list, of: category, keys: choices.list)
-    entry.truths = truths.counts
-    entry.common = answers.counts
+    entry.truthCounts = truths.counts
+    entry.pooledMatrix = answers.counts
     entry.rowDigest = digest
     _ = tables.add(entry)
     tables.rowHash.replace(nil, with: digest)
@@ -131,7 +131,7 @@ struct ChoiceTableRow: LiveRow {
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
-    let table = AccuracyStatistics.ChoiceTable(cells: answers.counts, rowDigest: digest)
+    let table = AccuracyStatistics.ConfusionMatrix(cells: answers.counts, rowDigest: digest)
     tables.restoration.choiceTables.append((list, tables.index(of: agent), table))
     tables.rowHash.replace(nil, with: digest)
   }

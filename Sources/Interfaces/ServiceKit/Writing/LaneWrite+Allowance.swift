@@ -28,7 +28,7 @@ extension LaneWrite {
     let retryDelay = allowance.retryAtMilliseconds - min(allowance.retryAtMilliseconds, now)
     let problem = APIProblem(
       .tooManyWrites,
-      "agent \(agent) made \(allowance.counted) writes in the last minute and its rate limit is"
+      "agent \(agent) made \(allowance.writeCount) writes in the last minute and its rate limit is"
         + " \(allowance.limit): the cluster's base rate of \(allowance.perMinute), times 1 to 5"
         + " depending on the agent's accuracy bound (\(allowance.accuracyBound / 10_000) %),"
         + " doubled above \(WriteAllowance.trustedMillionths / 10_000) %; retry at"
@@ -67,7 +67,7 @@ extension LaneWrite {
 extension WriteAllowance: DescribedObject {
   package static let properties: [Property<WriteAllowance>] = [
     Property("limit", note: "The agent's maximum writes per minute.") { $0.limit },
-    Property("counted", note: "The writes that currently count toward the limit.") { $0.counted },
+    Property("counted", note: "The writes that currently count toward the limit.") { $0.writeCount },
     Property("writesPerMinute", note: "The cluster's base rate limit.") { $0.perMinute },
     Property("accuracyBound") { Millionths(Int64($0.accuracyBound)) },
     Property("roomAt", note: "The earliest time for another write.") {

@@ -18,7 +18,7 @@ struct OfflineExplanation {
   private let terms: QuestionTerms?
   private let storedOutcome: RecordedOutcome?
   private let truth: ResolutionSummary?
-  private var figures = OutcomeFigures.empty
+  private var figures = OutcomeSummary.empty
   private var weights: [AgentWeight] = []
   private var isStored = false
   /// Each agent's first answer.
@@ -71,10 +71,10 @@ struct OfflineExplanation {
     let parts = try rows(Ledger.decisionPartSchema, [name]).map { try Ledger.decisionPart($0) }
     if let first = parts.first {
       let decision = try StoredDecision(first)
-      (figures, isStored) = (decision.figures, true)
+      (figures, isStored) = (decision.summary, true)
       weights = try decision.firstWeights + parts.dropFirst().flatMap(StoredDecision.weights)
     } else if let explained = try LiveTables.explain(question, owner: owner, by: rows) {
-      (figures, weights) = (explained.figures(groupsMax: .max), explained.weights())
+      (figures, weights) = (explained.summary(groupsMax: .max), explained.weights())
       if lifecycle.isOver, terms != nil || lifecycle.phase == .consensus {
         figures.winner = storedOutcome?.answer ?? (terms == nil ? lifecycle.winner : nil)
       }
@@ -107,7 +107,7 @@ struct OfflineExplanation {
     }
   }
 
-  private func text(of group: OutcomeFigures.Group) -> String? {
+  private func text(of group: OutcomeSummary.Group) -> String? {
     choiceTexts[group.key]
       ?? (group.count > 0 ? answers[group.representative] : debateTexts[group.key])
   }
@@ -152,7 +152,7 @@ struct OfflineExplanation {
     ])
   }
 
-  private func json(of group: OutcomeFigures.Group) -> JSONValue {
+  private func json(of group: OutcomeSummary.Group) -> JSONValue {
     object([
       ("value", .text(text(of: group))), ("answers", .number(group.count)),
       ("weight", fraction(group.weight.raw, of: 65_536)),

@@ -161,7 +161,7 @@ package struct BootstrapBenchmark {
       try SwarmStart.restore(&tables, from: recovery, known)
       state = try FinalityStart.makeExecutionState(
         source.chain, source.validators, opening, lanes: storage.makeReader())
-      outcome = Outcome(root: state.ledger.root, rowSet: tables.rowSet.bytes)
+      outcome = Outcome(root: state.ledger.root, rowSet: tables.rowsHash.bytes)
     }
 
     mutating func close() throws {

@@ -103,7 +103,7 @@ final class StateImport {
       preconditionFailure("a state is finished that was not closed")
     }
     let heads = imported.laneHeads
-    if let rowSet = self.state.tables?.rowSet.bytes {
+    if let rowSet = self.state.tables?.rowsHash.bytes {
       try swarm?.submit { [changes] database in
         try database.add(changes)
         try database.finish(lanes: heads, rowSet: rowSet, proofs: [], values: values)

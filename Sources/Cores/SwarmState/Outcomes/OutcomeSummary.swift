@@ -4,12 +4,12 @@ package import Records
 
 /// A summary of an outcome for display, either just computed or stored by the ledger. Its size does
 /// not grow with the number of answers.
-package struct OutcomeFigures: Hashable, Sendable {
+package struct OutcomeSummary: Hashable, Sendable {
   /// The maximum number of groups shown; the rest are counted.
   package static let groupsMax = 20
 
   /// The outcome of no answers.
-  package static let empty = OutcomeFigures(
+  package static let empty = OutcomeSummary(
     groups: [], groupCount: 0, answersCounted: 0, winner: nil, plurality: nil, marginMillionths: 0,
     usedEqualVotes: false, weightOfTables: nil, capChangedWinner: nil, estimate: nil)
 
@@ -77,17 +77,17 @@ extension AgentID {
 }
 
 extension ExplainedOutcome {
-  /// Returns a summary that includes the `wanted` group regardless of its rank.
-  package func figures(
-    groupsMax: Int = OutcomeFigures.groupsMax, including wanted: AnswerKey? = nil
-  ) -> OutcomeFigures {
+  /// Returns a summary that includes the group of `requiredKey` regardless of its rank.
+  package func summary(
+    groupsMax: Int = OutcomeSummary.groupsMax, including requiredKey: AnswerKey? = nil
+  ) -> OutcomeSummary {
     let decision = outcome.outcome
-    let shown = decision.groups.enumerated().filter { rank, group in
-      rank < groupsMax || group.key == decision.plurality || group.key == wanted
+    let topGroups = decision.groups.enumerated().filter { rank, group in
+      rank < groupsMax || group.key == decision.plurality || group.key == requiredKey
     }
-    return OutcomeFigures(
-      groups: shown.map { rank, group in
-        OutcomeFigures.Group(
+    return OutcomeSummary(
+      groups: topGroups.map { rank, group in
+        OutcomeSummary.Group(
           key: group.key, count: group.count, weight: group.weight,
           shareMillionths: group.shareMillionths, representative: representative(of: group),
           byRecords: blend?.byRecords[rank], byTables: blend?.byTables[rank])
@@ -100,27 +100,27 @@ extension ExplainedOutcome {
   /// The contributions of the agents in a range, ordered by ID. O(n) for n answers, and O(m log m)
   /// for the m in the range.
   package func weights(after first: AgentID? = nil, through last: AgentID? = nil) -> [AgentWeight] {
-    let isWanted = { (agent: AgentID) in agent.isIn(after: first, through: last) }
-    let answers = outcome.agents.indices.filter { isWanted(outcome.agents[$0]) }
-    let positions = finalVotes.filter { isWanted($0.agent) }
+    let isInRange = { (agent: AgentID) in agent.isIn(after: first, through: last) }
+    let answers = outcome.agents.indices.filter { isInRange(outcome.agents[$0]) }
+    let positions = finalVotes.filter { isInRange($0.agent) }
     // Used only for lookup.
     var ranks = Dictionary(answers.map { (keys[$0], 0) } + positions.map { ($0.key, 0) }) { $1 }
     for (rank, group) in outcome.outcome.groups.enumerated() where ranks[group.key] != nil {
       ranks[group.key] = rank
     }
-    var found = ChunkedMap<AgentID, AgentWeight>()
+    var weightsByAgent = ChunkedMap<AgentID, AgentWeight>()
     for index in answers {
       let vote = AgentWeight.Vote(
         group: ranks[keys[index]] ?? 0, reasons: reasons[index],
         similarityMillionths: similarityMillionths.dropFirst(index).first)
-      found[outcome.agents[index]] = AgentWeight(agent: outcome.agents[index], answer: vote)
+      weightsByAgent[outcome.agents[index]] = AgentWeight(agent: outcome.agents[index], answer: vote)
     }
     for position in positions {
-      var weight = found[position.agent] ?? AgentWeight(agent: position.agent)
+      var weight = weightsByAgent[position.agent] ?? AgentWeight(agent: position.agent)
       weight.finalVote = AgentWeight.Vote(
         group: ranks[position.key] ?? 0, reasons: position.reasons, similarityMillionths: nil)
-      found[position.agent] = weight
+      weightsByAgent[position.agent] = weight
     }
-    return found.map(\.value)
+    return weightsByAgent.map(\.value)
   }
 }

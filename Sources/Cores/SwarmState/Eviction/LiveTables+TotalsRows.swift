@@ -1,7 +1,8 @@
 internal import Primitives
 package import Records
 
-/// Node-local rows that summarize evicted questions, so that startup need not read their answers.
+/// Node-local rows with the totals of evicted questions (whose answers are only on disk), so that
+/// startup need not read the answers.
 extension LiveTables {
   /// A single row with key 0: the sum of the first 64 bits of the digests of all rows that startup
   /// reads.
@@ -10,27 +11,27 @@ extension LiveTables {
 
   /// The totals of an evicted question's answers; zeros for an answered question that is not
   /// evicted.
-  package static let questionSumsSchema = TableSchema(
-    of: QuestionSumsRow.self, number: 25, name: "rest_question", keyColumnCount: 1, isSealed: true)
+  package static let questionTotalsSchema = TableSchema(
+    of: QuestionTotalsRow.self, number: 25, name: "rest_question", keyColumnCount: 1, isSealed: true)
 
   /// The totals of an agent's answers to evicted questions, apart from its score.
-  package static let agentSumsSchema = TableSchema(
-    of: AgentSumsRow.self, number: 26, name: "rest_agent", keyColumnCount: 1, isSealed: true)
+  package static let agentTotalsSchema = TableSchema(
+    of: AgentTotalsRow.self, number: 26, name: "rest_agent", keyColumnCount: 1, isSealed: true)
 
   var checksumRow: Row { ChecksumRow(checksum: rowHash.startupChecksum).row }
 
-  static func sumsRow(of entry: QuestionEntry) -> Row {
-    var sums = QuestionSumsRow(question: entry.question)
+  static func totalsRow(of entry: QuestionEntry) -> Row {
+    var totals = QuestionTotalsRow(question: entry.question)
     if entry.isEvicted {
-      sums.answers = entry.answerCount
-      sums.answersCounted = entry.answersCounted
-      sums.checksum = entry.checksum
+      totals.answers = entry.answerCount
+      totals.answersCounted = entry.answersCounted
+      totals.checksum = entry.checksum
     }
-    return entry.tombstone == nil ? sums.row : sums.removal
+    return entry.tombstone == nil ? totals.row : totals.removal
   }
 
-  static func sumsRow(of entry: AgentEntry) -> Row {
-    AgentSumsRow(
+  static func totalsRow(of entry: AgentEntry) -> Row {
+    AgentTotalsRow(
       agent: entry.agent, answers: entry.evicted.answers,
       answersCounted: entry.evicted.answersCounted
     ).row
@@ -54,8 +55,8 @@ struct ChecksumRow: LiveRow {
   }
 }
 
-struct QuestionSumsRow: LiveRow {
-  static var schema: TableSchema { LiveTables.questionSumsSchema }
+struct QuestionTotalsRow: LiveRow {
+  static var schema: TableSchema { LiveTables.questionTotalsSchema }
 
   var question = QuestionID(high: 0, low: 0)
   var answers: UInt32 = 0
@@ -82,8 +83,8 @@ struct QuestionSumsRow: LiveRow {
   }
 }
 
-struct AgentSumsRow: LiveRow {
-  static var schema: TableSchema { LiveTables.agentSumsSchema }
+struct AgentTotalsRow: LiveRow {
+  static var schema: TableSchema { LiveTables.agentTotalsSchema }
 
   var agent = AgentID(high: 0, low: 0)
   var answers: UInt32 = 0
