@@ -49,7 +49,7 @@ struct WebhookDeliveryQueueTests {
       try harness.complete(.accepted)
     }
     #expect(harness.deliveryCounts.allSatisfy { $0 > 0 })
-    #expect(harness.queue.progress.failure == nil && harness.queue.waiting.count == 0)
+    #expect(harness.queue.progress.failure == nil && harness.queue.backlog.count == 0)
     try harness.saveProgress()
     #expect(try harness.webhook.progress == harness.queue.progress)
     #expect(try harness.webhook.isOpen && !harness.queue.needsReport)
@@ -143,7 +143,7 @@ struct WebhookDeliveryQueueTests {
   @Test func `the queue is bounded by event count and bytes`() throws {
     var harness = try DeliveryHarness(hasCursor: Array(repeating: true, count: 100))
     for _ in 0..<100 { harness.feed() }
-    #expect(harness.queue.waiting.count == WebhookDeliveryQueue.eventsMax)
+    #expect(harness.queue.backlog.count == WebhookDeliveryQueue.eventsMax)
     harness.post()
     try harness.complete(.accepted)
     #expect(harness.queue.hasCapacity)

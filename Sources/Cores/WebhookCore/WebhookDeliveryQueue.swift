@@ -63,17 +63,17 @@ package struct WebhookDeliveryQueue: Sendable {
   }
 
   /// The webhook's configuration.
-  package let terms: WebhookSpec
+  package let spec: WebhookSpec
   package private(set) var progress: WebhookProgress
   /// Whether progress must be reported now, because a failover would need it.
   package private(set) var needsReport = false
   private var items: [Item] = []
   /// The number and size of queued events.
-  package private(set) var waiting = (count: 0, bytes: 0)
+  package private(set) var backlog = (count: 0, bytes: 0)
   private var inFlight: (payload: Payload, isDead: Bool)?
   /// The version that this node builds on, and the progress that it last reported.
   private var version: UInt64
-  private var reported: WebhookProgress
+  private var reportedProgress: WebhookProgress
   /// The redelivery request being served, and the dead events still to be looked up for it.
   private var redeliveryRequested: UInt64
   private var pendingRedeliveries: [String] = []
@@ -81,10 +81,10 @@ package struct WebhookDeliveryQueue: Sendable {
 
   /// Resumes from the progress in the control state.
   package init(_ webhook: Webhook) {
-    terms = webhook.spec
+    spec = webhook.spec
     progress = webhook.progress
     version = webhook.version
-    reported = webhook.progress
+    reportedProgress = webhook.progress
     redeliveryRequested = webhook.progress.redeliveryCompleted
     requestRedelivery(webhook.redeliveryRequested)
   }
@@ -96,8 +96,8 @@ package struct WebhookDeliveryQueue: Sendable {
   package mutating func enqueue(_ payloads: [Payload], cursor: String?) -> Bool {
     for payload in payloads where !progress.dead.contains(where: { $0.event == payload.event }) {
       items.append(.payload(payload))
-      waiting.count += 1
-      waiting.bytes += payload.body.count
+      backlog.count += 1
+      backlog.bytes += payload.body.count
     }
     if let cursor {
       // Without events in between, only the latest cursor matters.
@@ -110,7 +110,7 @@ package struct WebhookDeliveryQueue: Sendable {
 
   /// Whether more events may be enqueued.
   package var hasCapacity: Bool {
-    waiting.count < WebhookDeliveryQueue.eventsMax && waiting.bytes < WebhookDeliveryQueue.bytesMax
+    backlog.count < WebhookDeliveryQueue.eventsMax && backlog.bytes < WebhookDeliveryQueue.bytesMax
   }
 
   /// Returns the payload to post now, if any; the caller must report its outcome.
@@ -131,7 +131,7 @@ package struct WebhookDeliveryQueue: Sendable {
   /// Records the outcome of the delivery in flight.
   package mutating func complete(_ outcome: Outcome, at milliseconds: UInt64) {
     guard let (payload, isDead) = inFlight else {
-      preconditionFailure("W2: a delivery of \(terms.id) ends that was not under way")
+      preconditionFailure("W2: a delivery of \(spec.id) ends that was not under way")
     }
     inFlight = nil
     switch outcome {
@@ -155,7 +155,7 @@ package struct WebhookDeliveryQueue: Sendable {
       fail(payload.event, reason, at: milliseconds, delay: delay)
     }
     // Deliveries in the middle of a batch need no report.
-    if progress != reported { needsReport = true }
+    if progress != reportedProgress { needsReport = true }
   }
 
   private mutating func fail(
@@ -169,10 +169,10 @@ package struct WebhookDeliveryQueue: Sendable {
       return
     }
     let backoff = WebhookDeliveryQueue.retryDelays[Int(count)]
-    let requested = delay.map { min(max($0, 1_000), WebhookDeliveryQueue.delayMax) }
+    let retryAfter = delay.map { min(max($0, 1_000), WebhookDeliveryQueue.delayMax) }
     // From the third failure on, a receiver can only lengthen the delay: one that always requests
     // one second would otherwise exhaust an event's attempts in seconds.
-    let retryDelay = count < 2 ? requested ?? backoff : max(requested ?? 0, backoff)
+    let retryDelay = count < 2 ? retryAfter ?? backoff : max(retryAfter ?? 0, backoff)
     progress.failure = WebhookProgress.Failure(
       event: event, count: count + 1, retryMilliseconds: milliseconds + retryDelay, reason: reason)
   }
@@ -180,11 +180,11 @@ package struct WebhookDeliveryQueue: Sendable {
   /// Removes the first event, and advances to any cursor that follows it.
   private mutating func dequeue() {
     guard case .payload(let payload)? = items.first else {
-      preconditionFailure("W1: nothing to pass for \(terms.id)")
+      preconditionFailure("W1: nothing to pass for \(spec.id)")
     }
     items.removeFirst()
-    waiting.count -= 1
-    waiting.bytes -= payload.body.count
+    backlog.count -= 1
+    backlog.bytes -= payload.body.count
     advanceCursor()
   }
 
@@ -252,20 +252,20 @@ package struct WebhookDeliveryQueue: Sendable {
 
   /// Returns the progress update to replicate, and marks it as reported.
   package mutating func reportProgress() -> WebhookUpdate {
-    reported = progress
+    reportedProgress = progress
     needsReport = false
-    return .progress(terms.id, since: version, progress)
+    return .progress(spec.id, since: version, progress)
   }
 
   /// Whether the cursor has changed since the last report.
-  package var hasCursorAdvanced: Bool { progress.cursor != reported.cursor }
+  package var hasCursorAdvanced: Bool { progress.cursor != reportedProgress.cursor }
 
   /// Reconciles with the control state. Returns false if another node has delivered since (W4).
   package mutating func reconcile(_ webhook: Webhook) -> Bool {
     if webhook.version != version {
-      guard webhook.progress == reported else { return false }
+      guard webhook.progress == reportedProgress else { return false }
       version = webhook.version
-    } else if webhook.progress != reported {
+    } else if webhook.progress != reportedProgress {
       // The last report was lost or is not committed yet.
       needsReport = true
     }

@@ -208,7 +208,7 @@ extension WebhookDispatcher: MetricSource {
     "swarmoracle_webhook_events_waiting": Metric(
       "Events queued for webhook delivery."
     ) { dispatcher in
-      dispatcher.subscriptions.values.reduce(0) { $0 + $1.queue.waiting.count }
+      dispatcher.subscriptions.values.reduce(0) { $0 + $1.queue.backlog.count }
     },
     "swarmoracle_webhook_events_dead": Metric(
       "Dead-lettered events of the webhooks that this node delivers."

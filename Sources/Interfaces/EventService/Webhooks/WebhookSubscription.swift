@@ -27,11 +27,11 @@ final class WebhookSubscription: EventSubscriber {
 
   private var shared: SharedServices { dispatcher.shared }
   private var milliseconds: UInt64 { shared.backend.wallMilliseconds }
-  private var topics: [Topic] { queue.terms.topics.compactMap { Topic($0) } }
+  private var topics: [Topic] { queue.spec.topics.compactMap { Topic($0) } }
 
   /// The owner's credentials; `nil` while this node does not know the agent.
   private var credentials: Credentials? {
-    guard let owner = queue.terms.owner else { return Credentials(isOperator: true) }
+    guard let owner = queue.spec.owner else { return Credentials(isOperator: true) }
     return shared.backend.lookUp { $0.agent(owner) }.map { Credentials(agent: $0) }
   }
 
@@ -55,7 +55,7 @@ final class WebhookSubscription: EventSubscriber {
   func advance() {
     guard !isStopped else { return }
     // Deliveries continue from their cursor when the suspension is lifted.
-    if let owner = queue.terms.owner, shared.backend.isSuspended(owner) { return }
+    if let owner = queue.spec.owner, shared.backend.isSuspended(owner) { return }
     if subscription == nil, let credentials {
       // The error may be transient, such as too many subscribers; the next call retries.
       subscription = try? dispatcher.events.subscribe(
@@ -66,7 +66,7 @@ final class WebhookSubscription: EventSubscriber {
   }
 
   private func post(_ payload: WebhookDeliveryQueue.Payload) {
-    let spec = queue.terms
+    let spec = queue.spec
     guard let url = WebhookURL(spec.url),
       url.isEncrypted || shared.webhookHosts.isAllowlisted(url.host)
     else {
@@ -110,7 +110,7 @@ final class WebhookSubscription: EventSubscriber {
   // MARK: Events
 
   func receive(_ batch: EventBatch) -> Bool {
-    let types = queue.terms.types
+    let types = queue.spec.types
     let wanted = dispatcher.payloads(of: batch).filter { types.isEmpty || types.contains($0.type) }
     isFull = !queue.enqueue(wanted.map(\.payload), cursor: batch.cursor?.description)
     advance()
