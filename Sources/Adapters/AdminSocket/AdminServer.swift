@@ -115,12 +115,12 @@ package final class AdminServer {
   private static func removeStale(_ path: String) throws(AdminSocketError) {
     guard let identity = FileIdentity(path) else { return }
     guard identity.isSocket else { throw .notSocket(path) }
-    let connected = cplatform_local_connect(path)
-    if connected >= 0 {
-      _ = cplatform_close(connected)
+    let result = cplatform_local_connect(path)
+    if result >= 0 {
+      _ = cplatform_close(result)
       throw .inUse(path)
     }
-    switch connected {
+    switch result {
     case -ECONNREFUSED:
       guard unlink(path) == 0 || errno == ENOENT else {
         throw .systemCall(path, SystemCallError(number: errno, call: "unlink"))
@@ -128,7 +128,7 @@ package final class AdminServer {
     case -ENOENT: return
     // A full backlog implies a live listener.
     case -EAGAIN: throw .inUse(path)
-    default: throw .systemCall(path, SystemCallError(number: -connected, call: "connect"))
+    default: throw .systemCall(path, SystemCallError(number: -result, call: "connect"))
     }
   }
 
