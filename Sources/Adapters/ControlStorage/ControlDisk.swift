@@ -2,25 +2,26 @@ internal import Journal
 internal import Platform
 internal import Records
 
-/// The files of a Raft log, owned by its writer thread.
+/// The files of a Raft log, owned by its writer thread. A step is one `ControlWrite`; the mark is a
+/// separate record of the last acknowledged write.
 ///
 /// Invariants:
 /// - D1: a term is durable before any of its entries.
 /// - D2: everything up to the stored commit index is stored too, as entries or in a snapshot.
-/// - D3: a hard state slot records the last frame before it, and a frame the last slot before it,
+/// - D3: each hard state slot records the preceding log frame, and each frame the preceding slot,
 ///   so a lost tail in either file is detected from the other.
 /// - D4: a file gets its final name only when it is complete and durable.
 struct ControlDisk: GroupLog {
   /// The state that the owner and the writer thread share.
   struct Shared: Sendable {
-    /// The `voidFrames` value that a new snapshot file must record.
-    var voidFrames: UInt64 = 0
+    /// The `supersededFrames` value that a new snapshot file must record.
+    var supersededFrames: UInt64 = 0
     /// The snapshot file written ahead of its step, if any.
     var prepared: PreparedSnapshot?
     var statistics = ControlStorageStatistics()
 
     mutating func observe(_ disk: borrowing ControlDisk) {
-      voidFrames = disk.voidFrames
+      supersededFrames = disk.supersededFrames
       statistics.syncs = disk.blocks.syncs
       statistics.logBytes = disk.log.byteCount
       statistics.segments = disk.log.segmentCount
@@ -37,7 +38,7 @@ struct ControlDisk: GroupLog {
   private let mark: JournalMark?
   private(set) var log: LogWriter
   /// Frames up to this number are superseded by an installed snapshot.
-  private(set) var voidFrames: UInt64
+  private(set) var supersededFrames: UInt64
   /// The last index included in the stored snapshot; zero without one.
   private var snapshotIndex: UInt64
   private(set) var snapshotBytes: Int
@@ -53,7 +54,7 @@ struct ControlDisk: GroupLog {
     self.reserve = reserve
     raftIncarnation = slots.newest.raftIncarnation
     blocks = BlockWriter(zeroStepBytes: SegmentPreparation.stepBytes)
-    voidFrames = scan.snapshot?.voidFrames ?? 0
+    supersededFrames = scan.snapshot?.supersededFrames ?? 0
     snapshotIndex = scan.snapshot?.index ?? 0
     snapshotBytes = scan.snapshotBytes
     commit = recovery.hardState.commit
@@ -61,7 +62,7 @@ struct ControlDisk: GroupLog {
     log = try LogWriter(
       directory, logScan, raftIncarnation: raftIncarnation, segmentBytes: segmentBytes,
       lastIndex: recovery.entries.last?.index ?? snapshotIndex, blocks, reserve)
-    for name in scan.obsolete { try directory.remove(name) }
+    for name in scan.obsoleteFiles { try directory.remove(name) }
     // Directory entries created by a killed process may not be durable yet.
     try directory.sync()
     mark = try JournalMark(of: directory.path)
@@ -77,7 +78,7 @@ struct ControlDisk: GroupLog {
   mutating func write(_ steps: [ControlWrite], for writer: GroupWriter<Self>) throws(IOError) {
     for batch in StepBatch.split(steps) {
       try write(
-        batch, prepared: batch.takenSnapshot == nil ? nil : writer.update { $0.prepared.take() })
+        batch, prepared: batch.localSnapshot == nil ? nil : writer.update { $0.prepared.take() })
       try writeMark()
       writer.acknowledge(through: batch.lastSequence, stepCount: batch.stepCount) {
         $0.observe(self)
@@ -101,10 +102,10 @@ struct ControlDisk: GroupLog {
         last.term <= hardStateFile.slot.state.term,
         "D1: an entry of term \(last.term) in term \(hardStateFile.slot.state.term)")
       let newCommit = max(commit, batch.hardState?.commit ?? 0)
-      try log.append(batch.entries, hardCounter: hardStateFile.slot.counter, commit: newCommit)
+      try log.append(batch.entries, slotCounter: hardStateFile.slot.counter, commit: newCommit)
     }
     commit = max(commit, batch.hardState?.commit ?? 0)
-    if let snapshot = batch.takenSnapshot { try storeLocalSnapshot(snapshot, prepared) }
+    if let snapshot = batch.localSnapshot { try storeLocalSnapshot(snapshot, prepared) }
     if let through = batch.compactedThrough { try log.drop(through: min(through, snapshotIndex)) }
   }
 
@@ -147,7 +148,7 @@ struct ControlDisk: GroupLog {
     precondition(
       snapshot.metadata.index >= snapshotIndex,
       "a snapshot of \(snapshot.metadata.index) after \(snapshotIndex)")
-    voidFrames = log.lastFrame
+    supersededFrames = log.lastFrame
     try reserve.retryWhileFull(\.isDiskFull) { () throws(IOError) in try store(snapshot) }
     try log.discardEntries(before: snapshot.metadata.index)
   }
@@ -161,8 +162,8 @@ struct ControlDisk: GroupLog {
       "a snapshot of \(snapshot.metadata.index) while the log ends at \(log.lastIndex)")
     guard snapshot.metadata.index > snapshotIndex else { return }
     do throws(IOError) {
-      // A file prepared before an install records too few void frames.
-      if let prepared, prepared.index == snapshot.metadata.index, prepared.voidFrames == voidFrames
+      // A file prepared before an install records too few superseded frames.
+      if let prepared, prepared.index == snapshot.metadata.index, prepared.supersededFrames == supersededFrames
       {
         try publish(prepared.index, byteCount: prepared.byteCount)
       } else {
@@ -175,7 +176,7 @@ struct ControlDisk: GroupLog {
 
   private mutating func store(_ snapshot: RaftSnapshot) throws(IOError) {
     let file = SnapshotFile(
-      raftIncarnation: raftIncarnation, voidFrames: voidFrames, snapshot: snapshot)
+      raftIncarnation: raftIncarnation, supersededFrames: supersededFrames, snapshot: snapshot)
     let byteCount = try blocks.measure { () throws(IOError) in
       try file.prepare(in: directory)
     }
@@ -203,8 +204,8 @@ struct ControlDisk: GroupLog {
   /// Writes final slots, so that recovery knows where the log ended.
   mutating func finish(for writer: GroupWriter<Self>) throws(IOError) {
     let slot = hardStateFile.slot
-    let reached = min(commit, log.lastIndex)
-    if slot.durableFrame != log.lastFrame || slot.state.commit < reached {
+    let storedCommit = min(commit, log.lastIndex)
+    if slot.durableFrame != log.lastFrame || slot.state.commit < storedCommit {
       try writeSlot { _ in }
     }
     try mark?.sync()
@@ -215,6 +216,6 @@ struct ControlDisk: GroupLog {
 /// A snapshot file that is complete and durable, but still has its temporary name.
 struct PreparedSnapshot: Hashable, Sendable {
   let index: UInt64
-  let voidFrames: UInt64
+  let supersededFrames: UInt64
   let byteCount: Int
 }

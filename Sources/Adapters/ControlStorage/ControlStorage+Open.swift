@@ -53,7 +53,7 @@ extension ControlStorage {
       for block in log.chain.restorableBlocks {
         logger.log(.warning, "restored a block of the Raft log", ["block": "\(block)"])
       }
-      if let torn = log.torn {
+      if let torn = log.tornSegment {
         logger.log(
           .warning, "discarded a torn write at the end of the Raft log",
           ["file": torn.file, "offset": String(torn.end)])

@@ -3,9 +3,10 @@ package import Platform
 internal import Records
 
 extension ControlStorage {
-  /// Truncates a closed log at its first corruption. That loses acknowledged entries, so it is only
-  /// for a node without peers. Returns false if no usable prefix is left; otherwise `prepare` runs
-  /// before the first change, with the last surviving index if later ones may be lost.
+  /// Truncates a closed log at its first corruption, or returns false if no usable prefix remains.
+  ///
+  /// This loses acknowledged entries, so it is only for a node without peers. `prepare` runs before
+  /// the first change; it receives the last surviving index, or `nil` if no entry is lost.
   package static func truncate(_ directory: Directory, prepare: (UInt64?) throws -> Void) throws
     -> Bool
   {
@@ -16,16 +17,16 @@ extension ControlStorage {
     let snapshotIndex = scan.snapshot?.index ?? 0
     let (last, segment) = (log.entries.last?.index ?? snapshotIndex, log.segments[active])
     guard last >= snapshotIndex, log.entries.first?.index ?? 0 <= snapshotIndex + 1,
-      scan.snapshot?.voidFrames ?? 0 <= log.chain.lastFrame
+      scan.snapshot?.supersededFrames ?? 0 <= log.chain.lastFrame
     else { return false }
-    try prepare(scan.marked != nil && log.chain.lastFrame >= scan.durableFrames ? nil : last)
+    try prepare(scan.mark != nil && log.chain.lastFrame >= scan.durableFrames ? nil : last)
     for name in try directory.names().reversed()
     where SegmentHeader.number(of: name) ?? 0 > segment.header.number { try directory.remove(name) }
     let file = try directory.openExisting(segment.file)
     try file.truncate(to: segment.end)
     try file.sync()
     var slot = slots.newest
-    slot.counter = max(slot.counter, log.hardCounter)
+    slot.counter = max(slot.counter, log.slotCounter)
     slot.state = RaftHardState(
       term: max(slot.state.term, log.entries.last?.term ?? 0) + 1, vote: nil,
       commit: min(slot.state.commit, last))

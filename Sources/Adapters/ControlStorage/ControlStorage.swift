@@ -35,8 +35,8 @@ package final class ControlStorage: Sendable {
   /// Without `close`, queued steps are dropped, as in a crash.
   deinit { writer.abort() }
 
-  /// Queues a step to be made durable after all earlier ones. Unless the result is `accepted`, the
-  /// caller keeps the step.
+  /// Queues a step (one Raft write) to be made durable after all earlier ones. Unless the result is
+  /// `accepted`, the caller keeps the step.
   ///
   /// Entries must be new: the stored log is truncated at the first one's index, so rewriting stored
   /// entries could lose the tail in a crash. They must follow the last entry or replace uncommitted
@@ -51,13 +51,13 @@ package final class ControlStorage: Sendable {
   /// Writes a snapshot's file ahead of its step, so that the writer thread only has to rename it.
   /// Blocks on the disk: call it off the owner's thread, for one snapshot at a time.
   package func prepare(_ snapshot: RaftSnapshot) {
-    let (voidFrames, previous) = writer.update { ($0.voidFrames, $0.prepared.take()) }
+    let (supersededFrames, previous) = writer.update { ($0.supersededFrames, $0.prepared.take()) }
     let file = SnapshotFile(
-      raftIncarnation: raftIncarnation, voidFrames: voidFrames, snapshot: snapshot)
+      raftIncarnation: raftIncarnation, supersededFrames: supersededFrames, snapshot: snapshot)
     do throws(IOError) {
       if let previous { try files.remove(SnapshotFile.temporaryFile(previous.index)) }
       let prepared = PreparedSnapshot(
-        index: file.index, voidFrames: voidFrames, byteCount: try file.prepare(in: files))
+        index: file.index, supersededFrames: supersededFrames, byteCount: try file.prepare(in: files))
       writer.update { $0.prepared = prepared }
     } catch {
       // The step then writes the file itself, and detects any disk failure.

@@ -64,7 +64,7 @@ extension ControlStorage {
       report.entries = first.index...last.index
       report.terms = min(first.term, last.term)...max(first.term, last.term)
     }
-    if let torn = log.torn, log.corruption == nil {
+    if let torn = log.tornSegment, log.corruption == nil {
       report.tornWrite = JournalCorruption(torn.file, at: torn.end, "a torn write")
     } else if let slots = scan.slots, slots.other == nil, scan.corruptions.isEmpty {
       report.tornWrite = JournalCorruption(HardStateSlot.file, "a torn slot")

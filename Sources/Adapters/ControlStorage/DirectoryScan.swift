@@ -12,19 +12,19 @@ struct DirectoryScan: Sendable {
   private(set) var snapshotBytes = 0
   private(set) var log: LogScan?
   /// Files that are not needed: unfinished ones and older snapshots.
-  private(set) var obsolete: [String] = []
+  private(set) var obsoleteFiles: [String] = []
   private(set) var corruptions: [JournalCorruption] = []
   /// The last acknowledged frame and slot counter, according to the `JournalMark`.
-  private(set) var marked: (raftIncarnation: UInt64, frame: UInt64, slot: UInt64)?
+  private(set) var mark: (raftIncarnation: UInt64, frame: UInt64, slot: UInt64)?
 
   /// Reads a directory.
   init(_ directory: Directory) throws(IOError) {
-    marked = JournalMark.read(of: directory.path).map { ($0[0], $0[1], $0[2]) }
+    mark = JournalMark.read(of: directory.path).map { ($0[0], $0[1], $0[2]) }
     let names = try directory.names()
     let segments = names.compactMap(SegmentHeader.number(of:))
     let snapshots = names.compactMap(SnapshotFile.index(of:))
-    obsolete = names.filter { $0.hasSuffix(FileName.temporarySuffix) }
-    obsolete += snapshots.dropLast().map(SnapshotFile.file)
+    obsoleteFiles = names.filter { $0.hasSuffix(FileName.temporarySuffix) }
+    obsoleteFiles += snapshots.dropLast().map(SnapshotFile.file)
     guard names.contains(HardStateSlot.file) else {
       isNew = segments.isEmpty && snapshots.isEmpty
       if !isNew {
@@ -38,7 +38,7 @@ struct DirectoryScan: Sendable {
       let file = try StoredFile(reading: "\(directory.path)/\(SnapshotFile.file(index))")
       readSnapshot(index, try file.read(at: 0, count: file.byteCount()) ?? [], slot.raftIncarnation)
     }
-    var log = LogScan(raftIncarnation: slot.raftIncarnation, voidFrames: snapshot?.voidFrames ?? 0)
+    var log = LogScan(raftIncarnation: slot.raftIncarnation, supersededFrames: snapshot?.supersededFrames ?? 0)
     for number in segments {
       log.add(number, try JournalFile.read(SegmentHeader.file(number), in: directory))
     }
@@ -50,7 +50,7 @@ struct DirectoryScan: Sendable {
     }
   }
 
-  var durableFrames: UInt64 { max(slots?.newest.durableFrame ?? 0, marked?.frame ?? 0) }
+  var durableFrames: UInt64 { max(slots?.newest.durableFrame ?? 0, mark?.frame ?? 0) }
 
   /// The state that a node starts from; `nil` if the directory is new or corrupt.
   var recovery: ControlRecovery? {
@@ -97,17 +97,18 @@ struct DirectoryScan: Sendable {
     let end = log.activeIndex.map { log.segments[$0] }
     let file = end?.file ?? SegmentHeader.file(1)
     let offset = end?.end ?? 0
-    func require(_ holds: Bool, _ file: String, _ offset: Int, _ finding: @autoclosure () -> String)
+    func require(_ condition: Bool, _ file: String, _ offset: Int, _ finding: @autoclosure () -> String)
     {
-      if !holds { corruptions.append(JournalCorruption(file, at: offset, finding())) }
+      if !condition { corruptions.append(JournalCorruption(file, at: offset, finding())) }
     }
     require(
-      marked.map { $0.raftIncarnation == slot.raftIncarnation } ?? true, HardStateSlot.file, 0,
+      mark.map { $0.raftIncarnation == slot.raftIncarnation } ?? true, HardStateSlot.file, 0,
       "belongs to another incarnation of the log")
-    let (counter, frames) = (max(log.hardCounter, marked?.slot ?? 0), durableFrames)
-    // Releases that keep a mark write both slots, so the second write adds nothing.
+    let (counter, frames) = (max(log.slotCounter, mark?.slot ?? 0), durableFrames)
+    // Releases with a `JournalMark` mirror each change to both slots, so losing the second write
+    // loses no state.
     require(
-      counter <= slot.counter + (marked != nil && slots?.other == nil ? 1 : 0), HardStateSlot.file,
+      counter <= slot.counter + (mark != nil && slots?.other == nil ? 1 : 0), HardStateSlot.file,
       0, "write \(slot.counter) is the newest, but write \(counter) was durable")
     require(
       log.entries.last.map { $0.term <= slot.state.term } ?? true, HardStateSlot.file, 0,
@@ -117,7 +118,7 @@ struct DirectoryScan: Sendable {
       "the log ends after frame \(log.chain.lastFrame), "
         + "but \(frames) frames were durable")
     require(
-      (snapshot?.voidFrames ?? 0) <= log.chain.lastFrame, file, offset,
+      (snapshot?.supersededFrames ?? 0) <= log.chain.lastFrame, file, offset,
       "the log ends after frame \(log.chain.lastFrame), before what the snapshot replaced")
     require(
       !log.segments.isEmpty || snapshot == nil, file, offset, "the log is missing")

@@ -14,7 +14,7 @@ struct LogRecord: FramePayload {
     headBytes + RaftEntry.payloadBytesMax + RaftEntry.overheadBytes)
 
   /// The counter of the newest slot of the hard state when this was written.
-  let hardCounter: UInt64
+  let slotCounter: UInt64
   /// A committed index, no higher than this frame's last entry.
   let commit: UInt64
   /// Contiguous and never empty; they supersede stored entries from the first one's index on.
@@ -23,7 +23,7 @@ struct LogRecord: FramePayload {
   var itemCount: Int { entries.count }
 
   func encode(into writer: inout WireWriter) {
-    writer.write(hardCounter)
+    writer.write(slotCounter)
     writer.write(commit)
     writer.write(entries.first?.index ?? 0)
     for entry in entries { entry.encode(into: &writer) }
@@ -45,7 +45,7 @@ struct LogRecord: FramePayload {
 extension LogRecord {
   init(itemCount: Int, from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError)
   {
-    hardCounter = try cursor.readUInt64(span)
+    slotCounter = try cursor.readUInt64(span)
     commit = try cursor.readUInt64(span)
     let first = try cursor.readUInt64(span)
     var entries: [RaftEntry] = []

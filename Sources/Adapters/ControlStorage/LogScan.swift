@@ -12,7 +12,8 @@ struct LogScan: Sendable {
     /// The offset of the next frame.
     var end = SegmentHeader.byteCount
     var frames = 0
-    /// The highest entry index in its non-void frames, including entries overwritten later.
+    /// The highest entry index in frames that no snapshot superseded, including overwritten
+    /// entries.
     var lastIndex: UInt64 = 0
     /// Whether invalid data follows `end`.
     var isTorn = false
@@ -21,21 +22,21 @@ struct LogScan: Sendable {
   }
 
   private let raftIncarnation: UInt64
-  private let voidFrames: UInt64
+  private let supersededFrames: UInt64
   private(set) var segments: [Segment] = []
   /// The live entries, contiguous.
   private(set) var entries: [RaftEntry] = []
   /// The chain, positioned in the last segment.
   private(set) var chain = FrameChain<LogRecord>(at: 0, salt: .none)
-  private(set) var hardCounter: UInt64 = 0
+  private(set) var slotCounter: UInt64 = 0
   private(set) var commit: UInt64 = 0
   /// The first finding that a crash cannot explain; the scan stops there.
   private(set) var corruption: JournalCorruption?
 
-  /// Starts an empty scan that ignores the entries of frames up to `voidFrames`.
-  init(raftIncarnation: UInt64, voidFrames: UInt64) {
+  /// Starts an empty scan that ignores the entries of frames up to `supersededFrames`.
+  init(raftIncarnation: UInt64, supersededFrames: UInt64) {
     self.raftIncarnation = raftIncarnation
-    self.voidFrames = voidFrames
+    self.supersededFrames = supersededFrames
   }
 
   /// The segment that the next frame goes to.
@@ -43,8 +44,8 @@ struct LogScan: Sendable {
     segments.isEmpty ? nil : segments.lastIndex { $0.frames > 0 } ?? 0
   }
 
-  /// The torn frame that was dropped, if any.
-  var torn: Segment? { segments.last { $0.isTorn } }
+  /// The segment whose torn frame was dropped, if any.
+  var tornSegment: Segment? { segments.last { $0.isTorn } }
 
   /// Reads the next segment.
   mutating func add(_ number: UInt64, _ bytes: [UInt8]) {
@@ -83,10 +84,10 @@ struct LogScan: Sendable {
   ) throws(JournalCorruption) {
     chain.move(to: segment.end, salt: segment.header.salt)
     while let frame = chain.peek(in: bytes) {
-      if let torn {
+      if let tornSegment {
         let finding = "no valid frame, but one follows in \(segment.file)"
         guard chain.isContinued(by: frame) else {
-          throw JournalCorruption(torn.file, at: torn.end, finding)
+          throw JournalCorruption(tornSegment.file, at: tornSegment.end, finding)
         }
         // No frame is missing, so that was garbage in unused space.
         segments[segments.count - 1].isTorn = false
@@ -109,7 +110,7 @@ struct LogScan: Sendable {
       if segment.header.number == 1 { return "frame \(frame.number) where the log begins" }
     }
     if let last = entries.last?.index, let first = frame.payload.entries.first?.index,
-      frame.number > voidFrames, first > last &+ 1
+      frame.number > supersededFrames, first > last &+ 1
     {
       return "entry \(first) does not follow entry \(last)"
     }
@@ -118,11 +119,11 @@ struct LogScan: Sendable {
 
   private mutating func accept(_ frame: Frame<LogRecord>, in segment: inout Segment) {
     chain.advance(past: frame, in: segment.file)
-    hardCounter = max(hardCounter, frame.payload.hardCounter)
+    slotCounter = max(slotCounter, frame.payload.slotCounter)
     commit = max(commit, frame.payload.commit)
     segment.end = chain.end
     segment.frames += 1
-    guard frame.number > voidFrames else { return }
+    guard frame.number > supersededFrames else { return }
     segment.lastIndex = max(segment.lastIndex, frame.payload.entries.last?.index ?? 0)
     entries.replaceSuffix(with: frame.payload.entries)
   }
@@ -130,14 +131,14 @@ struct LogScan: Sendable {
 
 extension [RaftEntry] {
   /// Truncates at the first new entry's index, then appends.
-  mutating func replaceSuffix(with newer: [RaftEntry]) {
-    guard let first = newer.first?.index else { return }
+  mutating func replaceSuffix(with newEntries: [RaftEntry]) {
+    guard let first = newEntries.first?.index else { return }
     if let base = self.first?.index, first > base {
       // `first` is at most one beyond the last index, which the callers have checked.
       removeLast(count - Int(first - base))
     } else {
       removeAll(keepingCapacity: true)
     }
-    append(contentsOf: newer)
+    append(contentsOf: newEntries)
   }
 }

@@ -12,7 +12,7 @@ struct LogWriter: Sendable {
   }
 
   /// The segment after the newest.
-  private enum Next: Sendable {
+  private enum NextSegment: Sendable {
     case none
     case preparing(SegmentPreparation)
     case ready(SegmentHeader, byteCount: Int)
@@ -29,7 +29,7 @@ struct LogWriter: Sendable {
   private var segments: [Segment] = []
   private var file: JournalFile
   private var chain: FrameChain<LogRecord>
-  private var next = Next.none
+  private var next = NextSegment.none
   /// The index of the last entry, or of the snapshot if no entry follows it.
   private(set) var lastIndex: UInt64
 
@@ -89,7 +89,7 @@ struct LogWriter: Sendable {
   /// Appends entries, superseding stored ones from the first one's index on; durable on return. If
   /// they span several frames, a crash leaves a prefix.
   mutating func append(
-    _ entries: [RaftEntry], hardCounter: UInt64, commit: UInt64
+    _ entries: [RaftEntry], slotCounter: UInt64, commit: UInt64
   ) throws(IOError) {
     var remaining = entries[...]
     let limit = min(
@@ -101,7 +101,7 @@ struct LogWriter: Sendable {
       remaining = remaining.dropFirst(part.count)
       let last = first.index + UInt64(part.count) - 1
       let payload = EncodedPayload(
-        LogRecord(hardCounter: hardCounter, commit: min(commit, last), entries: part))
+        LogRecord(slotCounter: slotCounter, commit: min(commit, last), entries: part))
       if chain.end + payload.frameBytes(in: file) > capacity { try roll() }
       precondition(
         chain.end + payload.frameBytes(in: file) <= capacity,

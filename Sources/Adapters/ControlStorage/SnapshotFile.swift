@@ -8,25 +8,25 @@ internal import Wire
 struct SnapshotFile: Sendable {
   private static let prefix = "snapshot-"
   private static let format = BlockFormat(magic: "SOCTLSN1", .controlRecord)
-  /// Checksum, magic, incarnation, frame and the length of the head.
+  /// The size of the checksum, magic, incarnation, frame number and metadata length.
   private static let fixedBytes = BlockFormat.headerBytes + 20
-  private static let headBytesMax = 1_048_576
+  private static let metadataBytesMax = 1_048_576
 
   let raftIncarnation: UInt64
-  /// Frames of the log up to this number are void: a leader's snapshot replaced them.
-  let voidFrames: UInt64
+  /// The number of the last log frame that a leader's snapshot superseded.
+  let supersededFrames: UInt64
   let snapshot: RaftSnapshot
 
   /// The last included log index.
   var index: UInt64 { snapshot.metadata.index }
 
   private var encodedHeader: [UInt8] {
-    let head = snapshot.metadata.encoded
-    return SnapshotFile.format.encode(byteCount: SnapshotFile.fixedBytes + head.count) { writer in
+    let metadata = snapshot.metadata.encoded
+    return SnapshotFile.format.encode(byteCount: SnapshotFile.fixedBytes + metadata.count) { writer in
       writer.write(raftIncarnation)
-      writer.write(voidFrames)
-      writer.write(UInt32(head.count))
-      writer.writeRaw(head)
+      writer.write(supersededFrames)
+      writer.write(UInt32(metadata.count))
+      writer.writeRaw(metadata)
     }
   }
 
@@ -52,13 +52,13 @@ struct SnapshotFile: Sendable {
   ) throws(IOError) -> Int {
     try directory.remove(temporary)
     let file = try StoredFile(directory.open(temporary, .cached))
-    var (offset, synced) = (0, 0)
+    var (offset, syncedOffset) = (0, 0)
     for part in [encodedHeader] + snapshot.chunks {
       try file.append(part, at: offset)
       offset += part.count
-      if offset - synced >= SnapshotFile.syncBytes {
+      if offset - syncedOffset >= SnapshotFile.syncBytes {
         try file.sync()
-        synced = offset
+        syncedOffset = offset
       }
     }
     try file.sync()
@@ -73,21 +73,21 @@ struct SnapshotFile: Sendable {
   /// Decodes and verifies a file; `nil` if it is corrupt.
   static func decode(in bytes: [UInt8]) -> SnapshotFile? {
     guard bytes.count >= fixedBytes else { return nil }
-    let headCount = bytes[fixedBytes - 4..<fixedBytes].reversed().reduce(0) { $0 << 8 | Int($1) }
-    guard headCount <= headBytesMax else { return nil }
-    return format.decode(bytes, byteCount: fixedBytes + headCount) { span, cursor in
-      let (raftIncarnation, voidFrames) = try (cursor.readUInt64(span), cursor.readUInt64(span))
+    let metadataBytes = bytes[fixedBytes - 4..<fixedBytes].reversed().reduce(0) { $0 << 8 | Int($1) }
+    guard metadataBytes <= metadataBytesMax else { return nil }
+    return format.decode(bytes, byteCount: fixedBytes + metadataBytes) { span, cursor in
+      let (raftIncarnation, supersededFrames) = try (cursor.readUInt64(span), cursor.readUInt64(span))
       _ = try cursor.readUInt32(span)
-      let head = try RaftSnapshotMetadata(from: span, at: &cursor)
-      guard cursor.offset == fixedBytes + headCount else { return nil }
+      let metadata = try RaftSnapshotMetadata(from: span, at: &cursor)
+      guard cursor.offset == fixedBytes + metadataBytes else { return nil }
       var chunks: [[UInt8]] = []
-      for number in head.chunkDigests.indices {
-        chunks.append(try cursor.readRaw(span, count: head.length(ofChunk: number)))
+      for number in metadata.chunkDigests.indices {
+        chunks.append(try cursor.readRaw(span, count: metadata.length(ofChunk: number)))
       }
       try cursor.expectEnd(span)
-      guard let snapshot = RaftSnapshot(metadata: head, chunks: chunks) else { return nil }
+      guard let snapshot = RaftSnapshot(metadata: metadata, chunks: chunks) else { return nil }
       return SnapshotFile(
-        raftIncarnation: raftIncarnation, voidFrames: voidFrames, snapshot: snapshot)
+        raftIncarnation: raftIncarnation, supersededFrames: supersededFrames, snapshot: snapshot)
     }
   }
 

@@ -1,6 +1,6 @@
 internal import Records
 
-/// Consecutive steps coalesced into one write.
+/// Consecutive steps (`ControlWrite` values) coalesced into one write.
 ///
 /// The newest hard state is written first, so that a term is durable before any of its entries;
 /// entries superseded by a later step are skipped. No step is acknowledged until all are durable,
@@ -13,7 +13,7 @@ struct StepBatch: Sendable {
   private(set) var hardState: RaftHardState?
   private(set) var installedSnapshot: RaftSnapshot?
   private(set) var entries: [RaftEntry] = []
-  private(set) var takenSnapshot: RaftSnapshot?
+  private(set) var localSnapshot: RaftSnapshot?
   private(set) var compactedThrough: UInt64?
 
   /// Splits steps where order matters: an installed snapshot starts a batch, and a step with a
@@ -21,7 +21,7 @@ struct StepBatch: Sendable {
   static func split(_ steps: [ControlWrite]) -> [StepBatch] {
     var batches: [StepBatch] = []
     for step in steps {
-      let continues = batches.last.map { $0.takenSnapshot == nil } ?? false
+      let continues = batches.last.map { $0.localSnapshot == nil } ?? false
       let isPlain = step.installedSnapshot == nil && step.localSnapshot == nil
       if !continues || !isPlain { batches.append(StepBatch()) }
       batches[batches.count - 1].add(step)
@@ -35,7 +35,7 @@ struct StepBatch: Sendable {
     incarnation = step.incarnation ?? incarnation
     hardState = step.hardState ?? hardState
     installedSnapshot = step.installedSnapshot ?? installedSnapshot
-    takenSnapshot = step.localSnapshot
+    localSnapshot = step.localSnapshot
     if let through = step.compactedThrough {
       compactedThrough = max(through, compactedThrough ?? 0)
     }
