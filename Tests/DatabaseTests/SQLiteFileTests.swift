@@ -32,7 +32,7 @@ struct SQLiteFileTests {
     _ = try file().open(.writer)
     let error = try #require(throws: SQLiteError.self) { _ = try file(version: 1).open(.writer) }
     #expect(
-      error.newerVersion?.found == 2 && error.newerVersion?.known == 1
+      error.newerVersion?.found == 2 && error.newerVersion?.supported == 1
         && !error.isCorruptOrMismatched)
   }
 

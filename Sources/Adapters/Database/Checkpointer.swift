@@ -122,17 +122,17 @@ package final class CheckpointWorker: Sendable {
   /// Checkpoints until at most `remainingMax` pages are left, then syncs the database so that the
   /// writer has little to sync; returns false if a reader blocks it.
   ///
-  /// `written` returns the current length of the log in pages; SQLite reports only the length at
+  /// `logPages` returns the current length of the log in pages; SQLite reports only the length at
   /// the start of a round.
   package func checkpoint(
-    leaving remainingMax: Int, rounds: Int, written: () -> Int
+    leaving remainingMax: Int, rounds: Int, logPages: () -> Int
   ) -> Result<Bool, SQLiteError> {
     connection.withLock { connection in
       do throws(SQLiteError) {
         var copied = 0
         for _ in 0..<rounds {
           guard let round = try connection.checkpointUnlessBlocked() else { return .success(false) }
-          if written() - round.checkpointedPages <= remainingMax { break }
+          if logPages() - round.checkpointedPages <= remainingMax { break }
           if round.checkpointedPages == copied { return .success(false) }
           copied = round.checkpointedPages
         }

@@ -26,17 +26,17 @@ final class LogPages {
     self.pageBytes = pageBytes
     let frameBytes = LogPages.frameHeaderBytes + pageBytes
     let header = file.read(at: 0, count: LogPages.headerBytes).flatMap {
-      LogPages.sum(of: $0, at: [0, 8, 16], after: (0, 0)) == LogPages.pair($0, 24) ? $0 : nil
+      LogPages.checksum(of: $0, at: [0, 8, 16], after: (0, 0)) == LogPages.pair($0, 24) ? $0 : nil
     }
     let count = file.frameCount
     hasInvalidFrame = header == nil && count > 0
-    var (salt, sum) = (header?[16..<24], header.map { LogPages.pair($0, 24) })
+    var (salt, checksum) = (header?[16..<24], header.map { LogPages.pair($0, 24) })
     var (uncommitted, isCurrent) = ([Int: Int](), true)
     var (validEnd, laterCommits) = (LogPages.headerBytes, 0)
     let starts = [0] + stride(from: LogPages.frameHeaderBytes, to: frameBytes, by: 8)
     for offset in (0..<count).map({ LogPages.headerBytes + $0 * frameBytes }) {
       let frame = file.read(at: offset, count: frameBytes)
-      defer { sum = frame.map { LogPages.pair($0, 16) } }
+      defer { checksum = frame.map { LogPages.pair($0, 16) } }
       salt = salt ?? frame?[8..<16]
       // Frames from before a restart of the log differ in both salts.
       guard let frame, frame[8..<12] == salt?.prefix(4) || frame[12..<16] == salt?.suffix(4) else {
@@ -45,7 +45,7 @@ final class LogPages {
         continue
       }
       let isValid =
-        sum.map { LogPages.sum(of: frame, at: starts, after: $0) == LogPages.pair(frame, 16) }
+        checksum.map { LogPages.checksum(of: frame, at: starts, after: $0) == LogPages.pair(frame, 16) }
         ?? false
       if !isValid || !isCurrent || frame[8..<16] != salt { hasInvalidFrame = true }
       if !hasInvalidFrame {
@@ -57,7 +57,7 @@ final class LogPages {
       if laterCommits > 1, header != nil { lostCommitsOffset = validEnd }
       versions.append(offset + LogPages.frameHeaderBytes)
       uncommitted[Int(LogPages.word(frame, 0))] = versions.last
-      guard LogPages.word(frame, 4) > 0, isValid || sum == nil else { continue }
+      guard LogPages.word(frame, 4) > 0, isValid || checksum == nil else { continue }
       pageCount = Int(LogPages.word(frame, 4))
       offsets.merge(uncommitted) { _, newer in newer }
       uncommitted = [:]
@@ -68,12 +68,12 @@ final class LogPages {
   func read(at offset: Int) -> [UInt8]? { file.read(at: offset, count: pageBytes) }
 
   /// Continues the checksum, modulo 2^32, as SQLite does on little-endian machines.
-  private static func sum(of bytes: [UInt8], at starts: [Int], after previous: (UInt32, UInt32))
+  private static func checksum(of bytes: [UInt8], at starts: [Int], after previous: (UInt32, UInt32))
     -> (UInt32, UInt32)
   {
-    starts.reduce(into: previous) { sum, start in
-      sum.0 &+= word(bytes, start).byteSwapped &+ sum.1
-      sum.1 &+= word(bytes, start + 4).byteSwapped &+ sum.0
+    starts.reduce(into: previous) { checksum, start in
+      checksum.0 &+= word(bytes, start).byteSwapped &+ checksum.1
+      checksum.1 &+= word(bytes, start + 4).byteSwapped &+ checksum.0
     }
   }
 

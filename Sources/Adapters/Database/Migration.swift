@@ -23,30 +23,30 @@ package struct Migration: Sendable {
 extension SQLiteConnection {
   /// The version of the file's schema; throws when it is beyond the last of `migrations`.
   package func version(among migrations: [Migration]) throws(SQLiteError) -> Int64 {
-    let found = try integer("PRAGMA user_version") ?? 0
-    let known = migrations.last?.version ?? 0
-    guard found <= known else {
+    let fileVersion = try integer("PRAGMA user_version") ?? 0
+    let latestVersion = migrations.last?.version ?? 0
+    guard fileVersion <= latestVersion else {
       var error = SQLiteError(
         code: SQLITE_CANTOPEN,
-        message: "the file has version \(found), but this binary supports up to \(known)",
+        message: "the file has version \(fileVersion), but this binary supports up to \(latestVersion)",
         context: path, path: path)
-      error.newerVersion = SQLiteError.Versions(found: found, known: known)
+      error.newerVersion = SQLiteError.Versions(found: fileVersion, supported: latestVersion)
       throw error
     }
-    return found
+    return fileVersion
   }
 
   /// Applies every step beyond the file's version. Without any, the version is not read.
   func migrate(_ migrations: [Migration]) throws(SQLiteError) {
     guard !migrations.isEmpty else { return }
-    let found = try version(among: migrations)
-    for migration in migrations where migration.version > found {
+    let fileVersion = try version(among: migrations)
+    for migration in migrations where migration.version > fileVersion {
       try transaction { () throws(SQLiteError) in
         for statement in migration.statements { try execute(statement) }
         try migration.action(self)
         try execute("PRAGMA user_version=\(migration.version)")
       }
     }
-    isNew = found == 0
+    isNew = fileVersion == 0
   }
 }

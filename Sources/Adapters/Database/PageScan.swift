@@ -94,11 +94,11 @@ package final class PageScan {
   /// Returns a row's payload, including overflow pages.
   private func payload(of cell: Cell) -> [UInt8]? {
     guard let page = read(cell.page) else { return nil }
-    let local = localBytes(of: cell.byteCount)
-    let end = cell.offset + local
+    let localCount = localBytes(of: cell.byteCount)
+    let end = cell.offset + localCount
     guard end <= PageScan.pageBytes else { return nil }
     var bytes = Array(page[cell.offset..<end])
-    guard local < cell.byteCount else { return bytes }
+    guard localCount < cell.byteCount else { return bytes }
     guard end + 4 <= PageScan.pageBytes else { return nil }
     var next = PageScan.number(page, end)
     // Each page adds bytes, so even a cyclic chain ends at the row's length.

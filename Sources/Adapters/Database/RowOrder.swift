@@ -62,9 +62,9 @@ package struct RowRuns {
   package init() {}
 
   /// Adds rows; returns whether the run is complete.
-  package mutating func append(_ more: [Row]) -> Bool {
-    rows += more
-    byteCount += more.reduce(0) { $0 + $1.encoded.count }
+  package mutating func append(_ newRows: [Row]) -> Bool {
+    rows += newRows
+    byteCount += newRows.reduce(0) { $0 + $1.encoded.count }
     return byteCount >= RowRuns.runBytes
   }
 

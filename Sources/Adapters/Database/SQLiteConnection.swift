@@ -22,7 +22,7 @@ package final class SQLiteConnection {
   private let walPageCount: UnsafeMutablePointer<Int32>
   /// Searched by length first, which is faster than hashing the text.
   private var statements: [(length: Int, use: UInt64, statement: SQLiteStatement)] = []
-  private var uses: UInt64 = 0
+  private var useCounter: UInt64 = 0
   /// The tables that `has(table:)` has found.
   private var knownTables: Set<String> = []
 
@@ -124,11 +124,11 @@ package final class SQLiteConnection {
 
   /// Returns a prepared statement from an LRU cache keyed by its SQL text.
   package func cached(_ sql: String) throws(SQLiteError) -> SQLiteStatement {
-    uses += 1
+    useCounter += 1
     let length = sql.utf8.count
     if let index = statements.firstIndex(where: { $0.length == length && $0.statement.sql == sql })
     {
-      statements[index].use = uses
+      statements[index].use = useCounter
       return statements[index].statement
     }
     if statements.count >= SQLiteConnection.statementsMax {
@@ -136,7 +136,7 @@ package final class SQLiteConnection {
       statements.removeAll { $0.use == oldest }
     }
     let statement = try prepare(sql)
-    statements.append((length, uses, statement))
+    statements.append((length, useCounter, statement))
     return statement
   }
 

@@ -6,7 +6,7 @@ package struct SQLiteError: Error, Hashable, Sendable {
   /// A file's schema version, and the latest one that this binary supports.
   package struct Versions: Hashable, Sendable {
     package let found: Int64
-    package let known: Int64
+    package let supported: Int64
   }
 
   /// SQLite's extended result code (sqlite.org/rescode.html).

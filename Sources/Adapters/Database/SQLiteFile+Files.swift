@@ -1,6 +1,6 @@
 package import Platform
 
-/// The files of a database. All but the queries require that no connection is open.
+/// File operations on a database. The mutating operations require that no connection is open.
 extension SQLiteFile {
   /// The suffixes of the files of one database: itself, its write-ahead log and the log's index.
   package static let suffixes = ["", "-wal", "-shm"]
@@ -8,7 +8,7 @@ extension SQLiteFile {
   /// Whether the database exists.
   package var exists: Bool { Files.exists(path) }
 
-  /// Whether it is empty, or missing although no repair has quarantined it.
+  /// Whether the database file is empty, or is missing without having been quarantined.
   package var isLost: Bool {
     exists
       ? Files.byteCount(of: path) == 0
@@ -24,9 +24,9 @@ extension SQLiteFile {
   /// Whether the write-ahead log has a torn or corrupt frame, after which SQLite sees no commits.
   package var hasInvalidFrame: Bool { LogPages(path + "-wal")?.hasInvalidFrame ?? false }
 
-  /// Whether transactions have committed after such a frame. If each commit is synced, a torn write
-  /// cannot explain that. The log is read twice: a concurrent writer can race one read, but not two
-  /// at the same frame.
+  /// Whether transactions have committed after an invalid frame. If each commit is synced, a torn
+  /// write cannot explain that. The log is read twice: a concurrent writer can race one read, but
+  /// not two at the same frame.
   package var hasLostCommits: Bool {
     LogPages(path + "-wal")?.lostCommitsOffset.map {
       $0 == LogPages(path + "-wal")?.lostCommitsOffset

@@ -83,7 +83,7 @@ extension LedgerError {
   /// Classifies a SQLite error.
   init(_ error: SQLiteError, directory: String) {
     if let versions = error.newerVersion {
-      self.init(.newerVersion(found: versions.found, known: versions.known), directory: directory)
+      self.init(.newerVersion(found: versions.found, known: versions.supported), directory: directory)
       return
     }
     let finding = LedgerFinding("database", error.context, error.message)

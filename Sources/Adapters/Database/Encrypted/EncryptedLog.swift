@@ -4,9 +4,9 @@ internal import Encryption
 
 /// One connection's write-ahead log (sqlite.org/fileformat2.html, section 4).
 ///
-/// Unit 0 is the log's header and unit n is frame n with its header, whose checksum over the
-/// plaintext must not be visible. Frames are buffered until their commit, then flushed in one
-/// write.
+/// A unit is an independently encrypted block. Unit 0 is the log's header and unit n is frame n
+/// with its header, whose checksum over the plaintext must not be visible. Frames are buffered
+/// until their commit, then flushed in one write.
 final class EncryptedLog: VirtualFile {
   private static let headerBytes = 32
   private static let frameHeaderBytes = 24
@@ -28,7 +28,7 @@ final class EncryptedLog: VirtualFile {
   private var pendingUnit = 0
   /// The unit that was read last.
   private var frame = [UInt8](repeating: 0, count: frameBytes)
-  /// Its index, if SQLite read all of it and has done nothing since.
+  /// The index of the unit in `frame`, if SQLite's last call read that whole unit.
   private var fullyReadUnit: Int?
 
   init(_ path: String, _ keyring: Keyring, isReadOnly: Bool) throws(IOError) {
@@ -45,37 +45,37 @@ final class EncryptedLog: VirtualFile {
   override func read(_ bytes: UnsafeMutableRawBufferPointer, at offset: Int) throws(IOError)
     -> Int32
   {
-    let (unit, within) = EncryptedLog.location(of: offset)
-    guard within + bytes.count <= EncryptedLog.frameBytes else { return SQLITE_IOERR }
-    let found = try load(unit)
-    guard found == .content(EncryptedLog.frameBytes) else {
+    let (unit, unitOffset) = EncryptedLog.location(of: offset)
+    guard unitOffset + bytes.count <= EncryptedLog.frameBytes else { return SQLITE_IOERR }
+    let result = try load(unit)
+    guard result == .content(EncryptedLog.frameBytes) else {
       bytes.initializeMemory(as: UInt8.self, repeating: 0)
       // Recovery reads whole frames, and stops at a torn one. A missing key must not look like
       // that, or later commits would be dropped silently. A transaction that rewrites its checksums
       // also reads whole frames, and then fails in `write`.
-      return within == 0 && found != .keyMissing ? SQLITE_OK : .notAuthentic
+      return unitOffset == 0 && result != .keyMissing ? SQLITE_OK : .notAuthentic
     }
     frame.withUnsafeBytes {
-      bytes.copyMemory(from: .init(rebasing: $0[within..<within + bytes.count]))
+      bytes.copyMemory(from: .init(rebasing: $0[unitOffset..<unitOffset + bytes.count]))
     }
     if bytes.count == EncryptedLog.frameBytes { fullyReadUnit = unit }
     return SQLITE_OK
   }
 
   override func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(IOError) -> Int32 {
-    let (unit, within) = EncryptedLog.location(of: offset)
+    let (unit, unitOffset) = EncryptedLog.location(of: offset)
     if offset == 0 { return try begin(bytes) }
-    let isHeader = within == 0 && bytes.count == EncryptedLog.frameHeaderBytes
-    let isPage = within == EncryptedLog.frameHeaderBytes && bytes.count == DiskBlock.byteCount
+    let isHeader = unitOffset == 0 && bytes.count == EncryptedLog.frameHeaderBytes
+    let isPage = unitOffset == EncryptedLog.frameHeaderBytes && bytes.count == DiskBlock.byteCount
     // No frame has page number 0, except one that was read as zeros.
     guard isPage || isHeader && bytes[..<4].contains(where: { $0 != 0 }) else {
       return .notAuthentic
     }
-    let isContiguous = (unit - pendingUnit) * EncryptedLog.frameBytes + within == pending.count
+    let isContiguous = (unit - pendingUnit) * EncryptedLog.frameBytes + unitOffset == pending.count
     // A transaction that spills overwrites its own pages, and then reads each frame to rewrite its
     // header. No page follows such a header, so it must not wait for one.
     if isHeader ? fullyReadUnit == unit : !isContiguous {
-      return try patch(unit, at: within, with: bytes)
+      return try patch(unit, at: unitOffset, with: bytes)
     }
     if !isContiguous {
       try flush()
@@ -106,17 +106,17 @@ final class EncryptedLog: VirtualFile {
   override func byteCount() throws(IOError) -> Int {
     try flush()
     let units =
-      UnitLayout.log.contentBytes(in: try opened()?.file.byteCount() ?? 0) / EncryptedLog.frameBytes
+      UnitLayout.log.contentBytes(in: try openIfPresent()?.file.byteCount() ?? 0) / EncryptedLog.frameBytes
     return units == 0 ? 0 : EncryptedLog.headerBytes + (units - 1) * EncryptedLog.frameBytes
   }
 
   /// The unit that holds an offset of the plaintext log.
-  static func location(of offset: Int) -> (unit: Int, within: Int) {
+  static func location(of offset: Int) -> (unit: Int, unitOffset: Int) {
     guard offset >= headerBytes else { return (0, offset) }
     return (1 + (offset - headerBytes) / frameBytes, (offset - headerBytes) % frameBytes)
   }
 
-  private func opened() throws(IOError) -> EncryptedFile? {
+  private func openIfPresent() throws(IOError) -> EncryptedFile? {
     if file == nil, Files.exists(path) { file = try keyring.open(path, isReadOnly: true) }
     return file
   }
@@ -124,7 +124,7 @@ final class EncryptedLog: VirtualFile {
   private func load(_ unit: Int) throws(IOError) -> EncryptedFile.Unit {
     fullyReadUnit = nil
     if unit >= pendingUnit { try flush() }
-    return try opened()?.read(unit: unit, into: &frame) ?? .absent
+    return try openIfPresent()?.read(unit: unit, into: &frame) ?? .absent
   }
 
   private func begin(_ header: UnsafeRawBufferPointer) throws(IOError) -> Int32 {
@@ -137,13 +137,13 @@ final class EncryptedLog: VirtualFile {
     return SQLITE_OK
   }
 
-  private func patch(_ unit: Int, at within: Int, with bytes: UnsafeRawBufferPointer)
+  private func patch(_ unit: Int, at unitOffset: Int, with bytes: UnsafeRawBufferPointer)
     throws(IOError) -> Int32
   {
     if fullyReadUnit.take() != unit, try load(unit) != .content(EncryptedLog.frameBytes) {
       return .notAuthentic
     }
-    frame.replaceSubrange(within..<within + bytes.count, with: bytes)
+    frame.replaceSubrange(unitOffset..<unitOffset + bytes.count, with: bytes)
     try store(frame, at: unit)
     return SQLITE_OK
   }

@@ -3,8 +3,8 @@ internal import Glibc
 internal import Platform
 internal import Encryption
 
-/// One connection's database file. A page is a unit, whose trailer occupies SQLite's reserved
-/// bytes.
+/// One connection's encrypted database file. Each page is encrypted as one unit, whose trailer
+/// (tag, nonce and key number) occupies SQLite's reserved bytes.
 final class EncryptedPages: PagesFile {
   private static let pageBytes = DiskBlock.byteCount
 
@@ -28,14 +28,14 @@ final class EncryptedPages: PagesFile {
   override func read(_ bytes: UnsafeMutableRawBufferPointer, at offset: Int) throws(IOError)
     -> Int32
   {
-    let (page, within) = offset.quotientAndRemainder(dividingBy: EncryptedPages.pageBytes)
-    guard let start = bytes.baseAddress, within + bytes.count <= EncryptedPages.pageBytes else {
+    let (page, pageOffset) = offset.quotientAndRemainder(dividingBy: EncryptedPages.pageBytes)
+    guard let start = bytes.baseAddress, pageOffset + bytes.count <= EncryptedPages.pageBytes else {
       return SQLITE_IOERR
     }
     guard bytes.count == EncryptedPages.pageBytes else {
       var fullPage = [UInt8](repeating: 0, count: EncryptedPages.pageBytes)
       let isValid = try file.read(unit: page, into: &fullPage) == .content(file.layout.contentBytes)
-      bytes.copyBytes(from: fullPage[within..<within + bytes.count])
+      bytes.copyBytes(from: fullPage[pageOffset..<pageOffset + bytes.count])
       // SQLite peeks at the header before it opens the log, which may replace a torn first page.
       return isValid ? SQLITE_OK : page == 0 ? .shortRead : .notAuthentic
     }
@@ -79,12 +79,12 @@ final class EncryptedPages: PagesFile {
 }
 
 extension Keyring {
-  /// The directory of one of its files.
+  /// Returns the directory of a file that the keyring covers.
   func directory(of path: String) -> Directory {
     Directory(Files.parent(of: path), interception: interception)
   }
 
-  /// Opens one of its files, which a writer creates if necessary.
+  /// Opens a file that the keyring covers; a writer creates the file if necessary.
   func open(_ path: String, isReadOnly: Bool) throws(IOError) -> EncryptedFile {
     try EncryptedFile(
       isReadOnly

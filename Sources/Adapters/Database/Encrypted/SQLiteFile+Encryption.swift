@@ -59,7 +59,7 @@ package struct PageSource {
   /// Reads one page, frame or log header; `nil` if it is missing, unreadable or not authentic.
   package func read(at offset: Int, count: Int) -> [UInt8]? {
     guard let encrypted else { return file.read(at: offset, count: count) }
-    let (unit, within) =
+    let (unit, unitOffset) =
       encrypted.layout == .log
       ? EncryptedLog.location(of: offset) : (offset / DiskBlock.byteCount, 0)
     var bytes = [UInt8](repeating: 0, count: encrypted.layout.unitBytes)
@@ -67,6 +67,6 @@ package struct PageSource {
     guard (try? encrypted.read(unit: unit, into: &bytes)) == .content(usableBytes) else {
       return nil
     }
-    return Array(bytes[within..<within + count])
+    return Array(bytes[unitOffset..<unitOffset + count])
   }
 }

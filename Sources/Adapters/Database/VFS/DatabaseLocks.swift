@@ -16,14 +16,14 @@ protocol DatabaseLocks: AnyObject {
 /// Locks backed by a `SharedIndex`, for databases that other SQLite programs cannot read.
 final class ProcessLocks: DatabaseLocks {
   private let index: SharedIndex
-  private var held = SharedIndex.Held()
+  private var heldLocks = SharedIndex.HeldLocks()
 
   init(_ file: DiskFile, isReadOnly: Bool) throws(IOError) {
     index = try SharedIndex.join(file, asWriter: !isReadOnly)
   }
 
   deinit {
-    _ = index.set(0..<SharedIndex.slotCount, .unlocked, &held)
+    _ = index.set(0..<SharedIndex.slotCount, .unlocked, &heldLocks)
     index.leave()
   }
 
@@ -31,7 +31,7 @@ final class ProcessLocks: DatabaseLocks {
   func raise(to level: Int32) -> Int32 {
     let kind: DiskFile.ByteLock =
       level == SQLITE_LOCK_NONE ? .unlocked : level == SQLITE_LOCK_SHARED ? .shared : .exclusive
-    return index.set(SharedIndex.fileSlots, kind, &held) ? SQLITE_OK : SQLITE_BUSY
+    return index.set(SharedIndex.fileSlots, kind, &heldLocks) ? SQLITE_OK : SQLITE_BUSY
   }
 
   func lower(to level: Int32) -> Int32 { raise(to: level) }
@@ -45,7 +45,7 @@ final class ProcessLocks: DatabaseLocks {
     let kind: DiskFile.ByteLock =
       flags & SQLITE_SHM_UNLOCK != 0
       ? .unlocked : flags & SQLITE_SHM_SHARED != 0 ? .shared : .exclusive
-    return index.set(slots, kind, &held) ? SQLITE_OK : SQLITE_BUSY
+    return index.set(slots, kind, &heldLocks) ? SQLITE_OK : SQLITE_BUSY
   }
 
   func unmap(deletes: Int32) -> Int32 {

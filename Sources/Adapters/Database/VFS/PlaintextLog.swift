@@ -19,7 +19,7 @@ final class PlaintextLog: VirtualFile {
     self.path = path
     file = isReadOnly ? nil : try DiskFile(path: path, isNew: false)
     super.init()
-    _ = try opened()
+    _ = try openIfPresent()
   }
 
   override func endTransaction() { pending.removeAll(keepingCapacity: true) }
@@ -28,22 +28,22 @@ final class PlaintextLog: VirtualFile {
     -> Int32
   {
     if offset + bytes.count > pendingOffset { try flush() }
-    guard let file = try opened() else { return try super.read(bytes, at: offset) }
+    guard let file = try openIfPresent() else { return try super.read(bytes, at: offset) }
     return try file.readPadded(bytes, at: offset)
   }
 
   override func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(IOError) -> Int32 {
     if offset != pendingOffset + pending.count { try flush() }
-    let before = pending.count
-    if before == 0 { pendingOffset = offset }
+    let priorCount = pending.count
+    if priorCount == 0 { pendingOffset = offset }
     pending += bytes
     // The second word of a frame's header is nonzero only in a commit.
     let mayBuffer =
       bytes.count == Self.frameHeaderBytes
-      ? bytes[4..<8].allSatisfy { $0 == 0 } : before > 0 && pending.count < Self.pendingBytesMax
+      ? bytes[4..<8].allSatisfy { $0 == 0 } : priorCount > 0 && pending.count < Self.pendingBytesMax
     do { if !mayBuffer { try flush() } } catch {
       // SQLite may keep the frames whose writes have succeeded.
-      pending.removeSubrange(before...)
+      pending.removeSubrange(priorCount...)
       throw error
     }
     return SQLITE_OK
@@ -61,10 +61,10 @@ final class PlaintextLog: VirtualFile {
 
   override func byteCount() throws(IOError) -> Int {
     try flush()
-    return try opened()?.byteCount() ?? 0
+    return try openIfPresent()?.byteCount() ?? 0
   }
 
-  private func opened() throws(IOError) -> DiskFile? {
+  private func openIfPresent() throws(IOError) -> DiskFile? {
     if file == nil, Files.exists(path) { file = try DiskFile(reading: path) }
     return file
   }

@@ -112,28 +112,28 @@ enum PlatformVFS {
 
   private static func open(
     _ name: UnsafePointer<CChar>?, _ file: Pointer, flags: Int32,
-    _ granted: UnsafeMutablePointer<Int32>?, isEncrypted: Bool
+    _ outFlags: UnsafeMutablePointer<Int32>?, isEncrypted: Bool
   ) -> Int32 {
     file?.pointee.pMethods = nil
     guard let name else { return SQLITE_CANTOPEN }
     return VirtualFile.status(or: SQLITE_CANTOPEN) { () throws(IOError) in
-      let opened: VirtualFile
+      let virtualFile: VirtualFile
       if flags & SQLITE_OPEN_MAIN_DB != 0 {
-        opened =
+        virtualFile =
           try isEncrypted
           ? EncryptedPages(String(cString: name), isReadOnly: flags & SQLITE_OPEN_READONLY != 0)
           : PlaintextPages(name, flags: flags)
       } else if flags & SQLITE_OPEN_WAL != 0 {
         let database = pages(sqlite3_database_file_object(name))
-        opened = try database.openLog(String(cString: name))
-        database.log = opened
+        virtualFile = try database.openLog(String(cString: name))
+        database.log = virtualFile
       } else if flags & SQLITE_OPEN_MAIN_JOURNAL != 0 {
-        opened = VirtualFile()
+        virtualFile = VirtualFile()
       } else {
         return SQLITE_CANTOPEN
       }
-      handle(file).pointee = (sqlite3_file(pMethods: methods), .passRetained(opened))
-      granted?.pointee = flags
+      handle(file).pointee = (sqlite3_file(pMethods: methods), .passRetained(virtualFile))
+      outFlags?.pointee = flags
       return SQLITE_OK
     }
   }

@@ -5,12 +5,13 @@ internal import Synchronization
 /// The WAL index and the locks that the connections of one process to one database share
 /// (sqlite.org/walformat.html). A `-shm` file would show page numbers and checksums.
 ///
-/// One process, the *owner*, may write. Any other builds its own index from the log, and sees the
-/// commits up to its latest opening. It *pins* the files meanwhile: the owner keeps appending, but
-/// neither checkpoints nor restarts the log, as with any long read transaction.
+/// One process, the *owner*, may write. Every other process builds its own index from the log, and
+/// sees the commits made before it last opened the database. Such a reader *pins* the files with a
+/// shared lock: the owner keeps appending, but neither checkpoints nor restarts the log, as with
+/// any long read transaction.
 final class SharedIndex: Sendable {
   /// The locks of one connection, a bit per slot.
-  struct Held {
+  struct HeldLocks {
     fileprivate var shared = 0
     fileprivate var exclusive = 0
     fileprivate var excludesPins = false
@@ -33,7 +34,7 @@ final class SharedIndex: Sendable {
   /// SQLite's own pending byte, so that other programs find the database locked.
   private static let ownerByte = 1 << 30
   private static let pinByte = 0
-  private static let open = Mutex<[[UInt]: (index: SharedIndex, connections: Int)]>([:])
+  private static let registry = Mutex<[[UInt]: (index: SharedIndex, connections: Int)]>([:])
 
   private let identity: [UInt]
   private let state: Mutex<State>
@@ -46,22 +47,22 @@ final class SharedIndex: Sendable {
   /// Adds a connection. Throws `EBUSY` for a writer while another process is the owner.
   static func join(_ file: DiskFile, asWriter: Bool) throws(IOError) -> SharedIndex {
     let identity = try file.status().identity
-    return try open.withLock { (open) throws(IOError) in
-      let (index, count) = open[identity] ?? (SharedIndex(file, identity), 0)
+    return try registry.withLock { (registry) throws(IOError) in
+      let (index, count) = registry[identity] ?? (SharedIndex(file, identity), 0)
       if try index.admit(file, asWriter: asWriter) { index.invalidate() }
-      open[identity] = (index, count + 1)
+      registry[identity] = (index, count + 1)
       return index
     }
   }
 
   /// Removes a connection.
   func leave() {
-    SharedIndex.open.withLock { open in
-      open[identity]?.connections -= 1
-      guard open[identity]?.connections == 0 else { return }
-      open[identity] = nil
+    SharedIndex.registry.withLock { registry in
+      registry[identity]?.connections -= 1
+      guard registry[identity]?.connections == 0 else { return }
+      registry[identity] = nil
       for byte in [SharedIndex.ownerByte, SharedIndex.pinByte] {
-        // Closing releases it too, only later if a forked child shares the descriptor.
+        // Closing also releases the lock, though later if a forked child shares the descriptor.
         _ = try? state.withLock { $0.file }.lock(byte: byte, .unlocked)
       }
     }
@@ -80,31 +81,32 @@ final class SharedIndex: Sendable {
   func invalidate() { state.withLock { $0.regions.first?.fill([UInt8](repeating: 0, count: 96)) } }
 
   /// Sets a connection's lock on some slots; returns false on a conflict.
-  func set(_ slots: Range<Int>, _ kind: DiskFile.ByteLock, _ held: inout Held) -> Bool {
+  func set(_ slots: Range<Int>, _ kind: DiskFile.ByteLock, _ locks: inout HeldLocks) -> Bool {
     state.withLock { state in
-      func others(_ slot: Int) -> Int {
-        state.slots[slot] - (held.shared >> slot & 1) + (held.exclusive >> slot & 1)
+      func otherHolders(_ slot: Int) -> Int {
+        state.slots[slot] - (locks.shared >> slot & 1) + (locks.exclusive >> slot & 1)
       }
       for slot in slots where kind != .unlocked {
-        if kind == .shared ? others(slot) < 0 : others(slot) != 0 { return false }
+        if kind == .shared ? otherHolders(slot) < 0 : otherHolders(slot) != 0 { return false }
       }
-      if kind == .exclusive, !held.excludesPins, SharedIndex.disturbsPins(slots, state) {
+      if kind == .exclusive, !locks.excludesPins, SharedIndex.conflictsWithPins(slots, state) {
         // A locking error postpones the checkpoint, just as contention does.
         guard (try? state.file.lock(byte: SharedIndex.pinByte, .exclusive)) == true else {
           return false
         }
-        (held.excludesPins, state.pinExclusions) = (true, state.pinExclusions + 1)
+        (locks.excludesPins, state.pinExclusions) = (true, state.pinExclusions + 1)
       }
       for slot in slots {
-        state.slots[slot] = kind == .exclusive ? -1 : others(slot) + (kind == .shared ? 1 : 0)
+        state.slots[slot] = kind == .exclusive ? -1 : otherHolders(slot) + (kind == .shared ? 1 : 0)
       }
       let mask = 1 << slots.upperBound - 1 << slots.lowerBound
-      held.shared = kind == .shared ? held.shared | mask : held.shared & ~mask
-      held.exclusive = kind == .exclusive ? held.exclusive | mask : held.exclusive & ~mask
-      // Released later than the slots: a restarted log gets its new header only after they are.
-      if held.excludesPins, held.exclusive == 0 {
-        (held.excludesPins, state.pinExclusions) = (false, state.pinExclusions - 1)
-        // The next checkpoint releases it again.
+      locks.shared = kind == .shared ? locks.shared | mask : locks.shared & ~mask
+      locks.exclusive = kind == .exclusive ? locks.exclusive | mask : locks.exclusive & ~mask
+      // The pin lock outlasts the slot locks, because SQLite writes a restarted log's header only
+      // after releasing them.
+      if locks.excludesPins, locks.exclusive == 0 {
+        (locks.excludesPins, state.pinExclusions) = (false, state.pinExclusions - 1)
+        // If unlocking fails, the next checkpoint retries it.
         if state.pinExclusions == 0 {
           _ = try? state.file.lock(byte: SharedIndex.pinByte, .unlocked)
         }
@@ -113,7 +115,7 @@ final class SharedIndex: Sendable {
     }
   }
 
-  private static func disturbsPins(_ slots: Range<Int>, _ state: borrowing State) -> Bool {
+  private static func conflictsWithPins(_ slots: Range<Int>, _ state: borrowing State) -> Bool {
     // The header has the number of frames at offset 16.
     slots == backfillSlots
       || slots == restartSlots
