@@ -2,7 +2,8 @@ internal import CCipher
 internal import Crypto
 internal import Primitives
 
-/// AES-256-GCM under one numbered key, for one thread at a time.
+/// AES-256-GCM under one numbered key, for one thread at a time. A unit is one independently
+/// encrypted block:
 ///
 /// ```
 /// unit   ciphertext | tag 16 | nonce 12 | key number 4, little-endian

@@ -1,19 +1,19 @@
 package import Platform
 internal import Synchronization
 
-/// A file of independently encrypted and authenticated units, usable from any thread.
+/// A file of independently encrypted and authenticated blocks (units), usable from any thread.
 package final class EncryptedFile: Sendable {
   /// The outcome of reading a unit.
   package enum Unit: Equatable, Sendable {
-    /// It is authentic, and has this many bytes of plaintext.
+    /// The unit is authentic, and has this many bytes of plaintext.
     case content(Int)
-    /// The file ends before it.
+    /// The unit is past the end of the file.
     case absent
-    /// It is all zeros.
+    /// The unit is all zeros.
     case hole
-    /// It is torn or modified.
+    /// The unit is torn or modified.
     case corrupt
-    /// It names a key that is retired or unknown, which no crash explains.
+    /// The unit names a retired or unknown key, which a crash cannot explain.
     case keyMissing
   }
 
@@ -101,10 +101,10 @@ package final class EncryptedFile: Sendable {
   /// Reads a unit that may be half rewritten, right now or by a rotation that crashed. Either the
   /// rekey journal still has it, or the rewrite is complete and the bytes have changed.
   private func recover(
-    _ unit: Int, _ first: [UInt8], _ coder: inout UnitCoder, into plaintext: UnsafeMutableRawPointer
+    _ unit: Int, _ initialBytes: [UInt8], _ coder: inout UnitCoder, into plaintext: UnsafeMutableRawPointer
   ) throws(IOError) -> Unit {
     let offset = layout.offset(of: unit)
-    var bytes = first
+    var bytes = initialBytes
     for _ in 0..<8 {
       let completed = try RekeyJournal(in: keyring)?.completion(of: bytes, at: offset)
       let reread = try exclusively { () throws(IOError) in

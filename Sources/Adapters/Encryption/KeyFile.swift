@@ -4,7 +4,8 @@ internal import Primitives
 internal import Wire
 internal import Glibc
 
-/// The content of a `keys` file. Numbers count from 1, and all below those listed are retired.
+/// The content of a `keys` file. Keys are numbered from 1; keys older than those in the file are
+/// retired.
 ///
 /// ```
 /// block   "SOKEYS01" | wrapped: number 4 | created 8 | key 32 | previous key 32, or zeros | zeros
@@ -22,13 +23,13 @@ package struct KeyFile: Equatable, Sendable {
   /// The time at which that key was generated.
   package let createdMilliseconds: UInt64
   let key: Digest
-  /// The key before it, until the rotation has finished.
+  /// The previous key, kept until the rotation has finished.
   var previous: Digest?
 
   /// Whether files may still need the previous key.
   package var isRotating: Bool { previous != nil }
 
-  /// Generates the first key, or the one after that of a finished rotation.
+  /// Generates the first key, or the successor of `last`, whose rotation must have finished.
   init(after last: KeyFile?) {
     precondition(last?.isRotating != true, "a rotation begins before the last has finished")
     (number, createdMilliseconds) = ((last?.number ?? 0) + 1, SystemClock.wallMilliseconds)

@@ -1,7 +1,7 @@
 internal import Platform
 internal import Glibc
 
-/// The online re-encryption of a directory under a new key.
+/// The online re-encryption of a directory under a new key, by encrypted block (unit).
 ///
 /// ```
 /// add a key ─► rewrite old units in place ─► sync everything ─► a scan finds none ─► retire
@@ -77,15 +77,15 @@ package struct KeyRotation {
     while let file = files.popLast() {
       var coder = UnitCoder(path: file.file.path, keyring)
       let size = try file.exclusively { () throws(IOError) in try file.file.byteCount() }
-      for first in stride(from: 0, through: size / file.layout.unitBytes, by: KeyRotation.stepUnits)
+      for firstUnit in stride(from: 0, through: size / file.layout.unitBytes, by: KeyRotation.stepUnits)
       {
-        total += try step(file, from: first, &coder, journal)
+        total += try step(file, from: firstUnit, &coder, journal)
         guard proceed() else { throw Cancelled() }
       }
       // K3: a crash would undo an unsynced overwrite or truncation.
       try file.file.sync()
     }
-    // K3: and likewise an unsynced removal.
+    // K3: a crash would also undo an unsynced removal.
     for directory in directories {
       try Directory(directory.stablePath, interception: keyring.interception).sync()
       extendLifetime(directory)
@@ -94,16 +94,16 @@ package struct KeyRotation {
   }
 
   private func step(
-    _ file: EncryptedFile, from first: Int, _ coder: inout UnitCoder, _ journal: DiskFile
+    _ file: EncryptedFile, from firstUnit: Int, _ coder: inout UnitCoder, _ journal: DiskFile
   ) throws(IOError) -> Int {
     let (offset, size, cipher) = (
-      file.layout.offset(of: first), file.layout.unitBytes, coder.currentCipher()
+      file.layout.offset(of: firstUnit), file.layout.unitBytes, coder.currentCipher()
     )
     let old = try file.exclusively { () throws(IOError) in
       try file.file.read(at: offset, upTo: KeyRotation.stepUnits * size)
     }
-    var (new, changed) = (old, [Range<Int>]())
-    for (unit, start) in zip(first..., stride(from: 0, to: old.count, by: size)) {
+    var (new, changedRanges) = (old, [Range<Int>]())
+    for (unit, start) in zip(firstUnit..., stride(from: 0, to: old.count, by: size)) {
       let range = start..<min(start + size, old.count)
       guard old[range].withUnsafeBytes(Cipher.number) == cipher.number - 1 else { continue }
       if let plaintext = coder.decrypt(old[range], unit: unit) {
@@ -116,22 +116,22 @@ package struct KeyRotation {
         // Corruption is left for the store to find and repair.
         continue
       }
-      changed.append(range)
+      changedRanges.append(range)
     }
-    guard !changed.isEmpty else { return 0 }
+    guard !changedRanges.isEmpty else { return 0 }
     try RekeyJournal.write(old: old, new: new, at: offset, to: journal)
     try file.exclusively { () throws(IOError) in
-      let now = try file.file.read(at: offset, upTo: old.count)
+      let current = try file.file.read(at: offset, upTo: old.count)
       // A unit that was written meanwhile has another trailer, and the new key.
-      for range in changed
-      where range.upperBound <= now.count
-        && now[range].suffix(Cipher.trailerBytes) == old[range].suffix(Cipher.trailerBytes)
+      for range in changedRanges
+      where range.upperBound <= current.count
+        && current[range].suffix(Cipher.trailerBytes) == old[range].suffix(Cipher.trailerBytes)
       {
         try file.file.write(Array(new[range]), at: offset + range.lowerBound)
       }
     }
     try file.file.sync()
-    return changed.reduce(0) { $0 + $1.count }
+    return changedRanges.reduce(0) { $0 + $1.count }
   }
 
   private typealias Listing = (files: [EncryptedFile], directories: [DiskFile])
@@ -158,8 +158,8 @@ package struct KeyRotation {
         }
       }
     } catch  where error.code == ENOENT {
-      // It was removed meanwhile, unless it is a dangling link, which may lead to files that need
-      // the key. That gets another code, or the parent would be treated as removed.
+      // The file was removed concurrently, unless it is a dangling link, whose target may need the
+      // key. A link throws `ENOLINK`, because `ENOENT` would make its parent look removed.
       if Files.isLink(path) { throw IOError("follow", path, code: ENOLINK) }
     }
   }

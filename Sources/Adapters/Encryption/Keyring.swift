@@ -19,17 +19,17 @@ package final class Keyring: Sendable {
     var keys: KeyFile
     var master: MasterKey
     /// Earlier keys, for files that were unlinked and are still read.
-    var earlier: [UInt32: Digest] = [:]
+    var retiredKeys: [UInt32: Digest] = [:]
 
     mutating func adopt(_ next: KeyFile) {
-      earlier[keys.number] = keys.key
-      if let previous = keys.previous { earlier[keys.number - 1] = previous }
-      earlier = earlier.filter { next.number - $0.key <= Keyring.earlierMax }
+      retiredKeys[keys.number] = keys.key
+      if let previous = keys.previous { retiredKeys[keys.number - 1] = previous }
+      retiredKeys = retiredKeys.filter { next.number - $0.key <= Keyring.retiredKeysMax }
       keys = next
     }
   }
 
-  private static let earlierMax: UInt32 = 1_024
+  private static let retiredKeysMax: UInt32 = 1_024
   private static let shared = SharedObjects<Keyring>()
 
   /// A test hook on the file operations of databases and rotations.
@@ -94,11 +94,11 @@ package final class Keyring: Sendable {
 
   /// Whether both copies in the key file are authentic and current.
   package var isIntact: Bool {
-    stored.map { $0.isIntact && $0.keys.number >= keys.number } ?? false
+    storedFile.map { $0.isIntact && $0.keys.number >= keys.number } ?? false
   }
 
-  /// Whether a file begins under a key that is newer than the key file, which is then an old copy.
-  /// Two units must agree, so that one corrupt trailer does not look like that.
+  /// Whether the key file is stale: a data file starts with blocks encrypted under a newer key. Two
+  /// blocks must agree, so that one corrupt trailer causes no false positive.
   package func isOutdated(for path: String) -> Bool {
     // The file's store reports an unreadable file.
     guard let file = try? DiskFile(reading: path) else { return false }
@@ -107,7 +107,7 @@ package final class Keyring: Sendable {
       file.read(at: layout.offset(of: $0), count: layout.unitBytes)?.withUnsafeBytes(Cipher.number)
         ?? 0
     }
-    let newest = stored?.keys.number ?? keys.number
+    let newest = storedFile?.keys.number ?? keys.number
     return numbers[0] == numbers[1] && numbers[0] > newest && numbers[0] - newest < 1 << 16
   }
 
@@ -128,18 +128,18 @@ package final class Keyring: Sendable {
 
   /// The key with a number; `nil` if it is retired or unknown.
   func key(_ number: UInt32) -> Digest? {
-    let known = state.withLock { state in
+    let cachedKey = state.withLock { state in
       number == state.keys.number
         ? state.keys.key
-        : state.earlier[number] ?? (number == state.keys.number - 1 ? state.keys.previous : nil)
+        : state.retiredKeys[number] ?? (number == state.keys.number - 1 ? state.keys.previous : nil)
     }
     // A running node may have rotated since this process read the file. The newer key is not
     // adopted for writes, because it may not be durable yet.
-    guard known == nil, number > keys.number, let newer = stored?.keys else { return known }
-    return number == newer.number ? newer.key : number == newer.number - 1 ? newer.previous : nil
+    guard cachedKey == nil, number > keys.number, let storedKeys = storedFile?.keys else { return cachedKey }
+    return number == storedKeys.number ? storedKeys.key : number == storedKeys.number - 1 ? storedKeys.previous : nil
   }
 
-  private var stored: (keys: KeyFile, master: MasterKey, isIntact: Bool)? {
+  private var storedFile: (keys: KeyFile, master: MasterKey, isIntact: Bool)? {
     // Callers treat an unreadable file as a corrupt one.
     try? KeyFile.read(handle.stablePath, source: KeyFile.name)
   }

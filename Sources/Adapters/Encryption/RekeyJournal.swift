@@ -8,8 +8,8 @@ internal import Glibc
 /// offset 8 | byte count 8 | old ciphertext | new ciphertext
 /// ```
 ///
-/// It applies only to a unit whose bytes are a mix of the old and the new ones. So it needs no file
-/// name and no checksum, and a stale or torn journal cannot replace newer data.
+/// The journal applies only to a torn unit (encrypted block), which mixes old and new bytes. So it
+/// needs no file name and no checksum, and a stale or torn journal cannot replace newer data.
 struct RekeyJournal {
   static let name = "rekey"
   private static let headerBytes = 16

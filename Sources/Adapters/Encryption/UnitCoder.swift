@@ -1,6 +1,7 @@
 internal import Platform
 
-/// The positions of the units in a file. Only the last unit may be shorter than the others.
+/// The positions of the units (independently encrypted blocks) in a file. Only the last unit may be
+/// shorter than the others.
 package struct UnitLayout: Equatable, Sendable {
   /// One unit per disk block.
   package static let blocks = UnitLayout(start: 0, contentBytes: DiskBlock.byteCount - trailerBytes)
