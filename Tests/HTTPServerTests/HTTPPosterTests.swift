@@ -31,7 +31,7 @@ struct HTTPPosterTests {
   ) throws -> HTTPPoster {
     let results = results
     return HTTPPoster(
-      rules: try #require(EgressPolicy(allowing: hosts)), timeoutMilliseconds: timeoutMilliseconds
+      policy: try #require(EgressPolicy(allowing: hosts)), timeoutMilliseconds: timeoutMilliseconds
     ) { results.record($0) }
   }
 

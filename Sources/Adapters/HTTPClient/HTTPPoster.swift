@@ -56,7 +56,8 @@ package struct HTTPPostResult: Hashable, Sendable {
 package final class HTTPPoster: Sendable {
   /// The maximum number of requests in flight; further ones are queued.
   package static let postsMax = 64
-  /// The same limit per queue, so that a slow receiver delays only its own requests.
+  /// The maximum number of requests in flight per queue, so that a slow receiver delays only its
+  /// own requests.
   package static let postsPerQueueMax = 4
 
   private let inbox: PostInbox
@@ -65,17 +66,17 @@ package final class HTTPPoster: Sendable {
   /// Starts the thread. `onComplete` is called on it once per request, unless `stop` comes first.
   ///
   /// - Parameters:
-  ///   - rules: The allowed hosts.
+  ///   - policy: The allowed hosts.
   ///   - timeoutMilliseconds: The timeout of a request, from DNS lookup to the complete response.
   ///   - onComplete: Receives each request's result.
   package init(
-    rules: EgressPolicy, timeoutMilliseconds: Int = 15_000,
+    policy: EgressPolicy, timeoutMilliseconds: Int = 15_000,
     onComplete: @escaping @Sendable (HTTPPostResult) -> Void
   ) {
     let inbox = PostInbox()
     self.inbox = inbox
     thread = WorkerThread {
-      PostLoop(inbox, rules, timeoutMilliseconds: timeoutMilliseconds, onComplete: onComplete).run()
+      PostLoop(inbox, policy, timeoutMilliseconds: timeoutMilliseconds, onComplete: onComplete).run()
     }
   }
 

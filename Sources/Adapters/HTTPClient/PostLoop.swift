@@ -46,7 +46,7 @@ final class PostLoop {
   private static let idleMilliseconds: Int32 = 60_000
 
   private let inbox: PostInbox
-  private let rules: EgressPolicy
+  private let policy: EgressPolicy
   private let timeoutMilliseconds: Int
   private let onComplete: (HTTPPostResult) -> Void
   /// Requests in FIFO order; those whose queue is at its limit are skipped.
@@ -56,11 +56,11 @@ final class PostLoop {
   private var inFlight: [UnsafeMutableRawPointer: PostTransfer] = [:]
 
   init(
-    _ inbox: PostInbox, _ rules: EgressPolicy, timeoutMilliseconds: Int,
+    _ inbox: PostInbox, _ policy: EgressPolicy, timeoutMilliseconds: Int,
     onComplete: @escaping (HTTPPostResult) -> Void
   ) {
     self.inbox = inbox
-    self.rules = rules
+    self.policy = policy
     self.timeoutMilliseconds = timeoutMilliseconds
     self.onComplete = onComplete
     check(ccurl_multi_set_long(inbox.multi, CURLMOPT_MAXCONNECTS, HTTPPoster.postsMax))
@@ -86,7 +86,7 @@ final class PostLoop {
   }
 
   private func begin(_ post: HTTPPost) {
-    let transfer = PostTransfer(post, rules, timeoutMilliseconds: timeoutMilliseconds)
+    let transfer = PostTransfer(post, policy, timeoutMilliseconds: timeoutMilliseconds)
     inFlightCounts[post.queue, default: 0] += 1
     inFlight[transfer.handle] = transfer
     check(curl_multi_add_handle(inbox.multi, transfer.handle))
@@ -123,17 +123,17 @@ final class PostTransfer {
 
   let post: HTTPPost
   let handle: UnsafeMutableRawPointer
-  private let rules: EgressPolicy
+  private let policy: EgressPolicy
   private var headers: UnsafeMutablePointer<curl_slist>?
   private var responseBytes = 0
-  /// Whether the host rules rejected an address.
+  /// Whether the egress policy rejected an address.
   private var isRefused = false
 
-  init(_ post: HTTPPost, _ rules: EgressPolicy, timeoutMilliseconds: Int) {
+  init(_ post: HTTPPost, _ policy: EgressPolicy, timeoutMilliseconds: Int) {
     guard let handle = curl_easy_init() else { preconditionFailure("no memory for libcurl") }
     self.post = post
     self.handle = handle
-    self.rules = rules
+    self.policy = policy
     for line in ["Expect:"] + post.headers.map({ "\($0.name): \($0.value)" }) {
       guard let extended = curl_slist_append(headers, line) else {
         preconditionFailure("no memory for a header")
@@ -200,11 +200,11 @@ final class PostTransfer {
     return status < 200 || status == 204 || ccurl_content_length(handle) >= 0 ? size * count : 0
   }
 
-  /// Creates the socket for an address, if the host rules allow it.
+  /// Creates the socket for an address, if the egress policy allows it.
   private static let makeSocket: curl_opensocket_callback = { context, _, target in
     guard let transfer = PostTransfer.transfer(context), let target,
       let address = InternetAddress(target),
-      transfer.rules.allows(
+      transfer.policy.allows(
         address, of: transfer.post.host, excluding: InternetAddress.interfaceAddresses)
     else {
       PostTransfer.transfer(context)?.isRefused = true
@@ -228,18 +228,18 @@ extension InternetAddress {
     var first: UnsafeMutablePointer<ifaddrs>?
     guard getifaddrs(&first) == 0 else { return [] }
     defer { freeifaddrs(first) }
-    var found: [InternetAddress] = []
+    var addresses: [InternetAddress] = []
     var next = first
     while let interface = next?.pointee {
       if let address = interface.ifa_addr,
-        let known = InternetAddress(
+        let parsedAddress = InternetAddress(
           UnsafeRawPointer(address), family: Int32(address.pointee.sa_family))
       {
-        found.append(known)
+        addresses.append(parsedAddress)
       }
       next = interface.ifa_next
     }
-    return found
+    return addresses
   }
 
   /// Parses a `sockaddr`.

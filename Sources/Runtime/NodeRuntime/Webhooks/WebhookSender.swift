@@ -122,7 +122,7 @@ final class WebhookSender: WebhookBackend {
   private func ensurePoster() -> HTTPPoster {
     if let poster { return poster }
     let results = results
-    let poster = HTTPPoster(rules: service.shared.webhookHosts) { _ = results?.post($0) }
+    let poster = HTTPPoster(policy: service.shared.webhookHosts) { _ = results?.post($0) }
     self.poster = poster
     return poster
   }
