@@ -21,16 +21,16 @@ extension HTTPServer {
   static let onConnection: MHD_NotifyConnectionCallback = { context, connection, slot, code in
     guard let server = HTTPServer.server(context), let slot else { return }
     if cmhd_is_start(code) {
-      let opened = server.connections.open(
+      let newSlot = server.connections.open(
         descriptor: cmhd_socket(connection),
         remoteAddress: ListeningSocket.text(of: cmhd_client_address(connection)),
         now: server.nowMilliseconds)
-      slot.pointee = UnsafeMutableRawPointer(bitPattern: opened + 1)
+      slot.pointee = UnsafeMutableRawPointer(bitPattern: newSlot + 1)
       if server.configuration.tls != nil, let connection {
-        server.openTLS(connection, slot: opened)
+        server.openTLS(connection, slot: newSlot)
       }
       server.evictIdle()
-      server.connections.setExcess(server.isOverLimit, slot: opened)
+      server.connections.setExcess(server.isOverLimit, slot: newSlot)
     } else {
       server.closeTLS(slot: HTTPServer.slot(slot.pointee))
       server.connections.close(slot: HTTPServer.slot(slot.pointee))

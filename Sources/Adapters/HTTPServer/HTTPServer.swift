@@ -28,8 +28,8 @@ package final class HTTPServer {
   let configuration: HTTPServerConfiguration
   let handler: Handler
   let budget: ByteBudget
-  /// With TLS: the connections by their slots, the certificate if it was replaced, and an epoll
-  /// descriptor over the library's and the sockets that are watched here.
+  /// TLS state: the connections by slot, the replacement certificate if any, and an epoll
+  /// descriptor that covers both the library's descriptor and the sockets that this server watches.
   var tlsConnections: [Int: TLSConnection] = [:]
   var credentials: TLSCredentials?
   private(set) var watchDescriptor: Int32 = -1
