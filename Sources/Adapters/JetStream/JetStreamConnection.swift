@@ -24,7 +24,7 @@ package final class JetStreamConnection {
   private var connection: OpaquePointer?
   private var context: OpaquePointer?
   /// A random prefix that distinguishes this connection's message IDs.
-  private let name = String(UInt64.random(in: 0 ... .max), radix: 36)
+  private let idPrefix = String(UInt64.random(in: 0 ... .max), radix: 36)
 
   /// Connects to one of a comma-separated list of servers.
   package init(urls: String, stream: String, credentialsFile: String?) throws {
@@ -91,8 +91,8 @@ package final class JetStreamConnection {
 
   /// Appends messages directly after a sequence number. When it throws, a prefix may be stored.
   ///
-  /// Each names the one before it, so two writers cannot interleave, and the acknowledgement of the
-  /// last covers all.
+  /// Each message names its expected predecessor, so two writers cannot interleave, and the last
+  /// acknowledgement covers the whole batch.
   package func publish(_ messages: [Message], after sequence: UInt64) throws {
     for (index, content) in messages.enumerated() {
       var message: OpaquePointer?
@@ -101,18 +101,18 @@ package final class JetStreamConnection {
         natsMsg_Create(&message, content.subject, nil, content.body, Int32(content.body.count)))
       let last = sequence + UInt64(index)
       var headers = [
-        ("Nats-Msg-Id", "\(name).\(last + 1)"), ("Nats-Expected-Last-Sequence", "\(last)"),
+        ("Nats-Msg-Id", "\(idPrefix).\(last + 1)"), ("Nats-Expected-Last-Sequence", "\(last)"),
       ]
       headers.append(
         index == 0
-          ? ("Nats-Expected-Stream", stream) : ("Nats-Expected-Last-Msg-Id", "\(name).\(last)"))
+          ? ("Nats-Expected-Stream", stream) : ("Nats-Expected-Last-Msg-Id", "\(idPrefix).\(last)"))
       for (key, value) in headers + content.headers.map({ ($0, $1) }) {
         try Self.check(natsMsgHeader_Set(message, key, value))
       }
       // The first message is synchronous too, to learn the reason if the stream rejects it.
-      let waits = index.isMultiple(of: 1_024) || index == messages.count - 1
+      let awaitsAck = index.isMultiple(of: 1_024) || index == messages.count - 1
       let status =
-        waits
+        awaitsAck
         ? js_PublishMsg(nil, context, message, nil, nil)
         : js_PublishMsgAsync(context, &message, nil)
       // The cause is an earlier message, which the next attempt sends first.
