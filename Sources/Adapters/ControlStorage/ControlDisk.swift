@@ -13,7 +13,7 @@ internal import Records
 /// - D4: a file gets its final name only when it is complete and durable.
 struct ControlDisk: GroupLog {
   /// The state that the owner and the writer thread share.
-  struct Shared: Sendable {
+  struct SharedState: Sendable {
     /// The `supersededFrames` value that a new snapshot file must record.
     var supersededFrames: UInt64 = 0
     /// The snapshot file written ahead of its step, if any.

@@ -58,7 +58,7 @@ extension ControlStorage {
           .warning, "discarded a torn write at the end of the Raft log",
           ["file": torn.file, "offset": String(torn.end)])
       }
-      var shared = ControlDisk.Shared()
+      var shared = ControlDisk.SharedState()
       shared.observe(disk)
       let writer = GroupWriter(
         disk, shared: shared, stepsMax: options.queuedStepsMax, bytesMax: options.queuedBytesMax,

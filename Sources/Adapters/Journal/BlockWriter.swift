@@ -31,7 +31,7 @@ package final class BlockWriter: @unchecked Sendable {
 
   /// Writes whole blocks, no more than the largest frame.
   package func write(_ blocks: [UInt8], to file: JournalFile, at offset: Int) throws(IOError) {
-    if let encrypted = file.encrypted {
+    if let encrypted = file.encryptedFile {
       return try encrypted.write(
         blocks, stride: DiskBlock.byteCount, at: offset / DiskBlock.byteCount)
     }
@@ -50,7 +50,7 @@ package final class BlockWriter: @unchecked Sendable {
       let write = { [zeros] () throws(IOError) in
         try file.file.write(zeros, count: min(zeros.byteCount, end - offset), at: offset)
       }
-      if let encrypted = file.encrypted { try encrypted.exclusively(write) } else { try write() }
+      if let encrypted = file.encryptedFile { try encrypted.exclusively(write) } else { try write() }
     }
   }
 

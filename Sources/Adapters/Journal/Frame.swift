@@ -49,7 +49,7 @@ package struct EncodedPayload<Payload: FramePayload> {
 
   /// Returns the stored size of its frame in a file, including parity.
   package func frameBytes(in file: JournalFile) -> Int {
-    (file.encrypted == nil ? frameBytes : FrameSpacing.byteCount(usedBytes: usedBytes))
+    (file.encryptedFile == nil ? frameBytes : FrameSpacing.byteCount(usedBytes: usedBytes))
       + DiskBlock.byteCount
   }
 }

@@ -58,7 +58,7 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
     let frame = Checksum.prepend(
       to: consume body, byteCount: payload.frameBytes, Payload.tag, salt: salt)
     var stored =
-      file.encrypted == nil
+      file.encryptedFile == nil
       ? frame.bytes : FrameSpacing.spread(frame.bytes, usedBytes: payload.usedBytes)
     stored += Parity.of(stored, stored.indices)
     try blocks.commit(stored, to: file, at: end)
@@ -71,15 +71,15 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
 
   /// The valid or restorable frame at `end`, if any, whether or not it belongs to this chain.
   package func peek(in file: [UInt8]) -> Frame<Payload>? {
-    guard var found = frame(in: file, at: end) else { return restoredFrame(in: file) }
-    guard FrameSpacing.protectedBytes(in: file, at: end) != nil else { return found }
-    let offset = end + found.byteCount
+    guard var result = frame(in: file, at: end) else { return restoredFrame(in: file) }
+    guard FrameSpacing.protectedBytes(in: file, at: end) != nil else { return result }
+    let offset = end + result.byteCount
     let parity = Parity.of(file, end..<offset)
     if file.dropFirst(offset).prefix(parity.count) != parity[...] {
-      found.restored = (offset, parity)
+      result.restored = (offset, parity)
     }
-    found.byteCount += parity.count
-    return found
+    result.byteCount += parity.count
+    return result
   }
 
   /// Skips to the next valid frame after a lost one; returns false if there is none.
@@ -128,37 +128,38 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
   private func restoredFrame(in file: [UInt8]) -> Frame<Payload>? {
     let block = DiskBlock.byteCount
     if let size = FrameSpacing.protectedBytes(in: file, at: end) {
-      for bad in stride(from: block, to: size, by: block) {
-        if let found = restoredFrame(in: file, size: size, bad: bad) { return found }
+      for badOffset in stride(from: block, to: size, by: block) {
+        if let result = restoredFrame(in: file, size: size, badOffset: badOffset) { return result }
       }
     }
-    // Without the first block the size is unknown: it is one that the restored header confirms.
+    // If the first block is corrupt, the size is unknown. Try each size, and accept one that
+    // matches the header reconstructed from parity.
     var header = [UInt8](repeating: 0, count: FrameLimits.headerBytes)
     for size in stride(from: block, to: FrameLimits.storedBytesMax, by: block) {
       Parity.add(file.dropFirst(end + size).prefix(header.count), to: &header)
       guard FrameSpacing.protectedBytes(in: header, at: 0) == size else { continue }
-      if let found = restoredFrame(in: file, size: size, bad: 0) { return found }
+      if let result = restoredFrame(in: file, size: size, badOffset: 0) { return result }
     }
     return nil
   }
 
-  private func restoredFrame(in file: [UInt8], size: Int, bad: Int) -> Frame<Payload>? {
+  private func restoredFrame(in file: [UInt8], size: Int, badOffset: Int) -> Frame<Payload>? {
     guard end + size + DiskBlock.byteCount <= file.count else { return nil }
     var bytes = Array(file[end..<end + size + DiskBlock.byteCount])
     var block = Parity.of(bytes, bytes.indices)
-    Parity.add(bytes[bad..<bad + block.count], to: &block)
-    bytes[bad..<bad + block.count] = block[...]
-    guard var found = frame(in: bytes, at: 0) else { return nil }
-    (found.byteCount, found.restored) = (bytes.count, (end + bad, block))
-    return found
+    Parity.add(bytes[badOffset..<badOffset + block.count], to: &block)
+    bytes[badOffset..<badOffset + block.count] = block[...]
+    guard var result = frame(in: bytes, at: 0) else { return nil }
+    (result.byteCount, result.restored) = (bytes.count, (end + badOffset, block))
+    return result
   }
 
   private func frame(in file: [UInt8], at offset: Int) -> Frame<Payload>? {
     guard offset < file.count else { return nil }
     if let (bytes, byteCount) = FrameSpacing.gather(file, at: offset) {
-      var found = frame(in: bytes, at: 0)
-      found?.byteCount = byteCount
-      return found
+      var result = frame(in: bytes, at: 0)
+      result?.byteCount = byteCount
+      return result
     }
     let span = file.span.bytes
     var cursor = WireCursor(offset: offset)
@@ -166,14 +167,14 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
       let checksum = try Checksum(from: span, at: &cursor)
       let previous = try Checksum(from: span, at: &cursor)
       let number = try cursor.readUInt64(span)
-      let used = Int(try cursor.readUInt32(span) & ~Parity.flag)
+      let usedBytes = Int(try cursor.readUInt32(span) & ~Parity.flag)
       let itemCount = Int(try cursor.readUInt32(span))
-      let byteCount = DiskBlock.roundUp(used)
-      guard number > 0, itemCount > 0, used > FrameLimits.headerBytes, used <= FrameLimits.bytesMax,
+      let byteCount = DiskBlock.roundUp(usedBytes)
+      guard number > 0, itemCount > 0, usedBytes > FrameLimits.headerBytes, usedBytes <= FrameLimits.bytesMax,
         checksum.covers(file, at: offset, byteCount: byteCount, Payload.tag, salt: salt)
       else { return nil }
       let payload = try Payload(itemCount: itemCount, from: span, at: &cursor)
-      guard cursor.offset == offset + used else { return nil }
+      guard cursor.offset == offset + usedBytes else { return nil }
       return Frame(
         number: number, payload: payload, previous: previous, checksum: checksum,
         byteCount: byteCount)

@@ -3,7 +3,7 @@ package protocol GroupLog: Sendable {
   /// The unit of submission and acknowledgement.
   associatedtype Step: Sendable
   /// State that the store and the writer thread share under the queue's lock, such as statistics.
-  associatedtype Shared: Sendable
+  associatedtype SharedState: Sendable
   /// The error of a failed write.
   associatedtype Failure: Error
 
@@ -11,7 +11,7 @@ package protocol GroupLog: Sendable {
   static var closed: Failure { get }
 
   /// Runs under the lock as a group is dequeued, to collect work added by `GroupWriter.request`.
-  mutating func beginGroup(_ shared: inout Shared)
+  mutating func beginGroup(_ shared: inout SharedState)
 
   /// Makes steps durable in order, and calls `acknowledge` for each durable prefix.
   mutating func write(_ steps: [Step], for writer: GroupWriter<Self>) throws(Failure)
@@ -27,7 +27,7 @@ package protocol GroupLog: Sendable {
 }
 
 extension GroupLog {
-  package mutating func beginGroup(_ shared: inout Shared) {}
+  package mutating func beginGroup(_ shared: inout SharedState) {}
   package var idleDelay: UInt64? { nil }
   package mutating func idle() throws(Failure) {}
   package mutating func finish(for writer: GroupWriter<Self>) throws(Failure) {}

@@ -17,7 +17,7 @@ package final class GroupWriter<Log: GroupLog>: Sendable {
     case stopped
   }
 
-  private enum Turn {
+  private enum Action {
     case group([Log.Step])
     case idle
     case finish
@@ -25,7 +25,7 @@ package final class GroupWriter<Log: GroupLog>: Sendable {
   }
 
   private struct Queue {
-    var shared: Log.Shared
+    var shared: Log.SharedState
     var steps: [Log.Step] = []
     var isRequested = false
     var phase = Phase.open
@@ -54,7 +54,7 @@ package final class GroupWriter<Log: GroupLog>: Sendable {
   /// `onDurable` receives ascending sequences, and `onFailure` the first failure. They must return
   /// soon and not call `flush` or `finish`.
   package init(
-    _ log: Log, shared: Log.Shared, stepsMax: Int, bytesMax: Int,
+    _ log: Log, shared: Log.SharedState, stepsMax: Int, bytesMax: Int,
     onDurable: @escaping @Sendable (UInt64) -> Void,
     onFailure: @escaping @Sendable (Log.Failure) -> Void
   ) {
@@ -86,9 +86,9 @@ package final class GroupWriter<Log: GroupLog>: Sendable {
     }
   }
 
-  /// Lets `add` put work without a sequence into the shared state, or return false for `busy`. A
-  /// group follows, even if it has no steps.
-  package func request(_ add: (inout Log.Shared) -> Bool) -> Admission {
+  /// Lets `add` put unsequenced work into the shared state; the result is `busy` if `add` returns
+  /// false. Otherwise a group is written, even if it has no steps.
+  package func request(_ add: (inout Log.SharedState) -> Bool) -> Admission {
     queue.update { queue in
       guard case .open = queue.phase else { return .stopped }
       guard add(&queue.shared) else { return .busy }
@@ -107,12 +107,12 @@ package final class GroupWriter<Log: GroupLog>: Sendable {
   package var isStopped: Bool { queue.read { $0.phase == .stopped } }
 
   /// Reads the shared state and the counters atomically.
-  package func read<Value: Sendable>(_ body: (Log.Shared, GroupStatistics) -> Value) -> Value {
+  package func read<Value: Sendable>(_ body: (Log.SharedState, GroupStatistics) -> Value) -> Value {
     queue.read { body($0.shared, $0.statistics) }
   }
 
   /// Changes the shared state.
-  package func update<Value: Sendable>(_ body: (inout Log.Shared) -> Value) -> Value {
+  package func update<Value: Sendable>(_ body: (inout Log.SharedState) -> Value) -> Value {
     queue.update { body(&$0.shared) }
   }
 
@@ -154,10 +154,10 @@ package final class GroupWriter<Log: GroupLog>: Sendable {
 
   // MARK: For the log
 
-  /// Reports `stepCount` more steps as durable, up to `sequence`. `onDurable` has returned, and
-  /// `observe` has run, before `flush` does.
+  /// Reports `stepCount` more steps as durable, up to `sequence`. Both `onDurable` and `observe`
+  /// finish before `flush` returns.
   package func acknowledge(
-    through sequence: UInt64, stepCount: Int, _ observe: (inout Log.Shared) -> Void
+    through sequence: UInt64, stepCount: Int, _ observe: (inout Log.SharedState) -> Void
   ) {
     onDurable(sequence)
     queue.update { queue in
@@ -171,14 +171,14 @@ package final class GroupWriter<Log: GroupLog>: Sendable {
     statistics.queuedSteps >= stepsMax || statistics.queuedBytes >= bytesMax
   }
 
-  private func run(_ initial: Log) {
-    var log = initial
+  private func run(_ initialLog: Log) {
+    var log = initialLog
     var idleAt: UInt64?
     do throws(Log.Failure) {
       while true {
         // Groups do not postpone background work that is already waiting.
         idleAt = log.idleDelay.map { min(idleAt ?? .max, SystemClock.nanoseconds + $0) }
-        switch nextTurn(&log, idlingAt: idleAt) {
+        switch nextAction(&log, idlingAt: idleAt) {
         case .group(let steps): try log.write(steps, for: self)
         case .idle:
           idleAt = nil
@@ -194,9 +194,9 @@ package final class GroupWriter<Log: GroupLog>: Sendable {
     }
   }
 
-  private func nextTurn(_ log: inout Log, idlingAt due: UInt64?) -> Turn {
-    let delay = due.map { $0 - min($0, SystemClock.nanoseconds) }
-    func turn(_ queue: inout Queue) -> Turn? {
+  private func nextAction(_ log: inout Log, idlingAt deadline: UInt64?) -> Action {
+    let delay = deadline.map { $0 - min($0, SystemClock.nanoseconds) }
+    func action(_ queue: inout Queue) -> Action? {
       if case .stopped = queue.phase { return .end }
       if !queue.steps.isEmpty || queue.isRequested {
         log.beginGroup(&queue.shared)
@@ -206,7 +206,7 @@ package final class GroupWriter<Log: GroupLog>: Sendable {
       if case .draining = queue.phase { return .finish }
       return delay == 0 ? .idle : nil
     }
-    guard let delay else { return queue.wait(turn) }
-    return queue.wait(nanoseconds: delay, turn) ?? .idle
+    guard let delay else { return queue.wait(action) }
+    return queue.wait(nanoseconds: delay, action) ?? .idle
   }
 }

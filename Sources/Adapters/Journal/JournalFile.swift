@@ -3,16 +3,16 @@ internal import Encryption
 
 /// A file of frames and header blocks, which `BlockWriter` writes.
 ///
-/// In an encrypted directory each block is a unit. Its trailer takes the block's last bytes, which
-/// header blocks do not use and frames skip (`FrameSpacing`).
+/// In an encrypted directory each block is encrypted separately. Its trailer takes the block's last
+/// bytes, which header blocks do not use and frames skip (`FrameSpacing`).
 package struct JournalFile: Sendable {
   let file: DiskFile
-  let encrypted: EncryptedFile?
+  let encryptedFile: EncryptedFile?
 
   /// Opens a file for writing, and creates it if it is missing.
   package init(_ name: String, in directory: Directory, _ mode: DiskFile.Mode) throws(IOError) {
     file = try directory.open(name, mode)
-    encrypted = try EncryptedFile(ifCovered: file)
+    encryptedFile = try EncryptedFile(ifCovered: file)
   }
 
   /// The name in its directory.
@@ -24,7 +24,7 @@ package struct JournalFile: Sendable {
   /// Makes the written blocks durable.
   package func sync() throws(IOError) { try file.sync() }
 
-  /// Makes a range durable that recovery has read, perhaps only from the page cache.
+  /// Rewrites a range to make it durable: recovery may have read it from the page cache only.
   package func rewrite(_ range: Range<Int>) throws(IOError) {
     try DiskFile(updating: file.path).rewriteExclusively(range)
   }
@@ -59,12 +59,12 @@ package struct JournalFile: Sendable {
       let bytes = try source.read(at: 0, upTo: source.byteCount())
       var (offset, unit) = (0, 0)
       while offset < bytes.count {
-        let used = unit < headerBlocks ? nil : FrameSpacing.usedBytes(in: bytes, at: offset)
-        var size = DiskBlock.roundUp(used ?? 1)
+        let length = unit < headerBlocks ? nil : FrameSpacing.usedBytes(in: bytes, at: offset)
+        var size = DiskBlock.roundUp(length ?? 1)
         var blocks = Array(bytes[offset...].prefix(size))
         blocks += repeatElement(0, count: size - blocks.count)
-        if let used { blocks = FrameSpacing.spread(blocks, usedBytes: used) }
-        if used != nil, FrameSpacing.protectedBytes(in: bytes, at: offset) != nil {
+        if let length { blocks = FrameSpacing.spread(blocks, usedBytes: length) }
+        if length != nil, FrameSpacing.protectedBytes(in: bytes, at: offset) != nil {
           blocks += Parity.of(blocks, blocks.indices)
           size += DiskBlock.byteCount
         }
@@ -79,8 +79,8 @@ package struct JournalFile: Sendable {
   }
 }
 
-/// The layout of a frame in encrypted blocks: it skips their trailers, and flags this in the top
-/// bit of its length. The checksum is that of the frame without either.
+/// The layout of a frame in encrypted blocks. The frame skips the block trailers, and sets the top
+/// bit of its length to show that. Its checksum covers neither the trailers nor that bit.
 enum FrameSpacing {
   private static let lengthOffset = 40
   private static let flag: UInt8 = 0x80
@@ -93,18 +93,18 @@ enum FrameSpacing {
   /// Returns the length field of the frame at an offset; `nil` if it is invalid.
   static func usedBytes(in file: [UInt8], at offset: Int) -> Int? {
     guard offset + FrameLimits.headerBytes <= file.count else { return nil }
-    let used =
+    let length =
       file[(offset + lengthOffset)...].prefix(4).reversed().reduce(0) { $0 << 8 | Int($1) }
       & Int(Parity.flag - 1)
-    return used > FrameLimits.headerBytes && used <= FrameLimits.bytesMax ? used : nil
+    return length > FrameLimits.headerBytes && length <= FrameLimits.bytesMax ? length : nil
   }
 
   /// Returns the stored size of the frame at an offset, excluding its parity; `nil` without parity.
   static func protectedBytes(in file: [UInt8], at offset: Int) -> Int? {
-    guard let used = usedBytes(in: file, at: offset),
+    guard let length = usedBytes(in: file, at: offset),
       case let flags = file[offset + lengthOffset + 3], UInt32(flags) << 24 & Parity.flag != 0
     else { return nil }
-    return flags & flag == 0 ? DiskBlock.roundUp(used) : byteCount(usedBytes: used)
+    return flags & flag == 0 ? DiskBlock.roundUp(length) : byteCount(usedBytes: length)
   }
 
   static func spread(_ frame: [UInt8], usedBytes: Int) -> [UInt8] {
@@ -120,17 +120,17 @@ enum FrameSpacing {
 
   /// Undoes `spread`; `nil` if no complete spread frame is at the offset.
   static func gather(_ file: [UInt8], at offset: Int) -> (frame: [UInt8], byteCount: Int)? {
-    guard let used = usedBytes(in: file, at: offset), file[offset + lengthOffset + 3] & flag != 0
+    guard let length = usedBytes(in: file, at: offset), file[offset + lengthOffset + 3] & flag != 0
     else { return nil }
-    let end = offset + byteCount(usedBytes: used)
+    let end = offset + byteCount(usedBytes: length)
     guard end <= file.count else { return nil }
     var frame: [UInt8] = []
     for start in Swift.stride(from: offset, to: end, by: DiskBlock.byteCount) {
       // A block that failed authentication has a nonzero trailer.
       guard file[start + stride] == 0 else { return nil }
-      frame += file[start...].prefix(min(stride, used - frame.count))
+      frame += file[start...].prefix(min(stride, length - frame.count))
     }
-    frame += repeatElement(0, count: DiskBlock.roundUp(used) - used)
+    frame += repeatElement(0, count: DiskBlock.roundUp(length) - length)
     frame[lengthOffset + 3] &= ~flag
     return (frame, end - offset)
   }

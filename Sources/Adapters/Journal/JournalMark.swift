@@ -19,7 +19,7 @@ package final class JournalMark: Sendable {
   private static let format = BlockFormat(magic: "SOMARK01", .storedValues)
 
   private let file: DiskFile
-  private let encrypted: EncryptedFile?
+  private let encryptedFile: EncryptedFile?
   /// The time of the first write since the last sync, or 0.
   private let dirtySince = Atomic<UInt64>(0)
 
@@ -29,7 +29,7 @@ package final class JournalMark: Sendable {
     do { file = try DiskFile(path: directory + Self.suffix, isNew: false) } catch
       where error.isDiskFull
     { return nil }
-    encrypted = try EncryptedFile(ifCovered: file)
+    encryptedFile = try EncryptedFile(ifCovered: file)
   }
 
   /// Reads the counters, padded with zeros to eight. With a concurrent writer, call this before
@@ -55,8 +55,8 @@ package final class JournalMark: Sendable {
       for counter in counters { writer.write(counter) }
     }
     do {
-      if let encrypted {
-        try encrypted.write(bytes, stride: bytes.count, at: 0)
+      if let encryptedFile {
+        try encryptedFile.write(bytes, stride: bytes.count, at: 0)
       } else {
         try file.write(bytes, at: 0)
       }
@@ -66,9 +66,9 @@ package final class JournalMark: Sendable {
       return
     }
     let now = SystemClock.nanoseconds
-    let since = dirtySince.compareExchange(expected: 0, desired: now, ordering: .relaxed).original
+    let dirtyTime = dirtySince.compareExchange(expected: 0, desired: now, ordering: .relaxed).original
     // A saturated store is never idle.
-    if since > 0, now - since > 5 * Self.syncDelay { try sync() }
+    if dirtyTime > 0, now - dirtyTime > 5 * Self.syncDelay { try sync() }
   }
 
   /// The `idleDelay` after which the store calls `sync`.
@@ -76,9 +76,9 @@ package final class JournalMark: Sendable {
 
   /// Syncs a write that is a second old, or returns the monotonic time at which its sync is due.
   package func syncIfDue() throws(IOError) -> UInt64? {
-    let since = dirtySince.load(ordering: .relaxed)
-    guard since > 0 else { return nil }
-    guard SystemClock.nanoseconds - since >= Self.syncDelay else { return since + Self.syncDelay }
+    let dirtyTime = dirtySince.load(ordering: .relaxed)
+    guard dirtyTime > 0 else { return nil }
+    guard SystemClock.nanoseconds - dirtyTime >= Self.syncDelay else { return dirtyTime + Self.syncDelay }
     try sync()
     return nil
   }

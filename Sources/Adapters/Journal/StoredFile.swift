@@ -6,11 +6,11 @@ internal import Glibc
 /// written sequentially, read at any offset, and encrypted if its directory is.
 package final class StoredFile: Sendable {
   private let file: DiskFile
-  private let encrypted: EncryptedFile?
+  private let encryptedFile: EncryptedFile?
 
   package init(_ file: DiskFile) throws(IOError) {
     self.file = file
-    encrypted = try EncryptedFile(ifCovered: file)
+    encryptedFile = try EncryptedFile(ifCovered: file)
   }
 
   /// Opens a file for writing. It is created if missing, and replaced if `isNew`.
@@ -31,21 +31,21 @@ package final class StoredFile: Sendable {
   /// The size of the content.
   package func byteCount() throws(IOError) -> Int {
     let size = try file.byteCount()
-    return encrypted?.layout.contentBytes(in: size) ?? size
+    return encryptedFile?.layout.contentBytes(in: size) ?? size
   }
 
   /// Reads exactly `count` bytes; `nil` if they are missing, are unreadable or fail authentication.
   package func read(at offset: Int, count: Int) -> [UInt8]? {
-    guard let encrypted else { return file.read(at: offset, count: count) }
+    guard let encryptedFile else { return file.read(at: offset, count: count) }
     var bytes: [UInt8] = []
     bytes.reserveCapacity(count)
-    var block = [UInt8](repeating: 0, count: encrypted.layout.contentBytes)
+    var block = [UInt8](repeating: 0, count: encryptedFile.layout.contentBytes)
     while bytes.count < count {
-      let (unit, within) = (offset + bytes.count).quotientAndRemainder(dividingBy: block.count)
+      let (unit, unitOffset) = (offset + bytes.count).quotientAndRemainder(dividingBy: block.count)
       // Callers treat unreadable bytes as missing ones.
-      guard case .content(let size)? = try? encrypted.read(unit: unit, into: &block), within < size
+      guard case .content(let size)? = try? encryptedFile.read(unit: unit, into: &block), unitOffset < size
       else { return nil }
-      bytes += block[within..<size].prefix(count - bytes.count)
+      bytes += block[unitOffset..<size].prefix(count - bytes.count)
     }
     return bytes
   }
@@ -53,18 +53,18 @@ package final class StoredFile: Sendable {
   /// Writes at an offset at or before the end; later content becomes undefined. Until `sync`, a
   /// crash can also corrupt the block before the offset.
   package func append(_ bytes: [UInt8], at offset: Int) throws(IOError) {
-    guard let encrypted else { return try file.write(bytes, at: offset) }
-    var block = [UInt8](repeating: 0, count: encrypted.layout.contentBytes)
-    let (unit, within) = offset.quotientAndRemainder(dividingBy: block.count)
+    guard let encryptedFile else { return try file.write(bytes, at: offset) }
+    var block = [UInt8](repeating: 0, count: encryptedFile.layout.contentBytes)
+    let (unit, unitOffset) = offset.quotientAndRemainder(dividingBy: block.count)
     // A block that a crash has torn becomes zeros, which fail the store's own checks.
-    if within > 0 { _ = try encrypted.read(unit: unit, into: &block) }
+    if unitOffset > 0 { _ = try encryptedFile.read(unit: unit, into: &block) }
     if try byteCount() > offset {
       // The length of the last unit follows from the size of the file.
-      try encrypted.exclusively { () throws(IOError) in
-        try file.truncate(to: encrypted.layout.offset(of: unit))
+      try encryptedFile.exclusively { () throws(IOError) in
+        try file.truncate(to: encryptedFile.layout.offset(of: unit))
       }
     }
-    try encrypted.write(block[..<within] + bytes, stride: block.count, at: unit)
+    try encryptedFile.write(block[..<unitOffset] + bytes, stride: block.count, at: unit)
   }
 
   /// Makes the written bytes durable.
@@ -77,11 +77,11 @@ package final class StoredFile: Sendable {
 
   /// Reads a whole file of at most `limit` bytes. Throws `EBADMSG` if its content is corrupt.
   package static func read(_ path: String, limit: Int = 1 << 20) throws(IOError) -> [UInt8] {
-    let stored = try StoredFile(reading: path)
-    let count = try stored.byteCount()
+    let storedFile = try StoredFile(reading: path)
+    let count = try storedFile.byteCount()
     guard count <= limit else { throw IOError("read", path, code: EFBIG) }
-    guard stored.encrypted != nil else { return try stored.file.read(at: 0, upTo: count) }
-    guard let bytes = stored.read(at: 0, count: count) else {
+    guard storedFile.encryptedFile != nil else { return try storedFile.file.read(at: 0, upTo: count) }
+    guard let bytes = storedFile.read(at: 0, count: count) else {
       throw IOError("decrypt", path, code: EBADMSG)
     }
     return bytes

@@ -12,7 +12,7 @@ internal import Platform
 ///   before the old header is wiped, and both happen before any acknowledgement.
 /// - V3: no write touches durable live data, except the mark.
 struct VoteDisk: GroupLog {
-  typealias Shared = VoteJournalStatistics
+  typealias SharedState = VoteJournalStatistics
 
   static var closed: IOError { IOError("use", "a closed journal", code: 0) }
 
