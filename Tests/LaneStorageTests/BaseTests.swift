@@ -28,12 +28,12 @@ struct BaseTests {
     let importer = try StorageImport(directory: directory.path + "/swarm", tables: TestTables.all)
     try importer.add(history.rows)
     try importer.finish(
-      lanes: [try #require(author.head)], rowSet: model.hash.bytes, proofs: [],
+      lanes: [try #require(author.head)], rowsHash: model.hash.bytes, proofs: [],
       values: [("own", [7])])
     var digests = history.bundles.map(\.digest)
     let (storage, recovery) = try StorageObserver().open(directory.path + "/swarm")
     #expect(recovery.content.wasClosed && recovery.content.stateOrigin == .kept)
-    #expect(try recovery.computedRowSet() == recovery.content.rowSet)
+    #expect(try recovery.computedRowSet() == recovery.content.rowsHash)
     #expect(try storage.meta("own") == [7])
     for sequence in 1...max(1, count - base) where count > base {
       var batch = StorageBatch(sequence: UInt64(sequence))

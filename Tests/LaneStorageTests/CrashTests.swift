@@ -24,7 +24,7 @@ struct CrashTests {
     #expect(rowSteps <= steps)
     #expect(content.heads.covers(content.applied))
     if rowSteps > 0 {
-      #expect(content.rowSet == generator.rowSets[rowSteps - 1])
+      #expect(content.rowsHash == generator.rowSets[rowSteps - 1])
       #expect(try recovery.computedRowSet() == generator.rowSets[rowSteps - 1])
     }
     try expectReplay(recovery, reaches: content.heads)

@@ -108,7 +108,7 @@ struct OpeningTests {
       return
     }
     #expect(recovery.content.applied == Frontier())
-    #expect(recovery.content.rowSet.isEmpty)
+    #expect(recovery.content.rowsHash.isEmpty)
     let kept = TestFiles.names(in: directory.path).filter { $0.hasPrefix("state.db.damaged-") }
     #expect(kept.contains { TestFiles.read("\(directory.path)/\($0)") == image })
     try expectReplay(recovery, reaches: generator.frontiers[19])
@@ -165,7 +165,7 @@ struct OpeningTests {
     try storage.close()
     let (reopened, replayed) = try StorageObserver().open(directory.path)
     #expect(replayed.content.applied == generator.frontiers[19])
-    #expect(replayed.content.rowSet == model.hash.bytes)
+    #expect(replayed.content.rowsHash == model.hash.bytes)
     #expect(try replayed.computedRowSet() == model.hash.bytes)
     try reopened.close()
   }

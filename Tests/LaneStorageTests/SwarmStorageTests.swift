@@ -50,7 +50,7 @@ struct SwarmStorageTests {
     #expect(recovery.content.stateOrigin == .kept)
     #expect(recovery.content.heads == generator.frontiers[49])
     #expect(recovery.content.applied == generator.frontiers[49])
-    #expect(recovery.content.rowSet == generator.rowSets[49])
+    #expect(recovery.content.rowsHash == generator.rowSets[49])
     #expect(try recovery.computedRowSet() == generator.rowSets[49])
     for lane in recovery.content.lanes {
       #expect(lane.outline.count == lane.head.number)

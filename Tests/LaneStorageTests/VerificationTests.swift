@@ -164,8 +164,8 @@ struct VerificationTests {
       }
       try storage.close()
       let (reopened, recovery) = try StorageObserver().open(directory.path)
-      hashes.append(recovery.content.rowSet)
-      #expect(try recovery.computedRowSet() == recovery.content.rowSet)
+      hashes.append(recovery.content.rowsHash)
+      #expect(try recovery.computedRowSet() == recovery.content.rowsHash)
       try reopened.close()
     }
     #expect(hashes[0] == hashes[1])

@@ -8,7 +8,7 @@ package struct RepairReport: Hashable, Sendable {
   /// The salvage counters, if the lanes were corrupt and this run copied them.
   package internal(set) var salvage: SalvageReport?
   /// The new paths of the corrupt files.
-  package internal(set) var setAside: [String] = []
+  package internal(set) var quarantinedPaths: [String] = []
 }
 
 /// Repairs a closed directory whose marker names a corrupt database.
@@ -78,14 +78,14 @@ package struct DirectoryRepair {
     guard let marker = try repairLog.marker() else { return nil }
     let lock = try DirectoryLock(directory: directory)
     defer { lock.release() }
-    let aside = Quarantine(directory: directory, timestamp: marker.mark)
+    let quarantine = Quarantine(directory: directory, timestamp: marker.suffix)
     var report = RepairReport(corruption: marker.corruption)
-    if marker.corruption.file == .log { report.salvage = try replaceLog(aside, marker) }
+    if marker.corruption.file == .log { report.salvage = try replaceLog(quarantine, marker) }
     // After the lanes are replaced, the rows may be ahead of them.
-    if !Files.exists(aside.path(of: StateSchema.file)) || isLeftover(StateSchema.file) {
-      try move(StateSchema.file, aside)
+    if !Files.exists(quarantine.path(of: StateSchema.file)) || isLeftover(StateSchema.file) {
+      try move(StateSchema.file, quarantine)
     }
-    report.setAside = DatabaseFile.allCases.map { aside.path(of: $0.name) }
+    report.quarantinedPaths = DatabaseFile.allCases.map { quarantine.path(of: $0.name) }
       .filter(Files.exists)
     try repairLog.removeMarker()
     return report
@@ -98,17 +98,17 @@ package struct DirectoryRepair {
   }
 
   private func replaceLog(
-    _ aside: Quarantine, _ marker: RepairLog.Marker
+    _ quarantine: Quarantine, _ marker: RepairLog.Marker
   ) throws -> SalvageReport? {
     let path = "\(directory)/\(LogSchema.file)"
     var report: SalvageReport?
     try LaneMark.retire(of: directory)
-    if !Files.exists(aside.path(of: LogSchema.file)) {
+    if !Files.exists(quarantine.path(of: LogSchema.file)) {
       report = try salvage(path, marker.withdrawal)
       try didReach(.copied)
-      try move(LogSchema.file, aside)
+      try move(LogSchema.file, quarantine)
     } else if !Files.exists(path) {
-      try move(LogSchema.file, aside)
+      try move(LogSchema.file, quarantine)
     }
     if !Files.exists(path) {
       // The copy already contains the tail's valid bundles.
@@ -119,18 +119,18 @@ package struct DirectoryRepair {
     return report
   }
 
-  private func move(_ file: String, _ aside: Quarantine) throws {
-    try aside.move(file) { try didReach(.moved($0)) }
+  private func move(_ file: String, _ quarantine: Quarantine) throws {
+    try quarantine.move(file) { try didReach(.moved($0)) }
   }
 
   private func salvage(_ path: String, _ withdrawal: LanePosition?) throws -> SalvageReport {
     let copy = "\(directory)/\(DirectoryRepair.copy)"
-    let rescued = RescuedBundles.database(in: directory)
+    let rescueFile = RescuedBundles.database(in: directory)
     try SQLiteFile(path: copy).remove()
     // The write-ahead log and the tail of a missing file may still have bundles.
     if !Files.exists(path) { try Files.create(path, [], mode: 0o600) }
     var salvage = try LogSalvage(
-      corrupt: path, target: copy, rescued: rescued, withdrawal: withdrawal)
+      corrupt: path, target: copy, rescueDatabase: rescueFile, withdrawal: withdrawal)
     salvage.didCommit = didAdvance
     let report = try salvage.run(droppingMeta: droppedMeta)
     // Both write-ahead logs were checkpointed and synced.

@@ -9,7 +9,7 @@ struct FileCheck {
   let tables: [TableSchema]
 
   private typealias Entry = [String]
-  private var description: SQLiteFile { file.file(at: connection.path) }
+  private var database: SQLiteFile { file.file(at: connection.path) }
 
   /// Adds the findings to `report`; returns false if the file is unreadable.
   func run(_ report: inout VerificationReport) -> Bool {
@@ -27,9 +27,9 @@ struct FileCheck {
   private func findings() throws(SQLiteError) -> [String] {
     var findings: [String] = []
     let version = try connection.integer("PRAGMA user_version")
-    let known = description.migrations.last?.version
-    if version != known {
-      findings.append("version \(version ?? 0) instead of \(known ?? 0)")
+    let latestVersion = database.migrations.last?.version
+    if version != latestVersion {
+      findings.append("version \(version ?? 0) instead of \(latestVersion ?? 0)")
     }
     if try connection.integer("PRAGMA application_id") != 0 {
       findings.append("it belongs to another application")
@@ -37,23 +37,23 @@ struct FileCheck {
     if try connection.text("PRAGMA journal_mode") != "wal" {
       findings.append("it is not in WAL mode")
     }
-    if try entries(of: connection) != expected() {
+    if try entries(of: connection) != expectedSchema() {
       findings.append("its schema is not that of swarmoracle")
     }
     return findings + (try connection.integrityCheck())
   }
 
   /// Returns the expected contents of `sqlite_schema`.
-  private func expected() throws(SQLiteError) -> [Entry] {
-    let fresh = try description.open(.memory)
+  private func expectedSchema() throws(SQLiteError) -> [Entry] {
+    let reference = try database.open(.memory)
     if file == .state {
       let content = try StateSchema.Content(connection, of: tables)
       for statement in StateSchema.definition(of: content?.layout ?? tables)
       where content?.missing.contains(statement) != true {
-        try fresh.execute(statement)
+        try reference.execute(statement)
       }
     }
-    return try entries(of: fresh)
+    return try entries(of: reference)
   }
 
   private func entries(of connection: SQLiteConnection) throws(SQLiteError) -> [Entry] {

@@ -21,7 +21,7 @@ struct LaneCheck: Sendable {
   struct Outcome: Sendable {
     var report = VerificationReport()
     /// The segment's first stored bundle.
-    var first: UInt64 = 1
+    var firstNumber: UInt64 = 1
     /// The lane's base, if the lane starts in or after the segment.
     var base: LogReader.Base?
     /// The header digests from `first` on; `nil` where a bundle is missing.
@@ -41,17 +41,17 @@ struct LaneCheck: Sendable {
 
   func run(_ connection: SQLiteConnection) -> Outcome {
     var outcome = Outcome()
-    outcome.first = numbers.lowerBound
+    outcome.firstNumber = numbers.lowerBound
     do throws(SQLiteError) {
       try connection.beginRead()
       defer { connection.endRead() }
       try run(connection, &outcome)
     } catch {
       outcome.report.add(
-        error, lane: lane, number: outcome.first + UInt64(outcome.digests.count),
+        error, lane: lane, number: outcome.firstNumber + UInt64(outcome.digests.count),
         "the bundles from here on cannot be read")
     }
-    while outcome.first + UInt64(outcome.digests.count) <= numbers.upperBound {
+    while outcome.firstNumber + UInt64(outcome.digests.count) <= numbers.upperBound {
       outcome.digests.append(nil)
     }
     return outcome
@@ -74,7 +74,7 @@ struct LaneCheck: Sendable {
 
   private func run(_ connection: SQLiteConnection, _ outcome: inout Outcome) throws(SQLiteError) {
     outcome.base = try base(connection, &outcome)
-    outcome.first = max(outcome.first, (outcome.base?.range.count ?? 0) + 1)
+    outcome.firstNumber = max(outcome.firstNumber, (outcome.base?.range.count ?? 0) + 1)
     var previous = try previousHeader(connection, after: outcome.base)
     let statement = try connection.cached(
       """
@@ -82,11 +82,11 @@ struct LaneCheck: Sendable {
       FROM bundles WHERE lane_index = ? AND number BETWEEN ? AND ? ORDER BY number
       """)
     let values: [ColumnValue] = [
-      .integer(laneIndex), .integer(Int64(clamping: outcome.first)),
+      .integer(laneIndex), .integer(Int64(clamping: outcome.firstNumber)),
       .integer(Int64(clamping: numbers.upperBound)),
     ]
     try statement.withBound(values) { () throws(SQLiteError) in
-      var expected = outcome.first
+      var expected = outcome.firstNumber
       while try statement.step() {
         let number = statement.unsigned(0)
         while expected < number {
@@ -99,7 +99,7 @@ struct LaneCheck: Sendable {
         if let header { checkColumns(statement, header, stored.digest, &outcome) }
         outcome.digests.append(stored.digest)
         previous = header.map {
-          Previous(
+          Predecessor(
             lastSequence: $0.lastSequence, lastTime: $0.lastTime, digest: stored.digest)
         }
         expected += 1
@@ -117,7 +117,7 @@ struct LaneCheck: Sendable {
   }
 
   /// The fields of a header that the next bundle must continue.
-  private struct Previous {
+  private struct Predecessor {
     let lastSequence: UInt64
     let lastTime: HybridTime
     let digest: Digest
@@ -126,23 +126,23 @@ struct LaneCheck: Sendable {
   /// Returns the header before the segment.
   private func previousHeader(
     _ connection: SQLiteConnection, after base: LogReader.Base?
-  ) throws(SQLiteError) -> Previous? {
+  ) throws(SQLiteError) -> Predecessor? {
     if let base {
-      return Previous(
+      return Predecessor(
         lastSequence: base.lastSequence, lastTime: base.lastTime, digest: base.digest)
     }
     guard numbers.lowerBound > 1 else { return nil }
     let bytes = try LogReader.header(ofRow: laneIndex, number: numbers.lowerBound - 1, connection)
     // An undecodable header is reported by its own segment.
     guard let bytes, let header = try? BundleHeader(decoding: bytes) else { return nil }
-    return Previous(
+    return Predecessor(
       lastSequence: header.lastSequence, lastTime: header.lastTime,
       digest: Blake2b.hash(bytes, .bundleHeader))
   }
 
   /// Checks one bundle and returns its header, if that decodes.
   private func check(
-    _ stored: StoredBundle, _ number: UInt64, _ previous: Previous?,
+    _ stored: StoredBundle, _ number: UInt64, _ previous: Predecessor?,
     _ outcome: inout Outcome
   ) -> BundleHeader? {
     outcome.report.bundles += 1

@@ -3,36 +3,36 @@ package import Platform
 internal import Primitives
 internal import Records
 
-/// The `JournalMark` of the lanes, which covers `log.db`, its write-ahead log and the tail
-/// together.
+/// The durable high-water mark (`JournalMark`) of the lanes, which covers `log.db`, its write-ahead
+/// log and the tail together.
 package struct LaneMark: Sendable {
   /// The sum of the numbers of all heads.
   private(set) var bundleCount: UInt64 = 0
   /// The first word of the last bundle's digest.
-  private(set) var lastWord: UInt64 = 0
+  private(set) var lastFingerprint: UInt64 = 0
   /// The head of the node's latest lane, which may not be replicated to any peer.
-  private var own = (lane: Digest.zero, number: UInt64(0), time: UInt64(0))
+  private var localHead = (lane: Digest.zero, number: UInt64(0), time: UInt64(0))
 
   init(_ heads: [LaneHead], owner: NodeID?) {
     bundleCount = heads.reduce(0) { $0 + $1.number }
-    trackOwnHead(heads, owner: owner)
+    trackLocalHead(heads, owner: owner)
   }
 
   init?(of directory: String) {
     guard let words = JournalMark.read(of: directory) else { return nil }
-    (bundleCount, lastWord) = (words[0], words[1])
-    own = (Digest(words: words[2], words[3], words[4], words[5]), words[6], words[7])
+    (bundleCount, lastFingerprint) = (words[0], words[1])
+    localHead = (Digest(words: words[2], words[3], words[4], words[5]), words[6], words[7])
   }
 
   var counters: [UInt64] {
-    let lane = own.lane.words
-    return [bundleCount, lastWord, lane.0, lane.1, lane.2, lane.3, own.number, own.time]
+    let lane = localHead.lane.words
+    return [bundleCount, lastFingerprint, lane.0, lane.1, lane.2, lane.3, localHead.number, localHead.time]
   }
 
   mutating func add(_ batch: StorageBatch, owner: NodeID?) {
     bundleCount += UInt64(batch.bundles.count)
-    lastWord = batch.bundles.last?.digest.words.0 ?? lastWord
-    trackOwnHead(batch.heads, owner: owner)
+    lastFingerprint = batch.bundles.last?.digest.words.0 ?? lastFingerprint
+    trackLocalHead(batch.heads, owner: owner)
   }
 
   /// Describes the data loss, if any, given the lanes' actual heads.
@@ -42,18 +42,19 @@ package struct LaneMark: Sendable {
       ? "log.db and log.tail lack \(bundleCount - storedCount) bundles that were durable" : nil
   }
 
-  /// Removes the mark of lanes that are being replaced, and records the own head to recover.
+  /// Removes the mark of lanes that are being replaced, and records the local lane's head as a
+  /// possible loss.
   package static func retire(of directory: String) throws(IOError) {
-    if let own = LaneMark(of: directory)?.own, own.number > 0 {
+    if let localHead = LaneMark(of: directory)?.localHead, localHead.number > 0 {
       try LossLog(in: Files.parent(of: directory)).add(
-        .bundles(LanePosition(lane: LaneID(digest: own.lane), number: own.number)))
+        .bundles(LanePosition(lane: LaneID(digest: localHead.lane), number: localHead.number)))
     }
     try JournalMark.remove(of: directory)
   }
 
-  private mutating func trackOwnHead(_ heads: [LaneHead], owner: NodeID?) {
-    for head in heads where head.node == owner && head.lastTime.raw >= own.time {
-      own = (head.lane.digest, head.number, head.lastTime.raw)
+  private mutating func trackLocalHead(_ heads: [LaneHead], owner: NodeID?) {
+    for head in heads where head.node == owner && head.lastTime.raw >= localHead.time {
+      localHead = (head.lane.digest, head.number, head.lastTime.raw)
     }
   }
 }

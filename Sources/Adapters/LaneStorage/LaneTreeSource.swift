@@ -4,7 +4,8 @@ internal import Merkle
 internal import Primitives
 internal import Records
 
-/// Reads hashes of complete subtrees of one lane's tree from tiles and headers.
+/// Reads hashes of complete subtrees of one lane's tree from tiles (stored subtree hashes) and
+/// headers.
 ///
 /// Heights that are multiples of `LaneTile.levelStep` are stored. Between two of them a hash is
 /// computed from at most 256 stored ones, which are read once and kept for the rest of the proof.
@@ -61,11 +62,11 @@ final class LaneTreeSource {
   /// The hash of a subtree that lies below the base.
   private func peak(_ subtree: SubtreeReference) throws -> Digest {
     let bit = UInt64(1) << UInt64(subtree.level)
-    let before = base.count & ~(bit | (bit - 1))
-    guard base.count & bit != 0, before == subtree.index << UInt64(subtree.level) else {
+    let leavesBefore = base.count & ~(bit | (bit - 1))
+    guard base.count & bit != 0, leavesBefore == subtree.index << UInt64(subtree.level) else {
       throw HistoryNotHeld(lane: position.lane, base: base.count)
     }
-    return base.peaks[before.nonzeroBitCount]
+    return base.peaks[leavesBefore.nonzeroBitCount]
   }
 
   /// Returns how many of a group's hashes start below the base; those are not read. A stored

@@ -2,7 +2,7 @@ internal import Merkle
 internal import Primitives
 internal import Records
 
-/// Derives the heads and tiles for recovered bundles.
+/// Derives the lane heads and tiles (stored subtree hashes) for recovered bundles.
 struct LogAppender {
   private(set) var heads: [LaneID: LaneHead] = [:]
   private(set) var batch = StorageBatch(sequence: 1)

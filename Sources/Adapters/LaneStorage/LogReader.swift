@@ -105,7 +105,7 @@ enum LogReader {
     of lane: Lane, _ connection: SQLiteConnection
   ) throws(SQLiteError) -> LaneOutline {
     let (name, end) = (lane.head.lane.digest.short, lane.head.number)
-    let recent = min(end - lane.baseNumber, UInt64(LaneOutline.recentMin))
+    let recentCount = min(end - lane.baseNumber, UInt64(LaneOutline.recentMin))
     let first = try connection.first(
       "SELECT number FROM bundles WHERE lane_index = ? ORDER BY number LIMIT 1",
       [.integer(lane.index)]
@@ -114,7 +114,7 @@ enum LogReader {
       throw connection.corruption(
         "lane \(name) begins with bundle \(first) after \(lane.baseNumber)")
     }
-    var outline = try LaneOutline(base: lane.baseNumber, sampledThrough: end - recent) {
+    var outline = try LaneOutline(base: lane.baseNumber, sampledThrough: end - recentCount) {
       (number) throws(SQLiteError) in
       let time = try connection.integer(
         "SELECT last_time FROM bundles WHERE lane_index = ? AND number = ?",
@@ -124,14 +124,14 @@ enum LogReader {
       }
       return HybridTime(raw: UInt64(bitPattern: time))
     }
-    let latest = try connection.rows(
+    let recentBundles = try connection.rows(
       """
       SELECT number, last_time, mark FROM bundles
       WHERE lane_index = ? AND number > ? ORDER BY number
       """,
-      [.integer(lane.index), .integer(Int64(end - recent))]
+      [.integer(lane.index), .integer(Int64(end - recentCount))]
     ) { (number: $0.unsigned(0), time: $0.unsigned(1), mark: $0.unsigned(2)) }
-    for bundle in latest {
+    for bundle in recentBundles {
       guard bundle.number == outline.last + 1 else {
         throw connection.corruption(
           "lane \(name) has bundle \(bundle.number) after \(outline.last)")

@@ -29,22 +29,22 @@ package struct SalvageReport: Hashable, Sendable {
 /// destroyed.
 struct LogSalvage {
   /// Bundles per transaction.
-  private static let groupCount = 256
+  private static let batchSize = 256
   /// The row ID skip distance at which reading gives up.
   private static let skipMax: Int64 = 1 << 40
 
   private let path: String
   /// `nil` if SQLite cannot open the file.
   private let source: SQLiteConnection?
-  private let rescued: SQLiteConnection
+  private let rescueDatabase: SQLiteConnection
   /// `nil` if all valid bundles go into `rescued.db`.
   private var target: LogWriter?
   /// The bundles already stored elsewhere, which are skipped.
-  private let held: Frontier?
+  private let storedFrontier: Frontier?
   /// The position after which a lane's bundles are dropped.
   private let withdrawal: LanePosition?
   /// Lanes with a proven fork. Dependencies on them count as satisfied.
-  private var forked: Set<LaneID> = []
+  private var forkedLanes: Set<LaneID> = []
   private var appender = LogAppender()
   private(set) var report = SalvageReport()
   /// Called after each group of bundles is committed.
@@ -52,19 +52,19 @@ struct LogSalvage {
 
   /// Opens the corrupt file and creates the new ones.
   init(
-    corrupt: String, target: String, rescued: SQLiteFile, withdrawal: LanePosition? = nil
+    corrupt: String, target: String, rescueDatabase: SQLiteFile, withdrawal: LanePosition? = nil
   ) throws(SQLiteError) {
-    try self.init(corrupt: corrupt, rescued: rescued, withdrawal: withdrawal, held: nil)
+    try self.init(corrupt: corrupt, rescueDatabase: rescueDatabase, withdrawal: withdrawal, storedFrontier: nil)
     self.target = try LogWriter(connection: DatabaseFile.log.file(at: target).open(.writer))
   }
 
-  /// Opens the corrupt file and creates `rescued.db` for all valid bundles beyond `held`.
+  /// Opens the corrupt file and creates `rescued.db` for all valid bundles beyond `storedFrontier`.
   init(
-    corrupt: String, rescued: SQLiteFile, withdrawal: LanePosition? = nil, held: Frontier?
+    corrupt: String, rescueDatabase: SQLiteFile, withdrawal: LanePosition? = nil, storedFrontier: Frontier?
   ) throws(SQLiteError) {
     path = corrupt
     self.withdrawal = withdrawal
-    self.held = held
+    self.storedFrontier = storedFrontier
     do throws(SQLiteError) {
       // SQLite would delete the write-ahead log of an empty file.
       source =
@@ -74,22 +74,22 @@ struct LogSalvage {
       guard error.isCorruptOrMismatched else { throw error }
       source = nil
     }
-    self.rescued = try rescued.open(.writer)
+    self.rescueDatabase = try rescueDatabase.open(.writer)
   }
 
   /// Copies the valid data, leaving complete, synced files with empty write-ahead logs.
   mutating func run(droppingMeta names: [String]) throws(SQLiteError) -> SalvageReport {
     if let withdrawal {
-      forked.insert(withdrawal.lane)
+      forkedLanes.insert(withdrawal.lane)
       // Drop withdrawn bundles that an earlier repair rescued.
-      try rescued.run(
+      try rescueDatabase.run(
         "DELETE FROM rescued WHERE lane = ? AND number > ?",
         [
           .bytes(withdrawal.lane.digest.bytes), .integer(Int64(clamping: withdrawal.number)),
         ])
     }
     if let source {
-      for proof in try proofs(in: source) { forked.insert(proof.lane) }
+      for proof in try proofs(in: source) { forkedLanes.insert(proof.lane) }
       try copyBundles(source)
     } else {
       report.gaps += 1
@@ -121,7 +121,7 @@ struct LogSalvage {
     }
     try pruneRescued()
     try target?.connection.checkpointAndTruncate()
-    try rescued.checkpointAndTruncate()
+    try rescueDatabase.checkpointAndTruncate()
     return report
   }
 
@@ -164,25 +164,25 @@ struct LogSalvage {
       report.withdrawn += 1
       return
     }
-    if let held {
-      if header.number > held[header.lane] {
-        try RescuedBundles.insert(stored, of: header, into: rescued)
+    if let storedFrontier {
+      if header.number > storedFrontier[header.lane] {
+        try RescuedBundles.insert(stored, of: header, into: rescueDatabase)
       }
       return
     }
     guard appender.isContinued(by: header), hasDependencies(header) else {
-      try RescuedBundles.insert(stored, of: header, into: rescued)
+      try RescuedBundles.insert(stored, of: header, into: rescueDatabase)
       return
     }
     appender.append(bundle)
     report.kept += 1
-    if appender.batch.bundles.count >= LogSalvage.groupCount { try commit() }
+    if appender.batch.bundles.count >= LogSalvage.batchSize { try commit() }
   }
 
   private func hasDependencies(_ header: BundleHeader) -> Bool {
     header.context.allSatisfy { position in
       appender.heads[position.lane]?.number ?? 0 >= position.number
-        || forked.contains(position.lane)
+        || forkedLanes.contains(position.lane)
     }
   }
 
@@ -195,11 +195,11 @@ struct LogSalvage {
   /// Deletes rescued bundles that have since been appended, and counts the rest.
   private mutating func pruneRescued() throws(SQLiteError) {
     for head in appender.heads.values {
-      try rescued.run(
+      try rescueDatabase.run(
         "DELETE FROM rescued WHERE lane = ? AND number <= ?",
         [.bytes(head.lane.digest.bytes), .integer(Int64(clamping: head.number))])
     }
-    let count = try rescued.integer("SELECT count(*) FROM rescued") ?? 0
+    let count = try rescueDatabase.integer("SELECT count(*) FROM rescued") ?? 0
     report.rescued = UInt64(clamping: count)
   }
 

@@ -29,20 +29,20 @@ extension LogWriter {
   ///   deleted then.
   func prune(to positions: [LanePosition]) throws -> [LaneHead] {
     var budget = PruningBudget()
-    var ends: [(row: Int64, head: LaneHead)] = []
+    var newBases: [(row: Int64, head: LaneHead)] = []
     for position in positions {
       guard let row = row(of: position.lane), position.number <= head(of: position.lane) else {
         preconditionFailure(
           "lane \(position.lane.digest.short) of \(head(of: position.lane)) bundles is to begin "
             + "after \(position.number)")
       }
-      if let head = try end(of: position, inRow: row, &budget) { ends.append((row, head)) }
+      if let head = try end(of: position, inRow: row, &budget) { newBases.append((row, head)) }
     }
-    guard !ends.isEmpty else { return [] }
+    guard !newBases.isEmpty else { return [] }
     try connection.transaction { () throws(SQLiteError) in
-      for end in ends { try remove(upTo: end.head, ofRow: end.row) }
+      for end in newBases { try remove(upTo: end.head, ofRow: end.row) }
     }
-    return ends.map(\.head)
+    return newBases.map(\.head)
   }
 
   /// Returns the lane's new base after this step; `nil` if nothing is pruned.
@@ -75,7 +75,7 @@ extension LogWriter {
     }
   }
 
-  /// Returns the headers to prune, with their stored marks.
+  /// Returns the headers to prune, each with its stored fingerprint (`mark`).
   private func leaves(
     ofRow row: Int64, after first: UInt64, upTo last: UInt64, _ budget: inout PruningBudget
   ) throws(SQLiteError) -> [(header: [UInt8], mark: UInt64)] {

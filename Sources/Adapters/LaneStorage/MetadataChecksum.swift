@@ -7,10 +7,10 @@ internal import Records
 /// the metadata.
 enum MetadataChecksum {
   /// Returns the checksum of the rows digest and the applied frontier.
-  static func rows(_ rowSet: [UInt8], applied: Frontier) -> Digest {
+  static func rows(_ rowsHash: [UInt8], applied: Frontier) -> Digest {
     var hasher = Blake2b(.storedValues)
-    hasher.update(UInt64(rowSet.count))
-    hasher.update(rowSet)
+    hasher.update(UInt64(rowsHash.count))
+    hasher.update(rowsHash)
     for entry in applied.entries {
       hasher.update(entry.lane.digest)
       hasher.update(entry.number)
@@ -19,16 +19,16 @@ enum MetadataChecksum {
   }
 
   /// Encodes the value of `row_set`, with its checksum.
-  static func stored(_ rowSet: [UInt8], applied: Frontier) -> [UInt8] {
-    rowSet + rows(rowSet, applied: applied).bytes
+  static func encode(_ rowsHash: [UInt8], applied: Frontier) -> [UInt8] {
+    rowsHash + rows(rowsHash, applied: applied).bytes
   }
 
   /// Decodes the value of `row_set`; `nil` if its checksum does not match `applied`.
-  static func open(_ stored: [UInt8]?, applied: Frontier) -> [UInt8]? {
-    guard let stored else { return applied.count == 0 ? [] : nil }
-    let rowSet = Array(stored.dropLast(Digest.byteCount))
-    guard rowSet.isEmpty || rowSet.count == LatticeHash.byteCount else { return nil }
-    return MetadataChecksum.stored(rowSet, applied: applied) == stored ? rowSet : nil
+  static func decode(_ encode: [UInt8]?, applied: Frontier) -> [UInt8]? {
+    guard let encode else { return applied.count == 0 ? [] : nil }
+    let rowsHash = Array(encode.dropLast(Digest.byteCount))
+    guard rowsHash.isEmpty || rowsHash.count == LatticeHash.byteCount else { return nil }
+    return MetadataChecksum.encode(rowsHash, applied: applied) == encode ? rowsHash : nil
   }
 
   /// Returns the checksum of the owner's metadata.
@@ -51,16 +51,16 @@ enum MetadataChecksum {
 
   /// Describes any corruption of the metadata; `nil` if it is intact.
   static func metaFinding(_ connection: SQLiteConnection) throws(SQLiteError) -> String? {
-    var stored: [UInt8]?
+    var encode: [UInt8]?
     for (key, value) in try LogSchema.allMeta(in: connection)
     where key.hasPrefix(LogSchema.reservedPrefix) {
       switch key {
-      case LogSchema.checksumKey: stored = value
+      case LogSchema.checksumKey: encode = value
       case LogSchema.cleanKey where value == [1]: break
       default: return "the named value \(key) does not belong to storage"
       }
     }
-    return try stored == meta(connection).bytes
+    return try encode == meta(connection).bytes
       ? nil : "the named values differ from the stored ones"
   }
 }

@@ -38,8 +38,8 @@ package struct OpenStorageError: Error, Sendable {
   init(_ error: any Error, in file: DatabaseFile, directory: String) {
     switch error {
     case let error as OpenStorageError: self = error
-    case let held as DirectoryLock.Held:
-      self.init(.locked(processIdentifier: held.processIdentifier), directory: directory)
+    case let lockError as DirectoryLock.Held:
+      self.init(.locked(processIdentifier: lockError.processIdentifier), directory: directory)
     case let error as IOError:
       self.init(.system(code: error.code, operation: error.operation), directory: directory)
     case let error as SQLiteError where error.isCorruptOrMismatched:

@@ -28,8 +28,8 @@ struct OpenedLog {
     if let finding = try MetadataChecksum.metaFinding(connection) {
       throw connection.corruption(finding)
     }
-    // SQLite's log has no parity, and after a power loss the mark may lag: its last commit may have
-    // been acknowledged.
+    // SQLite's write-ahead log has no parity, and the high-water mark may lag after a power loss,
+    // so a commit with an invalid frame may have been acknowledged.
     if let key = options.owner?.laneKey, SQLiteFile(path: connection.path).hasInvalidFrame {
       try connection.transaction { () throws(SQLiteError) in
         try LogSchema.setMeta(key, nil, in: connection)
@@ -58,7 +58,7 @@ struct OpenedLog {
 struct OpenedState {
   let connection: SQLiteConnection
   let applied: Frontier
-  let rowSet: [UInt8]
+  let rowsHash: [UInt8]
   let origin: StateOrigin
   /// The tables as the file stores them.
   let layout: [TableSchema]
@@ -71,13 +71,13 @@ struct OpenedState {
     if !file.exists { try Quarantine(directory: directory).move(StateSchema.file) }
     var origin = StateOrigin.schemaChanged
     do {
-      if let opened = try existing(file, tables, cacheBytes: cacheBytes) { return opened }
+      if let opened = try openFile(file, tables, cacheBytes: cacheBytes) { return opened }
       try file.remove()
     } catch let error as SQLiteError where error.isCorruptOrMismatched {
       origin = .corrupt(findings: [error.message])
       try Quarantine(directory: directory).move(StateSchema.file)
     }
-    guard let opened = try existing(file, tables, cacheBytes: cacheBytes, origin: origin) else {
+    guard let opened = try openFile(file, tables, cacheBytes: cacheBytes, origin: origin) else {
       let finding = "a new state.db lacks the tables it was created with"
       throw OpenStorageError(.logCorrupt(findings: [finding]), directory: directory)
     }
@@ -85,7 +85,7 @@ struct OpenedState {
   }
 
   /// Opens the file and adds missing tables; `nil` if it has a different schema.
-  private static func existing(
+  private static func openFile(
     _ file: SQLiteFile, _ tables: [TableSchema], cacheBytes: Int, origin: StateOrigin = .kept
   ) throws(SQLiteError) -> OpenedState? {
     let connection = try file.open(.writer, cacheBytes: cacheBytes)
@@ -101,11 +101,11 @@ struct OpenedState {
       }
     }
     let applied = try applied(connection)
-    guard let rowSet = try rowSet(connection, applied: applied) else {
+    guard let rowsHash = try rowsHash(connection, applied: applied) else {
       throw connection.corruption("the row hash does not match the applied bundles")
     }
     return OpenedState(
-      connection: connection, applied: applied, rowSet: rowSet,
+      connection: connection, applied: applied, rowsHash: rowsHash,
       origin: origin == .kept && connection.isNew ? .created : origin, layout: layout)
   }
 
@@ -131,10 +131,10 @@ struct OpenedState {
   }
 
   /// Reads the state of the rows digest; `nil` if its checksum does not match `applied`.
-  static func rowSet(
+  static func rowsHash(
     _ connection: SQLiteConnection, applied: Frontier
   ) throws(SQLiteError) -> [UInt8]? {
     let stored = try connection.bytes("SELECT state FROM row_set WHERE id = 1")
-    return MetadataChecksum.open(stored, applied: applied)
+    return MetadataChecksum.decode(stored, applied: applied)
   }
 }

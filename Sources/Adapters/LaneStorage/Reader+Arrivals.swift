@@ -8,12 +8,12 @@ extension Reader {
   /// one if any exists. Throws `HistoryNotHeld` if some of them were pruned or never stored.
   /// Bundles that the position covers are not scanned, however many are interleaved.
   package func bundles(
-    after seen: SwarmPosition, countMax: Int, bytesMax: Int
+    after cursor: SwarmPosition, countMax: Int, bytesMax: Int
   ) throws -> [SignedBundle] {
     try inLogSnapshot {
       var locations: [(row: Int64, position: LanePosition)] = []
-      for lane in try extents() where seen[lane.name] < lane.last {
-        let number = seen[lane.name]
+      for lane in try extents() where cursor[lane.name] < lane.last {
+        let number = cursor[lane.name]
         guard number >= lane.base else {
           throw HistoryNotHeld(lane: lane.name, base: lane.base)
         }
@@ -58,10 +58,10 @@ extension Reader {
   }
 
   private func stored(inRow row: Int64) throws -> StoredBundle {
-    let found = try log.first(
+    let bundle = try log.first(
       "SELECT header, signature, body FROM bundles WHERE id = ?", [.integer(row)]
     ) { StoredBundle($0, from: 0) }
-    guard let found else { throw StoredValueError("a bundle has vanished") }
-    return found
+    guard let bundle else { throw StoredValueError("a bundle has vanished") }
+    return bundle
   }
 }

@@ -47,18 +47,18 @@ extension Reader {
     ).map { $0[0] }
   }
 
-  /// Finds the full form of an abridged row in its table or in that table's `archive`; `nil` if
-  /// neither has it.
+  /// Finds the full form of an abridged row (one without its texts) in its table or in that table's
+  /// `archive`; `nil` if neither has it.
   package func complete(_ row: Row, of table: TableSchema, archive: TableSchema) throws -> Row? {
     guard row.isAbridged else { return row }
     // Rows are identified by their digest, so one that is found needs no flush.
-    if let found = try stored(row, of: table, in: committed) ?? stored(row, of: table, in: state) {
-      return found
+    if let fullRow = try stored(row, of: table, in: committedState) ?? stored(row, of: table, in: state) {
+      return fullRow
     }
-    let archived = try state.first(
+    let archivedBytes = try state.first(
       StateSchema.lookup(in: archive), [row[0], .bytes(row.digest.bytes)]
     ) { $0.bytes(2) }
-    return archived.flatMap(row.completed)
+    return archivedBytes.flatMap(row.completed)
   }
 
   private func stored(_ row: Row, of table: TableSchema, in connection: SQLiteConnection)
@@ -72,11 +72,12 @@ extension Reader {
     return try statement.find(row, of: table).flatMap { $0.digest == row.digest ? $0 : nil }
   }
 
-  /// Completes the rows that are committed and not archived, in one transaction.
+  /// Restores the texts of abridged rows in one transaction. Uncommitted and archived rows stay
+  /// abridged.
   package func complete(_ rows: [Row], of table: TableSchema) throws -> [Row] {
-    if !snapshot.isOpen { try committed.beginRead() }
-    defer { if !snapshot.isOpen { committed.endRead() } }
-    return try rows.map { $0.isAbridged ? try stored($0, of: table, in: committed) ?? $0 : $0 }
+    if !snapshot.isOpen { try committedState.beginRead() }
+    defer { if !snapshot.isOpen { committedState.endRead() } }
+    return try rows.map { $0.isAbridged ? try stored($0, of: table, in: committedState) ?? $0 : $0 }
   }
 
   private static func row(_ statement: SQLiteStatement, of table: TableSchema) throws -> Row {

@@ -6,14 +6,14 @@ package import Records
 /// A reader thread's view of both databases. It must not escape the closure that receives it.
 ///
 /// Rows are read from one snapshot. The lanes never lag the rows, but may grow or be pruned between
-/// reads. In another process, only `bundle(at:)` sees their tail.
+/// reads. In another process, only `bundle(at:)` sees the tail journal.
 package final class Reader {
   let log: SQLiteConnection
   /// `state.db` without the rows that are still buffered.
-  let committed: SQLiteConnection
+  let committedState: SQLiteConnection
   /// The last statement that looked up a row by its key.
   var lookup: (table: UInt16, statement: SQLiteStatement)?
-  private let buffered: RowStore?
+  private let rowBuffer: RowStore?
   /// The cached tail journal, for a reader that cannot flush it.
   private var tail: [SignedBundle] = []
   private(set) var snapshot: (isWanted: Bool, isOpen: Bool) = (false, false)
@@ -23,17 +23,17 @@ package final class Reader {
     try self.init(directory: directory, cacheBytes: 2_097_152)
   }
 
-  init(directory: String, cacheBytes: Int, buffered: RowStore? = nil) throws(SQLiteError) {
-    self.buffered = buffered
+  init(directory: String, cacheBytes: Int, rowBuffer: RowStore? = nil) throws(SQLiteError) {
+    self.rowBuffer = rowBuffer
     log = try DatabaseFile.log.file(in: directory).open(.reader, cacheBytes: cacheBytes)
-    committed = try DatabaseFile.state.file(in: directory).open(.reader, cacheBytes: cacheBytes)
+    committedState = try DatabaseFile.state.file(in: directory).open(.reader, cacheBytes: cacheBytes)
   }
 
   /// Runs `body` on a snapshot of the rows, taken at its first read.
   func inSnapshot<Value>(_ body: () throws -> Value) throws -> Value {
     snapshot.isWanted = true
     defer {
-      if snapshot.isOpen { committed.endRead() }
+      if snapshot.isOpen { committedState.endRead() }
       snapshot = (false, false)
     }
     return try body()
@@ -43,19 +43,19 @@ package final class Reader {
   /// `applied`, may then lack acknowledged steps.
   package func beginSnapshot(currentIn tables: [TableSchema]) throws {
     precondition(snapshot == (true, false), "a snapshot begins at the first read")
-    if buffered?.hasRows(of: tables) == true { try buffered?.commitRows() }
-    try committed.beginRead()
+    if rowBuffer?.hasRows(of: tables) == true { try rowBuffer?.commitRows() }
+    try committedState.beginRead()
     snapshot.isOpen = true
   }
 
   /// `state.db` with the rows of every acknowledged step.
   var state: SQLiteConnection {
     get throws {
-      guard !snapshot.isOpen else { return committed }
-      try buffered?.commitRows()
-      if snapshot.isWanted { try committed.beginRead() }
+      guard !snapshot.isOpen else { return committedState }
+      try rowBuffer?.commitRows()
+      if snapshot.isWanted { try committedState.beginRead() }
       snapshot.isOpen = snapshot.isWanted
-      return committed
+      return committedState
     }
   }
 
@@ -85,7 +85,7 @@ package final class Reader {
   package func writeThroughRows(
     _ sql: String, parameters: [ColumnValue], limit: Int
   ) throws -> [[ColumnValue]] {
-    try committed.rows(sql, parameters, limit: limit)
+    try committedState.rows(sql, parameters, limit: limit)
   }
 
   /// Returns the encoded bundles `from` through `to` of a lane in order, up to `bytesMax`, but at
@@ -153,7 +153,7 @@ package final class Reader {
   /// beyond the head. A missing bundle in between is corruption.
   package func bundle(at position: LanePosition) throws -> SignedBundle? {
     if let stored = try stored(at: position) { return try stored.decoded(at: position) }
-    if let found = try tailBundle(at: position) { return found }
+    if let tailEntry = try tailBundle(at: position) { return tailEntry }
     // The order matters: the lane may grow and be pruned concurrently.
     guard try position.number <= head(of: position.lane) else { return nil }
     if let stored = try stored(at: position) { return try stored.decoded(at: position) }
@@ -163,17 +163,17 @@ package final class Reader {
     return nil
   }
 
-  private func flushTail() throws { try buffered?.log.flush(forReader: true) }
+  private func flushTail() throws { try rowBuffer?.log.flush(forReader: true) }
 
   private func tailBundle(at position: LanePosition) throws -> SignedBundle? {
-    guard buffered == nil, try position.number > head(of: position.lane) else { return nil }
-    let isWanted = { (bundle: SignedBundle) in
+    guard rowBuffer == nil, try position.number > head(of: position.lane) else { return nil }
+    let isMatch = { (bundle: SignedBundle) in
       bundle.header.lane == position.lane && bundle.header.number == position.number
     }
-    if !tail.contains(where: isWanted) {
+    if !tail.contains(where: isMatch) {
       tail = try TailJournal.read(in: Files.parent(of: log.path)).bundles
     }
-    return tail.first(where: isWanted)
+    return tail.first(where: isMatch)
   }
 
   func stored(at position: LanePosition) throws(SQLiteError) -> StoredBundle? {

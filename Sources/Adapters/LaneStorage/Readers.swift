@@ -31,7 +31,7 @@ struct Readers: Sendable {
     do throws(SQLiteError) {
       for pool in counts.flatMap(repeatElement) {
         let reader = Mutex(
-          try Reader(directory: directory, cacheBytes: options.readerCacheBytes, buffered: rows))
+          try Reader(directory: directory, cacheBytes: options.readerCacheBytes, rowBuffer: rows))
         pool.start { pool in reader.withLock { while let work = pool.next() { work($0) } } }
       }
     } catch {

@@ -31,7 +31,7 @@ package struct RecoveredContent: Sendable {
   /// The bundles that the rows reflect; never ahead of the heads.
   package let applied: Frontier
   /// The state of the rows digest; empty if none was stored.
-  package let rowSet: [UInt8]
+  package let rowsHash: [UInt8]
   package let proofs: [EquivocationProof]
   /// Operations not yet published, in arrival order.
   package let withheld: [WithheldOperation]
@@ -70,7 +70,7 @@ package struct Recovery {
   package func forEachUnappliedBundle(_ body: (SignedBundle) throws -> Void) throws {
     let applied = content.applied
     let heads = content.heads
-    var reached = applied
+    var replayFrontier = applied
     guard let first = try firstUnappliedRow() else { return }
     let statement = try log.prepare(
       """
@@ -85,10 +85,10 @@ package struct Recovery {
       guard position.number > applied[position.lane], position.number <= heads[position.lane]
       else { continue }
       // Opening checked only the latest bundles for gaps.
-      guard position.number == reached[position.lane] + 1 else {
+      guard position.number == replayFrontier[position.lane] + 1 else {
         throw StoredValueError("does not follow its predecessor", at: position)
       }
-      reached[position.lane] = position.number
+      replayFrontier[position.lane] = position.number
       try body(StoredBundle(statement, from: 2).decoded(at: position))
     }
   }

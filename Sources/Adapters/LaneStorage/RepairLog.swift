@@ -34,7 +34,7 @@ package struct RepairLog: Sendable {
   package struct Marker: Hashable, Sendable {
     package let corruption: StorageCorruption
     /// The name suffix of the files that are set aside.
-    package let mark: String
+    package let suffix: String
     /// The position after which a lane's bundles are dropped, because another branch is final.
     package let withdrawal: LanePosition?
   }
@@ -66,9 +66,9 @@ package struct RepairLog: Sendable {
       return
     }
     try appendHistory(corruption.file.name, atMilliseconds: now)
-    let mark = existing?.mark ?? Quarantine(directory: directory).timestamp
+    let suffix = existing?.suffix ?? Quarantine(directory: directory).timestamp
     let findings = corruption.findings.map { String($0.map { $0.isNewline ? " " : $0 }) }
-    try write([corruption.file.name, mark] + findings, to: RepairLog.markerName)
+    try write([corruption.file.name, suffix] + findings, to: RepairLog.markerName)
   }
 
   /// Durably adds a repair of the named database to the history.
@@ -89,12 +89,12 @@ package struct RepairLog: Sendable {
   package func record(withdrawalAfter position: LanePosition) throws(Failure) -> StorageCorruption {
     let existing = try marker()
     if let existing, existing.corruption.file == .log { return existing.corruption }
-    let mark = existing?.mark ?? Quarantine(directory: directory).timestamp
+    let suffix = existing?.suffix ?? Quarantine(directory: directory).timestamp
     let finding = "a different version of the lane became final after bundle \(position.number)"
     let name = position.lane.digest.hexadecimal
     try write(
       [
-        DatabaseFile.log.name, mark, "\(RepairLog.withdrawalKeyword) \(name) \(position.number)",
+        DatabaseFile.log.name, suffix, "\(RepairLog.withdrawalKeyword) \(name) \(position.number)",
         finding,
       ],
       to: RepairLog.markerName)
@@ -117,7 +117,7 @@ package struct RepairLog: Sendable {
       findings = findings.dropFirst()
     }
     return Marker(
-      corruption: StorageCorruption(file, Array(findings)), mark: lines[1], withdrawal: withdrawal)
+      corruption: StorageCorruption(file, Array(findings)), suffix: lines[1], withdrawal: withdrawal)
   }
 
   /// Reads the started repairs, oldest first.

@@ -50,14 +50,14 @@ package final class RescuedBundles {
   package static func collect(
     from corrupt: String, into directory: String
   ) throws -> Int {
-    var held = Frontier()
+    var localFrontier = Frontier()
     for (lane, entry) in try LogWriter.entries(
       in: DatabaseFile.log.file(in: directory).open(.reader))
     {
-      held[lane] = entry.number
+      localFrontier[lane] = entry.number
     }
     do {
-      var salvage = try LogSalvage(corrupt: corrupt, rescued: database(in: directory), held: held)
+      var salvage = try LogSalvage(corrupt: corrupt, rescueDatabase: database(in: directory), storedFrontier: localFrontier)
       _ = try salvage.run(droppingMeta: [])
     }
     guard let rescued = try RescuedBundles(directory: directory) else { return 0 }
@@ -87,9 +87,9 @@ package final class RescuedBundles {
 
   /// Moves the pending bundles of a set-aside directory into its replacement. The database file
   /// moves last, so that a retry after a crash still finds it.
-  package static func move(from aside: String, into directory: String) throws(IOError) {
-    guard database(in: aside).exists else { return }
-    try database(in: aside).move(to: database(in: directory).path)
+  package static func move(from oldDirectory: String, into directory: String) throws(IOError) {
+    guard database(in: oldDirectory).exists else { return }
+    try database(in: oldDirectory).move(to: database(in: directory).path)
   }
 
   /// Returns up to `limit` encoded bundles that extend `frontier`, in causal order. Deletes the
@@ -99,9 +99,9 @@ package final class RescuedBundles {
     holding frontier: Frontier, limit: Int, stopped: Set<LaneID> = []
   ) throws(SQLiteError) -> [[UInt8]] {
     guard let connection else { return [] }
-    var held = frontier
-    for lane in stopped { held[lane] = UInt64(Int64.max) }
-    try remove(upTo: held)
+    var localFrontier = frontier
+    for lane in stopped { localFrontier[lane] = UInt64(Int64.max) }
+    try remove(upTo: localFrontier)
     var frames: [[UInt8]] = []
     var madeProgress = true
     while madeProgress {
@@ -109,9 +109,9 @@ package final class RescuedBundles {
       for lane in lanes {
         // Round-robin, so that no lane starves the others.
         guard frames.count < limit,
-          let frame = try readyFrame(lane, held[lane] + 1, held, connection)
+          let frame = try readyFrame(lane, localFrontier[lane] + 1, localFrontier, connection)
         else { continue }
-        held[lane] += 1
+        localFrontier[lane] += 1
         frames.append(frame)
         madeProgress = true
       }
@@ -121,7 +121,7 @@ package final class RescuedBundles {
 
   /// Returns a pending bundle's encoding if its dependencies are satisfied.
   private func readyFrame(
-    _ lane: LaneID, _ number: UInt64, _ held: Frontier, _ connection: SQLiteConnection
+    _ lane: LaneID, _ number: UInt64, _ localFrontier: Frontier, _ connection: SQLiteConnection
   ) throws(SQLiteError) -> [UInt8]? {
     let stored = try connection.first(
       "SELECT header, signature, body FROM rescued WHERE lane = ? AND number = ?",
@@ -130,7 +130,7 @@ package final class RescuedBundles {
     // A bundle that is corrupt here too must come from a peer.
     guard let stored,
       let bundle = try? stored.decoded(at: LanePosition(lane: lane, number: number)),
-      bundle.header.context.allSatisfy({ held[$0.lane] >= $0.number })
+      bundle.header.context.allSatisfy({ localFrontier[$0.lane] >= $0.number })
     else { return nil }
     return stored.wireForm
   }

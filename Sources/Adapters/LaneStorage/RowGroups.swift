@@ -1,6 +1,6 @@
 internal import Records
 
-/// The layout of a table that `isGrouped`.
+/// The layout of a table whose rows are grouped by their first column (`isGrouped`).
 ///
 /// A node-local number replaces the first column, which is a hash. So the groups that are being
 /// filled are adjacent in the index, and a commit rewrites a few pages instead of some per group.
@@ -24,7 +24,7 @@ struct RowGroups {
       keyColumnCount: table.keyColumnCount)
   }
 
-  /// The statements that create the numbers and the view.
+  /// The statements that create the table of group numbers and the view.
   var definition: [String] {
     let names = table.columns.map(\.name).joined(separator: ", ")
     return [
@@ -34,13 +34,13 @@ struct RowGroups {
     ]
   }
 
-  /// The expression for the number of the group that a parameter names.
+  /// The SQL expression that looks up a group's number by its key.
   var number: String { "(SELECT row_group FROM \(groups) WHERE \(key) = ?)" }
 
   /// The statement that numbers a group, unless it has a number.
   var insertion: String { "INSERT INTO \(groups) (\(key)) VALUES (?) ON CONFLICT DO NOTHING" }
 
-  /// The statement that deletes the number of a group, if that is empty.
+  /// The statement that deletes an empty group's number.
   var removal: String {
     "DELETE FROM \(groups) WHERE \(key) = ? AND NOT EXISTS"
       + " (SELECT 1 FROM \(rows.name) WHERE row_group = \(groups).row_group)"

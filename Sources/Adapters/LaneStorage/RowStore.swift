@@ -13,10 +13,10 @@ final class RowStore: Sendable {
     var steps: [StateWriter.Step] = []
     var rowCount = 0
     var byteCount = 0
-    /// For each table, the number of steps up to the last one with a row of it.
+    /// For each table, the step count when it was last written.
     var lastSteps: [UInt16: Int] = [:]
-    /// The steps that were committed before these.
-    var storedCount = 0
+    /// The number of steps committed so far.
+    var committedCount = 0
     var isTimerSet = false
     var isLowOnSpace: Bool
     var commits: UInt64 = 0
@@ -99,7 +99,7 @@ final class RowStore: Sendable {
     let (isBlocking, signal) = buffer.withLock { buffer -> (Bool, Signal?) in
       let wasFull = WriteBehind.isFull(rows: buffer.rowCount, bytes: buffer.byteCount)
       buffer.steps.append(step)
-      for table in tables { buffer.lastSteps[table] = buffer.storedCount + buffer.steps.count }
+      for table in tables { buffer.lastSteps[table] = buffer.committedCount + buffer.steps.count }
       buffer.rowCount += step.rows.count
       buffer.byteCount += step.byteCount
       let isBlocking =
@@ -117,7 +117,7 @@ final class RowStore: Sendable {
   /// Whether any of `tables` has an uncommitted row.
   func hasRows(of tables: [TableSchema]) -> Bool {
     buffer.withLock { buffer in
-      tables.contains { buffer.lastSteps[$0.number] ?? 0 > buffer.storedCount }
+      tables.contains { buffer.lastSteps[$0.number] ?? 0 > buffer.committedCount }
     }
   }
 
@@ -129,7 +129,7 @@ final class RowStore: Sendable {
 
   /// Commits every step that was added before the call, on any thread.
   func commitRows() throws(StorageFailure) {
-    guard let target = buffer.withLock({ $0.steps.isEmpty ? nil : $0.storedCount + $0.steps.count })
+    guard let target = buffer.withLock({ $0.steps.isEmpty ? nil : $0.committedCount + $0.steps.count })
     else { return }
     do throws(StorageFailure) {
       try options.reserve.retryWhileFull({ $0.underlying?.isDiskFull == true }) {
@@ -159,14 +159,14 @@ final class RowStore: Sendable {
   private func commit(through target: Int, _ writer: inout StateWriter) throws(SQLiteError) {
     guard
       let steps = buffer.withLock({
-        $0.storedCount < target ? Array($0.steps.prefix(target - $0.storedCount)) : nil
+        $0.committedCount < target ? Array($0.steps.prefix(target - $0.committedCount)) : nil
       })
     else { return }
     try writer.commit(steps)
     let isLowOnSpace = WriteBehind.isLowOnSpace(writer.connection.path)
     buffer.withLock { buffer in
       buffer.steps.removeFirst(steps.count)
-      buffer.storedCount += steps.count
+      buffer.committedCount += steps.count
       buffer.rowCount -= steps.reduce(0) { $0 + $1.rows.count }
       buffer.byteCount -= steps.reduce(0) { $0 + $1.byteCount }
       buffer.isLowOnSpace = isLowOnSpace

@@ -25,7 +25,8 @@ struct RowUpserts {
             groups: RowGroups($0).map { ($0.insertion, $0.removal) })
         )
       })
-    // A row that is replaced within one commit must reach its archive too.
+    // A row that is replaced within one commit must also reach its archive, the table of replaced
+    // rows.
     keyColumnCounts = RowOrder.keyColumnCounts(of: schemas.filter { $0.archive == nil })
   }
 
@@ -55,14 +56,14 @@ struct RowUpserts {
     try clearArchives(after: rows, connection)
   }
 
-  /// The rows of a table with an archive are removed together with all that share their first
-  /// column.
+  /// Deletes the archived rows that share their first column with a removed row; such rows are
+  /// always removed together.
   private func clearArchives(after rows: [Row], _ connection: SQLiteConnection) throws(SQLiteError)
   {
-    var cleared: Set<ColumnValue> = []
+    var clearedKeys: Set<ColumnValue> = []
     for row in rows where row.isRemoval {
       guard let archive = tables[row.table]?.schema.archive.flatMap({ tables[$0]?.schema }),
-        cleared.insert(row[0]).inserted
+        clearedKeys.insert(row[0]).inserted
       else { continue }
       try connection.run(
         "DELETE FROM \(archive.name) WHERE \(archive.columns[0].name) = ?", [row[0]])

@@ -83,7 +83,7 @@ struct StateCheck {
     guard isFullyRead else { return }
     let stored: [UInt8]?
     do throws(SQLiteError) {
-      stored = try OpenedState.rowSet(connection, applied: OpenedState.applied(connection))
+      stored = try OpenedState.rowsHash(connection, applied: OpenedState.applied(connection))
     } catch {
       report.add(error, .rows, "the row hash cannot be read")
       return

@@ -27,7 +27,8 @@ enum StateSchema {
 
   /// A file's schema, according to its stored definition.
   struct Content {
-    /// All tables as this file stores them: one from format version 8 or earlier is not grouped.
+    /// All tables as this file stores them. Files of format version 8 or earlier have no grouped
+    /// tables.
     let layout: [TableSchema]
     /// The tables that exist in the file.
     let tables: [TableSchema]
@@ -37,16 +38,16 @@ enum StateSchema {
     /// Compares a file's schema with `tables`; `nil` if it has unknown definitions.
     init?(_ state: SQLiteConnection, of tables: [TableSchema]) throws(SQLiteError) {
       let text = try state.text("SELECT value FROM state_meta WHERE key = 'definition'")
-      let found = text.split(separator: separator).map { String($0) }
+      let storedSQL = text.split(separator: separator).map { String($0) }
       layout = tables.map { table in
-        var plain = table
-        plain.isGrouped = false
-        return found.contains(StateSchema.creation(of: plain)) ? plain : table
+        var ungroupedTable = table
+        ungroupedTable.isGrouped = false
+        return storedSQL.contains(StateSchema.creation(of: ungroupedTable)) ? ungroupedTable : table
       }
-      let known = StateSchema.definition(of: layout)
-      guard found.allSatisfy(known.contains) else { return nil }
-      missing = known.filter { !found.contains($0) }
-      self.tables = layout.filter { found.contains(StateSchema.creation(of: $0)) }
+      let expectedSQL = StateSchema.definition(of: layout)
+      guard storedSQL.allSatisfy(expectedSQL.contains) else { return nil }
+      missing = expectedSQL.filter { !storedSQL.contains($0) }
+      self.tables = layout.filter { storedSQL.contains(StateSchema.creation(of: $0)) }
     }
   }
 

@@ -11,7 +11,7 @@ struct StateWriter {
     var sequence: UInt64
     var rows: [Row] = []
     /// The resulting rows digest; empty if no row changed.
-    var rowSet: [UInt8] = []
+    var rowsHash: [UInt8] = []
     var applied: [LaneID: UInt64] = [:]
     /// The approximate memory size.
     var byteCount = 0
@@ -20,14 +20,14 @@ struct StateWriter {
   let connection: SQLiteConnection
   private let upserts: RowUpserts
   private var applied: Frontier
-  private var rowSet: [UInt8]
+  private var rowsHash: [UInt8]
 
   /// Takes ownership of an open connection, given the file's current digest and applied frontier.
   init(
-    connection: SQLiteConnection, tables: [TableSchema], rowSet: [UInt8], applied: Frontier
+    connection: SQLiteConnection, tables: [TableSchema], rowsHash: [UInt8], applied: Frontier
   ) {
     self.connection = connection
-    self.rowSet = rowSet
+    self.rowsHash = rowsHash
     self.applied = applied
     upserts = RowUpserts(tables)
   }
@@ -40,7 +40,7 @@ struct StateWriter {
         // Rewriting the same value would dirty no page, and so sync nothing.
         try connection.run("DELETE FROM row_set")
         try StateSchema.store(
-          rowHash: MetadataChecksum.stored(rowSet, applied: applied), in: connection)
+          rowHash: MetadataChecksum.encode(rowsHash, applied: applied), in: connection)
       }
     } catch {
       try connection.setDurability(.checkpoint)
@@ -54,9 +54,9 @@ struct StateWriter {
     let rows = group.flatMap(\.rows)
     let applied = group.reduce(into: [LaneID: UInt64]()) { $0.merge($1.applied) { $1 } }
     guard !rows.isEmpty || !applied.isEmpty else { return }
-    if let state = group.last(where: { !$0.rowSet.isEmpty })?.rowSet { rowSet = state }
+    if let state = group.last(where: { !$0.rowsHash.isEmpty })?.rowsHash { rowsHash = state }
     for (lane, number) in applied { self.applied[lane] = number }
-    let checksummed = MetadataChecksum.stored(rowSet, applied: self.applied)
+    let encodedHash = MetadataChecksum.encode(rowsHash, applied: self.applied)
     try connection.transaction { () throws(SQLiteError) in
       try upserts.store(rows, in: connection)
       let advance = try connection.cached(
@@ -67,7 +67,7 @@ struct StateWriter {
       for (lane, number) in applied {
         try advance.run([.bytes(lane.digest.bytes), .integer(Int64(bitPattern: number))])
       }
-      try StateSchema.store(rowHash: checksummed, in: connection)
+      try StateSchema.store(rowHash: encodedHash, in: connection)
     }
   }
 }

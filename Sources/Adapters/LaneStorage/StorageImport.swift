@@ -35,12 +35,12 @@ package final class StorageImport {
   ///
   /// - Parameters:
   ///   - lanes: the head of every lane, which becomes its base.
-  ///   - rowSet: the state of the rows digest.
+  ///   - rowsHash: the state of the rows digest.
   ///   - proofs: equivocation proofs.
   ///   - values: metadata, as for `SwarmStorage.setMeta`.
   /// - Throws: `SQLiteError` or `IOError`; the caller must then remove the directory.
   package func finish(
-    lanes: [LaneHead], rowSet: [UInt8], proofs: [EquivocationProof],
+    lanes: [LaneHead], rowsHash: [UInt8], proofs: [EquivocationProof],
     values: [(key: String, bytes: [UInt8])]
   ) throws {
     try upserts.store(pending.removeAll(), in: state)
@@ -54,7 +54,7 @@ package final class StorageImport {
         ])
     }
     try state.endBulk { () throws(SQLiteError) in
-      try StateSchema.store(rowHash: MetadataChecksum.stored(rowSet, applied: applied), in: state)
+      try StateSchema.store(rowHash: MetadataChecksum.encode(rowsHash, applied: applied), in: state)
     }
     for (offset, head) in lanes.enumerated() {
       try LogWriter.store(head, row: Int64(offset + 1), in: log)

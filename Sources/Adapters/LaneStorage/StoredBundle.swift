@@ -54,7 +54,8 @@ struct StoredBundle {
     )
   }
 
-  /// The value of the column `body`. It is compressed if it is shorter than the header says.
+  /// Returns the value of the `body` column. A value shorter than the header's body length is
+  /// compressed.
   static func column(for bundle: SignedBundle) -> [UInt8] {
     let body = SignedBundle.body(of: bundle.operations)
     return body.count < compressedBytesMin ? body : Zstandard.compressed(body) ?? body

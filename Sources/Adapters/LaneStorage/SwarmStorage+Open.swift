@@ -88,7 +88,7 @@ private struct Opener: Sendable {
     let log = try wrap(.log) { try OpenedLog(directory: directory, options) }
     let state = try wrap(.state) { try openRows(behind: log.store) }
     let content = RecoveredContent(
-      lanes: log.lanes, applied: state.applied, rowSet: state.rowSet, proofs: log.proofs,
+      lanes: log.lanes, applied: state.applied, rowsHash: state.rowsHash, proofs: log.proofs,
       withheld: log.withheld, wasClosed: log.wasClosed, stateOrigin: state.origin)
     let heads = content.heads
     for entry in content.applied.entries where entry.number > heads[entry.lane] {
@@ -101,23 +101,23 @@ private struct Opener: Sendable {
         .rowsLost(lane: lane.head.lane, base: lane.base?.number ?? 0), directory: directory)
     }
     try wrap(.log) {
-      let cleared = try log.store.withWriter(.meta) { log in
+      let result = try log.store.withWriter(.meta) { log in
         Result { try LogSchema.setMeta(LogSchema.cleanKey, nil, in: log.connection) }
       }
-      try cleared.get()
+      try result.get()
     }
     return (WriterCore(log: log.store, state: state.store), content)
   }
 
   private func openRows(behind log: LogStore) throws -> (
-    store: RowStore, applied: Frontier, rowSet: [UInt8], origin: StateOrigin
+    store: RowStore, applied: Frontier, rowsHash: [UInt8], origin: StateOrigin
   ) {
     let state = try OpenedState.open(
       directory: directory, tables: tables, cacheBytes: options.stateCacheBytes)
-    let (applied, rowSet, origin) = (state.applied, state.rowSet, state.origin)
+    let (applied, rowsHash, origin) = (state.applied, state.rowsHash, state.origin)
     let writer = StateWriter(
-      connection: state.connection, tables: state.layout, rowSet: rowSet, applied: applied)
-    return (try RowStore(writer, behind: log, in: directory, options), applied, rowSet, origin)
+      connection: state.connection, tables: state.layout, rowsHash: rowsHash, applied: applied)
+    return (try RowStore(writer, behind: log, in: directory, options), applied, rowsHash, origin)
   }
 
   /// Opens the read and checkpoint connections.

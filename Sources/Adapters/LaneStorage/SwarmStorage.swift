@@ -160,8 +160,8 @@ package final class SwarmStorage: Sendable {
   ) -> Admission {
     checkMeta(key, value)
     return writer.request { shared in
-      guard shared.requests.values.count < MetaRequest.pendingMax else { return false }
-      shared.requests.values.append(MetaRequest(key: key, value: value, completion: completion))
+      guard shared.requests.metaUpdates.count < MetaRequest.pendingMax else { return false }
+      shared.requests.metaUpdates.append(MetaRequest(key: key, value: value, completion: completion))
       return true
     }
   }
@@ -210,7 +210,7 @@ package final class SwarmStorage: Sendable {
         return try reader.inSnapshot { try work(reader) }
       } catch {
         writer.fail(
-          StorageFailure(.state, error as? SQLiteError ?? slot?.committed.corruption("\(error)")))
+          StorageFailure(.state, error as? SQLiteError ?? slot?.committedState.corruption("\(error)")))
         return nil
       }
     }
@@ -218,7 +218,7 @@ package final class SwarmStorage: Sendable {
 
   /// Returns a dedicated reader for bulk reads, to be used by one thread.
   package func makeReader(cacheBytes: Int = 2_097_152) throws -> Reader {
-    try Reader(directory: directory, cacheBytes: cacheBytes, buffered: files.core.state)
+    try Reader(directory: directory, cacheBytes: cacheBytes, rowBuffer: files.core.state)
   }
 
   // MARK: Scrubbing

@@ -30,7 +30,7 @@ extension TailRecord {
 /// from the first such group until storage is closed or recovered.
 ///
 /// Two header blocks hold the salt of the frames, so that a torn or corrupt one loses nothing. A
-/// new salt voids all frames.
+/// new salt invalidates all frames.
 package struct TailJournal {
   package static let name = "log.tail"
   /// The blocks before the frames.
@@ -135,7 +135,7 @@ package struct TailJournal {
   package static func restorableBlocks(in directory: String) throws -> [RestorableBlock] {
     let (mark, scan) = (LaneMark(of: directory), try read(in: directory))
     return scan.restorableBlocks.filter {
-      $0.frame < scan.lastFrame || scan.bundles.last?.digest.words.0 == mark?.lastWord
+      $0.frame < scan.lastFrame || scan.bundles.last?.digest.words.0 == mark?.lastFingerprint
     }
   }
 

@@ -183,7 +183,7 @@ struct LaneTreeBuilder {
       tiles = [:]
     }
     // Threads read different snapshots, so this segment may include bundles pruned since.
-    let prunedCount = range.count + 1 - min(range.count + 1, segment.first)
+    let prunedCount = range.count + 1 - min(range.count + 1, segment.firstNumber)
     for digest in segment.digests.dropFirst(Int(prunedCount)) {
       guard let digest else { return false }
       range.append(digest) { subtree, hash in

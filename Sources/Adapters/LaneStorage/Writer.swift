@@ -22,7 +22,7 @@ struct Writer: GroupLog {
   mutating func write(_ group: [QueuedStep], for writer: GroupWriter<Writer>) throws(StorageFailure)
   {
     defer { requests = WriterRequests() }
-    for request in requests.values {
+    for request in requests.metaUpdates {
       try core.storeMeta(request.key, request.value)
       request.completion()
     }

@@ -13,10 +13,10 @@ struct QueuedStep: Sendable {
   init(_ batch: StorageBatch, applied: Frontier? = nil) {
     self.batch = batch
     self.applied = applied
-    let rest = batch.withheld.reduce(batch.rowsHash.count + batch.rowByteCount) {
+    let otherBytes = batch.withheld.reduce(batch.rowsHash.count + batch.rowByteCount) {
       $0 + $1.bytes.count
     }
-    byteCount = batch.bundles.reduce(rest) { $0 + $1.header.bodyByteCount + 512 }
+    byteCount = batch.bundles.reduce(otherBytes) { $0 + $1.header.bodyByteCount + 512 }
   }
 }
 
@@ -45,11 +45,11 @@ struct WriterCore: Sendable {
         applied[entry.lane] = max(entry.number, applied[entry.lane] ?? 0)
       }
     }
-    let rowSet = batches.last { !$0.rowsHash.isEmpty }?.rowsHash ?? []
+    let rowsHash = batches.last { !$0.rowsHash.isEmpty }?.rowsHash ?? []
     try state.add(
       StateWriter.Step(
-        sequence: batches.last?.sequence ?? 0, rows: rows, rowSet: rowSet, applied: applied,
-        byteCount: batches.reduce(rowSet.count + 256) { $0 + $1.rowByteCount }))
+        sequence: batches.last?.sequence ?? 0, rows: rows, rowsHash: rowsHash, applied: applied,
+        byteCount: batches.reduce(rowsHash.count + 256) { $0 + $1.rowByteCount }))
   }
 
   /// Durably stores or removes a metadata value.

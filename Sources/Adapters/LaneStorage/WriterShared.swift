@@ -19,11 +19,11 @@ struct MetaRequest: Sendable {
   let completion: @Sendable () -> Void
 }
 
-/// The work without a sequence that waits for the next group.
+/// The unsequenced requests that wait for the next group commit.
 struct WriterRequests: Sendable {
   /// Metadata updates, stored before the group.
-  var values: [MetaRequest] = []
-  /// The bundles to prune after it.
+  var metaUpdates: [MetaRequest] = []
+  /// The pruning to run after the group.
   var pruning: PruneRequest?
 }
 

@@ -71,7 +71,7 @@ package final class SwarmHost {
   /// subscribers, and whether they change memories.
   private var batchesInFlight:
     [(
-      sequence: UInt64, heads: [LaneHead], rowSet: [UInt8], bundles: [SignedBundle],
+      sequence: UInt64, heads: [LaneHead], rowsHash: [UInt8], bundles: [SignedBundle],
       hasMemories: Bool
     )] = []
   /// Batches waiting for space in the storage queue, oldest first.
@@ -224,7 +224,7 @@ package final class SwarmHost {
   func markDurable(through sequence: UInt64) {
     while let first = batchesInFlight.first, first.sequence <= sequence {
       for head in first.heads { durableHeads[head.lane] = head }
-      if !first.rowSet.isEmpty { durableRowSet = first.rowSet }
+      if !first.rowsHash.isEmpty { durableRowSet = first.rowsHash }
       if !first.bundles.isEmpty { feedObserver?.becameDurable(first.bundles) }
       recordOwn(first.bundles, isDurable: true)
       if first.hasMemories { memories?.recordChange() }

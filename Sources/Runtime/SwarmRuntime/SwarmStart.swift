@@ -190,14 +190,14 @@ package enum SwarmStart {
     cachedMax: Int? = nil,
     _ logger: Logger = .silent
   ) throws {
-    if let known, known.rowsHash.bytes == recovery.content.rowSet {
+    if let known, known.rowsHash.bytes == recovery.content.rowsHash {
       tables = known
       return
     }
     tables = try SwarmRepair.detectingCorruptRows {
       try LiveTables(
         restoring: ProgressReportingRows(reader: recovery.reader, logger: logger),
-        rowsHash: recovery.content.rowSet, cachedMax: cachedMax)
+        rowsHash: recovery.content.rowsHash, cachedMax: cachedMax)
     }
   }
 

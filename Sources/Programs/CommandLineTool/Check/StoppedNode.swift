@@ -201,7 +201,7 @@ struct StoppedNode {
           + "\(salvage.rejected) lost"
           + (salvage.gaps > 0 ? ", besides those on unreadable pages" : ""))
     }
-    return lines + report.setAside.map { "set aside as \($0)" }
+    return lines + report.quarantinedPaths.map { "set aside as \($0)" }
   }
 
   // MARK: Raft log

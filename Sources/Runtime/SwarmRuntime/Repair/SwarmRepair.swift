@@ -84,7 +84,7 @@ enum SwarmRepair {
       directory: directory, droppedMeta: [NodeConfiguration.epochKey],
       didAdvance: { setup.logger.report(.advanced) })
     guard let report = try repair.run() else { return }
-    var fields = [LogField("setAside", report.setAside.joined(separator: " "))]
+    var fields = [LogField("setAside", report.quarantinedPaths.joined(separator: " "))]
     if let salvage = report.salvage {
       fields += [
         LogField("kept", "\(salvage.kept)"), LogField("rescued", "\(salvage.rescued)"),

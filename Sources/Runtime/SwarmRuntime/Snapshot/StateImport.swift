@@ -106,7 +106,7 @@ final class StateImport {
     if let rowSet = self.state.tables?.rowsHash.bytes {
       try swarm?.submit { [changes] database in
         try database.add(changes)
-        try database.finish(lanes: heads, rowSet: rowSet, proofs: [], values: values)
+        try database.finish(lanes: heads, rowsHash: rowSet, proofs: [], values: values)
       }
     }
     try ledger?.submit { database in
