@@ -151,7 +151,7 @@ extension LedgerTransaction {
         codes: [0, UInt32(height), UInt32.max])
     }
     events.append(BlockEvents(height: height, bytes: [low, 1, 2, 3]))
-    values.append(("progress", [low]))
+    metadata.append(("progress", [low]))
   }
 }
 

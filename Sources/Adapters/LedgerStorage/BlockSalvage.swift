@@ -4,8 +4,9 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// The final blocks after an invalid frame of the write-ahead log. SQLite drops them, and a single
-/// node has no other copy. Executing them again restores the rest.
+/// Recovers the final blocks that follow an invalid frame of the write-ahead log. SQLite drops
+/// them, and a single-node cluster has no other copy. Re-executing the blocks restores the rest of
+/// the ledger.
 struct BlockSalvage {
   private var blocks: [UInt64: FinalBlock] = [:]
   private var epochRecords: Set<[ColumnValue]> = []
@@ -13,13 +14,13 @@ struct BlockSalvage {
   /// Reads the log of a closed database.
   init(_ file: SQLiteFile) throws {
     guard file.exists, file.hasInvalidFrame else { return }
-    var seen: Set<[ColumnValue]> = []
+    var seenRecords: Set<[ColumnValue]> = []
     try PageScan(file.path, readsLog: true).forEachRecord(of: [.logged]) { record in
       if record.count == 5, record[0] == .null, record[1].blob.count > Digest.byteCount {
         epochRecords.insert(record)
       }
       // Records of other tables and corrupt ones do not decode.
-      guard record.count == 8, seen.insert(record).inserted,
+      guard record.count == 8, seenRecords.insert(record).inserted,
         let header = try? BlockHeader(decoding: record[4].blob),
         case .success(let block) = StoredBlock(
           [.integer(Int64(clamping: header.height)), record[1]] + record[4...]
@@ -33,12 +34,12 @@ struct BlockSalvage {
   /// epoch, so the last one is left to the vote journal and the peers.
   func restore(into database: LedgerDatabase) throws(LedgerError) {
     // A ledger that has lost its first epoch has lost its first state too, and is rebuilt.
-    guard !blocks.isEmpty, let known = try database.reads.epochs().last?.epoch else { return }
+    guard !blocks.isEmpty, let lastEpoch = try database.reads.epochs().last?.epoch else { return }
     let tip = try database.reads.tip()
     var (height, hash) = (tip?.height ?? 0, tip?.block.hash ?? database.reads.chain.digest)
     var transaction = LedgerTransaction()
     while let block = blocks[height + 1], block.block.header.parentHash == hash,
-      let next = blocks[height + 2]?.block.header.epoch, next <= known || epoch(next) != nil
+      let next = blocks[height + 2]?.block.header.epoch, next <= lastEpoch || epoch(next) != nil
     {
       transaction.blocks.append(block)
       (height, hash) = (block.height, block.block.hash)
@@ -47,17 +48,17 @@ struct BlockSalvage {
       transaction.blocks.removeLast()
     }
     guard let last = transaction.blocks.last, let next = blocks[last.height + 1] else { return }
-    transaction.epochs = stride(from: known, through: next.block.header.epoch, by: 1).compactMap(
+    transaction.epochs = stride(from: lastEpoch, through: next.block.header.epoch, by: 1).compactMap(
       epoch
-    ).filter { $0.epoch > known || $0.handover != nil }
+    ).filter { $0.epoch > lastEpoch || $0.handover != nil }
     try database.commit(transaction, durable: true)
   }
 
   private func epoch(_ number: UInt64) -> LedgerEpoch? {
     // The checksum covers the number, so only this epoch's records decode.
-    let found = epochRecords.compactMap {
+    let candidates = epochRecords.compactMap {
       try? StoredEpoch.decoded([.integer(Int64(clamping: number))] + $0.dropFirst()).get()
     }
-    return found.first { $0.handover != nil } ?? found.first
+    return candidates.first { $0.handover != nil } ?? candidates.first
   }
 }

@@ -40,8 +40,8 @@ extension LedgerDatabase {
       let salvage = try LedgerError.wrapping(in: directory) {
         try BlockSalvage(LedgerSchema.database(in: directory))
       }
-      let opened = try openFile(directory, chain, tables, options)
-      let database = try LedgerDatabase(opened, lock: lock, options: options)
+      let ledger = try openFile(directory, chain, tables, options)
+      let database = try LedgerDatabase(ledger, lock: lock, options: options)
       try salvage.restore(into: database)
       return database
     } catch {
@@ -59,9 +59,9 @@ extension LedgerDatabase {
       defer { lock.release() }
       // The stored trie is valid only for this file's rows.
       try TreeFile.remove(from: directory)
-      let aside = Quarantine(directory: directory, files: [LedgerSchema.file])
-      try aside.move(LedgerSchema.file)
-      return aside.path(of: LedgerSchema.file)
+      let quarantine = Quarantine(directory: directory, files: [LedgerSchema.file])
+      try quarantine.move(LedgerSchema.file)
+      return quarantine.path(of: LedgerSchema.file)
     }
   }
 
@@ -92,16 +92,16 @@ extension LedgerDatabase {
       try LedgerSchema.database(in: directory).open(.writer, cacheBytes: options.cacheBytes)
     }
     let reads = LedgerReads(connection, directory: directory, chain: chain, tables: tables)
-    var opened = OpenedLedger(directory: directory, connection: connection, reads: reads)
-    if !connection.isNew { try check(&opened) }
+    var ledger = OpenedLedger(directory: directory, connection: connection, reads: reads)
+    if !connection.isNew { try check(&ledger) }
     try markInUse(reads, directory)
-    return opened
+    return ledger
   }
 
   /// Checks an existing file, fully after an unclean shutdown unless it is large. Also checkpoints
   /// its write-ahead log, which a killed process may have left only in the page cache.
-  private static func check(_ opened: inout OpenedLedger) throws(LedgerError) {
-    let (reads, directory) = (opened.reads, opened.directory)
+  private static func check(_ ledger: inout OpenedLedger) throws(LedgerError) {
+    let (reads, directory) = (ledger.reads, ledger.directory)
     let wasClosed = try reads.value(LedgerMeta.clean) != nil
     let isLarge = Files.byteCount(of: reads.connection.path) > checkedBytesMax
     let findings = try LedgerError.wrapping(in: directory) {
@@ -114,7 +114,7 @@ extension LedgerDatabase {
       throw LedgerError(.corrupt(list), directory: directory)
     }
     try checkHeights(reads, countsAll: !wasClosed && !isLarge, directory)
-    opened.isUnchecked = !wasClosed && isLarge
+    ledger.isUnchecked = !wasClosed && isLarge
   }
 
   /// Checks that the block and execution tips are consistent. With `countsAll`, also checks for
@@ -124,7 +124,7 @@ extension LedgerDatabase {
   ) throws(LedgerError) {
     let tip = try reads.tip()?.height ?? 0
     let executed = try reads.executedTip()?.height ?? 0
-    let below = try reads.firstHeight() - 1
+    let baseHeight = try reads.firstHeight() - 1
     let counts =
       countsAll
       ? try reads.select(
@@ -135,10 +135,10 @@ extension LedgerDatabase {
     if executed > tip {
       findings.append(LedgerFinding("executed", "\(executed)", "the last block is \(tip)"))
     }
-    if let count = counts.first?[0].unsigned, count + below != max(tip, below) {
+    if let count = counts.first?[0].unsigned, count + baseHeight != max(tip, baseHeight) {
       findings.append(LedgerFinding("blocks", "\(tip)", "blocks below it are missing"))
     }
-    if let count = counts.first?[1].unsigned, count + below != max(executed, below) {
+    if let count = counts.first?[1].unsigned, count + baseHeight != max(executed, baseHeight) {
       findings.append(LedgerFinding("executed", "\(executed)", "heights below it are missing"))
     }
     guard findings.isEmpty else { throw LedgerError(.corrupt(findings), directory: directory) }
@@ -147,7 +147,7 @@ extension LedgerDatabase {
   /// Records the file's chain and clears the clean-shutdown flag.
   private static func markInUse(_ reads: LedgerReads, _ directory: String) throws(LedgerError) {
     let chain = reads.chain.digest.bytes
-    if let found = try reads.value(LedgerMeta.chain), found != chain, let other = Digest(found) {
+    if let storedChain = try reads.value(LedgerMeta.chain), storedChain != chain, let other = Digest(storedChain) {
       throw LedgerError(.otherChain(found: ChainID(digest: other)), directory: directory)
     }
     try checkTables(reads, directory)

@@ -104,7 +104,7 @@ package final class LedgerDatabase {
   /// Records the durable height in a `JournalMark` from now on.
   package func startMarking() throws(IOError) { mark = try JournalMark(of: directory) }
 
-  /// Syncs the mark if that is due, and returns the next such time.
+  /// Syncs the high-water mark if it is due; otherwise returns the time of any pending sync.
   package func syncMarkIfDue() throws(IOError) -> UInt64? { try mark?.syncIfDue() }
 
   /// Makes every commit durable and unlocks the directory. Otherwise the next `open` checks all

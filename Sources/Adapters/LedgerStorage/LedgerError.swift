@@ -101,8 +101,8 @@ extension LedgerError {
       throw LedgerError(error, directory: directory)
     } catch let error as IOError {
       throw LedgerError(.system(code: error.code, operation: error.operation), directory: directory)
-    } catch let held as DirectoryLock.Held {
-      throw LedgerError(.locked(processIdentifier: held.processIdentifier), directory: directory)
+    } catch let lockError as DirectoryLock.Held {
+      throw LedgerError(.locked(processIdentifier: lockError.processIdentifier), directory: directory)
     } catch {
       preconditionFailure("\(error) is not a failure of storage")
     }

@@ -71,14 +71,14 @@ package final class LedgerImport {
     // The block's own advances are part of the cut.
     transaction.executed = [state]
     transaction.epochs = epochs
-    transaction.values = values
+    transaction.metadata = values
     try writer.store(transaction)
     for end in cut { try writer.store(end, at: state.height) }
     if let block {
       try writer.storeHeader(of: FinalBlock(block: block, certificate: nil))
       var first = WireWriter()
       first.write(block.header.height)
-      try LedgerMeta.write(LedgerMeta.first, first.bytes, connection)
+      try LedgerMeta.write(LedgerMeta.firstHeight, first.bytes, connection)
     }
     try LedgerMeta.write(LedgerMeta.chain, chain.digest.bytes, connection)
     try LedgerMeta.write(

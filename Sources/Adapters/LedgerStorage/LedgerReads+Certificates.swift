@@ -15,9 +15,9 @@ package struct CertifiedHeader: Hashable, Sendable {
 package struct HandoverHistory: Sendable {
   /// The handovers from the first epoch up to the first uncertified one, at most
   /// `LedgerProof.handoversMax`.
-  package private(set) var all: [EpochHandover] = []
+  package private(set) var handovers: [EpochHandover] = []
   /// The last epoch reached by an unbroken chain of certificates.
-  package private(set) var confirmed = LedgerTrust.firstEpoch
+  package private(set) var confirmedEpoch = LedgerTrust.firstEpoch
   /// The handovers that changed the validator set, up to the first uncertified one.
   package private(set) var changes: [EpochHandover] = []
   /// The last epoch whose validators `changes` proves.
@@ -28,9 +28,9 @@ package struct HandoverHistory: Sendable {
 
   /// Adds the epochs stored since the last update.
   package mutating func update(from reads: LedgerReads) throws(LedgerError) {
-    while let next = try reads.epoch(confirmed + 1), let handover = EpochHandover(next) {
-      if all.count < LedgerProof.handoversMax { all.append(handover) }
-      confirmed = next.epoch
+    while let next = try reads.epoch(confirmedEpoch + 1), let handover = EpochHandover(next) {
+      if handovers.count < LedgerProof.handoversMax { handovers.append(handover) }
+      confirmedEpoch = next.epoch
     }
     if validators == nil { validators = try reads.epoch(epoch)?.validators }
     while let next = try reads.nextEpoch(after: epoch) {
@@ -68,8 +68,8 @@ extension LedgerReads {
     let rows = try select(
       "SELECT min(epoch) FROM epochs WHERE epoch > ? AND handover IS NULL",
       [.integer(Int64(clamping: number))])
-    guard let found = rows.first?[0].unsigned, found > 0 else { return nil }
-    return try epoch(found)
+    guard let epochNumber = rows.first?[0].unsigned, epochNumber > 0 else { return nil }
+    return try epoch(epochNumber)
   }
 
   /// Returns the last block certified by its own certificate or, if it ended its epoch, by the
@@ -77,26 +77,26 @@ extension LedgerReads {
   package func latestCertifiedHeader(
     _ history: HandoverHistory, _ links: HandoverLinks
   ) throws(LedgerError) -> CertifiedHeader? {
-    let known = links == .changes ? history.changes : history.all
+    let handovers = links == .changes ? history.changes : history.handovers
     let last =
-      links == .changes ? history.epoch : LedgerTrust.firstEpoch + UInt64(history.all.count)
-    let certified = try blocks(
+      links == .changes ? history.epoch : LedgerTrust.firstEpoch + UInt64(history.handovers.count)
+    let certifiedBlock = try blocks(
       "WHERE certificate IS NOT NULL AND epoch BETWEEN ? AND ? ORDER BY height DESC LIMIT 1",
       [.integer(Int64(LedgerTrust.firstEpoch)), .integer(Int64(clamping: last))]
     ).first
     if let lastEpoch = try epoch(last), let handover = EpochHandover(lastEpoch),
       let boundary = try block(named: handover.boundary),
-      boundary.height > certified?.height ?? 0
+      boundary.height > certifiedBlock?.height ?? 0
     {
-      let isKnown = known.last == handover
+      let isIncluded = handovers.last == handover
       return CertifiedHeader(
         header: boundary.block.header, certificate: nil,
-        handovers: isKnown ? known : known + [handover])
+        handovers: isIncluded ? handovers : handovers + [handover])
     }
-    guard let certified else { return nil }
-    let header = certified.block.header
+    guard let certifiedBlock else { return nil }
+    let header = certifiedBlock.block.header
     return CertifiedHeader(
-      header: header, certificate: certified.certificate,
-      handovers: Array(known.prefix { $0.certificate.statement.epoch < header.epoch }))
+      header: header, certificate: certifiedBlock.certificate,
+      handovers: Array(handovers.prefix { $0.certificate.statement.epoch < header.epoch }))
   }
 }

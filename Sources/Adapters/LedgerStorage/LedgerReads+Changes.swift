@@ -2,8 +2,9 @@ package import Records
 internal import Primitives
 internal import Database
 
-/// The rows in the order of their last change. A page costs O(limit) for each table, and the
-/// decoding of the commits that hold its abridged rows.
+/// The change feed: rows in the order of their last change. A page costs O(limit) per table, plus
+/// decoding the packs (`RowPack`) that hold its abridged rows, which are stored without their
+/// texts.
 extension LedgerReads {
   private struct Entry {
     enum Source { case stored(rowID: ColumnValue), packed(Row), block(UInt64) }
@@ -27,19 +28,19 @@ extension LedgerReads {
   {
     let start = cursor.at(floor: try floor())
     var page = ChangePage(after: cursor, head: try executedTip()?.height ?? 0, floor: start.floor)
-    let first = max(start.height, start.floor)
-    guard first <= page.head else { return page }
+    let startHeight = max(start.height, start.floor)
+    guard startHeight <= page.head else { return page }
     page.next = start
     var (entries, end) = ([Entry](), page.head + 1)
     for table in Set(tables).sorted() {
-      let lowest = start.position?.table ?? 0 > table ? first + 1 : first
-      guard lowest < end else { continue }
+      let minHeight = start.position?.table ?? 0 > table ? startHeight + 1 : startHeight
+      guard minHeight < end else { continue }
       let key = start.position.flatMap { $0.table == table ? $0.key : nil } ?? []
       entries +=
         table == BlockHeader.schema.number
         ? try blockEntries(after: key, start, before: end, limit)
-        : try storedEntries(table, lowest..<end, after: key, floor: start.floor, limit)
-          + packedEntries(table, lowest..<end, after: key, limit)
+        : try storedEntries(table, minHeight..<end, after: key, floor: start.floor, limit)
+          + packedEntries(table, minHeight..<end, after: key, limit)
       entries.sort { ($0.height, $0.position) < ($1.height, $1.position) }
       entries.removeLast(max(0, entries.count - limit))
       // Within a height, later tables sort after this one.
@@ -86,7 +87,8 @@ extension LedgerReads {
       return []
     }
     var (entries, next) = ([Entry](), heights.lowerBound)
-    // The packs of a commit have its last height, and the rows of all its heights.
+    // A commit may span several heights. Its packs are stored under the last height, but contain
+    // rows from all of them.
     while entries.count < limit, next < heights.upperBound {
       let packs = try select(
         "SELECT \(RowPack.columns) FROM packs WHERE height = (SELECT min(height) FROM packs"

@@ -3,7 +3,8 @@ package import Merkle
 internal import Primitives
 package import Records
 
-/// Queries for execution results.
+/// Queries for execution results. Abridged rows, which omit their texts, are stored in batches
+/// called packs (`RowPack`).
 extension LedgerReads {
   /// Returns the executed state at a height.
   package func executed(at height: UInt64) throws(LedgerError) -> ExecutedState? {
@@ -24,11 +25,11 @@ extension LedgerReads {
 
   /// The row of a table with the values `key` in its key columns; it may be abridged.
   package func row(table: UInt16, key: [ColumnValue]) throws(LedgerError) -> Row? {
-    let unabridged = try rows(
+    let fullRows = try rows(
       "WHERE table_number = ? AND key = ?",
       [.integer(Int64(table)), .bytes(RowCoding.key(key))]
     )
-    return unabridged.isEmpty ? try packedRows(table: table, key: key).first : unabridged.first
+    return fullRows.isEmpty ? try packedRows(table: table, key: key).first : fullRows.first
   }
 
   /// Returns up to `limit` rows of a table in key order, starting after the key or key prefix
@@ -103,26 +104,26 @@ extension LedgerReads {
   package func forEachPage(changedAfter height: UInt64? = nil, _ body: ([Row]) throws -> Void)
     throws
   {
-    let lowest = height.map { $0 + 1 } ?? 0
+    let minHeight = height.map { $0 + 1 } ?? 0
     var rowID = ColumnValue.integer(.min)
     while true {
       let stored = try select(
         "SELECT key, value, digest, rowid FROM rows WHERE rowid > ? AND height >= ? "
-          + "ORDER BY rowid LIMIT 1024", [rowID, .integer(Int64(clamping: lowest))])
+          + "ORDER BY rowid LIMIT 1024", [rowID, .integer(Int64(clamping: minHeight))])
       guard let last = stored.last else { break }
       try body(stored.map { try row($0).mapError(corruption).get() })
       rowID = last[3]
     }
-    try forEachPackedPage(from: lowest, body)
+    try forEachPackedPage(from: minHeight, body)
   }
 
-  private func forEachPackedPage(from lowest: UInt64, _ body: ([Row]) throws -> Void) throws {
+  private func forEachPackedPage(from minHeight: UInt64, _ body: ([Row]) throws -> Void) throws {
     // Packs are only appended, so their heights ascend.
     var rowID = ColumnValue.integer(.max)
     while true {
       let stored = try select(
         "SELECT \(RowPack.columns), id FROM packs WHERE id < ? ORDER BY id DESC LIMIT 64", [rowID]
-      ).filter { $0[2].unsigned >= lowest }
+      ).filter { $0[2].unsigned >= minHeight }
       guard let last = stored.last else { return }
       try body(stored.flatMap { try RowPack.decoded($0).mapError(corruption).get() })
       rowID = last[5]
@@ -154,10 +155,10 @@ extension LedgerReads {
     let sizes = try select(
       "SELECT sum(length(edits)) FROM tree_changes WHERE height > ?",
       [.integer(Int64(clamping: height))])
-    let packed = try select(
+    let packedCount = try select(
       "SELECT sum(count) FROM packs WHERE height > ?", [.integer(Int64(clamping: height))])
     return Int(clamping: sizes[0][0].unsigned) / TreeChanges.byteCount
-      + Int(clamping: packed[0][0].unsigned)
+      + Int(clamping: packedCount[0][0].unsigned)
   }
 
   /// Returns the trie edits after a height, in commit order.
@@ -173,7 +174,7 @@ extension LedgerReads {
       edits += decoded
     }
     guard try has(table: "packs") else { return edits }
-    // These rows are current, so they come last.
+    // Packed rows never change, so their edits can be applied last.
     let keyColumnCounts = RowOrder.keyColumnCounts(of: tables)
     try forEachPackedPage(from: height + 1) { rows in
       edits += rows.map {

@@ -92,8 +92,8 @@ package struct LedgerReads {
       let isBefore = header.epoch < epoch || header.epoch == epoch && header.view < view
       if isBefore { low = middle + 1 } else { high = middle }
     }
-    guard let found = try block(at: low), found.block.header.epoch == epoch else { return nil }
-    return found
+    guard let candidate = try block(at: low), candidate.block.header.epoch == epoch else { return nil }
+    return candidate
   }
 
   /// Returns the first block at or above a height that has its own certificate.
@@ -126,10 +126,10 @@ package struct LedgerReads {
 
   /// Returns the first stored height: 1, or the height of the imported snapshot.
   package func firstHeight() throws(LedgerError) -> UInt64 {
-    guard let bytes = try value(LedgerMeta.first) else { return 1 }
+    guard let bytes = try value(LedgerMeta.firstHeight) else { return 1 }
     let height = bytes.reversed().reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
     guard bytes.count == 8, height > 0 else {
-      throw corruption(LedgerFinding("meta", LedgerMeta.first, "it is not a valid height"))
+      throw corruption(LedgerFinding("meta", LedgerMeta.firstHeight, "it is not a valid height"))
     }
     return height
   }

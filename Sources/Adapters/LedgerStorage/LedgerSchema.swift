@@ -65,7 +65,8 @@ enum LedgerSchema {
           bytes BLOB NOT NULL, checksum BLOB NOT NULL) STRICT
         """
       ]),
-    // A row has the height of its last change, or 0 at the floor. A pack has that of its commit.
+    // A row's `height` is that of its last change, or 0 if the row predates the import or
+    // migration. A pack's (`RowPack`) is the last height of its commit.
     Migration(
       version: 4,
       statements: [
@@ -169,8 +170,8 @@ enum LedgerMeta {
   /// Present after a clean shutdown.
   static let clean = ".clean"
   /// The first height of a ledger imported from a snapshot: eight little-endian bytes.
-  static let first = ".first"
-  /// The executed height from which rows have heights, in the same encoding.
+  static let firstHeight = ".first"
+  /// The executed height from which rows record their change height: eight little-endian bytes.
   static let floor = ".floor"
 
   static func write(

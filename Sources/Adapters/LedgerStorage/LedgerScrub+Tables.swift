@@ -85,7 +85,7 @@ extension LedgerScrub {
     // An imported cut comes from blocks that are not stored. So does the cut of a chain's initial
     // state, at height 0.
     let (first, height) = (try reads.firstHeight(), advance[1].unsigned)
-    let isImported = try reads.value(LedgerMeta.first) != nil
+    let isImported = try reads.value(LedgerMeta.firstHeight) != nil
     if height == 0 || isImported && height == first { return nil }
     let isInBlock = try reads.blocks(from: height, count: 1).first?.block.body.advances.contains {
       $0.lane.digest.bytes == values[0].blob && $0.digest.bytes == values[2].blob

@@ -43,10 +43,10 @@ package struct LedgerTransaction: Sendable {
   package var certificates: [Certificate] = []
   /// The executed state of each height after the last stored one.
   package var executed: [ExecutedState] = []
-  /// Rows that replace those with their keys. An abridged one has a new key, never changes,
-  /// and is removed together with all that share its first column.
+  /// Rows to upsert. An abridged row (one without its texts) always has a new key, never changes,
+  /// and is removed together with all rows that share its first column.
   package var rows: [Row] = []
-  /// The height of each row by its digest, where that is not the last executed one.
+  /// The height at which each row changed, by digest; the default is the last executed height.
   package var rowHeights: [Digest: UInt64] = [:]
   /// The trie edit for each row, not yet in `TreeFile`; empty while that file does not exist.
   package var treeChanges: [TrieEdit] = []
@@ -58,7 +58,7 @@ package struct LedgerTransaction: Sendable {
   /// New epochs, and epochs whose handover certificate has arrived.
   package var epochs: [LedgerEpoch] = []
   /// Metadata updates; `nil` removes a key.
-  package var values: [(name: String, bytes: [UInt8]?)] = []
+  package var metadata: [(name: String, bytes: [UInt8]?)] = []
 
   package init() {}
 }

@@ -42,9 +42,9 @@ package struct LedgerVerification {
   private let chain: ChainID
   private let reads: LedgerReads
   private var report = LedgerReport()
-  private var memo = SignatureCache()
+  private var signatureCache = SignatureCache()
   private var epochs: [LedgerEpoch] = []
-  private var last: BlockHeader?
+  private var lastHeader: BlockHeader?
   private var lastHash: Digest
   private var cut: [LaneID: UInt64] = [:]
   /// The heights of boundary blocks that a handover certificate covers.
@@ -125,16 +125,16 @@ package struct LedgerVerification {
     if epochs[0].parent.height != 0 || epochs[0].parent.hash != chain.digest {
       report.add(LedgerFinding("epochs", "\(epochs[0].epoch)", "it does not begin the chain"))
     }
-    for (before, next) in zip(epochs, epochs.dropFirst()) { checkHandover(before, next) }
+    for (previous, next) in zip(epochs, epochs.dropFirst()) { checkHandover(previous, next) }
     report.epoch = epochs[epochs.count - 1].epoch
   }
 
-  private mutating func checkHandover(_ before: LedgerEpoch, _ next: LedgerEpoch) {
+  private mutating func checkHandover(_ previous: LedgerEpoch, _ next: LedgerEpoch) {
     let name = "\(next.epoch)"
     // A snapshot skips epochs in which the validator set did not change.
     let isBeforeSnapshot = next.parent.height < report.firstHeight
-    if next.epoch != before.epoch + 1, !isBeforeSnapshot {
-      report.add(LedgerFinding("epochs", name, "it follows epoch \(before.epoch)"))
+    if next.epoch != previous.epoch + 1, !isBeforeSnapshot {
+      report.add(LedgerFinding("epochs", name, "it follows epoch \(previous.epoch)"))
     }
     guard let handover = next.handover else {
       report.epochsWithoutHandover += 1
@@ -146,7 +146,7 @@ package struct LedgerVerification {
     let expected = Handover.statement(chain: chain, boundary: boundary, next: next.validators)
     if handover.statement != expected {
       report.add(LedgerFinding("epochs", name, "its handover does not match it"))
-    } else if Verified(checking: handover, in: before.validators, cache: &memo) == nil {
+    } else if Verified(checking: handover, in: previous.validators, cache: &signatureCache) == nil {
       report.add(LedgerFinding("epochs", name, "its handover is not signed by a quorum"))
     } else {
       report.certificates += 1
@@ -171,40 +171,40 @@ package struct LedgerVerification {
         let stored = StoredBlock(values)
         if stored.height != height + 1 {
           report.add(LedgerFinding("blocks", "\(height + 1)", "it is missing"))
-          (last, lastHash) = (nil, .zero)
+          (lastHeader, lastHash) = (nil, .zero)
         }
         height = stored.height
         report.height = height
         switch stored.decoded() {
         // The scrub has reported the failure.
-        case .failure: (last, lastHash) = (nil, .zero)
-        case .success(let final): check(final)
+        case .failure: (lastHeader, lastHash) = (nil, .zero)
+        case .success(let finalBlock): check(finalBlock)
         }
       }
     }
   }
 
-  private mutating func check(_ final: FinalBlock) {
-    let header = final.block.header
+  private mutating func check(_ finalBlock: FinalBlock) {
+    let header = finalBlock.block.header
     let name = "\(header.height)"
-    if let last, last.epoch != header.epoch { checkCovered(last.height) }
+    if let lastHeader, lastHeader.epoch != header.epoch { checkCovered(lastHeader.height) }
     for text in problems(of: header) { report.add(LedgerFinding("blocks", name, text)) }
-    for advance in final.block.body.advances {
-      if let before = cut[advance.lane], advance.number <= before {
+    for advance in finalBlock.block.body.advances {
+      if let previous = cut[advance.lane], advance.number <= previous {
         report.add(LedgerFinding("blocks", name, "it moves a lane's cut back"))
       }
       cut[advance.lane] = advance.number
     }
-    if let certificate = final.certificate, let validators = epoch(header.epoch)?.validators {
-      if Verified(checking: certificate, in: validators, cache: &memo) == nil {
+    if let certificate = finalBlock.certificate, let validators = epoch(header.epoch)?.validators {
+      if Verified(checking: certificate, in: validators, cache: &signatureCache) == nil {
         report.add(LedgerFinding("blocks", name, "its certificate is not signed by a quorum"))
       } else {
         report.certificates += 1
         report.certifiedHeight = header.height
       }
     }
-    last = header
-    lastHash = final.block.hash
+    lastHeader = header
+    lastHash = finalBlock.block.hash
   }
 
   /// Returns a header's inconsistencies with its parent and its epoch.
@@ -221,7 +221,7 @@ package struct LedgerVerification {
     } else {
       problems.append("its epoch \(header.epoch) is unknown")
     }
-    guard let last else {
+    guard let lastHeader else {
       if header.height == 1 {
         if header.parentHash != chain.digest || header.parentView != 0 {
           problems.append("it does not begin the chain")
@@ -231,23 +231,23 @@ package struct LedgerVerification {
       return problems
     }
     if header.parentHash != lastHash { problems.append("it does not follow its predecessor") }
-    if header.timestamp <= last.timestamp { problems.append("it is not later than its parent") }
-    if header.executedHeight < last.executedHeight {
+    if header.timestamp <= lastHeader.timestamp { problems.append("it is not later than its parent") }
+    if header.executedHeight < lastHeader.executedHeight {
       problems.append("it certifies a lower executed height than its parent")
     }
-    problems += epochProblems(of: header, after: last)
+    problems += epochProblems(of: header, after: lastHeader)
     return problems
   }
 
-  private func epochProblems(of header: BlockHeader, after last: BlockHeader) -> [String] {
-    if header.epoch == last.epoch {
-      return header.parentView == last.view ? [] : ["its parent has another view"]
+  private func epochProblems(of header: BlockHeader, after lastHeader: BlockHeader) -> [String] {
+    if header.epoch == lastHeader.epoch {
+      return header.parentView == lastHeader.view ? [] : ["its parent has another view"]
     }
-    guard header.epoch == last.epoch + 1, header.parentView == 0 else {
-      return ["it follows epoch \(last.epoch) in epoch \(header.epoch)"]
+    guard header.epoch == lastHeader.epoch + 1, header.parentView == 0 else {
+      return ["it follows epoch \(lastHeader.epoch) in epoch \(header.epoch)"]
     }
     guard let epoch = epoch(header.epoch), epoch.parent.hash == lastHash,
-      epoch.parent.height == last.height
+      epoch.parent.height == lastHeader.height
     else { return ["its epoch follows another block"] }
     return []
   }

@@ -4,7 +4,7 @@ internal import Records
 internal import Wire
 
 /// Stores transactions and tracks the state that the next one must extend.
-final class LedgerWriter {
+finalBlock class LedgerWriter {
   private let connection: SQLiteConnection
   private let chain: ChainID
   private let keyColumnCounts: [UInt16: Int]
@@ -41,7 +41,7 @@ final class LedgerWriter {
   /// Asserts L1 to L3.
   func check(_ transaction: LedgerTransaction) {
     var last = tip
-    var moved: [LaneID: UInt64] = [:]
+    var newCut: [LaneID: UInt64] = [:]
     for block in transaction.blocks {
       let header = block.block.header
       precondition(header.chain == chain, "L1: block \(header.height) is of another chain")
@@ -49,11 +49,11 @@ final class LedgerWriter {
         header.height == last.height + 1 && header.parentHash == last.hash,
         "L1: block \(header.height) does not follow \(last.height)")
       for advance in block.block.body.advances {
-        let before = moved[advance.lane] ?? cut[advance.lane] ?? 0
+        let before = newCut[advance.lane] ?? cut[advance.lane] ?? 0
         precondition(
           advance.number > before, "L3: block \(header.height) moves \(before) to \(advance.number)"
         )
-        moved[advance.lane] = advance.number
+        newCut[advance.lane] = advance.number
       }
       last = header.reference
     }
@@ -70,7 +70,7 @@ final class LedgerWriter {
     precondition(
       [0, transaction.rows.count].contains(transaction.treeChanges.count),
       "\(transaction.treeChanges.count) edits for \(transaction.rows.count) rows")
-    for value in transaction.values {
+    for value in transaction.metadata {
       precondition(!value.name.hasPrefix("."), "the name \(value.name) is storage's own")
     }
   }
@@ -96,28 +96,28 @@ final class LedgerWriter {
     for outcome in transaction.outcomes { try store(outcome) }
     try LedgerEvents.store(transaction.events, keeping: options, connection)
     for epoch in transaction.epochs { try store(epoch) }
-    for value in transaction.values {
+    for value in transaction.metadata {
       try LedgerMeta.write(value.name, value.bytes, connection)
     }
   }
 
-  private func store(_ final: FinalBlock) throws(SQLiteError) {
-    try storeHeader(of: final)
-    for advance in final.block.body.advances { try store(advance, at: final.height) }
+  private func store(_ finalBlock: FinalBlock) throws(SQLiteError) {
+    try storeHeader(of: finalBlock)
+    for advance in finalBlock.block.body.advances { try store(advance, at: finalBlock.height) }
   }
 
   /// Stores a block without moving the cut.
-  func storeHeader(of final: FinalBlock) throws(SQLiteError) {
-    let header = final.block.header
+  func storeHeader(of finalBlock: FinalBlock) throws(SQLiteError) {
+    let header = finalBlock.block.header
     let height = ColumnValue.integer(Int64(clamping: header.height))
-    let hash = final.block.hash.bytes
-    let certificate = final.certificate?.encoded
+    let hash = finalBlock.block.hash.bytes
+    let certificate = finalBlock.certificate?.encoded
     try connection.run(
       "INSERT INTO blocks VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
       [
         height, .bytes(hash), .integer(Int64(clamping: header.epoch)),
         .integer(Int64(clamping: header.view)), .bytes(header.encoded),
-        .bytes(final.block.body.encoded), certificate.map { .bytes($0) } ?? .null,
+        .bytes(finalBlock.block.body.encoded), certificate.map { .bytes($0) } ?? .null,
         certificate.map { .bytes(LedgerChecksum.certificate(hash, $0)) } ?? .null,
       ])
   }
@@ -162,16 +162,16 @@ final class LedgerWriter {
   {
     guard !rows.isEmpty else { return }
     // By index: copying a row touches its buffer, which has long left the CPU cache.
-    let abridged = rows.indices.filter { rows[$0].isAbridged }.map { rows[$0] }
-    let unabridged = abridged.isEmpty ? rows : rows.filter { !$0.isAbridged }
-    try RowPack.store(abridged, heights, at: height, connection)
+    let abridgedRows = rows.indices.filter { rows[$0].isAbridged }.map { rows[$0] }
+    let fullRows = abridgedRows.isEmpty ? rows : rows.filter { !$0.isAbridged }
+    try RowPack.store(abridgedRows, heights, at: height, connection)
     try RowPack.remove(rows.indices.filter { rows[$0].isRemoval }.map { rows[$0] }, connection)
     let upsert = try connection.cached(
       """
       INSERT INTO rows VALUES (?, ?, ?, ?, ?) ON CONFLICT (table_number, key)
       DO UPDATE SET value = excluded.value, digest = excluded.digest, height = excluded.height
       """)
-    for row in RowOrder.sorted(unabridged, keyColumnCounts: keyColumnCounts) {
+    for row in RowOrder.sorted(fullRows, keyColumnCounts: keyColumnCounts) {
       let key = (0..<(keyColumnCounts[row.table] ?? 0)).map { row[$0] }
       if row.isRemoval {
         try connection.run(

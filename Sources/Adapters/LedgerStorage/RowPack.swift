@@ -3,11 +3,12 @@ internal import Database
 internal import Primitives
 internal import Wire
 
-/// The abridged rows of one commit that share their table and first column, as one record.
+/// A delta-encoded batch of abridged rows (rows without their texts), stored as one record. The
+/// rows share a commit, a table and a first column.
 ///
 /// ```
 /// prefix   table 2 | first column
-/// entry    digest 32 | heights before the commit's 1 | columns 1 | mask 2
+/// entry    digest 32 | age in blocks at commit 1 | columns 1 | mask 2
 ///          | the columns that differ from the previous entry's
 /// ```
 enum RowPack {
@@ -145,7 +146,7 @@ enum RowPack {
 }
 
 extension LedgerReads {
-  /// Whether the file has a table; one that only older releases have opened lacks some.
+  /// Whether the file has a table; a file that has not been migrated lacks the newer ones.
   func has(table name: String) throws(LedgerError) -> Bool {
     try LedgerError.wrapping(in: directory) { try connection.has(table: name) }
   }

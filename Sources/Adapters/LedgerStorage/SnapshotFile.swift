@@ -83,8 +83,8 @@ package final class SnapshotFile: Sendable {
       layout.parts[index] = (layout.end + SnapshotFile.headerBytes, count)
       layout.end = next
     }
-    let found = layout
-    state.withLock { $0 = found }
+    let scannedLayout = layout
+    state.withLock { $0 = scannedLayout }
   }
 
   private static func encoded(_ number: UInt32) -> [UInt8] {

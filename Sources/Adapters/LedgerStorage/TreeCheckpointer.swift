@@ -111,7 +111,7 @@ package struct TreeCheckpointer {
     commitsUntilRetry = max(0, commitsUntilRetry - 1)
     if pending != nil { return try finishCheckpoint(tree) }
     let isLarge = rows >= options.rowsMin
-    // The scratch file has an edit per block for a row that a commit changes once.
+    // The scratch file logs a row's edit once per block, but a commit counts it only once.
     let editCount = (tree.file as? TreeFile)?.edits.count ?? 0
     let isDue = max(changeCount, editCount / 4) >= options.changeThreshold(rows: rows)
     if commitsUntilRetry == 0, tree.file is TreeFile ? isDue : isLarge { begin(tree, height) }

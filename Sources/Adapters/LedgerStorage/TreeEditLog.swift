@@ -6,8 +6,8 @@ internal import Synchronization
 /// The edits since a `TreeFile` was written, in an unlinked scratch file that is never synced:
 /// startup reads them from the database.
 final class TreeEditLog: TrieEditLog {
-  /// The edits of one write. As many written ones stay in memory, because a failed append to an
-  /// encrypted file can corrupt the block before it.
+  /// The number of edits per write. This many written edits also stay in memory, because a failed
+  /// append to an encrypted file can corrupt the preceding block.
   private static let chunkCount = 4_096
 
   private struct State {

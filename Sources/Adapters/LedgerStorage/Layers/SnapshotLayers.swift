@@ -4,11 +4,11 @@ package import Records
 package import Wire
 package import Platform
 
-/// The rows of a snapshot as a base and deltas, one immutable file each, which successive snapshots
-/// share through hard links. For each key the last run wins.
+/// The rows of a snapshot as layers, like an LSM tree: a base and deltas, one immutable file each,
+/// which successive snapshots share through hard links. For each key the last sorted run wins.
 ///
-/// A layer has `SnapshotRun`s from record 1 on. It ends with record 0: the size of the live rows,
-/// with their entries.
+/// A layer has `SnapshotRun`s from record 1 on. It ends with record 0: the total size of the live
+/// rows and their index entries.
 package struct SnapshotLayers: Sendable {
   private static let namePrefix = "layer."
   private static let layersMax = 64
@@ -24,7 +24,7 @@ package struct SnapshotLayers: Sendable {
       let file = try SnapshotFile(reading: path(files.count))
       files.append(file)
       runs += stride(from: 1, to: file.indexes.count, by: SnapshotRun.recordCount).map {
-        SnapshotRun(file: file, first: $0)
+        SnapshotRun(file: file, firstRecord: $0)
       }
     }
   }
@@ -45,14 +45,14 @@ package struct SnapshotLayers: Sendable {
 
   /// The rows whose trie keys begin with the `depth` bits of `prefix`, in order and unchecked.
   package func rows(under prefix: Int, depth: Int) throws(WireError) -> [[UInt8]] {
-    var newest: [Digest: [UInt8]] = [:]
+    var latestRows: [Digest: [UInt8]] = [:]
     for run in runs {
       let entries = try run.entries(under: prefix, depth: depth)
       for (entry, row) in zip(entries, try run.rows(of: entries)) {
-        newest[entry.key] = row.isEmpty ? nil : row
+        latestRows[entry.key] = row.isEmpty ? nil : row
       }
     }
-    return newest.sorted { $0.key < $1.key }.map(\.value)
+    return latestRows.sorted { $0.key < $1.key }.map(\.value)
   }
 
   func path(_ layer: Int) -> String { "\(directory)/\(SnapshotLayers.namePrefix)\(layer)" }
@@ -70,17 +70,18 @@ package struct SnapshotLayerWriter {
   private var nextRecord = 1
   private var pending: [(key: Digest, row: Row?)] = []
   private var pendingBytes = 0
-  /// The rows that were added.
+  /// The number of rows added.
   package private(set) var rowCount = 0
 
-  /// Begins in an empty directory: a delta on the layers of an `earlier` snapshot, or a base.
-  package init(in directory: String, after earlier: SnapshotLayers?) throws(IOError) {
-    let own = try SnapshotLayers(reading: directory)
-    if let earlier {
-      for layer in 0..<earlier.count { try Files.link(earlier.path(layer), to: own.path(layer)) }
+  /// Starts a layer in an empty directory: a delta on the `parent` snapshot, or a base if there is
+  /// none.
+  package init(in directory: String, after parent: SnapshotLayers?) throws(IOError) {
+    let newLayers = try SnapshotLayers(reading: directory)
+    if let parent {
+      for layer in 0..<parent.count { try Files.link(parent.path(layer), to: newLayers.path(layer)) }
     }
-    file = try SnapshotFile(path: own.path(earlier?.count ?? 0), isNew: true)
-    runs = earlier?.runs ?? []
+    file = try SnapshotFile(path: newLayers.path(parent?.count ?? 0), isNew: true)
+    runs = parent?.runs ?? []
   }
 
   /// Adds an unabridged row under its trie key.
@@ -92,8 +93,8 @@ package struct SnapshotLayerWriter {
     if pendingBytes >= SnapshotLayerWriter.runBytes { try endRun() }
   }
 
-  /// Compares the entries of all layers with a trie of `count` leaves, records the removal of those
-  /// that it lacks, and syncs. `visit` gets each key and the size of its row.
+  /// Compares the entries of all layers with a trie of `count` leaves, writes removals for keys
+  /// that the trie lacks, and syncs. `visit` receives each key and the size of its row.
   package mutating func finish(
     as tree: SparseMerkleTrie, count: Int, visit: (Digest, Int) throws -> Void
   ) throws {
@@ -103,7 +104,7 @@ package struct SnapshotLayerWriter {
     for prefix in 0..<1 << depth {
       let leaves = try tree.leaves(under: prefix, depth: depth)
       var sizes = [Int](repeating: 0, count: leaves.count)
-      var removed = Set<Digest>()
+      var removedKeys = Set<Digest>()
       for run in runs {
         var index = 0
         let entries = try run.entries(under: prefix, depth: depth)
@@ -111,18 +112,18 @@ package struct SnapshotLayerWriter {
         for entry in entries {
           index = SnapshotLayerWriter.position(of: entry.key, in: leaves, from: index, gap: gap)
           if index < leaves.count, leaves[index].key == entry.key {
-            sizes[index] = leaves[index].value.words.0 == entry.mark ? entry.bytes.count : 0
+            sizes[index] = leaves[index].value.words.0 == entry.fingerprint ? entry.bytes.count : 0
           } else if entry.bytes.isEmpty {
-            removed.remove(entry.key)
+            removedKeys.remove(entry.key)
           } else {
-            removed.insert(entry.key)
+            removedKeys.insert(entry.key)
           }
         }
       }
       guard !sizes.contains(0) else { throw Mismatch() }
       for (leaf, size) in zip(leaves, sizes) { try visit(leaf.key, size) }
       byteCount += sizes.reduce(SnapshotRun.entryBytes * sizes.count, +)
-      pending += removed.map { ($0, nil) }
+      pending += removedKeys.map { ($0, nil) }
     }
     try endRun()
     var size = WireWriter()
@@ -131,7 +132,8 @@ package struct SnapshotLayerWriter {
     try file.sync()
   }
 
-  /// The index of the first leaf that is not below a key, which is about `gap` after `start`.
+  /// Returns the index of the first leaf at or above `key`. The index is expected about `gap` after
+  /// `start`.
   private static func position(
     of key: Digest, in leaves: [TrieSummary.Leaf], from start: Int, gap: Int
   ) -> Int {
@@ -148,7 +150,7 @@ package struct SnapshotLayerWriter {
 
   private mutating func endRun() throws(IOError) {
     guard !pending.isEmpty else { return }
-    let run = SnapshotRun(file: file, first: nextRecord)
+    let run = SnapshotRun(file: file, firstRecord: nextRecord)
     try run.write(pending)
     runs.append(run)
     nextRecord += SnapshotRun.recordCount

@@ -16,7 +16,7 @@ internal import Wire
 struct SnapshotRun: Sendable {
   struct Entry {
     let key: Digest
-    let mark: UInt64
+    let fingerprint: UInt64
     let bytes: Range<Int>
   }
 
@@ -26,9 +26,9 @@ struct SnapshotRun: Sendable {
 
   let file: SnapshotFile
   /// The index of its first record.
-  let first: Int
+  let firstRecord: Int
 
-  /// Writes rows with distinct keys; one without a row is a removal.
+  /// Writes rows with distinct keys; a `nil` row is a removal.
   func write(_ rows: [(key: Digest, row: Row?)]) throws(IOError) {
     var (directory, entries, bytes) = (
       WireWriter(), WireWriter(capacity: rows.count * SnapshotRun.entryBytes), [UInt8]()
@@ -36,9 +36,9 @@ struct SnapshotRun: Sendable {
     bytes.reserveCapacity(rows.reduce(0) { $0 + ($1.row?.encoded.count ?? 0) })
     var prefix = 0
     let order = rows.indices.map { (key: rows[$0].key, index: $0) }.sorted { $0.key < $1.key }
-    for (before, item) in order.enumerated() {
+    for (rank, item) in order.enumerated() {
       while prefix <= item.key.leadingBits(SnapshotRun.depth) {
-        directory.write(UInt32(before))
+        directory.write(UInt32(rank))
         prefix += 1
       }
       let count = rows[item.index].row?.encoded.count ?? 0
@@ -50,7 +50,7 @@ struct SnapshotRun: Sendable {
     }
     for _ in prefix...1 << SnapshotRun.depth { directory.write(UInt32(rows.count)) }
     for (offset, record) in [directory.bytes, entries.bytes, bytes].enumerated() {
-      try file.append(first + offset, record)
+      try file.append(firstRecord + offset, record)
     }
   }
 
@@ -67,16 +67,16 @@ struct SnapshotRun: Sendable {
     guard from <= to else { throw .notCanonical }
     let bytes = try read(1, from * SnapshotRun.entryBytes..<to * SnapshotRun.entryBytes)
     let span = bytes.span.bytes
-    var (cursor, found) = (WireCursor(), [Entry]())
-    found.reserveCapacity(to - from)
+    var (cursor, result) = (WireCursor(), [Entry]())
+    result.reserveCapacity(to - from)
     for _ in from..<to {
-      let (key, mark) = try (cursor.readDigest(span), cursor.readUInt64(span))
+      let (key, fingerprint) = try (cursor.readDigest(span), cursor.readUInt64(span))
       let (offset, count) = try (Int(cursor.readUInt32(span)), Int(cursor.readUInt32(span)))
       guard shift >= 0 || key.leadingBits(depth) == prefix else { continue }
-      guard offset == found.last?.bytes.upperBound ?? offset else { throw .notCanonical }
-      found.append(Entry(key: key, mark: mark, bytes: offset..<offset + count))
+      guard offset == result.last?.bytes.upperBound ?? offset else { throw .notCanonical }
+      result.append(Entry(key: key, fingerprint: fingerprint, bytes: offset..<offset + count))
     }
-    return found
+    return result
   }
 
   /// The rows of adjacent entries; empty for a removal.
@@ -88,7 +88,7 @@ struct SnapshotRun: Sendable {
   }
 
   private func read(_ record: Int, _ range: Range<Int>) throws(WireError) -> [UInt8] {
-    guard let bytes = file.part(first + record, bytes: range) else { throw .truncated }
+    guard let bytes = file.part(firstRecord + record, bytes: range) else { throw .truncated }
     return bytes
   }
 }

@@ -148,7 +148,7 @@ struct ExecutionState {
       // A certificate for a descendant is stored separately from the block.
       let certificate = final.descendants.isEmpty ? final.certificate : nil
       transaction.blocks.append(FinalBlock(block: final.block, certificate: certificate))
-      if let value = ExecutionState.boundaryValue(final) { transaction.values.append(value) }
+      if let value = ExecutionState.boundaryValue(final) { transaction.metadata.append(value) }
     }
     guard !reports.isEmpty else { return [] }
     try commit(&transaction)
@@ -233,7 +233,7 @@ struct ExecutionState {
         LedgerEpoch(
           epoch: number, parent: block.nextEpochParent, validators: next,
           handover: try earlyHandover(before: number)))
-      transaction.values.append((ExecutionState.earlyHandoverKey(number), nil))
+      transaction.metadata.append((ExecutionState.earlyHandoverKey(number), nil))
     }
     return ExecutionReport(
       height: executed.height, root: executed.root, nextDue: executed.nextDue,
@@ -394,7 +394,7 @@ struct ExecutionState {
     (transaction.executed, transaction.events) = (buffer.executed, buffer.events)
     transaction.rowHeights = buffer.heights
     tree.complete(&transaction, buffer.edits, of: ledger.trie)
-    transaction.values.append(
+    transaction.metadata.append(
       LedgerReads.expectedRowCount(ledger.restoreRowCount, at: ledger.height))
     try database.commit(transaction, durable: true)
     try didCommit(transaction)
@@ -450,7 +450,7 @@ struct ExecutionState {
     var transaction = LedgerTransaction()
     guard let epoch = try database.reads.epoch(next) else {
       // The certificate arrived early; keep it until execution reaches the end of the epoch.
-      transaction.values = [(ExecutionState.earlyHandoverKey(next), certificate.encoded)]
+      transaction.metadata = [(ExecutionState.earlyHandoverKey(next), certificate.encoded)]
       return try database.commit(transaction, durable: false)
     }
     guard epoch.handover == nil else { return }
