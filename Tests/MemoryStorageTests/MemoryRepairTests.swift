@@ -147,7 +147,7 @@ struct MemoryRepairTests {
     let texts = Sample.texts(0..<20)
     try quarantined.fill(Array(texts[(hasOwn ? 10 : 0)...]), isCheckpointed: false)
     try hasOwn ? directory.fill(Array(texts[..<10])) : Files.removeDirectory(directory.path)
-    try directory.repair.adopt(quarantined.path, mark: "20260101T000000Z")
+    try directory.repair.adopt(quarantined.path, timestamp: "20260101T000000Z")
     for file in MemoryFile.allCases { _ = try directory.repair.salvage(file) }
     #expect(try directory.open().intact(texts) == texts)
     #expect(quarantined.names.isEmpty)

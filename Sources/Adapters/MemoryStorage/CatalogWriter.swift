@@ -7,8 +7,8 @@ package import Records
 /// Invariants:
 /// - **K1** The table `label` has a row for each label of an entry, and `sessionHeads` for the
 ///   latest entry of each session.
-/// - **K2** Of the entries with one version label only the last is ready. When another becomes the
-///   last, it and the former one are marked as stale.
+/// - **K2** Among entries with the same version label, only the latest is ready. When the latest
+///   entry changes, the old and the new one are marked as stale.
 package final class CatalogWriter {
   let catalog: MemoryCatalog
   var postings = PostingChanges()
@@ -44,21 +44,21 @@ package final class CatalogWriter {
     guard id < Posting.entryLimit / 2 else {
       throw catalog.store.texts.recordCorruption("a catalog entry has the invalid id \(id)")
     }
-    var added = 0
+    var addedCount = 0
     for memory in memories {
       let name = [ColumnValue.bytes(memory.bytes), .bytes(space.bytes)]
-      let known = try catalog.integer(
+      let existing = try catalog.integer(
         "SELECT id FROM entry INDEXED BY entry_memory WHERE memory = ? AND space = ?", name)
-      if let known {
-        try mark(known)
+      if let existing {
+        try mark(existing)
       } else {
-        (id, added) = (id + 1, added + 1)
+        (id, addedCount) = (id + 1, addedCount + 1)
         try run("INSERT INTO entry (id, memory, space) VALUES (?, ?, ?)", [.integer(id)] + name)
       }
     }
-    guard added > 0 else { return }
-    let known = try catalog.summary(of: space)
-    try record(count: known.count + added, of: space, owner: known.count == 0 ? owner : known.owner)
+    guard addedCount > 0 else { return }
+    let existing = try catalog.summary(of: space)
+    try record(count: existing.count + addedCount, of: space, owner: existing.count == 0 ? owner : existing.owner)
   }
 
   /// Marks an entry as stale.
@@ -112,8 +112,8 @@ package final class CatalogWriter {
     try removeLabels(entry)
     try unpost(entry)
     try run("DELETE FROM entry WHERE id = ?", [.integer(entry.id)])
-    let known = try catalog.summary(of: entry.space)
-    try record(count: known.count - 1, of: entry.space, owner: known.owner)
+    let summary = try catalog.summary(of: entry.space)
+    try record(count: summary.count - 1, of: entry.space, owner: summary.owner)
   }
 
   /// Records that the text of a current card cannot be read here.

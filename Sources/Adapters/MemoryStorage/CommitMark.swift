@@ -2,13 +2,14 @@ internal import Database
 internal import Journal
 internal import Platform
 
-/// The `JournalMark` of a memory database, which exposes a lost or rolled back write-ahead log.
+/// The `JournalMark` of a memory database: its count of durable commits, stored in a separate file
+/// to detect a lost or rolled back write-ahead log.
 ///
 /// Commits are counted modulo 2^32 in the header's application ID. Most commits write that page
 /// anyway, whereas a table would add a page to each.
 struct CommitMark {
   private let mark: JournalMark?
-  private var marked: Int32?
+  private var markedCount: Int32?
   /// The number of the last commit.
   var count: Int32
 
@@ -20,10 +21,10 @@ struct CommitMark {
   /// Describes the durable commits that a database lacks. A writer may be running.
   static func loss(at path: String) -> String? {
     // An unreadable database is reported separately.
-    guard let marked = JournalMark.read(of: path)?.first,
-      let found = try? count(in: SQLiteFile(path: path).open(.reader))
+    guard let markedCount = JournalMark.read(of: path)?.first,
+      let storedCount = try? count(in: SQLiteFile(path: path).open(.reader))
     else { return nil }
-    let missing = Int32(truncatingIfNeeded: marked) &- found
+    let missing = Int32(truncatingIfNeeded: markedCount) &- storedCount
     return missing > 0 ? "the write-ahead log lacks \(missing) commits that were durable" : nil
   }
 
@@ -33,9 +34,9 @@ struct CommitMark {
 
   /// Records that all commits are durable.
   mutating func write() throws(SQLiteError) {
-    guard marked != count else { return }
+    guard markedCount != count else { return }
     do { try mark?.write([UInt64(UInt32(bitPattern: count))]) } catch { throw SQLiteError(error) }
-    marked = count
+    markedCount = count
   }
 
   func sync() throws(IOError) { try mark?.sync() }

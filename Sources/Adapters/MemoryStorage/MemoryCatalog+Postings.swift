@@ -2,8 +2,9 @@ package import Database
 internal import Primitives
 package import Records
 
-/// The inverted index on disk. Ready entries are posted in batches; until then their `terms` are
-/// NULL. A row of `posting` has consecutive postings of one bucket, and is keyed by the last.
+/// The inverted index on disk. Ready entries are added to it ("posted") in batches; until then
+/// their `terms` are NULL. A row of `posting` holds consecutive postings of one bucket, keyed by
+/// its last posting.
 extension MemoryCatalog {
   private static let unposted =
     "entry INDEXED BY entry_unposted WHERE state = 4 AND terms IS NULL AND space = ?"
@@ -23,7 +24,7 @@ extension MemoryCatalog {
       [.bytes(space.bytes), .integer(id), .integer(Int64(limit))])
   }
 
-  /// The postings of a term, and of those that share its code.
+  /// Returns the postings of a term, and of any terms whose hash code collides with it.
   package func postings(of term: PostedTerm, in space: SpaceID) throws(SQLiteError) -> [Posting] {
     try store.texts.rows(
       "SELECT list FROM posting WHERE space = ? AND bucket = ?",
@@ -89,8 +90,8 @@ extension CatalogWriter {
             "DELETE FROM posting WHERE space = ? AND bucket = ? AND last = ?",
             key + [.integer(row.last)])
         }
-        let kept = (row?.list ?? []).filter { changes[$0] == nil }
-        try insert((kept + changed.filter { changes[$0] == true }).sorted(), into: key)
+        let unchangedPostings = (row?.list ?? []).filter { changes[$0] == nil }
+        try insert((unchangedPostings + changed.filter { changes[$0] == true }).sorted(), into: key)
       }
     }
     postings = PostingChanges()

@@ -93,11 +93,11 @@ package struct MemoryCatalog {
     }
     for state in [CatalogEntry.State.stale, .locked, .hidden, .ready] {
       var last: Int64 = 0
-      while case let found = try entries(state, in: space, after: last, limit: limit),
-        let end = found.last
+      while case let batch = try entries(state, in: space, after: last, limit: limit),
+        let end = batch.last
       {
         try change { (writer) throws(SQLiteError) in
-          for entry in found { try writer.clear(entry.id) }
+          for entry in batch { try writer.clear(entry.id) }
         }
         last = end.id
       }
@@ -249,14 +249,14 @@ package struct MemoryCatalog {
   // MARK: Queries
 
   func entries(_ source: String, _ values: [ColumnValue]) throws(SQLiteError) -> [CatalogEntry] {
-    var found: [CatalogEntry] = []
+    var results: [CatalogEntry] = []
     for row in try store.texts.rows("SELECT \(CatalogEntry.columns) FROM \(source)", values) {
       guard let entry = CatalogEntry(row) else {
         throw store.texts.recordCorruption("an entry of the catalog is malformed")
       }
-      found.append(entry)
+      results.append(entry)
     }
-    return found
+    return results
   }
 
   func integer(_ sql: String, _ values: [ColumnValue] = []) throws(SQLiteError) -> Int64? {

@@ -39,7 +39,7 @@ final class MemoryDatabase {
   var isBatching = false
   /// The database whose deferred changes are committed before any of this one.
   var prerequisite: MemoryDatabase?
-  /// Rows as the open transaction has them; read only while batching.
+  /// A cache of rows as the open transaction sees them; used only while batching.
   var recent = RecentRows()
   private var transaction: Transaction?
   private var deferred: [Statement] = []
@@ -88,11 +88,11 @@ final class MemoryDatabase {
   private static func version(
     of connection: SQLiteConnection, _ file: MemoryFile
   ) throws(SQLiteError) -> Int64 {
-    let found = try connection.version(among: file.database(at: connection.path).migrations)
-    for table in file.tables(version: found) {
-      _ = try connection.prepare("SELECT \(table.selection(version: found)) FROM \(table.name)")
+    let version = try connection.version(among: file.database(at: connection.path).migrations)
+    for table in file.tables(version: version) {
+      _ = try connection.prepare("SELECT \(table.selection(version: version)) FROM \(table.name)")
     }
-    return found
+    return version
   }
 
   /// Runs queries, and records any corruption that they hit.
@@ -227,16 +227,16 @@ final class MemoryDatabase {
 
   /// Releases up to `pagesMax` free pages to the file system, and returns their size.
   func vacuum(pagesMin: Int64, pagesMax: Int64) throws(SQLiteError) -> Int {
-    let free = try integer("PRAGMA freelist_count") ?? 0
-    guard free >= pagesMin else { return 0 }
+    let freePages = try integer("PRAGMA freelist_count") ?? 0
+    guard freePages >= pagesMin else { return 0 }
     hasLog = true
     // Bypasses `change`, because housekeeping must not block on a full disk.
     try read { (connection) throws(SQLiteError) in
       try connection.execute("PRAGMA incremental_vacuum(\(pagesMax))")
     }
     // The file shrinks at a checkpoint.
-    if free - pagesMax < pagesMin { try truncateLog() } else { try checkpointIfDue() }
-    return Int(min(free, pagesMax)) * 4_096
+    if freePages - pagesMax < pagesMin { try truncateLog() } else { try checkpointIfDue() }
+    return Int(min(freePages, pagesMax)) * 4_096
   }
 
   /// The size of the database and its write-ahead log.

@@ -32,7 +32,7 @@ package struct MemoryMaintenance {
   /// corruption.
   private struct Scrub {
     var files = MemoryFile.allCases[...]
-    var reading: (database: MemoryDatabase, scan: MemoryScan)?
+    var cursor: (database: MemoryDatabase, scan: MemoryScan)?
     var byteCount: UInt64 = 0
   }
 
@@ -121,13 +121,13 @@ package struct MemoryMaintenance {
     try store.endBatch()
     for database in [store.keys, store.texts] {
       if try database.needsRewrite() {
-        let before = database.byteCount
+        let oldSize = database.byteCount
         guard try database.continueRewrite() else {
           throw IOError(code: ENOSPC, operation: "rewrite \(database.path)")
         }
         // The scrub's connection would outlive the file.
         scrub = nil
-        statistics.reclaimedBytes += before - min(before, database.byteCount)
+        statistics.reclaimedBytes += oldSize - min(oldSize, database.byteCount)
         return true
       }
       let (pagesMin, pagesMax) = MemoryMaintenance.vacuumPages
@@ -145,22 +145,22 @@ package struct MemoryMaintenance {
     guard let file = round.files.first else { return round.byteCount }
     let live = file == .texts ? store.texts : store.keys
     do throws(SQLiteError) {
-      var reading =
-        if let reading = round.reading { reading } else {
+      var cursor =
+        if let cursor = round.cursor { cursor } else {
           (
             database: try MemoryDatabase(reading: file, in: live.directory),
             scan: MemoryScan(file, version: live.version)
           )
         }
-      guard let batch = try reading.scan.next(from: reading.database.connection) else {
+      guard let batch = try cursor.scan.next(from: cursor.database.connection) else {
         round.files.removeFirst()
-        round.reading = nil
+        round.cursor = nil
         return nil
       }
-      round.reading = reading
+      round.cursor = cursor
       round.byteCount += UInt64(batch.byteCount)
       statistics.scrubBytes += UInt64(batch.byteCount)
-      if batch.table.name == file.content.name { try check(batch, of: reading.database) }
+      if batch.table.name == file.content.name { try check(batch, of: cursor.database) }
       return nil
     } catch {
       if error.isCorruptOrMismatched { live.record(corruption: error) }
@@ -170,10 +170,10 @@ package struct MemoryMaintenance {
 
   private func check(_ batch: MemoryScan.Batch, of database: MemoryDatabase) throws(SQLiteError) {
     let connection = database.connection
-    let corrupt = batch.rows.filter { !batch.table.isIntact($0) }
+    let corruptRows = batch.rows.filter { !batch.table.isIntact($0) }
     guard database.file == .texts else {
-      guard !corrupt.isEmpty else { return }
-      throw connection.corruption("\(corrupt.count) keys fail their checksum")
+      guard !corruptRows.isEmpty else { return }
+      throw connection.corruption("\(corruptRows.count) keys fail their checksum")
     }
     // A text that an index has lost cannot be read, or erased.
     for row in batch.rows {
@@ -186,7 +186,7 @@ package struct MemoryMaintenance {
         throw connection.corruption("a memory is missing from an index")
       }
     }
-    try store.discard(corrupt)
+    try store.discard(corruptRows)
   }
 }
 

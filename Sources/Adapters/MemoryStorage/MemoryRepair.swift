@@ -79,7 +79,7 @@ package struct MemoryRepair: Sendable {
     }
     var batch = try rowsAfterInvalidFrame(file)
     let loss = CommitMark.loss(at: path)
-    // Opening lowers the mark.
+    // Opening the database resets its commit mark, so record the loss first.
     if let loss { try mark(file, finding: loss) }
     do throws(SQLiteError) {
       let database = try MemoryDatabase(file, in: directory, reserve: nil)
@@ -125,25 +125,26 @@ package struct MemoryRepair: Sendable {
   }
 
   /// Takes over the databases of a directory that was set aside together with its swarm's lanes:
-  /// they may hold the only copies, and erasure has to reach them. `mark` is the set-aside
-  /// timestamp.
-  package func adopt(_ other: String, mark: String) throws {
+  /// they may hold the only copies, and erasure has to reach them. `timestamp` is the time at which
+  /// it was set aside.
+  package func adopt(_ oldDirectory: String, timestamp: String) throws {
     guard Files.exists(directory) else {
-      try Files.moveIfPresent(other, to: directory)
+      try Files.moveIfPresent(oldDirectory, to: directory)
       return
     }
     for file in MemoryFile.allCases {
-      let own = file.path(in: other)
-      for source in [own] + Quarantine.paths(of: file.rawValue, in: other) {
-        // The same name each time, and the database last, so that an interrupted move is completed.
-        let end = "\(mark)-rejoin\(source.dropFirst(own.count))"
+      let databasePath = file.path(in: oldDirectory)
+      for source in [databasePath] + Quarantine.paths(of: file.rawValue, in: oldDirectory) {
+        // Target names are deterministic and the database moves last, so a retry completes an
+        // interrupted move.
+        let end = "\(timestamp)-rejoin\(source.dropFirst(databasePath.count))"
         let target = Quarantine(directory: directory, timestamp: end).path(of: file.rawValue)
         try SQLiteFile(path: source).move(to: target)
       }
     }
     // Markers and unfinished rewrites.
-    for name in Files.namesIfReadable(in: other) { try Files.removeIfPresent("\(other)/\(name)") }
-    try Files.removeDirectory(other)
+    for name in Files.namesIfReadable(in: oldDirectory) { try Files.removeIfPresent("\(oldDirectory)/\(name)") }
+    try Files.removeDirectory(oldDirectory)
   }
 
   /// Copies the intact rows of every set-aside file that was not salvaged yet into the database,

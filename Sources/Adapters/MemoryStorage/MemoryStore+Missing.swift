@@ -37,16 +37,16 @@ extension MemoryStore {
 
   /// Deletes up to `limit` texts that expired before a time; returns whether there may be more.
   package func dropExpired(before milliseconds: UInt64, limit: Int) throws(SQLiteError) -> Bool {
-    let found = try texts.rows(
+    let expiredRows = try texts.rows(
       "SELECT expires, memory FROM ending WHERE expires < ? ORDER BY expires LIMIT ?",
       [.integer(Int64(clamping: milliseconds)), .integer(Int64(limit))])
-    guard !found.isEmpty else { return false }
-    try drop(found.compactMap { MemoryID($0[1].blob) })
+    guard !expiredRows.isEmpty else { return false }
+    try drop(expiredRows.compactMap { MemoryID($0[1].blob) })
     try change(texts) { (connection) throws(SQLiteError) in
       let delete = try connection.cached("DELETE FROM ending WHERE expires = ? AND memory = ?")
-      for row in found { try delete.run(row) }
+      for row in expiredRows { try delete.run(row) }
     }
-    return found.count == limit
+    return expiredRows.count == limit
   }
 
   /// Returns up to `limit` memories after `last` whose texts are missing, ascending.

@@ -95,7 +95,7 @@ package final class MemoryStore {
       try keys.checkpointIfDue()
       try texts.checkpointIfDue()
     } catch {
-      // These sync, too.
+      // Commits and checkpoints also sync, so they can fail like `sync`.
       if MemoryStore.isFatal(error) { failure = error }
       throw error
     }
@@ -181,16 +181,16 @@ extension MemoryStore {
       ])
     }
     // The copy may still lack an existing text, and must not get a different one instead.
-    var added = Array(rows.indices)
+    var newIndexes = Array(rows.indices)
     if texts.rewrite != nil {
-      added = []
+      newIndexes = []
       for (index, row) in rows.enumerated()
       where try texts.integer("SELECT 1 FROM text WHERE memory = ?", [row[1]]) == nil {
-        added.append(index)
+        newIndexes.append(index)
       }
     }
     try changeCatalog(needsSync: true) { (writer) throws(SQLiteError) in
-      for index in added {
+      for index in newIndexes {
         try writer.run(MemoryTable.text.insertion, rows[index])
         if texts.connection.changeCount > 0 { texts.recent.insert(list[index]) }
       }
@@ -204,9 +204,9 @@ extension MemoryStore {
   /// Returns a text; `nil` if it is missing or corrupt.
   package func text(of memory: MemoryID) throws(SQLiteError) -> EncryptedContent? {
     if texts.isBatching, let cached = texts.recent.texts[memory] { return cached }
-    var found: EncryptedContent?
-    try forEachText(where: "memory = ?", memory.bytes) { found = $0 }
-    return found
+    var content: EncryptedContent?
+    try forEachText(where: "memory = ?", memory.bytes) { content = $0 }
+    return content
   }
 
   /// Calls `body` with every intact stored text of a space.
@@ -280,16 +280,16 @@ extension MemoryStore {
   package func spaces() throws(SQLiteError) -> [SpaceID] {
     // One index seek per space, regardless of the number of texts.
     let next = "SELECT space FROM text WHERE space > ? ORDER BY space LIMIT 1"
-    var found: [SpaceID] = []
+    var spaces: [SpaceID] = []
     var last: [UInt8] = []
     while let name = try texts.rows(next, [.bytes(last)]).first?[0].blob {
       guard last.lexicographicallyPrecedes(name) else {
         throw texts.recordCorruption("the index of spaces is out of order")
       }
       last = name
-      if let space = SpaceID(name) { found.append(space) }
+      if let space = SpaceID(name) { spaces.append(space) }
     }
-    return found
+    return spaces
   }
 
   /// Deletes texts, and the set-aside files that contain any of them.
@@ -320,8 +320,8 @@ extension MemoryStore {
   package func insert(_ list: [(secret: SpaceSecret, space: SpaceID)]) throws(SQLiteError) {
     guard !list.isEmpty else { return }
     // A space's only secret can be cached without reading it back.
-    var sole: [SpaceID: SpaceSecret] = [:]
-    var seen: Set<SpaceID> = []
+    var soleSecrets: [SpaceID: SpaceSecret] = [:]
+    var seenSpaces: Set<SpaceID> = []
     var rows: [[ColumnValue]] = []
     for (secret, space) in list {
       let name = ColumnValue.bytes(space.bytes)
@@ -332,14 +332,14 @@ extension MemoryStore {
         ]))
       cachedSecrets[space] = nil
       let isFirst = try keys.integer("SELECT 1 FROM secret WHERE space = ?", [name]) == nil
-      sole[space] = seen.insert(space).inserted && isFirst ? secret : nil
+      soleSecrets[space] = seenSpaces.insert(space).inserted && isFirst ? secret : nil
     }
     let sql = "INSERT OR REPLACE INTO secret VALUES (?, ?, ?, ?)"
     let replay = { rows.map { (sql: sql, values: $0) } }
     try change(keys, replay: replay) { (connection) throws(SQLiteError) in
       for row in rows { try connection.run(sql, row) }
     }
-    for (space, secret) in sole { cache([secret], of: space) }
+    for (space, secret) in soleSecrets { cache([secret], of: space) }
   }
 
   private func cache(_ secrets: [SpaceSecret], of space: SpaceID) {
@@ -361,8 +361,8 @@ extension MemoryStore {
     // A secret that was encrypted for another node, or was corrupt before it got a checksum, fails
     // to decrypt and counts as absent.
     let seeds = rows.compactMap { nodeSecret.decrypt($0[2].blob, context: space.bytes) }
-    let found = seeds.compactMap { Digest($0) }.map { SpaceSecret(seed: $0) }
-    cache(found, of: space)
-    return found
+    let secrets = seeds.compactMap { Digest($0) }.map { SpaceSecret(seed: $0) }
+    cache(secrets, of: space)
+    return secrets
   }
 }

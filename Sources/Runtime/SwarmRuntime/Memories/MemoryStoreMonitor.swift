@@ -133,7 +133,7 @@ extension MemoryStoreMonitor {
       let other = "\(data)/\(name)/\(MemoryFile.directoryName)"
       guard Files.isDirectory(other) else { continue }
       try Files.makeDirectory(setup.paths.swarm.installed)
-      try repair.adopt(other, mark: String(name.dropFirst(prefix.count)))
+      try repair.adopt(other, timestamp: String(name.dropFirst(prefix.count)))
     }
   }
 }
