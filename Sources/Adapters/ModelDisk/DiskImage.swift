@@ -19,8 +19,8 @@ struct SparseBytes {
 
   func read(_ range: Range<Int>) -> [UInt8] {
     Self.split(range.clamped(to: 0..<count)).reduce(into: []) { bytes, part in
-      let (index, within) = part.lowerBound.quotientAndRemainder(dividingBy: Self.sectorBytes)
-      bytes += (sectors[index] ?? Self.zeros)[within..<within + part.count]
+      let (index, start) = part.lowerBound.quotientAndRemainder(dividingBy: Self.sectorBytes)
+      bytes += (sectors[index] ?? Self.zeros)[start..<start + part.count]
     }
   }
 
@@ -29,9 +29,9 @@ struct SparseBytes {
     switch change {
     case .write(let bytes, let offset):
       for part in Self.split(offset..<offset + bytes.count) where keeps() {
-        let (index, within) = part.lowerBound.quotientAndRemainder(dividingBy: Self.sectorBytes)
+        let (index, start) = part.lowerBound.quotientAndRemainder(dividingBy: Self.sectorBytes)
         var sector = sectors[index] ?? Self.zeros
-        sector[within..<within + part.count] = bytes[(part.lowerBound - offset)...].prefix(
+        sector[start..<start + part.count] = bytes[(part.lowerBound - offset)...].prefix(
           part.count)
         sectors[index] = sector == Self.zeros ? nil : sector
         count = max(count, part.upperBound)
@@ -49,7 +49,7 @@ enum ContentChange {
   case resize(Int)
 }
 
-/// A file or directory, as processes see it and as the disk has it.
+/// A file or directory, with its cached and its durable state.
 struct Inode {
   let kind: FileStatus.Kind
   let mode: UInt32

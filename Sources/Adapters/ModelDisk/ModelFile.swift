@@ -25,12 +25,12 @@ final class ModelFile: OpenFile {
 
   func read(into bytes: UnsafeMutableRawBufferPointer, at offset: Int?) -> Int {
     let start = offset ?? position.load(ordering: .relaxed)
-    let found = files.image.withLock {
+    let data = files.image.withLock {
       $0.inodes[inode].content.cached.read(start..<start + bytes.count)
     }
-    found.withUnsafeBytes { bytes.copyMemory(from: $0) }
-    if offset == nil { position.add(found.count, ordering: .relaxed) }
-    return found.count
+    data.withUnsafeBytes { bytes.copyMemory(from: $0) }
+    if offset == nil { position.add(data.count, ordering: .relaxed) }
+    return data.count
   }
 
   func write(_ bytes: UnsafeRawBufferPointer, at offset: Int?) throws(Errno) -> Int {
@@ -59,17 +59,17 @@ final class ModelFile: OpenFile {
   }
 
   func lock(byte: Int?, _ kind: DiskFile.ByteLock, waiting: Bool) -> Bool {
-    let own = ModelFileSystem.Lock(
+    let request = ModelFileSystem.Lock(
       holder: ObjectIdentifier(self), inode: inode, byte: byte, isExclusive: kind == .exclusive)
     // Wakes the threads waiting for a released lock.
     defer { files.locks.update { _ in } }
     return files.locks.wait { locks -> Bool? in
-      let others = locks.filter { $0.inode == inode && $0.byte == byte && $0.holder != own.holder }
-      if kind != .unlocked, others.contains(where: { $0.isExclusive || own.isExclusive }) {
+      let others = locks.filter { $0.inode == inode && $0.byte == byte && $0.holder != request.holder }
+      if kind != .unlocked, others.contains(where: { $0.isExclusive || request.isExclusive }) {
         return waiting ? nil : false
       }
-      locks.removeAll { $0.holder == own.holder && $0.byte == byte }
-      if kind != .unlocked { locks.append(own) }
+      locks.removeAll { $0.holder == request.holder && $0.byte == byte }
+      if kind != .unlocked { locks.append(request) }
       return true
     }
   }

@@ -104,15 +104,15 @@ final class ModelFileSystem: FileSystem {
   /// Resolves a path whose last component may not exist. The name `#N` of a stable path is inode N.
   private func find(_ path: String, in image: DiskImage) throws(Errno) -> DiskImage.Entry {
     guard path.hasPrefix(root) else { throw Errno(EXDEV) }
-    var trail: [DiskImage.Entry] = []
+    var components: [DiskImage.Entry] = []
     for name in path.dropFirst(root.count).split(separator: "/").map(String.init) where name != "."
     {
-      guard let directory = trail.isEmpty ? 0 : trail.last?.inode else { throw Errno(ENOENT) }
+      guard let directory = components.isEmpty ? 0 : components.last?.inode else { throw Errno(ENOENT) }
       guard image.inodes[directory].kind == .directory else { throw Errno(ENOTDIR) }
       let inode =
         name.hasPrefix("#") ? Int(name.dropFirst()) : image.inodes[directory].entries.cached[name]
-      if name == ".." { _ = trail.popLast() } else { trail.append((directory, name, inode)) }
+      if name == ".." { _ = components.popLast() } else { components.append((directory, name, inode)) }
     }
-    return trail.last ?? (0, "", 0)
+    return components.last ?? (0, "", 0)
   }
 }
