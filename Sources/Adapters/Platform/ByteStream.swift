@@ -39,11 +39,11 @@ extension ByteStream {
 
 extension OpenFile {
   func writeAll(_ bytes: UnsafeRawBufferPointer, at offset: Int?) throws(Errno) {
-    var done = 0
-    while done < bytes.count {
-      let count = try write(.init(rebasing: bytes[done...]), at: offset.map { $0 + done })
+    var writtenCount = 0
+    while writtenCount < bytes.count {
+      let count = try write(.init(rebasing: bytes[writtenCount...]), at: offset.map { $0 + writtenCount })
       guard count > 0 else { throw Errno(EIO) }
-      done += count
+      writtenCount += count
     }
   }
 }

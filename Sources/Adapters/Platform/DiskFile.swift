@@ -166,14 +166,14 @@ package final class DiskFile: Sendable {
   /// nothing on a file system that cannot allocate.
   package func reserve(_ byteCount: Int) throws(IOError) {
     try interception?.check(.reserve(file: name, byteCount: byteCount), "reserve space for", name)
-    let before = try self.byteCount()
+    let oldSize = try self.byteCount()
     do {
       try volume.perform("reserve space for", name) { () throws(Errno) in
         try handle.reserve(byteCount)
       }
     } catch {
       // Many file systems keep what they had allocated before space ran out.
-      try? truncate(to: before)
+      try? truncate(to: oldSize)
       throw error
     }
   }

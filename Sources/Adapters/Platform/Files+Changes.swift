@@ -1,7 +1,7 @@
 internal import Synchronization
 internal import Glibc
 
-/// Every change is durable when it returns.
+/// File system mutations. Every change is durable when its call returns.
 extension Files {
   /// Writes a file that must not exist yet.
   package static func create(_ path: String, _ bytes: [UInt8], mode: UInt32 = 0o644) throws {
@@ -23,8 +23,8 @@ extension Files {
   /// pipes and devices.
   package static func save(_ path: String, _ bytes: [UInt8]) throws(IOError) {
     // A file that the process's own output is redirected to must continue at its position.
-    for own in [STDOUT_FILENO, STDERR_FILENO] where areSame("/proc/self/fd/\(own)", path) {
-      return try ByteStream(own, name: path).write(bytes)
+    for descriptor in [STDOUT_FILENO, STDERR_FILENO] where areSame("/proc/self/fd/\(descriptor)", path) {
+      return try ByteStream(descriptor, name: path).write(bytes)
     }
     let file = try DiskFile(path, name: path, flags: O_WRONLY | O_CREAT | O_TRUNC, mode: 0o644)
     try file.stream.write(bytes)
@@ -75,11 +75,12 @@ extension Files {
     return true
   }
 
-  /// Runs `body`; `nil` if this process renamed anything meanwhile, so that a listing may lack it.
+  /// Runs `body`; returns `nil` if this process renamed a file meanwhile, since a directory listing
+  /// could have missed that file.
   package static func unlessRenaming<Value>(_ body: () throws -> Value) rethrows -> Value? {
-    let ended = renamesEnded.load(ordering: .sequentiallyConsistent)
+    let endedCount = renamesEnded.load(ordering: .sequentiallyConsistent)
     let value = try body()
-    return renamesBegun.load(ordering: .sequentiallyConsistent) == ended ? value : nil
+    return renamesBegun.load(ordering: .sequentiallyConsistent) == endedCount ? value : nil
   }
 
   /// Removes a file.

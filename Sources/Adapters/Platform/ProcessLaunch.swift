@@ -75,9 +75,9 @@ package struct ProcessLaunch: Sendable {
       precondition(status == 0, "no room to spawn a process: \(status)")
     }
     if relation == .session {
-      let open = try Directory("/proc/self/fd").names().compactMap { Int32($0) }
-      for other in open where other > STDERR_FILENO {
-        posix_spawn_file_actions_addclose(&actions, other)
+      let descriptors = try Directory("/proc/self/fd").names().compactMap { Int32($0) }
+      for descriptor in descriptors where descriptor > STDERR_FILENO {
+        posix_spawn_file_actions_addclose(&actions, descriptor)
       }
     }
     var signals = sigset_t()
@@ -124,8 +124,8 @@ package struct ProcessLaunch: Sendable {
     case .inherited: break
     case .nothing:
       posix_spawn_file_actions_addopen(&actions, descriptor, "/dev/null", O_RDWR, 0)
-    case .descriptor(let open):
-      posix_spawn_file_actions_adddup2(&actions, open, descriptor)
+    case .descriptor(let source):
+      posix_spawn_file_actions_adddup2(&actions, source, descriptor)
     case .appending(let path):
       posix_spawn_file_actions_addopen(
         &actions, descriptor, path, O_WRONLY | O_CREAT | O_APPEND, 0o644)

@@ -1,13 +1,13 @@
 internal import Synchronization
 
-/// A directory tree with its `FileSystem` and a watchdog over its I/O. It serves the paths that
-/// begin with its root for as long as it is retained; all others are the host's.
+/// A mounted directory tree with its `FileSystem` and an I/O stall watchdog. While retained, it
+/// serves the paths under its root; all other paths go to the host file system.
 package final class Volume: Sendable {
   private struct Mount {
     weak var volume: Volume?
   }
 
-  /// The start of an outstanding operation, or 0.
+  /// The start time of an outstanding operation, or 0 if the slot is free.
   private final class Slot: Sendable {
     let start = Atomic<UInt64>(0)
   }
@@ -50,7 +50,8 @@ package final class Volume: Sendable {
     return now - min(now, oldest)
   }
 
-  /// Runs an operation under the watchdog. Without a free slot, older ones are being watched.
+  /// Runs an operation under the watchdog. If no slot is free it goes untracked, since older
+  /// operations already reveal a stall.
   func perform<Value>(_ verb: String, _ name: String, _ body: () throws(Errno) -> Value)
     throws(IOError) -> Value
   {
