@@ -64,7 +64,7 @@ package struct PostgresConnection: ~Copyable {
     }
   }
 
-  /// Only the first line: further ones quote rows.
+  /// The first line of libpq's last error; later lines may quote row data.
   private var failure: PostgresError {
     PostgresError(
       description: "PostgreSQL: \(String(cString: PQerrorMessage(handle)).prefix { $0 != "\n" })")
