@@ -101,7 +101,7 @@ import Testing
     case .truncatedRequest: try open([3, 5, 0, 0, 0, 7], on: connection, of: transport)
     case .emptyRequest: try open([3], on: connection, of: transport)
     case .controlEnded: control.finishing = true
-    case .controlReset: connection.abandoned.append((control.id, .closed))
+    case .controlReset: connection.pendingResets.append((control.id, .closed))
     case .truncatedBundles:
       bundles.append(bytes: [9, 0, 0, 0, 1])
       bundles.finishing = true

@@ -247,7 +247,7 @@ extension Connection {
       endRequest(stream, .cancelledByPeer(code), code: .requestCancelled)
     case .requestIn, .unknownRequest:
       cancelInbound(stream)
-      abandoned.append((number, .requestCancelled))
+      pendingResets.append((number, .requestCancelled))
     case .channelOut, .channelIn, .unknownIn:
       violation = (.unknownStream, "a channel was reset")
     }

@@ -38,7 +38,7 @@ extension Connection {
   }
 
   private var hasNothingToSend: Bool {
-    guard isConfirmed, contender == nil, datagrams.isEmpty, abandoned.isEmpty,
+    guard isConfirmed, contender == nil, datagrams.isEmpty, pendingResets.isEmpty,
       bidirectionalCredit == 0
     else { return false }
     return consensusOut?.hasUnsent != true && controlOut?.hasUnsent != true

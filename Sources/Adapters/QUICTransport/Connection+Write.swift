@@ -15,13 +15,13 @@ enum FlushOutcome {
 
 /// Buffers passed to the library, at stable addresses.
 struct WriteScratch {
-  /// One burst and one packet more.
+  /// The maximum burst size; the buffer holds one extra packet.
   static let burstBytes = 63_000
   static let packetBytes = Int(CQUIC_PACKET_BYTES_MAX)
 
   let burst: UnsafeMutablePointer<UInt8>
   let vectors: UnsafeMutablePointer<cquic_vector>
-  let taken: UnsafeMutablePointer<Int64>
+  let consumedBytes: UnsafeMutablePointer<Int64>
   let accepted: UnsafeMutablePointer<Bool>
   let remote: UnsafeMutablePointer<UInt8>
   let remoteLength: UnsafeMutablePointer<UInt32>
@@ -31,12 +31,12 @@ struct WriteScratch {
   init() {
     burst = .allocate(capacity: WriteScratch.burstBytes + WriteScratch.packetBytes)
     vectors = .allocate(capacity: SendBuffer.vectorsMax)
-    taken = .allocate(capacity: 1)
+    consumedBytes = .allocate(capacity: 1)
     accepted = .allocate(capacity: 1)
     remote = .allocate(capacity: 28)
     remoteLength = .allocate(capacity: 1)
     burstRemote = .allocate(capacity: 28)
-    taken.initialize(to: -1)
+    consumedBytes.initialize(to: -1)
     accepted.initialize(to: false)
     remote.initialize(repeating: 0, count: 28)
     remoteLength.initialize(to: 0)
@@ -46,7 +46,7 @@ struct WriteScratch {
   func free() {
     burst.deallocate()
     vectors.deallocate()
-    taken.deallocate()
+    consumedBytes.deallocate()
     accepted.deallocate()
     remote.deallocate()
     remoteLength.deallocate()
@@ -112,37 +112,37 @@ extension Connection {
   private func writeBurst(at now: UInt64) -> FlushOutcome {
     let scratch = transport.scratch
     let quantum = min(cquic_connection_send_quantum(library), WriteScratch.burstBytes)
-    var gathered = 0
+    var burstLength = 0
     var segment = 0
     var packets = 0
     var remoteLength: UInt32 = 0
-    while gathered == 0 || (gathered + segment <= quantum && packets < Connection.packetsPerBurst) {
-      let destination = scratch.burst + gathered
+    while burstLength == 0 || (burstLength + segment <= quantum && packets < Connection.packetsPerBurst) {
+      let destination = scratch.burst + burstLength
       let length = nextPacket(into: destination, at: now)
       if length < 0 { return .failed(length) }
       if length == 0 {
-        guard gathered > 0 else { return .drained }
-        let sent = send(scratch.burst, gathered, segment, to: scratch.burstRemote, remoteLength)
+        guard burstLength > 0 else { return .drained }
+        let sent = send(scratch.burst, burstLength, segment, to: scratch.burstRemote, remoteLength)
         return sent ? .drained : .socketBlocked
       }
       let bytes = Int(length)
-      if gathered > 0, bytes > segment || !isSameDestination(remoteLength) {
+      if burstLength > 0, bytes > segment || !isSameDestination(remoteLength) {
         let burstSent = send(
-          scratch.burst, gathered, segment, to: scratch.burstRemote, remoteLength)
-        let aloneSent = send(
+          scratch.burst, burstLength, segment, to: scratch.burstRemote, remoteLength)
+        let packetSent = send(
           destination, bytes, bytes, to: scratch.remote, scratch.remoteLength.pointee)
-        return burstSent && aloneSent ? .hasMore : .socketBlocked
+        return burstSent && packetSent ? .hasMore : .socketBlocked
       }
-      if gathered == 0 {
+      if burstLength == 0 {
         segment = bytes
         remoteLength = scratch.remoteLength.pointee
         scratch.burstRemote.update(from: scratch.remote, count: 28)
       }
-      gathered += bytes
+      burstLength += bytes
       packets += 1
       if bytes < segment { break }
     }
-    let sent = send(scratch.burst, gathered, segment, to: scratch.burstRemote, remoteLength)
+    let sent = send(scratch.burst, burstLength, segment, to: scratch.burstRemote, remoteLength)
     return sent ? .hasMore : .socketBlocked
   }
 
@@ -170,27 +170,27 @@ extension Connection {
     if let result = nextDatagram(into: destination, at: now) { return result }
     let scratch = transport.scratch
     while true {
-      let chosen = nextStream()
-      var offered = (vectors: 0, bytes: 0)
+      let stream = nextStream()
+      var input = (vectors: 0, bytes: 0)
       var finish = false
-      if let chosen {
-        offered = chosen.outgoing.fill(scratch.vectors)
-        finish = chosen.finishing && offered.bytes == chosen.outgoing.unsentBytes
+      if let stream {
+        input = stream.outgoing.fill(scratch.vectors)
+        finish = stream.finishing && input.bytes == stream.outgoing.unsentBytes
       }
       let result = cquic_connection_write(
-        library, destination, packetSize.bytes, chosen?.id ?? -1, finish, chosen != nil,
-        scratch.vectors, offered.vectors, scratch.taken, scratch.remote, scratch.remoteLength, now)
-      let taken = Int(scratch.taken.pointee)
-      if let chosen, taken >= 0 {
-        chosen.markSent(taken, at: now)
-        if finish, taken == offered.bytes { chosen.finishSent = true }
+        library, destination, packetSize.bytes, stream?.id ?? -1, finish, stream != nil,
+        scratch.vectors, input.vectors, scratch.consumedBytes, scratch.remote, scratch.remoteLength, now)
+      let consumedBytes = Int(scratch.consumedBytes.pointee)
+      if let stream, consumedBytes >= 0 {
+        stream.markSent(consumedBytes, at: now)
+        if finish, consumedBytes == input.bytes { stream.finishSent = true }
       }
       switch Int32(clamping: result) {
       case CQUIC_WRITE_MORE:
         continue
       case CQUIC_STREAM_BLOCKED, CQUIC_STREAM_ENDED:
-        guard let chosen else { return result }
-        chosen.isBlocked = true
+        guard let stream else { return result }
+        stream.isBlocked = true
       default:
         return result
       }

@@ -3,7 +3,8 @@ import CPlatform
 import CQUIC
 import Reactor
 
-/// One QUIC connection: the library's object and the streams above it.
+/// One QUIC connection: the library's object and the streams above it. A connection is *announced*
+/// once the transport's owner has been notified of it.
 ///
 /// ```
 /// handshaking --confirmed--> announced --close, error, silence--> ended
@@ -58,7 +59,8 @@ final class Connection {
   var isOnlyIncarnation = false
   /// The fault injected into this connection's packets.
   var fault: PeerFault?
-  /// The time until which relayed packets are stragglers of an ended route, and begin no new one.
+  /// The time until which relayed packets count as late packets of a removed relay route, and do
+  /// not create a new route.
   var staysDirectUntil: UInt64 = 0
   /// The start time of the handshake.
   let startedAt: UInt64
@@ -95,7 +97,7 @@ final class Connection {
   var requestRotation: [Stream] = []
   var requestsOutOpen = 0
   /// Streams to reset once the library has returned.
-  var abandoned: [(stream: Int64, code: ApplicationError)] = []
+  var pendingResets: [(stream: Int64, code: ApplicationError)] = []
   /// Stream credit to return to the peer, one for each of its streams that closed.
   var bidirectionalCredit = 0
   var bufferedBytes = 0
@@ -172,8 +174,8 @@ final class Connection {
       refuse(Connection.text(ofProblem: problem))
       return false
     }
-    let presented = UnsafeBufferPointer(start: keyBytes, count: PeerKey.byteCount)
-    guard let presentedKey = PeerKey(presented) else { return false }
+    let keyBuffer = UnsafeBufferPointer(start: keyBytes, count: PeerKey.byteCount)
+    guard let presentedKey = PeerKey(keyBuffer) else { return false }
     key = presentedKey
     fault = transport.fault(of: self)
     self.incarnation = incarnation
@@ -251,10 +253,10 @@ final class Connection {
 
   /// Makes the library calls that callbacks deferred.
   func runDeferred() {
-    for item in abandoned {
+    for item in pendingResets {
       cquic_connection_abandon(library, item.stream, item.code.rawValue)
     }
-    abandoned.removeAll(keepingCapacity: true)
+    pendingResets.removeAll(keepingCapacity: true)
     if bidirectionalCredit > 0 {
       cquic_connection_extend_bidirectional_streams(library, bidirectionalCredit)
       bidirectionalCredit = 0
@@ -303,6 +305,6 @@ final class Connection {
     guard !stream.hasEnded else { return }
     stream.hasEnded = true
     emit(.responseEnded(RequestID(connection: id, stream: stream.id), end))
-    if let code { abandoned.append((stream.id, code)) }
+    if let code { pendingResets.append((stream.id, code)) }
   }
 }

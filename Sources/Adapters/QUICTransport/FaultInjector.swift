@@ -4,7 +4,7 @@ import Reactor
 
 /// The active faults, and the packets that they delay.
 struct FaultInjector {
-  struct Delayed {
+  struct DelayedPacket {
     let due: UInt64
     let socket: UDPSocket
     let remote: [UInt8]
@@ -30,7 +30,7 @@ struct FaultInjector {
   private var addresses: [SocketAddress: PeerKey] = [:]
   private var random: Xoshiro256
   /// Sorted by `due`; entries before `head` were already sent.
-  private var delayed: [Delayed] = []
+  private var queue: [DelayedPacket] = []
   private var head = 0
   private var delayedBytes = 0
   private let packetsMax: Int
@@ -85,29 +85,29 @@ struct FaultInjector {
   // MARK: Delayed packets
 
   /// The send time of the first delayed packet.
-  var nextDue: UInt64? { head < delayed.count ? delayed[head].due : nil }
+  var nextDue: UInt64? { head < queue.count ? queue[head].due : nil }
 
   /// Queues a packet until it is due; false if the queue is full.
-  mutating func delay(_ packet: Delayed) -> Bool {
-    guard delayed.count - head < packetsMax, delayedBytes + packet.bytes.count <= bytesMax else {
+  mutating func delay(_ packet: DelayedPacket) -> Bool {
+    guard queue.count - head < packetsMax, delayedBytes + packet.bytes.count <= bytesMax else {
       return false
     }
     delayedBytes += packet.bytes.count
-    var index = delayed.count
+    var index = queue.count
     // Search from the end: with little jitter, packets are queued in due order.
-    while index > head, delayed[index - 1].due > packet.due { index -= 1 }
-    delayed.insert(packet, at: index)
+    while index > head, queue[index - 1].due > packet.due { index -= 1 }
+    queue.insert(packet, at: index)
     return true
   }
 
   /// Takes the first delayed packet if it is due.
-  mutating func takeDue(at now: UInt64) -> Delayed? {
-    guard head < delayed.count, delayed[head].due <= now else { return nil }
-    let packet = delayed[head]
+  mutating func takeDue(at now: UInt64) -> DelayedPacket? {
+    guard head < queue.count, queue[head].due <= now else { return nil }
+    let packet = queue[head]
     head += 1
     delayedBytes -= packet.bytes.count
-    if head > 64, head * 2 > delayed.count {
-      delayed.removeFirst(head)
+    if head > 64, head * 2 > queue.count {
+      queue.removeFirst(head)
       head = 0
     }
     return packet

@@ -38,17 +38,17 @@ struct FrameAssembler {
         if length == 0 { throw .empty }
         if length > UInt32(clamping: frameBytesMax) { throw .tooLong(Int(length)) }
       }
-      let wanted = Int(length) - frame.count
-      let count = min(wanted, bytes.count - offset)
+      let missingBytes = Int(length) - frame.count
+      let count = min(missingBytes, bytes.count - offset)
       guard count > 0 else { continue }
       let part = UnsafeRawBufferPointer(rebasing: bytes[offset..<(offset + count)])
       offset += count
-      if frame.isEmpty && count == wanted {
+      if frame.isEmpty && count == missingBytes {
         emit([UInt8](part))
       } else {
         if frame.isEmpty { frame.reserveCapacity(Int(length)) }
         frame.append(contentsOf: part)
-        guard count == wanted else { continue }
+        guard count == missingBytes else { continue }
         emit(frame)
         frame = []
       }

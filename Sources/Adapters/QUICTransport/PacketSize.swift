@@ -17,13 +17,13 @@ struct PacketSize {
   var isRaised: Bool { bytes > QUICConfiguration.packetBytesMin }
 
   /// Switches to the configured size.
-  mutating func raise(to chosen: Int) { bytes = chosen }
+  mutating func raise(to size: Int) { bytes = size }
 
   /// Lowers the size to `limit`, but not below the minimum; returns whether it changed.
   mutating func lower(to limit: Int) -> Bool {
-    let lowered = max(QUICConfiguration.packetBytesMin, limit)
-    guard lowered < bytes else { return false }
-    bytes = lowered
+    let newSize = max(QUICConfiguration.packetBytesMin, limit)
+    guard newSize < bytes else { return false }
+    bytes = newSize
     return true
   }
 

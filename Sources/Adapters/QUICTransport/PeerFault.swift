@@ -27,11 +27,11 @@ package struct PeerFault: Hashable, Sendable {
 
   /// Merges `later` faults into `earlier` ones, peer by peer.
   package static func merged(_ earlier: [PeerFault], _ later: [PeerFault]) -> [PeerFault] {
-    later.reduce(into: earlier) { all, fault in
-      if let index = all.firstIndex(where: { $0.key == fault.key }) {
-        all[index] = all[index].merged(with: fault)
+    later.reduce(into: earlier) { faults, fault in
+      if let index = faults.firstIndex(where: { $0.key == fault.key }) {
+        faults[index] = faults[index].merged(with: fault)
       } else {
-        all.append(fault)
+        faults.append(fault)
       }
     }
   }
@@ -40,15 +40,15 @@ package struct PeerFault: Hashable, Sendable {
   /// replaces this one's.
   private func merged(with later: PeerFault) -> PeerFault {
     precondition(later.key == key, "faults of two peers")
-    var both = self
-    both.blocksIn = blocksIn || later.blocksIn
-    both.blocksOut = blocksOut || later.blocksOut
+    var result = self
+    result.blocksIn = blocksIn || later.blocksIn
+    result.blocksOut = blocksOut || later.blocksOut
     if later.delayNanoseconds > 0 || later.jitterNanoseconds > 0 {
-      both.delayNanoseconds = later.delayNanoseconds
-      both.jitterNanoseconds = later.jitterNanoseconds
+      result.delayNanoseconds = later.delayNanoseconds
+      result.jitterNanoseconds = later.jitterNanoseconds
     }
-    if later.lossMillionths > 0 { both.lossMillionths = later.lossMillionths }
-    return both
+    if later.lossMillionths > 0 { result.lossMillionths = later.lossMillionths }
+    return result
   }
 
   /// Whether at least one direction is blocked.

@@ -155,8 +155,8 @@ extension QUICTransport {
   private func scheduleRedial(_ key: PeerKey) {
     guard let target = targets[key], !isShuttingDown else { return }
     let doublings = UInt64(min(target.attempts, 16))
-    let full = min(configuration.reconnectDelayMax, configuration.reconnectDelayMin << doublings)
-    let delay = full / 2 + jitter.next(below: full / 2 + 1)
+    let backoff = min(configuration.reconnectDelayMax, configuration.reconnectDelayMin << doublings)
+    let delay = backoff / 2 + jitter.next(below: backoff / 2 + 1)
     targets[key]?.attempts += 1
     targets[key]?.timer = loop.schedule(at: loop.now() &+ delay) { [weak self] in
       self?.redial(key)

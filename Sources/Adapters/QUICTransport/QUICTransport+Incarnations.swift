@@ -13,7 +13,7 @@ extension QUICTransport {
 
   /// Holds `contender` until `existing` responds to a probe or times out.
   func probeLiveness(_ existing: Connection, against contender: Connection) {
-    if let earlier = existing.contender { close(earlier, .replaced, .replaced) }
+    if let oldContender = existing.contender { close(oldContender, .replaced, .replaced) }
     existing.contender = contender
     // A keep-alive interval of 1 ns forces a PING at the next write, at the end of this iteration.
     cquic_connection_keep_alive(existing.library, 1)

@@ -5,7 +5,7 @@ import Reactor
 
 /// A rate limit on responses to packets of unknown origin, which could be reflected at a third
 /// party.
-struct UnsolicitedBudget {
+struct ResponseRateLimiter {
   private static let perSecond = 200
   private var windowStart: UInt64 = 0
   private var used = 0
@@ -15,7 +15,7 @@ struct UnsolicitedBudget {
       windowStart = now
       used = 0
     }
-    guard used < UnsolicitedBudget.perSecond else { return false }
+    guard used < ResponseRateLimiter.perSecond else { return false }
     used += 1
     return true
   }
@@ -64,7 +64,7 @@ extension QUICTransport {
     let isShort = kind == CQUIC_ROUTE_SHORT
     if isShort, isReset(packet, path, at: now) { return }
     guard isShort || packet.count >= QUICTransport.initialDatagramBytesMin,
-      unsolicited.acquire(at: now)
+      responseLimiter.acquire(at: now)
     else {
       counters.packetsDropped += 1
       return
@@ -107,10 +107,10 @@ extension QUICTransport {
   // MARK: Accepting
 
   private func accept(
-    _ packet: UnsafeBufferPointer<UInt8>, _ routed: cquic_header, _ path: ReturnPath,
+    _ packet: UnsafeBufferPointer<UInt8>, _ routingHeader: cquic_header, _ path: ReturnPath,
     at now: UInt64
   ) {
-    var header = routed
+    var header = routingHeader
     guard packet.count >= QUICTransport.initialDatagramBytesMin,
       cquic_accept(packet.baseAddress, packet.count, &header),
       let address = SocketAddress(kernelBytes: path.remote)
@@ -122,7 +122,7 @@ extension QUICTransport {
       || handshakesInbound >= configuration.handshakesMax
     {
       counters.refusedByLimit += 1
-      guard unsolicited.acquire(at: now) else { return }
+      guard responseLimiter.acquire(at: now) else { return }
       log(
         .warning, "connection refused",
         [

@@ -30,10 +30,10 @@ extension QUICTransport {
     }
   }
 
-  /// Relays a silent peer's packets through the first usable candidate; not through the current
-  /// relay, which has evidently failed, if there is another.
+  /// Relays a silent peer's packets through the first usable candidate. The current relay has
+  /// evidently failed, so it is chosen only if there is no alternative.
   package func relay(_ peer: PeerKey, through candidates: [PeerKey]) {
-    let (usable, current) = (candidates.filter { carrier(to: $0) != nil }, route(to: peer)?.relay)
+    let (usable, current) = (candidates.filter { directLink(to: $0) != nil }, route(to: peer)?.relay)
     guard targets[peer] != nil, let relay = usable.first(where: { $0 != current }) ?? usable.first
     else { return }
     setRoute(to: peer, through: relay)
@@ -44,7 +44,7 @@ extension QUICTransport {
   /// Forwards or delivers a frame that begins with `RelayFrame.tag`; false if it is malformed.
   package func receive(relayFrame bytes: [UInt8], from id: PeerConnectionID) -> Bool {
     guard var frame = RelayFrame(bytes) else { return false }
-    guard let sender = connections[id]?.key, frame.peer != sender, carrier(to: sender) != nil else {
+    guard let sender = connections[id]?.key, frame.peer != sender, directLink(to: sender) != nil else {
       return true
     }
     if frame.flags.contains(.forwarded) {
@@ -109,14 +109,15 @@ extension QUICTransport {
     }
   }
 
-  /// Queues a frame unless it would crowd out the channel's own; to QUIC that is congestion.
+  /// Queues a relay frame, or drops it if it would crowd out regular control frames. QUIC treats
+  /// the drop as congestion.
   @discardableResult
   private func send(_ frame: RelayFrame, through peer: PeerKey) -> Bool {
     let bytes = frame.encoded
-    guard let carrier = carrier(to: peer), let stream = carrier.controlOut,
-      stream.outgoing.bufferedBytes < carrier.window(of: stream) / 2,
+    guard let directLink = directLink(to: peer), let stream = directLink.controlOut,
+      stream.outgoing.bufferedBytes < directLink.window(of: stream) / 2,
       bytes.count <= configuration.frameBytesMax,
-      send(frame: bytes, on: .control, to: carrier.id) == .queued
+      send(frame: bytes, on: .control, to: directLink.id) == .queued
     else {
       counters.relayFramesDropped += 1
       return false
@@ -124,7 +125,7 @@ extension QUICTransport {
     return true
   }
 
-  private func carrier(to peer: PeerKey) -> Connection? {
+  private func directLink(to peer: PeerKey) -> Connection? {
     route(to: peer) == nil ? byKey[peer] : nil
   }
 

@@ -16,7 +16,7 @@ extension QUICTransport {
     frame: [UInt8], on channel: Channel, to id: PeerConnectionID
   ) -> SendResult {
     requireSize(frame)
-    guard let connection = announced(id) else { return .notConnected }
+    guard let connection = announcedConnection(id) else { return .notConnected }
     guard let stream = connection.outgoing(channel) else { return .notConnected }
     guard append(frame, to: stream, of: connection) else { return .full }
     counters.countFrameOut(channel)
@@ -30,7 +30,7 @@ extension QUICTransport {
     precondition(
       datagram.count <= QUICConfiguration.datagramBytesMax,
       "a datagram of \(datagram.count) bytes does not fit the smallest path")
-    guard let connection = announced(id) else { return .notConnected }
+    guard let connection = announcedConnection(id) else { return .notConnected }
     guard connection.datagrams.count < configuration.datagramsQueuedMax else {
       counters.datagramsDropped += 1
       return .full
@@ -63,7 +63,7 @@ extension QUICTransport {
   /// Sends a request. The response arrives as frames followed by one end event.
   package func request(_ frame: [UInt8], to id: PeerConnectionID) -> RequestResult {
     requireSize(frame)
-    guard let connection = announced(id) else { return .notConnected }
+    guard let connection = announcedConnection(id) else { return .notConnected }
     guard connection.bufferedBytes + frame.count <= configuration.bufferedBytesMax else {
       counters.sendsHeldBack += 1
       return .full
@@ -107,29 +107,29 @@ extension QUICTransport {
 
   /// Cancels an inbound or outbound request; the caller gets no further events for it.
   package func cancel(_ request: RequestID) {
-    guard let connection = announced(request.connection),
+    guard let connection = announcedConnection(request.connection),
       let stream = connection.streams[request.stream], !stream.hasEnded
     else { return }
     stream.hasEnded = true
-    connection.abandoned.append((request.stream, .requestCancelled))
+    connection.pendingResets.append((request.stream, .requestCancelled))
     markDirty(connection)
   }
 
   /// Withholds flow control credit for bundles. Up to a receive window of them can still arrive.
   package func pauseBundles(_ id: PeerConnectionID) {
-    announced(id)?.bundlesPaused = true
+    announcedConnection(id)?.bundlesPaused = true
   }
 
   /// Resumes flow control credit for bundles.
   package func resumeBundles(_ id: PeerConnectionID) {
-    guard let connection = announced(id), connection.bundlesPaused else { return }
+    guard let connection = announcedConnection(id), connection.bundlesPaused else { return }
     connection.resumeBundles()
     markDirty(connection)
   }
 
   /// Returns a connection's statistics; `nil` if it has ended.
   package func statistics(_ id: PeerConnectionID) -> ConnectionStatistics? {
-    guard let connection = announced(id), let key = connection.key else { return nil }
+    guard let connection = announcedConnection(id), let key = connection.key else { return nil }
     var values = cquic_statistics()
     cquic_connection_statistics(connection.library, &values)
     return ConnectionStatistics(
@@ -159,13 +159,13 @@ extension QUICTransport {
   /// The connection's id for a peer that is connected now.
   package func connection(to key: PeerKey) -> PeerConnectionID? { byKey[key]?.id }
 
-  private func announced(_ id: PeerConnectionID) -> Connection? {
+  private func announcedConnection(_ id: PeerConnectionID) -> Connection? {
     guard let connection = connections[id], connection.isAnnounced else { return nil }
     return connection
   }
 
   private func inbound(_ request: RequestID) -> (Connection, Stream)? {
-    guard let connection = announced(request.connection),
+    guard let connection = announcedConnection(request.connection),
       let stream = connection.streams[request.stream], stream.kind == .requestIn,
       !stream.hasEnded, !stream.finishing
     else { return nil }

@@ -43,9 +43,9 @@ extension QUICTransport {
 
   /// Returns the connections whose peer is at an address.
   private func connections(at address: SocketAddress, searches: inout Int) -> [Connection] {
-    let found = byAddress[address, default: []].filter { currentAddress(of: $0) == address }
+    let matches = byAddress[address, default: []].filter { currentAddress(of: $0) == address }
     // A peer that has migrated since it connected needs a linear search.
-    guard found.isEmpty, searches < QUICTransport.searchesPerDrain else { return found }
+    guard matches.isEmpty, searches < QUICTransport.searchesPerDrain else { return matches }
     searches += 1
     return byKey.values.filter { currentAddress(of: $0) == address }
   }

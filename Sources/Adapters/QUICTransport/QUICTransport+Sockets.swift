@@ -131,12 +131,12 @@ extension QUICTransport {
   }
 
   private func resend(on socket: UDPSocket) {
-    guard let waiting = socket.pendingBurst else { return }
+    guard let burst = socket.pendingBurst else { return }
     socket.pendingBurst = nil
-    let outcome = waiting.bytes.withUnsafeBytes { bytes in
-      waiting.remote.withUnsafeBytes { remote in
+    let outcome = burst.bytes.withUnsafeBytes { bytes in
+      burst.remote.withUnsafeBytes { remote in
         send(
-          bytes, segmentBytes: waiting.segmentBytes, on: socket, from: waiting.source, to: remote)
+          bytes, segmentBytes: burst.segmentBytes, on: socket, from: burst.source, to: remote)
       }
     }
     switch outcome {

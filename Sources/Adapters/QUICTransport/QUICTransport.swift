@@ -64,7 +64,7 @@ package final class QUICTransport {
   /// Connections whose peer process has exited, to close before the next flush.
   var deadConnections: [Connection] = []
   /// Stateless resets and version negotiations still allowed in this second.
-  var unsolicited = UnsolicitedBudget()
+  var responseLimiter = ResponseRateLimiter()
 
   /// Receive slots: each holds one coalesced burst.
   static let receiveSlots = 16

@@ -1,6 +1,7 @@
 internal import Primitives
 
-/// A burst of QUIC packets between two nodes, carried on their control channels to a third one.
+/// A burst of QUIC packets between two nodes, tunneled through a relay node over the control
+/// channels.
 package struct RelayFrame {
   /// The first byte of such a frame.
   package static let tag: UInt8 = 0xff

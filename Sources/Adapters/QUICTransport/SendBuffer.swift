@@ -61,8 +61,8 @@ struct SendBuffer: ~Copyable {
   /// Small streams get small chunks; one that is already busy gets large ones.
   private mutating func addChunk(expecting expected: Int) {
     let isBusy = bufferedBytes > SendBuffer.chunkBytesMin
-    let wanted = isBusy ? SendBuffer.chunkBytesMax : expected
-    let size = max(SendBuffer.chunkBytesMin, min(wanted, SendBuffer.chunkBytesMax))
+    let preferredSize = isBusy ? SendBuffer.chunkBytesMax : expected
+    let size = max(SendBuffer.chunkBytesMin, min(preferredSize, SendBuffer.chunkBytesMax))
     chunks.append(
       Chunk(
         base: .allocate(byteCount: size, alignment: MemoryLayout<UInt64>.alignment),
@@ -85,22 +85,22 @@ struct SendBuffer: ~Copyable {
 
   /// Points the vectors at the bytes to send next; returns the number of vectors and bytes.
   func fill(_ vectors: UnsafeMutablePointer<cquic_vector>) -> (vectors: Int, bytes: Int) {
-    var used = 0
+    var vectorCount = 0
     var bytes = 0
     var chunk = cursorChunk
     var offset = cursorOffset
-    while chunk < chunks.count, used < SendBuffer.vectorsMax {
+    while chunk < chunks.count, vectorCount < SendBuffer.vectorsMax {
       let count = chunks[chunk].filled - offset
       if count > 0 {
-        vectors[used] = cquic_vector(
+        vectors[vectorCount] = cquic_vector(
           base: (chunks[chunk].base + offset).assumingMemoryBound(to: UInt8.self), length: count)
-        used += 1
+        vectorCount += 1
         bytes += count
       }
       chunk += 1
       offset = 0
     }
-    return (used, bytes)
+    return (vectorCount, bytes)
   }
 
   /// Advances past bytes that the QUIC layer has accepted.

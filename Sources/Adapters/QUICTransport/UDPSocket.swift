@@ -29,16 +29,16 @@ final class UDPSocket {
     var options = cplatform_udp_options(
       receive_buffer_bytes: UDPSocket.bufferBytes, send_buffer_bytes: UDPSocket.bufferBytes)
     var capabilities = cplatform_udp_abilities()
-    let opened = try SystemCallError.check(
+    let socket = try SystemCallError.check(
       cplatform_udp_open(&kernel, &options, &capabilities), "bind \(requested)")
-    let bound = withUnsafeBytes(of: kernel.bytes) { SocketAddress(kernelBytes: $0) }
-    guard let bound else {
-      _ = cplatform_close(opened)
+    let boundAddress = withUnsafeBytes(of: kernel.bytes) { SocketAddress(kernelBytes: $0) }
+    guard let boundAddress else {
+      _ = cplatform_close(socket)
       throw SystemCallError(number: 22, call: "getsockname")
     }
-    descriptor = opened
-    address = bound
-    kernelAddress = bound.kernelAddress
+    descriptor = socket
+    address = boundAddress
+    kernelAddress = boundAddress.kernelAddress
     segmentsOnSend = capabilities.segments_on_send
     coalescesOnReceive = capabilities.coalesces_on_receive
   }
