@@ -13,18 +13,18 @@ package enum HostLookup {
     var hints = addrinfo()
     // Otherwise every address is returned once per socket type.
     hints.ai_socktype = Int32(SOCK_DGRAM.rawValue)
-    var first: UnsafeMutablePointer<addrinfo>?
-    guard getaddrinfo(host, nil, &hints, &first) == 0 else { return [] }
-    defer { freeaddrinfo(first) }
-    var found: [SocketAddress] = []
-    var next = first
-    while let entry = next?.pointee, found.count < addressesMax {
+    var head: UnsafeMutablePointer<addrinfo>?
+    guard getaddrinfo(host, nil, &hints, &head) == 0 else { return [] }
+    defer { freeaddrinfo(head) }
+    var results: [SocketAddress] = []
+    var next = head
+    while let entry = next?.pointee, results.count < addressesMax {
       let bytes = UnsafeRawBufferPointer(start: entry.ai_addr, count: Int(entry.ai_addrlen))
-      if let address = SocketAddress(kernelBytes: bytes)?.withPort(port), !found.contains(address) {
-        found.append(address)
+      if let address = SocketAddress(kernelBytes: bytes)?.withPort(port), !results.contains(address) {
+        results.append(address)
       }
       next = entry.ai_next
     }
-    return found
+    return results
   }
 }
