@@ -32,7 +32,7 @@ package struct TextIndex: Sendable {
   /// The maximum number of candidates compared in a near-duplicate search.
   private static let similarCandidates = 128
 
-  /// By slot; `WordIndex` has the same slots.
+  /// The name of the text in each slot; `WordIndex` uses the same slots.
   package private(set) var names: [TextName] = []
   private var slots: [TextName: UInt32] = [:]
 
@@ -79,14 +79,14 @@ package struct TextIndex: Sendable {
 
   /// Removes a text, if indexed. Its space is freed immediately.
   package mutating func remove(_ name: TextName) {
-    guard let found = slots.removeValue(forKey: name) else { return }
-    let slot = Int(found)
+    guard let freedSlot = slots.removeValue(forKey: name) else { return }
+    let slot = Int(freedSlot)
     embeddings.remove(slot)
     vectors.remove(slot)
     words.remove(slot)
     names.swapAt(slot, count - 1)
     names.removeLast()
-    if slot < count { slots[names[slot]] = found }
+    if slot < count { slots[names[slot]] = freedSlot }
     names.shrinkIfSparse()
     guard slots.capacity > 4 * count + 8 else { return }
     slots = Dictionary(minimumCapacity: count)
@@ -110,13 +110,13 @@ package struct TextIndex: Sendable {
     let matches = Workspace.borrow { workspace in
       words.score(query.terms, asPartOf: query.corpusStatistics, into: &workspace.scores)
       let scores = workspace.scores
-      var found = lexicalMatches(scores.scoredSlots, scores.scores, count: count, among: allowed)
-      found += nearest(to: query, count: count, among: allowed, workspace)
-      found += found.flatMap { related(Int($0)) }.compactMap { slots[$0] }
+      var candidates = lexicalMatches(scores.scoredSlots, scores.scores, count: count, among: allowed)
+      candidates += nearest(to: query, count: count, among: allowed, workspace)
+      candidates += candidates.flatMap { related(Int($0)) }.compactMap { slots[$0] }
         .filter { allowed?.contains(Int($0)) ?? true }
-      found.sort()
-      return found.indices.filter { $0 == 0 || found[$0 - 1] != found[$0] }.map { index in
-        let slot = Int(found[index])
+      candidates.sort()
+      return candidates.indices.filter { $0 == 0 || candidates[$0 - 1] != candidates[$0] }.map { index in
+        let slot = Int(candidates[index])
         return TextMatch(
           name: names[slot], lexicalScore: scores.coverage(of: slot),
           cosine: vectors.cosine(query.vector, at: slot)
@@ -132,22 +132,22 @@ package struct TextIndex: Sendable {
   package func similar(
     to text: PreparedText, from minSimilarity: Int32, count: Int
   ) -> [(name: TextName, similarity: Int32)] {
-    let found = words.slots(sharing: text.terms, limit: TextIndex.similarCandidates)
+    let candidates = words.slots(sharing: text.terms, limit: TextIndex.similarCandidates)
     let similarities =
       text.embedding.map { embedding in
         let prepared = PreparedVector(embedding, isScanned: false)
-        return found.map { embeddings.cosine(prepared, at: Int($0)) ?? 0 }
-      } ?? words.overlaps(of: found, with: text.terms)
+        return candidates.map { embeddings.cosine(prepared, at: Int($0)) ?? 0 }
+      } ?? words.overlaps(of: candidates, with: text.terms)
     var best = Shortlist(limit: count, minScore: minSimilarity)
-    for (slot, similarity) in zip(found, similarities) { best.offer(similarity, slot, names) }
+    for (slot, similarity) in zip(candidates, similarities) { best.offer(similarity, slot, names) }
     return best.sorted.map { ($0.name, $0.score) }
   }
 
   private func lexicalMatches(
-    _ scored: [UInt32], _ scores: [UInt32], count: Int, among allowed: SlotSet?
+    _ scoredSlots: [UInt32], _ scores: [UInt32], count: Int, among allowed: SlotSet?
   ) -> [UInt32] {
     var best = Shortlist(limit: count, minScore: 1)
-    for slot in scored {
+    for slot in scoredSlots {
       // Scores stay below 2^31: see `WordScores`.
       let score = Int32(scores[Int(slot)])
       guard score >= best.minScore, allowed?.contains(Int(slot)) ?? true else { continue }

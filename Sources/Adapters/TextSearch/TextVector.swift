@@ -49,7 +49,7 @@ enum Cosine {
   static func inverseNorm(_ squaredNorm: Int32) -> UInt64 {
     precondition(squaredNorm > 0, "a vector without direction")
     // The norm has 16 fractional bits, and at most 28 bits in total.
-    return (1 << 56) / root(UInt64(squaredNorm) << 32)
+    return (1 << 56) / squareRoot(UInt64(squaredNorm) << 32)
   }
 
   /// Returns the cosine in millionths from a dot product and both inverse norms, symmetrically. No
@@ -62,20 +62,20 @@ enum Cosine {
   }
 
   /// Returns the integer square root, rounded down.
-  private static func root(_ number: UInt64) -> UInt64 {
+  private static func squareRoot(_ number: UInt64) -> UInt64 {
     var remainder = number
-    var root: UInt64 = 0
+    var squareRoot: UInt64 = 0
     var bit: UInt64 = 1 << 62
     while bit > number { bit >>= 2 }
     while bit > 0 {
-      if remainder >= root + bit {
-        remainder -= root + bit
-        root = root >> 1 + bit
+      if remainder >= squareRoot + bit {
+        remainder -= squareRoot + bit
+        squareRoot = squareRoot >> 1 + bit
       } else {
-        root >>= 1
+        squareRoot >>= 1
       }
       bit >>= 2
     }
-    return root
+    return squareRoot
   }
 }

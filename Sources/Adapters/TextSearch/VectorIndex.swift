@@ -4,10 +4,11 @@ internal import CVectors
 ///
 /// A vector's sketch is its sign bits after a rotation, which approximate its direction (Charikar,
 /// "Similarity estimation techniques from rounding algorithms", 2002). A search scores all sketches
-/// with a per-query table of sign weights, and reranks those close to the best exactly: few if some
-/// vectors stand out, many if all are equidistant. The head, the sixth of each sketch that matters
-/// most to the query, is scanned first, and suffices if the nearest stand out clearly, as in
-/// clustered data. An insertion takes a few microseconds, and there is no build step.
+/// with a per-query table of sign weights, and reranks the candidates near the top score by exact
+/// cosine. There are few candidates if some vectors stand out, and many if all are equidistant. The
+/// head, the sixth of each sketch that matters most to the query, is scanned first, and suffices if
+/// the nearest stand out clearly, as in clustered data. An insertion takes a few microseconds, and
+/// there is no build step.
 ///
 /// 1. Positions `0..<count` are dense: the last vector moves into the position of a removed one.
 /// 2. Results depend only on the set of vectors: all sketches tied at the cutoff are reranked.
@@ -18,7 +19,7 @@ struct VectorIndex: Sendable {
   /// The number of components stored per vector; the others are zero.
   private let dimensions: Int
 
-  /// All but the last are full.
+  /// The vector storage; every chunk but the last is full.
   private var chunks: [VectorChunk] = []
 
   private(set) var count = 0
@@ -103,30 +104,30 @@ struct VectorIndex: Sendable {
     let (positions, vectors, products) = (
       workspace.positions, workspace.vectors, workspace.products
     )
-    var found = 0
+    var candidateCount = 0
     if allowed?.count ?? count > Self.exactLimit {
-      found = scan(query.table, limit: min(limit, count), allowed, workspace)
+      candidateCount = scan(query.table, limit: min(limit, count), allowed, workspace)
     } else if let allowed {
       allowed.forEach {
-        positions[found] = UInt32($0)
-        found += 1
+        positions[candidateCount] = UInt32($0)
+        candidateCount += 1
       }
     } else {
       for position in 0..<count { positions[position] = UInt32(position) }
-      found = count
+      candidateCount = count
     }
     // Raw pointers avoid retaining and releasing a chunk for each vector.
     let buffers = chunks.map {
       (numbers: $0.components, inverses: $0.inverseNorms, owners: $0.owners)
     }
     defer { withExtendedLifetime(chunks) {} }
-    for index in 0..<found {
+    for index in 0..<candidateCount {
       let position = Int(positions[index])
       let components = buffers[position / VectorChunk.maxCapacity].numbers
       vectors[index] = UnsafePointer(components + position % VectorChunk.maxCapacity * dimensions)
     }
-    cvectors_products(query.components, vectors, found, dimensions, products)
-    for index in 0..<found {
+    cvectors_products(query.components, vectors, candidateCount, dimensions, products)
+    for index in 0..<candidateCount {
       let position = Int(positions[index])
       let (buffer, offset) = (
         buffers[position / VectorChunk.maxCapacity], position % VectorChunk.maxCapacity
@@ -157,9 +158,9 @@ struct VectorIndex: Sendable {
       var shortlist = workspace.shortlist(count: limit)
       pass(head, &shortlist)
       let threshold = min(shortlist.best.worth - Workspace.headSlack, shortlist.few.worth)
-      let found = cvectors_collect(
+      let candidateCount = cvectors_collect(
         estimates, count, bits, threshold, Workspace.headCandidatesMax, positions)
-      if found <= Workspace.headCandidatesMax { return found }
+      if candidateCount <= Workspace.headCandidatesMax { return candidateCount }
       shortlist = workspace.shortlist(count: limit)
       pass(nil, &shortlist)
       return cvectors_pick(estimates, count, bits, &shortlist, positions)

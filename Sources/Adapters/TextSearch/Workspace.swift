@@ -7,13 +7,13 @@ internal import Synchronization
 // Safe: `Workspace.borrow` lends it to one search at a time.
 final class Workspace: @unchecked Sendable {
   /// The maximum number of pooled workspaces.
-  private static let idleMax = 4
-  private static let idle = Mutex<[Workspace]>([])
+  private static let poolSizeMax = 4
+  private static let pool = Mutex<[Workspace]>([])
 
   /// Runs a search with exclusive use of a workspace.
   static func borrow<Result>(_ search: (Workspace) -> Result) -> Result {
-    let workspace = idle.withLock { $0.popLast() } ?? Workspace()
-    defer { idle.withLock { if $0.count < idleMax { $0.append(workspace) } } }
+    let workspace = pool.withLock { $0.popLast() } ?? Workspace()
+    defer { pool.withLock { if $0.count < poolSizeMax { $0.append(workspace) } } }
     return search(workspace)
   }
 
@@ -55,16 +55,16 @@ final class Workspace: @unchecked Sendable {
     vectors.deallocate()
   }
 
-  /// Returns an empty shortlist backed by this workspace.
+  /// Returns an empty top-k selector that uses this workspace's score histogram.
   func shortlist(count: Int) -> cvectors_shortlist {
     histogram.update(repeating: 0, count: Self.bucketCount)
-    func level(_ count: Int) -> cvectors_level {
+    func topK(_ count: Int) -> cvectors_level {
       cvectors_level(wanted: Int32(clamping: count), worth: 0, reaching: 0)
     }
     // With 4x oversampling, recall@100 is 96 % on 100,000 texts.
     let candidatesMin = max(Self.candidatesMin, 4 * count)
     return cvectors_shortlist(
-      best: level(min(Self.anchorRank, count)), few: level(candidatesMin),
+      best: topK(min(Self.anchorRank, count)), few: topK(candidatesMin),
       many: Int32(clamping: max(Self.candidatesMax, candidatesMin)), slack: Self.slack,
       counts: histogram)
   }
