@@ -14,23 +14,23 @@ import VoteStorage
   {
     let directory = try TemporaryDirectory()
     let (first, recovery) = try VoteJournal.open(directory)
-    #expect(!recovery.isAmnesiac && !TestFiles.exists(directory.marker))
+    #expect(!recovery.hasLostVotes && !TestFiles.exists(directory.marker))
     try first.write(1, [[1]])
     try first.close()
     #expect(TestFiles.exists(directory.marker))
     TestFiles.removeTree(directory.journal)
     let (second, lost) = try VoteJournal.open(directory)
-    #expect(lost == VoteRecovery(records: [], isAmnesiac: true))
+    #expect(lost == VoteRecovery(records: [], hasLostVotes: true))
     try second.write(1, [[2]])
     try second.write(2, [[3]], isCheckpoint: true)
     try second.close()
     let (third, stillLost) = try VoteJournal.open(directory)
-    #expect(stillLost == VoteRecovery(records: [[3]], isAmnesiac: true))
+    #expect(stillLost == VoteRecovery(records: [[3]], hasLostVotes: true))
     try third.write(1, [[4]], isCheckpoint: true, endsAmnesia: true)
     try third.write(2, [[5]])
     try third.close()
     let (fourth, cleared) = try VoteJournal.open(directory)
-    #expect(cleared == VoteRecovery(records: [[4], [5]], isAmnesiac: false))
+    #expect(cleared == VoteRecovery(records: [[4], [5]], hasLostVotes: false))
     try fourth.close()
   }
 
@@ -42,7 +42,7 @@ import VoteStorage
     #expect(!TestFiles.exists(directory.marker))
     TestFiles.removeTree(directory.journal)
     let (second, recovery) = try VoteJournal.open(directory)
-    #expect(!recovery.isAmnesiac)
+    #expect(!recovery.hasLostVotes)
     try second.close()
   }
 
@@ -54,19 +54,19 @@ import VoteStorage
     TestFiles.removeTree(directory.journal)
     let other = NodeID(key: Blake2b.hash([7], .chain))
     let (second, recovery) = try VoteJournal.open(directory, key: other)
-    #expect(!recovery.isAmnesiac)
+    #expect(!recovery.hasLostVotes)
     try second.write(1, [[1]])
     try second.close()
     #expect(TestFiles.read(directory.marker).count == 192)
     TestFiles.removeTree(directory.journal)
     for key in [TestIdentity.key, other] {
       let (third, both) = try VoteJournal.open(directory, key: key)
-      #expect(both.isAmnesiac)
+      #expect(both.hasLostVotes)
       try third.close()
       TestFiles.removeTree(directory.journal)
     }
     let (fourth, foreign) = try VoteJournal.open(directory, chain: ChainID(digest: .zero))
-    #expect(!foreign.isAmnesiac)
+    #expect(!foreign.hasLostVotes)
     try fourth.close()
   }
 
@@ -82,7 +82,7 @@ import VoteStorage
     for corrupt in [bytes, Array(bytes.prefix(offset + 1))] {
       try TestFiles.write(corrupt, to: directory.marker)
       let (second, recovery) = try VoteJournal.open(directory)
-      #expect(recovery.isAmnesiac)
+      #expect(recovery.hasLostVotes)
       try second.close()
       TestFiles.removeTree(directory.journal)
     }

@@ -30,7 +30,7 @@ struct ModelDiskTests {
     } recover: { root in
       let found = try open(root).recovery
       #expect(records.starts(with: found.records))
-      return found.isAmnesiac ? -1 : found.records.count
+      return found.hasLostVotes ? -1 : found.records.count
     }
   }
 

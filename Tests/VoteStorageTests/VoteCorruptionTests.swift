@@ -183,7 +183,7 @@ import VoteStorage
     #expect(try VoteJournal.records(in: directory) == [[2]])
     unlink("\(directory.journal)/votes-1")
     let (reopened, recovery) = try VoteJournal.open(directory)
-    #expect(recovery == VoteRecovery(records: [], isAmnesiac: true))
+    #expect(recovery == VoteRecovery(records: [], hasLostVotes: true))
     try reopened.close()
   }
 
@@ -199,7 +199,7 @@ import VoteStorage
       let crash = CrashInjector(seed: random.next())
       let opened = try? VoteJournal.open(directory, reports, interception: crash.interception)
       let (journal, recovery) = try #require(opened)
-      #expect(recovery.records == expected.map { [$0] } && !recovery.isAmnesiac)
+      #expect(recovery.records == expected.map { [$0] } && !recovery.hasLostVotes)
       crash.arm(after: Int(random.next() % 14))
       var states = [expected]
       var sequences: [UInt64] = [0]

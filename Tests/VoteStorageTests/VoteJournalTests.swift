@@ -58,7 +58,7 @@ import VoteStorage
     try journal.write(2, [], isCheckpoint: true)
     try journal.close()
     let (reopened, recovery) = try VoteJournal.open(directory)
-    #expect(recovery.records.isEmpty && !recovery.isAmnesiac)
+    #expect(recovery.records.isEmpty && !recovery.hasLostVotes)
     try reopened.write(1, [[3]])
     try reopened.close()
     #expect(try VoteJournal.records(in: directory) == [[3]])

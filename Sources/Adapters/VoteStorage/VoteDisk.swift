@@ -10,7 +10,7 @@ internal import Platform
 /// - V1: a record and the signing marker are durable before the record's step is acknowledged.
 /// - V2: one of the two files is always valid: a new generation is durable, frames before header,
 ///   before the old header is wiped, and both happen before any acknowledgement.
-/// - V3: no write touches durable live data, except the mark.
+/// - V3: no write touches durable live data, except the mark, which records the last durable frame.
 struct VoteDisk: GroupLog {
   typealias SharedState = VoteJournalStatistics
 
@@ -44,7 +44,7 @@ struct VoteDisk: GroupLog {
     header =
       scan?.header
       ?? VoteFileHeader(
-        owner: owner, generation: 1, salt: Entropy.identifier(), isAmnesiac: marker.isSet,
+        owner: owner, generation: 1, salt: Entropy.identifier(), hasLostVotes: marker.isSet,
         checkpointFrames: 0)
     chain = scan?.chain ?? FrameChain(at: VoteScan.framesStart, salt: header.salt)
 
@@ -73,8 +73,8 @@ struct VoteDisk: GroupLog {
       if !BlockWriter.isZero(recovered.bytes[current].prefix(stop).dropFirst(chain.end)) {
         try blocks.zero(files[current], from: chain.end, to: stop)
       }
-      let other = recovered.bytes[1 - current].prefix(DiskBlock.byteCount)
-      if !BlockWriter.isZero(other) { try wipeHeader(of: 1 - current) }
+      let otherHeader = recovered.bytes[1 - current].prefix(DiskBlock.byteCount)
+      if !BlockWriter.isZero(otherHeader) { try wipeHeader(of: 1 - current) }
     }
     try directory.sync()
     if chain.lastFrame > 0 { try marker.set() }
@@ -97,7 +97,7 @@ struct VoteDisk: GroupLog {
   }
 
   /// Whether votes that the key cast before this journal began are lost.
-  var isAmnesiac: Bool { header.isAmnesiac }
+  var hasLostVotes: Bool { header.hasLostVotes }
 
   /// Copies the disk's statistics.
   func observe(into statistics: inout VoteJournalStatistics) {
@@ -112,7 +112,7 @@ struct VoteDisk: GroupLog {
     let records = steps[(checkpoint ?? 0)...].flatMap(\.records)
     if !records.isEmpty { try marker.set() }
     if checkpoint != nil {
-      try beginGeneration(records, endsAmnesia: steps.contains { $0.endsRecovery })
+      try beginGeneration(records, endsRecovery: steps.contains { $0.endsRecovery })
     } else {
       for part in VoteRecords.split(records) { try append(part) }
     }
@@ -126,9 +126,9 @@ struct VoteDisk: GroupLog {
   /// Writes a frame at the end of the current file.
   private mutating func append(_ records: VoteRecords) throws(IOError) {
     let payload = EncodedPayload(records)
-    let missing = chain.end + payload.frameBytes(in: files[current]) - sizes[current]
-    if missing > 0 {
-      let increments = (missing + options.fileBytes - 1) / options.fileBytes
+    let missingBytes = chain.end + payload.frameBytes(in: files[current]) - sizes[current]
+    if missingBytes > 0 {
+      let increments = (missingBytes + options.fileBytes - 1) / options.fileBytes
       try grow(current, to: sizes[current] + increments * options.fileBytes)
     }
     try chain.append(payload, to: files[current], using: blocks)
@@ -136,19 +136,19 @@ struct VoteDisk: GroupLog {
 
   /// Begins a generation in the other file with `records` (V2).
   private mutating func beginGeneration(
-    _ records: [[UInt8]], endsAmnesia: Bool
+    _ records: [[UInt8]], endsRecovery: Bool
   ) throws(IOError) {
     let parts = VoteRecords.split(records)
-    let old = current
+    let previousIndex = current
     header = VoteFileHeader(
       owner: owner, generation: header.generation + 1, salt: Entropy.identifier(),
-      isAmnesiac: header.isAmnesiac && !endsAmnesia, checkpointFrames: UInt32(parts.count))
-    current = 1 - old
+      hasLostVotes: header.hasLostVotes && !endsRecovery, checkpointFrames: UInt32(parts.count))
+    current = 1 - previousIndex
     chain = FrameChain(at: VoteScan.framesStart, salt: header.salt)
 
     for part in parts { try append(part) }
     try blocks.commit(header.encoded, to: files[current], at: 0)
-    try wipeHeader(of: old)
+    try wipeHeader(of: previousIndex)
   }
 
   var idleDelay: UInt64? { mark?.idleDelay }

@@ -22,7 +22,7 @@ struct VoteFileHeader: Hashable, Sendable {
   /// Distinguishes this generation's frames from those of any other.
   let salt: Identifier<HashSalt>
   /// Whether votes that the key cast before the first record are lost.
-  let isAmnesiac: Bool
+  let hasLostVotes: Bool
   /// The number of frames in the generation's initial checkpoint.
   let checkpointFrames: UInt32
 
@@ -32,7 +32,7 @@ struct VoteFileHeader: Hashable, Sendable {
       writer.write(owner.chain.digest)
       writer.write(generation)
       writer.write(salt)
-      writer.write(UInt8(isAmnesiac ? 1 : 0))
+      writer.write(UInt8(hasLostVotes ? 1 : 0))
       writer.write(checkpointFrames)
     }
   }
@@ -45,7 +45,7 @@ struct VoteFileHeader: Hashable, Sendable {
         chain: ChainID(digest: try cursor.readDigest(span)))
       return VoteFileHeader(
         owner: owner, generation: try cursor.readUInt64(span),
-        salt: try cursor.readIdentifier(span), isAmnesiac: try cursor.readUInt8(span) != 0,
+        salt: try cursor.readIdentifier(span), hasLostVotes: try cursor.readUInt8(span) != 0,
         checkpointFrames: try cursor.readUInt32(span))
     }
   }

@@ -12,7 +12,7 @@ package import Telemetry
 ///
 /// After a failure the owner must stop signing. Opening drops a torn write but rejects a corrupt
 /// directory. A missing journal is accepted, but reported if the key has signed before
-/// (`VoteRecovery.isAmnesiac`).
+/// (`VoteRecovery.hasLostVotes`).
 ///
 /// Invariants: V1 to V3 of `VoteDisk`.
 package final class VoteJournal: Sendable {
@@ -69,7 +69,7 @@ extension VoteJournal {
   ///   - logger: the log for failures.
   ///   - onDurable: called on the journal's thread with the highest durable sequence.
   ///   - onFailure: called once, on the journal's thread; the owner must stop signing.
-  /// - Returns: the journaland its recovered content.
+  /// - Returns: the journal and its recovered content.
   /// - Throws: `OpenJournalError`, whose description says what to do.
   package static func open(
     directory: String, marker: String, key: NodeID, chain: ChainID,
@@ -108,7 +108,8 @@ extension VoteJournal {
     VoteFiles.names.contains(name) ? VoteScan.framesStart / DiskBlock.byteCount : nil
   }
 
-  /// Checks a journal without changing it; returns its loss, if any, and its restorable blocks.
+  /// Checks a journal without changing it; returns a description of any data loss, and the corrupt
+  /// blocks that can be restored.
   package static func inspect(_ path: String) throws -> (loss: String?, flaws: [RestorableBlock]) {
     let missing = JournalMark.read(of: path).map { _ in "the journal is missing" }
     guard Files.exists(path) else { return (missing, []) }
@@ -132,6 +133,6 @@ extension VoteJournal {
         owner: "node \(other.key.key.short) on chain \(other.chain.digest.short)")
     }
     let disk = try VoteDisk(directory, recovered, owner: owner, marker: marker, options)
-    return (disk, VoteRecovery(records: scan?.records ?? [], isAmnesiac: disk.isAmnesiac))
+    return (disk, VoteRecovery(records: scan?.records ?? [], hasLostVotes: disk.hasLostVotes))
   }
 }

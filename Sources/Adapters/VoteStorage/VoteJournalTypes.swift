@@ -33,11 +33,11 @@ package struct VoteRecovery: Hashable, Sendable {
   package let records: [[UInt8]]
   /// Whether the key has signed for this chain but those votes are lost. The validator must not
   /// vote until its peers have reported what it may have signed.
-  package let isAmnesiac: Bool
+  package let hasLostVotes: Bool
 
-  package init(records: [[UInt8]] = [], isAmnesiac: Bool = false) {
+  package init(records: [[UInt8]] = [], hasLostVotes: Bool = false) {
     self.records = records
-    self.isAmnesiac = isAmnesiac
+    self.hasLostVotes = hasLostVotes
   }
 }
 

@@ -25,10 +25,10 @@ struct VoteScan: Sendable {
       records += frame.payload.records
       chain.advance(past: frame, in: name)
     }
-    let known = max(markedFrame, UInt64(header.checkpointFrames))
-    guard chain.lastFrame >= known else {
+    let durableFrames = max(markedFrame, UInt64(header.checkpointFrames))
+    guard chain.lastFrame >= durableFrames else {
       throw JournalCorruption(
-        name, at: chain.end, "frame \(chain.lastFrame + 1) of \(known) is missing or modified")
+        name, at: chain.end, "frame \(chain.lastFrame + 1) of \(durableFrames) is missing or modified")
     }
     // Frames of earlier generations may remain, so bytes past the end do not prove a torn write.
     _ = try chain.checkTail(of: file, named: name)
@@ -47,26 +47,27 @@ struct VoteFiles: Sendable {
   /// The restored blocks of frames that were acknowledged.
   private(set) var restorableBlocks: [RestorableBlock] = []
 
-  /// Reads a directory, and compares it with its mark.
+  /// Reads both files, and checks that they reach the last durable frame recorded in the
+  /// `JournalMark`.
   init(_ directory: Directory) throws {
     let mark = JournalMark.read(of: directory.path)
     try self.init(VoteFiles.read(directory))
     guard let mark, let (index, scan) = current else { return }
-    let reached = (scan.header.generation, scan.chain.lastFrame)
-    guard reached >= (mark[0], mark[1]) else {
+    let end = (scan.header.generation, scan.chain.lastFrame)
+    guard end >= (mark[0], mark[1]) else {
       throw JournalCorruption(
         VoteFiles.names[index], at: scan.chain.end,
         "frame \(mark[1]) of generation \(mark[0]) was durable, but is missing")
     }
     restorableBlocks = scan.chain.restorableBlocks.filter {
-      (reached.0, $0.frame) <= (mark[0], mark[1])
+      (end.0, $0.frame) <= (mark[0], mark[1])
     }
   }
 
   private static func read(_ directory: Directory) throws(IOError) -> [[UInt8]] {
-    let present = try directory.names()
+    let fileNames = try directory.names()
     return try names.map { (name) throws(IOError) in
-      present.contains(name) ? try JournalFile.read(name, in: directory) : []
+      fileNames.contains(name) ? try JournalFile.read(name, in: directory) : []
     }
   }
 

@@ -120,7 +120,7 @@ enum FinalityStart {
       key: setup.configuration.node, chain: setup.chain, options: options, logger: setup.logger,
       onDurable: { inbox.post(.votesDurable($0)) },
       onFailure: { inbox.post(.failed("the vote journal failed: \($0)")) })
-    if votes.isAmnesiac {
+    if votes.hasLostVotes {
       setup.logger.log(
         .warning,
         "the vote journal is missing; voting resumes once other validators report their views")
@@ -229,7 +229,7 @@ enum FinalityStart {
     chain.forkedLanes = state.ledger.forkedLanes
     chain.jailed = state.ledger.jailed
     chain.protocolVersion = state.ledger.activeVersions
-    return chain.recovery(votes: votes.records, isAmnesiac: votes.isAmnesiac)
+    return chain.recovery(votes: votes.records, isAmnesiac: votes.hasLostVotes)
   }
 }
 
