@@ -4,7 +4,7 @@ import Glibc
 struct OutputQueue {
   private var frames: [[UInt8]] = []
   /// The index of the next frame to send.
-  private var first = 0
+  private var head = 0
   /// The bytes of that frame already sent.
   private var sentCount = 0
   /// The total of unsent bytes.
@@ -22,8 +22,8 @@ struct OutputQueue {
   /// failed.
   mutating func write(to descriptor: Int32) -> Int? {
     let start = byteCount
-    while first < frames.count {
-      let count = frames[first].withUnsafeBytes { bytes in
+    while head < frames.count {
+      let count = frames[head].withUnsafeBytes { bytes in
         let remaining = UnsafeRawBufferPointer(rebasing: bytes[sentCount...])
         return send(
           descriptor, remaining.baseAddress, remaining.count, Int32(MSG_NOSIGNAL | MSG_DONTWAIT))
@@ -34,32 +34,32 @@ struct OutputQueue {
       }
       byteCount -= count
       sentCount += count
-      if sentCount == frames[first].count { advance() }
+      if sentCount == frames[head].count { advance() }
     }
     return start
   }
 
   private mutating func advance() {
     // The frame may be shared, so release this reference immediately.
-    frames[first] = []
-    first += 1
+    frames[head] = []
+    head += 1
     sentCount = 0
-    if first == frames.count {
+    if head == frames.count {
       // An idle socket holds no memory.
       frames = []
-      first = 0
-    } else if first >= 64 {
-      frames.removeFirst(first)
-      first = 0
+      head = 0
+    } else if head >= 64 {
+      frames.removeFirst(head)
+      head = 0
     }
   }
 
   /// Drops all frames but a partially sent one, so that the next frame arrives as early as
   /// possible.
   mutating func removeUnsent() {
-    let partial = sentCount > 0 ? frames[first] : []
+    let partial = sentCount > 0 ? frames[head] : []
     frames = partial.isEmpty ? [] : [partial]
-    first = 0
+    head = 0
     byteCount = partial.count - sentCount
   }
 }

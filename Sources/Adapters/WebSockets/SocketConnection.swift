@@ -99,8 +99,8 @@ final class SocketConnection {
   }
 
   /// Records that the owner has processed a message of `count` bytes.
-  func markProcessed(_ updateQueuedBytes: Int) {
-    unprocessedBytes -= updateQueuedBytes + SocketLimits.messageOverheadBytes
+  func markProcessed(_ count: Int) {
+    unprocessedBytes -= count + SocketLimits.messageOverheadBytes
     updateInterest()
   }
 
@@ -166,9 +166,9 @@ final class SocketConnection {
   }
 
   private func reportDrained() {
-    guard let updateQueuedBytes = unreportedBytes else { return }
+    guard let byteCount = unreportedBytes else { return }
     unreportedBytes = nil
-    pool.reports.add(.drained(id, updateQueuedBytes))
+    pool.reports.add(.drained(id, byteCount))
   }
 
   /// Continues the close handshake after our close frame is sent; returns true if it is complete.
@@ -237,13 +237,13 @@ final class SocketConnection {
   /// Arms the timer for the earliest deadline; client activity does not reschedule it.
   private func arm() {
     guard let timer else { return }
-    var due = lastReadAt + (isPingPending ? 2 : 1) * limits.idleMilliseconds * 1_000_000
-    if let stalledSince { due = min(due, stalledSince + limits.stallMilliseconds * 1_000_000) }
+    var deadline = lastReadAt + (isPingPending ? 2 : 1) * limits.idleMilliseconds * 1_000_000
+    if let stalledSince { deadline = min(deadline, stalledSince + limits.stallMilliseconds * 1_000_000) }
     if !hasReceivedMessage {
-      due = min(due, openedAt + limits.firstMessageMilliseconds * 1_000_000)
+      deadline = min(deadline, openedAt + limits.firstMessageMilliseconds * 1_000_000)
     }
-    if let closing { due = closing.deadline }
-    pool.loop.arm(timer, at: due)
+    if let closing { deadline = closing.deadline }
+    pool.loop.arm(timer, at: deadline)
   }
 
   // MARK: Closing

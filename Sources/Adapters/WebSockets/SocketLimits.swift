@@ -12,7 +12,7 @@ package struct SocketLimits: Sendable {
   package var backlogBytesMax = 64 << 20
   /// The limit on one client's input that the owner has not processed; at the limit, reads pause.
   package var unprocessedBytesMax = 64 << 10
-  /// The same limit across all clients.
+  /// The limit on unprocessed input across all clients.
   package var totalUnprocessedBytesMax = 16 << 20
   /// The idle time before a client is pinged; after twice as long it is disconnected.
   package var idleMilliseconds: UInt64 = 20_000
