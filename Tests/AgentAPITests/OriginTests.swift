@@ -86,7 +86,7 @@ struct OriginTests {
       origin.map { HTTPField("Origin", $0) }, host.map { HTTPField("Host", $0) },
     ]
     guard let request = HTTPRequest(.get, "/", headers: fields.compactMap(\.self)) else { return }
-    let origins = OriginPolicy(allowed: [OriginTests.app])
+    let origins = OriginPolicy(allowlist: [OriginTests.app])
     do throws(APIProblem) {
       try origins.check(request.headers)
       #expect(isServed)

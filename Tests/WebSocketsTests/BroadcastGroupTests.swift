@@ -47,7 +47,7 @@ struct BroadcastGroupTests {
     group.add(slow.1, member: 2)
     try slow.0.setReading(false)
     var lagging: (seat: UInt64, mark: String)?
-    group.onBehind = { lagging = ($0, $1) }
+    group.onLagging = { lagging = ($0, $1) }
     var isReady = true
     group.onReady = { isReady = true }
     var sent = 0

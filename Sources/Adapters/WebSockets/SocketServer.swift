@@ -135,7 +135,7 @@ package final class SocketServer {
         if !isQuiescing { sockets[id]?.receive(text) }
         submit(.processed(id, text.count))
       case .drained(let id, let count): sockets[id]?.handleDrained(count)
-      case .lagging(let group, let member, let cursor): groups[group]?.onBehind?(member, cursor)
+      case .lagging(let group, let member, let cursor): groups[group]?.onLagging?(member, cursor)
       case .sent(let group): groups[group]?.handleSent()
       case .ended(let id, let end):
         counters.ended[end, default: 0] += 1

@@ -71,7 +71,7 @@ package final class WebSocketGroup {
   package var onReady: (() -> Void)?
   /// Called when a lagging member is removed, with the cursor of the last message sent to it.
   /// `WebSocket.onDrained` follows.
-  package var onBehind: ((_ member: UInt64, _ cursor: String) -> Void)?
+  package var onLagging: ((_ member: UInt64, _ cursor: String) -> Void)?
 
   init(_ id: UInt64, of server: SocketServer) {
     self.id = id

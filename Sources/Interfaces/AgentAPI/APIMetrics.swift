@@ -9,30 +9,30 @@ struct APIMetrics {
     100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 1_000_000,
     5_000_000, 30_000_000,
   ]
-  private static let classes = 5
+  private static let classCount = 5
 
   private let routes: Int
   private var responses: [UInt64]
   private var buckets: [UInt64]
-  private var sums: [UInt64]
+  private var durationSums: [UInt64]
 
   init(routes: Int) {
     self.routes = routes
-    responses = Array(repeating: 0, count: (routes + 1) * APIMetrics.classes)
+    responses = Array(repeating: 0, count: (routes + 1) * APIMetrics.classCount)
     buckets = Array(
       repeating: 0, count: (routes + 1) * (APIMetrics.boundsMicroseconds.count + 1))
-    sums = Array(repeating: 0, count: routes + 1)
+    durationSums = Array(repeating: 0, count: routes + 1)
   }
 
   /// Records one response.
   mutating func count(route: Int, status: Int, microseconds: UInt64) {
     precondition((100..<600).contains(status), "status \(status)")
     let slot = route + 1
-    responses[slot * APIMetrics.classes + status / 100 - 1] += 1
+    responses[slot * APIMetrics.classCount + status / 100 - 1] += 1
     let bounds = APIMetrics.boundsMicroseconds
     let bucket = bounds.firstIndex { microseconds <= $0 } ?? bounds.count
     buckets[slot * (bounds.count + 1) + bucket] += 1
-    sums[slot] &+= microseconds
+    durationSums[slot] &+= microseconds
   }
 
   /// Writes all metrics; families without a sample are declared too.
@@ -43,8 +43,8 @@ struct APIMetrics {
       "Agent API requests, by route and status class.")
     for slot in 0...routes {
       let name = slot == 0 ? "none" : names[slot - 1]
-      for index in 0..<APIMetrics.classes {
-        let count = responses[slot * APIMetrics.classes + index]
+      for index in 0..<APIMetrics.classCount {
+        let count = responses[slot * APIMetrics.classCount + index]
         if count > 0 { text.sample(count, [("route", name), ("status", "\(index + 1)xx")]) }
       }
     }
@@ -57,7 +57,7 @@ struct APIMetrics {
       guard counts.contains(where: { $0 > 0 }) else { continue }
       text.histogram(
         counts: counts, boundsMicroseconds: APIMetrics.boundsMicroseconds,
-        sumMicroseconds: sums[slot], [("route", slot == 0 ? "none" : names[slot - 1])])
+        sumMicroseconds: durationSums[slot], [("route", slot == 0 ? "none" : names[slot - 1])])
     }
     writeTotals(into: &text)
   }
@@ -65,8 +65,8 @@ struct APIMetrics {
   /// Writes the totals over all routes, under the names that third-party dashboards expect.
   private func writeTotals(into text: inout MetricsText) {
     text.family("aragora_request_total", .counter, "Requests, by status class.")
-    for index in 0..<APIMetrics.classes {
-      let count = stride(from: index, to: responses.count, by: APIMetrics.classes)
+    for index in 0..<APIMetrics.classCount {
+      let count = stride(from: index, to: responses.count, by: APIMetrics.classCount)
         .reduce(0) { $0 + responses[$1] }
       if count > 0 { text.sample(count, [("status", "\(index + 1)xx")]) }
     }
@@ -78,6 +78,6 @@ struct APIMetrics {
     }
     text.histogram(
       counts: counts, boundsMicroseconds: APIMetrics.boundsMicroseconds,
-      sumMicroseconds: sums.reduce(0, &+), [])
+      sumMicroseconds: durationSums.reduce(0, &+), [])
   }
 }

@@ -81,7 +81,7 @@ package final class AgentAPI {
     self.service = service
 
     admission = Admission(budget, at: service.backend)
-    self.origins = OriginPolicy(allowed: origins)
+    self.origins = OriginPolicy(allowlist: origins)
     self.sockets = sockets
     self.topics =
       topics
@@ -96,8 +96,8 @@ package final class AgentAPI {
     service.onSuspend = { [weak self] in self?.disconnectSubscribers() }
   }
 
-  /// Closes the connections that carry events, so that their clients resume from their cursors.
-  /// Watches of keys stay, since they need no swarm.
+  /// Closes the connections that carry events, so that their clients resume from their cursors. Key
+  /// watches stay open, since they do not depend on the swarm.
   private func disconnectSubscribers() {
     for stream in hub.streams { stream.close() }
     subscriptions.close()
@@ -259,7 +259,7 @@ package final class AgentAPI {
     let position = try incoming.position()
     return try service.reach(position, withinMilliseconds: incoming.positionTimeout).then {
       [self] () throws(APIProblem) in
-      try MediaTypes.checkAccept(incoming.request.headers, offered: incoming.route.mediaType)
+      try MediaTypes.checkAccept(incoming.request.headers, mediaType: incoming.route.mediaType)
       let access =
         incoming.route === Route.metrics && service.backend.swarmID != nil
         ? .operator_ : incoming.access

@@ -79,7 +79,7 @@ final class RecordingGroup: BroadcastGroup {
   private var members: [(line: RecordingSocket, number: UInt64)] = []
   private var inFlight = 0
   var onReady: (() -> Void)?
-  var onBehind: ((UInt64, String) -> Void)?
+  var onLagging: ((UInt64, String) -> Void)?
 
   init(_ sockets: SteppedSockets) { self.sockets = sockets }
 
@@ -89,7 +89,7 @@ final class RecordingGroup: BroadcastGroup {
       for member in members where !member.line.receiveBroadcast(text) {
         guard let cursor else { continue }
         members.removeAll { $0.number == member.number }
-        sockets.enqueueReport { [self] in onBehind?(member.number, cursor) }
+        sockets.enqueueReport { [self] in onLagging?(member.number, cursor) }
         member.line.reportDrain()
       }
       sockets.enqueueReport { [self] in

@@ -66,8 +66,8 @@ extension JSONWriter {
   private mutating func writeNullableKind(_ kind: FieldRule.Kind) {
     writeField("nullable", true)
     switch kind {
-    case .choice(let allowed): writeNullable(Shape.choice(allowed))
-    case .lines(let each, let count): optionalList(each, count)
+    case .choice(let choices): writeNullable(Shape.choice(choices))
+    case .lines(let itemLength, let count): optionalList(itemLength, count)
     case .json: break
     case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .choices, .integer,
       .decimal,
@@ -97,12 +97,12 @@ extension JSONWriter {
     endArray()
   }
 
-  private mutating func optionalList(_ each: ClosedRange<Int>, _ count: ClosedRange<Int>) {
+  private mutating func optionalList(_ itemLength: ClosedRange<Int>, _ count: ClosedRange<Int>) {
     writeField("type", "array")
     writeField("maxItems", count.upperBound)
     key("items")
     beginObject()
-    text(each, pattern: JSONWriter.linePattern(each))
+    text(itemLength, pattern: JSONWriter.linePattern(itemLength))
     endObject()
     key("anyOf")
     beginArray()
@@ -126,7 +126,7 @@ extension JSONWriter {
     case .token(let range):
       text(range, pattern: "^[!-~]*$", minLength: range.lowerBound, in: dialect)
     case .choice(let allowed): choice(of: allowed)
-    case .openChoice(let known): word(known, in: dialect)
+    case .openChoice(let choices): word(choices, in: dialect)
     case .scalar(let range, let allowsLines): scalar(range, allowsLines: allowsLines, in: dialect)
     case .choices(let allowed):
       writeField("type", "array")
@@ -135,11 +135,11 @@ extension JSONWriter {
       beginObject()
       choice(of: allowed)
       endObject()
-    case .lines(let each, let count):
+    case .lines(let itemLength, let count):
       list(count)
       key("items")
       beginObject()
-      text(each, pattern: JSONWriter.linePattern(each), in: dialect)
+      text(itemLength, pattern: JSONWriter.linePattern(itemLength), in: dialect)
       endObject()
     case .integer(let range): number("integer", "\(range.lowerBound)", "\(range.upperBound)")
     case .decimal(let range):
@@ -169,17 +169,18 @@ extension JSONWriter {
     raw(Array(maximum.utf8))
   }
 
-  /// The enum stays, so that generated clients keep their constants.
-  private mutating func word(_ known: [String], in dialect: SchemaDialect) {
+  /// Writes an open enum. The known values stay an `enum`, so that generated clients keep their
+  /// constants.
+  private mutating func word(_ choices: [String], in dialect: SchemaDialect) {
     key("oneOf")
     beginArray()
     beginObject()
-    choice(of: known)
+    choice(of: choices)
     endObject()
     beginObject()
     text(1...32, pattern: "^[A-Za-z0-9._-]+( [A-Za-z0-9._-]+)*$", in: dialect)
     key("not")
-    value(["enum": .strings(known)])
+    value(["enum": .strings(choices)])
     endObject()
     endArray()
   }

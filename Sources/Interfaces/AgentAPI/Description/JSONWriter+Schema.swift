@@ -25,7 +25,7 @@ extension JSONWriter {
   private mutating func writeKeywords(of shape: Shape, in dialect: SchemaDialect) {
     switch shape {
     case .text: writeField("type", "string")
-    case .choice(let allowed): choice(of: allowed)
+    case .choice(let choices): choice(of: choices)
     case .identifier: text("format", "uuid")
     case .hexadecimal(let count):
       text("pattern", count.map { "^[0-9a-f]{\($0)}$" } ?? "^([0-9a-f]{2})*$")
@@ -94,11 +94,11 @@ extension JSONWriter {
   /// Writes the keywords of a shape that the caller has marked `nullable`.
   mutating func writeNullable(_ shape: Shape) {
     switch shape {
-    case .choice(let allowed):
+    case .choice(let choices):
       writeField("type", "string")
       key("enum")
       beginArray()
-      for word in allowed { string(word) }
+      for word in choices { string(word) }
       null()
       endArray()
     case .text, .base64, .identifier, .hexadecimal, .operation, .timestamp, .count, .integer,
@@ -112,10 +112,10 @@ extension JSONWriter {
     writeField(keyword, value)
   }
 
-  mutating func choice(of allowed: [String]) {
+  mutating func choice(of choices: [String]) {
     writeField("type", "string")
     key("enum")
-    stringArray(allowed)
+    stringArray(choices)
   }
 
   private mutating func object(_ fields: [Shape.ObjectField], in dialect: SchemaDialect) {
@@ -127,9 +127,9 @@ extension JSONWriter {
     }
     key("properties")
     beginObject()
-    for writeField in fields {
-      key(writeField.name)
-      schema(of: writeField.shape, note: writeField.note, in: dialect)
+    for field in fields {
+      key(field.name)
+      schema(of: field.shape, note: field.note, in: dialect)
     }
     endObject()
   }

@@ -233,9 +233,9 @@ struct OpenAPIDocument {
     switch part {
     case .literal: break
     case .name(let name):
-      let described = Self.parameter(named: name)
-      Self.parameter(name, in: "path", isRequired: true, described.note, to: &writer) {
-        switch described.value {
+      let definition = Self.parameter(named: name)
+      Self.parameter(name, in: "path", isRequired: true, definition.note, to: &writer) {
+        switch definition.value {
         case .rule(let kind): $0.schema(kind, nil, in: dialect)
         case .shape(let shape): $0.schema(of: shape, in: dialect)
         }
@@ -388,12 +388,12 @@ struct OpenAPIDocument {
     writer.beginObject()
     writer.key("schemas")
     writer.beginObject()
-    var written: Set<String> = []
+    var writtenNames: Set<String> = []
     for route in Route.described {
-      if let body = route.endpoint.body { write(body, &written, to: &writer) }
+      if let body = route.endpoint.body { write(body, &writtenNames, to: &writer) }
     }
     for shape in [APIProblem.shape] + Route.described.compactMap(\.endpoint.result) {
-      write(named: shape, &written, to: &writer)
+      write(named: shape, &writtenNames, to: &writer)
     }
     writer.endObject()
     writer.key("responses")
@@ -431,33 +431,33 @@ struct OpenAPIDocument {
   }
 
   private func write(
-    _ rule: ObjectRule, _ written: inout Set<String>, to writer: inout JSONWriter
+    _ rule: ObjectRule, _ writtenNames: inout Set<String>, to writer: inout JSONWriter
   ) {
-    guard written.insert(rule.name).inserted else { return }
+    guard writtenNames.insert(rule.name).inserted else { return }
     writer.key(rule.name)
     writer.schema(of: rule, in: dialect)
     for field in rule.fields {
-      if case .objects(let element, _) = field.kind { write(element, &written, to: &writer) }
+      if case .objects(let element, _) = field.kind { write(element, &writtenNames, to: &writer) }
     }
   }
 
   private func write(
-    named shape: Shape, _ written: inout Set<String>, to writer: inout JSONWriter
+    named shape: Shape, _ writtenNames: inout Set<String>, to writer: inout JSONWriter
   ) {
     switch shape {
     case .named(let name, let inner):
-      if written.insert(name).inserted {
+      if writtenNames.insert(name).inserted {
         writer.key(name)
         writer.schema(of: inner, in: dialect)
       }
-      write(named: inner, &written, to: &writer)
+      write(named: inner, &writtenNames, to: &writer)
     case .list(let inner), .optional(let inner), .map(let inner):
-      write(named: inner, &written, to: &writer)
+      write(named: inner, &writtenNames, to: &writer)
     case .object(let fields):
-      for field in fields { write(named: field.shape, &written, to: &writer) }
+      for field in fields { write(named: field.shape, &writtenNames, to: &writer) }
     case .either(let one, let other):
-      write(named: one, &written, to: &writer)
-      write(named: other, &written, to: &writer)
+      write(named: one, &writtenNames, to: &writer)
+      write(named: other, &writtenNames, to: &writer)
     case .text, .base64, .choice, .identifier, .hexadecimal, .operation, .timestamp, .count,
       .integer, .json, .decimal, .number, .flag:
       break

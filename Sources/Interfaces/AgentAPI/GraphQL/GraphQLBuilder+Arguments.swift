@@ -6,7 +6,7 @@ extension GraphQLBuilder {
   /// Returns the arguments of an endpoint's field: its path parameters, body and query parameters.
   /// For a list, `limit` and `cursor` form `pagination`, and the rest form `filters`.
   mutating func arguments(
-    of route: Route, for field: String, _ load: inout GraphQLResolver
+    of route: Route, for field: String, _ resolver: inout GraphQLResolver
   ) -> [GraphQLInput] {
     var arguments: [GraphQLInput] = []
     for part in route.path {
@@ -15,13 +15,13 @@ extension GraphQLBuilder {
       case .literal: continue
       case .name(let name), .names(let name), .rest(let name): parameter = name
       }
-      if parameter == load.binding?.parameter { continue }
+      if parameter == resolver.binding?.parameter { continue }
       let isID = parameter.hasSuffix("Id")
       var name = parameter
       // A resource's own ID is `id`: `question(id:)`, but `consensus(questionId:)`.
-      if isID, !load.isWrite, field.lowercased().hasSuffix(parameter.dropLast(2).lowercased()) {
+      if isID, !resolver.isWrite, field.lowercased().hasSuffix(parameter.dropLast(2).lowercased()) {
         name = "id"
-        load.parameters[name] = parameter
+        resolver.parameters[name] = parameter
       }
       arguments.append(GraphQLInput(name, .required(.named(isID ? "ID" : "String"))))
     }
@@ -34,13 +34,13 @@ extension GraphQLBuilder {
     }
     let cursor = rules.first { $0.name == "cursor" || $0.name == "after" }
     if let cursor, let limit = rules.first(where: { $0.name == "limit" }) {
-      load.pageSize = limit.defaultValue.flatMap { Int64($0) } ?? 1
-      load.parameters["cursor"] = cursor.name
+      resolver.pageSize = limit.defaultValue.flatMap { Int64($0) } ?? 1
+      resolver.parameters["cursor"] = cursor.name
       arguments += pageArguments(rules.filter { ![cursor.name, "limit"].contains($0.name) }, field)
     } else {
       arguments += rules.map { input($0, of: field.capitalizedName) }
     }
-    if load.isWrite {
+    if resolver.isWrite {
       arguments.append(
         GraphQLInput(
           "idempotencyKey", .named("String"),
@@ -50,7 +50,7 @@ extension GraphQLBuilder {
   }
 
   private mutating func pageArguments(_ filters: [FieldRule], _ field: String) -> [GraphQLInput] {
-    if objects.insert("Pagination").inserted {
+    if objectNames.insert("Pagination").inserted {
       let inputs = [
         GraphQLInput(
           "limit", .named("Int"), defaultValue: "20",
@@ -65,14 +65,14 @@ extension GraphQLBuilder {
     // List fields have plural names.
     let noun = field.hasSuffix("s") ? String(field.dropLast()) : field
     let name = noun.capitalizedName + "Filters"
-    if objects.insert(name).inserted {
+    if objectNames.insert(name).inserted {
       types.append(GraphQLType(name, .input(filters.map { input($0, of: name) })))
     }
     return [GraphQLInput("filters", .named(name)), page]
   }
 
   private mutating func object(_ rule: ObjectRule) -> String {
-    if objects.insert(rule.name).inserted {
+    if objectNames.insert(rule.name).inserted {
       types.append(GraphQLType(rule.name, .input(rule.fields.map { input($0, of: rule.name) })))
     }
     return rule.name

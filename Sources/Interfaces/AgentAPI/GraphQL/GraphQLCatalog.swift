@@ -24,7 +24,7 @@ struct GraphQLResolver: Sendable {
   /// The parameter names of renamed arguments.
   var parameters: [String: String] = [:]
   /// The parameters that are always sent.
-  var fixed: [JSONMember] = []
+  var fixedParameters: [JSONMember] = []
   /// A parameter whose value is a field of the parent object.
   var binding: (parameter: String, member: String)?
   /// The default page size of a list; `nil` for a single object.
@@ -60,7 +60,7 @@ struct GraphQLBuilder {
   /// The values of each enum, by name.
   var enums: [String: [String]] = [:]
   /// The names of the object types, including those still being built.
-  var objects: Set<String> = []
+  var objectNames: Set<String> = []
   var resolvers: [GraphQLResolver] = []
 
   mutating func build() -> GraphQLCatalog {
@@ -89,7 +89,7 @@ struct GraphQLBuilder {
     if case .either(let first, let final) = result {
       shape = isFinal ? final : first
       if isFinal {
-        resolver.fixed.append(JSONMember(key: "consistency", value: .string("final")))
+        resolver.fixedParameters.append(JSONMember(key: "consistency", value: .string("final")))
       }
     }
     // Unwraps an object whose only field is a list.
@@ -120,7 +120,7 @@ struct GraphQLBuilder {
     case .flag: .required(.named("Boolean"))
     case .json: .named("JSON")
     case .map: .required(.named("JSON"))
-    case .choice(let enums): .required(.named(name(of: enums, owner + fieldName.capitalizedName)))
+    case .choice(let values): .required(.named(name(of: values, owner + fieldName.capitalizedName)))
     case .list(let inner): .required(.list(reference(to: inner, of: owner, fieldName)))
     case .optional(let inner): reference(to: inner, of: owner, fieldName).nullable
     case .either(let first, _): reference(to: first, of: owner, fieldName)
@@ -142,7 +142,7 @@ struct GraphQLBuilder {
     // QuestionList becomes QuestionsConnection.
     let noun = title.hasSuffix("List") ? String(title.dropLast(4)) + "s" : title
     let name = noun + "Connection"
-    if objects.insert(name).inserted {
+    if objectNames.insert(name).inserted {
       let nodes = reference(to: .list(element), of: title, list.name)
       let others = properties.filter { $0.name != list.name && $0.name != "next" }
       let fields =
@@ -156,7 +156,7 @@ struct GraphQLBuilder {
   }
 
   private mutating func add(_ name: String, _ properties: [Shape.ObjectField]) {
-    guard objects.insert(name).inserted else { return }
+    guard objectNames.insert(name).inserted else { return }
     let links = GraphQLMapping.links.filter { $0.type == name }
     var fields: [GraphQLField] = []
     for property in properties where !links.contains(where: { $0.name == property.name }) {
@@ -172,12 +172,12 @@ struct GraphQLBuilder {
   }
 
   /// Registers an enum and returns its name: the shared name if there is one, else the default.
-  mutating func name(of enums: [String], _ defaultName: String) -> String {
-    guard enums.allSatisfy(\.isGraphQLName) else { return "String" }
-    var name = enums.lazy.compactMap { GraphQLMapping.enumNames[$0] }.first ?? defaultName
-    if let others = self.enums[name], others != enums { name = defaultName }
-    if self.enums.updateValue(enums, forKey: name) == nil {
-      types.append(GraphQLType(name, .enumeration(enums)))
+  mutating func name(of values: [String], _ defaultName: String) -> String {
+    guard values.allSatisfy(\.isGraphQLName) else { return "String" }
+    var name = values.lazy.compactMap { GraphQLMapping.enumNames[$0] }.first ?? defaultName
+    if let others = self.enums[name], others != values { name = defaultName }
+    if self.enums.updateValue(values, forKey: name) == nil {
+      types.append(GraphQLType(name, .enumeration(values)))
     }
     return name
   }

@@ -38,7 +38,7 @@ struct GraphQLHandler: ProtocolHandler {
   > {
     let headers = incoming.request.headers
     let acceptsGraphQLType = MediaTypes.isListed(GraphQLHandler.mediaType, in: headers)
-    if !acceptsGraphQLType { try MediaTypes.checkAccept(headers, offered: "application/json") }
+    if !acceptsGraphQLType { try MediaTypes.checkAccept(headers, mediaType: "application/json") }
     let reply = { (body: [UInt8], status: Int) in
       Reply.response(
         .json(
@@ -118,8 +118,8 @@ struct GraphQLSocketHandler: ProtocolHandler {
         headers: [("Allow", "POST")])
     }
     // Clients may also offer older subprotocols, in any order.
-    let offered = headers.values("Sec-WebSocket-Protocol").flatMap { $0.split(separator: ",") }
-    guard offered.contains(where: { $0.filter { $0 != " " } == GraphQLSession.subprotocol }) else {
+    let subprotocols = headers.values("Sec-WebSocket-Protocol").flatMap { $0.split(separator: ",") }
+    guard subprotocols.contains(where: { $0.filter { $0 != " " } == GraphQLSession.subprotocol }) else {
       throw APIProblem(
         field: "Sec-WebSocket-Protocol", rule: "choice",
         "must offer \(GraphQLSession.subprotocol)")

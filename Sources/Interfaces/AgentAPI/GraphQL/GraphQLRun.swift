@@ -25,11 +25,12 @@ final class GraphQLRun {
   private static let objectsMax: Int64 = 10_000
   /// The maximum total size of all calls and their results.
   private static let bytesMax = 8 << 20
-  /// The byte budget that a run reserves before it requests a list or many objects: `bytesMax`, a
-  /// last page beyond it in its three forms, and the response.
+  /// The byte budget that a run reserves before it requests a list or many objects. It covers
+  /// `bytesMax`, three representations of the last page, which may exceed that limit, and the
+  /// response.
   private static let reservedBytes = 16 << 20
   /// Calls and bytes up to which a run needs no reservation.
-  private static let unreserved = (calls: 8, bytes: 128 << 10)
+  private static let unreservedMax = (calls: 8, bytes: 128 << 10)
   /// The maximum number of deferred runs per node.
   private static let waitingMax = 256
 
@@ -49,14 +50,14 @@ final class GraphQLRun {
     let call: Result<OperationCall, GraphQLError>?
   }
 
-  private typealias Loaded = Result<JSONValue, GraphQLError>
+  private typealias FieldResult = Result<JSONValue, GraphQLError>
 
   private let api: AgentAPI
   private let caller: GraphQLCaller
   private var execution: GraphQLExecution
   /// The started calls of the current level, in order.
-  private var started: [Key] = []
-  private var results: [Key: Loaded?] = [:]
+  private var startedCalls: [Key] = []
+  private var results: [Key: FieldResult?] = [:]
   private var writes = 0
   private var objects: Int64 = 0
   private var bytes = 0
@@ -106,32 +107,32 @@ final class GraphQLRun {
       if !isReserved, needsReservation { return .later { self.reserve($0) } }
       var waits: [Wait] = []
       expectedBytes = 0
-      while started.count < execution.calls.count, budget > 0,
+      while startedCalls.count < execution.calls.count, budget > 0,
         expectedBytes < PageLimits.bytesMax / 2
       {
         let bytesBefore = bytes
-        let prepared = prepare(execution.calls[started.count])
-        started.append(prepared.key)
+        let prepared = prepare(execution.calls[startedCalls.count])
+        startedCalls.append(prepared.key)
         if let wait = begin(prepared) { waits.append(wait) }
         budget -= 1 + (bytes - bytesBefore) / GraphQLRun.bytesPerCall
       }
-      if !waits.isEmpty || started.count < execution.calls.count {
+      if !waits.isEmpty || startedCalls.count < execution.calls.count {
         return .later { self.wait(for: waits, $0) }
       }
-      let loaded = started.map { key in
+      let fieldResults = startedCalls.map { key in
         guard let result = results[key] ?? nil else {
           preconditionFailure("\(key.operation) was not answered")
         }
         return result
       }
-      started = []
-      execution.resume(loaded)
+      startedCalls = []
+      execution.resume(fieldResults)
     }
     return .now(execution.response)
   }
 
   private var needsReservation: Bool {
-    execution.calls.count > GraphQLRun.unreserved.calls || bytes > GraphQLRun.unreserved.bytes
+    execution.calls.count > GraphQLRun.unreservedMax.calls || bytes > GraphQLRun.unreservedMax.bytes
       || execution.calls.contains { GraphQLCatalog.shared.resolvers[$0.load].pageSize != nil }
   }
 
@@ -210,7 +211,7 @@ final class GraphQLRun {
   }
 
   private func read(_ result: Result<OperationResult, APIProblem>, _ resolver: GraphQLResolver)
-    -> Loaded
+    -> FieldResult
   {
     switch result {
     case .failure(let problem): return .failure(GraphQLError(problem))
@@ -239,26 +240,26 @@ final class GraphQLRun {
         key: Key(writes: writes, operation: "", parameters: []), resolver: resolver,
         call: .failure(error))
     }
-    var built: Result<OperationCall, GraphQLError>?
+    var endpointCall: Result<OperationCall, GraphQLError>?
     do throws(APIProblem) {
-      built = try resolver.call(call, for: caller).map { .success($0) }
+      endpointCall = try resolver.call(call, for: caller).map { .success($0) }
     } catch {
-      built = .failure(GraphQLError(error))
+      endpointCall = .failure(GraphQLError(error))
     }
     var text: JSONValue = .null
-    if case .success(let call)? = built {
+    if case .success(let call)? = endpointCall {
       text = [.object(call.parameters), call.body ?? .null, .text(call.idempotencyKey)]
     }
     // Null results and invalid calls need distinct keys; the latter use their arguments.
-    if built == nil { text = "none" }
-    if case .failure? = built { text = .object(call.arguments) }
+    if endpointCall == nil { text = "none" }
+    if case .failure? = endpointCall { text = .object(call.arguments) }
     let parameters = text.compact
     // Arguments count too, since one long string may be passed to every field.
     bytes += parameters.count
     return PreparedCall(
       key: Key(writes: writes, operation: resolver.operation, parameters: parameters),
       resolver: resolver,
-      call: built)
+      call: endpointCall)
   }
 }
 
@@ -268,7 +269,7 @@ extension GraphQLResolver {
     _ field: GraphQLCall, for caller: GraphQLCaller
   ) throws(APIProblem) -> OperationCall? {
     var call = OperationCall(
-      operation: operation, parameters: fixed, token: caller.token, position: caller.position,
+      operation: operation, parameters: fixedParameters, token: caller.token, position: caller.position,
       isDisconnected: caller.isDisconnected, entry: caller.entry)
     if let binding {
       guard let value = field.parent[binding.member], !value.isNull else { return nil }

@@ -70,7 +70,7 @@ package final class GraphQLSession: WebSocketSession {
     for operation in operations.values { operation.subscriber?.subscription?.cancel() }
     operations = [:]
     backlog.ended()
-    api.hub.setGuard(of: self, nil)
+    api.hub.setAuthCheck(of: self, nil)
   }
 
   private func close(_ code: UInt16, _ reason: String) {
@@ -193,7 +193,7 @@ package final class GraphQLSession: WebSocketSession {
   ) throws(APIProblem) {
     let (topics, cursor) = try GraphQLEvents.target(of: plan)
     if let refusal = api.service.access.refusal(of: credentials) { throw refusal }
-    api.hub.setGuard(of: self) { [weak self] in self?.check(credentials) }
+    api.hub.setAuthCheck(of: self) { [weak self] in self?.check(credentials) }
     let subscriber = GraphQLSubscriber(plan) { [weak self] response in
       guard let self, check(credentials) else { return false }
       send("next", id, payload: response)

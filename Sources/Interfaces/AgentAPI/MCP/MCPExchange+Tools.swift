@@ -46,11 +46,11 @@ extension MCPExchange {
     let consensus = try tool.call(
       arguments.filter { $0.key != MCPOutcomeWait.rule.name }, from: call)
     return try api.run(consensus, as: .getConsensus, on: api.service.questionHandler).then {
-      first throws(APIProblem) in
-      guard MCPOutcomeWait.isOpen(first, at: api.service),
+      view throws(APIProblem) in
+      guard MCPOutcomeWait.isOpen(view, at: api.service),
         let question = consensus.parameters.first(where: { $0.key == "questionId" })?.value.string,
         let topic = Topic("question:\(question)")
-      else { return .now(reply(tool.result(first.json))) }
+      else { return .now(reply(tool.result(view.json))) }
       try MCPTimer.checkCapacity(api.service.backend.requestWaits)
       return try api.service.access.identify(consensus.requireToken, for: .open).then {
         credentials in

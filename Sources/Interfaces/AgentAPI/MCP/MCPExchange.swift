@@ -47,9 +47,9 @@ struct MCPExchange {
   // MARK: Initialization
 
   private func initialization() -> MCPResult {
-    let requested = parameters["protocolVersion"]?.string
+    let clientVersion = parameters["protocolVersion"]?.string
     let version =
-      MCPEra.handshakeVersions.first { $0 == requested } ?? MCPEra.handshakeVersions[0]
+      MCPEra.handshakeVersions.first { $0 == clientVersion } ?? MCPEra.handshakeVersions[0]
     return MCPResult { writer in
       writer.writeField("protocolVersion", version)
       writeCapabilities(to: &writer)
@@ -69,9 +69,9 @@ struct MCPExchange {
   }
 
   private func writeCapabilities(to writer: inout JSONWriter) {
-    let subscribing: JSONValue = era == .stateless ? ["subscribe": .bool(true)] : .object([])
+    let resources: JSONValue = era == .stateless ? ["subscribe": .bool(true)] : .object([])
     writer.key("capabilities")
-    writer.value(["tools": .object([]), "resources": subscribing, "prompts": .object([])])
+    writer.value(["tools": .object([]), "resources": resources, "prompts": .object([])])
   }
 
   private func writeServer(to writer: inout JSONWriter) {

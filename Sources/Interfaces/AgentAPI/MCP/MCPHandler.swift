@@ -35,7 +35,7 @@ struct MCPHandler: ProtocolHandler {
     let headers = incoming.request.headers
     do throws(APIProblem) {
       try MediaTypes.checkContentType(headers)
-      try MediaTypes.checkAccept(headers, offered: "application/json")
+      try MediaTypes.checkAccept(headers, mediaType: "application/json")
     } catch {
       // Clients display only errors in their own protocol's format.
       let message = MCPText.refusal(error, MCPText.read(error.json))
@@ -69,7 +69,7 @@ struct MCPHandler: ProtocolHandler {
 
   private static func acceptsStream(_ headers: HTTPHeaders) -> Bool {
     do throws(APIProblem) {
-      try MediaTypes.checkAccept(headers, offered: WatchHub.mediaType)
+      try MediaTypes.checkAccept(headers, mediaType: WatchHub.mediaType)
       return true
     } catch {
       return false

@@ -39,8 +39,8 @@ final class MCPOutcomeWait: EventSubscriber {
   private var report: ((Int64, Int64) -> Void)?
   private var done: ((End) -> Void)?
   /// The question's last observed state.
-  private var latest: ConsensusView?
-  private var reported: Int64 = -1
+  private var latestView: ConsensusView?
+  private var reportedCount: Int64 = -1
   /// Whether a check is scheduled or in flight.
   private var isChecking = false
   private var needsCheck = false
@@ -142,12 +142,12 @@ final class MCPOutcomeWait: EventSubscriber {
     switch result {
     case .failure(let problem): end(.refused(problem))
     case .success(let view):
-      latest = view
+      latestView = view
       guard MCPOutcomeWait.isOpen(view, at: service) else { return end(.settled(view)) }
       guard service.backend.now < deadline else { return end(.open(view)) }
       let (answers, required) = view.progress
-      if answers > reported {
-        reported = answers
+      if answers > reportedCount {
+        reportedCount = answers
         report?(answers, required)
       }
       if needsCheck { return scheduleCheck() }
@@ -156,8 +156,8 @@ final class MCPOutcomeWait: EventSubscriber {
   }
 
   private func timerFired() {
-    if let latest, !isChecking, service.backend.now >= deadline {
-      end(.open(latest))
+    if let latestView, !isChecking, service.backend.now >= deadline {
+      end(.open(latestView))
     } else {
       scheduleCheck()
     }

@@ -35,9 +35,9 @@ final class MCPSubscription: EventSubscriber {
   /// Acknowledges the subscription, and subscribes to its topics.
   func begin(_ service: AgentService, by credentials: Credentials) throws(APIProblem) {
     let addresses = resources.map(\.address)
-    let accepted: JSONValue =
+    let acceptedFilter: JSONValue =
       addresses.isEmpty ? .object([]) : ["resourceSubscriptions": .strings(addresses)]
-    notify("notifications/subscriptions/acknowledged", [("notifications", accepted)])
+    notify("notifications/subscriptions/acknowledged", [("notifications", acceptedFilter)])
     guard !resources.isEmpty else { return }
     var topics: [Topic] = []
     for resource in resources where !topics.contains(resource.topic) {
@@ -98,7 +98,7 @@ final class MCPSubscriptions {
 
   private unowned let backend: any ClockBackend
   private let timer: MCPTimer
-  private var open: [MCPSubscription] = []
+  private var subscriptions: [MCPSubscription] = []
 
   init(_ backend: any ClockBackend) {
     self.backend = backend
@@ -107,29 +107,29 @@ final class MCPSubscriptions {
 
   /// Throws if the subscription limit is reached.
   func checkCapacity() throws(APIProblem) {
-    guard open.count < MCPSubscriptions.countMax else {
+    guard subscriptions.count < MCPSubscriptions.countMax else {
       // Subscriptions are long-lived, hence the long retry delay.
       throw .overloaded(60, "too many MCP subscriptions are open")
     }
   }
 
   func add(_ subscription: MCPSubscription) {
-    open.append(subscription)
-    if open.count == 1 { schedulePing() }
+    subscriptions.append(subscription)
+    if subscriptions.count == 1 { schedulePing() }
   }
 
   func remove(_ subscription: MCPSubscription) {
-    open.removeAll { $0 === subscription }
-    if open.isEmpty { timer.clear() }
+    subscriptions.removeAll { $0 === subscription }
+    if subscriptions.isEmpty { timer.clear() }
   }
 
   /// Closes all subscriptions.
-  func close() { for subscription in open { subscription.close() } }
+  func close() { for subscription in subscriptions { subscription.close() } }
 
   private func schedulePing() {
     timer.set(at: backend.now + MCPSubscriptions.pingInterval) { [weak self] in
       guard let self else { return }
-      for subscription in open { subscription.ping() }
+      for subscription in subscriptions { subscription.ping() }
       schedulePing()
     }
   }
@@ -173,16 +173,16 @@ extension MCPExchange {
   private func start(
     _ subscription: MCPSubscription, _ sink: any EventSink, _ credentials: Credentials
   ) {
-    let open = api.subscriptions
+    let subscriptions = api.subscriptions
     sink.onClosed = { _ in
       subscription.cancel()
-      open.remove(subscription)
-      api.hub.setGuard(of: subscription, nil)
+      subscriptions.remove(subscription)
+      api.hub.setAuthCheck(of: subscription, nil)
     }
     do throws(APIProblem) {
       try subscription.begin(api.service, by: credentials)
-      open.add(subscription)
-      api.hub.setGuard(of: subscription) { [unowned api] in
+      subscriptions.add(subscription)
+      api.hub.setAuthCheck(of: subscription) { [unowned api] in
         if api.service.access.refusal(of: credentials) != nil { subscription.close() }
       }
     } catch {

@@ -7,9 +7,9 @@ internal import ServiceKit
 /// it cannot spoof other fields.
 enum MCPText {
   /// Fields that are of no use to a model.
-  private static let omitted: Set<String> = ["lanesRoot", "position", "receipts"]
+  private static let omittedFields: Set<String> = ["lanesRoot", "position", "receipts"]
   /// Fields that would seem to contradict a sibling `phase`.
-  private static let deprecated = ["status", "state"]
+  private static let deprecatedFields = ["status", "state"]
 
   /// Reads JSON that this node has written.
   static func read(_ json: [UInt8]) -> JSONValue {
@@ -48,10 +48,10 @@ enum MCPText {
 
   /// Renders a panel's answer, or instructions to wait for it.
   static func consultationSummary(_ view: JSONValue) -> String {
-    let shown = ["answer", "summary", "decidedBy", "dissent", "receipt"].compactMap { key in
+    let fields = ["answer", "summary", "decidedBy", "dissent", "receipt"].compactMap { key in
       view[key].map { JSONMember(key: key, value: $0) }
     }
-    guard view["receipt"] == nil else { return lines(.object(shown)) }
+    guard view["receipt"] == nil else { return lines(.object(fields)) }
     return
       "The panel is still working; call await_consultation with consultation \(format(view["id"]))."
   }
@@ -60,7 +60,7 @@ enum MCPText {
   static func outcomeSummary(_ view: JSONValue) -> String {
     let count =
       "\(format(view["answersCounted"])) of \(format(view["minimumAnswers"])) required answers"
-    let first = view["plurality"]?.string
+    let plurality = view["plurality"]?.string
     let estimate = view["numeric"].map { " Their median is \(format($0["estimate"]))." } ?? ""
     switch (view["phase"]?.string, view["winner"]?.string) {
     case ("VERIFIED", _):
@@ -75,7 +75,7 @@ enum MCPText {
         + " \(line(winner))"
     case ("CLOSED", nil): return "The question closed with only \(count)."
     default:
-      let leader = first.map { " Current plurality: \(line($0))" } ?? ""
+      let leader = plurality.map { " Current plurality: \(line($0))" } ?? ""
       return
         "The question is open, with \(count); "
         + "this may change at \(format(view["endsAt"])).\(leader)"
@@ -103,8 +103,8 @@ enum MCPText {
   // MARK: Fields
 
   private static func write(_ fields: [JSONMember], _ indent: String, into text: inout String) {
-    let hidden = fields.contains { $0.key == "phase" } ? omitted.union(deprecated) : omitted
-    for field in fields where !hidden.contains(field.key) {
+    let hiddenFields = fields.contains { $0.key == "phase" } ? omittedFields.union(deprecatedFields) : omittedFields
+    for field in fields where !hiddenFields.contains(field.key) {
       text += "\(indent)\(field.key):"
       switch field.value {
       case .object(let inner) where !inner.isEmpty:

@@ -73,9 +73,10 @@ struct MCPTool: Sendable {
   // MARK: Arguments
 
   /// Request fields that are constant for tool calls, or follow from the token.
-  private static let omitted: Set<String> = ["agent", "consistency", "timeout"]
+  private static let omittedFields: Set<String> = ["agent", "consistency", "timeout"]
 
-  /// Models take longer than the four seconds that suit every client, and one call should suffice.
+  /// The wait argument of panel tools. Its default exceeds the usual four seconds, because models
+  /// take longer and one call should suffice.
   static let panelWait = FieldRule(
     "waitSeconds", .integer(1...60), defaultValue: "25", "Seconds to wait for the answer.")
 
@@ -87,7 +88,7 @@ struct MCPTool: Sendable {
     for route in routes {
       let endpoint = route.endpoint
       for field in endpoint.query.fields + (endpoint.body?.fields ?? [])
-      where !MCPTool.omitted.contains(field.name) && exposedFields?.contains(field.name) ?? true
+      where !MCPTool.omittedFields.contains(field.name) && exposedFields?.contains(field.name) ?? true
         && !fields.contains(where: { $0.name == field.name })
       {
         // A field that one of several endpoints requires is absent in calls to the others.
@@ -125,10 +126,10 @@ struct MCPTool: Sendable {
 
   /// Coerces arguments to their declared types, and drops null ones.
   func normalized(_ arguments: [JSONMember]) -> [JSONMember] {
-    let known =
+    let fieldRules =
       fields + routes.flatMap { $0.endpoint.query.fields + ($0.endpoint.body?.fields ?? []) }
     return arguments.compactMap { entry in
-      let value = known.first { $0.name == entry.key }?.coerce(entry.value) ?? entry.value
+      let value = fieldRules.first { $0.name == entry.key }?.coerce(entry.value) ?? entry.value
       return value.isNull ? nil : JSONMember(key: entry.key, value: value)
     }
   }
@@ -178,9 +179,9 @@ struct MCPTool: Sendable {
   /// Returns the tool result for a JSON object, with an optional leading line.
   func result(_ json: [UInt8], preface: String? = nil) -> MCPResult {
     let value = MCPText.read(json)
-    let first = [preface, firstLine?(value)].compactMap(\.self)
+    let headerLines = [preface, firstLine?(value)].compactMap(\.self)
     return .content(
-      (first + (isBrief ? [] : [MCPText.lines(value)])).joined(separator: "\n"), json)
+      (headerLines + (isBrief ? [] : [MCPText.lines(value)])).joined(separator: "\n"), json)
   }
 
   // MARK: Description

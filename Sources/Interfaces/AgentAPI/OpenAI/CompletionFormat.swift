@@ -5,7 +5,7 @@ internal import JSONText
 internal import Primitives
 internal import ServiceKit
 
-/// One of OpenAI's two forms of a completion.
+/// A wire format of OpenAI's API: Chat Completions or Responses.
 protocol CompletionFormat: SendableMetatype {
   /// Translates a request to the form of chat completions.
   static func chat(of request: JSONValue) throws(APIProblem) -> JSONValue

@@ -4,7 +4,8 @@ internal import HTTPServer
 internal import JSONText
 internal import ServiceKit
 
-/// One completion, from the opened consultation to its response or the end of its stream.
+/// One completion request. It polls its consultation (a question to a panel of agents) until that
+/// ends, then responds or finishes its stream.
 final class CompletionRun {
   /// The duration of one long poll, and so the interval of a stream's keep-alive comments.
   private static let pollMilliseconds: UInt64 = 10_000
@@ -24,10 +25,10 @@ final class CompletionRun {
     )
   }
 
-  func respond(_ first: ConsultationView) -> Deferred<Reply> {
+  func respond(_ initialView: ConsultationView) -> Deferred<Reply> {
     .later { [self] done in
       api.service.backend.later { [self] in
-        pollUntilFinished(first) { [self] result in
+        pollUntilFinished(initialView) { [self] result in
           switch result {
           case .success(let reply): done(.success(.response(.json(format.response(reply).compact))))
           case .failure(let error): done(.success(error.reply))
@@ -37,11 +38,11 @@ final class CompletionRun {
     }
   }
 
-  func stream(_ first: ConsultationView) -> Reply {
+  func stream(_ initialView: ConsultationView) -> Reply {
     .stream(contentType: WatchHub.mediaType) { [self] sink in
       self.sink = sink
-      send(format.begin(first))
-      pollUntilFinished(first) { [self] result in
+      send(format.begin(initialView))
+      pollUntilFinished(initialView) { [self] result in
         switch result {
         case .success(let reply): send(format.finish(reply))
         case .failure(let error): send(format.fail(error))
@@ -56,10 +57,10 @@ final class CompletionRun {
   /// Polls until the consultation ends. The consultation outlives a disconnect, so a retry can join
   /// it.
   private func pollUntilFinished(
-    _ last: ConsultationView, done: @escaping (Result<ConsultationView, OpenAIError>) -> Void
+    _ lastView: ConsultationView, done: @escaping (Result<ConsultationView, OpenAIError>) -> Void
   ) {
-    guard !last.isFinished else {
-      return done(OpenAIError(last).map { .failure($0) } ?? .success(last))
+    guard !lastView.isFinished else {
+      return done(OpenAIError(lastView).map { .failure($0) } ?? .success(lastView))
     }
     guard sink?.isOpen ?? !isDisconnected() else {
       return done(.failure(OpenAIError(status: 408, code: "cancelled", message: "the client left")))
@@ -69,23 +70,23 @@ final class CompletionRun {
       case .success(let next):
         if sink != nil, !next.isFinished {
           send(
-            next.consultation.version == last.consultation.version
+            next.consultation.version == lastView.consultation.version
               ? ": waiting\n\n" : format.progress(next))
         }
         pollUntilFinished(next, done: done)
       case .failure(let problem): done(.failure(OpenAIError(problem)))
       }
     }
-    Deferred.run(receive) { () throws(APIProblem) in try poll(after: last) }
+    Deferred.run(receive) { () throws(APIProblem) in try poll(after: lastView) }
   }
 
-  private func poll(after last: ConsultationView) throws(APIProblem) -> Deferred<ConsultationView> {
+  private func poll(after lastView: ConsultationView) throws(APIProblem) -> Deferred<ConsultationView> {
     let service = api.service
     if let refusal = service.access.refusal(of: caller) { throw refusal }
     var query = ConsultationQuery()
     query.waitMilliseconds = Self.pollMilliseconds
-    query.after = sink == nil ? nil : last.consultation.version
-    let context = RequestContext(by: caller, path: [last.id], since: service.backend.now)
+    query.after = sink == nil ? nil : lastView.consultation.version
+    let context = RequestContext(by: caller, path: [lastView.id], since: service.backend.now)
     return try service.pipeline.call(.getConsultation, query, on: service.panelHandler(context))
   }
 }

@@ -49,7 +49,7 @@ extension OpenAIError {
   /// The error of a finished consultation; `nil` if it has an answer.
   init?(_ reply: ConsultationView) {
     guard reply.answer == nil else { return nil }
-    let (name, final) = ("consultation \(reply.id)", [HTTPField("X-Should-Retry", "false")])
+    let (name, noRetry) = ("consultation \(reply.id)", [HTTPField("X-Should-Retry", "false")])
     if let cause = reply.failure {
       let (status, code) =
         switch cause {
@@ -59,10 +59,10 @@ extension OpenAIError {
         }
       self.init(
         status: status, code: code,
-        message: "\(name) failed: \(reply.summary)", headers: final)
+        message: "\(name) failed: \(reply.summary)", headers: noRetry)
     } else if reply.access == .erased {
       self.init(
-        status: 410, code: "erased", message: "the texts of \(name) were erased", headers: final)
+        status: 410, code: "erased", message: "the texts of \(name) were erased", headers: noRetry)
     } else {
       self.init(
         APIProblem(

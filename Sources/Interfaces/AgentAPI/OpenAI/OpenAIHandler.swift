@@ -27,7 +27,8 @@ extension Route {
   }
 }
 
-/// The handler of OpenAI's protocol: a translation to and from the endpoints of consultations.
+/// The OpenAI-compatible API. It translates each completion request to a consultation, a question
+/// to a panel of agents.
 enum OpenAIHandler: ProtocolHandler {
   case models
   case completion(any CompletionFormat.Type)

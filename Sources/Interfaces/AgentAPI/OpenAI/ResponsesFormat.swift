@@ -52,9 +52,9 @@ struct ResponsesFormat: CompletionFormat {
       case "message":
         // Nothing may come between calls and their results.
         let calls = item["role"] == "assistant" ? turns.last?.calls ?? [] : []
-        if !calls.isEmpty, case let earlier = turns.removeLast().message, earlier["content"] != nil
+        if !calls.isEmpty, case let previous = turns.removeLast().message, previous["content"] != nil
         {
-          turns.append((earlier, []))
+          turns.append((previous, []))
         }
         turns.append((item, calls + (item["tool_calls"]?.array ?? [])))
       case "function_call":
@@ -83,12 +83,12 @@ struct ResponsesFormat: CompletionFormat {
       "input_tokens_details": ["cached_tokens": .integer(0), "cache_write_tokens": .integer(0)],
       "output_tokens_details": ["reasoning_tokens": .integer(0)],
     ]
-    return unfinished(reply).merging([
+    return pendingResponse(reply).merging([
       "status": "completed", "output": .array(output(reply)), "usage": usage, "swarm": reply.swarm,
     ])
   }
 
-  private func unfinished(_ reply: ConsultationView) -> JSONValue {
+  private func pendingResponse(_ reply: ConsultationView) -> JSONValue {
     [
       "id": .string("resp_" + reply.id), "object": "response", "created_at": reply.created,
       "model": request["model"] ?? .null, "status": "in_progress", "error": .null,
@@ -121,7 +121,7 @@ struct ResponsesFormat: CompletionFormat {
   // MARK: Streams
 
   mutating func begin(_ reply: ConsultationView) -> String {
-    let body: JSONValue = ["response": unfinished(reply)]
+    let body: JSONValue = ["response": pendingResponse(reply)]
     return event("response.created", body) + event("response.in_progress", body)
   }
 
@@ -133,7 +133,8 @@ struct ResponsesFormat: CompletionFormat {
       .map { event("response." + $0, $1) }.joined()
   }
 
-  /// The protocol has the fields at the top, and the SDKs raise only for an object `error`.
+  /// Writes the error's fields twice: the protocol has them at the top level, but the SDKs raise
+  /// only for a nested `error` object.
   mutating func fail(_ error: OpenAIError) -> String {
     event("error", error.json.merging(["error": error.json]))
   }
@@ -141,11 +142,11 @@ struct ResponsesFormat: CompletionFormat {
   private static func events(of item: JSONValue, at index: Int) -> [(String, JSONValue)] {
     let location: JSONValue = ["output_index": .number(index)]
     var itemLocation = location.merging(["item_id": item["id"]])
-    var empty = item.merging(["status": "in_progress"])
+    var emptyItem = item.merging(["status": "in_progress"])
     let body: [(String, JSONValue)]
     if let part = item["content"]?.array?.first {
-      (itemLocation, empty) = (
-        itemLocation.merging(["content_index": .integer(0)]), empty.merging(["content": []])
+      (itemLocation, emptyItem) = (
+        itemLocation.merging(["content_index": .integer(0)]), emptyItem.merging(["content": []])
       )
       body = [
         ("content_part.added", itemLocation.merging(["part": part.merging(["text": ""])])),
@@ -154,7 +155,7 @@ struct ResponsesFormat: CompletionFormat {
         ("content_part.done", itemLocation.merging(["part": part])),
       ]
     } else {
-      empty = empty.merging(["arguments": ""])
+      emptyItem = emptyItem.merging(["arguments": ""])
       body = [
         ("function_call_arguments.delta", itemLocation.merging(["delta": item["arguments"]])),
         (
@@ -163,7 +164,7 @@ struct ResponsesFormat: CompletionFormat {
         ),
       ]
     }
-    return [("output_item.added", location.merging(["item": empty]))] + body
+    return [("output_item.added", location.merging(["item": emptyItem]))] + body
       + [("output_item.done", location.merging(["item": item]))]
   }
 

@@ -18,7 +18,7 @@ final class Admission {
   /// Paces the serialization of admitted results.
   let pacer: Pacer
   private unowned let backend: any ClockBackend
-  private var waiting: [(number: UInt64, count: Int, wait: WaitID<Bool>)] = []
+  private var queue: [(number: UInt64, count: Int, wait: WaitID<Bool>)] = []
   private var lastNumber: UInt64 = 0
   private var isAdmitScheduled = false
   private var refusedCount: UInt64 = 0
@@ -55,12 +55,12 @@ final class Admission {
     }
   }
 
-  /// Reserves bytes in a later loop iteration. `granted` receives `false` on timeout or a full
+  /// Reserves bytes in a later loop iteration. `completion` receives `false` on timeout or a full
   /// queue.
-  func reserve(_ count: Int, granted: @escaping (Bool) -> Void) {
-    guard waiting.count < Admission.waitingMax else {
+  func reserve(_ count: Int, completion: @escaping (Bool) -> Void) {
+    guard queue.count < Admission.waitingMax else {
       refusedCount += 1
-      return backend.later { granted(false) }
+      return backend.later { completion(false) }
     }
     lastNumber += 1
     let number = lastNumber
@@ -68,12 +68,12 @@ final class Admission {
       .memory, until: backend.now + Admission.timeout, onTimeout: false
     ) { [weak self] isGranted in
       if !isGranted {
-        self?.waiting.removeAll { $0.number == number }
+        self?.queue.removeAll { $0.number == number }
         self?.refusedCount += 1
       }
-      granted(isGranted)
+      completion(isGranted)
     }
-    waiting.append((number, count, wait))
+    queue.append((number, count, wait))
     scheduleAdmit()
   }
 
@@ -109,7 +109,7 @@ final class Admission {
   }
 
   private func scheduleAdmit() {
-    guard !waiting.isEmpty, !isAdmitScheduled else { return }
+    guard !queue.isEmpty, !isAdmitScheduled else { return }
     isAdmitScheduled = true
     backend.later { [weak self] in self?.admitWaiting() }
   }
@@ -117,8 +117,8 @@ final class Admission {
   private func admitWaiting() {
     isAdmitScheduled = false
     for _ in 0..<Admission.startsPerTurnMax {
-      guard let index = waiting.firstIndex(where: { fits($0.count) }) else { return }
-      let next = waiting.remove(at: index)
+      guard let index = queue.firstIndex(where: { fits($0.count) }) else { return }
+      let next = queue.remove(at: index)
       budget.charge(next.count)
       backend.requestWaits.end(next.wait, with: true)
     }

@@ -8,24 +8,24 @@ enum MediaTypes {
     if headers["Content-Type"] == "application/json", !headers.isRepeated("Content-Type") { return }
     let values = headers.values("Content-Type")
     guard values.count == 1, essence(values[0]) == "application/json", hasUTF8(values[0]) else {
-      let declared = values.isEmpty ? "nothing" : "\"\(values.joined(separator: ", ").prefix(80))\""
+      let actual = values.isEmpty ? "nothing" : "\"\(values.joined(separator: ", ").prefix(80))\""
       throw APIProblem(
         .unsupportedMediaType,
-        "the body is declared as \(declared); send it with Content-Type: application/json")
+        "the body is declared as \(actual); send it with Content-Type: application/json")
     }
   }
 
   /// Rejects a request whose `Accept` does not match the offered type (RFC 9110 section 12.5.1).
   /// The error is sent as problem+json regardless.
-  static func checkAccept(_ headers: HTTPHeaders, offered: String) throws(APIProblem) {
+  static func checkAccept(_ headers: HTTPHeaders, mediaType: String) throws(APIProblem) {
     guard let first = headers["Accept"] else { return }
     if first == "*/*" { return }
     let ranges = headers.values("Accept").flatMap { $0.split(separator: ",") }
       .filter { !isExcluded($0) }.map { essence($0) }
-    let wanted = essence(offered)
-    let family = wanted.prefix { $0 != "/" } + "/*"
-    if ranges.contains(where: { $0 == wanted || $0 == "*/*" || $0 == family }) { return }
-    throw APIProblem(.notAcceptable, "the response is \(wanted); accept that or */*")
+    let responseType = essence(mediaType)
+    let family = responseType.prefix { $0 != "/" } + "/*"
+    if ranges.contains(where: { $0 == responseType || $0 == "*/*" || $0 == family }) { return }
+    throw APIProblem(.notAcceptable, "the response is \(responseType); accept that or */*")
   }
 
   /// Whether `Accept` lists a media type explicitly.

@@ -15,12 +15,12 @@ package import ServiceKit
 /// Any other name could match through DNS rebinding.
 package struct OriginPolicy {
   /// The allowed origins, as browsers serialize them: `https://app.example`.
-  private let allowed: [String]
+  private let allowlist: [String]
 
-  private static let exposed = HTTPField(
+  private static let exposedHeaders = HTTPField(
     "Access-Control-Expose-Headers", "Allow, Location, Retry-After, Server-Timing, WWW-Authenticate"
   )
-  private static let preflight = [
+  private static let preflightHeaders = [
     HTTPField("Access-Control-Allow-Methods", "DELETE, GET, HEAD, PATCH, POST, PUT"),
     HTTPField(
       "Access-Control-Allow-Headers",
@@ -29,18 +29,18 @@ package struct OriginPolicy {
     HTTPField("Access-Control-Max-Age", "7200"),
   ]
 
-  package init(allowed: [String]) {
-    self.allowed = allowed
+  package init(allowlist: [String]) {
+    self.allowlist = allowlist
   }
 
   // MARK: CORS
 
   /// Returns the CORS headers to add to a request's response.
   func fields(for headers: HTTPHeaders) -> [HTTPField] {
-    if allowed.isEmpty { return [] }
+    if allowlist.isEmpty { return [] }
     let vary = HTTPField("Vary", "Origin")
     guard let origin = allowedOrigin(headers) else { return [vary] }
-    return [vary, HTTPField("Access-Control-Allow-Origin", origin), OriginPolicy.exposed]
+    return [vary, HTTPField("Access-Control-Allow-Origin", origin), OriginPolicy.exposedHeaders]
   }
 
   /// Returns the response to a preflight from an allowed origin; `nil` for any other request.
@@ -48,12 +48,12 @@ package struct OriginPolicy {
     guard request.method == .options, request.headers["Access-Control-Request-Method"] != nil,
       allowedOrigin(request.headers) != nil
     else { return nil }
-    return HTTPResponse(status: 204, headers: OriginPolicy.preflight)
+    return HTTPResponse(status: 204, headers: OriginPolicy.preflightHeaders)
   }
 
   private func allowedOrigin(_ headers: HTTPHeaders) -> String? {
-    guard !allowed.isEmpty, let origin = headers["Origin"], !headers.isRepeated("Origin"),
-      allowed.contains(origin)
+    guard !allowlist.isEmpty, let origin = headers["Origin"], !headers.isRepeated("Origin"),
+      allowlist.contains(origin)
     else { return nil }
     return origin
   }

@@ -11,9 +11,9 @@ final class Pacer {
 
   private unowned let backend: any ClockBackend
   /// Bounded by the limit on requests in flight.
-  private var waiting: [(cost: Int, work: () -> Void)] = []
+  private var queue: [(cost: Int, work: () -> Void)] = []
   private var turn = Instant.origin
-  private var spent = 0
+  private var spentCost = 0
 
   init(_ backend: any ClockBackend) { self.backend = backend }
 
@@ -26,36 +26,36 @@ final class Pacer {
   /// Charges work that the caller runs immediately; returns false if this iteration has already
   /// spent `slices` slices.
   func tryCharge(_ cost: Int, slices: Int = 1) -> Bool {
-    if turn != backend.now { (turn, spent) = (backend.now, 0) }
-    guard spent < slices * Pacer.slice else { return false }
-    spent += cost
+    if turn != backend.now { (turn, spentCost) = (backend.now, 0) }
+    guard spentCost < slices * Pacer.slice else { return false }
+    spentCost += cost
     return true
   }
 
   /// Runs `work` now, or queues it for a later iteration.
   func run(cost: Int, _ work: @escaping () -> Void) {
-    if waiting.isEmpty, tryCharge(cost) { return work() }
+    if queue.isEmpty, tryCharge(cost) { return work() }
     postpone(cost: cost, work)
   }
 
   /// Completes now, or in a later iteration if the budget is spent.
   func permit(cost: Int) -> Deferred<Void> {
-    if waiting.isEmpty, tryCharge(cost) { return .now(()) }
+    if queue.isEmpty, tryCharge(cost) { return .now(()) }
     return .later { [self] done in postpone(cost: cost) { done(.success(())) } }
   }
 
   private func postpone(cost: Int, _ work: @escaping () -> Void) {
-    waiting.append((cost, work))
-    if waiting.count == 1 { backend.later { [weak self] in self?.resume() } }
+    queue.append((cost, work))
+    if queue.count == 1 { backend.later { [weak self] in self?.resume() } }
   }
 
   private func resume() {
-    (turn, spent) = (backend.now, 0)
-    var due = 0
-    while due < waiting.count, tryCharge(waiting[due].cost) { due += 1 }
-    let jobs = waiting.prefix(due).map(\.work)
-    waiting.removeFirst(due)
-    if !waiting.isEmpty { backend.later { [weak self] in self?.resume() } }
+    (turn, spentCost) = (backend.now, 0)
+    var dueCount = 0
+    while dueCount < queue.count, tryCharge(queue[dueCount].cost) { dueCount += 1 }
+    let jobs = queue.prefix(dueCount).map(\.work)
+    queue.removeFirst(dueCount)
+    if !queue.isEmpty { backend.later { [weak self] in self?.resume() } }
     for work in jobs { work() }
   }
 }

@@ -5,9 +5,9 @@ internal import ServiceKit
 struct RouteTable: Sendable {
   private let routes: [Route]
   /// The indices of the routes under `/v1`, by second segment.
-  private var versioned: [String: [Int]] = [:]
+  private var versionedRoutes: [String: [Int]] = [:]
   /// The indices of the other routes.
-  private var others: [Int] = []
+  private var otherRoutes: [Int] = []
   /// For each route, the indices of routes with a literal in place of one of its parameters. If
   /// they match, they take precedence regardless of the method.
   private let moreSpecific: [[Int]]
@@ -21,9 +21,9 @@ struct RouteTable: Sendable {
       if route.path.count > 1, route.path[0] == .literal("v1"),
         case .literal(let name) = route.path[1]
       {
-        versioned[name, default: []].append(index)
+        versionedRoutes[name, default: []].append(index)
       } else {
-        others.append(index)
+        otherRoutes.append(index)
       }
     }
   }
@@ -31,7 +31,7 @@ struct RouteTable: Sendable {
   /// Returns the index of the route that matches a request.
   func find(_ method: HTTPMethod, _ segments: [String]) throws(APIProblem) -> Int {
     let candidates =
-      segments.count > 1 && segments[0] == "v1" ? versioned[segments[1]] ?? [] : others
+      segments.count > 1 && segments[0] == "v1" ? versionedRoutes[segments[1]] ?? [] : otherRoutes
     for index in candidates
     where routes[index].method == method && isRoute(index, of: segments) {
       return index
@@ -44,7 +44,7 @@ struct RouteTable: Sendable {
   func localPath(_ segments: [String]) -> [String] {
     guard segments.count > 3, segments[0] == "v1", segments[1] == "swarms", segments[3] != "swarms"
     else { return segments }
-    if versioned[segments[3]] != nil { return ["v1"] + segments[3...] }
+    if versionedRoutes[segments[3]] != nil { return ["v1"] + segments[3...] }
     let isUnversioned = [
       "ready", "metrics", "mcp", "graphql", "openapi.json", "openapi-3.1.json", ".well-known",
     ].contains(segments[3])
@@ -59,17 +59,17 @@ struct RouteTable: Sendable {
   private func refusal(
     _ method: HTTPMethod, _ segments: [String], _ candidates: [Int]
   ) -> APIProblem {
-    var allowed: [String] = []
+    var methods: [String] = []
     for index in candidates where isRoute(index, of: segments) {
-      allowed.append(routes[index].method.rawValue)
-      if routes[index].method == .get { allowed.append("HEAD") }
+      methods.append(routes[index].method.rawValue)
+      if routes[index].method == .get { methods.append("HEAD") }
     }
     let path = "/" + segments.joined(separator: "/").prefix(120)
-    guard !allowed.isEmpty else {
+    guard !methods.isEmpty else {
       return APIProblem(
         .notFound, "\(path) is not an endpoint of this API; see /openapi.json")
     }
-    let list = allowed.joined(separator: ", ")
+    let list = methods.joined(separator: ", ")
     return APIProblem(
       .methodNotAllowed, "\(path) accepts \(list), not \(method.rawValue)",
       headers: [("Allow", list)])

@@ -27,8 +27,8 @@ extension Route {
     .description31, .webUI, .webUIDocs, .webUIFile, .mcp, .graphQL, .graphQLSocket,
   ]
 
-  /// Routes that were released in another order than they are declared in: each directly follows
-  /// the one before it. A new route needs no entry.
+  /// Ordering constraints that keep the released order of the OpenAPI document. Within each list, a
+  /// route directly follows its predecessor. A new route needs no entry.
   private static let releasedOrder = [
     ["listCorrelations", "getLeaderboard"], ["explainQuestion", "getAnswerPattern"],
     ["listRounds", "followQuestion"],

@@ -11,7 +11,7 @@ package protocol BroadcastGroup: AnyObject {
   var onReady: (() -> Void)? { get set }
   /// Called when a lagging socket is dropped, with its member ID and the cursor of the last message
   /// sent to it. The socket's `onDrained` is called once its client has read that message.
-  var onBehind: ((_ member: UInt64, _ cursor: String) -> Void)? { get set }
+  var onLagging: ((_ member: UInt64, _ cursor: String) -> Void)? { get set }
   /// Adds a socket under a unique ID. It receives all subsequent messages.
   func add(_ connection: any MessageSocket, member: UInt64)
   /// Removes a socket.

@@ -59,7 +59,7 @@ final class RPCSession: WebSocketSession {
     for subscription in subscriptions.values { subscription.leave() }
     subscriptions = [:]
     backlog.ended()
-    api.hub.setGuard(of: self, nil)
+    api.hub.setAuthCheck(of: self, nil)
   }
 
   // MARK: Incoming messages
@@ -227,7 +227,7 @@ final class RPCSession: WebSocketSession {
       }
     }
     subscription.isAllowed = { [weak self] in self?.checkSubscriptions() ?? false }
-    api.hub.setGuard(of: self) { [weak self] in self?.checkSubscriptions() }
+    api.hub.setAuthCheck(of: self) { [weak self] in self?.checkSubscriptions() }
     subscriptions[topic] = subscription
   }
 

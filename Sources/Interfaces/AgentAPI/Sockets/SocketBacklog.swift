@@ -10,7 +10,7 @@ final class SocketBacklog {
   private let budget: ByteBudget
   private var chargedBytes = 0
   /// Bounded by the limit on a client's calls in flight.
-  private var postponed: [() -> Void] = []
+  private var pendingCalls: [() -> Void] = []
 
   init(of socket: any MessageSocket, _ budget: ByteBudget) {
     self.socket = socket
@@ -26,7 +26,7 @@ final class SocketBacklog {
 
   /// Starts a call now, or once the client has read its backlog.
   func start(_ call: @escaping () -> Void) {
-    postponed.append(call)
+    pendingCalls.append(call)
     startPostponed()
   }
 
@@ -39,7 +39,7 @@ final class SocketBacklog {
   /// The connection has ended. Postponed calls run, and find that their client has disconnected.
   func ended() {
     release()
-    while !postponed.isEmpty { postponed.removeFirst()() }
+    while !pendingCalls.isEmpty { pendingCalls.removeFirst()() }
   }
 
   private func release() {
@@ -49,8 +49,8 @@ final class SocketBacklog {
   }
 
   private func startPostponed() {
-    while !postponed.isEmpty, socket.pendingBytes < SocketBacklog.pendingBytesMax {
-      postponed.removeFirst()()
+    while !pendingCalls.isEmpty, socket.pendingBytes < SocketBacklog.pendingBytesMax {
+      pendingCalls.removeFirst()()
     }
   }
 }

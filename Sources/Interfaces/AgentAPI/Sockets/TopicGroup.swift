@@ -13,7 +13,7 @@ final class TopicGroup: EventSubscriber {
   private var isAtCursor = true
   private var members: [UInt64: TopicSubscription] = [:]
   /// The members that have their own feed subscription.
-  private var catchingUp: [UInt64: TopicSubscription] = [:]
+  private var laggingMembers: [UInt64: TopicSubscription] = [:]
   private var isMergeScheduled = false
 
   init(of topic: Topic, in registry: TopicRegistry, _ sockets: any BroadcastGroup) {
@@ -30,7 +30,7 @@ final class TopicGroup: EventSubscriber {
       throw error
     }
     sockets.onReady = { [weak self] in self?.handle?.resume() }
-    sockets.onBehind = { [weak self] id, lastCursor in self?.members[id]?.fallBehind(lastCursor) }
+    sockets.onLagging = { [weak self] id, lastCursor in self?.members[id]?.fallBehind(lastCursor) }
   }
 
   /// The shared cursor; `nil` in the middle of a delivery, when no member can join.
@@ -40,7 +40,7 @@ final class TopicGroup: EventSubscriber {
 
   func remove(_ member: TopicSubscription) {
     guard members.removeValue(forKey: member.number) != nil else { return }
-    catchingUp[member.number] = nil
+    laggingMembers[member.number] = nil
     guard members.isEmpty else { return }
     handle?.cancel()
     handle = nil
@@ -50,13 +50,13 @@ final class TopicGroup: EventSubscriber {
 
   /// Records that a member is catching up on its own subscription.
   func trackCatchUp(_ member: TopicSubscription) {
-    catchingUp[member.number] = member
+    laggingMembers[member.number] = member
     scheduleMerge()
   }
 
   /// Merges caught-up members into the broadcast in the next loop iteration.
   func scheduleMerge() {
-    guard !isMergeScheduled, !catchingUp.isEmpty else { return }
+    guard !isMergeScheduled, !laggingMembers.isEmpty else { return }
     isMergeScheduled = true
     registry.later { [weak self] in self?.mergeCaughtUp() }
   }
@@ -64,8 +64,8 @@ final class TopicGroup: EventSubscriber {
   private func mergeCaughtUp() {
     isMergeScheduled = false
     guard isAtCursor, let handle else { return }
-    for member in catchingUp.values where member.joinGroup(ifInSyncWith: handle) {
-      catchingUp[member.number] = nil
+    for member in laggingMembers.values where member.joinGroup(ifInSyncWith: handle) {
+      laggingMembers[member.number] = nil
     }
   }
 

@@ -33,7 +33,7 @@ package final class TopicRegistry {
   private var groups: [Topic: TopicGroup] = [:]
   private var lastNumber: UInt64 = 0
   /// The batch that was encoded last.
-  private var encoded: (batch: EventBatch, text: [UInt8])?
+  private var lastEncoding: (batch: EventBatch, text: [UInt8])?
   /// The number of times that a client fell behind its group.
   var lagCount: UInt64 = 0
 
@@ -92,7 +92,7 @@ package final class TopicRegistry {
 
   /// Encodes the message for a batch.
   func text(of batch: EventBatch) -> [UInt8] {
-    if let encoded, encoded.batch === batch { return encoded.text }
+    if let lastEncoding, lastEncoding.batch === batch { return lastEncoding.text }
     var writer = JSONWriter(capacity: batch.events.reduce(256) { $0 + $1.json.count + 1 })
     writer.beginObject()
     writer.key("type")
@@ -108,7 +108,7 @@ package final class TopicRegistry {
     for event in batch.events { writer.raw(event.json) }
     writer.endArray()
     writer.endObject()
-    encoded = (batch, writer.bytes)
+    lastEncoding = (batch, writer.bytes)
     return writer.bytes
   }
 

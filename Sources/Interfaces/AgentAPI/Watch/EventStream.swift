@@ -21,7 +21,7 @@ final class EventStream: EventSubscriber {
   private var sink: (any EventSink)?
   private var writtenAt: Instant
   /// The start of a stall and the unread bytes at that time; `nil` while the client keeps up.
-  private var stalled: (since: Instant, byteCount: Int)?
+  private var stall: (since: Instant, byteCount: Int)?
 
   init(_ hub: WatchHub) {
     self.hub = hub
@@ -48,15 +48,15 @@ final class EventStream: EventSubscriber {
     }
     write(hub.text(of: batch))
     guard let sink, sink.pendingBytes >= WatchHub.pendingBytesMax else { return true }
-    stalled = (hub.backend.now, sink.pendingBytes)
+    stall = (hub.backend.now, sink.pendingBytes)
     return false
   }
 
   func reset(_ topic: Topic, _ reason: String) { write(EventText.reset(topic, reason)) }
 
   private func resume() {
-    guard stalled != nil else { return }
-    stalled = nil
+    guard stall != nil else { return }
+    stall = nil
     subscription?.resume()
   }
 
@@ -64,10 +64,10 @@ final class EventStream: EventSubscriber {
   /// one.
   func keepAlive(at now: Instant) {
     guard isAllowed() else { return close() }
-    if let stalled, let sink {
-      if sink.pendingBytes < stalled.byteCount {
-        self.stalled = (now, sink.pendingBytes)
-      } else if stalled.since + WatchHub.stallTimeout <= now {
+    if let stall, let sink {
+      if sink.pendingBytes < stall.byteCount {
+        self.stall = (now, sink.pendingBytes)
+      } else if stall.since + WatchHub.stallTimeout <= now {
         end()
         sink.abandon()
       }
@@ -101,9 +101,9 @@ final class EventStream: EventSubscriber {
 extension WatchHub {
   /// Returns the encoded batch, cached for all its recipients.
   fileprivate func text(of batch: EventBatch) -> [UInt8] {
-    if let written, written.batch === batch { return written.text }
+    if let lastEncoding, lastEncoding.batch === batch { return lastEncoding.text }
     let text = EventText.text(of: batch)
-    written = (batch, text)
+    lastEncoding = (batch, text)
     return text
   }
 }

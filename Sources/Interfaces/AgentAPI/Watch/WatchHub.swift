@@ -36,13 +36,13 @@ package final class WatchHub: ControlObserver {
   static let stallTimeout = TimeSpan.seconds(30)
 
   private unowned let service: AgentService
-  /// Checks by which other streams end once their credentials are no longer valid. They run with
-  /// the bookmarks.
-  private var guards: [ObjectIdentifier: () -> Void] = [:]
+  /// The authorization checks of other streams, run at each keep-alive. A check closes its stream
+  /// if the credentials are no longer valid.
+  private var authChecks: [ObjectIdentifier: () -> Void] = [:]
   /// The open event streams.
   var streams: [EventStream] = []
   /// The last batch and its encoding, shared by streams with the same topics.
-  var written: (batch: EventBatch, text: [UInt8])?
+  var lastEncoding: (batch: EventBatch, text: [UInt8])?
   private var watches: [Watch] = []
   private var hasNewEvents = false
   private var bookmarksDue: Instant?
@@ -127,8 +127,8 @@ package final class WatchHub: ControlObserver {
   }
 
   /// Runs a stream's check every few seconds; `nil` removes it.
-  func setGuard(of stream: AnyObject, _ check: (() -> Void)?) {
-    guards[ObjectIdentifier(stream)] = check
+  func setAuthCheck(of stream: AnyObject, _ check: (() -> Void)?) {
+    authChecks[ObjectIdentifier(stream)] = check
     if check != nil { scheduleKeepAlive() }
   }
 
@@ -204,9 +204,9 @@ package final class WatchHub: ControlObserver {
       }
     }
     for stream in streams { stream.keepAlive(at: now) }
-    for check in guards.values { check() }
+    for check in authChecks.values { check() }
     if watches.isEmpty { wasLeaderless = false }
-    let isIdle = watches.isEmpty && streams.isEmpty && guards.isEmpty
+    let isIdle = watches.isEmpty && streams.isEmpty && authChecks.isEmpty
     bookmarksDue = isIdle ? nil : now + WatchHub.bookmarkInterval
   }
 
