@@ -4,8 +4,8 @@ internal import Primitives
 package import Records
 package import ServiceKit
 
-/// Read-your-writes at any node: a request with a position is served only once the node has reached
-/// it.
+/// Read-your-writes at any node: a request with a position (a consistency token) is served only
+/// once the node has reached it.
 extension AgentService {
   /// Waits until this node has caught up to a client's position.
   package func reach(

@@ -73,7 +73,8 @@ package final class AgentService {
     events.close()
   }
 
-  /// Serves a reopened swarm. It may hold less than before, so nothing derived from it is kept.
+  /// Serves a reopened swarm. The swarm may have less data than before, so all derived state is
+  /// reset.
   package func resume() {
     shared.isSuspended = false
     events.reopen()

@@ -45,7 +45,8 @@ package struct RequestPipeline: EndpointCaller {
     }
   }
 
-  /// Applies the checks up to and including rights. A stream has no handler, and needs no more.
+  /// Applies the checks up to and including rights. Streams have no handler, so they run only these
+  /// checks.
   package func check(_ endpoint: ServiceEndpoint, _ context: RequestContext, _ values: FieldValues)
     throws(APIProblem)
   {

@@ -126,10 +126,10 @@ extension NodeHandler {
   /// Returns the conditions that prevent consensus right now, however briefly.
   private func quorumBlockers(_ conditions: [ConditionReport]) -> [ConditionReport] {
     let status = backend.status
-    var missing: [(condition: HealthCondition, reason: String?)] = []
-    if !status.isQuorumReachable { missing.append((.noQuorum, status.reachabilitySummary)) }
-    if controlStatus.leader == nil { missing.append((.noLeader, nil)) }
-    return missing.map { condition, reason in
+    var failures: [(condition: HealthCondition, reason: String?)] = []
+    if !status.isQuorumReachable { failures.append((.noQuorum, status.reachabilitySummary)) }
+    if controlStatus.leader == nil { failures.append((.noLeader, nil)) }
+    return failures.map { condition, reason in
       conditions.first { $0.condition == condition }
         ?? ConditionReport(condition, reason, sinceMilliseconds: backend.wallMilliseconds)
     }
