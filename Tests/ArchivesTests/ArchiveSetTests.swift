@@ -85,7 +85,7 @@ struct ArchiveSetTests {
         + "with a full backup")
     let catalog = try ArchiveCatalog([folder.path])
     #expect(catalog.archives.indices.filter(catalog.isRestorable) == [0])
-    #expect(catalog.archive(predecessors: 2) == summaries[2])
+    #expect(catalog.archive(before: 2) == summaries[2])
   }
 
   @Test func `clusters are not mixed`() throws {
@@ -116,7 +116,7 @@ struct ArchiveSetTests {
       atPath: danglingLink, withDestinationPath: folder.file("none"))
     let catalog = try ArchiveCatalog([folder.path])
     #expect(catalog.archives == summaries)
-    #expect(catalog.rejected.map(\.path) == [danglingLink])
+    #expect(catalog.errors.map(\.path) == [danglingLink])
     #expect(catalog.hasUnreadable)
     // An `ArchiveSet` needs every file, so it reports the error.
     #expect(errorMessage { _ = try ArchiveSet([folder.path]) }?.contains("No such file") == true)

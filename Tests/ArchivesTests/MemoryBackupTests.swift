@@ -18,10 +18,10 @@ import Wire
     let spaces = (0...2).map(cluster.makeSpace)
     var memories = try spaces.map { try cluster.remember(in: $0) }
     let full = try cluster.backUp()
-    #expect(full.inventory.texts == 3 && full.inventory.keys == 3 && full.gaps.isEmpty)
+    #expect(full.inventory.contents == 3 && full.inventory.keys == 3 && full.gaps.isEmpty)
     memories.append(try cluster.remember(in: spaces[2]))
     let incremental = try cluster.backUp().inventory
-    #expect(incremental.texts == 1 && incremental.keys == 0)
+    #expect(incremental.contents == 1 && incremental.keys == 0)
     let restored = try cluster.restore()
     #expect(restored.memories == memories && restored.spaces == spaces)
     #expect(restored.report.missing == 0 && restored.report.isIncluded)
@@ -35,11 +35,11 @@ import Wire
     #expect(try cluster.backUp().gaps == [remote])
     memories.append(try cluster.remember(in: remote))
     let second = try cluster.backUp()
-    #expect(second.gaps == [remote] && second.inventory.lostTexts == 0)
+    #expect(second.gaps == [remote] && second.inventory.lostContents == 0)
     #expect(try cluster.restore().report.incompleteSpaces == [remote])
     cluster.down = []
     let third = try cluster.backUp()
-    #expect(third.gaps.isEmpty && third.inventory.texts == 2 && third.inventory.keys == 1)
+    #expect(third.gaps.isEmpty && third.inventory.contents == 2 && third.inventory.keys == 1)
     #expect(cluster.summaries[2].link.height == cluster.summaries[1].link.height)
     #expect(try ArchiveSet([cluster.folder.path]).chain == cluster.summaries)
     #expect(try cluster.restore().memories == memories)
@@ -51,12 +51,12 @@ import Wire
     for _ in 0...65_536 { try cluster.remember(in: space) }
     cluster.down = [1, 2]
     try cluster.backUp()
-    #expect(try cluster.summaries[0].gaps().spaces[space].map { $0.texts == nil } == true)
+    #expect(try cluster.summaries[0].gaps().spaces[space].map { $0.memories == nil } == true)
     #expect(try cluster.backUp().gaps == [space])
     #expect(cluster.responseBytesMax < 100)
     cluster.down = [2]
     let filled = try cluster.backUp()
-    #expect(filled.gaps.isEmpty && filled.inventory.texts == 65_537)
+    #expect(filled.gaps.isEmpty && filled.inventory.contents == 65_537)
   }
 
   @Test func `lost texts are not a gap, and older archives still restore them`() throws {
@@ -68,7 +68,7 @@ import Wire
     (cluster.down, cluster.edges) = ([2], [2])
     try cluster.remember(in: cluster.makeSpace(at: 0))
     let full = try cluster.backUp(isFull: true)
-    #expect(full.gaps.isEmpty && full.inventory.lostTexts == 1 && full.inventory.lostKeys == 1)
+    #expect(full.gaps.isEmpty && full.inventory.lostContents == 1 && full.inventory.lostKeys == 1)
     let latestOnly = try cluster.restore([cluster.summaries[1]]).report
     #expect(latestOnly.missingSpaces == [space] && latestOnly.incompleteSpaces.isEmpty)
     #expect(try cluster.restore().memories.contains(memory))
@@ -78,7 +78,7 @@ import Wire
     let cluster = try MemoryClusterFixture()
     cluster.corrupt(try cluster.remember(in: cluster.makeSpace(at: 1)), at: 1)
     let inventory = try cluster.backUp().inventory
-    #expect(inventory.texts == 0 && inventory.lostTexts == 1)
+    #expect(inventory.contents == 0 && inventory.lostContents == 1)
   }
 
   @Test func `a key that its replica does not encrypt to the recipients is a gap`() throws {
@@ -97,7 +97,7 @@ import Wire
     let (kept, erased) = (cluster.makeSpace(at: 0), cluster.makeSpace(at: 1))
     let memories = try [kept, kept, erased].map { try cluster.remember(in: $0) }
     try cluster.remember(in: kept, expires: 1)
-    #expect(try cluster.backUp().inventory.texts == 3)
+    #expect(try cluster.backUp().inventory.contents == 3)
     cluster.erase(memories[0], in: kept, by: AgentID(high: 9, low: 9))
     cluster.erase(memories[1], in: kept)
     cluster.erase(nil, in: erased)
@@ -107,7 +107,7 @@ import Wire
     #expect(restored.report.missing == 0)
     #expect(try cluster.restore([cluster.summaries[0]]).memories == memories)
     let full = try cluster.backUp(isFull: true).inventory
-    #expect(full.texts == 1 && full.keys == 1 && full.lostTexts == 0)
+    #expect(full.contents == 1 && full.keys == 1 && full.lostContents == 0)
     #expect(try cluster.restore().memories == [memories[0]])
   }
 
@@ -115,7 +115,7 @@ import Wire
     let cluster = try MemoryClusterFixture()
     let space = cluster.makeSpace(at: 1)
     for _ in 0..<30 { try cluster.remember(in: space, bytes: 98_000) }
-    #expect(try cluster.backUp().inventory.texts == 30)
+    #expect(try cluster.backUp().inventory.contents == 30)
     #expect(cluster.responseBytesMax <= 896 << 10)
   }
 
@@ -146,10 +146,10 @@ import Wire
     try store.insert([text])
     var request = BackupRequest()
     request.keys = [SpaceKeyID(space: space, publicKey: secret.publicKey)]
-    request.texts[memory] = text.digest
+    request.contents[memory] = text.digest
     let share = try BackupResponse(
       for: request, from: store, to: [ArchiveSecret.generate().recipient])
-    #expect(share.texts == [text] && share.keys.map(\.name) == request.keys)
+    #expect(share.contents == [text] && share.keys.map(\.id) == request.keys)
     #expect(share.encoded.firstRange(of: secret.seed.bytes) == nil)
     for count in share.encoded.indices {
       #expect(throws: WireError.self) {
@@ -157,7 +157,7 @@ import Wire
       }
     }
     request.keys = []
-    request.texts[memory] = .zero
+    request.contents[memory] = .zero
     #expect(try BackupResponse(for: request, from: store, to: []) == BackupResponse())
     #expect(request.encoded == [0, 0, 1] + memory.bytes + Digest.zero.bytes)
   }

@@ -1,16 +1,16 @@
 internal import Platform
 internal import Primitives
 
-/// The archives found in files and directories, by their metadata only.
+/// A catalog of the archives (backup files) at given paths, built from their metadata only.
 package struct ArchiveCatalog {
   /// The archives in creation order, without duplicates.
   package let archives: [ArchiveSummary]
   /// The errors of files in the directories that are named like archives but invalid or unreadable.
-  package let rejected: [ArchiveError]
+  package let errors: [ArchiveError]
   /// Whether a rejected file had an I/O error, and so may be a valid archive.
   package let hasUnreadable: Bool
   /// The files that are being written, or were left incomplete.
-  package let unfinished: [String]
+  package let partialFiles: [String]
   /// The index of each incremental archive's predecessor, if present.
   private let predecessors: [Int: Int]
   /// The indices of the archives that are full, or whose predecessors are all present.
@@ -19,8 +19,8 @@ package struct ArchiveCatalog {
   /// Scans files, and the `.soar` files of directories.
   package init(_ paths: [String]) throws {
     var archives: [ArchiveSummary] = []
-    var rejected: [ArchiveError] = []
-    var unfinished: [String] = []
+    var errors: [ArchiveError] = []
+    var partialFiles: [String] = []
     var hasUnreadable = false
     for path in paths {
       guard Files.isDirectory(path) else {
@@ -31,27 +31,27 @@ package struct ArchiveCatalog {
       for name in try Files.names(in: path) where !name.hasPrefix("._") {
         let file = Files.resolve(name, in: path)
         if name.hasSuffix(ArchiveFormat.suffix + ArchiveFormat.unfinishedSuffix) {
-          unfinished.append(file)
+          partialFiles.append(file)
         } else if name.hasSuffix(ArchiveFormat.suffix) {
           do {
             archives.append(try ArchiveSummary(path: file))
           } catch let error as ArchiveError {
-            rejected.append(error)
+            errors.append(error)
           } catch {
-            rejected.append(ArchiveError(path: file, reason: "it cannot be read: \(error)"))
+            errors.append(ArchiveError(path: file, reason: "it cannot be read: \(error)"))
             hasUnreadable = true
           }
         }
       }
     }
-    var seen = Set<Digest>()
-    archives = archives.filter { seen.insert($0.link.digest).inserted }
+    var digests = Set<Digest>()
+    archives = archives.filter { digests.insert($0.link.digest).inserted }
     archives.sort {
       ($0.createdMilliseconds, $0.link.height) < ($1.createdMilliseconds, $1.link.height)
     }
     self.archives = archives
-    self.rejected = rejected
-    self.unfinished = unfinished
+    self.errors = errors
+    self.partialFiles = partialFiles
     self.hasUnreadable = hasUnreadable
     predecessors = ArchiveCatalog.predecessors(archives)
     restorable = ArchiveCatalog.restorable(archives, predecessors)
@@ -86,7 +86,7 @@ package struct ArchiveCatalog {
   package func isRestorable(_ index: Int) -> Bool { restorable.contains(index) }
 
   /// Returns the predecessor of the archive at an index, if present.
-  package func archive(predecessors index: Int) -> ArchiveSummary? {
+  package func archive(before index: Int) -> ArchiveSummary? {
     predecessors[index].map { archives[$0] }
   }
 

@@ -2,7 +2,7 @@ internal import Platform
 internal import Primitives
 internal import Wire
 
-/// A sequential reader of the pieces of an archive file.
+/// A sequential reader of an archive's pieces: length-prefixed, hash-chained chunks.
 final class ArchiveInput {
   /// The file's size when it was opened.
   let byteCount: UInt64
@@ -78,7 +78,7 @@ final class ArchiveInput {
     return try ArchiveEnd(try readPiece().content, hasMemories: hasMemories)
   }
 
-  private static func length(_ head: [UInt8]) -> (count: Int, endsBundle: Bool) {
+  private static func length(_ head: [UInt8]) -> (count: Int, isEnd: Bool) {
     let length = head.reversed().reduce(UInt32(0)) { $0 << 8 | UInt32($1) }
     return (Int(length & ~ArchiveFormat.endFlag), length & ArchiveFormat.endFlag != 0)
   }

@@ -51,7 +51,7 @@ struct ArchiveOrderChecker {
 
   /// Throws if the archive must not end here, or if the inventory does not match the records.
   func checkEnd(_ inventory: MemoryInventory?) throws(ArchiveFault) {
-    guard counts == (inventory?.keys ?? 0, inventory?.texts ?? 0) else {
+    guard counts == (inventory?.keys ?? 0, inventory?.contents ?? 0) else {
       throw ArchiveFault("its trailer has the wrong count of keys and memories")
     }
     guard hasGenesis else { throw ArchiveFault("it has no genesis document") }

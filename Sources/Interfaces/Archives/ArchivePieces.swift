@@ -156,9 +156,9 @@ extension ArchiveEnvelope: WireCodable {
   func encode(into writer: inout WireWriter) {
     header.encode(into: &writer)
     writer.writeVariable(UInt64(keys.count))
-    for (recipient, sealed) in keys {
+    for (recipient, wrappedKey) in keys {
       writer.write(recipient.key)
-      writer.writeRaw(sealed)
+      writer.writeRaw(wrappedKey)
     }
     writer.writeRaw(streamHeader)
   }

@@ -3,7 +3,8 @@ internal import Crypto
 internal import Primitives
 internal import Wire
 
-/// A streaming reader of an archive's records.
+/// A streaming reader of the records of an archive (a backup file), which is stored in checksummed
+/// chunks called pieces.
 ///
 /// Records are checked against their digests and returned in the order written. Truncation is ruled
 /// out only after the last record.

@@ -7,7 +7,7 @@ package struct ArchiveSet {
   /// The archives, the full one first.
   package let chain: [ArchiveSummary]
   /// The cluster's other archives at the same paths, newest first.
-  let others: [ArchiveSummary]
+  let otherArchives: [ArchiveSummary]
   let secret: ArchiveSecret?
 
   /// The cluster's display name.
@@ -24,7 +24,7 @@ package struct ArchiveSet {
   /// - Throws: `ArchiveError`, which names the file, or an I/O error.
   package init(_ paths: [String], secret: ArchiveSecret? = nil) throws {
     let catalog = try ArchiveCatalog(paths)
-    if let error = catalog.rejected.first { throw error }
+    if let error = catalog.errors.first { throw error }
     let location = paths.joined(separator: ", ")
     guard let first = catalog.archives.first else {
       throw ArchiveError(
@@ -43,8 +43,8 @@ package struct ArchiveSet {
         reason: "it belongs to cluster \(other.header.title), but \(first.path) belongs to "
           + "\(first.header.title); specify files of one cluster")
     }
-    let selected = catalog.bestChain.map { catalog.archives[$0] }
-    let end = (selected.last?.link.height ?? 0, selected.last?.createdMilliseconds ?? 0)
+    let bestChain = catalog.bestChain.map { catalog.archives[$0] }
+    let end = (bestChain.last?.link.height ?? 0, bestChain.last?.createdMilliseconds ?? 0)
     // Reports the newest orphaned archive, as it matters most.
     let orphan = catalog.archives.indices.last {
       let archive = catalog.archives[$0]
@@ -52,11 +52,11 @@ package struct ArchiveSet {
     }
     if let orphan {
       throw ArchiveSet.missingArchiveError(
-        before: catalog.archives[orphan], in: catalog, after: selected.last)
+        before: catalog.archives[orphan], in: catalog, after: bestChain.last)
     }
-    chain = selected
-    let used = Set(selected.map(\.link))
-    others = catalog.archives.filter { !used.contains($0.link) }.reversed()
+    chain = bestChain
+    let chainLinks = Set(bestChain.map(\.link))
+    otherArchives = catalog.archives.filter { !chainLinks.contains($0.link) }.reversed()
     self.secret = secret
   }
 
@@ -93,8 +93,8 @@ package struct ArchiveSet {
     for archive in chain { try read(archive) { try body($0, archive) } }
   }
 
-  /// Streams the records of one archive. Reading one of `others` is best effort: a restore does not
-  /// depend on it, so it may be corrupt or encrypted to another recipient.
+  /// Streams the records of one archive. Reading one of `otherArchives` is best effort: a restore
+  /// does not depend on it, so it may be corrupt or encrypted to another recipient.
   func read(_ archive: ArchiveSummary, _ body: (ArchiveRecord) throws -> Void) throws {
     do {
       let reader = try ArchiveReader(path: archive.path, secret: secret)

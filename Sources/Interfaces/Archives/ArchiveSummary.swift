@@ -1,7 +1,8 @@
 package import Configuration
 internal import ControlCore
 
-/// The metadata of an existing archive, read from its first and last pieces only.
+/// The metadata of an existing archive, read from only its first and last pieces (checksummed
+/// chunks).
 package struct ArchiveSummary: Hashable, Sendable {
   package let path: String
   package let header: ArchiveHeader
@@ -59,7 +60,7 @@ package struct ArchiveSummary: Hashable, Sendable {
       return end.memories?.controlRevision ?? 0
     }
     let reader = try ArchiveReader(path: path, secret: nil)
-    // A node writes it directly after the genesis.
+    // A node writes the control state directly after the genesis.
     _ = try reader.next()
     guard case .control(let bytes)? = try reader.next() else { return 0 }
     return try ControlState(snapshot: bytes, through: .max).revision

@@ -83,20 +83,20 @@ package struct ArchiveVerifier {
 
   private mutating func makeReport() throws(ArchiveFault) -> ArchiveReport {
     try checkHeads()
-    guard var report, let audited = audit?.report else {
+    guard var report, let auditReport = audit?.report else {
       throw ArchiveFault("it has no genesis document")
     }
-    guard audited.certifiedHeight == audited.height else {
+    guard auditReport.certifiedHeight == auditReport.height else {
       throw ArchiveFault(
-        "the blocks above \(audited.certifiedHeight) are not certified by a quorum")
+        "the blocks above \(auditReport.certifiedHeight) are not certified by a quorum")
     }
-    report.height = audited.height
-    report.hash = audited.hash
-    report.epoch = audited.epoch
+    report.height = auditReport.height
+    report.hash = auditReport.hash
+    report.epoch = auditReport.epoch
     // A snapshot is certified by a later block, which the archives need not contain.
-    if audited.executedHeight > report.executedHeight {
-      report.executedHeight = audited.executedHeight
-      report.executedRoot = audited.executedRoot
+    if auditReport.executedHeight > report.executedHeight {
+      report.executedHeight = auditReport.executedHeight
+      report.executedRoot = auditReport.executedRoot
     }
     return report
   }

@@ -3,7 +3,7 @@ internal import Crypto
 internal import Primitives
 internal import Wire
 
-/// A streaming writer of an archive.
+/// A streaming writer of an archive (a backup file), in checksummed chunks called pieces.
 ///
 /// It syncs every 8 MiB, because one large fsync at the end would stall a node on the same disk for
 /// seconds. The file gets its final name once it is durable; a crash leaves a `.part` file, which

@@ -11,7 +11,7 @@ import ServiceKit
 /// receives them only when the test advances its subscription.
 final class ScriptedFeed: TopicFeed {
   /// All events. A subscriber can resume only at the end of a bundle.
-  private(set) var events: [(event: FeedEvent, endsBundle: Bool)] = []
+  private(set) var events: [(event: FeedEvent, isEnd: Bool)] = []
   private(set) var subscriptions: [Subscription] = []
 
   final class Subscription: SubscriptionHandle {
@@ -46,7 +46,7 @@ final class ScriptedFeed: TopicFeed {
       var endsBundle = false
       while batch.count < count, !endsBundle {
         batch.append(feed.events[index].event)
-        endsBundle = feed.events[index].endsBundle
+        endsBundle = feed.events[index].isEnd
         index += 1
       }
       if endsBundle { cursor = ScriptedFeed.cursor(index) }

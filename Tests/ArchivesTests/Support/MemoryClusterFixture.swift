@@ -153,7 +153,7 @@ final class MemoryClusterFixture: MemorySource {
     try set.read(archived.collect)
     var (spaces, memories): ([SpaceID], [MemoryID]) = ([], [])
     let report = try archived.finish(
-      at: 200_000_000, keepKey: { spaces.append($1) }, keepText: { memories.append($0.memory) })
+      at: 200_000_000, keepKey: { spaces.append($1) }, keepContent: { memories.append($0.memory) })
     withExtendedLifetime(scratch) {}
     return (report, spaces, memories.sorted())
   }
@@ -178,7 +178,7 @@ final class MemoryClusterFixture: MemorySource {
     guard let index = nodes.firstIndex(of: member), !down.contains(index) else { return nil }
     let request = try BackupRequest(decoding: sent.encoded)
     var share = BackupResponse()
-    share.texts = request.texts.entries.compactMap { texts[index][$0.key] }
+    share.contents = request.contents.entries.compactMap { texts[index][$0.key] }
     share.keys = request.keys.compactMap { name in
       guard let held = secrets[name.space], held.holder == index else { return nil }
       return ArchivedKey(

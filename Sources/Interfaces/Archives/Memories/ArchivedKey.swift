@@ -25,14 +25,14 @@ package struct ArchivedKey: Hashable, Sendable {
   static let bytesMax = 64 + BackupSettings.recipientsMax * (Digest.byteCount + boxBytes)
   private static let boxBytes = Digest.byteCount + BoxKey.overheadByteCount
 
-  package let name: SpaceKeyID
+  package let id: SpaceKeyID
   /// The encrypted seed by recipient public key. If empty, the value only indicates that the node
   /// has the key.
   private var boxes = [Digest: [UInt8]]()
 
   /// Encrypts a key to each of the recipients.
   package init(_ secret: SpaceSecret, of space: SpaceID, to recipients: [ArchiveRecipient]) {
-    name = SpaceKeyID(space: space, publicKey: secret.publicKey)
+    id = SpaceKeyID(space: space, publicKey: secret.publicKey)
     for recipient in recipients {
       boxes[recipient.key] = BoxKey.encrypt(secret.seed.bytes, to: recipient.key)
     }
@@ -43,20 +43,20 @@ package struct ArchivedKey: Hashable, Sendable {
     !recipients.isEmpty && recipients.allSatisfy { boxes[$0.key] != nil }
   }
 
-  /// Decrypts the key; `nil` if `box` is not a recipient's, or the result does not match `name`.
+  /// Decrypts the key; `nil` if `box` is not a recipient's, or the result does not match `id`.
   func decrypted(by box: BoxKey) -> SpaceSecret? {
     guard let seed = boxes[box.publicKey].flatMap(box.decrypt).flatMap({ Digest($0) }) else {
       return nil
     }
     let secret = SpaceSecret(seed: seed)
-    return secret.publicKey == name.publicKey ? secret : nil
+    return secret.publicKey == id.publicKey ? secret : nil
   }
 }
 
 extension ArchivedKey: WireCodable {
   package func encode(into writer: inout WireWriter) {
-    writer.write(name.space)
-    writer.write(name.publicKey)
+    writer.write(id.space)
+    writer.write(id.publicKey)
     writer.writeVariable(UInt64(boxes.count))
     for entry in boxes.sorted(by: { $0.key < $1.key }) {
       writer.write(entry.key)
@@ -65,7 +65,7 @@ extension ArchivedKey: WireCodable {
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
-    name = SpaceKeyID(
+    id = SpaceKeyID(
       space: try cursor.readIdentifier(span), publicKey: try cursor.readDigest(span))
     let count = try cursor.readCount(
       span, limit: BackupSettings.recipientsMax, bytesEach: Digest.byteCount + Self.boxBytes)

@@ -39,7 +39,7 @@ package final class ArchivedMemories {
   private let box: BoxKey?
   private let index: CardIndex
   private var secrets: [SpaceKeyID: SpaceSecret] = [:]
-  private var locked: Set<SpaceKeyID> = []
+  private var lockedKeyIDs: Set<SpaceKeyID> = []
 
   /// Prepares to read a set, with a scratch directory that the caller removes.
   package init(_ archives: ArchiveSet, scratch: String) throws {
@@ -70,13 +70,13 @@ package final class ArchivedMemories {
   /// - Parameters:
   ///   - milliseconds: the Unix time at which expiry is evaluated.
   ///   - keepKey: called with each key of a space that is not erased.
-  ///   - keepText: called once with the content of each restored memory.
+  ///   - keepContent: called once with the content of each restored memory.
   /// - Returns: the counts of found and missing memories.
   /// - Throws: `ArchiveError` if an archive of the chain cannot be read, or an error of the
   ///   closures.
   package func finish(
     at milliseconds: UInt64, keepKey: (SpaceSecret, SpaceID) throws -> Void = { _, _ in },
-    keepText: (EncryptedContent) throws -> Void = { _ in }
+    keepContent: (EncryptedContent) throws -> Void = { _ in }
   ) throws -> MemoryReport {
     var report = MemoryReport()
     report.isIncluded = archives.chain.contains { $0.inventory != nil }
@@ -87,15 +87,15 @@ package final class ArchivedMemories {
     report.missing = try index.markMissing { memory, space, facts in
       directory.retainedCard(of: memory, in: space, given: facts, at: milliseconds)
     }
-    for archive in archives.chain + archives.others
-    where report.missing > 0 && archive.inventory?.texts ?? 0 > 0 {
+    for archive in archives.chain + archives.otherArchives
+    where report.missing > 0 && archive.inventory?.contents ?? 0 > 0 {
       try archives.read(archive) { record in
-        guard case .text(let text) = record, try accept(text, by: keys[text.space] ?? []) else {
+        guard case .text(let content) = record, try accept(content, by: keys[content.space] ?? []) else {
           return
         }
         report.memories += 1
         report.missing -= 1
-        try keepText(text)
+        try keepContent(content)
       }
     }
     report.missingSpaces = try index.incompleteSpaces()
@@ -105,25 +105,25 @@ package final class ArchivedMemories {
   }
 
   private func collect(_ key: ArchivedKey) {
-    guard secrets[key.name] == nil else { return }
-    secrets[key.name] = box.flatMap(key.decrypted)
-    if secrets[key.name] == nil { locked.insert(key.name) }
+    guard secrets[key.id] == nil else { return }
+    secrets[key.id] = box.flatMap(key.decrypted)
+    if secrets[key.id] == nil { lockedKeyIDs.insert(key.id) }
   }
 
   /// Returns the decrypted keys of the spaces that are not erased.
   private func findKeys(_ report: inout MemoryReport) throws -> [SpaceID: [SpaceSecret]] {
-    let names = directory.spaces.flatMap { space in
+    let keyIDs = directory.spaces.flatMap { space in
       (directory.space(space)?.keys ?? []).map { SpaceKeyID(space: space, publicKey: $0) }
     }
-    for archive in archives.others
-    where archive.inventory?.keys ?? 0 > 0 && names.contains(where: { secrets[$0] == nil }) {
+    for archive in archives.otherArchives
+    where archive.inventory?.keys ?? 0 > 0 && keyIDs.contains(where: { secrets[$0] == nil }) {
       try archives.read(archive) { if case .key(let key) = $0 { collect(key) } }
     }
     var keys: [SpaceID: [SpaceSecret]] = [:]
-    for name in names {
-      if let secret = secrets[name] {
-        keys[name.space, default: []].append(secret)
-      } else if locked.contains(name) {
+    for keyID in keyIDs {
+      if let secret = secrets[keyID] {
+        keys[keyID.space, default: []].append(secret)
+      } else if lockedKeyIDs.contains(keyID) {
         report.lockedKeys += 1
       }
     }
@@ -132,14 +132,14 @@ package final class ArchivedMemories {
   }
 
   /// Marks content as found if it is still missing, matches its card, and decrypts.
-  private func accept(_ text: EncryptedContent, by keys: [SpaceSecret]) throws -> Bool {
-    guard let form = try index.form(ofMissing: text.memory, in: text.space, digest: text.digest)
+  private func accept(_ content: EncryptedContent, by keys: [SpaceSecret]) throws -> Bool {
+    guard let form = try index.form(ofMissing: content.memory, in: content.space, digest: content.digest)
     else { return false }
-    let context = text.space.bytes + text.memory.bytes + [form.rawValue]
-    guard keys.contains(where: { $0.decrypt(text.bytes, context: context) != nil }) else {
+    let context = content.space.bytes + content.memory.bytes + [form.rawValue]
+    guard keys.contains(where: { $0.decrypt(content.bytes, context: context) != nil }) else {
       return false
     }
-    try index.markFound(text.memory, in: text.space)
+    try index.markFound(content.memory, in: content.space)
     return true
   }
 }

@@ -21,7 +21,7 @@ package struct BackupRequest: Equatable, Sendable {
   package var revision: UInt64 = 0
   package var keys: [SpaceKeyID] = []
   /// The requested memories, each with the content digest from its card.
-  package var texts = SortedMap<MemoryID, Digest>()
+  package var contents = SortedMap<MemoryID, Digest>()
 
   package init() {}
 }
@@ -34,7 +34,7 @@ package struct BackupResponse: Hashable, Sendable {
   private static let bytesMax = 896 << 10
 
   package var keys: [ArchivedKey] = []
-  package var texts: [EncryptedContent] = []
+  package var contents: [EncryptedContent] = []
 
   package init() {}
 
@@ -43,16 +43,16 @@ package struct BackupResponse: Hashable, Sendable {
     for request: BackupRequest, from store: MemoryStore, to recipients: [ArchiveRecipient]
   ) throws {
     var byteCount = 0
-    for name in request.keys where byteCount < BackupResponse.bytesMax {
-      let secrets = try store.secrets(of: name.space)
-      guard let secret = secrets.first(where: { $0.publicKey == name.publicKey }) else { continue }
-      keys.append(ArchivedKey(secret, of: name.space, to: recipients))
+    for keyID in request.keys where byteCount < BackupResponse.bytesMax {
+      let secrets = try store.secrets(of: keyID.space)
+      guard let secret = secrets.first(where: { $0.publicKey == keyID.publicKey }) else { continue }
+      keys.append(ArchivedKey(secret, of: keyID.space, to: recipients))
       byteCount += ArchivedKey.bytesMax
     }
-    for entry in request.texts.entries where byteCount < BackupResponse.bytesMax {
-      guard let text = try store.text(of: entry.key), text.digest == entry.value else { continue }
-      texts.append(text)
-      byteCount += ArchivedContent.headBytes + text.bytes.count
+    for entry in request.contents.entries where byteCount < BackupResponse.bytesMax {
+      guard let content = try store.text(of: entry.key), content.digest == entry.value else { continue }
+      contents.append(content)
+      byteCount += ArchivedContent.headBytes + content.bytes.count
     }
   }
 }
@@ -64,10 +64,10 @@ enum ArchivedContent {
   /// The maximum encoded size.
   static let bytesMax = headBytes + Int(OperationLimits.memoryBytes.upperBound)
 
-  static func write(_ text: EncryptedContent, into writer: inout WireWriter) {
-    writer.write(text.memory)
-    writer.write(text.space)
-    writer.writeBytes(text.bytes)
+  static func write(_ content: EncryptedContent, into writer: inout WireWriter) {
+    writer.write(content.memory)
+    writer.write(content.space)
+    writer.writeBytes(content.bytes)
   }
 
   static func read(
@@ -87,8 +87,8 @@ extension BackupRequest: WireCodable {
       writer.write(key.space)
       writer.write(key.publicKey)
     }
-    writer.writeVariable(UInt64(texts.count))
-    for entry in texts.entries {
+    writer.writeVariable(UInt64(contents.count))
+    for entry in contents.entries {
       writer.write(entry.key)
       writer.write(entry.value)
     }
@@ -103,8 +103,8 @@ extension BackupRequest: WireCodable {
     }
     for _ in 0..<(try cursor.readCount(span, limit: Self.countMax, bytesEach: 48)) {
       let memory: MemoryID = try cursor.readIdentifier(span)
-      if let last = texts.entries.last, last.key >= memory { throw .notCanonical }
-      texts[memory] = try cursor.readDigest(span)
+      if let last = contents.entries.last, last.key >= memory { throw .notCanonical }
+      contents[memory] = try cursor.readDigest(span)
     }
   }
 }
@@ -113,8 +113,8 @@ extension BackupResponse: WireCodable {
   package func encode(into writer: inout WireWriter) {
     writer.writeVariable(UInt64(keys.count))
     for key in keys { key.encode(into: &writer) }
-    writer.writeVariable(UInt64(texts.count))
-    for text in texts { ArchivedContent.write(text, into: &writer) }
+    writer.writeVariable(UInt64(contents.count))
+    for content in contents { ArchivedContent.write(content, into: &writer) }
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
@@ -122,7 +122,7 @@ extension BackupResponse: WireCodable {
       keys.append(try ArchivedKey(from: span, at: &cursor))
     }
     for _ in 0..<(try cursor.readCount(span, limit: BackupRequest.countMax, bytesEach: 33)) {
-      texts.append(try ArchivedContent.read(span, at: &cursor))
+      contents.append(try ArchivedContent.read(span, at: &cursor))
     }
   }
 }

@@ -3,8 +3,8 @@ internal import Operations
 internal import Primitives
 internal import Records
 
-/// The cards of a chain of archives in a scratch database, so that checking and restoring memories
-/// uses constant RAM.
+/// A scratch database of the cards (memory metadata) in a chain of archives, so that checking and
+/// restoring memories uses constant RAM.
 final class CardIndex {
   private let database: SQLiteConnection
 
@@ -39,15 +39,15 @@ final class CardIndex {
       ])
   }
 
-  /// Marks as missing the content of each card that `retained` returns for the facts about a
-  /// memory; returns their number.
-  func markMissing(_ retained: (MemoryID, SpaceID, [MemoryFact]) -> MemoryMetadata?) throws -> Int {
+  /// Marks as missing the content of each card that `retainedCard` returns for the facts about a
+  /// memory; returns the number marked.
+  func markMissing(_ retainedCard: (MemoryID, SpaceID, [MemoryFact]) -> MemoryMetadata?) throws -> Int {
     var group: [MemoryFact] = []
     var count = 0
     func closeGroup() throws {
       defer { group = [] }
       guard let memory = group.first?.operation.memory, let space = group.first?.operation.space,
-        let card = retained(memory, space, group)
+        let card = retainedCard(memory, space, group)
       else { return }
       count += 1
       try database.run(

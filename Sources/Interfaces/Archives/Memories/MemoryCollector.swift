@@ -21,7 +21,8 @@ package protocol MemorySource: AnyObject {
   func query(_ member: NodeID, for request: BackupRequest) throws -> BackupResponse?
 }
 
-/// The backup stage that adds the memory contents and keys that an archive's records reference.
+/// The backup stage that adds the memory contents and keys that an archive's records reference. A
+/// card is a memory's metadata; a gap is an item left for a later archive to fetch.
 ///
 /// ```
 /// part or block ─► cards and keys in it ─► batch ─► this node, then the other members ─► records
@@ -44,9 +45,9 @@ package final class MemoryCollector {
   private var directory: SpaceDirectory?
   private var members: [(node: NodeID, isReplica: Bool)]?
   /// The members that are not queried again for this archive.
-  private var unreachable: Set<NodeID> = []
+  private var unreachableNodes: Set<NodeID> = []
   /// The spaces whose keys are collected at the end.
-  private var keyedSpaces: Set<SpaceID> = []
+  private var spacesWithKeys: Set<SpaceID> = []
   private var batch = Batch()
 
   /// The outstanding items of one request.
@@ -54,7 +55,7 @@ package final class MemoryCollector {
     var cards: [MemoryID: MemoryMetadata] = [:]
     var keys: Set<SpaceKeyID> = []
     /// The keys that a member has, but did not encrypt to the recipients.
-    var withheld: Set<SpaceKeyID> = []
+    var withheldKeys: Set<SpaceKeyID> = []
     var byteCount = 0
 
     var isEmpty: Bool { cards.isEmpty && keys.isEmpty }
@@ -65,7 +66,7 @@ package final class MemoryCollector {
     var request: BackupRequest {
       var request = BackupRequest()
       request.keys = Array(keys)
-      for memory in cards.keys.sorted() { request.texts[memory] = cards[memory]?.digest }
+      for memory in cards.keys.sorted() { request.contents[memory] = cards[memory]?.digest }
       return request
     }
   }
@@ -90,7 +91,7 @@ package final class MemoryCollector {
         // The live tables of a node that crashed can lag behind its ledger.
         try loadDirectory()
         directory?.apply(fact.operation, at: fact.stamp)
-        keyedSpaces.insert(space)
+        spacesWithKeys.insert(space)
       }
     }
   }
@@ -98,7 +99,7 @@ package final class MemoryCollector {
   /// Collects the keys, fills the previous archive's gaps, and returns the trailer.
   package func finish(filling previous: MemoryGaps) throws -> MemoryTrailer {
     try fill(previous)
-    for space in keyedSpaces.sorted() {
+    for space in spacesWithKeys.sorted() {
       try loadDirectory()
       for key in directory?.space(space)?.keys ?? [] {
         batch.keys.insert(SpaceKeyID(space: space, publicKey: key))
@@ -115,13 +116,13 @@ package final class MemoryCollector {
     // A space with unlisted gaps must be copied in full, so do that only if it can find new
     // content.
     let copiesSpaces =
-      try previous.spaces.values.contains { $0.texts == nil } && hasChanged(previous.unreachable)
+      try previous.spaces.values.contains { $0.memories == nil } && hasChanged(previous.unreachable)
     for (space, gap) in previous.spaces.sorted(by: { $0.key < $1.key }) {
       try loadDirectory()
       if directory?.isForgotten(space) == true { continue }
-      if gap.lacksKey { keyedSpaces.insert(space) }
-      if let texts = gap.texts {
-        for memory in texts.sorted() { try enqueue(memory, in: space) }
+      if gap.lacksKey { spacesWithKeys.insert(space) }
+      if let memories = gap.memories {
+        for memory in memories.sorted() { try enqueue(memory, in: space) }
       } else if copiesSpaces {
         try source.forEachFact(in: space) { fact in
           if case .remember(let card) = fact.operation { try enqueue(card.memory, in: space) }
@@ -168,10 +169,10 @@ package final class MemoryCollector {
     }
     let isLost = try unreachableReplicas().isEmpty
     for card in batch.cards.values {
-      if isLost { inventory.lostTexts += 1 } else { recordGap(card.memory, in: card.space) }
+      if isLost { inventory.lostContents += 1 } else { recordGap(card.memory, in: card.space) }
     }
     for key in batch.keys {
-      if isLost, !batch.withheld.contains(key) {
+      if isLost, !batch.withheldKeys.contains(key) {
         inventory.lostKeys += 1
       } else {
         gaps.spaces[key.space, default: MemoryGaps.Gap()].lacksKey = true
@@ -180,44 +181,44 @@ package final class MemoryCollector {
   }
 
   private func include(_ response: BackupResponse) throws {
-    for key in response.keys where batch.keys.contains(key.name) {
+    for key in response.keys where batch.keys.contains(key.id) {
       guard key.isEncrypted(to: inventory.keyRecipients) else {
-        batch.withheld.insert(key.name)
+        batch.withheldKeys.insert(key.id)
         continue
       }
-      batch.keys.remove(key.name)
+      batch.keys.remove(key.id)
       inventory.keys += 1
       try append(.key(key))
     }
-    for text in response.texts {
-      guard let card = batch.cards[text.memory], card.space == text.space,
-        card.digest == text.digest
+    for content in response.contents {
+      guard let card = batch.cards[content.memory], card.space == content.space,
+        card.digest == content.digest
       else { continue }
-      batch.cards[text.memory] = nil
-      inventory.texts += 1
-      try append(.text(text))
+      batch.cards[content.memory] = nil
+      inventory.contents += 1
+      try append(.text(content))
     }
   }
 
   // MARK: Gaps
 
   private func recordGap(_ memory: MemoryID, in space: SpaceID) {
-    let added = gaps.spaces[space, default: MemoryGaps.Gap()].texts?.insert(memory)
-    if added?.inserted == true { listedCount += 1 }
+    let insertion = gaps.spaces[space, default: MemoryGaps.Gap()].memories?.insert(memory)
+    if insertion?.inserted == true { listedCount += 1 }
     if listedCount > MemoryGaps.listedMax { stopListing(space) }
   }
 
   private func stopListing(_ space: SpaceID) {
-    listedCount -= gaps.spaces[space]?.texts?.count ?? 0
-    gaps.spaces[space, default: MemoryGaps.Gap()].texts = nil
+    listedCount -= gaps.spaces[space]?.memories?.count ?? 0
+    gaps.spaces[space, default: MemoryGaps.Gap()].memories = nil
   }
 
   // MARK: The cluster
 
   private func query(_ member: NodeID, for request: BackupRequest) throws -> BackupResponse? {
-    guard !unreachable.contains(member) else { return nil }
+    guard !unreachableNodes.contains(member) else { return nil }
     let response = try source.query(member, for: request)
-    if response == nil { unreachable.insert(member) }
+    if response == nil { unreachableNodes.insert(member) }
     return response
   }
 
@@ -228,7 +229,7 @@ package final class MemoryCollector {
   }
 
   private func unreachableReplicas() throws -> [NodeID] {
-    try allMembers().filter { $0.isReplica && unreachable.contains($0.node) }.map(\.node)
+    try allMembers().filter { $0.isReplica && unreachableNodes.contains($0.node) }.map(\.node)
   }
 
   private func loadDirectory() throws {

@@ -8,11 +8,11 @@ package struct MemoryInventory: Hashable, Sendable {
   /// The recipients that can decrypt the archived keys, ascending.
   package var keyRecipients: [ArchiveRecipient]
   /// The number of memory contents included.
-  package var texts: UInt64 = 0
+  package var contents: UInt64 = 0
   /// The number of keys included.
   package var keys: UInt64 = 0
   /// The number of referenced contents that no member has any more.
-  package var lostTexts: UInt64 = 0
+  package var lostContents: UInt64 = 0
   /// The number of referenced keys that no member has any more.
   package var lostKeys: UInt64 = 0
   /// The number of incomplete spaces in the chain that ends with this archive.
@@ -35,7 +35,7 @@ package struct MemoryGaps: Hashable, Sendable {
   package struct Gap: Hashable, Sendable {
     package var lacksKey = false
     /// The memories whose content is missing; `nil` if there are too many to list.
-    package var texts: Set<MemoryID>? = []
+    package var memories: Set<MemoryID>? = []
   }
 
   /// The incomplete spaces.
@@ -50,7 +50,8 @@ package struct MemoryGaps: Hashable, Sendable {
 package struct MemoryTrailer: Hashable, Sendable {
   package private(set) var inventory: MemoryInventory
   package private(set) var gaps = MemoryGaps()
-  /// The revision of the archive's control state, which the writer of the next one cannot decrypt.
+  /// The revision of the archive's control state, stored here because the writer of the next
+  /// archive cannot decrypt that state.
   package var controlRevision: UInt64 = 0
 
   package init(_ inventory: MemoryInventory, _ gaps: MemoryGaps) {
@@ -68,7 +69,7 @@ extension MemoryTrailer: WireCodable {
     writer.writeVariable(controlRevision)
     writer.writeVariable(UInt64(inventory.keyRecipients.count))
     for recipient in inventory.keyRecipients { writer.write(recipient.key) }
-    for count in [inventory.texts, inventory.keys, inventory.lostTexts, inventory.lostKeys] {
+    for count in [inventory.contents, inventory.keys, inventory.lostContents, inventory.lostKeys] {
       writer.writeVariable(count)
     }
     writer.writeVariable(UInt64(gaps.unreachable.count))
@@ -77,10 +78,10 @@ extension MemoryTrailer: WireCodable {
     for (space, gap) in gaps.spaces.sorted(by: { $0.key < $1.key }) {
       writer.write(space)
       writer.write(
-        (gap.lacksKey ? Self.lacksKeyBit : 0) | (gap.texts == nil ? Self.unlistedBit : 0))
-      guard let texts = gap.texts else { continue }
-      writer.writeVariable(UInt64(texts.count))
-      for memory in texts.sorted() { writer.write(memory) }
+        (gap.lacksKey ? Self.lacksKeyBit : 0) | (gap.memories == nil ? Self.unlistedBit : 0))
+      guard let memories = gap.memories else { continue }
+      writer.writeVariable(UInt64(memories.count))
+      for memory in memories.sorted() { writer.write(memory) }
     }
   }
 
@@ -91,7 +92,7 @@ extension MemoryTrailer: WireCodable {
       recipients.append(ArchiveRecipient(key: try cursor.readDigest(span)))
     }
     var inventory = MemoryInventory(keyRecipients: recipients)
-    for count in [\MemoryInventory.texts, \.keys, \.lostTexts, \.lostKeys] {
+    for count in [\MemoryInventory.contents, \.keys, \.lostContents, \.lostKeys] {
       // The limit keeps sums over all archives of a directory from overflowing.
       inventory[keyPath: count] = try cursor.readVariable(span, limit: 1 << 40)
     }
@@ -112,12 +113,12 @@ extension MemoryTrailer: WireCodable {
   ) throws(WireError) -> MemoryGaps.Gap {
     let bits = try cursor.readUInt8(span)
     guard bits <= lacksKeyBit | unlistedBit else { throw .unknownTag(bits) }
-    var gap = MemoryGaps.Gap(lacksKey: bits & lacksKeyBit != 0, texts: nil)
+    var gap = MemoryGaps.Gap(lacksKey: bits & lacksKeyBit != 0, memories: nil)
     guard bits & unlistedBit == 0 else { return gap }
-    gap.texts = []
+    gap.memories = []
     for _ in 0..<(try cursor.readCount(span, limit: MemoryGaps.listedMax, bytesEach: 16)) {
       let memory: MemoryID = try cursor.readIdentifier(span)
-      gap.texts?.insert(memory)
+      gap.memories?.insert(memory)
     }
     return gap
   }

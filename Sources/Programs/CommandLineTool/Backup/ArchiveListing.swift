@@ -32,9 +32,9 @@ struct ArchiveListing {
     ReportField("isSealed", "ENCRYPTED", .left) {
       FigureValue(.bool($0.archive.isEncrypted), $0.archive.isEncrypted ? "yes" : "-")
     },
-    ReportField("texts", "TEXTS") { .number($0.archive.inventory?.texts) },
+    ReportField("texts", "TEXTS") { .number($0.archive.inventory?.contents) },
     ReportField("keys", "KEYS") { .number($0.archive.inventory?.keys) },
-    ReportField("lostTexts") { .number($0.archive.inventory?.lostTexts) },
+    ReportField("lostTexts") { .number($0.archive.inventory?.lostContents) },
     ReportField("lostKeys") { .number($0.archive.inventory?.lostKeys) },
     ReportField("missingSpaceCount", "MISSING SPACES") {
       .number($0.archive.inventory?.incompleteSpaces)
@@ -54,9 +54,9 @@ struct ArchiveListing {
 
   init(_ catalog: ArchiveCatalog, _ paths: [String]) {
     entries = catalog.archives.indices.map {
-      Entry(archive: catalog.archives[$0], previous: catalog.archive(predecessors: $0))
+      Entry(archive: catalog.archives[$0], previous: catalog.archive(before: $0))
     }
-    unfinished = catalog.unfinished
+    unfinished = catalog.partialFiles
     do {
       let set = try ArchiveSet(paths)
       let spaces = try set.chain.last?.gaps().spaces.keys.sorted().map { "\($0)" } ?? []

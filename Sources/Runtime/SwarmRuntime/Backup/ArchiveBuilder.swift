@@ -240,7 +240,7 @@ package struct ArchiveBuilder {
     var trailer = try collector?.finish(filling: gaps)
     trailer?.controlRevision = control.revision
     let hasNewMemories = trailer.map {
-      $0.inventory.texts + $0.inventory.keys > 0 || $0.gaps != gaps
+      $0.inventory.contents + $0.inventory.keys > 0 || $0.gaps != gaps
     }
     guard end != previous?.link.height || control.isNew || hasNewMemories == true else {
       return nil

@@ -14,7 +14,7 @@ struct ArchiveDirectory {
   init(_ directory: String, of chain: ChainID, _ logger: Logger) throws {
     try Files.makeDirectory(directory, mode: 0o700)
     let catalog = try ArchiveCatalog([directory])
-    for error in catalog.rejected {
+    for error in catalog.errors {
       logger.log(.warning, "cannot read a backup", ["reason": "\(error)"])
     }
     hasUnreadable = catalog.hasUnreadable

@@ -225,7 +225,7 @@ final class BackupScheduler {
         "file": created.path, "height": "\(created.link.height)", "bytes": "\(created.bytes)",
         "milliseconds": "\(nanoseconds / 1_000_000)",
         "memories": created.inventory.map {
-          "\($0.texts) texts, \($0.keys) keys, \($0.lostTexts) texts lost"
+          "\($0.contents) texts, \($0.keys) keys, \($0.lostContents) texts lost"
         }
           ?? "omitted: the backup is not encrypted; set backupRecipients",
       ])

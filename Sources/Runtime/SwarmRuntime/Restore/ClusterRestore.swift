@@ -24,7 +24,7 @@ package struct RestoredCluster {
   ) throws -> MemoryReport {
     let replicas = try RestoredReplicas(initialMembers, for: memories.directory)
     let report = try memories.finish(
-      at: milliseconds, keepKey: replicas.add(_:of:), keepText: replicas.add(_:))
+      at: milliseconds, keepKey: replicas.add(_:of:), keepContent: replicas.add(_:))
     try replicas.finish()
     return report
   }
