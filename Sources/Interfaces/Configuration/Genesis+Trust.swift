@@ -8,7 +8,7 @@ extension Genesis {
 
   /// The ID of the swarm that the document is for.
   package var swarmID: SwarmID { swarm?.id ?? SwarmID(named: Genesis.swarmName, in: cluster) }
-  /// That swarm's chain.
+  /// The ID of the swarm's chain.
   package var chain: ChainID { ChainID(cluster: cluster, swarm: swarmID) }
   /// The chain's initial state.
   package var chainBase: GenesisBase? { swarm.map(\.base) ?? base }

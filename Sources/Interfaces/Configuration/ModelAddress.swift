@@ -10,7 +10,8 @@ package struct ModelAddress: Hashable, Sendable {
 
   /// The request URL.
   package let url: String
-  /// The same without `/v1`, if that was added: some servers have their endpoints at the root.
+  /// The request URL without `/v1`, if that was added: some servers have their endpoints at the
+  /// root.
   package let unversionedURL: String?
 
   /// Parses an address. The scheme defaults to HTTP for a host with a port other than 443, as is

@@ -34,7 +34,7 @@ package struct NodeEncryption: Sendable {
   /// The file that exists while `keys init` is unfinished.
   package var conversionMarker: String { "\(data)/encrypting" }
 
-  /// The existing directories that are in use and have keys of their own, by swarm.
+  /// The key scopes: the existing directories that have their own data keys, labelled by swarm.
   package var scopes: [(label: String, directory: String)] {
     let swarms = Files.namesIfReadable(in: "\(data)/swarms").map {
       (String($0.dropLast(13)), "\(data)/swarms/\($0)")
@@ -45,12 +45,12 @@ package struct NodeEncryption: Sendable {
 
   /// Returns the scope directories of one swarm, or all of them for `nil`.
   package func directories(of swarm: String?) throws -> [String] {
-    let found = scopes.filter { swarm == nil || $0.label == swarm }.map(\.directory)
-    if let swarm, found.isEmpty {
+    let matches = scopes.filter { swarm == nil || $0.label == swarm }.map(\.directory)
+    if let swarm, matches.isEmpty {
       throw ConfigurationError(
         source: directory, reason: "this node does not host the swarm \(swarm)")
     }
-    return found
+    return matches
   }
 
   /// Whether anything is wrapped under a master key.
@@ -58,8 +58,8 @@ package struct NodeEncryption: Sendable {
     Files.exists("\(data)/\(KeyFile.name)") || secrets.contains(where: SecretFile.isWrapped)
   }
 
-  /// The secret files that belong to this node alone. Any that is elsewhere, or a link, may be
-  /// shared or mounted, and is left as it is.
+  /// The secret files that belong only to this node. A link, or a file in another directory, may be
+  /// shared or mounted and is excluded.
   private var secrets: [String] {
     [settings.keyFile, settings.operatorTokenFile, settings.joinTokenFile].compactMap(\.self)
       .map { Files.resolve($0, in: directory) }
@@ -79,9 +79,9 @@ package struct NodeEncryption: Sendable {
     {
       return (try MasterKey(contentsOf: path, isManaged: true), path)
     }
-    let configured = settings.masterKeyFile.map { Files.resolve($0, in: directory) }
-    guard configured != nil || isEncrypted else { return nil }
-    let keyPath = Environment.value(NodeEncryption.environmentVariable) ?? configured
+    let configuredPath = settings.masterKeyFile.map { Files.resolve($0, in: directory) }
+    guard configuredPath != nil || isEncrypted else { return nil }
+    let keyPath = Environment.value(NodeEncryption.environmentVariable) ?? configuredPath
     guard let path = keyPath, Files.exists(path) else {
       throw ConfigurationError(
         source: directory,
@@ -223,8 +223,8 @@ package struct NodeEncryption: Sendable {
         + (KeyFile.exists(in: directory) ? [Keyring.open(directory)] : [])
     }
     try checkDataKeys()
-    let all = try keyrings(below: data)
+    let allKeyrings = try keyrings(below: data)
     try wrapSecrets(under: master)
-    for keyring in all { try keyring.rewrite(under: master) }
+    for keyring in allKeyrings { try keyring.rewrite(under: master) }
   }
 }

@@ -132,8 +132,8 @@ package struct NodeSettings: Hashable, Sendable {
     apiTLS = api.tls
     if let text = try fields.optionalText("logLevel") {
       guard let level = LogLevel(name: text) else {
-        let known = LogLevel.allCases.map(\.name).joined(separator: ", ")
-        throw fields.refusal("logLevel", text, "expected one of \(known)")
+        let levelNames = LogLevel.allCases.map(\.name).joined(separator: ", ")
+        throw fields.refusal("logLevel", text, "expected one of \(levelNames)")
       }
       logLevel = level
     }
