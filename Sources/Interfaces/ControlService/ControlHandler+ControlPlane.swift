@@ -44,7 +44,7 @@ private struct Transfer: DescribedObject {
 }
 
 /// A leadership transfer that this node began for a request with an idempotency key.
-struct KeyedTransfer {
+struct TransferRecord {
   /// The maximum number of transfers retained.
   fileprivate static let countMax = 64
 
@@ -146,10 +146,10 @@ extension ControlHandler {
       successor = NodeID(key: key)
     }
     let key = context.options.idempotencyKey
-    if let earlier = plane.transfers.first(where: {
+    if let record = plane.transfers.first(where: {
       $0.key == key && $0.transfer.successor == successor
     }) {
-      return .now(earlier.transfer)
+      return .now(record.transfer)
     }
     let status = backend.controlStatus
     guard let leader = status.leader else { throw .of(.unavailable(leader: nil)) }
@@ -168,8 +168,8 @@ extension ControlHandler {
     backend.transferLeadership(to: successor)
     let transfer = Transfer(leader: leader, successor: successor)
     if let key {
-      if plane.transfers.count == KeyedTransfer.countMax { plane.transfers.removeFirst() }
-      plane.transfers.append(KeyedTransfer(key: key, transfer: transfer))
+      if plane.transfers.count == TransferRecord.countMax { plane.transfers.removeFirst() }
+      plane.transfers.append(TransferRecord(key: key, transfer: transfer))
     }
     return .now(transfer)
   }

@@ -15,7 +15,7 @@ extension ControlHandler {
   /// has already made it an edge.
   func awaitHandover(of node: NodeID, isEdge: Bool) throws(APIProblem) -> Deferred<Void> {
     let role = backend.members.first { $0.node == node }?.role
-    // If it is not an edge despite `isEdge`, the command was a replay and changed nothing.
+    // If the member is not an edge despite `isEdge`, the command was a replay and changed nothing.
     guard let memories = plane.memories, role != nil, !isEdge || role == "edge" else {
       return .now(())
     }
@@ -34,10 +34,10 @@ extension ControlHandler {
             + " make it an edge node and wait until its memories are fully replicated",
           retryAfterSeconds: 60)
       case .pending where role != "edge":
-        let name: Identifier<ControlIdempotency>? = context.commandID.map {
+        let commandID: Identifier<ControlIdempotency>? = context.commandID.map {
           RequestContext.identifier(for: "handover", scope: $0.bytes, kind: 4)
         }
-        return try submit(.setMember(node, role: .edge), named: name, until: context.deadline).then
+        return try submit(.setMember(node, role: .edge), commandID: commandID, until: context.deadline).then
         {
           _ throws(APIProblem) in try awaitHandover(of: node, isEdge: true)
         }

@@ -187,13 +187,13 @@ extension ControlHandler {
           + " revision")
     }
     let level = request.after.map { ControlReadLevel.after(revision: $0) }
-    let found = try query(.get(key: key), level, orElse: "key not found") { content in
+    let response = try query(.get(key: key), level, orElse: "key not found") { content in
       guard case .entry(let entry) = content else { preconditionFailure("a key was asked for") }
       return entry.map { KeyView($0, to: context.credentials, under: plane.access) }
     }
-    return try found.map { found throws(APIProblem) in
-      guard found.first.value != nil else { throw .notOwner }
-      return found
+    return try response.map { response throws(APIProblem) in
+      guard response.first.value != nil else { throw .notOwner }
+      return response
     }
   }
 

@@ -97,11 +97,11 @@ extension ControlHandler {
   fileprivate func releaseLock(
     _ request: ReleaseRequest
   ) throws(APIProblem) -> Deferred<Ordered<ReleasedLock>> {
-    let released = ReleasedLock(
+    let response = ReleasedLock(
       lock: try context.controlName(), lease: try Self.required(request.lease))
     return try order(
-      .releaseLock(name: released.lock, lease: released.lease, token: request.token)
-    ) { _ in released }
+      .releaseLock(name: response.lock, lease: response.lease, token: request.token)
+    ) { _ in response }
   }
 
   fileprivate func getLock() throws(APIProblem) -> Deferred<Fresh<ControlLock>> {
@@ -165,7 +165,7 @@ extension ControlHandler {
       // disconnected. So this request starts its own wait.
       let remaining = claim.deadline.since(min(clock.now, claim.deadline)).nanoseconds / 1_000_000
       return try submit(
-        acquireCommand(claim, UInt32(max(1, remaining))), named: nil, until: context.deadline
+        acquireCommand(claim, UInt32(max(1, remaining))), commandID: nil, until: context.deadline
       )
       .then {
         result throws(APIProblem) in try handle(result, claim)

@@ -132,25 +132,25 @@ extension ControlHandler {
   fileprivate func setRole(
     _ request: RoleRequest
   ) throws(APIProblem) -> Deferred<Ordered<ChangedMember>> {
-    let changed = ChangedMember(node: try context.nodeID(), role: request.role)
-    let set = try order(.setMember(changed.node, role: request.role)) { _ in changed }
-    guard request.role == .edge else { return set }
-    return try set.then { result throws(APIProblem) in
-      try awaitHandover(of: changed.node, isEdge: true).map { _ in result }
+    let member = ChangedMember(node: try context.nodeID(), role: request.role)
+    let response = try order(.setMember(member.node, role: request.role)) { _ in member }
+    guard request.role == .edge else { return response }
+    return try response.then { result throws(APIProblem) in
+      try awaitHandover(of: member.node, isEdge: true).map { _ in result }
     }
   }
 
   fileprivate func removeMember() throws(APIProblem) -> Deferred<Ordered<ChangedMember>> {
-    let changed = ChangedMember(node: try context.nodeID(), role: nil)
-    return try awaitHandover(of: changed.node, isEdge: false).then { _ throws(APIProblem) in
-      try order(.removeMember(changed.node)) { _ in changed }
+    let member = ChangedMember(node: try context.nodeID(), role: nil)
+    return try awaitHandover(of: member.node, isEdge: false).then { _ throws(APIProblem) in
+      try order(.removeMember(member.node)) { _ in member }
     }
   }
 
   fileprivate func restoreMember(
     _ request: RoleRequest
   ) throws(APIProblem) -> Deferred<Ordered<ChangedMember>> {
-    let changed = ChangedMember(node: try context.nodeID(), role: request.role)
-    return try order(.restoreMember(changed.node, role: request.role)) { _ in changed }
+    let member = ChangedMember(node: try context.nodeID(), role: request.role)
+    return try order(.restoreMember(member.node, role: request.role)) { _ in member }
   }
 }

@@ -99,7 +99,7 @@ extension ControlHandler {
   /// Commits a command through Raft; throws if the state machine rejects it.
   package func order(_ operation: ControlOperation) throws(APIProblem) -> Deferred<ControlResult> {
     try LaneWrite(plane.writer, context).admit(operation)
-    return try submit(operation, named: context.commandID, until: context.deadline)
+    return try submit(operation, commandID: context.commandID, until: context.deadline)
   }
 
   /// Commits a command, and maps its result to a response with `make`.
@@ -111,7 +111,7 @@ extension ControlHandler {
 
   /// Commits a command with an explicit idempotency ID and deadline, without a rate limit.
   package func submit(
-    _ operation: ControlOperation, named name: Identifier<ControlIdempotency>?,
+    _ operation: ControlOperation, commandID id: Identifier<ControlIdempotency>?,
     until deadline: Instant
   ) throws(APIProblem) -> Deferred<ControlResult> {
     var operation = operation
@@ -121,7 +121,7 @@ extension ControlHandler {
       operation = .asAgent(agent, operation)
     }
     let reply = request { [operation] in
-      .submit($0, operation, idempotencyKey: name, deadline: deadline)
+      .submit($0, operation, idempotencyKey: id, deadline: deadline)
     }
     return try reply.map { reply throws(APIProblem) in
       guard case .result(let result) = reply else { throw .of(reply) }
@@ -155,15 +155,15 @@ extension ControlHandler {
         }
         throw problem
       }
-      let fresh = Freshness(
+      let metadata = Freshness(
         revision: answer.revision, consistency: isLocal ? "local" : "linearizable",
         staleMilliseconds: freshness.staleMilliseconds, leader: freshness.leader)
       guard let result = make(answer.content) else {
-        throw APIProblem(.notFound, notFoundDetail).with("revision", fresh.revision)
-          .with("consistency", fresh.consistency)
-          .with("staleMilliseconds", fresh.staleMilliseconds).with("leader", fresh.leader)
+        throw APIProblem(.notFound, notFoundDetail).with("revision", metadata.revision)
+          .with("consistency", metadata.consistency)
+          .with("staleMilliseconds", metadata.staleMilliseconds).with("leader", metadata.leader)
       }
-      return MergedResponse(result, fresh)
+      return MergedResponse(result, metadata)
     }
   }
 

@@ -48,22 +48,22 @@ private struct SettingRequest: Request {
 private struct SettingsView: DescribedObject {
   let settings: ControlSettings
   /// The restrictions that this node enforces regardless of the settings.
-  let enforced: Set<ControlSetting>
+  let forcedSettings: Set<ControlSetting>
 
   static var title: String? { "Settings" }
   static let properties: [Property<SettingsView>] = [
     Property(
       "settings",
       of: ControlSetting.clientVisible.map { setting in
-        guard let words = setting.valueNames else {
+        guard let keywords = setting.valueNames else {
           // Optional, since released nodes lack it.
           if setting == .swarmsMax || setting == .retentionSeconds {
             return Property(optional: setting.name) { $0.settings[setting] }
           }
           return Property(setting.name) { $0.settings[setting] }
         }
-        return Property(optional: setting.name, as: .choice(words)) {
-          words[Int($0.settings[setting])]
+        return Property(optional: setting.name, as: .choice(keywords)) {
+          keywords[Int($0.settings[setting])]
         }
       } + [
         Property(RecipientSetting.name) {
@@ -74,7 +74,7 @@ private struct SettingsView: DescribedObject {
       optional: "closedAtNode",
       note: "The access restrictions that node.json enforces on this node regardless."
     ) {
-      $0.enforced.isEmpty ? nil : $0.enforced.map(\.name).sorted()
+      $0.forcedSettings.isEmpty ? nil : $0.forcedSettings.map(\.name).sorted()
     },
   ]
 }
@@ -82,7 +82,7 @@ private struct SettingsView: DescribedObject {
 private struct ChangedSetting: DescribedObject {
   enum Value: Described {
     case number(UInt64)
-    case word(String)
+    case keyword(String)
     case list([String])
 
     static var shape: Shape { .either(.count, .either(.text, .list(.text))) }
@@ -90,7 +90,7 @@ private struct ChangedSetting: DescribedObject {
     func write(to writer: inout JSONWriter) {
       switch self {
       case .number(let number): number.write(to: &writer)
-      case .word(let word): word.write(to: &writer)
+      case .keyword(let keyword): keyword.write(to: &writer)
       case .list(let texts): texts.write(to: &writer)
       }
     }
@@ -112,7 +112,7 @@ extension ControlHandler {
       guard case .settings(let settings) = content else {
         preconditionFailure("settings were asked for")
       }
-      return SettingsView(settings: settings, enforced: plane.access.forcedSettings)
+      return SettingsView(settings: settings, forcedSettings: plane.access.forcedSettings)
     }
   }
 
@@ -134,17 +134,17 @@ extension ControlHandler {
     _ request: SettingRequest, named name: String
   ) throws(APIProblem) -> (ControlOperation, ChangedSetting.Value) {
     guard let setting = ControlSetting(name: name) else {
-      let known = ControlSetting.clientNames.joined(separator: ", ")
-      throw APIProblem(.notFound, "unknown setting; valid settings: \(known)")
+      let validNames = ControlSetting.clientNames.joined(separator: ", ")
+      throw APIProblem(.notFound, "unknown setting; valid settings: \(validNames)")
     }
-    if let words = setting.valueNames {
-      let word: String = try request.read(.choice(words))
-      guard word != words[0] || !plane.access.forcedSettings.contains(setting) else {
+    if let keywords = setting.valueNames {
+      let keyword: String = try request.read(.choice(keywords))
+      guard keyword != keywords[0] || !plane.access.forcedSettings.contains(setting) else {
         throw APIProblem(
           field: "value", rule: "conflict",
-          "cannot be \(word) while access.\(name) in this node's node.json is \(words[1])")
+          "cannot be \(keyword) while access.\(name) in this node's node.json is \(keywords[1])")
       }
-      return (.setSetting(setting, value: word == words[0] ? 0 : 1), .word(word))
+      return (.setSetting(setting, value: keyword == keywords[0] ? 0 : 1), .keyword(keyword))
     }
     let range = Int64(setting.range.lowerBound)...Int64(setting.range.upperBound)
     let value: UInt64 = try request.read(.integer(range))

@@ -27,7 +27,7 @@ package final class ControlPlaneState {
   /// The replicas of memories, where the node has any.
   package weak var memories: (any HandoverBackend)?
   /// The latest leadership transfers that came with an idempotency key.
-  var transfers: [KeyedTransfer] = []
+  var transfers: [TransferRecord] = []
 
   package init(
     backend: any ControlBackend, clock: any ClockBackend, access: AccessControl, writer: LaneWriter

@@ -40,8 +40,8 @@ package struct MemberStatus: Sendable {
 }
 
 extension APIProblem {
-  /// Rejects a write at a read-only node, and names the API addresses of the others: first those
-  /// that are reachable, and among them edges last, since those may be read-only as well.
+  /// Rejects a write at a read-only node, and lists the API addresses of other members. Reachable
+  /// members come first; within each group edges come last, since they may also be read-only.
   package init(readOnlyAt localNode: NodeID, among members: [MemberStatus]) {
     let others = members.filter { $0.node != localNode && $0.role != nil && !$0.apiAddress.isEmpty }
     func rank(_ member: MemberStatus) -> Int {

@@ -150,7 +150,7 @@ extension MemoryHandler {
     let command = ControlOperation.deleteWebhook(
       WebhookID(high: space.high, low: space.low), by: AgentID(high: 0, low: 0))
     return try Deferred.attempt { () throws(APIProblem) in
-      try ControlHandler(plane, context).submit(command, named: name, until: context.deadline)
+      try ControlHandler(plane, context).submit(command, commandID: name, until: context.deadline)
     }.then { result throws(APIProblem) -> Deferred<Bool> in
       guard case .failure(let problem) = result else {
         return try claim(claims.dropFirst(), for: space)

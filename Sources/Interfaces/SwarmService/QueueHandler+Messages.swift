@@ -177,7 +177,7 @@ extension QueueHandler {
       kinds, limit: request.limit, leaseSeconds: request.leaseSeconds, at: backend.wallMilliseconds)
     let deadline = backend.now + .milliseconds(UInt64(context.options.timeoutMilliseconds))
     return try swarms.control.submit(
-      .swarm(own, command), named: context.commandID, until: deadline
+      .swarm(own, command), commandID: context.commandID, until: deadline
     ).then {
       result throws(APIProblem) in
       let claimed =

@@ -209,7 +209,7 @@ extension WebhookHandler {
     }
     let command = ControlOperation.setWebhook(terms, after: cursor.description)
     return try Deferred.attempt { () throws(APIProblem) in
-      try control.submit(command, named: name, until: context.deadline)
+      try control.submit(command, commandID: name, until: context.deadline)
     }.map { result throws(APIProblem) in
       if case .failure(let problem) = result, problem.kind == .idempotencyMismatch {
         let webhook = try storedWebhook(id)
