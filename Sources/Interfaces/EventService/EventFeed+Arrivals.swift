@@ -58,7 +58,7 @@ extension EventFeed {
         for group in agentGroups { route(update, subject, to: group, before) }
       }
     }
-    if !scheduledGroups.isEmpty || !ahead.isEmpty { wake(at: backend.now) }
+    if !scheduledGroups.isEmpty || !aheadSubscribers.isEmpty { wake(at: backend.now) }
   }
 
   private func route(
@@ -67,7 +67,7 @@ extension EventFeed {
   ) {
     for topic in subject.topics { group.markDirty(topic) }
     // An event can match several of the group's topics.
-    let isDuplicate = group.pending.last.map {
+    let isDuplicate = group.pendingEvents.last.map {
       $0.update === update && $0.index == subject.index
     }
     if isDuplicate != true, !group.caughtUp.isEmpty,
@@ -75,10 +75,10 @@ extension EventFeed {
     {
       // Nothing since the last batch concerned the group, so advance it. Otherwise a joining
       // subscriber would scan that range, which may no longer be buffered.
-      if group.pending.isEmpty { group.reached = before }
-      group.pending.append(
+      if group.pendingEvents.isEmpty { group.head = before }
+      group.pendingEvents.append(
         SubscriberGroup.PendingEvent(update: update, index: subject.index, topic: topic))
     }
-    if !group.pending.isEmpty || !group.dirtyTopics.isEmpty { scheduleFlush(group) }
+    if !group.pendingEvents.isEmpty || !group.dirtyTopics.isEmpty { scheduleFlush(group) }
   }
 }

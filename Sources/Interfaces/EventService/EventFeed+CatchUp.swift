@@ -29,8 +29,8 @@ extension EventFeed {
   func joinIfCaughtUp(_ subscription: EventSubscription) -> Bool {
     let group = subscription.group
     guard group.specialties != nil, group.statesVersion == subscription.statesVersion,
-      subscription.reader.next(in: arrivals, before: group.reached.index) == .end,
-      !subscription.reader.isAhead(of: group.reached.position)
+      subscription.reader.next(in: arrivals, before: group.head.index) == .end,
+      !subscription.reader.isAhead(of: group.head.position)
     else { return false }
     join(subscription)
     return true
@@ -46,9 +46,9 @@ extension EventFeed {
     if hasAdvanced, aheadServedAt + EventFeed.batchInterval <= now {
       hasAdvanced = false
       aheadServedAt = now
-      let waiting = ahead
-      ahead = []
-      for subscription in waiting where subscription.state == .ahead { enqueue(subscription) }
+      let subscriptions = aheadSubscribers
+      aheadSubscribers = []
+      for subscription in subscriptions where subscription.state == .ahead { enqueue(subscription) }
     }
     budget = EventFeed.budgetPerTurn
     var servedCount = 0
@@ -67,7 +67,7 @@ extension EventFeed {
     let group = subscription.group
     guard group.specialties != nil else {
       subscription.state = .reading
-      group.waiting.append(subscription)
+      group.waiters.append(subscription)
       return
     }
     let target = advance(group)
@@ -106,7 +106,7 @@ extension EventFeed {
       isBookmarkDue = subscription.cursor != subscription.reader.cursor
       if subscription.reader.isAhead(of: target.position) {
         subscription.state = .ahead
-        ahead.append(subscription)
+        aheadSubscribers.append(subscription)
         let interval = EventFeed.pollInterval * EventFeed.pollsPerBookmark
         isBookmarkDue = isBookmarkDue && subscription.servedAt + interval <= backend.now
       } else {
@@ -146,7 +146,7 @@ extension EventFeed {
     counters.count(reason)
     let head = advance(subscription.group)
     subscription.reader.move(parts, to: head.position, before: head.index)
-    // It gets the new cursor and all states with the next batch.
+    // The subscriber gets the new cursor and all states with the next batch.
     subscription.cursor = SwarmPosition()
     subscription.statesVersion = 0
     for topic in subscription.topics where !topic.parts.isDisjoint(with: parts) {
@@ -231,13 +231,13 @@ extension EventFeed {
       guard replay(self, page) else {
         return reset(subscription, subscription.reader.parts, .expired)
       }
-      // Unless it was canceled or is blocked.
+      // Requeue the subscription unless it was canceled or is blocked.
       if subscription.state == .queued { enqueue(subscription) }
     case .failure(.notHeld): reset(subscription, subscription.reader.parts, .expired)
     case .failure(.busy), .failure(.moved), .failure(.failed):
       // Retried on the next update, or in a second.
       subscription.state = .ahead
-      ahead.append(subscription)
+      aheadSubscribers.append(subscription)
     }
   }
 }

@@ -30,15 +30,15 @@ extension EventFeed {
   /// Returns the time at which a scheduled group is due.
   func deadline(_ group: SubscriberGroup) -> Instant {
     let deadlines = deadlines(group)
-    return group.pending.isEmpty && group.changedTopics.isEmpty
+    return group.pendingEvents.isEmpty && group.changedTopics.isEmpty
       ? deadlines.refresh : deadlines.flush
   }
 
   func flush(at now: Instant) {
-    let waiting = scheduledGroups
+    let dueGroups = scheduledGroups
     scheduledGroups = []
     var refresh = StateRefresh()
-    for group in waiting {
+    for group in dueGroups {
       group.isScheduled = false
       guard !group.members.isEmpty else { continue }
       if group.refreshesInFlight == 0, deadlines(group).refresh <= now {
@@ -49,7 +49,7 @@ extension EventFeed {
       }
       if deadlines(group).flush <= now { flush(to: group, at: now) }
       // A group with a refresh in flight is rescheduled when the refresh completes.
-      let hasPending = !group.pending.isEmpty || !group.changedTopics.isEmpty
+      let hasPending = !group.pendingEvents.isEmpty || !group.changedTopics.isEmpty
       if hasPending || group.refreshesInFlight == 0 && !group.dirtyTopics.isEmpty {
         scheduleFlush(group)
       }
@@ -61,7 +61,7 @@ extension EventFeed {
   private func flush(to group: SubscriberGroup, at now: Instant) {
     var builder = BatchBuilder()
     if !group.caughtUp.isEmpty {
-      for pending in group.pending {
+      for pending in group.pendingEvents {
         if let event = pending.update.event(at: pending.index, by: shared) {
           builder.add(event, in: pending.topic)
         }
@@ -70,7 +70,7 @@ extension EventFeed {
         for event in state.events { builder.add(event, in: state.topic) }
       }
     }
-    group.pending = []
+    group.pendingEvents = []
     group.changedTopics = []
     advance(group)
     if builder.count > 0 { broadcast(group, builder, at: now) }
@@ -78,7 +78,7 @@ extension EventFeed {
 
   /// Advances the cursors of caught-up subscribers that have had no events.
   func bookmark(_ group: SubscriberGroup, at now: Instant) {
-    guard !group.caughtUp.isEmpty, group.pending.isEmpty, group.changedTopics.isEmpty else {
+    guard !group.caughtUp.isEmpty, group.pendingEvents.isEmpty, group.changedTopics.isEmpty else {
       return
     }
     if advance(group).position.limited(to: group.parts) != group.cursor {
@@ -87,7 +87,7 @@ extension EventFeed {
   }
 
   private func broadcast(_ group: SubscriberGroup, _ builder: BatchBuilder, at now: Instant) {
-    group.cursor = group.reached.position.limited(to: group.parts)
+    group.cursor = group.head.position.limited(to: group.parts)
     group.sentAt = now
     group.sequence += 1
     let batches = builder.batches(cursor: group.cursor, orBookmarkOf: group.topics[0])
@@ -101,8 +101,8 @@ extension EventFeed {
   /// if no events are pending.
   @discardableResult
   func advance(_ group: SubscriberGroup) -> (index: UInt64, position: SwarmPosition) {
-    if group.pending.isEmpty { group.reached = (arrivals.end, arrivals.position) }
-    return group.reached
+    if group.pendingEvents.isEmpty { group.head = (arrivals.end, arrivals.position) }
+    return group.head
   }
 
   /// Delivers batches to a subscriber, and returns whether it accepts more.
@@ -135,8 +135,8 @@ extension EventFeed {
     let group = subscription.group
     group.caughtUp.removeAll { $0 === subscription }
     subscription.reader.move(
-      group.parts, to: group.reached.position, before: group.reached.index)
-    if group.caughtUp.isEmpty { group.pending = [] }
+      group.parts, to: group.head.position, before: group.head.index)
+    if group.caughtUp.isEmpty { group.pendingEvents = [] }
   }
 
   // MARK: States
@@ -170,9 +170,9 @@ extension EventFeed {
         specialties[row.agent] = row.registration.specialties
       }
       group.specialties = specialties
-      let waiting = group.waiting
-      group.waiting = []
-      for subscription in waiting where subscription.state == .reading {
+      let subscriptions = group.waiters
+      group.waiters = []
+      for subscription in subscriptions where subscription.state == .reading {
         self?.enqueue(subscription)
       }
     }

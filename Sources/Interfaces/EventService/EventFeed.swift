@@ -58,7 +58,7 @@ package final class EventFeed: FeedObserver {
   var queue: [EventSubscription] = []
   /// The subscribers that are ahead of this node, whether the feed has advanced since they were
   /// last served, and when that was.
-  var ahead: [EventSubscription] = []
+  var aheadSubscribers: [EventSubscription] = []
   var hasAdvanced = false
   var aheadServedAt = Instant.origin
   /// The subscribers waiting for a disk read.
@@ -93,10 +93,10 @@ package final class EventFeed: FeedObserver {
     // The feed starts at the durable frontier; every later bundle is reported to it.
     for lane in backend.lanes { frontier[lane.lane] = lane.syncedNumber }
     // Only a final block makes a node roll back its version of a lane.
-    let forked = shared.finality == nil ? [] : backend.lanes.filter(\.isForked).map(\.lane)
+    let forkedLanes = shared.finality == nil ? [] : backend.lanes.filter(\.isForked).map(\.lane)
     var arrivals = Arrivals<FeedUpdate>(
       holding: frontier, height: shared.finality?.ledgerHead.executedHeight ?? 0,
-      revision: backend.controlPlane.controlRevision, forked: forked)
+      revision: backend.controlPlane.controlRevision, forked: forkedLanes)
     arrivals.swarm = shared.positionTag
     return arrivals
   }
@@ -197,7 +197,7 @@ package final class EventFeed: FeedObserver {
     revisions = (backend.controlPlane.controlRevision, backend.controlPlane.controlRevision)
     arrivals = EventFeed.initialArrivals(at: shared)
     (emptyBlockCount, nextPoll, isClosed) = (0, nil, false)
-    (scheduledGroups, queue, ahead, readQueue) = ([], [], [], [])
+    (scheduledGroups, queue, aheadSubscribers, readQueue) = ([], [], [], [])
   }
 
   private func group(of topics: [Topic]) -> SubscriberGroup {

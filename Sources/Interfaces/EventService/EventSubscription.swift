@@ -39,9 +39,9 @@ package final class EventSubscription {
   var subscriber: (any EventSubscriber)?
   /// Batches held back while the subscriber is blocked.
   var backlog: [EventBatch] = []
-  /// The sequence number of the group's last broadcast that it received in full.
+  /// The sequence number of the last group broadcast that the subscriber received in full.
   var sequence: UInt64 = 0
-  /// The version of the group's states that it last received.
+  /// The version of the group's states that the subscriber last received.
   var statesVersion: UInt64 = 0
   /// The time of the last delivery.
   var servedAt: Instant
@@ -68,7 +68,8 @@ package final class EventSubscription {
   /// Ends the subscription; nothing more is delivered.
   package func cancel() { feed?.end(self) }
 
-  /// Whether both are caught up at the same point of one group, and so receive the same batches.
+  /// Whether both subscriptions are caught up at the same point of one group, and so receive the
+  /// same batches.
   package func isInSync(with other: EventSubscription) -> Bool {
     state == .caughtUp && other.state == .caughtUp && group === other.group
       && sequence == other.sequence

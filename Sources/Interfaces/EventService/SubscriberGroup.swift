@@ -22,9 +22,9 @@ final class SubscriberGroup {
   /// The sequence number of the latest broadcast.
   var sequence: UInt64 = 1
   /// The events since the last broadcast; empty while no subscriber is caught up.
-  var pending: [PendingEvent] = []
+  var pendingEvents: [PendingEvent] = []
   /// The index of the first update after the last broadcast, and the position before that update.
-  var reached: (index: UInt64, position: SwarmPosition)
+  var head: (index: UInt64, position: SwarmPosition)
   /// The cursor of the last broadcast.
   var cursor: SwarmPosition
   var sentAt = Instant.origin
@@ -45,7 +45,7 @@ final class SubscriberGroup {
   /// The specialties of `agents`; `nil` until they have been read.
   var specialties: [AgentID: [QuestionCategory]]?
   /// The subscribers waiting for `specialties`.
-  var waiting: [EventSubscription] = []
+  var waiters: [EventSubscription] = []
 
   init(
     _ topics: [Topic], _ parts: PositionParts, number: UInt64, at end: UInt64,
@@ -54,7 +54,7 @@ final class SubscriberGroup {
     self.topics = topics
     self.parts = parts
     self.number = number
-    reached = (end, position)
+    head = (end, position)
     cursor = position.limited(to: parts)
     dirtyTopics = topics.filter(\.hasStates)
     if agents.isEmpty { specialties = [:] }

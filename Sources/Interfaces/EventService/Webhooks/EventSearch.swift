@@ -52,8 +52,8 @@ final class EventSearch: EventSubscriber {
   }
 
   func receive(_ batch: EventBatch) -> Bool {
-    if let found = batch.events.lazy.compactMap(\.payload).first(where: { $0.event == event }) {
-      finish(found)
+    if let payload = batch.events.lazy.compactMap(\.payload).first(where: { $0.event == event }) {
+      finish(payload)
     } else if let location, let cursor = batch.cursor, location.isBefore(cursor) {
       finish(nil)
     }

@@ -35,7 +35,7 @@ package final class WebhookDispatcher {
   private var eligibleNodes: [NodeID] = []
   private var stableAt = Instant.origin
   /// The inputs of the last assignment.
-  private var assigned: (revision: UInt64, isStable: Bool)?
+  private var lastAssignment: (revision: UInt64, isStable: Bool)?
   /// The unsaved progress of released webhooks.
   private var finalUpdates: [WebhookUpdate] = []
   private var isSaving = false
@@ -43,7 +43,7 @@ package final class WebhookDispatcher {
   private var idleSavedAt = Instant.origin
   private var isClosed = false
   /// The payloads of the latest batch, cached because many webhooks may share topics.
-  private var latest:
+  private var payloadCache:
     (batch: EventBatch, payloads: [(type: String, payload: WebhookDeliveryQueue.Payload)])?
 
   package init(for events: EventFeed, at backend: any WebhookBackend) {
@@ -61,11 +61,11 @@ package final class WebhookDispatcher {
     if current != eligibleNodes {
       eligibleNodes = current
       stableAt = now + WebhookDispatcher.takeoverDelay
-      assigned = nil
+      lastAssignment = nil
     }
     let revision = backend.webhooksRevision
-    if assigned?.revision != revision || assigned?.isStable != (stableAt <= now) {
-      assigned = (revision, stableAt <= now)
+    if lastAssignment?.revision != revision || lastAssignment?.isStable != (stableAt <= now) {
+      lastAssignment = (revision, stableAt <= now)
       assignWebhooks()
     }
     for subscription in subscriptions.values { subscription.advance() }
@@ -96,7 +96,7 @@ package final class WebhookDispatcher {
         }
         subscription.stop()
       }
-      if assigned?.isStable == true { subscriptions[id] = WebhookSubscription(webhook, at: self) }
+      if lastAssignment?.isStable == true { subscriptions[id] = WebhookSubscription(webhook, at: self) }
     }
     for subscription in previous.values { release(subscription) }
   }
@@ -115,7 +115,7 @@ package final class WebhookDispatcher {
       return
     }
     let includesIdle = idleSavedAt + WebhookDispatcher.idleSaveInterval <= now
-    let waiting = subscriptions.values.filter {
+    let dueSubscriptions = subscriptions.values.filter {
       $0.queue.needsReport || includesIdle && $0.queue.hasCursorAdvanced
     }.sorted { $0.reportedAt < $1.reportedAt }
     var updates: [WebhookUpdate] = []
@@ -127,7 +127,7 @@ package final class WebhookDispatcher {
       updates.append(update)
       byteCount += update.encoded.count
     }
-    for subscription in waiting where hasCapacity {
+    for subscription in dueSubscriptions where hasCapacity {
       let update = subscription.reportProgress()
       updates.append(update)
       byteCount += update.encoded.count
@@ -174,11 +174,11 @@ package final class WebhookDispatcher {
 
   /// Returns the payloads of a batch's deliverable events.
   func payloads(of batch: EventBatch) -> [(type: String, payload: WebhookDeliveryQueue.Payload)] {
-    if let latest, latest.batch === batch { return latest.payloads }
+    if let payloadCache, payloadCache.batch === batch { return payloadCache.payloads }
     let payloads = batch.events.compactMap { event in
       event.payload.map { (type: event.type, payload: $0) }
     }
-    latest = (batch, payloads)
+    payloadCache = (batch, payloads)
     return payloads
   }
 }

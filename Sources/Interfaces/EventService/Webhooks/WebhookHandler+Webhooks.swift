@@ -199,21 +199,21 @@ extension WebhookHandler {
       context.options.idempotencyKey.map {
         RequestContext.identifier(for: $0, scope: owner?.bytes ?? [], kind: owner == nil ? 5 : 6)
       } ?? Entropy.identifier()
-    let terms = WebhookSpec(
+    let spec = WebhookSpec(
       id: id, owner: owner, url: request.url, topics: topics.map(\.name), types: request.types,
       secret: Entropy.digest())
     // The idempotency ID keeps a retry from recreating a deleted webhook. Each attempt has its own
     // secret, so the state machine rejects a retry, which is then served from the stored webhook.
-    let name = context.commandID.map { _ in
+    let commandID = context.commandID.map { _ in
       Identifier<ControlIdempotency>(high: id.high, low: id.low)
     }
-    let command = ControlOperation.setWebhook(terms, after: cursor.description)
+    let command = ControlOperation.setWebhook(spec, after: cursor.description)
     return try Deferred.attempt { () throws(APIProblem) in
-      try control.submit(command, commandID: name, until: context.deadline)
+      try control.submit(command, commandID: commandID, until: context.deadline)
     }.map { result throws(APIProblem) in
       if case .failure(let problem) = result, problem.kind == .idempotencyMismatch {
         let webhook = try storedWebhook(id)
-        guard webhook.spec.isSame(as: terms) else { throw problem }
+        guard webhook.spec.isSame(as: spec) else { throw problem }
         return control.ordered(NewWebhook(webhook: webhook), at: backend.controlRevision)
       }
       let revision = try result.get().revision

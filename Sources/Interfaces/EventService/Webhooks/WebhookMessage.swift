@@ -35,8 +35,8 @@ package struct WebhookMessage: Sendable {
   package static func headers(
     of payload: WebhookDeliveryQueue.Payload, signedWith secret: Digest, at seconds: UInt64
   ) -> [Header] {
-    let signed = Array("\(payload.event).\(seconds).".utf8) + payload.body
-    let signature = Base64.text(HMACSHA256.bytes(for: signed, by: secret))
+    let signedContent = Array("\(payload.event).\(seconds).".utf8) + payload.body
+    let signature = Base64.text(HMACSHA256.bytes(for: signedContent, by: secret))
     return [
       ("Content-Type", "application/json"), ("webhook-id", payload.event),
       ("webhook-timestamp", "\(seconds)"), ("webhook-signature", "v1,\(signature)"),

@@ -111,8 +111,8 @@ final class WebhookSubscription: EventSubscriber {
 
   func receive(_ batch: EventBatch) -> Bool {
     let types = queue.spec.types
-    let wanted = dispatcher.payloads(of: batch).filter { types.isEmpty || types.contains($0.type) }
-    isFull = !queue.enqueue(wanted.map(\.payload), cursor: batch.cursor?.description)
+    let matches = dispatcher.payloads(of: batch).filter { types.isEmpty || types.contains($0.type) }
+    isFull = !queue.enqueue(matches.map(\.payload), cursor: batch.cursor?.description)
     advance()
     return !isFull
   }
@@ -128,10 +128,10 @@ final class WebhookSubscription: EventSubscriber {
     writer.key("data")
     writer.value(["room": .string(topic.name), "reason": .string(reason)])
     writer.endObject()
-    let name = "reset-\(topic.name)-\(milliseconds)"
+    let eventID = "reset-\(topic.name)-\(milliseconds)"
     // The feed continues even if the queue is full: this event replaces all that were missed.
     _ = queue.enqueue(
-      [WebhookDeliveryQueue.Payload(event: name, body: writer.bytes)], cursor: nil)
+      [WebhookDeliveryQueue.Payload(event: eventID, body: writer.bytes)], cursor: nil)
     advance()
   }
 }
