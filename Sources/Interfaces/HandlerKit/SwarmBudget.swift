@@ -26,10 +26,10 @@ package final class SwarmBudget {
   /// Holds writes back in favor of swarms with a higher priority.
   package let throttle: WriteThrottle
   private unowned let shared: SharedServices
-  private var open: (questions: UInt64, answers: UInt64, unanswered: UInt64) = (0, 0, 0)
-  private var pools: [String: (busy: UInt64, total: UInt64, until: Instant)] = [:]
+  private var openCounts: (questions: UInt64, answers: UInt64, unanswered: UInt64) = (0, 0, 0)
+  private var pools: [String: (activeWeight: UInt64, total: UInt64, until: Instant)] = [:]
   /// The number of registrations in flight.
-  private var registering: UInt64 = 0
+  private var pendingRegistrations: UInt64 = 0
 
   package init(_ number: SwarmNumber, of shared: SharedServices) {
     self.number = number
@@ -39,16 +39,16 @@ package final class SwarmBudget {
 
   private var state: ControlState { shared.directory?.controlState ?? ControlState() }
 
-  /// The usage, whose open questions are as of the last `countQuestions`.
+  /// The current usage. Open question counts are from the last call of `countQuestions`.
   package var usage: SwarmUsage {
     var usage = SwarmUsage()
     usage.milliseconds = shared.backend.wallMilliseconds
     (usage.agents, usage.memoryBytes, usage.diskBytes) = (agents, memoryBytes, fileBytes.all)
-    usage.openQuestions = open.questions
-    usage.backlog = open.unanswered + UInt64(state.queue.openCount(for: number))
+    usage.openQuestions = openCounts.questions
+    usage.backlog = openCounts.unanswered + UInt64(state.queue.openCount(for: number))
     for pool in pools.values where pool.until > shared.backend.now {
       usage.workers += pool.total
-      usage.busyWorkers += pool.busy
+      usage.busyWorkers += pool.activeWeight
     }
     return usage
   }
@@ -66,7 +66,7 @@ package final class SwarmBudget {
     let counts = shared.backend.lookUp { $0.counts }
     let resident =
       4_000 * counts.agents + 3_500 * counts.questions + 94 * counts.answers + 500 * counts.records
-    return UInt64(resident) + 2_000 * open.answers + fileBytes.memories / 8
+    return UInt64(resident) + 2_000 * openCounts.answers + fileBytes.memories / 8
   }
 
   /// Counts the open questions, and then calls `completion`.
@@ -76,21 +76,21 @@ package final class SwarmBudget {
     backend.read([query.statement]) { [self] result in
       defer { completion() }
       guard case .success(let sets) = result else { return }
-      open = (0, 0, 0)
+      openCounts = (0, 0, 0)
       for row in sets[0] {
         // The scrubber reports a corrupt row.
         guard let id = try? query.decode(row), !backend.finalSummary.questions.mayBeUnloaded(id),
           let question = backend.summary(of: id),
           question.resolution == nil, question.deadlineMilliseconds > now
         else { continue }
-        open.questions += 1
-        open.answers += UInt64(question.answers)
-        if question.answers < question.minimumAnswers { open.unanswered += 1 }
+        openCounts.questions += 1
+        openCounts.answers += UInt64(question.answers)
+        if question.answers < question.minimumAnswers { openCounts.unanswered += 1 }
       }
     }
   }
 
-  /// Records a pool's report.
+  /// Records the number of busy and total workers that an agent pool reported.
   package func record(pool: String, busy: UInt64, total: UInt64) throws(APIProblem) {
     let now = shared.backend.now
     pools = pools.filter { $0.value.until > now && $0.key != pool }
@@ -175,15 +175,15 @@ package final class SwarmBudget {
   ) -> Deferred<Value> {
     .later { [self] done in
       shared.backend.wait(for: .request, until: deadline) { [self] () -> Bool? in
-        guard registering == 0 || agents + registering < limit else { return nil }
-        registering += 1
+        guard pendingRegistrations == 0 || agents + pendingRegistrations < limit else { return nil }
+        pendingRegistrations += 1
         return true
       } completion: { [self] isAdmitted in
         guard isAdmitted != nil else {
           return done(.failure(.overloaded(1, "other registrations are pending")))
         }
         Deferred.run({ [self] in
-          registering -= 1
+          pendingRegistrations -= 1
           shared.backend.later {}
           done($0)
         }) { () throws(APIProblem) in

@@ -2,7 +2,7 @@ package import SwarmState
 package import SwarmBackend
 package import ServiceKit
 
-/// A handler of one request. Each declares the parts of `shared` that its subject uses.
+/// A handler of one request. Each conforming type exposes the parts of `shared` that it uses.
 package protocol SwarmHandler: SendableMetatype {
   var shared: SharedServices { get }
   var context: RequestContext { get set }
@@ -13,7 +13,7 @@ extension SwarmHandler {
   package var wantsFinal: Bool { context.options.consistency == "final" }
 }
 
-/// A handler of a subject that has rows in the swarm's tables.
+/// A handler for resources that are stored as rows in the swarm's tables.
 package protocol TableHandler: SwarmHandler, LaneHandler {}
 
 extension TableHandler {

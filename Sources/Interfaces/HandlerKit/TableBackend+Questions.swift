@@ -9,10 +9,10 @@ extension TableBackend {
   /// Returns the error for a question that retention has removed, or `nil` for any other.
   package func expiry(of id: QuestionID) -> APIProblem? {
     // The live tables lag slightly behind the ledger.
-    let final =
+    let finalTombstone =
       finalSummary.retention.lastExpiryHeight > 0
       ? finalSummary.questions.unloaded(id)?.tombstone : nil
-    return (final ?? lookUp { $0.tombstone(of: id) }).map {
+    return (finalTombstone ?? lookUp { $0.tombstone(of: id) }).map {
       APIProblem(
         .questionExpired, "question \(id) was settled, and removed after the retention period"
       ).with("expiredAt", Timestamp($0.milliseconds)).with("phase", $0.phase.name)

@@ -41,11 +41,11 @@ extension TableHandler {
     let ledger = try finalLedger()
     let count = query.lookups.count
     return try deferredRead { ledger.finalRows(query.lookups, completion: $0) }.map {
-      deferredRead throws(APIProblem) in
+      snapshot throws(APIProblem) in
       precondition(
-        deferredRead.rows.count == count, "\(deferredRead.rows.count) answers to \(count) queries")
+        snapshot.rows.count == count, "\(snapshot.rows.count) answers to \(count) queries")
       do throws(CorruptRow) {
-        return (try query.decode(deferredRead.rows[...]), deferredRead)
+        return (try query.decode(snapshot.rows[...]), snapshot)
       } catch {
         throw APIProblem(error)
       }
@@ -81,24 +81,24 @@ extension TableHandler {
   ) throws(APIProblem) -> Deferred<[Value]> {
     guard !rows.isEmpty else { return .now([]) }
     let queries = rows.map { $0.query }
-    return try readFirst(queries).then { first throws(APIProblem) in
-      let present = first.compactMap { $0 }
-      if present.count == rows.count { return .now(present) }
-      let missing = zip(rows, first).filter { $0.1 == nil }.map { OperationID($0.0.stamp) }
-      let written: Deferred<WriteResult> = .later { done in
+    return try readFirst(queries).then { firstRows throws(APIProblem) in
+      let values = firstRows.compactMap { $0 }
+      if values.count == rows.count { return .now(values) }
+      let missing = zip(rows, firstRows).filter { $0.1 == nil }.map { OperationID($0.0.stamp) }
+      let commit: Deferred<WriteResult> = .later { done in
         reader.backend.wait(
           for: missing, level: .local, deadlineMilliseconds: Self.commitMilliseconds
         ) { done(.success($0)) }
       }
-      return try written.then { _ throws(APIProblem) in try readFirst(queries) }
-        .map { first throws(APIProblem) in
-          let present = first.compactMap { $0 }
-          guard present.count == rows.count else {
+      return try commit.then { _ throws(APIProblem) in try readFirst(queries) }
+        .map { firstRows throws(APIProblem) in
+          let values = firstRows.compactMap { $0 }
+          guard values.count == rows.count else {
             throw APIProblem(
               .notReady, "the requested data is being written; retry", retryAfterSeconds: 1,
               causes: [.diskFull, .overloaded])
           }
-          return present
+          return values
         }
     }
   }

@@ -1,10 +1,12 @@
 package import Primitives
 package import ServiceKit
 
-/// Limits a swarm's writes while a swarm with a higher priority is being written to.
+/// Priority-based admission control: limits a swarm's writes while a higher-priority swarm is being
+/// written to.
 ///
-/// It acts at admission, since every host pays for a write once it is in a lane. A swarm may have
-/// four times its weight in small writes in flight. Bulk writes start when the host lets them.
+/// Throttling happens at admission, because every host must process a write once it is in a lane. A
+/// throttled swarm may have up to 4 × weight small writes in flight. Bulk writes start only when
+/// `startBulk` allows.
 package final class WriteThrottle {
   /// The size above which a write counts as bulk.
   package static let bulkBytes = 4_096
@@ -15,14 +17,14 @@ package final class WriteThrottle {
 
   private final class Permit {
     let bytes: Int
-    var until = Instant.origin
+    var expiry = Instant.origin
     var isAbandoned = false
 
     init(bytes: Int) { self.bytes = bytes }
   }
 
   /// The swarm's weight, and the greatest weight among the swarms that are being written to.
-  package var weights: () -> (own: Int, busy: Int) = { (1, 1) }
+  package var weights: () -> (own: Int, activeWeight: Int) = { (1, 1) }
   /// Accounts for a bulk write of the given size, if it may start now.
   package var startBulk: (Int) -> Bool = { _ in true }
   private unowned let clock: any ClockBackend
@@ -37,8 +39,8 @@ package final class WriteThrottle {
   package func run<Value>(
     bytes: Int, by deadline: Instant, _ write: @escaping () throws(APIProblem) -> Deferred<Value>
   ) throws(APIProblem) -> Deferred<Value> {
-    let ((own, busy), kind) = (weights(), bytes > WriteThrottle.bulkBytes ? 1 : 0)
-    guard busy > own || !queues[kind].isEmpty else { return try write() }
+    let ((weight, activeWeight), queueIndex) = (weights(), bytes > WriteThrottle.bulkBytes ? 1 : 0)
+    guard activeWeight > weight || !queues[queueIndex].isEmpty else { return try write() }
     let permit = Permit(bytes: bytes)
     let waitMax = TimeSpan(nanoseconds: max(deadline, clock.now).since(clock.now).nanoseconds / 2)
     return .later { [self] done in
@@ -50,11 +52,11 @@ package final class WriteThrottle {
         }
         Deferred.run(
           { result in
-            permit.until = .origin
+            permit.expiry = .origin
             done(result)
           }, write)
       }
-      queues[kind].append((permit, wait))
+      queues[queueIndex].append((permit, wait))
       pump(after: .zero)
     }
   }
@@ -63,20 +65,20 @@ package final class WriteThrottle {
     guard !isPolling, !queues.allSatisfy(\.isEmpty) else { return }
     isPolling = true
     _ = clock.requestWaits.begin(.request, until: clock.now + delay, onTimeout: ()) { [self] in
-      let (own, busy) = weights()
-      permits.removeAll { $0.until <= clock.now }
-      release(0) { _ in busy <= own || permits.count < 4 * own }
-      release(1) { busy <= own || startBulk($0.bytes) }
+      let (weight, activeWeight) = weights()
+      permits.removeAll { $0.expiry <= clock.now }
+      release(0) { _ in activeWeight <= weight || permits.count < 4 * weight }
+      release(1) { activeWeight <= weight || startBulk($0.bytes) }
       isPolling = false
       pump(after: WriteThrottle.pollInterval)
     }
   }
 
-  private func release(_ kind: Int, while mayStart: (Permit) -> Bool) {
-    while let (permit, wait) = queues[kind].first, permit.isAbandoned || mayStart(permit) {
-      queues[kind].removeFirst()
+  private func release(_ queueIndex: Int, while mayStart: (Permit) -> Bool) {
+    while let (permit, wait) = queues[queueIndex].first, permit.isAbandoned || mayStart(permit) {
+      queues[queueIndex].removeFirst()
       if permit.isAbandoned { continue }
-      permit.until = clock.now + WriteThrottle.permitLifetime
+      permit.expiry = clock.now + WriteThrottle.permitLifetime
       permits.append(permit)
       clock.requestWaits.end(wait, with: true)
     }
