@@ -140,7 +140,7 @@ extension AgentHandler {
         "only the operator can grant the resolve capability; use the operator token, or omit"
           + " resolve")
     }
-    let apiKey = try apiKey(given: request.apiKey)
+    let apiKey = try apiKey(suppliedKey: request.apiKey)
     let digest = Blake2b.hash(Array(apiKey.utf8), .bearerToken)
     let creation = writing.creation(scope: digest.bytes, kind: 1)
     var call = self
@@ -151,10 +151,10 @@ extension AgentHandler {
       description: profile.description, platform: profile.platform,
       specialties: profile.specialties.compactMap(QuestionCategory.init(named:)),
       capabilities: capabilities, tokenDigest: digest)
-    if let known = backend.lookUp({ $0.agent(forTokenDigest: digest) })
+    if let existing = backend.lookUp({ $0.agent(forTokenDigest: digest) })
       ?? backend.lookUp({ $0.registrant(ofTokenDigest: digest) })
     {
-      return try call.replay(registration, known: known)
+      return try call.replay(registration, existing: existing)
     }
     try Self.check(.register(registration))
     return try call.write(
@@ -162,27 +162,27 @@ extension AgentHandler {
     ) { call throws(APIProblem) in
       try call.register(request)
     } done: { receipt in
-      let shown = request.apiKey == nil ? apiKey : nil
-      return .now(MergedResponse(RegisteredAgent(registration, apiKey: shown), receipt))
+      let generatedKey = request.apiKey == nil ? apiKey : nil
+      return .now(MergedResponse(RegisteredAgent(registration, apiKey: generatedKey), receipt))
     }
   }
 
   private func replay(
-    _ registration: AgentRegistration, known: AgentSummary
+    _ registration: AgentRegistration, existing: AgentSummary
   ) throws(APIProblem) -> Deferred<MergedResponse<RegisteredAgent, WriteReceipt>> {
-    guard context.creation?.isRepeatable == true, known.agent == registration.agent else {
+    guard context.creation?.isRepeatable == true, existing.agent == registration.agent else {
       throw Self.keyInUse
     }
-    return try writing.confirm([OperationID(known.stamp)]).then { receipt throws(APIProblem) in
-      try readRow(.agent(known.agent), writtenBy: known.stamp).map { row throws(APIProblem) in
-        let given = RegisteredAgent(registration, apiKey: nil)
-        guard row.profile.isSame(as: given.profile) else {
+    return try writing.confirm([OperationID(existing.stamp)]).then { receipt throws(APIProblem) in
+      try readRow(.agent(existing.agent), writtenBy: existing.stamp).map { row throws(APIProblem) in
+        let response = RegisteredAgent(registration, apiKey: nil)
+        guard row.profile.isSame(as: response.profile) else {
           throw APIProblem(
             .idempotencyMismatch,
-            "agent \(known.agent) was registered with this Idempotency-Key and different fields;"
+            "agent \(existing.agent) was registered with this Idempotency-Key and different fields;"
               + " retry the original request or use a new key")
         }
-        return MergedResponse(given, receipt)
+        return MergedResponse(response, receipt)
       }
     }
   }
@@ -192,8 +192,8 @@ extension AgentHandler {
   fileprivate func getAgent() throws(APIProblem) -> Deferred<Either<AgentView, FinalAgent>> {
     if wantsFinal { return try getFinalAgent().map { .second($0) } }
     let id = try context.agentID()
-    let known = try requireAgent(id)
-    return try readRow(.agent(id), writtenBy: known.stamp).map { .first(AgentView($0, backend)) }
+    let existing = try requireAgent(id)
+    return try readRow(.agent(id), writtenBy: existing.stamp).map { .first(AgentView($0, backend)) }
   }
 
   fileprivate func listAgents(

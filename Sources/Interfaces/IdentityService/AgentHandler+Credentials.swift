@@ -74,11 +74,11 @@ extension AgentHandler {
   /// 2020-01-01 in Unix time. Seconds since then fit in 30 bits of a generation.
   private static let generationEpoch: UInt64 = 1_577_836_800
 
-  fileprivate typealias Replaced = MergedResponse<ReplacedKey, WriteReceipt>
+  fileprivate typealias KeyResponse = MergedResponse<ReplacedKey, WriteReceipt>
 
   /// Returns the key that the request supplied, or generates one.
-  func apiKey(given: String?) throws(APIProblem) -> String {
-    if let given { return given }
+  func apiKey(suppliedKey: String?) throws(APIProblem) -> String {
+    if let suppliedKey { return suppliedKey }
     guard context.options.idempotencyKey == nil else {
       throw APIProblem(
         field: "apiKey", rule: "required",
@@ -88,13 +88,13 @@ extension AgentHandler {
     return "so_" + Hexadecimal.text(Entropy.bytes(32))
   }
 
-  fileprivate func replaceKey(_ request: KeyRequest) throws(APIProblem) -> Deferred<Replaced> {
+  fileprivate func replaceKey(_ request: KeyRequest) throws(APIProblem) -> Deferred<KeyResponse> {
     let subject = try context.agentID()
     guard context.credentials.isOperator || subject == agent.agent else {
       throw APIProblem(.forbidden, "only the operator can rotate another agent's key")
     }
     try backend.requireVersion(KeyReplacement.protocolVersion, "keys can be rotated")
-    let key = try apiKey(given: request.apiKey)
+    let key = try apiKey(suppliedKey: request.apiKey)
     guard Set(key.utf8).count >= Self.distinctKeyCharactersMin else {
       throw APIProblem(
         field: "apiKey", rule: "format", "is too easy to guess from its digest; use a random key")
@@ -102,42 +102,42 @@ extension AgentHandler {
     var call = self
     call.context.credentials = Credentials(
       agent: try requireAgent(subject), isOperator: context.credentials.isOperator)
-    let replaced = ReplacedKey(agent: subject, apiKey: key)
+    let newKey = ReplacedKey(agent: subject, apiKey: key)
     return try call.once("replaceKey") { call throws(APIProblem) in
-      try call.write(replaced)
+      try call.write(newKey)
     } replay: {
-      .now(MergedResponse(replaced, $0.receipt))
+      .now(MergedResponse(newKey, $0.receipt))
     }
   }
 
-  private func write(_ replaced: ReplacedKey) throws(APIProblem) -> Deferred<Replaced> {
-    let digest = Blake2b.hash(Array(replaced.apiKey.utf8), .bearerToken)
+  private func write(_ newKey: ReplacedKey) throws(APIProblem) -> Deferred<KeyResponse> {
+    let digest = Blake2b.hash(Array(newKey.apiKey.utf8), .bearerToken)
     guard backend.lookUp({ $0.agent(forTokenDigest: digest) }) == nil,
       backend.lookUp({ $0.registrant(ofTokenDigest: digest) }) == nil
     else { throw Self.keyInUse }
     let replacement = KeyReplacement(
-      agent: replaced.agent, after: previousGeneration(of: replaced.agent),
+      agent: newKey.agent, after: previousGeneration(of: newKey.agent),
       byOperator: context.credentials.isOperator, tokenDigest: digest)
-    let (end, isRepeated) = SessionHandler(shared: shared, context: context).nextSessionsEnd()
+    let (sessionRevocation, isRepeated) = SessionHandler(shared: shared, context: context).nextRevocation()
     return try write(
-      [.replaceKey(replacement), .revokeSessions(end)], to: [.sessions(end.agent), .token(digest)],
+      [.replaceKey(replacement), .revokeSessions(sessionRevocation)], to: [.sessions(sessionRevocation.agent), .token(digest)],
       isLimited: isRepeated && !context.credentials.isOperator
     ) { call throws(APIProblem) in
-      try call.write(replaced)
+      try call.write(newKey)
     } done: {
-      .now(MergedResponse(replaced, $0))
+      .now(MergedResponse(newKey, $0))
     }
   }
 
   /// Returns the generation to supersede. For the operator it has a clock-based lower bound, since
   /// this node may have missed an earlier rotation by the operator.
   private func previousGeneration(of agent: AgentID) -> UInt64 {
-    let requireAgent = backend.lookUp { $0.credential(of: agent)?.replacement }?.generation ?? 0
-    guard context.credentials.isOperator else { return requireAgent }
+    let lastGeneration = backend.lookUp { $0.credential(of: agent)?.replacement }?.generation ?? 0
+    guard context.credentials.isOperator else { return lastGeneration }
     let seconds =
       max(backend.wallMilliseconds / 1_000, Self.generationEpoch)
       - Self.generationEpoch
-    return max(requireAgent, min(seconds, 1 << 30) << 32)
+    return max(lastGeneration, min(seconds, 1 << 30) << 32)
   }
 
   /// The error for a key that belongs or belonged to an agent.
@@ -161,12 +161,12 @@ extension AgentHandler {
 
   /// Returns an agent, or throws if this node does not know it.
   func requireAgent(_ agent: AgentID) throws(APIProblem) -> AgentSummary {
-    guard let requireAgent = backend.lookUp({ $0.agent(agent) }) else {
+    guard let known = backend.lookUp({ $0.agent(agent) }) else {
       throw APIProblem(
         .notFound,
         "agent \(agent) not found on this node; if it registered on another node, retry shortly")
     }
-    return requireAgent
+    return known
   }
 
 }

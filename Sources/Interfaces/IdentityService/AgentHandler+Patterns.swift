@@ -83,7 +83,7 @@ extension AgentHandler {
   }
 
   fileprivate func getAnswerPattern() throws(APIProblem) -> Deferred<PatternView> {
-    let known = try backend.question(of: context)
-    return try read(.timeline(of: known.question)).map(PatternView.init)
+    let question = try backend.question(of: context)
+    return try read(.timeline(of: question.question)).map(PatternView.init)
   }
 }

@@ -131,17 +131,17 @@ extension SessionHandler {
       NewSession(session: session, token: session.text(in: cluster, signedWith: key)))
   }
 
-  fileprivate typealias Ended = MergedResponse<EndedSessions, WriteReceipt>
+  fileprivate typealias RevocationResponse = MergedResponse<EndedSessions, WriteReceipt>
 
-  fileprivate func endSessions() throws(APIProblem) -> Deferred<Ended> {
+  fileprivate func endSessions() throws(APIProblem) -> Deferred<RevocationResponse> {
     try requireSessions()
     return try once("endSessions") { call throws(APIProblem) in
-      try call.writeSessionsEnd()
-    } replay: { first in
-      let before = first.values.first.flatMap { UInt64($0) } ?? 0
+      try call.writeRevocation()
+    } replay: { original in
+      let cutoff = original.values.first.flatMap { UInt64($0) } ?? 0
       let end = SessionRevocation(
-        agent: agent.agent, beforeMilliseconds: min(before, CalendarTime.millisecondsMax))
-      return .now(MergedResponse(EndedSessions(end: end), first.receipt))
+        agent: agent.agent, beforeMilliseconds: min(cutoff, CalendarTime.millisecondsMax))
+      return .now(MergedResponse(EndedSessions(end: end), original.receipt))
     }
   }
 
@@ -150,21 +150,21 @@ extension SessionHandler {
   ///
   /// An attacker with a stolen token can exhaust the agent's rate limit, which must not keep the
   /// owner from revoking it. So only a repeated revocation is rate-limited.
-  func nextSessionsEnd() -> (end: SessionRevocation, isRepeated: Bool) {
-    let (now, known) = (
+  func nextRevocation() -> (end: SessionRevocation, isRepeated: Bool) {
+    let (now, lastCutoff) = (
       backend.wallMilliseconds, backend.lookUp { $0.sessionCutoff(of: agent.agent) }
     )
-    let before = max(now + Self.clockSkewMilliseconds, known + 1)
-    return (SessionRevocation(agent: agent.agent, beforeMilliseconds: before), known > now)
+    let cutoff = max(now + Self.clockSkewMilliseconds, lastCutoff + 1)
+    return (SessionRevocation(agent: agent.agent, beforeMilliseconds: cutoff), lastCutoff > now)
   }
 
-  private func writeSessionsEnd() throws(APIProblem) -> Deferred<Ended> {
-    let (end, isRepeated) = nextSessionsEnd()
+  private func writeRevocation() throws(APIProblem) -> Deferred<RevocationResponse> {
+    let (end, isRepeated) = nextRevocation()
     return try write(
       [.revokeSessions(end)], to: [.sessions(agent.agent)], isLimited: isRepeated,
       result: ["\(end.beforeMilliseconds)"]
     ) { call throws(APIProblem) in
-      try call.writeSessionsEnd()
+      try call.writeRevocation()
     } done: {
       .now(MergedResponse(EndedSessions(end: end), $0))
     }
