@@ -23,19 +23,19 @@ struct FeedQuery: ChangeQuery {
     let answers = page.changes.lazy.map(\.value).filter {
       $0.table == LiveTables.answerSchema.number
     }
-    let joined = page.changes.flatMap { _, row in
+    let joins = page.changes.flatMap { _, row in
       table(of: row).joined.map { FinalRowQuery.row(table: $0.number, key: [row[0]]) }
     }
-    return [.row(table: Ledger.retentionSchema.number, key: Ledger.retentionHeightKey)] + joined
+    return [.row(table: Ledger.retentionSchema.number, key: Ledger.retentionHeightKey)] + joins
       + Set(answers.map { $0[9] }).map { .row(table: Ledger.laneSchema.number, key: [$0]) }
   }
 
-  func render(_ page: ChangePage, _ found: [[Row]], complete: ([Row]) throws -> [Row])
+  func render(_ page: ChangePage, _ lookupResults: [[Row]], complete: ([Row]) throws -> [Row])
     throws -> FeedPage
   {
-    let lanes = found.joined().filter { $0.table == Ledger.laneSchema.number }
+    let lanes = lookupResults.joined().filter { $0.table == Ledger.laneSchema.number }
     let nodes = Dictionary(lanes.map { ($0[0], $0[1]) }) { $1 }
-    var (page, joined, writer) = (page, found.dropFirst(), JSONWriter())
+    var (page, joinedRows, writer) = (page, lookupResults.dropFirst(), JSONWriter())
     var json = [UInt8(ascii: "[")]
     for start in stride(from: 0, to: page.changes.count, by: Self.chunkRows) {
       guard json.count < PageLimits.bytesMax else {
@@ -45,18 +45,18 @@ struct FeedQuery: ChangeQuery {
       let chunk = page.changes[start...].prefix(Self.chunkRows)
       for (change, row) in zip(chunk, try complete(chunk.map(\.value))) {
         let table = table(of: row)
-        if let values = try table.values(FeedTable.Source(row: row, joined: joined, nodes: nodes)) {
+        if let values = try table.values(FeedTable.Source(row: row, joined: joinedRows, nodes: nodes)) {
           writer.reset()
           write(values, of: table, at: change.cursor, to: &writer)
           if json.count > 1 { json.append(UInt8(ascii: ",")) }
           json += writer.bytes
         }
-        joined = joined.dropFirst(table.joined.count)
+        joinedRows = joinedRows.dropFirst(table.joined.count)
       }
     }
     json.append(UInt8(ascii: "]"))
     return FeedPage(
-      page, changes: json, retentionHeight: UInt64(found[0].first?.number(2) ?? 0))
+      page, changes: json, retentionHeight: UInt64(lookupResults[0].first?.number(2) ?? 0))
   }
 
   private func table(of row: Row) -> FeedTable {

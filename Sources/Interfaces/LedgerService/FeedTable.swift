@@ -9,7 +9,7 @@ internal import ServiceKit
 internal import Operations
 internal import AnswerCore
 
-/// A table of the change feed. The list of them is the allowlist: no other column leaves a node.
+/// A table of the change feed. `all` is the export allowlist: the feed exposes no other column.
 package struct FeedTable: Sendable {
   /// The type of a column. All but numbers and lists are JSON strings.
   package enum Kind: Sendable { case id, word, words, text, texts, integer, decimal, time }
@@ -103,7 +103,7 @@ package struct FeedTable: Sendable {
     return [
       row.posting.question, row.agent, HexadecimalBytes(row.key.bytes), text.value, text.content,
       text.reasoning, text.confidence, text.stake,
-      digits($0.nodes[.bytes(row.stamp.lane.digest.bytes)]), time(row.stamp),
+      hexadecimal($0.nodes[.bytes(row.stamp.lane.digest.bytes)]), time(row.stamp),
     ]
   }
 
@@ -145,13 +145,13 @@ package struct FeedTable: Sendable {
     let (lifecycle, outcome) = try (
       Ledger.lifecycle($0.row), $0.joined(0).map { try Ledger.outcome($0) }
     )
-    let decided =
+    let decisionTime =
       $0.joined(1).map { UInt64($0.number(4)) } ?? (lifecycle.isOver ? lifecycle.ends : nil)
     return [
       try $0.row.identifier(0) as QuestionID, lifecycle.phase.name, UInt32(lifecycle.round),
       lifecycle.winner.map { HexadecimalBytes($0.bytes) },
       Millionths(Int64(lifecycle.marginMillionths)),
-      outcome.map { Millionths(Int64($0.certaintyMillionths)) }, decided.map(time),
+      outcome.map { Millionths(Int64($0.certaintyMillionths)) }, decisionTime.map(time),
     ]
   }
 
@@ -177,8 +177,8 @@ package struct FeedTable: Sendable {
     ["height": .integer, "hash": .word, "at": .time, "proposer": .word, "executed_root": .word]
   ) {
     [
-      $0.row.number(0), digits($0.row[1]), time(UInt64($0.row.number(2))), digits($0.row[3]),
-      digits($0.row[4]),
+      $0.row.number(0), hexadecimal($0.row[1]), time(UInt64($0.row.number(2))), hexadecimal($0.row[3]),
+      hexadecimal($0.row[4]),
     ]
   }
 
@@ -188,7 +188,7 @@ package struct FeedTable: Sendable {
     Timestamp(min(milliseconds, CalendarTime.millisecondsMax))
   }
 
-  private static func digits(_ value: ColumnValue?) -> HexadecimalBytes? {
+  private static func hexadecimal(_ value: ColumnValue?) -> HexadecimalBytes? {
     if case .bytes(let bytes)? = value { HexadecimalBytes(bytes) } else { nil }
   }
 }

@@ -238,11 +238,11 @@ extension LedgerHandler {
     MergedResponse<ChangedExporter, WriteReceipt>
   > {
     let (name, ledger) = try (exporterName(), finalLedger())
-    let known = backend.finalSummary.retention.exporters
-    var height = known[name]?.height ?? 0
+    let exporters = backend.finalSummary.retention.exporters
+    var height = exporters[name]?.height ?? 0
     if let text = request.cursor { height = try cursor(text, field: "cursor").height }
-    guard known[name] != nil || known.count < Retention.exportersMax else {
-      throw APIProblem(.limitReached, "\(known.count) exporters are registered; unregister one")
+    guard exporters[name] != nil || exporters.count < Retention.exportersMax else {
+      throw APIProblem(.limitReached, "\(exporters.count) exporters are registered; unregister one")
     }
     return try deferredRead { ledger.ledgerBlocks(from: max(height, 1), count: 1, completion: $0) }
       .then {
@@ -268,15 +268,15 @@ extension LedgerHandler {
     var call = self
     // Only the ledger knows exporters, so a lower level would promise nothing.
     call.context.options.consistency = context.options.consistency ?? WriteLevel.final.rawValue
-    let changed = ChangedExporter(name: name)
+    let response = ChangedExporter(name: name)
     return try call.once(action, about: Array(name.utf8)) { call throws(APIProblem) in
       try call.write([.retention(operation)], to: []) { call throws(APIProblem) in
         try call.write(operation, of: name, action: action)
       } done: {
-        .now(MergedResponse(changed, $0))
+        .now(MergedResponse(response, $0))
       }
     } replay: {
-      .now(MergedResponse(changed, $0.receipt))
+      .now(MergedResponse(response, $0.receipt))
     }
   }
 }
