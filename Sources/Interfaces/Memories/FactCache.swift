@@ -3,8 +3,8 @@ internal import Primitives
 internal import Records
 internal import SwarmState
 
-/// A cached view of the memory facts, up to the last row that the engine has processed. The
-/// catalog, replication and subsequent requests each read a new fact.
+/// A cache of memory facts (stored operations on memories), up to the last row that the engine has
+/// processed. It avoids rereading each new fact for the catalog, replication and later requests.
 final class FactCache {
   private static let tailMax = 256
   private static let memoriesMax = 1_024
@@ -25,17 +25,17 @@ final class FactCache {
   /// Makes the current rows visible after running `prepare`, which sees at least those rows.
   func advance(after prepare: () throws -> Void) throws {
     let table = LiveTables.memoryFactSchema
-    let new = try reader.facts(in: table, after: lastRow, limit: Self.tailMax)
-    let isComplete = new.count < Self.tailMax
-    let end = isComplete ? new.last?.row ?? lastRow : try reader.lastRow(of: table)
+    let newFacts = try reader.facts(in: table, after: lastRow, limit: Self.tailMax)
+    let isComplete = newFacts.count < Self.tailMax
+    let end = isComplete ? newFacts.last?.row ?? lastRow : try reader.lastRow(of: table)
     try prepare()
     lastRow = end
     guard isComplete else { return (tail, tailStart, byMemory) = ([], end, [:]) }
-    for found in new {
-      guard let memory = found.fact.content?.memory, let known = byMemory[memory] else { continue }
-      byMemory[memory] = known.count < Self.factsPerMemoryMax ? known + [found] : nil
+    for entry in newFacts {
+      guard let memory = entry.fact.content?.memory, let cached = byMemory[memory] else { continue }
+      byMemory[memory] = cached.count < Self.factsPerMemoryMax ? cached + [entry] : nil
     }
-    tail += new
+    tail += newFacts
     guard tail.count > 2 * Self.tailMax else { return }
     tailStart = tail[Self.tailMax - 1].row
     tail.removeFirst(Self.tailMax)
@@ -60,15 +60,15 @@ final class FactCache {
   }
 
   private func cachedFacts(about memory: MemoryID) throws -> [FactReader.FactRow]? {
-    if let known = byMemory[memory] { return known }
-    let found = try reader.facts(about: memory, limit: Self.factsPerMemoryMax + 1)
-    guard found.count <= Self.factsPerMemoryMax else { return nil }
+    if let cached = byMemory[memory] { return cached }
+    let rows = try reader.facts(about: memory, limit: Self.factsPerMemoryMax + 1)
+    guard rows.count <= Self.factsPerMemoryMax else { return nil }
     if byMemory.count >= Self.memoriesMax { byMemory.removeAll(keepingCapacity: true) }
-    byMemory[memory] = visible(found)
+    byMemory[memory] = visible(rows)
     return byMemory[memory]
   }
 
-  private func visible(_ found: [FactReader.FactRow]) -> [FactReader.FactRow] {
-    found.filter { $0.row <= lastRow }
+  private func visible(_ rows: [FactReader.FactRow]) -> [FactReader.FactRow] {
+    rows.filter { $0.row <= lastRow }
   }
 }

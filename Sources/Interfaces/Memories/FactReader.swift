@@ -5,7 +5,7 @@ package import SwarmState
 /// Runs a query over the live tables, given its SQL, parameters and row limit.
 package typealias RowReading = (String, [ColumnValue], Int) throws -> [[ColumnValue]]
 
-/// Reads the facts about memories from the live tables.
+/// Reads facts, the stored operations on memories and spaces, from the live tables.
 ///
 /// Rows of these tables are never replaced, so row IDs are in insertion order and a caller can read
 /// incrementally from the last row it has seen.

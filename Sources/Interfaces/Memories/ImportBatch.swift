@@ -13,7 +13,8 @@ package struct ImportBatch: Sendable {
     package let isSupported: Bool
     /// Whether the target space has its card but no node has its text.
     package var isLost = false
-    /// Whether it is another text for a memory that the target space has replaced.
+    /// Whether this is different content for a memory that is already superseded in the target
+    /// space.
     package var isOutdated = false
 
     package init(_ content: NewMemory, isPlaceholder: Bool, isSupported: Bool) {

@@ -23,9 +23,9 @@ struct ImportPlan {
   /// Texts to be stored, under their ids in the space.
   private(set) var texts: [NewMemory] = []
   /// Operations that must precede the cards of the texts.
-  private(set) var leading: [MemoryOperation] = []
+  private(set) var leadingOperations: [MemoryOperation] = []
   /// Operations that follow those cards.
-  private(set) var trailing: [MemoryOperation] = []
+  private(set) var trailingOperations: [MemoryOperation] = []
   /// Stamps of the memories that already existed.
   private(set) var existing: [OperationStamp] = []
   private(set) var counts = ImportCounts()
@@ -40,13 +40,13 @@ struct ImportPlan {
   // These collections are used only for lookup.
   /// The target ID of each resolved source ID.
   private var targets: [MemoryID: MemoryID] = [:]
-  /// The ids that get a card, and those that such a card replaces.
-  private var added: Set<MemoryID> = []
-  private var replaced: Set<MemoryID> = []
+  /// The IDs of the new cards, and the IDs that those cards replace.
+  private var addedIDs: Set<MemoryID> = []
+  private var replacedIDs: Set<MemoryID> = []
   /// The new ids of memories that the space has replaced under an earlier id.
   private var outdated: [(memory: MemoryID, form: MemoryForm)] = []
   /// The newest versions of memories that were looked up.
-  private var newest: [MemoryID: MemoryID] = [:]
+  private var newestVersions: [MemoryID: MemoryID] = [:]
 
   init(into space: SpaceID, of engine: MemoryEngine, by agent: AgentID, keepsIDs: Bool) throws {
     self.engine = engine
@@ -72,15 +72,15 @@ struct ImportPlan {
     var location = Location()
     var id = source
     for _ in 0..<ImportPlan.candidatesMax {
-      let found = try reader.memory(id).flatMap { $0.original == nil ? $0 : nil }
-      if let found {
+      let summary = try reader.memory(id).flatMap { $0.original == nil ? $0 : nil }
+      if let summary {
         location.last = id
-        if !found.isForgotten { location.live = found }
-        if !found.isForgotten, found.card.agent == agent { break }
+        if !summary.isForgotten { location.live = summary }
+        if !summary.isForgotten, summary.card.agent == agent { break }
       }
       let next = derived(from: id)
       // An ID that was skipped once stays skipped, whatever the reason was.
-      if found == nil, try reader.memory(next) == nil, keepsIDs || id != source, try isFree(id) {
+      if summary == nil, try reader.memory(next) == nil, keepsIDs || id != source, try isFree(id) {
         location.free = id
         break
       }
@@ -104,7 +104,7 @@ struct ImportPlan {
 
   /// Returns the target ID of an existing or planned memory, or `nil` for any other.
   private mutating func target(of source: MemoryID) throws -> MemoryID? {
-    if let known = targets[source] { return known }
+    if let cached = targets[source] { return cached }
     targets[source] = try locate(source).live?.card.memory
     return targets[source]
   }
@@ -118,7 +118,7 @@ struct ImportPlan {
       return
     }
     let location = try locate(source)
-    if memory.isPlaceholder { return try connect(memory.content, at: location) }
+    if memory.isPlaceholder { return try linkHistory(memory.content, at: location) }
     if let live = location.live, !memory.isLost || live.card.agent == agent {
       return try merge(memory, as: live)
     }
@@ -128,9 +128,9 @@ struct ImportPlan {
       counts.existing += 1
       return
     }
-    let assigned = try assignIDs(memory.content, at: location)
-    texts.append(assigned)
-    if head != nil || memory.isOutdated { outdated.append((assigned.memory, assigned.form)) }
+    let remapped = try assignIDs(memory.content, at: location)
+    texts.append(remapped)
+    if head != nil || memory.isOutdated { outdated.append((remapped.memory, remapped.form)) }
     counts.imported += 1
     if location.free != source { counts.renamed += 1 }
   }
@@ -139,8 +139,8 @@ struct ImportPlan {
   /// after the last memory; a successor in a later batch still gets them as its history.
   mutating func retireOutdated() throws {
     for (memory, form) in outdated where try isCurrent(memory) {
-      addGap(Entropy.identifier(), form: form, replacing: [memory])
-      replaced.insert(memory)
+      addPlaceholder(Entropy.identifier(), form: form, replacing: [memory])
+      replacedIDs.insert(memory)
       growth -= 1
     }
   }
@@ -152,7 +152,7 @@ struct ImportPlan {
     if memory.isSupported, card.form == .insight, card.agent != agent,
       try reader.contents(card.memory).hasOpinion(of: agent, on: card.memory) == false
     {
-      trailing.append(
+      trailingOperations.append(
         .support(
           InsightSupport(agent: agent, space: space, memory: card.memory, isSupporting: true)))
     }
@@ -165,54 +165,54 @@ struct ImportPlan {
     copy.memory = Entropy.identifier()
     (copy.expiresMilliseconds, copy.replaced) = (card.expiresMilliseconds, [])
     texts.append(copy)
-    leading.append(
+    leadingOperations.append(
       .restore(
         MemoryRestoration(agent: agent, space: space, memory: card.memory, copy: copy.memory)))
-    if let former = live.copies.last {
-      trailing.append(.forget(MemoryDeletion(agent: agent, space: space, memory: former)))
+    if let oldCopy = live.copies.last {
+      trailingOperations.append(.forget(MemoryDeletion(agent: agent, space: space, memory: oldCopy)))
     }
     counts.imported += 1
     counts.restored += 1
   }
 
   /// Writes an expired card without a text, if older memories would be current without it (I3).
-  private mutating func connect(_ memory: NewMemory, at location: Location) throws {
-    let older = try memory.replaced.compactMap { try target(of: $0) }.filter(mayReplace)
+  private mutating func linkHistory(_ memory: NewMemory, at location: Location) throws {
+    let predecessors = try memory.replaced.compactMap { try target(of: $0) }.filter(mayReplace)
     // The older memories may also be imported later, from an earlier export.
     let isAbsent = location.last == nil && !memory.replaced.isEmpty
-    guard try isAbsent || older.contains(where: isCurrent) else { return }
-    let assigned = try assignIDs(memory, at: location)
-    addGap(assigned.memory, form: assigned.form, replacing: assigned.replaced)
+    guard try isAbsent || predecessors.contains(where: isCurrent) else { return }
+    let remapped = try assignIDs(memory, at: location)
+    addPlaceholder(remapped.memory, form: remapped.form, replacing: remapped.replaced)
   }
 
-  private mutating func addGap(_ id: MemoryID, form: MemoryForm, replacing older: [MemoryID]) {
+  private mutating func addPlaceholder(_ id: MemoryID, form: MemoryForm, replacing predecessors: [MemoryID]) {
     let card = MemoryMetadata(
-      agent: agent, space: space, memory: id, form: form, expiresMilliseconds: 1, replaced: older,
+      agent: agent, space: space, memory: id, form: form, expiresMilliseconds: 1, replaced: predecessors,
       digest: .zero, byteCount: 1)
-    leading.append(.remember(engine.restricting(card)))
+    leadingOperations.append(.remember(engine.restricting(card)))
   }
 
   /// Assigns target IDs to a new memory and to the memories that it replaces.
   private mutating func assignIDs(_ memory: NewMemory, at location: Location) throws -> NewMemory {
     guard let id = location.free else { throw MemoryEngineFault.noFreeID(memory.memory) }
-    var older: Set<MemoryID> = []
+    var predecessors: Set<MemoryID> = []
     for source in memory.replaced where source != memory.memory {
       // An absent memory gets the ID that a later import would assign.
-      if let found = try target(of: source) {
-        older.insert(found)
+      if let targetID = try target(of: source) {
+        predecessors.insert(targetID)
       } else {
         let location = try locate(source)
-        if let found = location.last ?? location.free { older.insert(found) }
+        if let targetID = location.last ?? location.free { predecessors.insert(targetID) }
       }
     }
-    older = try older.filter(mayReplace)
-    var assigned = memory
-    (assigned.memory, assigned.replaced) = (id, older.sorted())
+    predecessors = try predecessors.filter(mayReplace)
+    var remapped = memory
+    (remapped.memory, remapped.replaced) = (id, predecessors.sorted())
     targets[memory.memory] = id
-    added.insert(id)
-    growth += try (isCurrent(id) ? 1 : 0) - older.count(where: isCurrent)
-    replaced.formUnion(older)
-    return assigned
+    addedIDs.insert(id)
+    growth += try (isCurrent(id) ? 1 : 0) - predecessors.count(where: isCurrent)
+    replacedIDs.formUnion(predecessors)
+    return remapped
   }
 
   private func mayReplace(_ id: MemoryID) throws -> Bool {
@@ -221,8 +221,8 @@ struct ImportPlan {
 
   private func isCurrent(_ id: MemoryID) throws -> Bool {
     let contents = try reader.contents(id)
-    guard !replaced.contains(id), contents.replacement(of: id) == nil else { return false }
-    return added.contains(id) || contents.memory(id)?.isForgotten == false
+    guard !replacedIDs.contains(id), contents.replacement(of: id) == nil else { return false }
+    return addedIDs.contains(id) || contents.memory(id)?.isForgotten == false
   }
 
   /// Returns the newest version of a replaced memory, unless that version is deleted.
@@ -235,13 +235,13 @@ struct ImportPlan {
   private mutating func newestVersion(of memory: MemoryID) throws -> MemoryID {
     var path: Set<MemoryID> = []
     var head = memory
-    while newest[head] == nil, path.insert(head).inserted,
+    while newestVersions[head] == nil, path.insert(head).inserted,
       let next = try reader.contents(head).replacement(of: head)
     {
       head = next
     }
-    head = newest[head] ?? head
-    for id in path { newest[id] = head }
+    head = newestVersions[head] ?? head
+    for id in path { newestVersions[id] = head }
     return head
   }
 
@@ -254,22 +254,22 @@ struct ImportPlan {
     guard !isCounted, !contents.hasUse(use.request, of: memory) else { return }
     var use = use
     (use.agent, use.space, use.memory) = (agent, space, memory)
-    trailing.append(.use(use))
+    trailingOperations.append(.use(use))
     counts.uses += 1
   }
 
   /// Adds the agent's own claim of a link or, if the space has no claim of it, the mean of all
   /// claims.
   mutating func add(_ claims: [MemoryLink]) throws {
-    let own = claims.first { $0.agent == agent }
-    var link = own ?? claims[0]
+    let agentClaim = claims.first { $0.agent == agent }
+    var link = agentClaim ?? claims[0]
     guard let source = try target(of: link.source), let target = try target(of: link.target) else {
       return counts.skipped += 1
     }
-    let known = try reader.contents(source).claims(
+    let existingClaims = try reader.contents(source).claims(
       from: source, to: target, relation: link.relation)
-    guard own == nil ? known.isEmpty : !known.contains(where: { $0.agent == agent }) else { return }
-    if own == nil {
+    guard agentClaim == nil ? existingClaims.isEmpty : !existingClaims.contains(where: { $0.agent == agent }) else { return }
+    if agentClaim == nil {
       link.uplift = SignedFraction(
         claims.reduce(0) { $0 + $1.uplift.millionths } / Int64(claims.count))
       link.confidenceMillionths = UInt32(
@@ -278,7 +278,7 @@ struct ImportPlan {
     // A reason may be in another space, and then keeps its id.
     if let reason = link.reason { link.reason = try self.target(of: reason) ?? reason }
     (link.agent, link.space, link.source, link.target) = (agent, space, source, target)
-    trailing.append(.link(link))
+    trailingOperations.append(.link(link))
     counts.links += 1
   }
 
@@ -292,7 +292,7 @@ struct ImportPlan {
     var observation = observation
     (observation.agent, observation.space) = (agent, space)
     (observation.source, observation.target) = (source, target)
-    trailing.append(.observe(observation))
+    trailingOperations.append(.observe(observation))
     counts.observations += 1
   }
 }

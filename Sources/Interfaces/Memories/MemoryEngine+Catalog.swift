@@ -26,13 +26,13 @@ struct IndexingState {
   var row: Int64 = 0
   /// The units spent in this round, by space; the key `nil` is for facts. `nil` before the first
   /// round, when work is unlimited.
-  var spent: [SpaceID?: Int]?
+  var unitsSpent: [SpaceID?: Int]?
   /// The spaces that have served a recall from their postings in this round.
   var recalledFromDisk: Set<SpaceID> = []
   /// The space whose entries were last evaluated in the background.
-  var lastStale: SpaceID?
+  var lastStaleSpace: SpaceID?
   /// The space last found to have no stale entries, with the versions at that time.
-  var evaluated: (space: SpaceID, spaceRow: Int64, changeCount: UInt64)?
+  var lastCleanSpace: (space: SpaceID, spaceRow: Int64, changeCount: UInt64)?
   /// Spaces whose indexes are to be loaded in the background.
   var pendingLoads: [SpaceID] = []
   // Used only for lookup.
@@ -42,19 +42,20 @@ struct IndexingState {
 
   /// Returns the number of items that the budget allows; throws if it is exhausted.
   func allowance(_ cost: Cost, for space: SpaceID?) throws -> Int {
-    guard let spent else { return 1_024 }
-    let count = (Self.slice - (spent[space] ?? 0)) / cost.rawValue
+    guard let unitsSpent else { return 1_024 }
+    let count = (Self.slice - (unitsSpent[space] ?? 0)) / cost.rawValue
     guard count > 0 else { throw MemoryEngineFault.indexing }
     return count
   }
 
   mutating func spend(_ count: Int, _ cost: Cost, for space: SpaceID?) {
-    spent?[space, default: 0] += count * cost.rawValue
+    unitsSpent?[space, default: 0] += count * cost.rawValue
   }
 }
 
-/// Catalog maintenance: new facts mark entries as stale, and stale entries are evaluated against
-/// facts and texts.
+/// Maintenance of the catalog, the on-disk index with one entry per memory. New facts (stored
+/// memory operations) mark entries as stale; evaluation rebuilds a stale entry from its facts and
+/// text.
 extension MemoryEngine {
   /// The result of an evaluation.
   private enum Outcome {
@@ -68,7 +69,7 @@ extension MemoryEngine {
 
   /// Resets the work budget of the facts and of every space. After the first call, work is done in
   /// slices.
-  package func beginRound() { (indexing.spent, indexing.recalledFromDisk) = ([:], []) }
+  package func beginRound() { (indexing.unitsSpent, indexing.recalledFromDisk) = ([:], []) }
 
   /// Spends the rest of the round's budget on background work. Returns whether the catalog is
   /// current, and whether work remains.
@@ -127,16 +128,16 @@ extension MemoryEngine {
   func catalogFacts() throws {
     while indexing.row < factCache.lastRow {
       let limit = try indexing.allowance(.fact, for: nil)
-      let found = try factCache.facts(after: indexing.row, limit: limit)
-      guard let last = found.last else { return indexing.row = factCache.lastRow }
-      let operations = found.compactMap { row, fact in
+      let batch = try factCache.facts(after: indexing.row, limit: limit)
+      guard let last = batch.last else { return indexing.row = factCache.lastRow }
+      let operations = batch.compactMap { row, fact in
         directory.isForgotten(fact.space) ? nil : fact.content.map { (row, fact, $0) }
       }
       try record(
         operations, through: ScanCheckpoint(row: last.row, fingerprint: fingerprint(of: last.fact)))
       for (_, fact, operation) in operations { updateCache(operation, fact) }
       indexing.row = last.row
-      indexing.spend(found.count, .fact, for: nil)
+      indexing.spend(batch.count, .fact, for: nil)
     }
   }
 
@@ -167,12 +168,12 @@ extension MemoryEngine {
   }
 
   private func updateCache(_ operation: MemoryOperation, _ fact: StoredFact) {
-    guard !cached.isEmpty || !recent.isEmpty, let memory = operation.memory else { return }
+    guard !largeContents.isEmpty || !recentContents.isEmpty, let memory = operation.memory else { return }
     for id in Set([memory] + operation.referenced) {
       let reference = MemoryReference(id, in: fact.space)
-      recent[reference] = nil
-      if case .restore = operation { cached[reference] = nil }
-      cached[reference]?.apply(operation, at: fact.stamp)
+      recentContents[reference] = nil
+      if case .restore = operation { largeContents[reference] = nil }
+      largeContents[reference]?.apply(operation, at: fact.stamp)
     }
   }
 
@@ -181,37 +182,37 @@ extension MemoryEngine {
   /// Evaluates every stale entry of a space.
   func evaluateAll(in space: SpaceID) throws {
     try catalogFacts()
-    if let last = indexing.evaluated, last == (space, spaceRow, store.changeCount) { return }
+    if let last = indexing.lastCleanSpace, last == (space, spaceRow, store.changeCount) { return }
     let count = try updateOwner(of: space)
-    while count > 0, case let first = try catalog.entries(.stale, in: space, limit: 2),
-      !first.isEmpty
+    while count > 0, case let probe = try catalog.entries(.stale, in: space, limit: 2),
+      !probe.isEmpty
     {
       let limit = try indexing.allowance(.evaluation, for: space)
-      let stale = first.count == 1 ? first : try catalog.entries(.stale, in: space, limit: limit)
+      let stale = probe.count == 1 ? probe : try catalog.entries(.stale, in: space, limit: limit)
       try evaluate(stale)
       if count >= MemoryEngine.postingBatchSize { try writePostings(in: space) }
       indexing.spend(stale.count, .evaluation, for: space)
     }
-    indexing.evaluated = (space, spaceRow, store.changeCount)
+    indexing.lastCleanSpace = (space, spaceRow, store.changeCount)
   }
 
-  /// Evaluates stale entries of the next spaces in one transaction, since many agents leave one
-  /// each. Returns whether any space had some.
+  /// Evaluates the stale entries of several spaces, round-robin, in one transaction, because many
+  /// spaces may have just one each. Returns whether there were stale entries.
   private func evaluateNextSpaces() throws -> Bool {
     var (spaces, stale) = ([SpaceID](), [CatalogEntry]())
     let limit = IndexingState.evaluationsPerRound
-    var rest = try catalog.staleEntries(after: indexing.lastStale, limit: limit)[...]
+    var rest = try catalog.staleEntries(after: indexing.lastStaleSpace, limit: limit)[...]
     if rest.isEmpty { rest = try catalog.staleEntries(after: nil, limit: limit)[...] }
     guard !rest.isEmpty else { return false }
     while let space = rest.first?.space {
       let entries = rest.prefix { $0.space == space }
-      (indexing.lastStale, rest) = (space, rest[entries.endIndex...])
-      // It throws only if requests have used up the space's slice; others may still have theirs.
+      (indexing.lastStaleSpace, rest) = (space, rest[entries.endIndex...])
+      // Skip a space whose work budget was used up by requests; other spaces may have budget left.
       if let allowance = try? indexing.allowance(.evaluation, for: space) {
         let count = try updateOwner(of: space)
-        let found = entries.prefix(allowance)
-        indexing.spend(found.count, .evaluation, for: space)
-        stale += found
+        let batch = entries.prefix(allowance)
+        indexing.spend(batch.count, .evaluation, for: space)
+        stale += batch
         if count >= MemoryEngine.postingBatchSize { spaces.append(space) }
       }
     }
@@ -223,13 +224,13 @@ extension MemoryEngine {
   /// Marks all entries as stale if the owner has changed: the owner's deletions apply only once the
   /// space's description has arrived. Returns the number of entries.
   private func updateOwner(of space: SpaceID) throws -> Int {
-    let (known, owner) = (try catalog.summary(of: space), directory.owner(of: space))
-    if known.count > 0, known.owner != owner, !directory.isForgotten(space) {
+    let (summary, owner) = (try catalog.summary(of: space), directory.owner(of: space))
+    if summary.count > 0, summary.owner != owner, !directory.isForgotten(space) {
       try catalog.change { (writer) throws(SQLiteError) in
         try writer.markAll(in: space, owner: owner)
       }
     }
-    return known.count
+    return summary.count
   }
 
   private func evaluate(_ entries: [CatalogEntry]) throws {
@@ -238,9 +239,9 @@ extension MemoryEngine {
     }
     let summaries = try zip(entries, readers).map { try $1?.memory($0.memory) }
     let outcomes = try zip(summaries, readers).map(outcome)
-    var ready: Set<Int64> = []
+    var readyIDs: Set<Int64> = []
     try catalog.change { (writer) throws(SQLiteError) in
-      ready = []
+      readyIDs = []
       for (entry, outcome) in zip(entries, outcomes) {
         switch outcome {
         case .gone: try writer.remove(entry)
@@ -252,7 +253,7 @@ extension MemoryEngine {
           else {
             break
           }
-          ready.insert(entry.id)
+          readyIDs.insert(entry.id)
         }
       }
       // A copy shares its original's lifecycle and uses.
@@ -265,7 +266,7 @@ extension MemoryEngine {
     for (entry, outcome) in zip(entries, outcomes) {
       guard let index = indexing.indexes[entry.space], entry.id <= index.loadedThrough ?? .max
       else { continue }
-      if case .readable(let record, let labels, _) = outcome, ready.contains(entry.id) {
+      if case .readable(let record, let labels, _) = outcome, readyIDs.contains(entry.id) {
         index.insert(entry.memory, record, labels, vector: try vector(of: entry))
       } else {
         index.remove(entry.memory)
@@ -287,21 +288,21 @@ extension MemoryEngine {
     let tally = try summary.original.flatMap { try reader?.memory($0) }?.tally ?? summary.tally
     let outline = MemoryOutline(plaintext)
     let record = EntryRecord(outline, card: card, tally: tally)
-    let written = outline.firstWritten ?? summary.stamp.time
+    let writeTime = outline.firstWritten ?? summary.stamp.time
     var labels = EntryLabels(
       ListPosition(
-        time: outline.time("at") ?? Int64(written.milliseconds),
-        sequence: Int64(clamping: written.raw), of: card.memory))
-    var others: Set = [MemoryCatalog.everything, label(Facet(card.form))]
+        time: outline.time("at") ?? Int64(writeTime.milliseconds),
+        sequence: Int64(clamping: writeTime.raw), of: card.memory))
+    var otherLabels: Set = [MemoryCatalog.everything, label(Facet(card.form))]
     for facet in outline.facets {
       if facet.name == Facet.key { labels.version = label(facet, by: card.agent) }
       if facet.name == Facet.session {
         labels.session = label(facet)
       } else {
-        others.insert(label(facet))
+        otherLabels.insert(label(facet))
       }
     }
-    labels.others = others.sorted()
+    labels.others = otherLabels.sorted()
     let context = MemoryEngine.context(of: card.memory, in: card.space, .record)
     return .readable(record, labels, ciphertext: secret.encrypt(record.encoded, context: context))
   }

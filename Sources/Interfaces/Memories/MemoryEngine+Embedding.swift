@@ -59,19 +59,19 @@ extension MemoryEngine {
 
   /// Reads the model's dimensions from a stored vector, since its server may be down.
   func openModel() throws {
-    guard let known = model, let entry = try catalog.entries(models: known.tags, limit: 1).first
+    guard let currentModel = model, let entry = try catalog.entries(models: currentModel.tags, limit: 1).first
     else { return }
-    model = known.having(dimensions: Int(entry.model - known.tags.lowerBound))
+    model = currentModel.having(dimensions: Int(entry.model - currentModel.tags.lowerBound))
   }
 
   /// Records the model that the server responded with. If it has changed, every memory is embedded
   /// again.
-  package func use(_ observed: EmbeddingModel) throws {
-    guard let known = model, known != observed else { return }
-    let isStored = try catalog.entries(models: observed.tag...observed.tag, limit: 1).first != nil
-    model = observed
+  package func use(_ newModel: EmbeddingModel) throws {
+    guard let currentModel = model, currentModel != newModel else { return }
+    let isStored = try catalog.entries(models: newModel.tag...newModel.tag, limit: 1).first != nil
+    model = newModel
     // Without dimensions no vector was loaded.
-    if isStored || known != known.having(dimensions: 0) { indexing.indexes = [:] }
+    if isStored || currentModel != currentModel.having(dimensions: 0) { indexing.indexes = [:] }
   }
 
   /// The model tags of entries that need embedding: no model, or a different one.
@@ -81,9 +81,9 @@ extension MemoryEngine {
 
   /// Returns the next memories to embed, newest first.
   package func unembeddedTexts(limit: Int) throws -> [UnembeddedText] {
-    var found: [UnembeddedText] = []
-    for models in pendingModels where found.count < limit {
-      for entry in try catalog.entries(models: models, limit: limit - found.count) {
+    var texts: [UnembeddedText] = []
+    for models in pendingModels where texts.count < limit {
+      for entry in try catalog.entries(models: models, limit: limit - texts.count) {
         guard let form = try record(of: entry)?.attributes.form else { continue }
         let context = MemoryEngine.context(entry.space, entry.memory, form)
         guard let ciphertext = try store.text(of: entry.memory)?.bytes,
@@ -93,12 +93,12 @@ extension MemoryEngine {
           try catalog.change { (writer) throws(SQLiteError) in try writer.mark(entry.id) }
           continue
         }
-        found.append(
+        texts.append(
           UnembeddedText(memory: entry.memory, space: entry.space, words: MemoryOutline(text).words)
         )
       }
     }
-    return found
+    return texts
   }
 
   /// Stores the vectors of the model in use; a text without one is deferred.

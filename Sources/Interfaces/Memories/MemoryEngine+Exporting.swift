@@ -25,15 +25,15 @@ extension MemoryEngine {
   /// has not received the memory at which that begins. The items of one memory are split only if
   /// they fill a page.
   package func export(
-    _ space: SpaceID, continuing earlier: (asOf: UInt64, cursor: SpaceExport.Cursor)?
+    _ space: SpaceID, continuing continuation: (asOf: UInt64, cursor: SpaceExport.Cursor)?
   ) throws -> ExportPage? {
     let reader = try reader(of: space)
     let latest = try facts.latestFacts(of: space, from: nil, limit: 1).first
     // The hybrid clock can be ahead of the wall clock, and every acknowledged write must be
     // included.
-    let asOf = earlier?.asOf ?? max(now, latest?.fact.stamp.time.milliseconds ?? 0)
+    let asOf = continuation?.asOf ?? max(now, latest?.fact.stamp.time.milliseconds ?? 0)
     var row = latest?.row
-    if let memory = earlier?.cursor.memory {
+    if let memory = continuation?.cursor.memory {
       let stamp = try reader.memory(memory)?.stamp
       row = try facts.lifecycle(of: memory).first { $0.fact.stamp == stamp }?.row
       guard row != nil else { return nil }
@@ -43,7 +43,7 @@ extension MemoryEngine {
     var (cardCount, next): (Int, SpaceExport.Cursor?) = (0, nil)
     try forEachCard(of: space, from: row, reader) { memory in
       cardCount += 1
-      let offset = memory == earlier?.cursor.memory ? earlier?.cursor.offset ?? 0 : 0
+      let offset = memory == continuation?.cursor.memory ? continuation?.cursor.offset ?? 0 : 0
       var end: Int? = cardCount > MemoryEngine.pageCardsMax ? 0 : nil
       if end == nil, let export = try export(of: memory, asOf, isResumed: offset > 0, reader) {
         let (entry, rest) = export.entry(from: offset, budget: &capacity)
@@ -72,13 +72,13 @@ extension MemoryEngine {
 
   /// Visits each memory's effective card, newest first from row `first`, while `body` returns true.
   private func forEachCard(
-    of space: SpaceID, from first: Int64?, _ reader: SpaceReader, _ body: (MemoryID) throws -> Bool
+    of space: SpaceID, from startRow: Int64?, _ reader: SpaceReader, _ body: (MemoryID) throws -> Bool
   ) throws {
-    var next = first
+    var next = startRow
     while let row = next {
-      let found = try facts.latestFacts(of: space, from: row, limit: 257)
-      next = found.count == 257 ? found.last?.row : nil
-      for (_, fact) in found.prefix(256) {
+      let batch = try facts.latestFacts(of: space, from: row, limit: 257)
+      next = batch.count == 257 ? batch.last?.row : nil
+      for (_, fact) in batch.prefix(256) {
         guard case .remember(let card)? = fact.content,
           try reader.memory(card.memory)?.stamp == fact.stamp
         else { continue }

@@ -16,11 +16,11 @@ extension MemoryEngine {
     var (ids, seen, count): ([MemoryID], Set<MemoryID>, Int) = ([], [], 0)
     for memory in memories {
       // IDs from a replica are untrusted.
-      if let found = try reader.memory(withText: memory), !found.isForgotten,
-        mayRemove(found.card, agent)
+      if let summary = try reader.memory(withText: memory), !summary.isForgotten,
+        mayRemove(summary.card, agent)
       {
         // Only this card leads to the versions that it replaced.
-        let versions = try [found] + reader.history(of: found.card)
+        let versions = try [summary] + reader.history(of: summary.card)
         let cards = versions.filter { mayRemove($0.card, agent) }
           .flatMap { [$0.card.memory] + $0.copies }.filter { seen.insert($0).inserted }
         guard ids.isEmpty || ids.count + cards.count <= MemoryEngine.deletionsMax else { break }

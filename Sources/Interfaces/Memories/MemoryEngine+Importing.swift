@@ -51,7 +51,7 @@ extension MemoryEngine {
     for (use, ordinal) in batch.uses { try plan.add(use, ordinal: ordinal) }
     for claims in batch.links { try plan.add(claims) }
     for observation in batch.observations { try plan.add(observation) }
-    guard plan.leading.count + plan.texts.count + plan.trailing.count <= operationsMax else {
+    guard plan.leadingOperations.count + plan.texts.count + plan.trailingOperations.count <= operationsMax else {
       return nil
     }
     if plan.growth > 0 { try requireCapacity(for: plan.growth, in: space) }
@@ -64,11 +64,12 @@ extension MemoryEngine {
     do {
       if !plan.texts.isEmpty { staged.memories = try stageTexts() }
     } catch MemoryEngineFault.idTaken {
-      // None of these has a card: the texts are left from a failed import of another file.
+      // None of these IDs has a card: the stored texts are left over from a failed import of
+      // another file.
       try store.drop(plan.texts.map(\.memory))
       staged.memories = try stageTexts()
     }
-    staged.memories.operations = plan.leading + staged.memories.operations + plan.trailing
+    staged.memories.operations = plan.leadingOperations + staged.memories.operations + plan.trailingOperations
     return staged
   }
 }

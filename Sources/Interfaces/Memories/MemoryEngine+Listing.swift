@@ -3,7 +3,8 @@ internal import MemoryStorage
 internal import Operations
 internal import Records
 
-/// Lists, sessions and keys, from the labels of the catalog.
+/// Listings of memories, sessions and key versions, using the catalog's labels: hashed facets that
+/// act as secondary index keys.
 extension MemoryEngine {
   /// The limit on entries that a filter may skip in one response.
   private static let skippedMax = 1_024
@@ -16,10 +17,10 @@ extension MemoryEngine {
     let (space, filter, predicate) = (query.space, query.filter, query.filter.predicate)
     let facet = filter.required.first ?? (filter.forms.count == 1 ? Facet(filter.forms[0]) : nil)
     let label = facet.map { self.label($0) } ?? MemoryCatalog.everything
-    let first = ListPosition(time: filter.since, sequence: .min, tiebreaker: .min)
-    let last = ListPosition(time: filter.until, sequence: .max, tiebreaker: .max)
-    let given = query.isExtended ? position : try position.map { try resolved($0, in: space) }
-    var cursor = isAscending ? max(first, given ?? first) : min(last, given ?? last)
+    let lowerBound = ListPosition(time: filter.since, sequence: .min, tiebreaker: .min)
+    let upperBound = ListPosition(time: filter.until, sequence: .max, tiebreaker: .max)
+    let start = query.isExtended ? position : try position.map { try resolved($0, in: space) }
+    var cursor = isAscending ? max(lowerBound, start ?? lowerBound) : min(upperBound, start ?? upperBound)
     var skipped = 0
     while response.hits.count < count {
       let limit = max(count - response.hits.count, min(skipped, 256))
@@ -27,7 +28,7 @@ extension MemoryEngine {
         labeled: label, in: space, beyond: cursor, isAscending: isAscending, limit: limit)
       for entry in entries where response.hits.count < count {
         cursor = entry.labels.position
-        guard first < cursor, cursor < last else { return }
+        guard lowerBound < cursor, cursor < upperBound else { return }
         // The entry is evaluated again before the query is retried.
         guard let attributes = try record(of: entry)?.attributes else {
           throw MemoryEngineFault.indexing
@@ -37,8 +38,8 @@ extension MemoryEngine {
           skipped += 1
           continue
         }
-        let shown = query.isExtended ? cursor : .init(time: cursor.time, rank: entry.memory)
-        response.hits.append(SpaceHit(entry.memory, at: shown))
+        let hitPosition = query.isExtended ? cursor : .init(time: cursor.time, rank: entry.memory)
+        response.hits.append(SpaceHit(entry.memory, at: hitPosition))
       }
       if entries.count < limit { return }
       if skipped >= MemoryEngine.skippedMax, query.isExtended, response.hits.count < count {
@@ -55,8 +56,8 @@ extension MemoryEngine {
     {
       return entry.labels.position
     }
-    let written = try reader(of: space).memory(memory)?.stamp.time.raw ?? .max
-    return ListPosition(time: position.time, sequence: Int64(clamping: written), of: memory)
+    let writeTime = try reader(of: space).memory(memory)?.stamp.time.raw ?? .max
+    return ListPosition(time: position.time, sequence: Int64(clamping: writeTime), of: memory)
   }
 
   /// Returns the next page of sessions, most recently active first.
@@ -70,10 +71,10 @@ extension MemoryEngine {
     ).map { head in
       let facet = try record(of: head)?.attributes.facets.first { $0.name == Facet.session }
       guard case .text(let name)? = facet?.value else { throw MemoryEngineFault.indexing }
-      var finding = SpaceHit(head.memory, at: head.labels.position)
-      finding.number = UInt32(try catalog.count(labeled: head.labels.session, in: space))
-      finding.text = Array(name.utf8)
-      return finding
+      var hit = SpaceHit(head.memory, at: head.labels.position)
+      hit.number = UInt32(try catalog.count(labeled: head.labels.session, in: space))
+      hit.text = Array(name.utf8)
+      return hit
     }
   }
 
@@ -85,24 +86,24 @@ extension MemoryEngine {
         labeled: label(Facet(Facet.key, .text(key)), by: author), in: space,
         limit: OperationLimits.replaced.upperBound
       ).map {
-        var finding = SpaceHit($0.memory)
-        finding.number = UInt32(index)
-        return finding
+        var hit = SpaceHit($0.memory)
+        hit.number = UInt32(index)
+        return hit
       }
     }
   }
 
   /// Returns the concurrent versions that `memories` hide, and that would appear without them.
-  func hidden(by memories: [MemoryID], in space: SpaceID) throws -> [SpaceHit] {
-    var found: [SpaceHit] = []
-    for memory in memories where found.count < SpaceResponse.hitsMax {
+  func hiddenVersions(by memories: [MemoryID], in space: SpaceID) throws -> [SpaceHit] {
+    var hits: [SpaceHit] = []
+    for memory in memories where hits.count < SpaceResponse.hitsMax {
       guard let entry = try catalog.entry(of: memory, in: space), entry.state == .ready,
         entry.labels.version != 0
       else { continue }
-      found += try catalog.lastEntries(
-        labeled: entry.labels.version, in: space, limit: SpaceResponse.hitsMax - found.count + 1
+      hits += try catalog.lastEntries(
+        labeled: entry.labels.version, in: space, limit: SpaceResponse.hitsMax - hits.count + 1
       ).dropFirst().map { SpaceHit($0.memory) }
     }
-    return found
+    return hits
   }
 }

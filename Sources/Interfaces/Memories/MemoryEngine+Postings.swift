@@ -36,9 +36,9 @@ extension MemoryEngine {
         case let entries = try catalog.unpostedEntries(in: space, after: last, limit: 16),
         let end = entries.last
       {
-        let found = try withRecords(entries)
-        (termCount, last) = (found.reduce(termCount) { $0 + $1.record.text.terms.count }, end.id)
-        batch += found
+        let page = try withRecords(entries)
+        (termCount, last) = (page.reduce(termCount) { $0 + $1.record.text.terms.count }, end.id)
+        batch += page
       }
       let statistics = TermStatistics(
         textCount: batch.count, lengths: batch.map(\.record.text.terms.count))
@@ -74,14 +74,14 @@ extension MemoryEngine {
     for terms: [UInt64], _ query: SpaceQuery
   ) throws -> (index: SearchIndex, statistics: TermStatistics)? {
     let space = query.space
-    let (ranked, statistics) = try rank(by: terms.prefix(MemoryEngine.queryTermsMax), in: space)
+    let (rankedIDs, statistics) = try rank(by: terms.prefix(MemoryEngine.queryTermsMax), in: space)
     var entries = try query.filter.required.first.map {
       try catalog.lastEntries(labeled: label($0), in: space, limit: MemoryEngine.examinedMax)
     }
     // Every entry that passes a selective filter is ranked, even if it matches only semantically.
     if entries?.count ?? .max >= MemoryEngine.examinedMax {
-      guard let best = try candidates(among: ranked, query) else { return nil }
-      entries = try best + best.flatMap { query.filter.ignoresNeighbours ? [] : try neighbours($0) }
+      guard let topEntries = try candidates(among: rankedIDs, query) else { return nil }
+      entries = try topEntries + topEntries.flatMap { query.filter.ignoresNeighbours ? [] : try neighbours($0) }
     }
     let index = SearchIndex(capacity: entries?.count ?? 0)
     for (entry, record) in try withRecords(entries ?? []) {
@@ -104,10 +104,10 @@ extension MemoryEngine {
         try catalog.postings(of: PostedTerm(hash: MemoryEngine.hash(term, by: $0)), in: space)
       }.map { (entry: $0.entry, impact: $0.impact) }
     }
-    let wanted = Set(terms)
+    let queryTerms = Set(terms)
     for (entry, record) in try withRecords(
       catalog.unpostedEntries(in: space, limit: MemoryEngine.postingBatchSize))
-    where record.text.terms.contains(where: wanted.contains) {
+    where record.text.terms.contains(where: queryTerms.contains) {
       let impacts = statistics.impacts(of: record.text.terms)
       for (index, term) in terms.enumerated() {
         if let impact = impacts[term] { lists[index].append((entry.id, impact)) }
@@ -116,33 +116,33 @@ extension MemoryEngine {
     for (term, list) in zip(terms, lists) { statistics.frequencies[term] = list.count }
     var scores: [Int64: UInt32] = [:]
     for list in lists.sorted(by: { $0.count < $1.count }) {
-      let rarity = statistics.idf(frequency: list.count)
+      let idf = statistics.idf(frequency: list.count)
       for (entry, impact) in list.reversed()
       where scores.count < MemoryEngine.scoredMax || scores[entry] != nil {
-        scores[entry, default: 0] &+= rarity * UInt32(impact)
+        scores[entry, default: 0] &+= idf * UInt32(impact)
       }
     }
     return (scores.sorted { ($0.value, $0.key) > ($1.value, $1.key) }.map(\.key), statistics)
   }
 
   /// Returns the first entries that pass the query's filter, including duplicates.
-  private func candidates(among ranked: [Int64], _ query: SpaceQuery) throws
+  private func candidates(among rankedIDs: [Int64], _ query: SpaceQuery) throws
     -> [CatalogEntry]?
   {
     let (predicate, time) = (query.filter.predicate, query.atMilliseconds)
-    var (found, contents): ([CatalogEntry], Set<UInt64>) = ([], [])
-    for id in ranked.prefix(MemoryEngine.examinedMax)
+    var (matches, contents): ([CatalogEntry], Set<UInt64>) = ([], [])
+    for id in rankedIDs.prefix(MemoryEngine.examinedMax)
     where contents.count < MemoryEngine.candidates.upperBound {
       guard let entry = try catalog.readyEntry(id, in: query.space),
         let attributes = try record(of: entry)?.attributes, !attributes.hasExpired(at: time),
         query.filter.ignoresValidity || attributes.isValid(at: time),
         predicate(attributes, entry.labels.position.time)
       else { continue }
-      found.append(entry)
+      matches.append(entry)
       contents.insert(attributes.content)
     }
-    let minimum = ranked.count > MemoryEngine.examinedMax ? MemoryEngine.candidates.lowerBound : 1
-    return contents.count >= minimum ? found : nil
+    let minimum = rankedIDs.count > MemoryEngine.examinedMax ? MemoryEngine.candidates.lowerBound : 1
+    return contents.count >= minimum ? matches : nil
   }
 
   /// Returns the previous and next entries in the same session.

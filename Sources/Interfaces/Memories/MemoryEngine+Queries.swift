@@ -10,19 +10,19 @@ internal import TextSearch
 extension MemoryEngine {
   /// Returns the space that contains a memory.
   package func space(of memory: MemoryID) throws -> SpaceID {
-    guard let first = try card(of: memory) else { throw MemoryEngineFault.unknownMemory(memory) }
-    return first.card.space
+    guard let original = try card(of: memory) else { throw MemoryEngineFault.unknownMemory(memory) }
+    return original.card.space
   }
 
   /// Returns a memory's card, in any space, erased or not.
   func card(of memory: MemoryID) throws -> (stamp: OperationStamp, card: MemoryMetadata)? {
     // Any agent that knows the ID can write any number of facts about it, but the card is among the
     // first.
-    let found = try facts.facts(about: memory, limit: MemoryEngine.factBatchSize).compactMap {
+    let cards = try facts.facts(about: memory, limit: MemoryEngine.factBatchSize).compactMap {
       _, fact in
       if case .remember(let card)? = fact.content { (fact.stamp, card) } else { nil }
     }
-    return found.min { $0.0 < $1.0 }
+    return cards.min { $0.0 < $1.0 }
   }
 
   /// Returns the cards that an earlier attempt of a write left in a since-erased space, which a
@@ -30,9 +30,9 @@ extension MemoryEngine {
   package func erasedCards(
     of memories: [MemoryID], by agent: AgentID, writingTo space: SpaceID
   ) throws -> [(stamp: OperationStamp, card: MemoryMetadata)] {
-    guard let id = memories.first, let first = try card(of: id)?.card else { return [] }
-    let isErased = directory.isForgotten(first.space)
-    guard first.agent == agent, isErased || first.space == space else {
+    guard let id = memories.first, let original = try card(of: id)?.card else { return [] }
+    let isErased = directory.isForgotten(original.space)
+    guard original.agent == agent, isErased || original.space == space else {
       throw MemoryEngineFault.idTaken(id)
     }
     return isErased ? try memories.compactMap { try card(of: $0) } : []
@@ -99,7 +99,7 @@ extension MemoryEngine {
     case .versions(let keys):
       response.hits = try versions(of: keys, by: query.filter.author, in: space)
     case .hidden(let memories):
-      response.hits = try hidden(by: memories, in: space)
+      response.hits = try hiddenVersions(by: memories, in: space)
     case .texts, .lost: break
     }
     if isAllReadable, store.changeCount == changeCount { return response }
@@ -128,12 +128,12 @@ extension MemoryEngine {
   }
 
   /// Looks up each result in the given spaces; `nil` for a deleted memory.
-  package func summaries(of findings: [SpaceHit], in spaces: [SpaceID]) throws
+  package func summaries(of hits: [SpaceHit], in spaces: [SpaceID]) throws
     -> [MemorySummary?]
   {
     let readers = try spaces.map(reader)
-    return try findings.map { finding in
-      try readers.compactMap { try $0.memory(withText: finding.memory) }.first { !$0.isForgotten }
+    return try hits.map { hit in
+      try readers.compactMap { try $0.memory(withText: hit.memory) }.first { !$0.isForgotten }
     }
   }
 
@@ -152,9 +152,9 @@ extension MemoryEngine {
     guard try store.secrets(of: space).isEmpty, try catalog.summary(of: space).count > 0 else {
       return
     }
-    guard let known = directory.space(space),
-      isRecent(known.createdMilliseconds)
-        || known.keys.allSatisfy({ replication.isLost($0, of: space) })
+    guard let spaceSummary = directory.space(space),
+      isRecent(spaceSummary.createdMilliseconds)
+        || spaceSummary.keys.allSatisfy({ replication.isLost($0, of: space) })
     else { throw MemoryEngineFault.notReplica(space) }
   }
 
@@ -175,11 +175,11 @@ extension MemoryEngine {
     // Before its first vector a replica does not know the model's dimensions.
     guard let embedding, let model, model.tags.contains(embedding.model), response.unembedded > 0
     else { return }
-    let waiting = try catalog.lastEntries(
+    let unembeddedEntries = try catalog.lastEntries(
       .ready, in: query.space, limit: MemoryEngine.recentEntriesChecked
     )
     .filter { $0.model == 0 }
-    response.awaitsVectors = try stamps(of: waiting, seenBy: query).contains {
+    response.awaitsVectors = try stamps(of: unembeddedEntries, seenBy: query).contains {
       now < $0.time.milliseconds + MemoryEngine.vectorWaitMilliseconds
     }
   }
@@ -205,18 +205,18 @@ extension MemoryEngine {
   private func texts(of memories: [MemoryID], in space: SpaceID) throws -> [SpaceHit] {
     let reader = try reader(of: space)
     let secrets = try store.secrets(of: space)
-    var found: [SpaceHit] = []
+    var hits: [SpaceHit] = []
     var byteCount = 0
     for memory in memories where byteCount < ReplicaBatch.textBytesMax {
       guard let summary = try reader.memory(memory), !summary.isForgotten,
         let text = try store.text(of: memory),
         let plaintext = MemoryEngine.decrypt(text, as: summary.card, by: secrets)
       else { continue }
-      var finding = SpaceHit(memory)
-      finding.text = plaintext
+      var hit = SpaceHit(memory)
+      hit.text = plaintext
       byteCount += plaintext.count
-      found.append(finding)
+      hits.append(hit)
     }
-    return found
+    return hits
   }
 }

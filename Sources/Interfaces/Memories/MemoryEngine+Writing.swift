@@ -70,37 +70,37 @@ extension MemoryEngine {
     if !areTranscripts { try require(.write, of: agent, in: space) }
     let reader = try reader(of: space)
     let summaries = try list.map { try reader.memory($0.memory) }
-    let fresh = zip(list, summaries).filter { $1 == nil }.map(\.0)
-    if !isImport, !areTranscripts { try admit(fresh, in: space, by: agent, reader) }
+    let newMemories = zip(list, summaries).filter { $1 == nil }.map(\.0)
+    if !isImport, !areTranscripts { try admit(newMemories, in: space, by: agent, reader) }
     var staged = StagedMemories(existing: summaries.compactMap { $0?.stamp })
-    let known = directory.space(space)
+    let spaceSummary = directory.space(space)
     let key = try writeKey(of: space, renewing: renewingKey)
     staged.operations = replication.announcement(of: key, in: space, by: agent).map { [$0] } ?? []
     var texts: [EncryptedContent] = []
     var upserts: [MemoryMetadata] = []
-    for (new, summary) in zip(list, summaries) {
-      let previousText = try previousText(new, in: space)
+    for (item, summary) in zip(list, summaries) {
+      let previousText = try previousText(item, in: space)
       if let summary, previousText == nil {
         if !summary.isForgotten, !summary.isExpired(at: now) { staged.remote.append(summary) }
         continue
       }
       // The card of an earlier attempt may be in flight, so its text is reused if possible.
-      let reused =
+      let reusedText =
         summary != nil || previousText?.isEncrypted(to: key.publicKey) == true ? previousText : nil
-      let context = MemoryEngine.context(space, new.memory, new.form)
+      let context = MemoryEngine.context(space, item.memory, item.form)
       let ciphertext =
-        reused?.bytes ?? key.secret?.encrypt(new.text, context: context)
-        ?? SpaceSecret.encrypt(new.text, context: context, to: key.publicKey)
+        reusedText?.bytes ?? key.secret?.encrypt(item.text, context: context)
+        ?? SpaceSecret.encrypt(item.text, context: context, to: key.publicKey)
       guard let ciphertext else { throw MemoryEngineFault.notReplica(space) }
-      let text = EncryptedContent(memory: new.memory, space: space, bytes: ciphertext)
+      let text = EncryptedContent(memory: item.memory, space: space, bytes: ciphertext)
       texts.append(text)
       let card = MemoryMetadata(
-        agent: agent, space: space, memory: new.memory, form: new.form,
-        expiresMilliseconds: new.expiresMilliseconds
-          ?? expiry(of: new.form, known?.description.lifetimeSeconds ?? 0, now),
-        replaced: new.replaced, digest: text.digest, byteCount: UInt32(ciphertext.count))
+        agent: agent, space: space, memory: item.memory, form: item.form,
+        expiresMilliseconds: item.expiresMilliseconds
+          ?? expiry(of: item.form, spaceSummary?.description.lifetimeSeconds ?? 0, now),
+        replaced: item.replaced, digest: text.digest, byteCount: UInt32(ciphertext.count))
       staged.operations.append(.remember(restricting(card)))
-      if new.key != nil, summary == nil, !isImport { upserts.append(card) }
+      if item.key != nil, summary == nil, !isImport { upserts.append(card) }
     }
     staged.operations += try followUps(of: upserts, reader)
     let isSearchable = key.secret != nil && replication.isReplica(of: space)
@@ -125,18 +125,18 @@ extension MemoryEngine {
 
   /// Returns the text that an earlier attempt of the request has stored. Only a node with the key
   /// can check that it is the same.
-  private func previousText(_ new: NewMemory, in space: SpaceID) throws -> EncryptedContent? {
-    guard let known = try store.text(of: new.memory), known.space == space else { return nil }
-    let context = MemoryEngine.context(space, new.memory, new.form)
+  private func previousText(_ item: NewMemory, in space: SpaceID) throws -> EncryptedContent? {
+    guard let storedText = try store.text(of: item.memory), storedText.space == space else { return nil }
+    let context = MemoryEngine.context(space, item.memory, item.form)
     if let secret = try store.secrets(of: space).first(where: {
-      known.isEncrypted(to: $0.publicKey)
+      storedText.isEncrypted(to: $0.publicKey)
     }) {
-      guard let stored = secret.decrypt(known.bytes, context: context), new.isStored(as: stored)
+      guard let stored = secret.decrypt(storedText.bytes, context: context), item.isStored(as: stored)
       else {
-        throw MemoryEngineFault.idTaken(new.memory)
+        throw MemoryEngineFault.idTaken(item.memory)
       }
     }
-    return known
+    return storedText
   }
 
   private func writeKey(of space: SpaceID, renewing: Bool) throws -> WriteKey {
@@ -161,8 +161,8 @@ extension MemoryEngine {
     of space: SpaceID, for agent: AgentID
   ) throws -> (publicKey: Digest, payload: ReplicaBatch) {
     if directory.space(space) == nil {
-      let own = directory.spaces(of: agent).count { directory.owner(of: $0) == agent }
-      guard own < MemoryEngine.spacesMax else { throw MemoryEngineFault.tooManySpaces(agent) }
+      let ownedCount = directory.spaces(of: agent).count { directory.owner(of: $0) == agent }
+      guard ownedCount < MemoryEngine.spacesMax else { throw MemoryEngineFault.tooManySpaces(agent) }
     }
     return (try writeKey(of: space, renewing: true).publicKey, try stage([], in: space))
   }
@@ -179,13 +179,13 @@ extension MemoryEngine {
       return list.map { _ in [] }
     }
     let reader = try reader(of: space)
-    return try list.map { new in
-      try index.similar(to: MemoryOutline(new.text).words).compactMap { text, similarity in
+    return try list.map { item in
+      try index.similar(to: MemoryOutline(item.text).words).compactMap { text, similarity in
         // The index may lag.
-        guard let found = try reader.memory(withText: text), found.isCurrent(at: now),
-          found.card.memory != new.memory, !new.replaced.contains(found.card.memory)
+        guard let summary = try reader.memory(withText: text), summary.isCurrent(at: now),
+          summary.card.memory != item.memory, !item.replaced.contains(summary.card.memory)
         else { return nil }
-        return (found.card.memory, similarity)
+        return (summary.card.memory, similarity)
       }
     }
   }
@@ -201,7 +201,7 @@ extension MemoryEngine {
   }
 
   /// Returns deletions of the versions that new cards push out of their keys' histories.
-  private func trimming(_ cards: [MemoryMetadata], _ reader: SpaceReader) throws
+  private func historyDeletions(_ cards: [MemoryMetadata], _ reader: SpaceReader) throws
     -> [MemoryOperation]
   {
     var operations: [MemoryOperation] = []
@@ -210,11 +210,11 @@ extension MemoryEngine {
     for card in cards {
       var stored = card
       stored.replaced.removeAll { histories[$0] != nil }
-      let older = try reader.history(
+      let olderVersions = try reader.history(
         of: stored, limit: 4 * MemoryEngine.versionsMax, crossesGaps: false
       )
       .sorted { $1.stamp < $0.stamp }
-      let history = card.replaced.flatMap { histories[$0] ?? [] } + older.map(\.card)
+      let history = card.replaced.flatMap { histories[$0] ?? [] } + olderVersions.map(\.card)
       histories[card.memory] = [card] + history.prefix(MemoryEngine.versionsMax)
       for old in history.dropFirst(MemoryEngine.versionsMax) where mayRemove(old, card.agent) {
         operations.append(
@@ -233,13 +233,13 @@ extension MemoryEngine {
     for card in cards.reversed() {
       for old in card.replaced { successors[old] = successors[card.memory] ?? card.memory }
     }
-    var operations = try trimming(cards, reader)
-    var moved: Set<MemoryLink> = []
+    var operations = try historyDeletions(cards, reader)
+    var movedLinks: Set<MemoryLink> = []
     for card in cards {
       let claims = try card.replaced.flatMap { try reader.contents($0).claims(at: $0) }
       for var link in claims
-      where link.agent == card.agent && moved.count < MemoryEngine.movedLinksMax
-        && moved.insert(link).inserted
+      where link.agent == card.agent && movedLinks.count < MemoryEngine.movedLinksMax
+        && movedLinks.insert(link).inserted
       {
         operations.append(
           .link(

@@ -45,10 +45,10 @@ package enum MemoryEngineFault: Error, Hashable, Sendable {
 ///                          └──► SearchIndex         recall; in memory
 /// ```
 ///
-/// Results depend only on the facts and texts, so nodes with the same data return the same results.
-/// No request reads all facts or texts of a space. Keeping the catalog current and loading a search
-/// index are done in slices: a request that needs more than a slice throws `indexing`, and is
-/// retried in the next round.
+/// A fact is a stored operation on a memory or space. Results depend only on the facts and texts,
+/// so nodes with the same data return the same results. No request reads all facts or texts of a
+/// space. Keeping the catalog current and loading a search index are done in slices: a request that
+/// needs more than a slice throws `indexing`, and is retried in the next round.
 ///
 /// Confined to one thread.
 package final class MemoryEngine {
@@ -59,7 +59,8 @@ package final class MemoryEngine {
   package static let spacesMax = 1_000
   /// The time by which the text or key of a write may lag behind its card.
   private static let transitMillisecondsMax: UInt64 = 1_000
-  /// The fact count from which a memory's contents go into `cached` rather than `recent`.
+  /// The fact count from which a memory's contents go into `largeContents` rather than
+  /// `recentContents`.
   private static let cacheThreshold = 64
   private static let cachedMax = 1_024
   private static let recentMax = 256
@@ -74,11 +75,11 @@ package final class MemoryEngine {
   private(set) var spaceRow: Int64 = 0
   private var lastChangeCount: UInt64?
   /// Spaces that were described since `takeOwners`.
-  private var described: [SpaceID] = []
+  private var describedSpaces: [SpaceID] = []
   /// The contents of memories with many facts, as of `indexing.row`. Used only for lookup.
-  var cached: [MemoryReference: SpaceContents] = [:]
+  var largeContents: [MemoryReference: SpaceContents] = [:]
   /// The contents of other recently read memories: a recall reads each several times.
-  var recent: [MemoryReference: SpaceContents] = [:]
+  var recentContents: [MemoryReference: SpaceContents] = [:]
   var indexing = IndexingState()
   /// The exports of memories that fill more than a page, the least recently used first.
   var exports: [SpaceExport] = []
@@ -133,27 +134,27 @@ package final class MemoryEngine {
 
   private func catchUpSpaces() throws {
     while true {
-      let found = try facts.facts(
+      let batch = try facts.facts(
         in: LiveTables.spaceFactSchema, after: spaceRow, limit: MemoryEngine.factBatchSize)
-      for (row, fact) in found {
+      for (row, fact) in batch {
         spaceRow = row
         if let operation = fact.content { apply(operation, at: fact.stamp) }
       }
-      if found.count < MemoryEngine.factBatchSize { break }
+      if batch.count < MemoryEngine.factBatchSize { break }
     }
   }
 
   private func apply(_ operation: MemoryOperation, at stamp: OperationStamp) {
     replication.apply(operation, at: stamp)
     guard let space = operation.space else { return }
-    if case .describe = operation { described.append(space) }
+    if case .describe = operation { describedSpaces.append(space) }
     if directory.isForgotten(space) { closeIndex(of: space) }
   }
 
   /// Returns the owners of the spaces that were described since the last call.
   package func takeOwners() -> [(space: SpaceID, owner: AgentID)] {
-    defer { described = [] }
-    return described.compactMap { space in directory.space(space)?.owner.map { (space, $0) } }
+    defer { describedSpaces = [] }
+    return describedSpaces.compactMap { space in directory.space(space)?.owner.map { (space, $0) } }
   }
 
   // MARK: Memories
@@ -171,26 +172,27 @@ package final class MemoryEngine {
   }
 
   private func contents(about memory: MemoryReference) throws -> SpaceContents {
-    if let known = cached[memory] ?? recent[memory] { return known }
+    if let cachedContents = largeContents[memory] ?? recentContents[memory] { return cachedContents }
     var contents = SpaceContents(space: memory.space, owner: nil)
-    var applied: Set<Int64> = []
+    var appliedRows: Set<Int64> = []
     var (pending, visited) = ([memory.memory], Set<MemoryID>())
     while let id = pending.popLast() {
       guard visited.insert(id).inserted else { continue }
       let mentions = try catalog.mentions(of: id).flatMap { try facts.fact(at: $0) }
       for (row, fact) in try factCache.facts(about: id) + mentions
-      where row <= indexing.row && fact.space == memory.space && applied.insert(row).inserted {
+      where row <= indexing.row && fact.space == memory.space && appliedRows.insert(row).inserted {
         if let operation = fact.content { contents.apply(operation, at: fact.stamp) }
       }
       if id == memory.memory { pending += contents.relatives(of: id) }
     }
-    // The facts of a copy or an original would not reach the cache.
-    if applied.count >= MemoryEngine.cacheThreshold, visited.count == 1 {
-      if cached.count >= MemoryEngine.cachedMax { cached = [:] }
-      cached[memory] = contents
-    } else if !applied.isEmpty, visited.count == 1 {
-      if recent.count >= MemoryEngine.recentMax { recent.removeAll(keepingCapacity: true) }
-      recent[memory] = contents
+    // Memories with copies or originals are not cached: new facts about those relatives would not
+    // update the entry.
+    if appliedRows.count >= MemoryEngine.cacheThreshold, visited.count == 1 {
+      if largeContents.count >= MemoryEngine.cachedMax { largeContents = [:] }
+      largeContents[memory] = contents
+    } else if !appliedRows.isEmpty, visited.count == 1 {
+      if recentContents.count >= MemoryEngine.recentMax { recentContents.removeAll(keepingCapacity: true) }
+      recentContents[memory] = contents
     }
     return contents
   }

@@ -88,9 +88,9 @@ package struct MetadataFilter: Hashable, Sendable {
       if areOperators, let comparison = Comparison(key: field.key) {
         try add(comparison, field.value, at: path)
       } else if field.key.hasPrefix("$") {
-        let known = Comparison.allCases.map { "$" + $0.rawValue }.joined(separator: ", ")
+        let names = Comparison.allCases.map { "$" + $0.rawValue }.joined(separator: ", ")
         throw Fault(
-          detail: "cannot have \(field.key.prefix(40)) there; a field accepts only \(known)")
+          detail: "cannot have \(field.key.prefix(40)) there; a field accepts only \(names)")
       } else {
         try add(field.value, at: "\(path).\(field.key)")
       }
@@ -101,10 +101,10 @@ package struct MetadataFilter: Hashable, Sendable {
     _ comparison: Comparison, _ operand: JSONValue, at path: String
   ) throws(Fault) {
     let isList = comparison == .in || comparison == .nin
-    let given = isList ? operand.array : [operand]
-    let operands = (given ?? []).compactMap(Facet.Value.init)
+    let elements = isList ? operand.array : [operand]
+    let operands = (elements ?? []).compactMap(Facet.Value.init)
     let isOrdered = [.gt, .gte, .lt, .lte].contains(comparison)
-    guard operands.count == given?.count, !isOrdered || operands[0].precedes(operands[0]) != nil
+    guard operands.count == elements?.count, !isOrdered || operands[0].precedes(operands[0]) != nil
     else {
       let expected = isList ? "a list of scalars" : isOrdered ? "a number or a string" : "a scalar"
       throw Fault(detail: "requires \(expected) for $\(comparison.rawValue) of \(path.dropFirst())")

@@ -81,9 +81,9 @@ final class SearchIndex {
     facetCount += attributes.facets.count
     if attributes.isTimeDependent { add(.timed, to: name) }
     if key.session != 0 { sessions[key] = name }
-    let known = contents[attributes.content] ?? (name, 0)
-    contents[attributes.content] = (known.first, known.count + 1)
-    if known.count > 0 { for name in [known.first, name] { add(.duplicate, to: name) } }
+    let group = contents[attributes.content] ?? (name, 0)
+    contents[attributes.content] = (group.first, group.count + 1)
+    if group.count > 0 { for name in [group.first, name] { add(.duplicate, to: name) } }
   }
 
   func setVector(_ vector: TextVector, of memory: MemoryID) {
@@ -121,23 +121,23 @@ final class SearchIndex {
     let (isAllowed, duplicates) = selection(filter, at: time)
     let neighbours = { [self] in filter.ignoresNeighbours ? [] : self.neighbours(of: $0) }
     let matches = index.search(query, count: 100, related: neighbours, where: isAllowed)
-    let own = Dictionary(
+    let relevanceByName = Dictionary(
       uniqueKeysWithValues: matches.map {
         ($0.name, Ranking.relevance(coverage: $0.lexicalScore, cosine: $0.cosine))
       })
-    let found = matches.compactMap { match -> (slot: Int, hit: SpaceHit)? in
-      guard let slot = index.slot(of: match.name), let relevance = own[match.name] else {
+    let scoredHits = matches.compactMap { match -> (slot: Int, hit: SpaceHit)? in
+      guard let slot = index.slot(of: match.name), let relevance = relevanceByName[match.name] else {
         return nil
       }
-      let context = neighbours(slot).compactMap { own[$0] }.max() ?? 0
+      let context = neighbours(slot).compactMap { relevanceByName[$0] }.max() ?? 0
       let weighted = (relevance + context / 2) * Int64(entries[slot].attributes.weight) / 1_000
       var hit = SpaceHit(MemoryID(match.name), at: entries[slot].key.position)
       hit.number = UInt32(Ranking.score(weighted))
       return hit.number > 0 ? (slot, hit) : nil
     }
-    let best = found.sorted { $0.hit.isBetter(than: $1.hit) }.prefix(Self.hitsMax)
-    let omitted = best.reduce(0) { $0 + (duplicates[entries[$1.slot].attributes.content] ?? 0) }
-    return (best.map(\.hit), UInt32(omitted))
+    let topHits = scoredHits.sorted { $0.hit.isBetter(than: $1.hit) }.prefix(Self.hitsMax)
+    let omitted = topHits.reduce(0) { $0 + (duplicates[entries[$1.slot].attributes.content] ?? 0) }
+    return (topHits.map(\.hit), UInt32(omitted))
   }
 
   /// Returns the near-duplicates of a text, most similar first.
@@ -162,19 +162,19 @@ final class SearchIndex {
         && (filter.ignoresValidity || entries[slot].attributes.isValid(at: time))
         && (isUnfiltered || predicate(entries[slot].attributes, entries[slot].key.position.time))
     }
-    var newest: [UInt64: Int] = [:]
+    var newestSlots: [UInt64: Int] = [:]
     var duplicates: [UInt64: Int] = [:]
     for slot in flags.indices where flags[slot].contains(.duplicate) && passes(slot) {
       let content = entries[slot].attributes.content
-      if let other = newest[content] {
+      if let other = newestSlots[content] {
         duplicates[content, default: 0] += 1
         if entries[slot].key.position < entries[other].key.position { continue }
       }
-      newest[content] = slot
+      newestSlots[content] = slot
     }
     let isAllowed = { (slot: Int) in
       if flags[slot].contains(.duplicate) {
-        return newest[entries[slot].attributes.content] == slot
+        return newestSlots[entries[slot].attributes.content] == slot
       }
       return isUnfiltered && flags[slot].isEmpty || passes(slot)
     }
@@ -184,8 +184,8 @@ final class SearchIndex {
   /// Returns the previous and next memories in the same session.
   private func neighbours(of slot: Int) -> [TextName] {
     let key = entries[slot].key
-    guard key.session != 0, let own = sessions.position(from: key) else { return [] }
-    return [sessions.position(before: own), sessions.position(after: own)].compactMap { position in
+    guard key.session != 0, let center = sessions.position(from: key) else { return [] }
+    return [sessions.position(before: center), sessions.position(after: center)].compactMap { position in
       position.flatMap { sessions.key(at: $0).session == key.session ? sessions[$0] : nil }
     }
   }

@@ -127,8 +127,8 @@ extension SpaceQuery: WireCodable {
       let model = isExtended ? try cursor.readSigned(span) : 0
       return .recall(words, numbers.isEmpty ? nil : Embedding(numbers: numbers, model: model))
     case 2, 6, 7:
-      let given = try cursor.readPosition(span)
-      let position = given == start ? nil : given
+      let rawPosition = try cursor.readPosition(span)
+      let position = rawPosition == start ? nil : rawPosition
       let count = min(try cursor.readUInt16(span), UInt16(SpaceResponse.hitsMax))
       if tag == 7 { return .sessions(beyond: position, count: count) }
       return .page(beyond: position, count: count, isAscending: tag == 6)
