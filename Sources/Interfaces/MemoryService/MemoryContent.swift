@@ -166,10 +166,10 @@ struct MemoryContent: Request {
         "the memory has \(bytes.count) bytes; the maximum is \(Self.storedBytesMax)")
     }
     guard let createdAt else { return bytes }
-    let added =
+    let suffix =
       #","createdAt":"\#(CalendarTime.text(milliseconds: createdAt))""#
       + (sequence > 0 ? #","sequence":\#(sequence)}"# : "}")
-    return bytes.dropLast() + added.utf8
+    return bytes.dropLast() + suffix.utf8
   }
 
   private func checkMetadata(at prefix: String) throws(APIProblem) {
@@ -210,11 +210,11 @@ struct MemoryContent: Request {
       self.init()
       return
     }
-    let known = storedFields.filter { field in
+    let knownFields = storedFields.filter { field in
       Self.rule.fields.contains { $0.name == field.key }
     }
     // The content passed the same rule when it was written.
-    self.init((try? Self.rule.read(.object(known)).get()) ?? FieldValues())
+    self.init((try? Self.rule.read(.object(knownFields)).get()) ?? FieldValues())
     createdAt = JSONValue.object(storedFields)["createdAt"]?.string.flatMap(
       CalendarTime.milliseconds)
     sequence = UInt64(clamping: JSONValue.object(storedFields)["sequence"]?.integer ?? 0)

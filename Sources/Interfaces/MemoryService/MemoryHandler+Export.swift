@@ -158,7 +158,7 @@ extension MemoryHandler {
     let range = try PageRange(
       PageRequest(cursor: request.cursor), of: .export, filters: [context.pathParameters[0]], now: 0
     )
-    let earlier = range.cursor.map { cursor in
+    let continuation = range.cursor.map { cursor in
       let memory = MemoryID(high: cursor.identifier.high, low: cursor.identifier.low)
       let offset = Int(UInt32(clamping: cursor.key))
       return (
@@ -168,7 +168,7 @@ extension MemoryHandler {
     return try withEngine { engine in
       let space = name.space(of: agent, in: engine.directory)
       try engine.require(.read, of: agent, in: space)
-      return try engine.export(space, continuing: earlier)
+      return try engine.export(space, continuing: continuation)
     }.then { page throws(APIProblem) in
       guard let page else {
         throw APIProblem(
@@ -176,9 +176,9 @@ extension MemoryHandler {
           retryAfterSeconds: 1)
       }
       let summaries = page.entries.flatMap { [$0.memory] + $0.history }.filter { !$0.isForgotten }
-      return try texts(of: summaries).map { found throws(APIProblem) in
-        guard found.allResponded else { throw Self.noReachableReplica }
-        var view = exportView(page.entries, found.texts)
+      return try texts(of: summaries).map { result throws(APIProblem) in
+        guard result.allResponded else { throw Self.noReachableReplica }
+        var view = exportView(page.entries, result.texts)
         view.next = page.next.map {
           range.next(Int64($0.offset), $0.memory, asOf: page.asOfMilliseconds)
         }

@@ -57,7 +57,7 @@ extension Endpoint<MemoryHandler> {
 }
 
 extension MemoryHandler {
-  fileprivate typealias Forgotten = MergedResponse<ForgottenView, WriteReceipt>
+  fileprivate typealias ForgetResponse = MergedResponse<ForgottenView, WriteReceipt>
 
   fileprivate func forgetMemory() throws(APIProblem) -> Deferred<MemoryWriteResponse> {
     let (memory, agent) = (try context.memoryID(), agent.agent)
@@ -72,17 +72,17 @@ extension MemoryHandler {
           return summary
         }.then { summary throws(APIProblem) in
           try call.deletion(of: [summary.textID], in: summary.card.space)
-        }.map { found throws(APIProblem) in
-          guard !found.operations.isEmpty else {
+        }.map { plan throws(APIProblem) in
+          guard !plan.operations.isEmpty else {
             throw APIProblem(MemoryFault.engine(.unknownMemory(memory)))
           }
-          return found.operations
+          return plan.operations
         }
       })
   }
 
   fileprivate func forgetMemories(_ request: ForgetRequest) throws(APIProblem) -> Deferred<
-    Forgotten
+    ForgetResponse
   > {
     try requireKeyVersion()
     let filter = try request.conditions.filter()
@@ -107,15 +107,15 @@ extension MemoryHandler {
         filter.author = isOwner ? nil : agent
         return try call.forget(matching: filter, in: space)
       }
-    } replay: { first in
+    } replay: { original in
       let view = ForgottenView(
-        count: first.values.first.flatMap { Int($0) } ?? 0, hasMore: first.values.last == "true")
-      return .now(MergedResponse(view, first.receipt))
+        count: original.values.first.flatMap { Int($0) } ?? 0, hasMore: original.values.last == "true")
+      return .now(MergedResponse(view, original.receipt))
     }
   }
 
   private func forget(matching filter: MemoryFilter, in space: SpaceID) throws(APIProblem)
-    -> Deferred<Forgotten>
+    -> Deferred<ForgetResponse>
   {
     // At time 0 nothing has expired, so expired texts that are still retained are deleted too.
     try scan(space, filter, for: SpaceResponse.hitsMax, at: 0).then {
@@ -125,15 +125,15 @@ extension MemoryHandler {
           .notReady, "the search timed out before it covered the whole space; increase timeout",
           retryAfterSeconds: 1)
       }
-      return try deletion(of: hits.map(\.memory), in: space).then { found throws(APIProblem) in
+      return try deletion(of: hits.map(\.memory), in: space).then { plan throws(APIProblem) in
         let hasMore =
-          end != nil || found.count < hits.count || hits.count == SpaceResponse.hitsMax
-        let view = ForgottenView(count: found.count, hasMore: hasMore)
-        guard !found.operations.isEmpty || context.isKeyed else {
+          end != nil || plan.count < hits.count || hits.count == SpaceResponse.hitsMax
+        let view = ForgottenView(count: plan.count, hasMore: hasMore)
+        guard !plan.operations.isEmpty || context.isKeyed else {
           return try confirmExisting([]).map { MergedResponse(view, $0) }
         }
         return try write(
-          found.operations.map { .memory($0) }, to: [], releasesEarly: true,
+          plan.operations.map { .memory($0) }, to: [], releasesEarly: true,
           result: ["\(view.count)", "\(view.hasMore)"]
         ) { call throws(APIProblem) in
           try call.forget(matching: filter, in: space)
@@ -154,10 +154,10 @@ extension MemoryHandler {
     let agent = agent.agent
     return try queryReplicas(supportsKeys ? [query] : [], timeout: .seconds(1)).then {
       responses throws(APIProblem) in
-      let hidden = responses.compactMap(\.self).flatMap(\.hits).map(\.memory)
+      let hiddenIDs = responses.compactMap(\.self).flatMap(\.hits).map(\.memory)
       return try withEngine { engine in
-        let found = try engine.forget(hidden + memories, in: space, by: agent)
-        return (found.operations, max(0, found.count - hidden.count))
+        let plan = try engine.forget(hiddenIDs + memories, in: space, by: agent)
+        return (plan.operations, max(0, plan.count - hiddenIDs.count))
       }
     }
   }

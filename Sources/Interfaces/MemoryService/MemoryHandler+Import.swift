@@ -11,14 +11,14 @@ internal import SwarmState
 
 private struct ImportView: DescribedObject {
   /// The counts in the order in which a request records them.
-  private static let counted: [any WritableKeyPath<ImportCounts, Int> & Sendable] = [
+  private static let countPaths: [any WritableKeyPath<ImportCounts, Int> & Sendable] = [
     \.imported, \.renamed, \.restored, \.existing, \.uses, \.links, \.observations, \.skipped,
   ]
 
   let space: SpaceID
   var counts = ImportCounts()
 
-  var recorded: [String] { [space.description] + Self.counted.map { "\(counts[keyPath: $0])" } }
+  var recorded: [String] { [space.description] + Self.countPaths.map { "\(counts[keyPath: $0])" } }
 
   static var title: String? { "MemoriesImported" }
   static let properties: [Property<ImportView>] = [
@@ -47,7 +47,7 @@ private struct ImportView: DescribedObject {
 extension ImportView {
   init(recorded values: [String]) {
     self.init(space: values.first.flatMap { SpaceID(text: $0) } ?? SpaceID(high: 0, low: 0))
-    for (path, text) in zip(Self.counted, values.dropFirst()) {
+    for (path, text) in zip(Self.countPaths, values.dropFirst()) {
       counts[keyPath: path] = Int(text) ?? 0
     }
   }
@@ -64,9 +64,9 @@ extension Endpoint<MemoryHandler> {
 
 /// An import looks up existing memories, compares their texts, claims the IDs and writes the rest.
 extension MemoryHandler {
-  fileprivate typealias Imported = MergedResponse<ImportView, WriteReceipt>
+  fileprivate typealias ImportResponse = MergedResponse<ImportView, WriteReceipt>
 
-  fileprivate func importMemories(_ request: ImportRequest) throws(APIProblem) -> Deferred<Imported>
+  fileprivate func importMemories(_ request: ImportRequest) throws(APIProblem) -> Deferred<ImportResponse>
   {
     let (name, batch) = (try spaceName(), try request.batch(for: self))
     // Salted with the agent's secret, since the body has texts.
@@ -77,8 +77,8 @@ extension MemoryHandler {
           try call.store(batch, in: lookup.space)
         }
       }
-    } replay: { first in
-      .now(MergedResponse(ImportView(recorded: first.values), first.receipt))
+    } replay: { original in
+      .now(MergedResponse(ImportView(recorded: original.values), original.receipt))
     }
   }
 
@@ -92,20 +92,20 @@ extension MemoryHandler {
       try engine.lookup(batch, into: name.space(of: agent, in: engine.directory), by: agent)
     }.then { lookup throws(APIProblem) in
       let matches = lookup.matches.map { $0?.isExpired(at: now) == false ? $0 : nil }
-      return try texts(of: matches.compactMap(\.self)).then { found throws(APIProblem) in
-        guard found.allResponded else { throw Self.noReachableReplica }
+      return try texts(of: matches.compactMap(\.self)).then { result throws(APIProblem) in
+        guard result.allResponded else { throw Self.noReachableReplica }
         var batch = batch
-        var firsts: [MemoryID: NewMemory] = [:]
+        var firstByID: [MemoryID: NewMemory] = [:]
         var isRenamed = false
         for (index, match) in matches.enumerated() where !batch.memories[index].isPlaceholder {
           let content = batch.memories[index].content
-          let stored = match.flatMap { found.texts[$0.textID] }
+          let stored = match.flatMap { result.texts[$0.textID] }
           batch.memories[index].isLost = match != nil && stored == nil
-          let first = firsts[content.memory] ?? content
-          firsts[content.memory] = first
+          let firstContent = firstByID[content.memory] ?? content
+          firstByID[content.memory] = firstContent
           let isSame =
-            content.form == match?.card.form ?? first.form
-            && MemoryContent.areSame(content.text, stored ?? first.text)
+            content.form == match?.card.form ?? firstContent.form
+            && MemoryContent.areSame(content.text, stored ?? firstContent.text)
           guard !isSame, !isLastRound else { continue }
           batch.memories[index].content.memory = context.credentials.sourceID(of: content)
           batch.memories[index].isOutdated = match?.replacement != nil
@@ -116,11 +116,13 @@ extension MemoryHandler {
     }
   }
 
-  /// Decides whether free ids are kept. Two nodes that import the same memories into different
-  /// spaces at the same time both find their ids free, so the Raft log awards them to one space.
+  /// Decides whether unused source IDs are kept. Two nodes that concurrently import the same
+  /// memories into different spaces both see the IDs as unused, so the Raft log awards the IDs to
+  /// one space.
   ///
-  /// The log cannot compare ids. So a request claims its exact list of them, and all ids of its
-  /// source space in this period and the next: requests that overlap in time share a period.
+  /// The Raft log cannot compare individual IDs. A request therefore claims its exact ID list, plus
+  /// its whole source space for the current and the next time period, so that concurrent requests
+  /// always contend for a common period.
   private func claimIDs(
     of batch: ImportBatch, _ lookup: ImportLookup
   ) throws(APIProblem) -> Deferred<ImportBatch> {
@@ -143,8 +145,8 @@ extension MemoryHandler {
   private func claim(
     _ claims: ArraySlice<[UInt8]>, for space: SpaceID
   ) throws(APIProblem) -> Deferred<Bool> {
-    guard let first = claims.first else { return .now(true) }
-    let name = Identifier<ControlIdempotency>(truncating: Blake2b.hash([15] + first, .idempotency))
+    guard let nextClaim = claims.first else { return .now(true) }
+    let name = Identifier<ControlIdempotency>(truncating: Blake2b.hash([15] + nextClaim, .idempotency))
     // The Raft log accepts an idempotency key for only one command. This command differs between
     // spaces and is a no-op, since no webhook has the ID of a space.
     let command = ControlOperation.deleteWebhook(
@@ -161,7 +163,7 @@ extension MemoryHandler {
   }
 
   private func store(_ batch: ImportBatch, in space: SpaceID) throws(APIProblem) -> Deferred<
-    Imported
+    ImportResponse
   > {
     guard
       backend.protocolVersion >= MemoryRestoration.protocolVersion

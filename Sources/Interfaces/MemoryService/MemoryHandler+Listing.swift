@@ -121,8 +121,8 @@ extension MemoryHandler {
   private func page(
     of hits: [SpaceHit], in space: SpaceID, _ range: PageRange, end: ListPosition?
   ) throws(APIProblem) -> Deferred<Page<MemoryView>> {
-    let wanted = Array(hits.prefix(range.limit))
-    return try summaries(of: wanted, in: [space]).then { summaries throws(APIProblem) in
+    let pageHits = Array(hits.prefix(range.limit))
+    return try summaries(of: pageHits, in: [space]).then { summaries throws(APIProblem) in
       let count = summaries.countOnPage { $0?.textByteCount ?? 0 }
       // A memory deleted meanwhile is omitted, and the list continues after it.
       return try requireViews(of: summaries.prefix(count).compactMap(\.self)).map {
@@ -134,21 +134,21 @@ extension MemoryHandler {
   /// Finds up to `count` memories in list order. A replica skips a bounded number of entries per
   /// query, so it is queried repeatedly until the deadline nears.
   func scan(
-    _ space: SpaceID, _ filter: MemoryFilter, for count: Int, from found: Scan = ([], nil),
+    _ space: SpaceID, _ filter: MemoryFilter, for count: Int, from progress: Scan = ([], nil),
     isAscending: Bool = false, at time: UInt64
   ) throws(APIProblem) -> Deferred<Scan> {
-    let wanted = UInt16(count - found.hits.count)
+    let remainingCount = UInt16(count - progress.hits.count)
     var query = SpaceQuery(
-      space, .page(beyond: found.end, count: wanted, isAscending: isAscending),
+      space, .page(beyond: progress.end, count: remainingCount, isAscending: isAscending),
       atMilliseconds: time)
     query.filter = filter
     return try queryReplicas(query).then { response throws(APIProblem) in
-      let found = (found.hits + response.hits.prefix(Int(wanted)), response.scannedThrough)
-      guard found.1 != nil, found.0.count < count, backend.now + .seconds(1) < context.deadline
+      let progress = (progress.hits + response.hits.prefix(Int(remainingCount)), response.scannedThrough)
+      guard progress.1 != nil, progress.0.count < count, backend.now + .seconds(1) < context.deadline
       else {
-        return .now(found)
+        return .now(progress)
       }
-      return try scan(space, filter, for: count, from: found, isAscending: isAscending, at: time)
+      return try scan(space, filter, for: count, from: progress, isAscending: isAscending, at: time)
     }
   }
 

@@ -91,11 +91,11 @@ extension MemoryHandler {
 
   fileprivate func getMemoryHistory() throws(APIProblem) -> Deferred<MemoryHistory> {
     let (memory, agent) = (try context.memoryID(), agent.agent)
-    let found = try withEngine { engine in
+    let history = try withEngine { engine in
       let card = try engine.memory(memory, for: agent).card
       return try engine.reader(of: card.space).history(of: card, limit: 100)
     }
-    return try found.then { summaries throws(APIProblem) in try view(summaries) }.map {
+    return try history.then { summaries throws(APIProblem) in try view(summaries) }.map {
       MemoryHistory(memories: $0)
     }
   }
@@ -144,20 +144,20 @@ extension MemoryHandler {
     _ action: String, about memory: MemoryID,
     building make: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<[MemoryOperation]>
   ) throws(APIProblem) -> Deferred<MemoryWriteResponse> {
-    let changed = ChangedMemory(memory: memory)
+    let response = ChangedMemory(memory: memory)
     return try once(action, about: memory.bytes) { call throws(APIProblem) in
-      try make(call).then { built throws(APIProblem) in
-        let operations = built.map { SwarmOperation.memory($0) }
+      try make(call).then { memoryOperations throws(APIProblem) in
+        let operations = memoryOperations.map { SwarmOperation.memory($0) }
         for operation in operations { try Self.check(operation) }
         return try call.write(operations, to: [.memory(memory)], releasesEarly: true) {
           call throws(APIProblem) in
           try call.writeOnce(action, about: memory, building: make)
         } done: {
-          .now(MergedResponse(changed, $0))
+          .now(MergedResponse(response, $0))
         }
       }
     } replay: {
-      .now(MergedResponse(changed, $0.receipt))
+      .now(MergedResponse(response, $0.receipt))
     }
   }
 }

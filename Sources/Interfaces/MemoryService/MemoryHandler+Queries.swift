@@ -93,16 +93,16 @@ extension MemoryHandler {
 
   /// Returns memories with their texts, or fails if no replica responds.
   func requireViews(of summaries: [MemorySummary]) throws(APIProblem) -> Deferred<[MemoryView]> {
-    try texts(of: summaries).then { found throws(APIProblem) in
-      guard found.allResponded || !found.texts.isEmpty else { throw Self.noReachableReplica }
-      return try views(of: summaries, found.texts)
+    try texts(of: summaries).then { result throws(APIProblem) in
+      guard result.allResponded || !result.texts.isEmpty else { throw Self.noReachableReplica }
+      return try views(of: summaries, result.texts)
     }
   }
 
   /// Returns memories with their texts, in order, omitting those whose texts are unavailable.
   func view(_ summaries: [MemorySummary]) throws(APIProblem) -> Deferred<[MemoryView]> {
-    try texts(of: summaries).then { found throws(APIProblem) in
-      try views(of: summaries, found.texts)
+    try texts(of: summaries).then { result throws(APIProblem) in
+      try views(of: summaries, result.texts)
     }
   }
 

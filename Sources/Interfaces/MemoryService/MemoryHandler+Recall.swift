@@ -71,7 +71,7 @@ private struct Search: Sendable {
     }
   }
 
-  func best(of responses: [SpaceResponse]) -> [SpaceHit] {
+  func topHits(of responses: [SpaceResponse]) -> [SpaceHit] {
     SpaceHit.ranked(
       responses, halfLifeMilliseconds: halfLifeMilliseconds, atMilliseconds: atMilliseconds
     ).prefix(limit).filter { $0.number >= minimumScore }
@@ -82,20 +82,20 @@ private struct Search: Sendable {
   func runLocally(in spaces: [SpaceID], _ engine: MemoryEngine) throws -> SearchResult? {
     guard engine.model == nil, let responses = try engine.localResponses(queries(in: spaces, nil))
     else { return nil }
-    let best = best(of: responses)
+    let topHits = topHits(of: responses)
     var views: [MemoryView] = []
-    for case let summary? in try engine.summaries(of: best, in: spaces) {
+    for case let summary? in try engine.summaries(of: topHits, in: spaces) {
       guard let text = try engine.text(of: summary) else { return nil }
       views.append(MemoryView(summary: summary, content: MemoryContent(stored: text)))
     }
-    return SearchResult(responses: responses, best: best, views: views)
+    return SearchResult(responses: responses, topHits: topHits, views: views)
   }
 }
 
 private struct SearchResult: Sendable {
   /// One for each space; `nil` where no replica responded.
   let responses: [SpaceResponse?]
-  let best: [SpaceHit]
+  let topHits: [SpaceHit]
   let views: [MemoryView]
   /// The root of the lanes after the search, if the texts were fetched later.
   var asOf: Digest?
@@ -201,9 +201,9 @@ extension MemoryHandler {
       try queryReplicas(search.queries(in: spaces, embedding))
     }.then { responses throws(APIProblem) in
       guard responses.contains(where: { $0 != nil }) else { throw Self.noReachableReplica }
-      let (best, asOf) = (search.best(of: responses.compactMap(\.self)), backend.lanesRoot)
-      return try view(best, in: spaces).map {
-        SearchResult(responses: responses, best: best, views: $0, asOf: asOf)
+      let (topHits, asOf) = (search.topHits(of: responses.compactMap(\.self)), backend.lanesRoot)
+      return try view(topHits, in: spaces).map {
+        SearchResult(responses: responses, topHits: topHits, views: $0, asOf: asOf)
       }
     }
   }
@@ -218,8 +218,8 @@ extension MemoryHandler {
   private func recallView(
     _ result: SearchResult, of spaces: [SpaceID], _ request: RecallRequest, _ now: UInt64
   ) throws(APIProblem) -> RecallView {
-    let found = result.responses.compactMap(\.self)
-    let scores = Dictionary(result.best.map { ($0.memory, $0.number) }) { first, _ in first }
+    let replies = result.responses.compactMap(\.self)
+    let scores = Dictionary(result.topHits.map { ($0.memory, $0.number) }) { first, _ in first }
     let hasModel = try memoryBackend().hasEmbeddingModel
     var budget = request.maxCharacters
     var views: [MemoryView] = []
@@ -230,11 +230,11 @@ extension MemoryHandler {
     }
     return RecallView(
       memories: views, atMilliseconds: now, asOf: result.asOf ?? backend.lanesRoot,
-      searched: found.reduce(0) { $0 + UInt64($1.searched) },
-      missing: found.reduce(0) { $0 + UInt64(max($1.missing, $1.isBehind ? 1 : 0)) },
-      omitted: found.reduce(0) { $0 + UInt64($1.omitted) },
-      unembedded: hasModel ? found.reduce(0) { $0 + UInt64($1.unembedded) } : nil,
-      isApproximate: found.contains(where: \.isApproximate),
+      searched: replies.reduce(0) { $0 + UInt64($1.searched) },
+      missing: replies.reduce(0) { $0 + UInt64(max($1.missing, $1.isBehind ? 1 : 0)) },
+      omitted: replies.reduce(0) { $0 + UInt64($1.omitted) },
+      unembedded: hasModel ? replies.reduce(0) { $0 + UInt64($1.unembedded) } : nil,
+      isApproximate: replies.contains(where: \.isApproximate),
       unreachable: zip(spaces, result.responses).filter { $0.1 == nil }.map(\.0))
   }
 }

@@ -115,9 +115,9 @@ extension Endpoint<MemoryHandler> {
 
 /// Storing memories: first the texts, then their cards in the lane.
 extension MemoryHandler {
-  fileprivate typealias Remembered = MergedResponse<RememberedView, WriteReceipt>
+  fileprivate typealias RememberResponse = MergedResponse<RememberedView, WriteReceipt>
 
-  fileprivate func remember(_ request: MemoryRequest) throws(APIProblem) -> Deferred<Remembered> {
+  fileprivate func remember(_ request: MemoryRequest) throws(APIProblem) -> Deferred<RememberResponse> {
     if request.content.isExtended { try requireKeyVersion() }
     var creation = writing.creation(scope: agent.agent.bytes, kind: 6)
     if !creation.isRepeatable { creation = timeOrdered(creation) }
@@ -173,11 +173,11 @@ extension MemoryHandler {
   /// Stores memories, unless the request is a retry whose space has since been erased.
   private func storeUnlessErased<Result>(
     _ memories: [NewMemory], in spaceName: SpaceName,
-    again: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<Result>,
+    retry: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<Result>,
     done: @escaping ([RememberedView], WriteReceipt) -> Result
   ) throws(APIProblem) -> Deferred<Result> {
     guard context.options.idempotencyKey != nil else {
-      return try upsert(memories, in: spaceName, again: again, done: done)
+      return try upsert(memories, in: spaceName, retry: retry, done: done)
     }
     let agent = agent.agent
     return try withEngine { engine in
@@ -185,7 +185,7 @@ extension MemoryHandler {
       return try engine.erasedCards(of: memories.map(\.memory), by: agent, writingTo: space)
     }.then { cards throws(APIProblem) in
       guard !cards.isEmpty else {
-        return try upsert(memories, in: spaceName, again: again, done: done)
+        return try upsert(memories, in: spaceName, retry: retry, done: done)
       }
       let views = cards.map {
         RememberedView(memory: $0.card.memory, space: $0.card.space, similar: [])
@@ -194,8 +194,9 @@ extension MemoryHandler {
     }
   }
 
-  /// Makes each keyed memory replace the current versions of its key, including those earlier in
-  /// this request. If no replica reports them, the newest version still hides them.
+  /// Makes each memory with a key replace that key's current versions, including versions earlier
+  /// in this request. If no replica reports the old versions, they are not replaced, but the newest
+  /// version still hides them.
   private func resolvingKeys(
     _ memories: [NewMemory], in spaceName: SpaceName
   ) throws(APIProblem) -> Deferred<[NewMemory]> {
@@ -214,14 +215,14 @@ extension MemoryHandler {
       return try queryReplicas(queries, timeout: .seconds(2)).then { responses throws(APIProblem) in
         try withEngine { engine in
           let reader = try engine.reader(of: space)
-          var current: [[UInt8]: [MemoryID]] = [:]
+          var versionsByKey: [[UInt8]: [MemoryID]] = [:]
           for (start, response) in zip(starts, responses) {
             for hit in response?.hits ?? [] where start + Int(hit.number) < keys.count {
               let id = try reader.memory(withText: hit.memory)?.card.memory ?? hit.memory
-              current[keys[start + Int(hit.number)], default: []].append(id)
+              versionsByKey[keys[start + Int(hit.number)], default: []].append(id)
             }
           }
-          return memories.map { $0.replacing(&current) }
+          return memories.map { $0.replacing(&versionsByKey) }
         }
       }
     }
@@ -229,18 +230,18 @@ extension MemoryHandler {
 
   private func upsert<Result>(
     _ memories: [NewMemory], in spaceName: SpaceName,
-    again: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<Result>,
+    retry: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<Result>,
     done: @escaping ([RememberedView], WriteReceipt) -> Result
   ) throws(APIProblem) -> Deferred<Result> {
     try resolvingKeys(memories, in: spaceName).then { memories throws(APIProblem) in
-      try store(memories, in: spaceName, again: again, done: done)
+      try store(memories, in: spaceName, retry: retry, done: done)
     }
   }
 
   /// Stores the texts and then writes their cards, unless an earlier attempt has done both.
   private func store<Result>(
     _ memories: [NewMemory], in spaceName: SpaceName,
-    again: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<Result>,
+    retry: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<Result>,
     done: @escaping ([RememberedView], WriteReceipt) -> Result
   ) throws(APIProblem) -> Deferred<Result> {
     let (agent, now) = (agent.agent, backend.wallMilliseconds)
@@ -257,8 +258,8 @@ extension MemoryHandler {
         memories, in: space, by: agent, atMilliseconds: now, renewingKey: isRenewing)
       return ((space: space, kept: staged), staged.batch)
     }
-    return try staged.then { found throws(APIProblem) in
-      let (space, admitted) = found
+    return try staged.then { result throws(APIProblem) in
+      let (space, admitted) = result
       guard let staged = admitted else {
         throw refusal ?? APIProblem(.tooManyWrites, "the agent exceeded its write rate limit")
       }
@@ -277,7 +278,7 @@ extension MemoryHandler {
         }
         return try write(
           staged.operations.map { .memory($0) }, to: memories.map { .memory($0.memory) },
-          releasesEarly: true, retry: again
+          releasesEarly: true, retry: retry
         ) {
           .now(done(views, $0))
         }
@@ -287,14 +288,15 @@ extension MemoryHandler {
 }
 
 extension NewMemory {
-  /// Returns the memory as the successor of its key's current versions, and updates `current`.
-  fileprivate func replacing(_ current: inout [[UInt8]: [MemoryID]]) -> NewMemory {
+  /// Returns the memory as the successor of its key's current versions, and updates
+  /// `versionsByKey`.
+  fileprivate func replacing(_ versionsByKey: inout [[UInt8]: [MemoryID]]) -> NewMemory {
     guard let key = key.map({ Array($0.utf8) }) else { return self }
     // On a retry, the memory itself is among the current versions.
-    let older = (current[key] ?? []).filter { $0 != memory && !replaced.contains($0) }
-    current[key] = [memory]
+    let predecessors = (versionsByKey[key] ?? []).filter { $0 != memory && !replaced.contains($0) }
+    versionsByKey[key] = [memory]
     var successor = self
-    successor.replaced = (replaced + older).prefix(OperationLimits.replaced.upperBound).sorted()
+    successor.replaced = (replaced + predecessors).prefix(OperationLimits.replaced.upperBound).sorted()
     return successor
   }
 }

@@ -252,8 +252,8 @@ extension MemoryHandler {
     call.context.creation = creation
     let space = creation.identifier(SpaceKind.self)
     let agent = agent.agent
-    let created = try withEngine { engine in try engine.makeKey(of: space, for: agent) }
-    return try created.then { key, batch throws(APIProblem) in
+    let newKey = try withEngine { engine in try engine.makeKey(of: space, for: agent) }
+    return try newKey.then { key, batch throws(APIProblem) in
       let description = try request.description(of: space, by: agent, key: key)
       return try call.requireReplicated(batch).then { _ throws(APIProblem) in
         try call.describe(description) { call throws(APIProblem) in
@@ -272,28 +272,28 @@ extension MemoryHandler {
           try call.putSpace(request)
         }
       }
-    } replay: { first throws(APIProblem) in
-      try replayDescription(first)
+    } replay: { original throws(APIProblem) in
+      try replayDescription(original)
     }
   }
 
   /// Returns the space as the original request left it, regardless of later changes.
-  private func replayDescription(_ first: FirstResult) throws(APIProblem) -> Deferred<
+  private func replayDescription(_ original: FirstResult) throws(APIProblem) -> Deferred<
     DescribedSpace
   > {
-    let space = first.values.first.flatMap { SpaceID(text: $0) } ?? SpaceID(high: 0, low: 0)
-    return try spaceView(space, asOf: first.stamp).map { MergedResponse($0, first.receipt) }
+    let space = original.values.first.flatMap { SpaceID(text: $0) } ?? SpaceID(high: 0, low: 0)
+    return try spaceView(space, asOf: original.stamp).map { MergedResponse($0, original.receipt) }
   }
 
   /// Writes a space's description and returns the resulting space.
   private func describe(
     _ description: SpaceDescription,
-    again: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<DescribedSpace>
+    retry: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<DescribedSpace>
   ) throws(APIProblem) -> Deferred<DescribedSpace> {
     let space = description.space
     return try write(
       [.memory(.describe(description))], to: [.space(space)], releasesEarly: true,
-      result: [space.description], retry: again
+      result: [space.description], retry: retry
     ) { receipt throws(APIProblem) in
       try spaceView(space).map { MergedResponse($0, receipt) }
     }
@@ -408,10 +408,10 @@ extension MemoryHandler {
           .now(MergedResponse(ChangedSpaces(spaces: spaces), $0))
         }
       }
-    } replay: { first throws(APIProblem) in
-      let spaces = first.values.compactMap { SpaceID(text: $0) }
+    } replay: { original throws(APIProblem) in
+      let spaces = original.values.compactMap { SpaceID(text: $0) }
       guard !spaces.isEmpty else { throw nothingToErase }
-      return .now(MergedResponse(ChangedSpaces(spaces: spaces), first.receipt))
+      return .now(MergedResponse(ChangedSpaces(spaces: spaces), original.receipt))
     }
   }
 
@@ -429,8 +429,8 @@ extension MemoryHandler {
       guard engine.directory.isForgotten(space) else { throw MemoryEngineFault.unknownSpace(space) }
       return engine.directory.erasures(of: space)
     }.map { lanes in
-      func nodes(_ isWanted: ((node: NodeID, lanes: [LaneID], isRemoved: Bool)) -> Bool) -> [NodeID]
-      { members.filter(isWanted).map(\.node) }
+      func nodes(_ isIncluded: ((node: NodeID, lanes: [LaneID], isRemoved: Bool)) -> Bool) -> [NodeID]
+      { members.filter(isIncluded).map(\.node) }
       return ErasureView(
         space: space, confirmed: nodes { $0.lanes.contains(where: lanes.contains) },
         waiting: nodes { !$0.isRemoved && !$0.lanes.contains(where: lanes.contains) },

@@ -21,7 +21,7 @@ package struct Transcripts {
 /// authorizes access by the panel's rules, not by the space's access list.
 extension MemoryHandler {
   /// Returns a space if it exists and the agent owns it.
-  package func owned(_ space: SpaceID?) throws(APIProblem) -> Deferred<SpaceID?> {
+  package func ownedSpace(_ space: SpaceID?) throws(APIProblem) -> Deferred<SpaceID?> {
     let agent = agent.agent
     return try withEngine { space.flatMap($0.directory.space)?.owner == agent ? space : nil }
   }
@@ -42,19 +42,19 @@ extension MemoryHandler {
     _ text: PrivateText, for panel: PanelDefinition
   ) throws(APIProblem) -> Deferred<[SwarmOperation]> {
     let (agent, now) = (agent.agent, backend.wallMilliseconds)
-    let list = zip(text.reference.memories, text.parts).map {
+    let newMemories = zip(text.reference.memories, text.parts).map {
       NewMemory(memory: $0, form: .transcript, text: $1, expiresMilliseconds: nil, replaced: [])
     }
 
-    let stored: Deferred<[MemoryOperation]?> = try replicating { engine, isRenewing in
+    let replication: Deferred<[MemoryOperation]?> = try replicating { engine, isRenewing in
       guard engine.directory.owner(of: panel.space) == panel.owner else {
         return (nil, ReplicaBatch())
       }
       let staged = try engine.stageMemories(
-        list, in: panel.space, by: agent, atMilliseconds: now, renewingKey: isRenewing)
+        newMemories, in: panel.space, by: agent, atMilliseconds: now, renewingKey: isRenewing)
       return (staged.operations, staged.batch)
     }
-    return try stored.map { operations throws(APIProblem) in
+    return try replication.map { operations throws(APIProblem) in
       guard let operations else {
         throw APIProblem(
           .notFound,
@@ -70,11 +70,11 @@ extension MemoryHandler {
   ) throws(APIProblem) -> Deferred<Transcripts> {
     try transcripts(references, in: space).then { summaries throws(APIProblem) in
       guard !summaries.isEmpty else { return .now(Transcripts()) }
-      return try texts(of: summaries).map { found in
+      return try texts(of: summaries).map { fetchResult in
         var result = Transcripts()
-        result.isIncomplete = summaries.contains { found.texts[$0.textID] == nil }
+        result.isIncomplete = summaries.contains { fetchResult.texts[$0.textID] == nil }
         for reference in references {
-          let parts = reference.memories.compactMap { found.texts[$0] }
+          let parts = reference.memories.compactMap { fetchResult.texts[$0] }
           result.texts[reference] = PrivateText(parts: parts, of: reference)
         }
         return result

@@ -185,7 +185,7 @@ extension PanelHandler {
         retry: { call throws(APIProblem) in try call.define(panel, in: requestedSpace) },
         done: { .now(MergedResponse(view(definition), $0)) })
     }
-    return try memory.owned(requestedSpace ?? current?.space).then { space throws(APIProblem) in
+    return try memory.ownedSpace(requestedSpace ?? current?.space).then { space throws(APIProblem) in
       if let space { return try commit(space, after: []) }
       guard requestedSpace == nil else {
         throw APIProblem(field: "space", rule: "invalid", "must be a space that the agent owns")
