@@ -33,12 +33,12 @@ extension ConsultationView {
         + " compare.\(choice)\(absences)"
     }
     let groups = dissent.map { group in
-      group.agents.joined(separator: ", ") + (group.value.map { " (\(Self.brief($0, 80)))" } ?? "")
+      group.agents.joined(separator: ", ") + (group.value.map { " (\(Self.truncate($0, 80)))" } ?? "")
     }
-    let others = groups.isEmpty ? "" : " Dissent: \(groups.joined(separator: "; "))."
+    let dissentText = groups.isEmpty ? "" : " Dissent: \(groups.joined(separator: "; "))."
     let rounds = consultation.steps.count { $0.phase == .debating }
     let debate = rounds == 0 ? "" : " after \(rounds) debate round\(rounds == 1 ? "" : "s")"
-    return "\(consultation.agreeingCount) of \(count) agree\(debate).\(choice)\(others)\(absences)"
+    return "\(consultation.agreeingCount) of \(count) agree\(debate).\(choice)\(dissentText)\(absences)"
   }
 
   /// The members without a draft, and why.
@@ -47,13 +47,13 @@ extension ConsultationView {
       name, item -> String? in
       guard let item else { return "\(name) (timed out)" }
       guard !item.kind.isDraft else { return nil }
-      let detail = texts[item.text]?["reasoning"]?.string.map { ": " + Self.brief($0, 300) }
+      let detail = texts[item.text]?["reasoning"]?.string.map { ": " + Self.truncate($0, 300) }
       return "\(name) (\(item.kind.name)\(detail ?? ""))"
     }
     return reasons.isEmpty ? "" : " No answer: \(reasons.joined(separator: "; "))."
   }
 
-  private static func brief(_ text: String, _ count: Int) -> String {
+  private static func truncate(_ text: String, _ count: Int) -> String {
     let start = String(text.unicodeScalars.prefix(count))
     return start.split(whereSeparator: \.isWhitespace).joined(separator: " ")
       + (start == text ? "" : "…")

@@ -5,7 +5,8 @@ internal import Primitives
 internal import Records
 internal import ServiceKit
 
-/// A consultation with the texts that the caller may read.
+/// The API representation of a consultation (one question to a panel of agents), with the texts
+/// that the caller may read.
 package struct ConsultationView: DescribedObject, Listed {
   /// The availability of the texts.
   package enum Access: String, CaseIterable {
@@ -49,7 +50,7 @@ package struct ConsultationView: DescribedObject, Listed {
     consultation.contributions.reduce(0) { $0 + Int($1.outputTokens) }
   }
 
-  /// The reason why it ended without a winner; `nil` otherwise.
+  /// The reason why the consultation ended without a winner; `nil` otherwise.
   package var failure: PassCause? {
     guard consultation.end != nil, consultation.winner == nil else { return nil }
     let causes = consultation.steps[0].contributions.compactMap { item -> PassCause? in
@@ -66,11 +67,11 @@ package struct ConsultationView: DescribedObject, Listed {
     )
     return zip(consultation.panel.members, names).map { member, name in
       let index = drafts.firstIndex { $0.member == member }
-      let first = consultation.steps[0][member].flatMap { $0.kind.isDraft ? $0.value : nil }
+      let firstValue = consultation.steps[0][member].flatMap { $0.kind.isDraft ? $0.value : nil }
       return MemberResult(
         agent: member, name: name, hasAnswered: index != nil,
         result: ranking.isEmpty ? nil : index.map { ranking[$0] },
-        isCorrect: consultation.resolution.map { $0.value == first })
+        isCorrect: consultation.resolution.map { $0.value == firstValue })
     }
   }
 
@@ -218,8 +219,8 @@ private struct ContributionView: DescribedObject {
 
   private var text: JSONValue? { parent.texts[item.text] }
   private var scores: [ScoreView] {
-    let shown = parent.consultation.candidates(for: item.member, in: Int(item.step))
-    return zip(shown, item.scores).enumerated().map {
+    let candidates = parent.consultation.candidates(for: item.member, in: Int(item.step))
+    return zip(candidates, item.scores).enumerated().map {
       ScoreView(position: $0, draft: $1.0, score: $1.1)
     }
   }

@@ -59,15 +59,15 @@ struct ContributionRequest: Request {
 
   /// Returns a ballot's scores in the order of its candidates.
   func ballot(candidates count: Int) throws(APIProblem) -> [UInt8] {
-    let (given, labels) = (JSONValue(parsing: scores ?? ""), (0..<count).map(Self.label))
-    let found = labels.compactMap { given?[$0]?.fixedPoint(scale: 0).flatMap(UInt8.init(exactly:)) }
-    guard given?.object?.count == count, found.count(where: { $0 <= PanelLimits.scoreMax }) == count
+    let (json, labels) = (JSONValue(parsing: scores ?? ""), (0..<count).map(Self.label))
+    let values = labels.compactMap { json?[$0]?.fixedPoint(scale: 0).flatMap(UInt8.init(exactly:)) }
+    guard json?.object?.count == count, values.count(where: { $0 <= PanelLimits.scoreMax }) == count
     else {
       throw APIProblem(
         field: "scores", rule: "invalid",
         "must have an integer from 0 to 10 for each of " + labels.joined(separator: ", "))
     }
-    return found
+    return values
   }
 
   /// Checks a draft against its prompt, and returns its stored form. Drafts are compared by the
@@ -98,26 +98,26 @@ struct ContributionRequest: Request {
     let isShort =
       text.utf8.count <= 48
       && text.split(whereSeparator: \.isWhitespace).count <= Self.shortWordsMax
-    guard let short = value ?? (isShort || prompt.form != nil ? text.trimmed : nil) else {
+    guard let shortAnswer = value ?? (isShort || prompt.form != nil ? text.trimmed : nil) else {
       return (.prose, ["content": .string(text)])
     }
-    let (shown, canonical) = try prompt.read(value: short)
+    let (displayText, canonical) = try prompt.read(value: shortAnswer)
     return (
       .answer,
       [
-        "content": .string(content ?? shown), "value": .string(shown),
+        "content": .string(content ?? displayText), "value": .string(displayText),
         "comparedAs": .string(canonical),
       ]
     )
   }
 
   private func calls(for prompt: PanelPrompt) throws(APIProblem) -> [JSONValue]? {
-    guard let given = toolCalls.flatMap(JSONValue.init(parsing:)), given != [] else {
+    guard let json = toolCalls.flatMap(JSONValue.init(parsing:)), json != [] else {
       guard prompt.requiresTool else { return nil }
       throw APIProblem(field: "toolCalls", rule: "required", "the request requires a tool call")
     }
     let limit = prompt.json["parallel_tool_calls"]?.bool == false ? 1 : 32
-    guard let calls = given.array, calls.count <= limit else {
+    guard let calls = json.array, calls.count <= limit else {
       throw APIProblem(field: "toolCalls", rule: "count", "must be a list of at most \(limit)")
     }
     let tools = prompt.callableTools

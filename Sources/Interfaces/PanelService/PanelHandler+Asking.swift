@@ -54,9 +54,9 @@ package struct ConsultRequest: Request {
     guard (text == nil) != (chat == nil), text?.allSatisfy(\.isWhitespace) != true else {
       throw APIProblem(field: "text", rule: "required", "send either a non-blank text or chat")
     }
-    let single: JSONValue = ["messages": [["role": "user", "content": .text(text)]]]
-    let given = chat.map { JSONValue(parsing: $0) ?? .null } ?? single
-    let bytes = try PanelPrompt(chat: given, choices: choices, type: type).json.compact
+    let singleMessage: JSONValue = ["messages": [["role": "user", "content": .text(text)]]]
+    let chatJSON = chat.map { JSONValue(parsing: $0) ?? .null } ?? singleMessage
+    let bytes = try PanelPrompt(chat: chatJSON, choices: choices, type: type).json.compact
     guard bytes.count <= PanelPrompt.bytesMax else {
       throw APIProblem(
         .payloadTooLarge,
@@ -80,33 +80,33 @@ extension PanelHandler {
   /// The time after a consultation's end during which a retry still joins it.
   private static let recentMilliseconds: UInt64 = 600_000
 
-  fileprivate func consult(_ given: ConsultRequest) throws(APIProblem) -> Deferred<ConsultationView>
+  fileprivate func consult(_ input: ConsultRequest) throws(APIProblem) -> Deferred<ConsultationView>
   {
     try context.require(.ask)
-    let (call, prompt) = (try finalizing(), try given.prompt())
-    let panel = try askablePanel(named: given.panel)
+    let (call, prompt) = (try finalizing(), try input.prompt())
+    let panel = try askablePanel(named: input.panel)
     var request = ConsultationRequest()
     (request.asker, request.panel, request.space) = (agent.agent, panel.name, panel.space)
-    request.procedure = given.procedure.applied(to: panel.procedure)
+    request.procedure = input.procedure.applied(to: panel.procedure)
     let parameters: JSONValue = [
-      .string(panel.name), .text(given.procedure.decide), .number(given.procedure.rounds),
-      .number(given.procedure.seconds),
+      .string(panel.name), .text(input.procedure.decide), .number(input.procedure.rounds),
+      .number(input.procedure.seconds),
     ]
     request.fingerprint = keyedHash("request", parameters.compact + prompt)
-    return try id(for: request.fingerprint, joining: given.join).then { id throws(APIProblem) in
+    return try id(for: request.fingerprint, joining: input.join).then { id throws(APIProblem) in
       request.id = id
       let text = PrivateText(prompt, salt: keyedHash("prompt", id.bytes))
       request.prompt = text.reference
       return try call.open(request, text, panel)
     }.then { consultation throws(APIProblem) in
-      try waitForProgress(consultation, milliseconds: given.waitMilliseconds)
+      try waitForProgress(consultation, milliseconds: input.waitMilliseconds)
     }.then { consultation throws(APIProblem) in try view(consultation) }
   }
 
   private func askablePanel(named name: String?) throws(APIProblem) -> PanelDefinition {
     if name == nil {
-      let admitted = directory.panels(askableBy: agent.agent)
-      if admitted.count == 1 { return admitted[0] }
+      let panels = directory.panels(askableBy: agent.agent)
+      if panels.count == 1 { return panels[0] }
     }
     let panel = try panel(named: name ?? PanelDefinition.defaultName)
     guard !panel.members.isEmpty else {
@@ -121,8 +121,9 @@ extension PanelHandler {
     return panel
   }
 
-  /// Chooses the id. Without an idempotency key it derives from the last identical request's, so
-  /// that a retry on another node collides with a first attempt that is not final yet.
+  /// Chooses the consultation id. Without an idempotency key, it is derived from the id of the last
+  /// identical request, so that a retry on another node collides with a first attempt that is not
+  /// final yet.
   private func id(
     for fingerprint: KeyedHash, joining: String
   ) throws(APIProblem) -> Deferred<ConsultationID> {
@@ -142,21 +143,21 @@ extension PanelHandler {
   private func open(
     _ request: ConsultationRequest, _ prompt: PrivateText, _ panel: PanelDefinition
   ) throws(APIProblem) -> Deferred<Consultation> {
-    try find(request.id).then { known throws(APIProblem) in
-      if let known {
-        guard known.request.fingerprint == request.fingerprint else {
-          return try eraseUnlessRecorded(prompt, in: known).map { () throws(APIProblem) in
+    try find(request.id).then { existing throws(APIProblem) in
+      if let existing {
+        guard existing.request.fingerprint == request.fingerprint else {
+          return try eraseUnlessRecorded(prompt, in: existing).map { () throws(APIProblem) in
             throw APIProblem(
               .idempotencyMismatch,
               "this Idempotency-Key was used for another question; repeat that, or use a new key")
           }
         }
-        return .now(known)
+        return .now(existing)
       }
-      let full = APIProblem.overloaded(
+      let overloadError = APIProblem.overloaded(
         5, "panel \(panel.name) has \(PanelLimits.openMax) open consultations")
       let isFull = { directory.openIDs(of: panel.name).count >= PanelLimits.openMax }
-      guard !isFull() else { throw full }
+      guard !isFull() else { throw overloadError }
       if let refusal = writing.admit(prompt.parts.count + 1).refusal { throw refusal }
       return try memory.store(prompt, for: panel).then { cards throws(APIProblem) in
         Deferred.attempt { () throws(APIProblem) in
@@ -166,7 +167,7 @@ extension PanelHandler {
             done: { _ throws(APIProblem) in try load(request.id) })
         }
       }.map { result throws(APIProblem) in
-        try result.mapError { $0.kind == .refusedFinally && isFull() ? full : $0 }.get()
+        try result.mapError { $0.kind == .refusedFinally && isFull() ? overloadError : $0 }.get()
       }
     }
   }

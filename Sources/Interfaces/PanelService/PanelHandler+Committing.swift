@@ -62,8 +62,9 @@ extension PanelHandler {
     }
   }
 
-  /// Waits until operations are executed, whether the ledger accepts them or not. They have no rate
-  /// limit: that of the asker bounds them, and a member's would starve admitted questions.
+  /// Waits until operations are executed, whether the ledger accepts them or not. They are not rate
+  /// limited: the asker's rate limit already bounds them, and limiting members would starve
+  /// admitted questions.
   private func finalize(
     _ operations: [SwarmOperation]
   ) throws(APIProblem) -> Deferred<Void> {

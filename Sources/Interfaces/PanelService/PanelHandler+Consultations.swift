@@ -101,9 +101,9 @@ extension PanelHandler {
     let id = consultation.request.id
     // The rows can be slightly ahead of the directory.
     var wasOpen = false
-    let first = directory.version
+    let initialVersion = directory.version
     return try wait(milliseconds: milliseconds) { directory in
-      guard let open = directory.open[id] else { return wasOpen || directory.version != first }
+      guard let open = directory.open[id] else { return wasOpen || directory.version != initialVersion }
       wasOpen = true
       return version.map { open.version > $0 } ?? false
     }.then { () throws(APIProblem) in try load(id) }.map { current throws(APIProblem) in
@@ -136,16 +136,16 @@ extension PanelHandler {
       return .now(view)
     }
     let passes = consultation.steps[0].contributions.filter { $0?.kind.isDraft == false }
-    let shown = ([consultation.winner] + consultation.dissent.map(\.first) + passes).map {
+    let resultTexts = ([consultation.winner] + consultation.dissent.map(\.first) + passes).map {
       $0?.text
     }
-    let wanted = consultation.texts.filter {
-      withTranscript || shown.contains($0) || $0 == consultation.resolution?.text
+    let references = consultation.texts.filter {
+      withTranscript || resultTexts.contains($0) || $0 == consultation.resolution?.text
     }
-    return try memory.read(wanted, in: consultation.panel.space).map { found in
-      view.texts = found.texts.mapValues(\.json)
-      if wanted.contains(where: { found.texts[$0] == nil }) {
-        view.access = found.isIncomplete ? .unavailable : .erased
+    return try memory.read(references, in: consultation.panel.space).map { transcripts in
+      view.texts = transcripts.texts.mapValues(\.json)
+      if references.contains(where: { transcripts.texts[$0] == nil }) {
+        view.access = transcripts.isIncomplete ? .unavailable : .erased
       }
       return view
     }
@@ -171,25 +171,25 @@ extension PanelHandler {
     return try readFinal(list).then { entries throws(APIProblem) in
       let next = entries.count > limit ? entries[limit - 1] : nil
       let records: [FinalQuery<Consultation?>] = entries.prefix(limit).map { .consultation($0.id) }
-      return try readFinal(.all(records)).then { found throws(APIProblem) in
-        try listed(
-          found.compactMap(\.self), promptsFrom: limit <= Self.promptsMax ? panel.space : nil)
+      return try readFinal(.all(records)).then { consultations throws(APIProblem) in
+        try listViews(
+          consultations.compactMap(\.self), promptsFrom: limit <= Self.promptsMax ? panel.space : nil)
       }.map { NamedPage(Page($0, next: next.map { "\($0.position.magnitude).\($0.id)" })) }
     }
   }
 
-  private func listed(
+  private func listViews(
     _ consultations: [Consultation], promptsFrom space: SpaceID?
   ) throws(APIProblem) -> Deferred<[ConsultationView]> {
     let prompts = consultations.filter { $0.panel.space == space && mayRead($0) }
       .map(\.request.prompt).filter { $0.partCount == 1 }
     var texts = Deferred.now(Transcripts())
     if let space, !prompts.isEmpty { texts = try memory.read(prompts, in: space) }
-    return try texts.map { found in
+    return try texts.map { transcripts in
       consultations.map {
         var view = ConsultationView(
           consultation: $0, names: names(of: $0.panel.members), root: root)
-        view.texts[$0.request.prompt] = found.texts[$0.request.prompt]?.json
+        view.texts[$0.request.prompt] = transcripts.texts[$0.request.prompt]?.json
         view.questionLength = 300
         return view
       }
@@ -207,7 +207,7 @@ extension PanelHandler {
   }
 
   /// Returns the consultation in the path, if it has ended and the caller controls it.
-  private func controlled() throws(APIProblem) -> Deferred<Consultation> {
+  private func loadControlled() throws(APIProblem) -> Deferred<Consultation> {
     try context.require(.ask)
     return try load().map { consultation throws(APIProblem) in
       guard consultation.isControlled(by: agent.agent) else {
@@ -222,22 +222,22 @@ extension PanelHandler {
     ConsultationView
   > {
     let call = try finalizing()
-    return try controlled().then { consultation throws(APIProblem) in
+    return try loadControlled().then { consultation throws(APIProblem) in
       guard consultation.winner != nil else {
         throw APIProblem(.questionClosed, "the consultation failed, so it has no answer to judge")
       }
       let id = consultation.request.id
       return try require([consultation.request.prompt], of: consultation).then {
         texts throws(APIProblem) in
-        let (shown, canonical) = try PanelPrompt(json: texts[0].json).read(value: request.value)
-        let json: JSONValue = ["value": .string(shown), "comparedAs": .string(canonical)]
+        let (displayText, canonical) = try PanelPrompt(json: texts[0].json).read(value: request.value)
+        let json: JSONValue = ["value": .string(displayText), "comparedAs": .string(canonical)]
         let text = PrivateText(json.compact, salt: keyedHash("truth", id.bytes))
         var truth = ConsultationResolution()
         (truth.resolver, truth.value) = (agent.agent, texts[0].value(of: canonical))
         (truth.text, truth.witness) = (text.reference, consultation.encoded)
         return try call.commit(.resolve(truth), text, in: id) { current throws(APIProblem) in
-          guard let known = current.resolution else { return false }
-          guard known.value == truth.value else {
+          guard let existing = current.resolution else { return false }
+          guard existing.value == truth.value else {
             throw APIProblem(.alreadyResolved, "the consultation has another ground truth")
           }
           return true
@@ -246,15 +246,15 @@ extension PanelHandler {
     }.then { resolved throws(APIProblem) in
       // If the prompt is gone, a concurrent erasure has missed the ground truth's text.
       try memory.deletions(of: [resolved.request.prompt], in: resolved.panel.space, by: agent.agent)
-        .then { remaining throws(APIProblem) in
-          try remaining.isEmpty ? call.eraseAll(of: resolved) : view(resolved)
+        .then { deletions throws(APIProblem) in
+          try deletions.isEmpty ? call.eraseAll(of: resolved) : view(resolved)
         }
     }
   }
 
   fileprivate func eraseConsultation() throws(APIProblem) -> Deferred<ConsultationView> {
     let call = try finalizing()
-    return try controlled().then(call.eraseAll)
+    return try loadControlled().then(call.eraseAll)
   }
 
   private func eraseAll(of consultation: Consultation) throws(APIProblem) -> Deferred<

@@ -114,7 +114,7 @@ extension Endpoint<PanelHandler> {
 }
 
 extension PanelHandler {
-  fileprivate typealias Defined = MergedResponse<PanelView, WriteReceipt>
+  fileprivate typealias PanelResponse = MergedResponse<PanelView, WriteReceipt>
 
   /// Returns the named panel's definition, even if the panel is deleted.
   func panel(named name: String) throws(APIProblem) -> PanelDefinition {
@@ -137,11 +137,11 @@ extension PanelHandler {
   }
 
   fileprivate func listPanels(_ request: NamedPageRequest) -> Deferred<NamedPage<PanelView>> {
-    let found = directory.panels.entries(after: request.after ?? "").prefix(request.limit + 1)
-    return .now(NamedPage(Page(found.map(\.value), limit: request.limit, next: \.name, view)))
+    let entries = directory.panels.entries(after: request.after ?? "").prefix(request.limit + 1)
+    return .now(NamedPage(Page(entries.map(\.value), limit: request.limit, next: \.name, view)))
   }
 
-  fileprivate func putPanel(_ request: PanelRequest) throws(APIProblem) -> Deferred<Defined> {
+  fileprivate func putPanel(_ request: PanelRequest) throws(APIProblem) -> Deferred<PanelResponse> {
     try context.require(.ask)
     guard PanelDefinition.isName(context.pathParameters[0]) else {
       throw APIProblem(
@@ -158,29 +158,29 @@ extension PanelHandler {
     return try finalizing().once("putPanel", about: Array(panel.name.utf8)) {
       call throws(APIProblem) in
       try call.define(panel, in: request.space)
-    } replay: { first in
-      panel.space = first.values.first.flatMap { SpaceID(text: $0) } ?? panel.space
-      return .now(MergedResponse(view(panel), first.receipt))
+    } replay: { original in
+      panel.space = original.values.first.flatMap { SpaceID(text: $0) } ?? panel.space
+      return .now(MergedResponse(view(panel), original.receipt))
     }
   }
 
   private func define(
     _ panel: PanelDefinition, in requestedSpace: SpaceID?
-  ) throws(APIProblem) -> Deferred<Defined> {
-    let current = try directory.panels[panel.name].map(owned)
+  ) throws(APIProblem) -> Deferred<PanelResponse> {
+    let current = try directory.panels[panel.name].map(requireOwner)
     guard current != nil || directory.hasCapacity(forPanelOf: panel.owner) else {
       throw APIProblem(
         .limitReached,
         "an agent can name \(PanelLimits.panelsPerOwnerMax) panels, and a swarm"
           + " \(PanelLimits.panelsMax); reuse a name")
     }
-    func commit(_ space: SpaceID, after first: [SwarmOperation]) throws(APIProblem) -> Deferred<
-      Defined
+    func commit(_ space: SpaceID, after prerequisites: [SwarmOperation]) throws(APIProblem) -> Deferred<
+      PanelResponse
     > {
       var definition = panel
       definition.space = space
       return try write(
-        first + [.panel(.define(definition))], to: [.panel(panel.name)],
+        prerequisites + [.panel(.define(definition))], to: [.panel(panel.name)],
         result: [space.description],
         retry: { call throws(APIProblem) in try call.define(panel, in: requestedSpace) },
         done: { .now(MergedResponse(view(definition), $0)) })
@@ -191,8 +191,8 @@ extension PanelHandler {
         throw APIProblem(field: "space", rule: "invalid", "must be a space that the agent owns")
       }
       return try memory.prepareSpace(named: String("panel \(panel.name)".prefix(64))).then {
-        created throws(APIProblem) in
-        try commit(created.space, after: [.memory(.describe(created))])
+        newSpace throws(APIProblem) in
+        try commit(newSpace.space, after: [.memory(.describe(newSpace))])
       }
     }
   }
@@ -200,21 +200,21 @@ extension PanelHandler {
   fileprivate func deletePanel() throws(APIProblem) -> Deferred<
     MergedResponse<DeletedPanel, WriteReceipt>
   > {
-    var panel = try owned(try panel(named: context.pathParameters[0]))
+    var panel = try requireOwner(try panel(named: context.pathParameters[0]))
     (panel.members, panel.askers, panel.minimumAnswers) = ([], [], 1)
-    let deleted = DeletedPanel(name: panel.name)
+    let response = DeletedPanel(name: panel.name)
     return try finalizing().once("deletePanel", about: Array(panel.name.utf8)) {
       call throws(APIProblem) in
       try call.write(
         [.panel(.define(panel))], to: [.panel(panel.name)],
         retry: { call throws(APIProblem) in try call.deletePanel() },
-        done: { .now(MergedResponse(deleted, $0)) })
+        done: { .now(MergedResponse(response, $0)) })
     } replay: {
-      .now(MergedResponse(deleted, $0.receipt))
+      .now(MergedResponse(response, $0.receipt))
     }
   }
 
-  private func owned(_ panel: PanelDefinition) throws(APIProblem) -> PanelDefinition {
+  private func requireOwner(_ panel: PanelDefinition) throws(APIProblem) -> PanelDefinition {
     guard panel.owner == agent.agent else {
       throw APIProblem(
         .forbidden, "panel \(panel.name) belongs to agent \(panel.owner); choose another name")

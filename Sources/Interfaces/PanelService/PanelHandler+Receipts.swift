@@ -49,10 +49,10 @@ extension PanelHandler {
   fileprivate func getReceipt() throws(APIProblem) -> Deferred<ConsultationReceipt> {
     try load().then { consultation throws(APIProblem) in
       guard consultation.end != nil else { throw .stillOpen }
-      return try proof(of: consultation).then { proof, proven throws(APIProblem) in
-        guard mayRead(proven) else { return .now(ConsultationReceipt(proof: proof)) }
-        return try memory.read(proven.texts, in: proven.panel.space).map { found in
-          ConsultationReceipt(proof: proof, texts: proven.texts.compactMap { found.texts[$0] })
+      return try proof(of: consultation).then { proof, record throws(APIProblem) in
+        guard mayRead(record) else { return .now(ConsultationReceipt(proof: proof)) }
+        return try memory.read(record.texts, in: record.panel.space).map { transcripts in
+          ConsultationReceipt(proof: proof, texts: record.texts.compactMap { transcripts.texts[$0] })
         }
       }
     }
@@ -71,10 +71,10 @@ extension PanelHandler {
       if case .proof(let proof) = result, case .row(let path) = proof.subject,
         let values = path.values,
         // A row that cannot be replayed is treated as missing.
-        let proven = try? PanelTables.consultation(Row(table, values)),
-        proven.resolution != nil || consultation.resolution == nil
+        let record = try? PanelTables.consultation(Row(table, values)),
+        record.resolution != nil || consultation.resolution == nil
       {
-        return .now((proof, proven))
+        return .now((proof, record))
       }
       throw APIProblem(
         .notFinal, "no finalized block certifies the result yet; retry", retryAfterSeconds: 1,

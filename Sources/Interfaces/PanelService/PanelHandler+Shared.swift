@@ -62,13 +62,13 @@ extension PanelHandler {
       id?.description
       ?? String(
         context.pathParameters[0].prefix(80).trimmingPrefix("chatcmpl-").trimmingPrefix("resp_"))
-    return try find(id ?? ConsultationID(text: name)).map { found throws(APIProblem) in
-      guard let found else {
+    return try find(id ?? ConsultationID(text: name)).map { consultation throws(APIProblem) in
+      guard let consultation else {
         throw APIProblem(
           .notFound,
           "consultation \(name) not found on this node; if another node took it, retry shortly")
       }
-      return found
+      return consultation
     }
   }
 
@@ -76,10 +76,10 @@ extension PanelHandler {
   func require(
     _ references: [TextReference], of consultation: Consultation
   ) throws(APIProblem) -> Deferred<[PrivateText]> {
-    try memory.read(references, in: consultation.panel.space).map { found throws(APIProblem) in
-      let texts = references.compactMap { found.texts[$0] }
+    try memory.read(references, in: consultation.panel.space).map { transcripts throws(APIProblem) in
+      let texts = references.compactMap { transcripts.texts[$0] }
       if texts.count == references.count { return texts }
-      throw found.isIncomplete
+      throw transcripts.isIncomplete
         ? APIProblem(
           .notReady, "no reachable node has the consultation's texts", retryAfterSeconds: 1)
         : APIProblem(.questionClosed, "the consultation's texts were erased or have expired")

@@ -66,14 +66,14 @@ extension PanelHandler {
     return try wait(milliseconds: request.waitMilliseconds, asMember: true) {
       tasks($0).contains { $0.step.start > request.after }
     }.map {
-      let found = tasks(directory)
-      // Finishing the oldest first keeps an overloaded panel from timing out on all.
-      let ordered = found.sorted {
+      let openTasks = tasks(directory)
+      // Finishing the oldest task first keeps an overloaded panel from timing out on every task.
+      let sortedTasks = openTasks.sorted {
         ($0.steps[0].start, $0.request.id) < ($1.steps[0].start, $1.request.id)
       }
       return TaskList(
-        tasks: ordered.map { TaskEntry(consultation: $0, now: backend.wallMilliseconds) },
-        cursor: found.map(\.step.start).reduce(request.after, max))
+        tasks: sortedTasks.map { TaskEntry(consultation: $0, now: backend.wallMilliseconds) },
+        cursor: openTasks.map(\.step.start).reduce(request.after, max))
     }
   }
 

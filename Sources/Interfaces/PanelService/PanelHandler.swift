@@ -5,7 +5,8 @@ internal import MemoryService
 package import HandlerKit
 package import ServiceKit
 
-/// The handler of panels and their consultations.
+/// The request handler for panels (named groups of agents) and consultations (questions to a
+/// panel).
 package struct PanelHandler: TableHandler {
   package let shared: SharedServices
   package var context: RequestContext
@@ -20,10 +21,10 @@ package struct PanelHandler: TableHandler {
 
   /// The store of the texts, with a timeout that starts now, since the request may have waited.
   var memory: MemoryHandler {
-    let renewed = RequestContext(
+    let newContext = RequestContext(
       by: context.credentials, after: context.position, context.options, path: [], bytes: [],
       since: backend.now, isDisconnected: context.isDisconnected)
-    return MemoryHandler(shared.backend, shared.memories, writer, shared.control, renewed)
+    return MemoryHandler(shared.backend, shared.memories, writer, shared.control, newContext)
   }
 
   func requireFinality() throws(APIProblem) { _ = try shared.runningFinality() }

@@ -29,9 +29,9 @@ struct PanelPrompt {
   /// The functions that a draft may call.
   var callableTools: [JSONValue] {
     guard json["tool_choice"] != "none" else { return [] }
-    let forced = json["tool_choice"]?["function"]?["name"]
+    let forcedName = json["tool_choice"]?["function"]?["name"]
     return (json["tools"]?.array ?? []).compactMap { $0["function"] }
-      .filter { forced == nil || $0["name"] == forced }
+      .filter { forcedName == nil || $0["name"] == forcedName }
   }
 
   var requiresTool: Bool { json["tool_choice"] == "required" || json["tool_choice"]?.object != nil }
@@ -98,15 +98,15 @@ extension PanelPrompt {
     }
   }
 
-  /// Clients send earlier replies back with fields that some model servers reject, and some of
-  /// these servers know neither content parts nor the role `developer`.
-  private static func message(_ given: JSONValue, at path: String) throws(APIProblem) -> JSONValue {
+  /// Normalizes a chat message. Clients send earlier replies back with fields that some model
+  /// servers reject, and some servers support neither content parts nor the role `developer`.
+  private static func message(_ input: JSONValue, at path: String) throws(APIProblem) -> JSONValue {
     let roles = ["system", "developer", "user", "assistant", "tool"]
-    guard let role = given["role"]?.string, roles.contains(role) else {
+    guard let role = input["role"]?.string, roles.contains(role) else {
       throw APIProblem(
         field: path + ".role", rule: "choice", "must be one of: " + roles.joined(separator: ", "))
     }
-    let content = given.nonNull("content") ?? (role == "assistant" || role == "tool" ? "" : .null)
+    let content = input.nonNull("content") ?? (role == "assistant" || role == "tool" ? "" : .null)
     let texts = try (content.array ?? [content]).map { part throws(APIProblem) in
       guard let text = (part["text"] ?? part["refusal"] ?? part).string else {
         throw APIProblem(
@@ -115,7 +115,7 @@ extension PanelPrompt {
       }
       return text
     }
-    let calls = (given["tool_calls"]?.array ?? []).map { call -> JSONValue in
+    let calls = (input["tool_calls"]?.array ?? []).map { call -> JSONValue in
       let function = call["function"]
       let arguments = function?.nonNull("arguments") ?? ""
       return .present([
@@ -127,8 +127,8 @@ extension PanelPrompt {
     }
     return .present([
       "role": .string(role == "developer" ? "system" : role),
-      "content": .string(texts.joined(separator: "\n")), "name": given["name"],
-      "tool_calls": calls.isEmpty ? nil : .array(calls), "tool_call_id": given["tool_call_id"],
+      "content": .string(texts.joined(separator: "\n")), "name": input["name"],
+      "tool_calls": calls.isEmpty ? nil : .array(calls), "tool_call_id": input["tool_call_id"],
     ])
   }
 

@@ -1,10 +1,11 @@
 internal import JSONText
 
 /// A check of structured output against the common keywords of JSON Schema, for model servers that
-/// ignore the schema. It accepts whatever it does not understand, and what exceeds its work limit.
+/// ignore the schema. It ignores unknown keywords, and accepts the value once its work budget is
+/// spent.
 struct SchemaCheck {
   private let root: JSONValue
-  private var work = 20_000
+  private var workBudget = 20_000
 
   /// Returns the first violation of `type`, `enum`, `required` or `additionalProperties: false`.
   static func violation(by value: JSONValue, of schema: JSONValue?) -> String? {
@@ -19,8 +20,8 @@ struct SchemaCheck {
     let (fields, required) = (value.object ?? [], schema["required"]?.array ?? [])
     let width = [schema, schema["properties"], schema["enum"], schema["required"], schema["type"]]
       .reduce(0) { $0 + ($1?.object?.count ?? $1?.array?.count ?? 0) }
-    work -= 1 + width * (1 + fields.count) / 32
-    guard work > 0, depth < JSONLimits.schemaDepth else { return nil }
+    workBudget -= 1 + width * (1 + fields.count) / 32
+    guard workBudget > 0, depth < JSONLimits.schemaDepth else { return nil }
     if let reference = schema["$ref"]?.string, reference.first == "#" {
       return visit(value, resolve(reference), path: path, depth: depth + 1)
     }
@@ -41,16 +42,16 @@ struct SchemaCheck {
       if let fault = visit(field.value, rule, path: fieldPath, depth: depth + 1) { return fault }
     }
     guard schema["prefixItems"] == nil, let rule = schema["items"] else { return nil }
-    for item in value.array ?? [] where work > 0 {
+    for item in value.array ?? [] where workBudget > 0 {
       if let fault = visit(item, rule, path: path + "[]", depth: depth + 1) { return fault }
     }
     return nil
   }
 
   private mutating func resolve(_ reference: String) -> JSONValue? {
-    work -= reference.utf8.count / 32
+    workBudget -= reference.utf8.count / 32
     return reference.split(separator: "/").dropFirst().reduce(root) { (schema: JSONValue?, key) in
-      work -= (schema?.object?.count ?? 0) / 32
+      workBudget -= (schema?.object?.count ?? 0) / 32
       return schema?[String(key)]
     }
   }

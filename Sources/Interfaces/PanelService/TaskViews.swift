@@ -68,7 +68,7 @@ private struct ReviewView: DescribedObject {
 /// A task with everything that its member may see.
 struct TaskView: DescribedObject {
   private let entry: TaskEntry
-  private let own: Contribution?
+  private let ownDraft: Contribution?
   private let candidates: [Contribution]
   private let ballots: [Contribution]
   var texts: [TextReference: JSONValue] = [:]
@@ -78,7 +78,7 @@ struct TaskView: DescribedObject {
     let phase = consultation.step.phase
     self.entry = entry
     candidates = consultation.candidates(for: member, in: consultation.steps.count - 1)
-    own = consultation.drafts.first {
+    ownDraft = consultation.drafts.first {
       $0.member == member && [.debating, .synthesizing].contains(phase)
     }
     ballots = consultation.contributions.filter {
@@ -89,15 +89,15 @@ struct TaskView: DescribedObject {
   /// The texts that it shows.
   var references: [TextReference] {
     [entry.consultation.request.prompt]
-      + ([own].compactMap(\.self) + candidates + ballots).map(\.text)
+      + ([ownDraft].compactMap(\.self) + candidates + ballots).map(\.text)
   }
 
   private var reviews: [ReviewView] {
     ballots.map { ballot in
-      let shown = entry.consultation.candidates(for: ballot.member, in: Int(ballot.step))
+      let drafts = entry.consultation.candidates(for: ballot.member, in: Int(ballot.step))
       return ReviewView(
         text: texts[ballot.text]?["reasoning"]?.string ?? "",
-        labels: shown.map { candidates.firstIndex(of: $0).map(ContributionRequest.label) ?? "own" })
+        labels: drafts.map { candidates.firstIndex(of: $0).map(ContributionRequest.label) ?? "own" })
     }
   }
 
@@ -108,7 +108,7 @@ struct TaskView: DescribedObject {
       StoredJSON(($0.texts[$0.entry.consultation.request.prompt] ?? .null).compactText)
     },
     Property(optional: "own", note: "The member's draft, in a debate or synthesis.") { view in
-      view.own.map { DraftView(json: view.texts[$0.text]) }
+      view.ownDraft.map { DraftView(json: view.texts[$0.text]) }
     },
     Property("candidates", note: "The drafts to criticize, score or merge.") { view in
       view.candidates.enumerated().map {
