@@ -20,8 +20,8 @@ extension LedgerProof {
     let format = try reader.text("format")
     let forms: [HandoverLinks] = [.epochs, .changes]
     guard let links = forms.first(where: { ProofFile.proofFormat($0) == format }) else {
-      let known = forms.map { "\"\(ProofFile.proofFormat($0))\"" }.joined(separator: " or ")
-      throw .format("format is \"\(format.prefix(40))\", not \(known)")
+      let formats = forms.map { "\"\(ProofFile.proofFormat($0))\"" }.joined(separator: " or ")
+      throw .format("format is \"\(format.prefix(40))\", not \(formats)")
     }
     let chain = ChainID(digest: try reader.digest("chain"))
     let height = try reader.number("height", max: BlockLimits.numberMax)
@@ -168,8 +168,8 @@ extension FinalRowPath {
     var reader = try FileReader(value, "row")
     let table = UInt16(try reader.number("table", max: UInt64(UInt16.max)))
     let key = try FinalRowPath.columns(try reader.value("key"), "row.key")
-    let stored = try reader.value("values")
-    let values = stored.isNull ? nil : try FinalRowPath.columns(stored, "row.values")
+    let valuesJSON = try reader.value("values")
+    let values = valuesJSON.isNull ? nil : try FinalRowPath.columns(valuesJSON, "row.values")
     let siblings = try reader.digests("siblings", max: 256)
     var ending = try reader.object("ending")
     let trieEnding: TrieProof.Terminal
