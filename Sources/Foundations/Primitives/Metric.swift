@@ -11,7 +11,7 @@ package typealias Metrics<Subject> = KeyValuePairs<String, Metric<Subject>>
 package struct Metric<Subject>: Sendable {
   /// One time series: an optional label and a closure that reads its value.
   package typealias Sample = (
-    label: (name: String, value: String)?, read: @Sendable (Subject) -> UInt64
+    label: (name: String, value: String)?, loadedAnswers: @Sendable (Subject) -> UInt64
   )
 
   package let help: String
@@ -29,9 +29,9 @@ package struct Metric<Subject>: Sendable {
   /// Declares a metric with one sample per label value.
   package init(
     _ help: String, by label: String,
-    _ samples: (value: String, read: @Sendable (Subject) -> UInt64)...
+    _ samples: (value: String, loadedAnswers: @Sendable (Subject) -> UInt64)...
   ) {
     self.help = help
-    self.samples = samples.map { ((label, $0.value), $0.read) }
+    self.samples = samples.map { ((label, $0.value), $0.loadedAnswers) }
   }
 }

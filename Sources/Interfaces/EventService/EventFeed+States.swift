@@ -66,10 +66,10 @@ private struct TentativeEvent: DescribedObject {
     Property(all: [ConsensusReport.state] + ConsensusReport.properties) { $0.report },
     Property("share") { event in
       Millionths(
-        Int64((event.report.leader ?? event.report.figures.groups.first)?.shareMillionths ?? 0))
+        Int64((event.report.leader ?? event.report.statistics.groups.first)?.shareMillionths ?? 0))
     },
-    Property("margin") { Millionths(Int64($0.report.figures.marginMillionths)) },
-    Property("answersCounted") { $0.report.figures.answersCounted },
+    Property("margin") { Millionths(Int64($0.report.statistics.marginMillionths)) },
+    Property("answersCounted") { $0.report.statistics.answersCounted },
     Property("minimumAnswers") { $0.report.question.minimumAnswers },
   ]
 }

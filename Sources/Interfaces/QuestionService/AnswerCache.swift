@@ -19,16 +19,16 @@ struct AnswerCache {
   subscript(question: QuestionID) -> CountedAnswers? { entries[question] }
 
   mutating func insert(_ answers: CountedAnswers) {
-    let added = answers.count + AnswerCache.questionCost
-    guard added <= AnswerCache.answersMax else { return }
+    let addedCost = answers.count + AnswerCache.questionCost
+    guard addedCost <= AnswerCache.answersMax else { return }
     if let old = entries.removeValue(forKey: answers.question) {
       cost -= old.count + AnswerCache.questionCost
     }
-    if cost + added > AnswerCache.answersMax {
+    if cost + addedCost > AnswerCache.answersMax {
       entries.removeAll()
       cost = 0
     }
     entries[answers.question] = answers
-    cost += added
+    cost += addedCost
   }
 }

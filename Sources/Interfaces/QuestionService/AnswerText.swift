@@ -89,7 +89,7 @@ extension AnswerText {
     // Content this short is treated as the value.
     let isShortAnswer =
       value.isEmpty && content.unicodeScalars.count < OperationLimits.content.lowerBound
-    let value = question.offered.resolve(isShortAnswer ? content : value)
+    let value = question.offeredChoices.resolve(isShortAnswer ? content : value)
     return AnswerPosting(
       question: question.question, agent: agent, form: question.form, value: value,
       content: content.isEmpty

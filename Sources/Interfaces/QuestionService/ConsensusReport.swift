@@ -10,11 +10,11 @@ package import SwarmState
 /// A question's outcome as default reads return it: the ledger's once the question is settled, and
 /// until then computed from this node's answers.
 package struct ConsensusReport {
-  /// The origin of the figures.
+  /// The origin of the outcome's statistics.
   enum Source {
-    /// The ledger stored them with its decision.
+    /// Stored by the ledger with its decision.
     case stored(StoredDecision)
-    /// This node computed them from the agents' current track records.
+    /// Computed by this node from the agents' current track records.
     case computed(ExplainedOutcome)
     /// The ledger rejected the question.
     case rejected
@@ -22,7 +22,7 @@ package struct ConsensusReport {
 
   package let progress: QuestionProgress
   let source: Source
-  package let figures: OutcomeSummary
+  package let statistics: OutcomeSummary
   /// The texts of the requested groups.
   var texts: [String] = []
   let lanesRoot: Digest
@@ -31,11 +31,11 @@ package struct ConsensusReport {
   package var question: QuestionSummary { progress.question }
 
   /// The group of the leading answer.
-  package var leader: OutcomeSummary.Group? { figures.groups.first { $0.key == figures.winner } }
+  package var leader: OutcomeSummary.Group? { statistics.groups.first { $0.key == statistics.winner } }
 
   /// Returns the text of a group.
   func text(of key: AnswerKey?) -> String? {
-    zip(figures.groups, texts).first { $0.0.key == key }?.1
+    zip(statistics.groups, texts).first { $0.0.key == key }?.1
   }
 
   static let asOf = Property<ConsensusReport>(
@@ -47,7 +47,7 @@ package struct ConsensusReport {
   package static let state = Property<ConsensusReport>(
     "state", as: .choice(["decided", "insufficient"]),
     note: "Deprecated: use phase and winner. Whether enough answers count for an outcome."
-  ) { $0.figures.winner == nil ? "insufficient" : "decided" }
+  ) { $0.statistics.winner == nil ? "insufficient" : "decided" }
 
   /// The fields that all views of an outcome share.
   package static let properties: [Property<ConsensusReport>] = [
@@ -57,7 +57,7 @@ package struct ConsensusReport {
       note:
         "The leading answer, even without consensus; null while too few answers count. For a"
         + " settled question, the answer that led in the deciding block."
-    ) { $0.text(of: $0.figures.winner) },
+    ) { $0.text(of: $0.statistics.winner) },
     Property(
       optional: "reestimated",
       note:
@@ -65,7 +65,7 @@ package struct ConsensusReport {
         + " the ledger; all figures are recomputed from current track records."
     ) { report in
       if case .computed = report.source, report.progress.isSettled { true } else { nil as Bool? }
-    }, Property(all: OutcomeSummary.properties) { $0.figures },
+    }, Property(all: OutcomeSummary.properties) { $0.statistics },
   ]
 }
 
@@ -97,13 +97,13 @@ extension QuestionHandler {
   /// Returns a question's outcome, with the texts of only the first `textCount` groups and the
   /// winner.
   package func report(
-    on known: QuestionSummary, textCount: Int = .max
+    on question: QuestionSummary, textCount: Int = .max
   ) throws(APIProblem) -> Deferred<ConsensusReport> {
-    let hasDecision = { backend.finalSummary.questions.hasDecision(on: known.question) }
-    let computed: Deferred<[DecidedQuestion]> = hasDecision() ? .now([]) : try outcomes(of: [known])
+    let hasDecision = { backend.finalSummary.questions.hasDecision(on: question.question) }
+    let computed: Deferred<[DecidedQuestion]> = hasDecision() ? .now([]) : try outcomes(of: [question])
     return try computed.then { decided throws(APIProblem) in
       // The ledger may have decided meanwhile.
-      guard let decided = decided.first, !hasDecision() else { return try storedReport(on: known) }
+      guard let decided = decided.first, !hasDecision() else { return try storedReport(on: question) }
       return try computedReport(decided)
     }.then { report throws(APIProblem) in
       try texts(of: report, count: textCount).map { texts in
@@ -114,16 +114,16 @@ extension QuestionHandler {
     }
   }
 
-  private func storedReport(on known: QuestionSummary) throws(APIProblem) -> Deferred<
+  private func storedReport(on question: QuestionSummary) throws(APIProblem) -> Deferred<
     ConsensusReport
   > {
-    try readFinal(.decision(on: known.question)).then { decision throws(APIProblem) in
+    try readFinal(.decision(on: question.question)).then { decision throws(APIProblem) in
       guard let decision else { throw .ledgerReplaced }
       let now = backend.wallMilliseconds
-      let progress = progress(of: backend.summary(of: known.question) ?? known, at: now)
+      let progress = progress(of: backend.summary(of: question.question) ?? question, at: now)
       return try corrected([progress]).map {
         ConsensusReport(
-          progress: $0[0], source: .stored(decision), figures: decision.summary,
+          progress: $0[0], source: .stored(decision), statistics: decision.summary,
           lanesRoot: backend.lanesRoot, nowMilliseconds: now)
       }
     }
@@ -137,13 +137,13 @@ extension QuestionHandler {
       of: question, at: decided.milliseconds, outcome: explained.outcome.outcome)
     let leader = backend.finalSummary.leader(
       of: question, computed: explained.outcome.outcome.winner)
-    var figures = explained.summary(including: leader)
-    figures.winner = leader
-    return try corrected([progress]).map { [figures] states in
+    var statistics = explained.summary(including: leader)
+    statistics.winner = leader
+    return try corrected([progress]).map { [statistics] states in
       let isRefused = states[0].refusal != nil
       return ConsensusReport(
         progress: states[0], source: isRefused ? .rejected : .computed(explained),
-        figures: isRefused ? .empty : figures, lanesRoot: decided.lanesRoot,
+        statistics: isRefused ? .empty : statistics, lanesRoot: decided.lanesRoot,
         nowMilliseconds: decided.milliseconds)
     }
   }

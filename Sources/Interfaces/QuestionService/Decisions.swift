@@ -41,8 +41,8 @@ final class OutcomeRequest {
   /// Whether stale outcomes are acceptable if current ones take too long.
   let acceptsStale: Bool
   /// The questions for which this request is registered as a waiter.
-  var missing: Set<QuestionID> = []
-  var decided: [QuestionID: DecidedQuestion] = [:]
+  var pendingQuestions: Set<QuestionID> = []
+  var outcomes: [QuestionID: DecidedQuestion] = [:]
   var problem: APIProblem?
   var wait: WaitID<Void>?
 
@@ -54,8 +54,8 @@ final class OutcomeRequest {
   /// The result; `nil` while an outcome is missing.
   var result: Result<[DecidedQuestion], APIProblem>? {
     if let problem { return .failure(problem) }
-    let found = questions.compactMap { decided[$0] }
-    return found.count == questions.count ? .success(found) : nil
+    let results = questions.compactMap { outcomes[$0] }
+    return results.count == questions.count ? .success(results) : nil
   }
 }
 
@@ -63,13 +63,13 @@ final class OutcomeRequest {
 package struct DecisionStatus: DescribedObject {
   let waiting: Int
   let running: Int
-  let decided: UInt64
+  let computedCount: UInt64
   let cacheHits: UInt64
 
   package init(_ decisions: Decisions) {
     waiting = decisions.queue.waitingCount
     running = decisions.queue.jobCount
-    decided = decisions.decidedCount
+    computedCount = decisions.decidedCount
     cacheHits = decisions.cacheHitCount
   }
 
@@ -80,7 +80,7 @@ package struct DecisionStatus: DescribedObject {
     },
     Property("running", note: "The number of threads computing outcomes.") { $0.running },
     Property("decided", note: "The number of outcomes computed since the node started.") {
-      $0.decided
+      $0.computedCount
     },
     Property("known", note: "The number of outcomes served from the cache.") { $0.cacheHits },
   ]

@@ -42,5 +42,5 @@ package struct OfferedChoices {
 }
 
 extension QuestionSummary {
-  package var offered: OfferedChoices { OfferedChoices(choices, form) }
+  package var offeredChoices: OfferedChoices { OfferedChoices(choices, form) }
 }

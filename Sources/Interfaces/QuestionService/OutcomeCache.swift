@@ -29,11 +29,11 @@ package struct OutcomeCache {
   private static let questionCost = 16
 
   private struct Entry {
-    let decided: DecidedQuestion
+    let snapshot: DecidedQuestion
     let version: OutcomeVersion
 
     var cost: Int {
-      decided.explained.keys.count + decided.explained.finalVotes.count
+      snapshot.explained.keys.count + snapshot.explained.finalVotes.count
         + OutcomeCache.questionCost
     }
   }
@@ -41,42 +41,42 @@ package struct OutcomeCache {
   private var entries: [QuestionID: Entry] = [:]
   private var cost = 0
   /// The latest oversized outcome, stored separately so that it does not evict the others.
-  private var large: Entry?
+  private var oversizedEntry: Entry?
   /// The number of outcomes evicted for lack of capacity.
   package private(set) var evictedCount: UInt64 = 0
 
   package init() {}
 
   private func find(_ question: QuestionID) -> Entry? {
-    entries[question] ?? (large?.decided.question.question == question ? large : nil)
+    entries[question] ?? (oversizedEntry?.snapshot.question.question == question ? oversizedEntry : nil)
   }
 
   /// Returns a question's cached outcome if it has the given version.
   package func outcome(of question: QuestionID, _ version: OutcomeVersion) -> ExplainedOutcome? {
-    guard let found = find(question), found.version == version else { return nil }
-    return found.decided.explained
+    guard let entry = find(question), entry.version == version else { return nil }
+    return entry.snapshot.explained
   }
 
   /// The last computed outcome of a question, which may be stale.
-  package subscript(question: QuestionID) -> DecidedQuestion? { find(question)?.decided }
+  package subscript(question: QuestionID) -> DecidedQuestion? { find(question)?.snapshot }
 
   /// Caches an outcome, replacing any earlier one.
-  package mutating func insert(_ decided: DecidedQuestion, _ version: OutcomeVersion) {
-    let question = decided.question.question
-    let new = Entry(decided: decided, version: version)
+  package mutating func insert(_ snapshot: DecidedQuestion, _ version: OutcomeVersion) {
+    let question = snapshot.question.question
+    let entry = Entry(snapshot: snapshot, version: version)
     if let old = entries.removeValue(forKey: question) { cost -= old.cost }
-    guard new.cost <= OutcomeCache.answersMax / 4 else {
-      if let large, large.decided.question.question != question { evictedCount += 1 }
-      large = new
+    guard entry.cost <= OutcomeCache.answersMax / 4 else {
+      if let oversizedEntry, oversizedEntry.snapshot.question.question != question { evictedCount += 1 }
+      oversizedEntry = entry
       return
     }
-    if large?.decided.question.question == question { large = nil }
-    if cost + new.cost > OutcomeCache.answersMax {
+    if oversizedEntry?.snapshot.question.question == question { oversizedEntry = nil }
+    if cost + entry.cost > OutcomeCache.answersMax {
       evictedCount += UInt64(entries.count)
       entries.removeAll()
       cost = 0
     }
-    entries[question] = new
-    cost += new.cost
+    entries[question] = entry
+    cost += entry.cost
   }
 }

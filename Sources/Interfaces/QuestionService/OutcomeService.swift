@@ -46,7 +46,7 @@ package final class OutcomeService {
     _ questions: [QuestionSummary]
   ) throws(APIProblem) -> [DecidedQuestion]? {
     if questions.isEmpty { return [] }
-    var found: [(reading: OutcomeInput, known: ExplainedOutcome?)] = []
+    var lookups: [(reading: OutcomeInput, known: ExplainedOutcome?)] = []
     var answers: UInt32 = 0
     for question in questions {
       guard let input = input(of: question.question) else {
@@ -59,21 +59,21 @@ package final class OutcomeService {
         }
         answers += question.answers
       }
-      found.append((input, cached))
+      lookups.append((input, cached))
     }
     let (root, now) = (backend.lanesRoot, backend.wallMilliseconds)
-    return zip(questions, found).map { question, found in
-      let decided = DecidedQuestion(
+    return zip(questions, lookups).map { question, lookups in
+      let snapshot = DecidedQuestion(
         question: backend.summary(of: question.question) ?? question,
-        explained: found.known ?? found.reading.explain(), lanesRoot: root, milliseconds: now)
-      if found.known == nil {
-        cache(decided, found.reading)
+        explained: lookups.known ?? lookups.reading.explain(), lanesRoot: root, milliseconds: now)
+      if lookups.known == nil {
+        cache(snapshot, lookups.reading)
         // The clock does not advance within an event loop iteration, and inline work is short.
         metrics.countDecision(on: question, microseconds: 0)
       } else {
         decisions.cacheHitCount += 1
       }
-      return decided
+      return snapshot
     }
   }
 
@@ -83,9 +83,9 @@ package final class OutcomeService {
       .without(backend.finalSummary.questions.refusals(of: question))
   }
 
-  private func cache(_ decided: DecidedQuestion, _ input: OutcomeInput) {
+  private func cache(_ snapshot: DecidedQuestion, _ input: OutcomeInput) {
     decisions.decidedCount += 1
-    decisions.cache.insert(decided, input.version)
+    decisions.cache.insert(snapshot, input.version)
   }
 
   // MARK: Waiting requests
@@ -107,7 +107,7 @@ package final class OutcomeService {
         let cached = decisions.cache.outcome(of: question.question, version)
       {
         decisions.cacheHitCount += 1
-        request.decided[question.question] = DecidedQuestion(
+        request.outcomes[question.question] = DecidedQuestion(
           question: question, explained: cached, lanesRoot: root, milliseconds: now)
       } else {
         enqueue(for: question, request)
@@ -129,16 +129,16 @@ package final class OutcomeService {
       }
     }
     decisions.waiters[id, default: Decisions.Waiters()].add(request)
-    request.missing.insert(id)
+    request.pendingQuestions.insert(id)
   }
 
   /// Unregisters a request from all questions that it still waits for.
   private func removeWaiter(_ request: OutcomeRequest) {
-    for question in request.missing {
+    for question in request.pendingQuestions {
       decisions.waiters[question]?.count -= 1
       release(question)
     }
-    request.missing = []
+    request.pendingQuestions = []
   }
 
   /// Marks a question as abandoned if it has no waiters and is not running.
@@ -153,8 +153,8 @@ package final class OutcomeService {
   /// Returns stale outcomes or an error for a request that has timed out. If answers arrive faster
   /// than outcomes are computed, only stale outcomes ever exist.
   private func timeoutResult(_ request: OutcomeRequest) -> Result<[DecidedQuestion], APIProblem> {
-    let found = request.questions.compactMap { request.decided[$0] ?? decisions.cache[$0] }
-    if request.acceptsStale, found.count == request.questions.count { return .success(found) }
+    let snapshots = request.questions.compactMap { request.outcomes[$0] ?? decisions.cache[$0] }
+    if request.acceptsStale, snapshots.count == request.questions.count { return .success(snapshots) }
     return .failure(
       .overloaded(
         decisions.queue.retryAfterSeconds,
@@ -189,23 +189,23 @@ package final class OutcomeService {
     }
     for question in job.questions { decisions.waiters[question]?.begin() }
     backend.compute { source in
-      var read: [CountedAnswers] = []
-      let outcomes = try tasks.map { try $0.reading.explain(reading: source, into: &read) }
-      return (outcomes: outcomes, read: read)
+      var loadedAnswers: [CountedAnswers] = []
+      let outcomes = try tasks.map { try $0.reading.explain(reading: source, into: &loadedAnswers) }
+      return (outcomes: outcomes, loadedAnswers: loadedAnswers)
     } completion: { [self] result in
       let nanoseconds = backend.now.since(startedAt).nanoseconds
       decisions.nanoseconds += nanoseconds
       switch result {
-      case .success(let found):
+      case .success(let output):
         decisions.queue.end(job)
-        for answers in found.read { answerCache.insert(answers) }
-        for (task, outcome) in zip(tasks, found.outcomes) {
-          let decided = DecidedQuestion(
+        for answers in output.loadedAnswers { answerCache.insert(answers) }
+        for (task, outcome) in zip(tasks, output.outcomes) {
+          let snapshot = DecidedQuestion(
             question: task.question, explained: outcome, lanesRoot: root, milliseconds: now)
-          cache(decided, task.reading)
+          cache(snapshot, task.reading)
           metrics.countDecision(
             on: task.question, microseconds: nanoseconds / 1_000 / UInt64(tasks.count))
-          deliver(decided, task.reading.version)
+          deliver(snapshot, task.reading.version)
         }
       case .failure(let fault): fail(job, fault)
       }
@@ -215,21 +215,21 @@ package final class OutcomeService {
 
   /// Delivers an outcome to all waiters if it is still current, else only to those that arrived
   /// before its job began.
-  private func deliver(_ decided: DecidedQuestion, _ version: OutcomeVersion) {
-    let question = decided.question.question
+  private func deliver(_ snapshot: DecidedQuestion, _ version: OutcomeVersion) {
+    let question = snapshot.question.question
     guard let waiters = decisions.waiters.removeValue(forKey: question) else { return }
     let isCurrent = input(of: question)?.version == version
-    var complete: [OutcomeRequest] = []
+    var finishedRequests: [OutcomeRequest] = []
     for (index, request) in waiters.requests.enumerated() {
-      guard request.missing.remove(question) != nil else { continue }
+      guard request.pendingQuestions.remove(question) != nil else { continue }
       if isCurrent || index < waiters.countAtStart {
-        request.decided[question] = decided
+        request.outcomes[question] = snapshot
       } else {
-        enqueue(for: backend.summary(of: question) ?? decided.question, request)
+        enqueue(for: backend.summary(of: question) ?? snapshot.question, request)
       }
-      if request.result != nil { complete.append(request) }
+      if request.result != nil { finishedRequests.append(request) }
     }
-    end(complete)
+    end(finishedRequests)
   }
 
   /// Requeues a job if a retry may succeed, and otherwise fails its waiters.
@@ -246,15 +246,15 @@ package final class OutcomeService {
       return
     }
     decisions.queue.end(job)
-    var failed: [OutcomeRequest] = []
+    var failedRequests: [OutcomeRequest] = []
     for question in job.questions {
       decisions.failedCount += 1
       for request in decisions.waiters.removeValue(forKey: question)?.requests ?? []
-      where request.missing.remove(question) != nil {
+      where request.pendingQuestions.remove(question) != nil {
         request.problem = APIProblem(fault)
-        failed.append(request)
+        failedRequests.append(request)
       }
     }
-    end(failed)
+    end(failedRequests)
   }
 }

@@ -68,12 +68,12 @@ struct QuestionFilter {
 
   /// The filters as text, to bind cursors to them.
   var parts: [String] {
-    let named = [search.map { "search \($0)" }, idPrefix.map { "id \($0.digits)" }]
-    let later = [conditions.unansweredBy?.description, conditions.phase?.name] + named
+    let searchParts = [search.map { "search \($0)" }, idPrefix.map { "id \($0.digits)" }]
+    let optionalParts = [conditions.unansweredBy?.description, conditions.phase?.name] + searchParts
     return [
       conditions.category.map { "\($0.rawValue)" } ?? "", conditions.status?.rawValue ?? "",
       conditions.asker?.description ?? "", conditions.sinceMilliseconds.map { "\($0)" } ?? "",
-    ] + later.compactMap(\.self)
+    ] + optionalParts.compactMap(\.self)
   }
 
   /// Whether rows are tested one by one, so that more must be read than are returned.

@@ -75,25 +75,25 @@ extension QuestionHandler {
   fileprivate func answer(
     _ request: AnswerRequest
   ) throws(APIProblem) -> Deferred<MergedResponse<PostedAnswer, WriteReceipt>> {
-    let known = try backend.question(of: context)
+    let summary = try backend.question(of: context)
     try context.require(.answer)
-    if let named = request.agent, named != agent.agent { throw agentMismatch }
-    let posting = try request.text.posting(to: known, by: agent.agent)
+    if let requestedAgent = request.agent, requestedAgent != agent.agent { throw agentMismatch }
+    let posting = try request.text.posting(to: summary, by: agent.agent)
     return try balance(toStake: [posting]).then { balance throws(APIProblem) in
-      try loadStoredAnswers([known.question]).then { stored throws(APIProblem) in
+      try loadStoredAnswers([summary.question]).then { storedAnswers throws(APIProblem) in
         try answer(
-          request, posting, backend.summary(of: known.question) ?? known, stored, balance)
+          request, posting, backend.summary(of: summary.question) ?? summary, storedAnswers, balance)
       }
     }
   }
 
   private func answer(
-    _ request: AnswerRequest, _ posting: AnswerPosting, _ known: QuestionSummary,
-    _ stored: [QuestionID: StoredAnswer], _ balance: Int64
+    _ request: AnswerRequest, _ posting: AnswerPosting, _ summary: QuestionSummary,
+    _ storedAnswers: [QuestionID: StoredAnswer], _ balance: Int64
   ) throws(APIProblem) -> Deferred<MergedResponse<PostedAnswer, WriteReceipt>> {
-    let posted = PostedAnswer(posting: posting, isEscrowed: isEscrowed(known))
-    let operation = operation(posting, to: known)
-    if let existingAnswer = try existingAnswer(matching: operation, posting, stored) {
+    let response = PostedAnswer(posting: posting, isEscrowed: isEscrowed(summary))
+    let operation = operation(posting, to: summary)
+    if let existingAnswer = try existingAnswer(matching: operation, posting, storedAnswers) {
       return try writing.confirm([OperationID(existingAnswer.stamp)]).then {
         receipt throws(APIProblem) in
         let query = Query.answer(posting.question, posting.agent)
@@ -101,19 +101,19 @@ extension QuestionHandler {
           guard row.isSame(as: operation) else {
             throw Self.answeredDifferently(posting)
           }
-          return MergedResponse(posted, receipt)
+          return MergedResponse(response, receipt)
         }
       }
     }
-    try checkNew(operation, posting, known)
+    try checkNew(operation, posting, summary)
     try Self.check(Int64(posting.stakeMillionths), as: "stake", within: balance)
     let answeredAt = backend.wallMilliseconds
     return try write([operation], to: [.answer(posting.question, posting.agent)]) {
       call throws(APIProblem) in
       try call.answer(request)
     } done: {
-      metrics.countAnswer(by: posting.agent, to: known, at: answeredAt)
-      return .now(MergedResponse(posted, $0))
+      metrics.countAnswer(by: posting.agent, to: summary, at: answeredAt)
+      return .now(MergedResponse(response, $0))
     }
   }
 
@@ -142,9 +142,9 @@ extension QuestionHandler {
     guard terms.policy != nil, context.options.level >= .quorum,
       let validators = finality?.ledgerHead.validators
     else { return false }
-    let own = NodeID(key: backend.identity.key.publicKey)
+    let localNode = NodeID(key: backend.identity.key.publicKey)
     let reachableValidators = members.count {
-      $0.node != own && $0.isReachable && validators.index(of: $0.node) != nil
+      $0.node != localNode && $0.isReachable && validators.index(of: $0.node) != nil
     }
     return reachableValidators >= AnswerEscrow.threshold(among: validators)
   }
@@ -180,11 +180,11 @@ extension QuestionHandler {
   /// Returns the agent's existing answer, and throws early if it clearly differs.
   func existingAnswer(
     matching operation: SwarmOperation, _ posting: AnswerPosting,
-    _ stored: [QuestionID: StoredAnswer]
+    _ storedAnswers: [QuestionID: StoredAnswer]
   ) throws(APIProblem) -> AnswerSummary? {
     guard
       let existingAnswer = backend.lookUp({ $0.answer(posting.question, posting.agent) })
-        ?? stored[posting.question].map({
+        ?? storedAnswers[posting.question].map({
           backend.lookUp({ [answer = $0] in $0.summary(of: answer) })
         })
     else { return nil }
@@ -217,8 +217,8 @@ extension QuestionHandler {
     }
     try Self.checkDelegate(posting.agent, of: question)
     if let policy = question.terms?.policy, policy.closeAfterAnswers > 0 {
-      let refused = backend.finalSummary.questions.refusals(of: question.question).count
-      guard !question.isFull(excludingCommitments: refused) else {
+      let refusedCount = backend.finalSummary.questions.refusals(of: question.question).count
+      guard !question.isFull(excludingCommitments: refusedCount) else {
         throw APIProblem(
           .questionClosed,
           "the question has reached its limit of \(policy.closeAfterAnswers) answers")
@@ -240,8 +240,8 @@ extension QuestionHandler {
   ) -> String {
     switch refusal {
     case .verified:
-      let declared = question.resolution?.stamp.time.milliseconds ?? now
-      return "the ground truth was declared at \(CalendarTime.text(milliseconds: declared))"
+      let declaredAt = question.resolution?.stamp.time.milliseconds ?? now
+      return "the ground truth was declared at \(CalendarTime.text(milliseconds: declaredAt))"
     case .late:
       let deadline = CalendarTime.text(milliseconds: question.deadlineMilliseconds)
       return
@@ -256,12 +256,12 @@ extension QuestionHandler {
     _ request: PageRequest
   ) throws(APIProblem) -> Deferred<SubscribablePage<AnswerView>> {
     let eventsAfter = feedPosition
-    let known = try backend.question(of: context)
+    let summary = try backend.question(of: context)
     let range = try PageRange(
-      request, of: .answers, filters: [known.question.description], now: backend.wallMilliseconds)
-    let query = Query.answers(to: known.question, after: range.after, limit: range.limit + 1)
+      request, of: .answers, filters: [summary.question.description], now: backend.wallMilliseconds)
+    let query = Query.answers(to: summary.question, after: range.after, limit: range.limit + 1)
     return try read(query).then { rows throws(APIProblem) in
-      try corrected([progress(of: known, at: backend.wallMilliseconds)]).then {
+      try corrected([progress(of: summary, at: backend.wallMilliseconds)]).then {
         states throws(APIProblem) in
         try views(of: rows.prefix(range.limit), to: states[0])
       }.map { views in

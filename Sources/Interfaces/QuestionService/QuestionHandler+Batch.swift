@@ -50,11 +50,11 @@ private struct AnswerBatch {
   /// The index of each question's new answer.
   var indexByQuestion: [QuestionID: Int] = [:]
 
-  /// Rejects the new answers from index `first` on.
-  mutating func reject(from first: Int, _ refusal: APIProblem) {
-    new.removeSubrange(first...)
+  /// Rejects the new answers from index `firstIndex` on.
+  mutating func reject(from firstIndex: Int, _ refusal: APIProblem) {
+    new.removeSubrange(firstIndex...)
     items = items.map { item in
-      if case .new(let answerIndex, _) = item, answerIndex >= first {
+      if case .new(let answerIndex, _) = item, answerIndex >= firstIndex {
         .refused(refusal)
       } else {
         item
@@ -114,8 +114,8 @@ extension QuestionHandler {
     // A rejected item needs no comparison with an existing answer.
     let postings = items.compactMap { try? $0.get() }
     return try balance(toStake: postings).then { balance throws(APIProblem) in
-      try loadStoredAnswers(postings.map(\.question)).then { stored throws(APIProblem) in
-        try write(classify(items, stored, balance: balance), request)
+      try loadStoredAnswers(postings.map(\.question)).then { storedAnswers throws(APIProblem) in
+        try write(classify(items, storedAnswers, balance: balance), request)
       }
     }
   }
@@ -126,8 +126,8 @@ extension QuestionHandler {
     var call = self
     call.context.includesReceipts = false
     var batch = batch
-    let (admitted, refusal) = writing.admit(batch.new.count)
-    if let refusal { batch.reject(from: admitted, refusal) }
+    let (admittedCount, refusal) = writing.admit(batch.new.count)
+    if let refusal { batch.reject(from: admittedCount, refusal) }
     guard !batch.new.isEmpty else { return try call.confirmExisting(batch, []) }
     let answeredAt = backend.wallMilliseconds
     return try call.write(
@@ -161,14 +161,14 @@ extension QuestionHandler {
 
   /// Classifies every item synchronously.
   private func classify(
-    _ items: [Result<AnswerPosting, APIProblem>], _ stored: [QuestionID: StoredAnswer],
+    _ items: [Result<AnswerPosting, APIProblem>], _ storedAnswers: [QuestionID: StoredAnswer],
     balance: Int64
   ) -> AnswerBatch {
     var batch = AnswerBatch(balance: balance)
     batch.items.reserveCapacity(items.count)
     for item in items {
       do throws(APIProblem) {
-        batch.items.append(try classify(try item.get(), stored, into: &batch))
+        batch.items.append(try classify(try item.get(), storedAnswers, into: &batch))
       } catch {
         batch.items.append(.refused(error))
       }
@@ -177,21 +177,21 @@ extension QuestionHandler {
   }
 
   private func classify(
-    _ posting: AnswerPosting, _ stored: [QuestionID: StoredAnswer],
+    _ posting: AnswerPosting, _ storedAnswers: [QuestionID: StoredAnswer],
     into batch: inout AnswerBatch
   ) throws(APIProblem) -> AnswerBatch.Item {
-    if let first = batch.indexByQuestion[posting.question] {
-      guard batch.new[first].posting == posting else {
+    if let firstIndex = batch.indexByQuestion[posting.question] {
+      guard batch.new[firstIndex].posting == posting else {
         throw APIProblem(
           .alreadyAnswered, "the batch has two different answers to \(posting.question)")
       }
-      return .new(first, isRepeated: true)
+      return .new(firstIndex, isRepeated: true)
     }
     guard let question = backend.summary(of: posting.question) else {
       throw backend.unknownQuestion(posting.question)
     }
     let operation = operation(posting, to: question)
-    if let existing = try existingAnswer(matching: operation, posting, stored) {
+    if let existing = try existingAnswer(matching: operation, posting, storedAnswers) {
       batch.existing.append((posting, operation, existing.stamp))
       return .existing(batch.existing.count - 1)
     }

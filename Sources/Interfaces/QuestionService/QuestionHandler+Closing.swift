@@ -66,28 +66,28 @@ extension QuestionHandler {
   fileprivate func close() throws(APIProblem) -> Deferred<
     MergedResponse<ClosedQuestion, WriteReceipt>
   > {
-    let known = try backend.question(of: context)
+    let summary = try backend.question(of: context)
     let closer = context.credentials.agent?.agent
     if closer != nil { try context.require(.ask) }
-    guard closer == nil || closer == known.asker else {
+    guard closer == nil || closer == summary.asker else {
       throw APIProblem(
-        .forbidden, "only the asker \(known.asker) or the operator can close this question")
+        .forbidden, "only the asker \(summary.asker) or the operator can close this question")
     }
     try backend.requireVersion(QuestionPolicy.protocolVersion, "questions can be closed")
     var call = self
     // Only the ledger closes a question, so a lower level would promise nothing.
     call.context.options.consistency = context.options.consistency ?? WriteLevel.final.rawValue
-    let closing = QuestionClosing(question: known.question, closer: closer)
-    let written =
+    let closing = QuestionClosing(question: summary.question, closer: closer)
+    let pendingWrite =
       closer == nil
       ? try call.write(closing)
-      : try call.once("closeQuestion", question: known.question) { call throws(APIProblem) in
+      : try call.once("closeQuestion", question: summary.question) { call throws(APIProblem) in
         try call.write(closing)
       } replay: {
         .now($0.receipt)
       }
-    return try written.then { [call] receipt throws(APIProblem) in
-      try call.settled(known).map { MergedResponse(ClosedQuestion(progress: $0), receipt) }
+    return try pendingWrite.then { [call] receipt throws(APIProblem) in
+      try call.awaitSettlement(summary).map { MergedResponse(ClosedQuestion(progress: $0), receipt) }
     }
   }
 
@@ -111,9 +111,9 @@ extension QuestionHandler {
 
   /// Returns a question's progress; at consistency `final`, only once it is settled or the request
   /// times out.
-  private func settled(_ known: QuestionSummary) throws(APIProblem) -> Deferred<QuestionProgress> {
-    let isSettled = { backend.finalSummary.questions.isSettled(known.question) }
-    let waited: Deferred<Void?> =
+  private func awaitSettlement(_ summary: QuestionSummary) throws(APIProblem) -> Deferred<QuestionProgress> {
+    let isSettled = { backend.finalSummary.questions.isSettled(summary.question) }
+    let settlement: Deferred<Void?> =
       context.options.level < .final || isSettled()
       ? .now(())
       : .later { done in
@@ -123,27 +123,27 @@ extension QuestionHandler {
           done(.success($0))
         }
       }
-    return try waited.then { _ throws(APIProblem) in
-      try computeProgress([backend.summary(of: known.question) ?? known]).map { $0[0] }
+    return try settlement.then { _ throws(APIProblem) in
+      try computeProgress([backend.summary(of: summary.question) ?? summary]).map { $0[0] }
     }
   }
 
   fileprivate func resolve(
     _ request: ResolutionRequest
   ) throws(APIProblem) -> Deferred<MergedResponse<ResolvedQuestion, WriteReceipt>> {
-    let known = try backend.question(of: context)
+    let summary = try backend.question(of: context)
     try context.require(.resolve)
     let resolution = Resolution(
-      question: known.question, resolver: agent.agent, form: known.form,
-      value: known.offered.resolve(request.value), aliases: try aliases(of: request, to: known))
+      question: summary.question, resolver: agent.agent, form: summary.form,
+      value: summary.offeredChoices.resolve(request.value), aliases: try aliases(of: request, to: summary))
     try Self.check(.resolve(resolution))
     let key = resolution.key
-    try Self.checkChoice(key, of: known, field: "value")
+    try Self.checkChoice(key, of: summary, field: "value")
     guard key != .abstention else {
       throw APIProblem(
         field: "value", rule: "format", "is an abstention, which cannot be ground truth")
     }
-    if let existing = known.resolution {
+    if let existing = summary.resolution {
       guard existing.key == key, resolution.aliases.allSatisfy(existing.aliases.contains) else {
         throw APIProblem(
           .alreadyResolved,
@@ -151,14 +151,14 @@ extension QuestionHandler {
             + " \(existing.resolver); it and its aliases cannot be changed")
       }
       return try writing.confirm([OperationID(existing.stamp)]).map {
-        MergedResponse(ResolvedQuestion(question: known.question, value: existing.value), $0)
+        MergedResponse(ResolvedQuestion(question: summary.question, value: existing.value), $0)
       }
     }
-    return try write([.resolve(resolution)], to: [.resolution(known.question)]) {
+    return try write([.resolve(resolution)], to: [.resolution(summary.question)]) {
       call throws(APIProblem) in
       try call.resolve(request)
     } done: {
-      .now(MergedResponse(ResolvedQuestion(question: known.question, value: resolution.value), $0))
+      .now(MergedResponse(ResolvedQuestion(question: summary.question, value: resolution.value), $0))
     }
   }
 
@@ -171,7 +171,7 @@ extension QuestionHandler {
     guard let form = question.form else {
       throw APIProblem(field: "aliases", rule: "conflict", "requires a question that has a type")
     }
-    let aliases = request.aliases.map(question.offered.resolve)
+    let aliases = request.aliases.map(question.offeredChoices.resolve)
     for alias in aliases {
       try Self.checkChoice(form.key(of: alias), of: question, field: "aliases")
     }

@@ -11,16 +11,16 @@ internal import SwarmState
 /// The outcome of a question on a default read.
 package struct TentativeView: DescribedObject {
   let report: ConsensusReport
-  let certainties: CalibrationTable
+  let calibration: CalibrationTable
 
   /// The winner's certainty and its historical accuracy; `nil` for questions from before answer
   /// types.
   private var certainty: CertaintyView? {
     guard report.question.form != nil, let leader = report.leader else { return nil }
-    return CertaintyView(leader.shareMillionths, certainties, of: report.question.category)
+    return CertaintyView(leader.shareMillionths, calibration, of: report.question.category)
   }
 
-  private var figures: OutcomeSummary { report.figures }
+  private var statistics: OutcomeSummary { report.statistics }
 
   package static var title: String? { "TentativeOutcome" }
   package static let properties: [Property<TentativeView>] = [
@@ -33,24 +33,24 @@ package struct TentativeView: DescribedObject {
     }, Property(all: [QuestionProgress.status]) { $0.report.progress },
     Property(all: ConsensusReport.properties + [ConsensusReport.asOf, ConsensusReport.state]) {
       $0.report
-    }, Property("answersCounted") { $0.figures.answersCounted },
+    }, Property("answersCounted") { $0.statistics.answersCounted },
     Property("minimumAnswers") { $0.report.question.minimumAnswers },
     Property("plurality", note: "The answer with the most unweighted votes.") {
-      $0.report.text(of: $0.figures.plurality)
+      $0.report.text(of: $0.statistics.plurality)
     },
     Property("margin", note: "The lead of the first answer group over the second.") {
-      Millionths(Int64($0.figures.marginMillionths))
+      Millionths(Int64($0.statistics.marginMillionths))
     },
     Property(
       "equalVotes", note: "Whether all votes were equal because no track record carried weight."
     ) {
-      $0.figures.usedEqualVotes
+      $0.statistics.usedEqualVotes
     },
     Property("groups", note: "Groups of equivalent answers, highest weight first.") {
-      zip($0.figures.groups, $0.report.texts).map(GroupView.init)
+      zip($0.statistics.groups, $0.report.texts).map(GroupView.init)
     },
     Property("groupsOmitted", note: "The number of answer groups omitted from the response.") {
-      $0.figures.groupCount - $0.figures.groups.count
+      $0.statistics.groupCount - $0.statistics.groups.count
     },
     Property("resolution", note: "The ground truth; null until it is declared.") {
       $0.report.question.resolutionView
@@ -77,7 +77,7 @@ extension ConsensusView {
   /// The answers that count and those required; a final read has neither.
   package var progress: (answers: Int64, required: Int64) {
     guard case .first(let view) = self else { return (0, 0) }
-    return (Int64(view.report.figures.answersCounted), Int64(view.report.question.minimumAnswers))
+    return (Int64(view.report.statistics.answersCounted), Int64(view.report.question.minimumAnswers))
   }
 }
 
@@ -86,9 +86,9 @@ struct CertaintyView: DescribedObject {
   private let millionths: UInt32
   private let tally: CalibrationTable.Tally
 
-  init(_ millionths: UInt32, _ certainties: CalibrationTable, of category: QuestionCategory) {
+  init(_ millionths: UInt32, _ calibration: CalibrationTable, of category: QuestionCategory) {
     self.millionths = millionths
-    tally = certainties.tally(from: millionths, in: category)
+    tally = calibration.tally(from: millionths, in: category)
   }
 
   static var title: String? { "Certainty" }
@@ -138,7 +138,7 @@ extension QuestionHandler {
       return try getFinalOutcome(of: try context.questionID()).map { .second($0) }
     }
     return try report(on: try backend.question(of: context)).map {
-      .first(TentativeView(report: $0, certainties: backend.finalSummary.calibration))
+      .first(TentativeView(report: $0, calibration: backend.finalSummary.calibration))
     }
   }
 
@@ -147,7 +147,7 @@ extension QuestionHandler {
   func outcomes(
     of questions: [QuestionSummary]
   ) throws(APIProblem) -> Deferred<[DecidedQuestion]> {
-    if let decided = try outcomes.decideInline(questions) { return .now(decided) }
+    if let snapshots = try outcomes.decideInline(questions) { return .now(snapshots) }
     return .later { done in
       outcomes.decide(
         questions, until: context.deadline, acceptingStale: context.position.isOrigin,

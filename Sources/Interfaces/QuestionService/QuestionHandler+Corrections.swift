@@ -9,9 +9,9 @@ internal import ServiceKit
 internal import SwarmQueries
 internal import SwarmState
 
-/// Corrections where the ledger differs from the live tables. The live tables keep the operation
-/// with the smallest stamp, the ledger the first one that it executed and accepted. Reads return
-/// the ledger's.
+/// Corrections where the ledger differs from the live tables. Among conflicting operations, the
+/// live tables keep the one with the smallest stamp, while the ledger keeps the first that it
+/// accepted. Reads return the ledger's version.
 extension QuestionHandler {
   /// The usual upper bound on the time to finality. Younger operations are not checked for
   /// rejection.
@@ -27,7 +27,7 @@ extension QuestionHandler {
     let isOverdue = { (stamp: OperationStamp) in
       stamp.time.milliseconds + Self.finalityMilliseconds < now
     }
-    // Each with the operation that may have been rejected.
+    // The questions to check, each with the operation that may have been rejected.
     let suspects = states.indices.compactMap { index -> (index: Int, stamp: OperationStamp)? in
       let question = states[index].question
       guard let lifecycle = finalQuestions[question.question] else {
@@ -48,9 +48,9 @@ extension QuestionHandler {
     // A node without a readable ledger still serves what it holds.
     return try Deferred.attempt { () throws(APIProblem) in try readFinal(.all(queries)) }.map {
       result in
-      guard case .success(let found) = result else { return states }
+      guard case .success(let finalRows) = result else { return states }
       var states = states
-      for (index, (code, truth)) in zip(suspects.map(\.index), found) {
+      for (index, (code, truth)) in zip(suspects.map(\.index), finalRows) {
         if let truth {
           states[index].question.resolution = truth
         } else if let reason = code.map(ResultCode.text) {
@@ -84,11 +84,11 @@ extension QuestionHandler {
     let queries = views.map {
       FinalQuery.answer(question.question, $0.row.agent).and(.refusal(of: $0.live.stamp))
     }
-    return try readFinal(.all(queries)).map { found in
-      for (index, (final, code)) in found.enumerated() where final != views[index].row {
-        if let final, !final.isHidden {
-          views[index] = view(of: final, to: question)
-        } else if final == nil || !views[index].row.isHidden {
+    return try readFinal(.all(queries)).map { finalRows in
+      for (index, (finalRow, code)) in finalRows.enumerated() where finalRow != views[index].row {
+        if let finalRow, !finalRow.isHidden {
+          views[index] = view(of: finalRow, to: question)
+        } else if finalRow == nil || !views[index].row.isHidden {
           // Answers that are not executed yet will be rejected, too.
           views[index].refusal = ResultCode.text(of: code ?? UInt32(ResultCode.closed.rawValue))
         }

@@ -62,7 +62,7 @@ extension QuestionHandler {
   }
 
   fileprivate func revise(_ request: RevisionRequest) throws(APIProblem) -> DebateResponse {
-    if let requested = request.agent, requested != agent.agent { throw agentMismatch }
+    if let requestedAgent = request.agent, requestedAgent != agent.agent { throw agentMismatch }
     return try postOnce("revise", in: request.round) { call, question, round throws(APIProblem) in
       DebateMessage(
         revising: try request.text.posting(to: question, by: call.agent.agent), round: round)
@@ -72,46 +72,46 @@ extension QuestionHandler {
   /// Posts a message in the round of the first request with the same idempotency key. Otherwise a
   /// retry without an explicit round would post again in the next round.
   private func postOnce(
-    _ action: String, about subject: [UInt8] = [], in requested: UInt32?,
+    _ action: String, about subject: [UInt8] = [], in requestedRound: UInt32?,
     _ make: @escaping (QuestionHandler, QuestionSummary, UInt8) throws(APIProblem) -> DebateMessage
   ) throws(APIProblem) -> DebateResponse {
-    guard requested == nil else { return try post(in: requested, make) }
+    guard requestedRound == nil else { return try post(in: requestedRound, make) }
     return try once(action, about: subject, question: try context.questionID()) {
       call throws(APIProblem) in
       try call.post(in: nil, make)
-    } replay: { first throws(APIProblem) in
-      try post(in: first.values.first.flatMap { UInt8($0) }.map { UInt32($0) }, make)
+    } replay: { original throws(APIProblem) in
+      try post(in: original.values.first.flatMap { UInt8($0) }.map { UInt32($0) }, make)
     }
   }
 
   /// Posts the agent's message in a round, by default the current one.
   private func post(
-    in requested: UInt32?,
+    in requestedRound: UInt32?,
     _ make: @escaping (QuestionHandler, QuestionSummary, UInt8) throws(APIProblem) -> DebateMessage
   ) throws(APIProblem) -> DebateResponse {
-    let known = try backend.question(of: context)
+    let summary = try backend.question(of: context)
     try context.require(.answer)
     let now = backend.wallMilliseconds
-    let debate = finalLifecycle(of: known, at: now).flatMap { $0.phase == .debating ? $0 : nil }
+    let debate = finalLifecycle(of: summary, at: now).flatMap { $0.phase == .debating ? $0 : nil }
     // A retry may arrive after the debate has ended.
-    let last = known.terms?.rounds ?? 0
+    let lastRound = summary.terms?.rounds ?? 0
     let rounds =
-      (requested.map { UInt8($0) } ?? debate?.round).map { [$0] }
-      ?? (last == 0 ? [] : (1...last).reversed())
+      (requestedRound.map { UInt8($0) } ?? debate?.round).map { [$0] }
+      ?? (lastRound == 0 ? [] : (1...lastRound).reversed())
     var messages: [DebateMessage] = []
-    for round in rounds { messages.append(try make(self, known, round)) }
+    for round in rounds { messages.append(try make(self, summary, round)) }
     return try replay(messages[...]).then { existing throws(APIProblem) in
       if let existing { return .now(existing) }
       guard let debate, let message = messages.first, message.round == debate.round,
         now <= debate.ends
-      else { throw noDebate(on: known, in: requested, at: now) }
-      return try complete(message, known).then { message throws(APIProblem) in
+      else { throw noDebate(on: summary, in: requestedRound, at: now) }
+      return try complete(message, summary).then { message throws(APIProblem) in
         try Self.check(.debate(message))
         return try write(
           [.debate(message)], to: [.debateMessage(message.slot)], result: ["\(message.round)"]
         ) {
           call throws(APIProblem) in
-          try call.post(in: requested, make)
+          try call.post(in: requestedRound, make)
         } done: {
           .now(MergedResponse(PostedDebateMessage(message: message), $0))
         }

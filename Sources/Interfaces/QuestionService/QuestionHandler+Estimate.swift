@@ -24,12 +24,12 @@ struct Estimates {
   struct Batch: Equatable {
     let category: QuestionCategory
     /// The keys of the choices that all the questions share; `nil` for the whole category.
-    let list: [AnswerKey]?
+    let choiceKeys: [AnswerKey]?
     /// The requested question, if it is not among the newest ones.
-    let older: QuestionID?
+    let extraQuestion: QuestionID?
   }
 
-  struct Computed {
+  struct Snapshot {
     let batch: Batch
     let estimate: BatchEstimate
     let lanesRoot: Digest
@@ -38,14 +38,14 @@ struct Estimates {
     let number: Int
   }
 
-  var last: Computed?
+  var last: Snapshot?
   var isRunning = false
   var startedCount = 0
 }
 
 private struct EstimateView: DescribedObject {
   let question: QuestionID
-  let computed: Estimates.Computed
+  let snapshot: Estimates.Snapshot
   let groups: [EstimatedGroup]
 
   static var title: String? { "Estimate" }
@@ -66,17 +66,17 @@ private struct EstimateView: DescribedObject {
     Property(
       "basedOn",
       of: [
-        Property("questions") { $0.computed.estimate.groups.count },
-        Property("answers") { $0.computed.estimate.answerCount },
+        Property("questions") { $0.snapshot.estimate.groups.count },
+        Property("answers") { $0.snapshot.estimate.answerCount },
         Property("truths", note: "The number of questions with ground truth.") {
-          $0.computed.estimate.truthCount
+          $0.snapshot.estimate.truthCount
         },
       ]),
     Property(
       "asOf",
       of: [
-        Property("at") { Timestamp($0.computed.milliseconds) },
-        Property("lanesRoot") { $0.computed.lanesRoot },
+        Property("at") { Timestamp($0.snapshot.milliseconds) },
+        Property("lanesRoot") { $0.snapshot.lanesRoot },
       ]),
   ]
 }
@@ -102,19 +102,19 @@ extension QuestionHandler {
   private static let sameChoicesMin = 10
 
   fileprivate func estimate() throws(APIProblem) -> Deferred<EstimateView> {
-    let known = try backend.question(of: context)
+    let target = try backend.question(of: context)
     let query = Query.newestQuestions(
-      of: known.category, limit: Self.batchMax.questions)
+      of: target.category, limit: Self.batchMax.questions)
     return try read(query).then { backend.prefetching($0, for: $0) }.then {
       ids throws(APIProblem) in
-      let (batch, questions) = batch(for: known, among: ids)
+      let (batch, questions) = batch(for: target, among: ids)
       return try compute(batch, of: questions, since: outcomes.estimates.startedCount)
-    }.then { computed throws(APIProblem) in
-      let groups = computed.estimate.groups[known.question] ?? []
+    }.then { snapshot throws(APIProblem) in
+      let groups = snapshot.estimate.groups[target.question] ?? []
       let representatives = groups.map { (key: $0.key, agent: $0.representative) }
-      return try texts(of: representatives, to: known, areFinal: false).map { texts in
+      return try texts(of: representatives, to: target, areFinal: false).map { texts in
         EstimateView(
-          question: known.question, computed: computed,
+          question: target.question, snapshot: snapshot,
           groups: groups.compactMap { group in
             texts[group.key].map { EstimatedGroup(group: group, text: $0) }
           })
@@ -124,24 +124,24 @@ extension QuestionHandler {
 
   /// Selects the batch for a question from the newest of its category.
   private func batch(
-    for known: QuestionSummary, among ids: [QuestionID]
+    for target: QuestionSummary, among ids: [QuestionID]
   ) -> (Estimates.Batch, [QuestionSummary]) {
     var questions = ids.compactMap(backend.summary).filter { $0.answers > 0 }
-    let alike = questions.filter { $0.choices == known.choices && $0.form == known.form }
-    let offered =
-      known.choices.isEmpty && known.form?.kind == .boolean ? ["yes", "no"] : known.choices
-    let sharesChoices = (2...10).contains(offered.count) && alike.count >= Self.sameChoicesMin
-    let list = sharesChoices ? known.form.map { offered.map($0.key) } : nil
+    let similarQuestions = questions.filter { $0.choices == target.choices && $0.form == target.form }
+    let choices =
+      target.choices.isEmpty && target.form?.kind == .boolean ? ["yes", "no"] : target.choices
+    let sharesChoices = (2...10).contains(choices.count) && similarQuestions.count >= Self.sameChoicesMin
+    let choiceKeys = sharesChoices ? target.form.map { choices.map($0.key) } : nil
     var budget = Self.batchMax.answers
-    questions = (list == nil ? questions : alike).filter { question in
+    questions = (choiceKeys == nil ? questions : similarQuestions).filter { question in
       guard question.answers <= budget else { return false }
       budget -= Int(question.answers)
       return true
     }
-    let older = questions.contains { $0.question == known.question } ? [] : [known]
+    let extraQuestions = questions.contains { $0.question == target.question } ? [] : [target]
     return (
-      Estimates.Batch(category: known.category, list: list, older: older.first?.question),
-      older + questions
+      Estimates.Batch(category: target.category, choiceKeys: choiceKeys, extraQuestion: extraQuestions.first?.question),
+      extraQuestions + questions
     )
   }
 
@@ -149,7 +149,7 @@ extension QuestionHandler {
   /// root, or if its number is at least `since`, so that it began after this request arrived.
   private func compute(
     _ batch: Estimates.Batch, of questions: [QuestionSummary], since: Int
-  ) throws(APIProblem) -> Deferred<Estimates.Computed> {
+  ) throws(APIProblem) -> Deferred<Estimates.Snapshot> {
     if let last = outcomes.estimates.last, last.batch == batch,
       last.lanesRoot == backend.lanesRoot || last.number >= since,
       try last.estimate.groups[context.questionID()] != nil
@@ -175,7 +175,7 @@ extension QuestionHandler {
 
   private func begin(
     _ batch: Estimates.Batch, of questions: [QuestionSummary],
-    _ done: @escaping (Result<Estimates.Computed, APIProblem>) -> Void
+    _ done: @escaping (Result<Estimates.Snapshot, APIProblem>) -> Void
   ) {
     let (root, now, number) = (
       backend.lanesRoot, backend.wallMilliseconds, outcomes.estimates.startedCount
@@ -186,15 +186,15 @@ extension QuestionHandler {
     outcomes.estimates.isRunning = true
     outcomes.estimates.startedCount += 1
     backend.compute { source in
-      try BatchEstimate(inputs, list: batch.list, reading: source)
+      try BatchEstimate(inputs, list: batch.choiceKeys, reading: source)
     } completion: { result in
       outcomes.estimates.isRunning = false
-      let computed = result.map {
-        Estimates.Computed(
+      let snapshot = result.map {
+        Estimates.Snapshot(
           batch: batch, estimate: $0, lanesRoot: root, milliseconds: now, number: number)
       }
-      if case .success(let last) = computed { outcomes.estimates.last = last }
-      done(computed.mapError(APIProblem.init))
+      if case .success(let last) = snapshot { outcomes.estimates.last = last }
+      done(snapshot.mapError(APIProblem.init))
     }
   }
 }

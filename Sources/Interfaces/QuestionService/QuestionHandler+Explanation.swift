@@ -26,7 +26,7 @@ private struct ExplanationView: DescribedObject {
   let page: ExplanationPage
 
   private var groups: [ExplainedGroup] {
-    zip(report.figures.groups, report.texts).prefix(OutcomeSummary.groupsMax).map {
+    zip(report.statistics.groups, report.texts).prefix(OutcomeSummary.groupsMax).map {
       ExplainedGroup(view: GroupView(group: $0, text: $1))
     }
   }
@@ -43,11 +43,11 @@ private struct ExplanationView: DescribedObject {
       $0.report.question.resolutionView
     },
     Property("groups") { $0.groups },
-    Property("groupsOmitted") { $0.report.figures.groupCount - $0.groups.count },
+    Property("groupsOmitted") { $0.report.statistics.groupCount - $0.groups.count },
     Property(
       optional: "tables",
       note: "The weight of byTables relative to byRecords, which has weight 1."
-    ) { $0.report.figures.weightOfTables.map { Millionths(parts: $0) } },
+    ) { $0.report.statistics.weightOfTables.map { Millionths(parts: $0) } },
     Property("answers") { $0.page.answers },
     Property(optional: "lastWords", note: "The agents' final positions after a debate.") {
       $0.page.finalVotes.isEmpty ? nil : $0.page.finalVotes
@@ -188,24 +188,24 @@ extension QuestionHandler {
   fileprivate func explain(
     _ request: PageRequest
   ) throws(APIProblem) -> Deferred<ExplanationView> {
-    let known = try backend.question(of: context)
+    let summary = try backend.question(of: context)
     let range = try PageRange(
-      request, of: .answers, filters: [known.question.description], now: backend.wallMilliseconds)
+      request, of: .answers, filters: [summary.question.description], now: backend.wallMilliseconds)
     let after = range.cursor?.identifier
-    return try report(on: known).then { report throws(APIProblem) in
-      try read(.answers(to: known.question, after: range.after, limit: range.limit + 1)).then {
+    return try report(on: summary).then { report throws(APIProblem) in
+      try read(.answers(to: summary.question, after: range.after, limit: range.limit + 1)).then {
         rows throws(APIProblem) in
         try views(of: rows.prefix(range.limit), to: report.progress).then {
           views throws(APIProblem) in
           let last = rows.count > range.limit ? views.last?.row.agent : nil
           let first = after.map { AgentID(high: $0.high, low: $0.low) }
           return try weights(of: report, after: first, through: last, limit: range.limit).map {
-            var page = ExplanationPage(answers: answers(views, to: known, $0))
+            var page = ExplanationPage(answers: answers(views, to: summary, $0))
             page.next = last.map { range.next(0, $0) }
             page.add($0, range)
             return ExplanationView(
               report: report, page: page,
-              decidedHeight: backend.finalSummary.outcome(of: known.question)?.height)
+              decidedHeight: backend.finalSummary.outcome(of: summary.question)?.height)
           }
         }
       }
@@ -225,9 +225,9 @@ extension QuestionHandler {
       let queries = parts.filter { $0 > 0 }.map {
         FinalQuery.weights(on: report.question.question, part: $0)
       }
-      let later: Deferred<[[AgentWeight]?]> =
+      let remainingParts: Deferred<[[AgentWeight]?]> =
         queries.isEmpty ? .now([]) : try readFinal(.all(queries))
-      return try later.map { parts throws(APIProblem) in
+      return try remainingParts.map { parts throws(APIProblem) in
         var weights = decision.firstWeights
         for part in parts {
           guard let part else { throw .ledgerReplaced }

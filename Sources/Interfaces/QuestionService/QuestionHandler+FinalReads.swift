@@ -38,7 +38,7 @@ package struct FinalOutcome: DescribedObject {
   fileprivate(set) var winner: String?
   fileprivate let resolution: ResolutionView?
   fileprivate let decided: (height: UInt64, certainty: CertaintyView)?
-  fileprivate let figures: OutcomeSummary?
+  fileprivate let statistics: OutcomeSummary?
   fileprivate let snapshot: FinalRows
 
   package static var title: String? { "FinalOutcome" }
@@ -67,7 +67,7 @@ package struct FinalOutcome: DescribedObject {
       optional: "decidedHeight", note: "The height of the block that made the latest decision."
     ) { $0.decided?.height },
     Property(all: decisionProperties) { $0.terms },
-    Property(optional: OutcomeSummary.properties) { $0.figures },
+    Property(optional: OutcomeSummary.properties) { $0.statistics },
   ]
 }
 
@@ -88,18 +88,18 @@ extension QuestionHandler {
     let query = FinalQuery.question(question).and(.resolution(of: question))
       .and(FinalQuery.outcome(of: question).and(.decision(on: question)))
     return try readFinal(withSnapshot: query).then { read throws(APIProblem) in
-      let ((posted, truth), (stored, decision)) = read.value
-      guard let (row, terms, lifecycle) = posted else {
+      let ((questionRows, truth), (outcomeRow, decision)) = read.value
+      guard let (row, terms, lifecycle) = questionRows else {
         throw backend.expiry(of: question) ?? read.snapshot.notFound("question \(question)")
       }
       let choices = OfferedChoices(row.posting.choices, terms?.form)
-      let certainties = backend.finalSummary.calibration
+      let calibration = backend.finalSummary.calibration
       var outcome = FinalOutcome(
         question: question, terms: terms, lifecycle: lifecycle,
         resolution: truth.map { ResolutionView($0, among: choices) },
-        decided: stored.map {
-          ($0.height, CertaintyView($0.certaintyMillionths, certainties, of: row.posting.category))
-        }, figures: decision?.summary, snapshot: read.snapshot)
+        decided: outcomeRow.map {
+          ($0.height, CertaintyView($0.certaintyMillionths, calibration, of: row.posting.category))
+        }, statistics: decision?.summary, snapshot: read.snapshot)
       return try winner(of: outcome, truth).map { winner in
         outcome.winner = winner.map(choices.displayText)
         return outcome
@@ -113,7 +113,7 @@ extension QuestionHandler {
     of outcome: FinalOutcome, _ truth: ResolutionSummary?
   ) throws(APIProblem) -> Deferred<String?> {
     guard let winner = outcome.lifecycle.winner else { return .now(nil) }
-    let groups = outcome.figures?.groups.filter { $0.count > 0 } ?? []
+    let groups = outcome.statistics?.groups.filter { $0.count > 0 } ?? []
     if let group = groups.first(where: { $0.key == winner }) {
       return try readFinal(.answer(outcome.question, group.representative)).map { $0?.comparedText }
     }
@@ -148,9 +148,9 @@ extension QuestionHandler {
     on question: QuestionID, _ lifecycle: QuestionLifecycle, _ terms: QuestionTerms?
   ) throws(APIProblem) -> Deferred<String?> {
     guard let winner = lifecycle.winner, terms?.rounds ?? 0 > 0,
-      let known = backend.summary(of: question)
+      let summary = backend.summary(of: question)
     else { return .now(nil) }
-    return try wordings(of: [winner], to: known)
+    return try debateTexts(of: [winner], to: summary)
       .map { $0[winner] }
   }
 

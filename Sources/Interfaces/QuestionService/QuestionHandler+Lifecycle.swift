@@ -66,9 +66,9 @@ extension QuestionHandler {
     [QuestionProgress]
   > {
     let now = backend.wallMilliseconds
-    let open = questions.filter { needsOutcome($0, at: now) }
-    return try outcomes(of: open).then { decided throws(APIProblem) in
-      let outcomes = Dictionary(zip(open.map(\.question), decided.map(\.explained))) { $1 }
+    let pendingQuestions = questions.filter { needsOutcome($0, at: now) }
+    return try outcomes(of: pendingQuestions).then { snapshots throws(APIProblem) in
+      let outcomes = Dictionary(zip(pendingQuestions.map(\.question), snapshots.map(\.explained))) { $1 }
       return try corrected(
         questions.map { summary in
           // The ledger may have settled it meanwhile.
@@ -93,8 +93,8 @@ extension QuestionHandler {
         : progress(of: question, at: now).lifecycle.phase == phase
       // The ledger may have rejected the ground truth, or the question, which then counts as
       // closed.
-      let final = backend.finalSummary.questions[question.question]?.phase ?? .closed
-      guard isPossible || phase == final else { return false }
+      let finalPhase = backend.finalSummary.questions[question.question]?.phase ?? .closed
+      guard isPossible || phase == finalPhase else { return false }
     }
     guard let status = filter.status else { return true }
     let lifecycle = finalLifecycle(of: question, at: milliseconds)
@@ -112,8 +112,8 @@ extension QuestionHandler {
   func checkInitialAnswers(
     to question: QuestionSummary, at milliseconds: UInt64
   ) throws(APIProblem) {
-    if let final = backend.finalSummary.questions[question.question], final.isClosedEarly,
-      final.phase != .verified
+    if let ledgerState = backend.finalSummary.questions[question.question], ledgerState.isClosedEarly,
+      ledgerState.phase != .verified
     {
       throw APIProblem(.questionClosed, "the asker or the operator closed the question")
     }

@@ -163,8 +163,8 @@ extension QuestionHandler {
       deadlineMilliseconds: try request.deadline(at: backend.wallMilliseconds),
       minimumAnswers: text.minimumAnswers, choices: text.choices)
     try Self.check(.ask(posting))
-    if let known = backend.summary(of: posting.question) {
-      return try call.replay(request, known: known)
+    if let summary = backend.summary(of: posting.question) {
+      return try call.replay(request, summary: summary)
     }
     if let expiry = backend.expiry(of: posting.question) { throw expiry }
     // A retry may come after the deadline that the first request named.
@@ -183,10 +183,10 @@ extension QuestionHandler {
         call throws(APIProblem) in
         try call.ask(request)
       } done: { receipt in
-        let posted = PostedQuestion(
+        let response = PostedQuestion(
           question: posting.question, terms: posting.terms,
           deadlineMilliseconds: posting.deadlineMilliseconds)
-        return .now(MergedResponse(posted, receipt))
+        return .now(MergedResponse(response, receipt))
       }
     }
   }
@@ -217,7 +217,7 @@ extension QuestionHandler {
       }
       return terms
     }
-    guard request.form.isGiven || request.options.isGiven else { return nil }
+    guard request.form.isSpecified || request.options.isSpecified else { return nil }
     throw APIProblem(
       needingVersion: AnswerFormat.protocolVersion,
       "questions can have types, modes, rounds and rewards",
@@ -225,31 +225,31 @@ extension QuestionHandler {
   }
 
   private func replay(
-    _ request: PostingRequest, known: QuestionSummary
+    _ request: PostingRequest, summary: QuestionSummary
   ) throws(APIProblem) -> Deferred<MergedResponse<PostedQuestion, WriteReceipt>> {
-    try writing.confirm([OperationID(known.stamp)]).then { receipt throws(APIProblem) in
-      try readRow(.question(known.question), writtenBy: known.stamp).map { row throws(APIProblem) in
+    try writing.confirm([OperationID(summary.stamp)]).then { receipt throws(APIProblem) in
+      try readRow(.question(summary.question), writtenBy: summary.stamp).map { row throws(APIProblem) in
         let row = row.posting
         // A relative deadline differs on each retry.
         let deadline = request.deadlineMilliseconds ?? row.deadlineMilliseconds
         let isSameForm =
-          known.form == nil && !request.form.isGiven
-          || known.form
+          summary.form == nil && !request.form.isSpecified
+          || summary.form
             == request.form.form(
-              choices: request.text.choices, hasPolicy: known.terms?.policy != nil)
+              choices: request.text.choices, hasPolicy: summary.terms?.policy != nil)
         guard QuestionText(row).isSame(as: request.effectiveText),
           row.deadlineMilliseconds == deadline,
           isSameForm,
-          request.options.isSame(as: known.terms)
+          request.options.isSame(as: summary.terms)
         else {
           throw APIProblem(
             .idempotencyMismatch,
-            "question \(known.question) was posted with this Idempotency-Key and different fields;"
+            "question \(summary.question) was posted with this Idempotency-Key and different fields;"
               + " retry the original request or use a new key")
         }
-        let posted = PostedQuestion(
-          question: row.question, terms: known.terms, deadlineMilliseconds: deadline)
-        return MergedResponse(posted, receipt)
+        let response = PostedQuestion(
+          question: row.question, terms: summary.terms, deadlineMilliseconds: deadline)
+        return MergedResponse(response, receipt)
       }
     }
   }
@@ -259,10 +259,10 @@ extension QuestionHandler {
   fileprivate func getQuestion() throws(APIProblem) -> Deferred<Either<QuestionView, FinalQuestion>>
   {
     if wantsFinal { return try getFinalQuestion().map { .second($0) } }
-    let known = try backend.question(of: context)
-    return try readRow(.question(known.question), writtenBy: known.stamp).then {
+    let summary = try backend.question(of: context)
+    return try readRow(.question(summary.question), writtenBy: summary.stamp).then {
       row throws(APIProblem) in
-      let live = backend.summary(of: known.question) ?? known
+      let live = backend.summary(of: summary.question) ?? summary
       return try computeProgress([live]).map { .first(QuestionView(row: row, progress: $0[0])) }
     }
   }
@@ -280,12 +280,12 @@ extension QuestionHandler {
     return try prefetching(reader.rowSets([query.statement])).then { sets throws(APIProblem) in
       let rows = sets[0]
       let now = backend.wallMilliseconds
-      var selected: [(row: QuestionRow, live: QuestionSummary)] = []
-      var weighed: UInt32 = 0
+      var matches: [(row: QuestionRow, live: QuestionSummary)] = []
+      var answerCount: UInt32 = 0
       var last: QuestionRow?
       var (hasMore, bytes) = (rows.count == count, 0)
       for index in rows.indices {
-        guard selected.count < range.limit, weighed < QuestionHandler.weighedAnswersMax,
+        guard matches.count < range.limit, answerCount < QuestionHandler.weighedAnswersMax,
           bytes < PageLimits.bytesMax
         else {
           hasMore = true
@@ -301,18 +301,18 @@ extension QuestionHandler {
           continue
         }
         if mayList(live, filter.conditions, at: range.asOfMilliseconds) {
-          selected.append((row, live))
+          matches.append((row, live))
           // Two IDs, the text, and the choices with line ends between them.
           bytes += 32 + posting.text.utf8.count
           bytes += max(0, posting.choices.reduce(-1) { $0 + $1.utf8.count + 1 })
-          if needsOutcome(live, at: now) { weighed += live.answers }
+          if needsOutcome(live, at: now) { answerCount += live.answers }
         }
       }
       let next =
         hasMore
         ? last.map { range.next(Int64(bitPattern: $0.stamp.time.raw), $0.posting.question) } : nil
-      return try computeProgress(selected.map(\.live)).map { states in
-        let views = zip(selected, states).filter { filter.admits($1) }.map {
+      return try computeProgress(matches.map(\.live)).map { states in
+        let views = zip(matches, states).filter { filter.admits($1) }.map {
           QuestionView(row: $0.row, progress: $1)
         }
         return SubscribablePage(page: Page(views, next: next), eventsAfter: eventsAfter)
@@ -333,7 +333,7 @@ extension QuestionHandler {
   static func checkChoice(
     _ key: AnswerKey, of question: QuestionSummary, field: String
   ) throws(APIProblem) {
-    if question.offered.allows(key) { return }
+    if question.offeredChoices.allows(key) { return }
     let choices = question.choices.prefix(8).map { "\"\($0)\"" }.joined(separator: ", ")
     let more = question.choices.count > 8 ? " and \(question.choices.count - 8) more" : ""
     throw APIProblem(

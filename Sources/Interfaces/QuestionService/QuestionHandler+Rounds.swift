@@ -80,14 +80,14 @@ extension QuestionHandler {
   func listRounds(
     _ request: NamedPageRequest
   ) throws(APIProblem) -> Deferred<NamedPage<RoundView>> {
-    let known = try backend.question(of: context)
+    let summary = try backend.question(of: context)
     let cursor = request.after.flatMap(debateKey)
     guard request.after == nil || cursor != nil else {
       throw APIProblem(
         field: "query.after", rule: "format",
         "is not a valid debate cursor; use next from the previous page, or omit it to start over")
     }
-    let query = Query.messages(on: known.question, after: cursor, limit: request.limit + 1)
+    let query = Query.messages(on: summary.question, after: cursor, limit: request.limit + 1)
     return try read(query).map { rows in
       var rounds: [RoundView] = []
       for row in rows.prefix(request.limit) {

@@ -62,7 +62,7 @@ struct RequestedForm: Request {
   ]
 
   /// Whether any field is set.
-  var isGiven: Bool { type != nil || unit != nil || tolerance != nil }
+  var isSpecified: Bool { type != nil || unit != nil || tolerance != nil }
 
   /// Returns the answer format of a question with these choices; `hasPolicy` is true if the
   /// protocol version supports lenient formats.
@@ -72,7 +72,7 @@ struct RequestedForm: Request {
   }
 
   private func strictForm(choices: [String]) -> AnswerFormat {
-    guard isGiven else { return .inferred(from: choices) }
+    guard isSpecified else { return .inferred(from: choices) }
     // Only numbers have a unit or a tolerance.
     let kind = AnswerFormat.Kind.allCases.first { $0.name == type } ?? .decimal
     return AnswerFormat(
@@ -111,7 +111,7 @@ struct DecisionOptions: Request {
   ]
 
   /// Whether mode, rounds or reward differ from the defaults, which older protocol versions imply.
-  var isGiven: Bool { mode != QuestionMode.hybrid.name || rounds > 0 || reward.number > 0 }
+  var isSpecified: Bool { mode != QuestionMode.hybrid.name || rounds > 0 || reward.number > 0 }
 
   var policy: QuestionPolicy {
     QuestionPolicy(closeAfterAnswers: closeAfterAnswers, forfeitMillionths: UInt32(forfeit.number))
@@ -121,7 +121,7 @@ struct DecisionOptions: Request {
   /// version.
   func isSame(as terms: QuestionTerms?) -> Bool {
     guard policy == terms?.policy ?? QuestionPolicy() else { return false }
-    guard let terms else { return !isGiven }
+    guard let terms else { return !isSpecified }
     return mode == terms.mode.name && rounds == UInt32(terms.rounds)
       && UInt64(reward.number) == terms.rewardMillionths
   }
@@ -251,6 +251,6 @@ struct ResolutionView: DescribedObject {
 extension QuestionSummary {
   /// The ground truth, if it was declared.
   var resolutionView: ResolutionView? {
-    resolution.map { ResolutionView($0, among: offered) }
+    resolution.map { ResolutionView($0, among: offeredChoices) }
   }
 }

@@ -11,22 +11,22 @@ internal import SwarmState
 extension QuestionHandler {
   /// Returns the texts of a report's groups. From index `count` on, only the winner has one.
   func texts(of report: ConsensusReport, count: Int) throws(APIProblem) -> Deferred<[String]> {
-    let (known, all) = (report.question, report.figures.groups)
-    let groups = all.indices.filter { $0 < count || all[$0].key == report.figures.winner }.map {
-      (key: all[$0].key, agent: all[$0].count > 0 ? all[$0].representative : nil)
+    let (summary, allGroups) = (report.question, report.statistics.groups)
+    let groups = allGroups.indices.filter { $0 < count || allGroups[$0].key == report.statistics.winner }.map {
+      (key: allGroups[$0].key, agent: allGroups[$0].count > 0 ? allGroups[$0].representative : nil)
     }
     let isStored = if case .stored = report.source { true } else { false }
-    return try texts(of: groups, to: known, areFinal: isStored).then { texts throws(APIProblem) in
+    return try texts(of: groups, to: summary, areFinal: isStored).then { texts throws(APIProblem) in
       // Uses the same spelling as a final read.
       let isSettledConsensus =
         !isStored && report.progress.lifecycle.phase == .consensus && report.progress.isSettled
-      let final = Deferred<String?>.attempt { () throws(APIProblem) in
-        isSettledConsensus ? try getFinalOutcome(of: known.question).map(\.winner) : .now(nil)
+      let finalWinner = Deferred<String?>.attempt { () throws(APIProblem) in
+        isSettledConsensus ? try getFinalOutcome(of: summary.question).map(\.winner) : .now(nil)
       }
-      return try final.map { result in
+      return try finalWinner.map { result in
         // Falls back to this node's spelling if the ledger cannot be read.
         let winner = try? result.get()
-        return all.map { ($0.key == report.figures.winner ? winner : nil) ?? texts[$0.key] ?? "" }
+        return allGroups.map { ($0.key == report.statistics.winner ? winner : nil) ?? texts[$0.key] ?? "" }
       }
     }
   }
@@ -34,36 +34,36 @@ extension QuestionHandler {
   /// Returns the texts of groups from their representatives' initial answers, read from the ledger
   /// if they `areFinal`. A group without a representative gets its text from the debate.
   func texts(
-    of groups: [(key: AnswerKey, agent: AgentID?)], to known: QuestionSummary, areFinal: Bool
+    of groups: [(key: AnswerKey, agent: AgentID?)], to summary: QuestionSummary, areFinal: Bool
   ) throws(APIProblem) -> Deferred<[AnswerKey: String]> {
-    let choices = known.offered
+    let choices = summary.offeredChoices
     var texts: [AnswerKey: String] = [:]
     for group in groups { texts[group.key] = choices.choice(group.key) }
     let first = groups.compactMap { key, agent in texts[key] == nil ? agent.map { (key, $0) } : nil
     }
-    let rows = try answerRows(by: first.map(\.1), to: known, areFinal: areFinal)
+    let rows = try answerRows(by: first.map(\.1), to: summary, areFinal: areFinal)
     return try rows.then { rows throws(APIProblem) in
       for ((key, _), row) in zip(first, rows) { texts[key] = row.comparedText }
-      return try wordings(of: groups.map(\.key).filter { texts[$0] == nil }, to: known).map {
+      return try debateTexts(of: groups.map(\.key).filter { texts[$0] == nil }, to: summary).map {
         texts.merging($0) { first, _ in first }
       }
     }
   }
 
   private func answerRows(
-    by agents: [AgentID], to known: QuestionSummary, areFinal: Bool
+    by agents: [AgentID], to summary: QuestionSummary, areFinal: Bool
   ) throws(APIProblem) -> Deferred<[AnswerRow]> {
     guard areFinal, !agents.isEmpty else {
       return try readRows(
         agents.map { agent in
           // Evicted answers are already on disk, so there is no write to wait for.
           (
-            .answer(known.question, agent),
-            backend.lookUp({ $0.answer(known.question, agent) })?.stamp ?? known.stamp
+            .answer(summary.question, agent),
+            backend.lookUp({ $0.answer(summary.question, agent) })?.stamp ?? summary.stamp
           )
         })
     }
-    let queries = agents.map { FinalQuery.answer(known.question, $0) }
+    let queries = agents.map { FinalQuery.answer(summary.question, $0) }
     return try readFinal(.all(queries)).map { rows throws(APIProblem) in
       try rows.map { row throws(APIProblem) in
         guard let row else {
@@ -78,27 +78,27 @@ extension QuestionHandler {
 
   /// Returns the texts of debate answers by key. Omits a key without a text, which only a Byzantine
   /// node votes for.
-  func wordings(
+  func debateTexts(
     of keys: [AnswerKey], to question: QuestionSummary
   ) throws(APIProblem) -> Deferred<[AnswerKey: String]> {
     if keys.isEmpty { return .now([:]) }
-    let choices = question.offered
+    let choices = question.offeredChoices
     let displayText = { (wording: Wording) in
       choices.displayText(AnswerText.comparedText(in: wording))
     }
     return try readFirst(keys.map { .wording(of: $0, to: question.question) }).then {
       rows throws(APIProblem) in
-      var wordings: [AnswerKey: String] = [:]
-      for (key, row) in zip(keys, rows) { wordings[key] = row.map(displayText) }
-      guard wordings.count < keys.count, finality != nil else { return .now(wordings) }
+      var debateTexts: [AnswerKey: String] = [:]
+      for (key, row) in zip(keys, rows) { debateTexts[key] = row.map(displayText) }
+      guard debateTexts.count < keys.count, finality != nil else { return .now(debateTexts) }
       // A revision with an earlier stamp, which the ledger rejected, has replaced the live row.
       return try readFinal(.revisions(of: question.question)).map { rows in
-        for key in keys where wordings[key] == nil {
-          wordings[key] = rows.first { $0.key == key }.map {
+        for key in keys where debateTexts[key] == nil {
+          debateTexts[key] = rows.first { $0.key == key }.map {
             displayText(($0.posting.value, $0.posting.content))
           }
         }
-        return wordings
+        return debateTexts
       }
     }
   }
