@@ -22,11 +22,11 @@ package struct RecordContext {
   static let length = 52...(2 * (1 + 16 + 1 + 40 * OperationLimits.contextCount.upperBound + 8))
 
   let record: RecordID
-  let seen: [RecordDot]
+  let versions: [RecordDot]
 
-  package init(record: RecordID, seen: [RecordDot]) {
+  package init(record: RecordID, versions: [RecordDot]) {
     self.record = record
-    self.seen = seen
+    self.versions = versions
   }
 
   /// Parses a token; `nil` if it is corrupt or belongs to another record.
@@ -38,11 +38,11 @@ package struct RecordContext {
       guard try cursor.readUInt8(span) == RecordContext.version,
         try cursor.readIdentifier(span, of: RecordKind.self) == record
       else { return nil }
-      let seen = try RecordDot.decodeList(from: span, at: &cursor)
+      let versions = try RecordDot.decodeList(from: span, at: &cursor)
       let body = Array(bytes[..<cursor.offset])
       guard try cursor.readUInt64(span) == RecordContext.checksum(body) else { return nil }
       try cursor.expectEnd(span)
-      self.init(record: record, seen: seen)
+      self.init(record: record, versions: versions)
     } catch {
       return nil
     }
@@ -50,10 +50,10 @@ package struct RecordContext {
 
   /// The opaque token.
   package var text: String {
-    var writer = WireWriter(capacity: 32 + seen.count * 40)
+    var writer = WireWriter(capacity: 32 + versions.count * 40)
     writer.write(RecordContext.version)
     writer.write(record)
-    RecordDot.encode(seen, into: &writer)
+    RecordDot.encode(versions, into: &writer)
     writer.write(RecordContext.checksum(writer.bytes))
     return Hexadecimal.text(writer.bytes)
   }

@@ -68,30 +68,30 @@ extension RecordHandler {
   fileprivate func defineCollection(
     _ request: DefinitionRequest
   ) throws(APIProblem) -> Deferred<MergedResponse<DefinedCollection, WriteReceipt>> {
-    let defined = DefinedCollection(name: context.pathParameters[0], policy: request.policy)
+    let response = DefinedCollection(name: context.pathParameters[0], policy: request.policy)
     let definition = CollectionDefinition(
-      name: defined.name, policy: defined.policy, agent: agent.agent)
+      name: response.name, policy: response.policy, agent: agent.agent)
     try Self.check(.define(definition))
-    if let known = backend.lookUp({ $0.collection(defined.name) }) {
-      guard known.policy == defined.policy else {
+    if let summary = backend.lookUp({ $0.collection(response.name) }) {
+      guard summary.policy == response.policy else {
         throw APIProblem(
           .collectionExists,
-          "\(defined.name) already has the policy \(known.policy.name), which cannot be changed;"
+          "\(response.name) already has the policy \(summary.policy.name), which cannot be changed;"
             + " use another name")
       }
-      return try writing.confirm([OperationID(known.stamp)]).map { MergedResponse(defined, $0) }
+      return try writing.confirm([OperationID(summary.stamp)]).map { MergedResponse(response, $0) }
     }
-    return try write([.define(definition)], to: [.collection(defined.name)], releasesEarly: true) {
+    return try write([.define(definition)], to: [.collection(response.name)], releasesEarly: true) {
       call throws(APIProblem) in
       try call.defineCollection(request)
     } done: {
-      .now(MergedResponse(defined, $0))
+      .now(MergedResponse(response, $0))
     }
   }
 
   fileprivate func getCollection() throws(APIProblem) -> Deferred<CollectionRow> {
-    let known = try knownCollection()
-    return try readRow(.collection(known.name), writtenBy: known.stamp)
+    let summary = try requireCollection()
+    return try readRow(.collection(summary.name), writtenBy: summary.stamp)
   }
 
   fileprivate func listCollections(
@@ -103,14 +103,14 @@ extension RecordHandler {
   }
 
   /// Returns the collection in the request's path.
-  package func knownCollection() throws(APIProblem) -> CollectionSummary {
-    guard let known = backend.lookUp({ $0.collection(context.pathParameters[0]) }) else {
+  package func requireCollection() throws(APIProblem) -> CollectionSummary {
+    guard let summary = backend.lookUp({ $0.collection(context.pathParameters[0]) }) else {
       throw APIProblem(
         .notFound,
         "collection \"\(context.pathParameters[0].prefix(80))\" not found on this node;"
           + " define it with PUT"
           + " /v1/collections/{collection}, or retry shortly if it was defined on another node")
     }
-    return known
+    return summary
   }
 }

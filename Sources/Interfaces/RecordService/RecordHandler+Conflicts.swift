@@ -58,24 +58,24 @@ extension RecordHandler {
   ) throws(APIProblem) -> Deferred<Page<ConflictView>> {
     let query = Query.openConflicts(in: collection, after: range.after, limit: range.limit + 1)
     return try read(query).then { rows throws(APIProblem) in
-      var open: [(name: RecordName, known: RecordSummary)] = []
+      var conflicts: [(name: RecordName, known: RecordSummary)] = []
       for row in rows.prefix(range.limit) {
         // Omits conflicts that were resolved after the rows were written.
-        if let known = backend.lookUp({ $0.record(row.record) }), known.isConflict {
-          open.append((row.name, known))
+        if let summary = backend.lookUp({ $0.record(row.record) }), summary.isConflict {
+          conflicts.append((row.name, summary))
         }
       }
       let last = rows.count > range.limit ? rows[range.limit - 1] : nil
       let next = last.map { range.next(Int64(bitPattern: $0.conflict), $0.record) }
-      let wanted = open.flatMap { _, known in
-        known.writes.suffix(Self.writesMax).map { (known.record, $0.stamp) }
+      let writeKeys = conflicts.flatMap { _, summary in
+        summary.writes.suffix(Self.writesMax).map { (summary.record, $0.stamp) }
       }
-      return try readWrites(wanted, valueBytesMax: Self.excerptBytesMax).map { found in
-        let writes = found.map { WriteView($0, backend) }
-        let views = open.map { name, known in
+      return try readWrites(writeKeys, valueBytesMax: Self.excerptBytesMax).map { excerpts in
+        let writes = excerpts.map { WriteView($0, backend) }
+        let views = conflicts.map { name, summary in
           ConflictView(
-            name: name, known: known, resolver: nil,
-            writes: writes.filter { $0.row.record == known.record })
+            name: name, summary: summary, resolver: nil,
+            writes: writes.filter { $0.row.record == summary.record })
         }
         return Page(views, next: next)
       }
@@ -100,23 +100,23 @@ extension RecordHandler {
           Query.write(write.row.record, named: $0, valueBytesMax: Self.excerptBytesMax)
         }
       }
-      return try readFirst(queries).map { found in
+      return try readFirst(queries).map { excerpts in
         // A write that a Byzantine node refers to may not exist.
-        let writes = found.compactMap { $0.map { WriteView($0, backend) } }
-        return Page(resolvers.compactMap { resolved($0, $1, writes) }, next: next)
+        let writes = excerpts.compactMap { $0.map { WriteView($0, backend) } }
+        return Page(resolvers.compactMap { resolvedConflict($0, $1, writes) }, next: next)
       }
     }
   }
 
-  private func resolved(
+  private func resolvedConflict(
     _ resolver: WriteExcerpt, _ name: RecordName, _ writes: [WriteView]
   ) -> ConflictView? {
-    guard let known = backend.lookUp({ $0.record(resolver.row.record) }), known.policy.isRegister
+    guard let summary = backend.lookUp({ $0.record(resolver.row.record) }), summary.policy.isRegister
     else {
       return nil
     }
     return ConflictView(
-      name: name, known: known, resolver: WriteView(resolver, backend),
+      name: name, summary: summary, resolver: WriteView(resolver, backend),
       writes: writes.filter { write in
         let stamp = write.row.stamp
         return write.row.record == resolver.row.record

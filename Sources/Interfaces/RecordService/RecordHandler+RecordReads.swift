@@ -23,26 +23,26 @@ extension RecordHandler {
   private static let siblingsMax = 64
 
   func getRecord() throws(APIProblem) -> Deferred<RecordView> {
-    let collection = try knownCollection()
+    let collection = try requireCollection()
     let name = RecordName(collection: collection.name, key: context.pathParameters[1])
-    guard let known = backend.lookUp({ $0.record(name.record) }), known.hasContent else {
+    guard let summary = backend.lookUp({ $0.record(name.record) }), summary.hasContent else {
       let problem = APIProblem(.notFound, "the record was not found on this node, or was deleted")
-      guard let seen = backend.lookUp({ $0.record(name.record) })?.causalContext, !seen.isEmpty else {
+      guard let versions = backend.lookUp({ $0.record(name.record) })?.causalContext, !versions.isEmpty else {
         throw problem
       }
-      throw problem.with("context", RecordContext(record: name.record, seen: seen))
+      throw problem.with("context", RecordContext(record: name.record, versions: versions))
     }
-    var view = RecordView(name: name, known: known)
-    switch known.policy {
+    var view = RecordView(name: name, summary: summary)
+    switch summary.policy {
     case .lastWriter, .siblings, .priority:
-      let writes = known.writes.suffix(Self.siblingsMax).map { (known.record, $0.stamp) }
+      let writes = summary.writes.suffix(Self.siblingsMax).map { (summary.record, $0.stamp) }
       return try readWrites(writes).map { writes in
         view.writes = writes.map { WriteView($0, backend) }
         return view
       }
     case .counter: return .now(view)
     case .set:
-      return try read(.elements(of: known.record, limit: OperationLimits.setElements)).map {
+      return try read(.elements(of: summary.record, limit: OperationLimits.setElements)).map {
         view.elements = $0
         return view
       }
@@ -60,24 +60,24 @@ extension RecordHandler {
   func listRecords(
     _ request: RecordsRequest
   ) throws(APIProblem) -> Deferred<NamedPage<RecordEntry>> {
-    let collection = try knownCollection()
+    let collection = try requireCollection()
     let limit = request.page.limit
     let query = Query.records(
       in: collection.name, prefix: request.prefix, after: request.page.after, limit: limit + 1)
     return try read(query).then { rows throws(APIProblem) in
-      let visible = rows.prefix(limit).compactMap { row in
+      let records = rows.prefix(limit).compactMap { row in
         backend.lookUp { $0.record(row.record) }.flatMap {
           $0.hasContent ? (key: row.name.key, known: $0) : nil
         }
       }
       let next = rows.count > limit ? rows[limit - 1].name.key : nil
       // Reads values only for records that have a single winning write.
-      let winners = visible.compactMap { _, known in
-        known.currentWrite.map { (known.record, $0.stamp) }
+      let winners = records.compactMap { _, summary in
+        summary.currentWrite.map { (summary.record, $0.stamp) }
       }
       return try readWrites(winners).map { writes in
         let values = Dictionary(writes.map { ($0.row.record, $0.row.value) }) { $1 }
-        let entries = visible.map { RecordEntry(key: $0, known: $1, value: values[$1.record]) }
+        let entries = records.map { RecordEntry(key: $0, summary: $1, value: values[$1.record]) }
         return NamedPage(Page(entries, next: next))
       }
     }

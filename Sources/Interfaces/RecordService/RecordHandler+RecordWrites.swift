@@ -136,46 +136,46 @@ package struct WrittenRecord: DescribedObject {
 }
 
 extension RecordHandler {
-  fileprivate typealias Changed = MergedResponse<WrittenRecord, WriteReceipt>
+  fileprivate typealias ChangeResponse = MergedResponse<WrittenRecord, WriteReceipt>
 
-  fileprivate func putRecord(_ request: PutRequest) throws(APIProblem) -> Deferred<Changed> {
+  fileprivate func putRecord(_ request: PutRequest) throws(APIProblem) -> Deferred<ChangeResponse> {
     let name = try recordName { $0.isRegister }
-    return try change(name, isRegister: true) { seen in
-      .put(value: request.value, priority: UInt8(request.options.priority), observed: seen)
-    } seen: { call throws(APIProblem) in
-      try call.seen(of: name.record, request.options.context, field: "context")
+    return try change(name, isRegister: true) { causalContext in
+      .put(value: request.value, priority: UInt8(request.options.priority), observed: causalContext)
+    } causalContext: { call throws(APIProblem) in
+      try call.causalContext(of: name.record, request.options.context, field: "context")
     }
   }
 
   fileprivate func deleteRecord(_ options: RecordWriteOptions) throws(APIProblem) -> Deferred<
-    Changed
+    ChangeResponse
   > {
     let name = try recordName { $0.isRegister }
-    return try change(name, isRegister: true) { seen in
-      .delete(priority: UInt8(options.priority), observed: seen)
-    } seen: { call throws(APIProblem) in
-      try call.seen(of: name.record, options.context, field: "query.context")
+    return try change(name, isRegister: true) { causalContext in
+      .delete(priority: UInt8(options.priority), observed: causalContext)
+    } causalContext: { call throws(APIProblem) in
+      try call.causalContext(of: name.record, options.context, field: "query.context")
     }
   }
 
-  fileprivate func addToCounter(_ request: AdditionRequest) throws(APIProblem) -> Deferred<Changed>
+  fileprivate func addToCounter(_ request: AdditionRequest) throws(APIProblem) -> Deferred<ChangeResponse>
   {
     let name = try recordName { $0 == .counter }
     return try change(name) { _ in
       .add(delta: request.delta)
-    } seen: { _ in
+    } causalContext: { _ in
       []
     }
   }
 
-  fileprivate func changeSet(_ request: SetRequest) throws(APIProblem) -> Deferred<Changed> {
+  fileprivate func changeSet(_ request: SetRequest) throws(APIProblem) -> Deferred<ChangeResponse> {
     let name = try recordName { $0 == .set }
     let record = name.record
     switch (request.add, request.remove) {
     case (let element?, nil):
       return try change(name) {
         .insert(element: element, observed: $0)
-      } seen: {
+      } causalContext: {
         call throws(APIProblem) in
         let additions = call.backend.lookUp { $0.additions(of: element, in: record) }
         let count = call.backend.lookUp { $0.record(record) }?.elements ?? 0
@@ -188,7 +188,7 @@ extension RecordHandler {
     case (nil, let element?):
       return try change(name) {
         .remove(element: element, observed: $0)
-      } seen: {
+      } causalContext: {
         $0.backend.lookUp { $0.additions(of: element, in: record) }
       }
     case (nil, nil), (_?, _?):
@@ -200,7 +200,7 @@ extension RecordHandler {
 
   /// Returns the record in the request's path, if its collection's policy allows the change.
   private func recordName(fits: (CollectionPolicy) -> Bool) throws(APIProblem) -> RecordName {
-    let collection = try knownCollection()
+    let collection = try requireCollection()
     guard fits(collection.policy) else {
       throw APIProblem(
         .wrongPolicy,
@@ -213,36 +213,36 @@ extension RecordHandler {
 
   /// Returns the versions that a write supersedes: those in the client's context, or else all that
   /// this node has seen.
-  private func seen(
-    of record: RecordID, _ given: String?, field: String
+  private func causalContext(
+    of record: RecordID, _ token: String?, field: String
   ) throws(APIProblem) -> [RecordDot] {
-    let known = backend.lookUp { $0.record(record) }
-    guard let given else { return known?.causalContext ?? [] }
-    guard let context = RecordContext(text: given, record: record) else {
+    let existing = backend.lookUp { $0.record(record) }
+    guard let token else { return existing?.causalContext ?? [] }
+    guard let context = RecordContext(text: token, record: record) else {
       throw APIProblem(
         field: field, rule: "format",
         "is not a valid context for this record; use context from a read of it, or omit it")
     }
-    for dot in context.seen where dot.time.milliseconds >= backend.wallMilliseconds {
+    for dot in context.versions where dot.time.milliseconds >= backend.wallMilliseconds {
       // The new write must be stamped later than its context. That holds for versions applied here;
       // for others the wall clock must have passed them.
       guard let last = backend.lastOperation(of: dot.lane), last.time >= dot.time else {
-        let ahead = dot.time.milliseconds - backend.wallMilliseconds
+        let skewMilliseconds = dot.time.milliseconds - backend.wallMilliseconds
         throw APIProblem(
           .notReady, "the context comes from a node whose clock is ahead of this one; retry",
-          retryAfterSeconds: Int(clamping: ahead / 1_000) + 1)
+          retryAfterSeconds: Int(clamping: skewMilliseconds / 1_000) + 1)
       }
     }
-    try checkSiblingLimit(known, superseding: context.seen)
-    return context.seen
+    try checkSiblingLimit(existing, superseding: context.versions)
+    return context.versions
   }
 
   /// Rejects a write that would evict an earlier sibling of its lane; see `RecordClock`.
   private func checkSiblingLimit(
-    _ known: RecordSummary?, superseding seen: [RecordDot]
+    _ existing: RecordSummary?, superseding causalContext: [RecordDot]
   ) throws(APIProblem) {
-    let writes = (known?.writes ?? []).filter { write in
-      !seen.contains { $0.lane == write.stamp.lane && $0.time >= write.stamp.time }
+    let writes = (existing?.writes ?? []).filter { write in
+      !causalContext.contains { $0.lane == write.stamp.lane && $0.time >= write.stamp.time }
     }
     for write in writes {
       let lane = write.stamp.lane
@@ -261,40 +261,40 @@ extension RecordHandler {
   private func change(
     _ name: RecordName, isRegister: Bool = false,
     action: @escaping ([RecordDot]) -> RecordAction,
-    seen: @escaping (RecordHandler) throws(APIProblem) -> [RecordDot]
-  ) throws(APIProblem) -> Deferred<Changed> {
+    causalContext: @escaping (RecordHandler) throws(APIProblem) -> [RecordDot]
+  ) throws(APIProblem) -> Deferred<ChangeResponse> {
     let agent = agent.agent
     let request: RecordRequestID? = context.options.idempotencyKey.map {
       RequestContext.identifier(for: $0, scope: agent.bytes, kind: 4)
     }
     var change = RecordChange(name: name, agent: agent, request: request, action: action([]))
-    if let request, let known = backend.lookUp({ $0.request(request, in: name.record) }) {
-      guard known.fingerprint == change.fingerprint else {
+    if let request, let existing = backend.lookUp({ $0.request(request, in: name.record) }) {
+      guard existing.fingerprint == change.fingerprint else {
         throw APIProblem(
           .idempotencyMismatch,
           "the record was changed with this Idempotency-Key and different fields; retry the"
             + " original request or use a new key")
       }
-      return try writing.confirm([OperationID(known.stamp)]).map { changed(name, $0) }
+      return try writing.confirm([OperationID(existing.stamp)]).map { response(name, $0) }
     }
-    change.action = action(try seen(self))
+    change.action = action(try causalContext(self))
     try Self.check(.change(change))
     let objects = isRegister ? [ObjectKey.record(name.record)] : []
     return try write(
       [.change(change)], to: objects + (request.map { [.request($0)] } ?? []), releasesEarly: true
     ) { call throws(APIProblem) in
-      try call.change(name, isRegister: isRegister, action: action, seen: seen)
+      try call.change(name, isRegister: isRegister, action: action, causalContext: causalContext)
     } done: {
-      .now(changed(name, $0))
+      .now(response(name, $0))
     }
   }
 
-  private func changed(_ name: RecordName, _ receipt: WriteReceipt) -> Changed {
+  private func response(_ name: RecordName, _ receipt: WriteReceipt) -> ChangeResponse {
     // The context has only this write, since the writer has not seen any that arrived meanwhile.
     let stamp = backend.lookUp { $0.record(name.record) }?.writes.map(\.stamp)
       .first { receipt.operations.contains(OperationID($0)) }
     let context = stamp.map {
-      RecordContext(record: name.record, seen: [RecordDot(lane: $0.lane, time: $0.time)])
+      RecordContext(record: name.record, versions: [RecordDot(lane: $0.lane, time: $0.time)])
     }
     return MergedResponse(WrittenRecord(name: name, context: context), receipt)
   }

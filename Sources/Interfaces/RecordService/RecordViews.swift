@@ -43,7 +43,7 @@ struct WriteView: DescribedObject {
 /// A record, merged according to its policy.
 struct RecordView: DescribedObject {
   let name: RecordName
-  let known: RecordSummary
+  let summary: RecordSummary
   /// The writes that are not superseded, oldest first; only for registers.
   var writes: [WriteView]?
   /// The elements of a set.
@@ -51,22 +51,22 @@ struct RecordView: DescribedObject {
 
   /// The write that is the record's value.
   private var currentWrite: WriteView? {
-    known.currentWrite.flatMap { currentWrite in
+    summary.currentWrite.flatMap { currentWrite in
       writes?.first { $0.row.stamp == currentWrite.stamp }
     }
   }
 
   static var title: String? { "Record" }
   static let properties: [Property<RecordView>] = [
-    Property(all: RecordName.properties) { $0.name }, Property("policy") { $0.known.policy },
+    Property(all: RecordName.properties) { $0.name }, Property("policy") { $0.summary.policy },
     Property("conflict", note: "Whether the record has unresolved concurrent writes.") {
-      $0.known.isConflict
+      $0.summary.isConflict
     },
     Property(
       optional: "context",
       note: "The causal context. Send it with a write to supersede these writes."
     ) { view in
-      view.writes.map { _ in RecordContext(record: view.known.record, seen: view.known.causalContext) }
+      view.writes.map { _ in RecordContext(record: view.summary.record, versions: view.summary.causalContext) }
     },
     Property(optional: "value", note: "The winning value. Absent if siblings conflict.") {
       $0.currentWrite.map { StoredJSON($0.row.value) }
@@ -76,9 +76,9 @@ struct RecordView: DescribedObject {
       $0.writes
     },
     Property(optional: "total", note: "A counter's value, which may exceed 64 bits.") {
-      $0.known.counterValue
+      $0.summary.counterValue
     },
-    Property(optional: "count", note: "The number of elements in a set.") { $0.known.elementCount },
+    Property(optional: "count", note: "The number of elements in a set.") { $0.summary.elementCount },
     Property(optional: "elements") { $0.elements },
   ]
 }
@@ -86,7 +86,7 @@ struct RecordView: DescribedObject {
 /// A record's summary in a list.
 struct RecordEntry: DescribedObject, Listed {
   let key: String
-  let known: RecordSummary
+  let summary: RecordSummary
   let value: String?
 
   static var title: String? { "RecordSummary" }
@@ -95,13 +95,13 @@ struct RecordEntry: DescribedObject, Listed {
   static let properties: [Property<RecordEntry>] = [
     Property("key") { $0.key },
     Property("conflict", note: "Whether the record has unresolved concurrent writes.") {
-      $0.known.isConflict
+      $0.summary.isConflict
     },
     Property(optional: "value") { $0.value.map { StoredJSON($0) } },
     Property(optional: "total", note: "A counter's value, which may exceed 64 bits.") {
-      $0.known.counterValue
+      $0.summary.counterValue
     },
-    Property(optional: "count", note: "The number of elements in a set.") { $0.known.elementCount },
+    Property(optional: "count", note: "The number of elements in a set.") { $0.summary.elementCount },
   ]
 }
 
@@ -113,7 +113,7 @@ struct ConflictView: DescribedObject, Listed {
   }
 
   let name: RecordName
-  let known: RecordSummary
+  let summary: RecordSummary
   /// The write that resolved the conflict; `nil` while it is open.
   let resolver: WriteView?
   let writes: [WriteView]
@@ -122,13 +122,13 @@ struct ConflictView: DescribedObject, Listed {
   static var listTitle: String? { "ConflictList" }
   static var plural: String { "conflicts" }
   static let properties: [Property<ConflictView>] = [
-    Property(all: RecordName.properties) { $0.name }, Property("policy") { $0.known.policy },
+    Property(all: RecordName.properties) { $0.name }, Property("policy") { $0.summary.policy },
     Property("status", as: .choice(Status.allCases.map(\.rawValue))) {
       ($0.resolver == nil ? Status.open : .resolved).rawValue
     },
     Property("writes") { $0.writes },
     Property("winner", note: "The operation that supplies the current value; null if none.") {
-      $0.known.currentWrite?.stamp
+      $0.summary.currentWrite?.stamp
     },
     Property("resolvedBy", note: "The write that resolved the conflict; null while open.") {
       $0.resolver

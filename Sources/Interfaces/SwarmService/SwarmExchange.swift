@@ -92,7 +92,7 @@ package struct SwarmExchange {
   > {
     var handler = RecordHandler(shared: shared, context: context([collection], level: "final"))
     handler.context.includesReceipts = false
-    let (policy, limit) = (try handler.knownCollection().policy, SwarmExchange.pageRecords)
+    let (policy, limit) = (try handler.requireCollection().policy, SwarmExchange.pageRecords)
     return try handler.read(.records(in: collection, prefix: "", after: key, limit: limit)).then {
       [handler] rows throws(APIProblem) in
       let winners = rows.compactMap { row in
@@ -226,7 +226,7 @@ package struct SwarmExchange {
         latest[row.stamp.lane] = max(row.stamp.time, latest[row.stamp.lane] ?? .zero)
       }
       let seen = RecordContext(
-        record: name.record, seen: latest.entries.map { RecordDot(lane: $0.key, time: $0.value) })
+        record: name.record, versions: latest.entries.map { RecordDot(lane: $0.key, time: $0.value) })
       var put = PutRequest()
       (put.options.context, put.options.priority) = (
         seen.text, Int(UInt8(clamping: record["priority"]?.integer ?? 0))
