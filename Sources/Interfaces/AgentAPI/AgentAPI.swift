@@ -247,7 +247,7 @@ package final class AgentAPI {
         headers["Authorization"] != nil
       else { throw error }
       return try service.access.identify(
-        incoming.token, for: .open, through: EntryPolicy(closed: [.reads])
+        incoming.token, for: .open, through: EntryPolicy(forcedSettings: [.reads])
       ).map { _ in }
     }
   }

@@ -85,7 +85,7 @@ package final class AgentService {
   package var entryPolicy: EntryPolicy {
     EntryPolicy(
       readOnlyNode: isReadOnly ? NodeID(key: backend.identity.key.publicKey) : nil,
-      closed: access.forcedSettings)
+      forcedSettings: access.forcedSettings)
   }
 
   package var access: AccessControl { shared.access }

@@ -57,7 +57,7 @@ package struct RequestPipeline: EndpointCaller {
     }
     if policy.availability == .swarm { try service.shared.requireSwarm() }
     if context.isInternal { return }
-    if endpoint.isWrite, let node = context.readOnlyEntry ?? service.entryPolicy.readOnlyNode {
+    if endpoint.isWrite, let node = context.readOnlyOrigin ?? service.entryPolicy.readOnlyNode {
       throw APIProblem(
         readOnlyAt: node,
         among: backend.controlPlane.members.filter {

@@ -242,7 +242,7 @@ extension MemoryHandler {
     _ request: SpaceRequest
   ) throws(APIProblem) -> Deferred<DescribedSpace> {
     try once(
-      "createSpace", first: { call throws(APIProblem) in try call.makeSpace(request) },
+      "createSpace", perform: { call throws(APIProblem) in try call.makeSpace(request) },
       replay: replayDescription)
   }
 
@@ -278,7 +278,7 @@ extension MemoryHandler {
   }
 
   /// Returns the space as the original request left it, regardless of later changes.
-  private func replayDescription(_ original: FirstResult) throws(APIProblem) -> Deferred<
+  private func replayDescription(_ original: RecordedResult) throws(APIProblem) -> Deferred<
     DescribedSpace
   > {
     let space = original.values.first.flatMap { SpaceID(text: $0) } ?? SpaceID(high: 0, low: 0)

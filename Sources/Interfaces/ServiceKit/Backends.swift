@@ -132,12 +132,12 @@ package protocol HandoverBackend: AnyObject {
 
 /// The progress of a member's memory handover.
 package enum HandoverState: Sendable {
-  /// There is nothing to wait for: it has finished, it is down, or there are no memories.
+  /// There is nothing to wait for: the member has finished or is down, or there are no memories.
   case complete
-  /// It is still a replica, or still stores something.
+  /// The member is still a replica, or still stores data.
   case pending
-  /// It counts as alive but did not respond.
+  /// The member counts as alive but did not respond.
   case unknown
-  /// It is the only replica of a space, and the active protocol version cannot query it.
+  /// The member is the only replica of a space, and the active protocol version cannot query it.
   case unsupported
 }

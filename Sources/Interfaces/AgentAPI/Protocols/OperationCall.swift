@@ -112,7 +112,7 @@ extension AgentAPI {
         var request = RequestContext(
           by: credentials, after: call.position, options, path: names,
           bytes: call.body?.compact ?? [], since: start, isDisconnected: call.isDisconnected)
-        request.readOnlyEntry = call.entry.readOnlyNode
+        request.readOnlyOrigin = call.entry.readOnlyNode
         return (request, body ?? values)
       }
     }

@@ -122,7 +122,7 @@ final class IncomingRequest {
       by: credentials, after: position, try options(query),
       path: route.names(in: segments), bytes: request.body, since: start,
       isDisconnected: isDisconnected)
-    context.readOnlyEntry = entry.readOnlyNode
+    context.readOnlyOrigin = entry.readOnlyNode
     return (context, body ?? query)
   }
 

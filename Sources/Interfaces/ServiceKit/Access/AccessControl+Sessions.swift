@@ -20,10 +20,10 @@ extension AccessControl {
     if let agent = find() {
       return .now(Credentials(agent: agent, session: session, secret: secret))
     }
-    let unknown = APIProblem(
+    let unknownAgentError = APIProblem(
       .unauthenticated,
       "the session's agent \(session.agent) has not replicated to this node yet; retry")
-    return try awaitAgent(unknown, find).map {
+    return try awaitAgent(unknownAgentError, find).map {
       Credentials(agent: $0, session: session, secret: secret)
     }
   }

@@ -48,7 +48,7 @@ package final class AccessControl {
     switch access {
     case .always: return .now(.anonymous)
     case .open:
-      guard isOn(.reads) || entry.closed.contains(.reads) else { return .now(.anonymous) }
+      guard isOn(.reads) || entry.forcedSettings.contains(.reads) else { return .now(.anonymous) }
       // The closure's error would imply that the endpoint always needs a token.
       guard let token = try? token() else { throw AccessControl.closedReads }
       return try identify(bearer: token, acceptsOperator: true, acceptsGuest: true)
@@ -56,7 +56,7 @@ package final class AccessControl {
       // Without a token, or with one of another scheme, the request is anonymous.
       let digest = (try? token()).map { Blake2b.hash($0, .bearerToken) }
       let credentials = Credentials(isOperator: digest.map(isOperator) ?? false)
-      guard credentials.isOperator || !(isOn(.registration) || entry.closed.contains(.registration))
+      guard credentials.isOperator || !(isOn(.registration) || entry.forcedSettings.contains(.registration))
       else {
         let isKnown =
           digest.map { swarmID == nil || backend.agent(forTokenDigest: $0) != nil } ?? false
@@ -94,10 +94,10 @@ package final class AccessControl {
   private func identify(
     bearer token: [UInt8], acceptsOperator: Bool, acceptsGuest: Bool = false
   ) throws(APIProblem) -> Deferred<Credentials> {
-    let found =
+    let authentication =
       SessionToken.isSessionToken(token)
       ? try identify(session: token) : try identify(key: token, acceptsOperator: acceptsOperator)
-    return try found.map { [self] credentials throws(APIProblem) in
+    return try authentication.map { [self] credentials throws(APIProblem) in
       if let agent = credentials.agent, backend.isSuspended(agent.agent) { throw .suspended }
       guard acceptsGuest || credentials.session?.source == nil else {
         throw APIProblem(.isolation, "a session from another swarm can only read public data")
@@ -119,8 +119,8 @@ package final class AccessControl {
       throw APIProblem(
         .unauthenticated, "this endpoint requires an agent's API key, not the operator token")
     }
-    let unknown = acceptsOperator ? unknownBearer : Self.unknownAgent
-    return try awaitAgent(unknown) { [self] in
+    let problem = acceptsOperator ? unknownBearer : Self.unknownAgent
+    return try awaitAgent(problem) { [self] in
       backend.agent(forTokenDigest: digest)
     }.map { Credentials(agent: $0, secret: secret, keyDigest: digest) }
   }
@@ -139,10 +139,10 @@ package final class AccessControl {
 
   /// Waits briefly for an agent to replicate.
   func awaitAgent(
-    _ unknown: APIProblem, _ find: @escaping () -> AgentSummary?
+    _ problem: APIProblem, _ find: @escaping () -> AgentSummary?
   ) throws(APIProblem) -> Deferred<AgentSummary> {
-    guard tokenWaits < AccessControl.tokenWaitsMax else { throw unknown }
-    let known: Deferred<AgentSummary?> = .later { [self] done in
+    guard tokenWaits < AccessControl.tokenWaitsMax else { throw problem }
+    let lookup: Deferred<AgentSummary?> = .later { [self] done in
       tokenWaits += 1
       let deadline = backend.now + .milliseconds(Self.tokenWaitMilliseconds)
       backend.wait(for: .token, until: deadline, found: find) { [self] agent in
@@ -150,16 +150,16 @@ package final class AccessControl {
         done(.success(agent))
       }
     }
-    return try known.map { agent throws(APIProblem) in
-      guard let agent else { throw unknown }
+    return try lookup.map { agent throws(APIProblem) in
+      guard let agent else { throw problem }
       return agent
     }
   }
 
   /// Whether a digest is that of the operator token, or outside `main` of the admin token.
-  package func isOperator(_ given: Digest) -> Bool {
+  package func isOperator(_ candidate: Digest) -> Bool {
     guard let digest = backend.operatorTokenDigest else { return false }
-    return ConstantTime.equal(given.bytes, digest.bytes)
+    return ConstantTime.equal(candidate.bytes, digest.bytes)
   }
 }
 

@@ -49,18 +49,18 @@ package final class Credentials: Sendable {
 extension RequestContext {
   /// Throws an error that names the capabilities that the agent or its session lacks.
   package func require(_ capabilities: Capabilities) throws(APIProblem) {
-    let lacking = capabilities.subtracting(credentials.capabilities)
-    guard !lacking.isEmpty else { return }
-    let missing = CapabilityNames.names(of: lacking).joined(separator: ", ")
-    guard agent.capabilities.isSuperset(of: lacking) else {
+    let missingCapabilities = capabilities.subtracting(credentials.capabilities)
+    guard !missingCapabilities.isEmpty else { return }
+    let names = CapabilityNames.names(of: missingCapabilities).joined(separator: ", ")
+    guard agent.capabilities.isSuperset(of: missingCapabilities) else {
       throw APIProblem(
         .forbidden,
-        "agent \(agent.agent) lacks the \(missing) capability; capabilities are fixed at"
+        "agent \(agent.agent) lacks the \(names) capability; capabilities are fixed at"
           + " registration")
     }
     throw APIProblem(
       .forbidden,
-      "the session lacks the \(missing) capability, which agent \(agent.agent) has; use its API"
+      "the session lacks the \(names) capability, which agent \(agent.agent) has; use its API"
         + " key, or create another session")
   }
 }

@@ -12,20 +12,20 @@ package struct EntryPolicy: Sendable {
   /// The node, if it rejects writes.
   package var readOnlyNode: NodeID?
   /// The access settings that are on at the forwarding node, regardless of the swarm's.
-  package var closed: Set<ControlSetting>
+  package var forcedSettings: Set<ControlSetting>
 
-  package init(readOnlyNode: NodeID? = nil, closed: Set<ControlSetting> = []) {
-    (self.readOnlyNode, self.closed) = (readOnlyNode, closed)
+  package init(readOnlyNode: NodeID? = nil, forcedSettings: Set<ControlSetting> = []) {
+    (self.readOnlyNode, self.forcedSettings) = (readOnlyNode, forcedSettings)
   }
 
   /// Reads the values of all instances of the header.
   package init(values: [String]) {
     readOnlyNode = values.lazy.compactMap { Digest(hexadecimal: $0) }.first.map { NodeID(key: $0) }
-    closed = Set(ControlSetting.perSwarm.filter { values.contains("\($0)") })
+    forcedSettings = Set(ControlSetting.perSwarm.filter { values.contains("\($0)") })
   }
 
   /// One header value for each restriction.
   package var values: [String] {
-    closed.map { "\($0)" } + (readOnlyNode.map { [$0.key.hexadecimal] } ?? [])
+    forcedSettings.map { "\($0)" } + (readOnlyNode.map { [$0.key.hexadecimal] } ?? [])
   }
 }

@@ -110,9 +110,9 @@ extension SessionToken {
     if let answerSecret {
       claims.append(JSONMember(key: "salt", value: .string(Base64.urlText(answerSecret.bytes))))
     }
-    let signed =
+    let signingInput =
       Base64.urlText(header.compact) + "." + Base64.urlText(JSONValue.object(claims).compact)
-    return signed + "." + Base64.urlText(key.signRaw(Array(signed.utf8)).bytes)
+    return signingInput + "." + Base64.urlText(key.signRaw(Array(signingInput.utf8)).bytes)
   }
 
   /// Parses and verifies a token; `nil` unless a member signed it for this cluster and swarm. Does
@@ -144,9 +144,9 @@ extension SessionToken {
   private init?(_ claims: JSONValue, of issuer: NodeID, in cluster: ClusterID) {
     guard claims["iss"]?.string == SessionToken.issuer(in: cluster),
       let agent = claims["sub"]?.string.flatMap({ AgentID(text: $0) }),
-      let issued = SessionToken.seconds(claims["iat"]),
-      let expires = SessionToken.seconds(claims["exp"]),
-      expires > issued, expires - issued <= SessionToken.secondsMax,
+      let issuedAt = SessionToken.seconds(claims["iat"]),
+      let expiresAt = SessionToken.seconds(claims["exp"]),
+      expiresAt > issuedAt, expiresAt - issuedAt <= SessionToken.secondsMax,
       let id = claims["jti"]?.string, let capabilities = claims["cap"]?.array
     else { return nil }
     var secret: Digest?
@@ -157,7 +157,7 @@ extension SessionToken {
     self.init(
       issuer: issuer, agent: agent,
       capabilities: CapabilityNames.capabilities(named: capabilities.compactMap(\.string)),
-      id: id, issuedSeconds: issued, expiresSeconds: expires, answerSecret: secret,
+      id: id, issuedSeconds: issuedAt, expiresSeconds: expiresAt, answerSecret: secret,
       isRestricted: claims["restricted"]?.bool == true,
       keyDigest: claims["key"]?.string.flatMap { Digest(hexadecimal: $0) })
   }

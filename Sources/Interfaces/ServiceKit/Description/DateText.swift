@@ -75,18 +75,18 @@ package struct DateText {
     var rest = text.lowercased().replacing("a.m.", with: "am").replacing("p.m.", with: "pm")[...]
     // Go appends the reading of its monotonic clock.
     if let reading = rest.firstRange(of: " m=") { rest = rest[..<reading.lowerBound] }
-    while let first = rest.first {
+    while let character = rest.first {
       var run = rest.prefix(1)
-      if first.isASCII, first.isNumber {
+      if character.isASCII, character.isNumber {
         run = rest.prefix { $0.isASCII && $0.isNumber }
         tokens.append(.digits(run))
-      } else if first.isLetter {
+      } else if character.isLetter {
         run = rest.prefix(while: \.isLetter)
         tokens.append(.word(run))
-      } else if first == "(" || first == "[" {
+      } else if character == "(" || character == "[" {
         run = rest.prefix(rest.prefix { $0 != ")" && $0 != "]" }.count + 1)
-      } else if !first.isWhitespace {
-        tokens.append(.punctuation(first))
+      } else if !character.isWhitespace {
+        tokens.append(.punctuation(character))
       }
       rest = rest[run.endIndex...]
     }
@@ -134,19 +134,19 @@ package struct DateText {
     return true
   }
 
-  private mutating func scanClock(_ first: [Substring]) -> Bool {
-    var parts = first
+  private mutating func scanClock(_ leadingParts: [Substring]) -> Bool {
+    var parts = leadingParts
     while parts.count < 3, let digits = consumeDigits(after: ":") { parts.append(digits) }
     if parts.count == 3, let digits = consumeDigits(after: ".") ?? consumeDigits(after: ",") {
       fraction = digits
     }
     guard clock == nil, parts.allSatisfy({ $0.count <= 2 }) else { return false }
-    var found = Array((parts.compactMap { Int($0) } + [0, 0]).prefix(3))
+    var components = Array((parts.compactMap { Int($0) } + [0, 0]).prefix(3))
     if tokens.first == .word("am") || tokens.first == .word("pm") {
-      guard (1...12).contains(found[0]) else { return false }
-      found[0] = found[0] % 12 + (tokens.popFirst() == .word("pm") ? 12 : 0)
+      guard (1...12).contains(components[0]) else { return false }
+      components[0] = components[0] % 12 + (tokens.popFirst() == .word("pm") ? 12 : 0)
     }
-    clock = found
+    clock = components
     scanOffset()
     return true
   }
@@ -186,17 +186,17 @@ package struct DateText {
       guard pairs.count == 4 || scanClock(Array(pairs[4...])) else { return nil }
       numbers = [digits.prefix(4), pairs[2], pairs[3]]
     }
-    let others = numbers.filter { $0.count <= 2 }.compactMap { Int($0) }
-    guard numbers.count == others.count + 1,
+    let shortNumbers = numbers.filter { $0.count <= 2 }.compactMap { Int($0) }
+    guard numbers.count == shortNumbers.count + 1,
       let yearIndex = numbers.firstIndex(where: { $0.count == 4 }),
       let year = Int(numbers[yearIndex])
     else { return nil }
-    if let month { return others.count <= 1 ? [year, month] + others : nil }
-    guard others.count <= 2 else { return nil }
-    if yearIndex == 0 || others.count < 2 { return [year] + others }
+    if let month { return shortNumbers.count <= 1 ? [year, month] + shortNumbers : nil }
+    guard shortNumbers.count <= 2 else { return nil }
+    if yearIndex == 0 || shortNumbers.count < 2 { return [year] + shortNumbers }
     guard yearIndex == 2 else { return nil }
-    if hasDots || others[0] > 12 { return [year, others[1], others[0]] }
-    return others[1] > 12 || others[0] == others[1] ? [year] + others : nil
+    if hasDots || shortNumbers[0] > 12 { return [year, shortNumbers[1], shortNumbers[0]] }
+    return shortNumbers[1] > 12 || shortNumbers[0] == shortNumbers[1] ? [year] + shortNumbers : nil
   }
 
   private mutating func time(_ rounding: Rounding) -> Int64? {
@@ -214,7 +214,7 @@ package struct DateText {
     let local = days.lazy.compactMap {
       CalendarTime.signedMilliseconds("\(year)-\(padded([month, $0], "-"))T\(time)Z")
     }.first
-    let found = local.map { $0 - Int64(offsetMinutes ?? zoneMinutes ?? 0) * 60_000 }
-    return found.flatMap { CalendarTime.range.contains($0) ? $0 : nil }
+    let utcTime = local.map { $0 - Int64(offsetMinutes ?? zoneMinutes ?? 0) * 60_000 }
+    return utcTime.flatMap { CalendarTime.range.contains($0) ? $0 : nil }
   }
 }

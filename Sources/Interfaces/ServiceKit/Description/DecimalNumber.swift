@@ -57,14 +57,14 @@ struct DecimalNumber: Equatable {
       }
     }
     // The number is digits * 10^(exponent - pointDigits); its millionths keep this many digits.
-    let kept = digits.count + exponent - pointDigits + 6
+    let digitCount = digits.count + exponent - pointDigits + 6
     var magnitude: UInt64 = 0
-    let isTruncated = digits.dropFirst(max(kept, 0)).contains { $0 != 0 }
-    if !digits.isEmpty && kept > 20 {
+    let isTruncated = digits.dropFirst(max(digitCount, 0)).contains { $0 != 0 }
+    if !digits.isEmpty && digitCount > 20 {
       self.init(millionths: .max, isTruncated: true, isNegative: isNegative)
       return
     }
-    for index in 0..<max(kept, 0) where !digits.isEmpty {
+    for index in 0..<max(digitCount, 0) where !digits.isEmpty {
       let digit = index < digits.count ? UInt64(digits[index]) : 0
       let (product, overflow) = magnitude.multipliedReportingOverflow(by: 10)
       let (sum, carry) = product.addingReportingOverflow(digit)

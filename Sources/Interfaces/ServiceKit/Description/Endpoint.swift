@@ -54,8 +54,8 @@ package struct Output {
     write = response.write
   }
 
-  /// Erases a handler's result. A ready one skips `map`, whose closure would be allocated, since
-  /// this code is not specialized across modules.
+  /// Type-erases a handler's result. An immediate result bypasses `map`, which would allocate a
+  /// closure because this code is not specialized across modules.
   static func of(_ result: Deferred<some Response>) throws(APIProblem) -> Deferred<Output> {
     if case .now(let response) = result { return .now(Output(response)) }
     return try result.map { Output($0) }

@@ -4,11 +4,12 @@ package struct EndpointPolicy: Sendable {
   package enum Scope: Sendable {
     /// Any host of the swarm; other nodes forward it.
     case swarm
-    /// The host that receives it, because it stays open or describes that host.
+    /// Only the receiving host, because the request is long-lived or describes that host.
     case host
-    /// A host for the swarm's own callers, and any node for its operator.
+    /// A host of the swarm if the caller belongs to the swarm; any node if the caller is that
+    /// node's operator.
     case management
-    /// Any node, for its operator alone, also if the path names a swarm.
+    /// Any node, but only for that node's operator, even if the path names a swarm.
     case lifecycle
     /// Any node, without a swarm in the path.
     case cluster
@@ -25,7 +26,7 @@ package struct EndpointPolicy: Sendable {
   /// The sessions that may call an endpoint in place of the API key.
   package enum Sessions: Sendable {
     case all
-    /// For erasing and sharing, which outlast any session.
+    /// Only unrestricted sessions: used for erasing and sharing, whose effects outlast the session.
     case unrestricted
     case none
   }
@@ -36,13 +37,13 @@ package struct EndpointPolicy: Sendable {
     case exempt
     case disk
     case memory
-    /// The disk limit, if the panel in the path is new: a change can remove askers.
+    /// The disk limit, only if the panel in the path is new: an update may revoke askers' access.
     case panel
     /// The memory limit, if the record in the path is new.
     case record
-    /// The memory limit, and none may start while the swarm drains.
+    /// The memory limit; the request is also rejected while the swarm drains.
     case consultation, question
-    /// The same, and `maxAgents`.
+    /// The checks of `question`, plus `maxAgents`.
     case agent
   }
 
@@ -59,7 +60,7 @@ package struct EndpointPolicy: Sendable {
     case none
     /// The operation, its subject and its outcome: the body may hold a secret or a stored value.
     case subject
-    /// The same with the start of the body.
+    /// The fields of `subject`, plus a prefix of the request body.
     case body
   }
 
@@ -69,7 +70,7 @@ package struct EndpointPolicy: Sendable {
   package var quota: Quota
   package let availability: Availability
   package let audit: Audit
-  /// Whether it is polled or waits long, and so would distort the node's latency history.
+  /// Whether the endpoint is polled or waits long, and so would distort the node's latency history.
   package private(set) var isPolled = false
   /// Whether its result can fill a page although it has no `limit`.
   private(set) var isLarge = false

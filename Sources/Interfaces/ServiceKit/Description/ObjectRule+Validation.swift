@@ -16,7 +16,7 @@ extension ObjectRule {
     let prefix = path.isEmpty ? "" : path + "."
     for entry in entries {
       guard let rule = fields.first(where: { $0.name.utf8.elementsEqual(entry.key.utf8) }) else {
-        errors.append(unknown(prefix + entry.key, "field"))
+        errors.append(unknownFieldError(prefix + entry.key, "field"))
         continue
       }
       if acceptsNull && rule.isOmitted(by: entry.value) { continue }
@@ -46,7 +46,7 @@ extension ObjectRule {
     for item in query {
       let field = "query." + item.name
       guard let rule = fields.first(where: { $0.name.utf8.elementsEqual(item.name.utf8) }) else {
-        errors.append(unknown(field, "parameter"))
+        errors.append(unknownFieldError(field, "parameter"))
         continue
       }
       guard values[rule.name] == nil else {
@@ -69,9 +69,9 @@ extension ObjectRule {
     return .success(values)
   }
 
-  private func unknown(_ field: String, _ noun: String) -> FieldError {
-    let known = fields.map(\.name).joined(separator: ", ")
-    let hint = known.isEmpty ? "none are accepted here" : "expected one of: \(known)"
+  private func unknownFieldError(_ field: String, _ noun: String) -> FieldError {
+    let names = fields.map(\.name).joined(separator: ", ")
+    let hint = names.isEmpty ? "none are accepted here" : "expected one of: \(names)"
     return FieldError(
       field: String(field.prefix(100)), rule: "unknown", detail: "is not a known \(noun); \(hint)")
   }

@@ -97,18 +97,18 @@ extension String {
     guard utf8.contains(where: { $0 < 0x20 && $0 != 0x0A || $0 == 0x7F || $0 == 0xC2 }) else {
       return self
     }
-    var kept = String.UnicodeScalarView()
+    var output = String.UnicodeScalarView()
     var rest = unicodeScalars[...]
     while let scalar = rest.popFirst() {
       switch scalar {
       case "\u{1B}": String.skipEscapeSequence(&rest)
-      case "\u{08}": if kept.last != "\n" { _ = kept.popLast() }
-      case "\u{0B}", "\u{0C}", "\u{85}": kept.append("\n")
-      case "\t", "\n", "\r", " "..."~", "\u{A0}"...: kept.append(scalar)
+      case "\u{08}": if output.last != "\n" { _ = output.popLast() }
+      case "\u{0B}", "\u{0C}", "\u{85}": output.append("\n")
+      case "\t", "\n", "\r", " "..."~", "\u{A0}"...: output.append(scalar)
       default: break
       }
     }
-    return String(kept)
+    return String(output)
   }
 
   /// Skips the rest of an escape sequence after ESC. Text after a truncated sequence is kept.

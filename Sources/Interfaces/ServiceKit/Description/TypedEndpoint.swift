@@ -21,7 +21,7 @@ package struct TypedEndpoint<Handler, Input: Request, Result: Response>: @unchec
     Input(try (erased.body ?? erased.query).read(json).get())
   }
 
-  /// Has `pipeline` run the endpoint with a typed request, and returns the typed result.
+  /// Runs a typed request through `pipeline`, and returns the typed result.
   package func call<Caller>(
     _ input: Input, handler: @escaping (Caller) -> Handler,
     through pipeline: (Endpoint<Caller>) throws(APIProblem) -> Deferred<Output>

@@ -263,7 +263,7 @@ package enum HealthCondition: String, CaseIterable, Sendable {
 /// An active health condition of a node.
 package struct ConditionReport: Hashable, Sendable {
   package var condition: HealthCondition
-  /// The specific cause, with figures if there are any.
+  /// The specific cause, with measurements if there are any.
   package var reason: String
   /// The start time, in milliseconds since 1970.
   package var sinceMilliseconds: UInt64

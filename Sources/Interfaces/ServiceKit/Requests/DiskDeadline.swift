@@ -4,12 +4,13 @@ package import Primitives
 package struct DiskDeadline {
   /// The age of a file operation from which the disk counts as stalled.
   package static let stallMax = TimeSpan.seconds(10)
-  /// The head start of waits with a deadline of their own, whose responses are more specific.
+  /// The extra delay that lets a request's other waits time out first, since their errors are more
+  /// specific.
   private static let grace = TimeSpan.milliseconds(100)
 
   private unowned let backend: any ClockBackend
   private let deadline: Instant
-  /// A shorter stall does not explain why the request is late: it may be a long poll.
+  /// The shortest stall to which a timeout is attributed; below it, the request may be a long poll.
   private let stallMin: TimeSpan
   private let isWrite: Bool
 
@@ -28,7 +29,7 @@ package struct DiskDeadline {
     guard case .later(let begin) = result else { return result }
     return .later { done in
       let race = Race(done)
-      watch(race, at: deadline + Self.grace)
+      armTimeout(race, at: deadline + Self.grace)
       begin { [waits = backend.requestWaits] result in
         if let wait = race.wait { waits.end(wait, with: false) }
         race.done.take()?(result)
@@ -50,15 +51,15 @@ package struct DiskDeadline {
       notReady: [ConditionReport(.diskStalled, nil, sinceMilliseconds: since)], atMilliseconds: now)
   }
 
-  private func watch<Value>(_ race: Race<Value>, at instant: Instant) {
-    race.wait = backend.requestWaits.begin(.response, until: instant, onTimeout: true) { isLate in
-      guard isLate, let stall = backend.diskStall, isWrite || stall >= Self.grace else { return }
+  private func armTimeout<Value>(_ race: Race<Value>, at instant: Instant) {
+    race.wait = backend.requestWaits.begin(.response, until: instant, onTimeout: true) { hasTimedOut in
+      guard hasTimedOut, let stall = backend.diskStall, isWrite || stall >= Self.grace else { return }
       guard stall >= stallMin else {
-        return watch(race, at: backend.now + (stall >= Self.grace ? Self.grace : stallMin))
+        return armTimeout(race, at: backend.now + (stall >= Self.grace ? Self.grace : stallMin))
       }
-      let unknown = APIProblem(
+      let unknownOutcome = APIProblem(
         .outcomeUnknown, "\(HealthCondition.diskStalled.meaning), and the write may still complete")
-      race.done.take()?(.failure(isWrite ? unknown : refusal))
+      race.done.take()?(.failure(isWrite ? unknownOutcome : refusal))
     }
   }
 }

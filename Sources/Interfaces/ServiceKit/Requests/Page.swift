@@ -41,7 +41,7 @@ package struct NamedPageRequest: Request {
 package enum PageLimits {
   /// The bytes of stored content at which a page ends early.
   package static let bytesMax = 2 << 20
-  /// The bytes that are reserved for one element of a list: those of the largest record.
+  /// The bytes reserved per list element: the size of the largest record.
   package static let elementBytes = 16 << 10
 }
 
@@ -142,7 +142,7 @@ package struct NamedPage<Element: Listed>: Response {
 }
 
 extension Sequence {
-  /// The number of leading elements that fit a page: those that begin within its bytes.
+  /// Returns the number of leading elements that start within the page's byte limit.
   package func countOnPage(bytes: (Element) -> Int) -> Int {
     var total = 0
     return prefix { element in
@@ -159,7 +159,7 @@ package struct PageRange {
   package let limit: Int
   /// The end of the previous page; `nil` for the first page.
   package let cursor: PageCursor?
-  /// The time that the list's filters refer to: that of its first page.
+  /// The reference time for the list's filters: the time at which its first page was read.
   package let asOfMilliseconds: UInt64
   private let filters: UInt64
 

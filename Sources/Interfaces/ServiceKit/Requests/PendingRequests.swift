@@ -24,7 +24,8 @@ package enum WaitReason: String, CaseIterable, Sendable {
   case event
   /// Capacity in the byte budget must become available.
   case memory
-  /// The response, in addition to one of the other reasons; see `DiskDeadline`.
+  /// The response must be ready before a disk stall times it out. This wait accompanies another;
+  /// see `DiskDeadline`.
   case response
 }
 
@@ -50,7 +51,7 @@ package struct WaitID<Value>: Sendable {
 package final class PendingRequests {
   private var waits: [UInt64: Wait] = [:]
   /// The waits whose conditions are polled, oldest first.
-  private var polled: [UInt64] = []
+  private var polledIDs: [UInt64] = []
   private var lastID: UInt64 = 0
   private var counts = WaitReason.allCases.map { _ in (now: 0, met: UInt64(0), late: UInt64(0)) }
   /// A lower bound on all deadlines.
@@ -77,7 +78,7 @@ package final class PendingRequests {
   ) {
     let wait = TypedWait<Value?>(reason, deadline, nil, completion)
     wait.check = { check().map { .some($0) } }
-    polled.append(add(wait))
+    polledIDs.append(add(wait))
   }
 
   /// Ends a wait, unless it has already ended.
@@ -91,9 +92,9 @@ package final class PendingRequests {
 
   /// Ends the polled waits whose conditions hold. Call it whenever a condition may have changed.
   package func poll() {
-    guard !polled.isEmpty else { return }
+    guard !polledIDs.isEmpty else { return }
     var completions: [() -> Void] = []
-    polled.removeAll { id in
+    polledIDs.removeAll { id in
       guard let wait = waits[id] else { return true }
       guard let readyCompletion = wait.readyCompletion else { return false }
       remove(id, isMet: true)

@@ -28,15 +28,15 @@ package struct RequestContext {
   package var creation: IdempotentID?
   /// The ID of the question that a hand-off creates.
   package var assignedID: IdempotentID?
-  /// The request as `write` records it, inside `once`.
-  var keyed: KeyedRequest?
+  /// The idempotency ID and fingerprint that `write` records; set only inside `LaneWrite.once`.
+  var keyedRequest: KeyedRequest?
   /// Whether the response includes the receipts of a write that became final and was accepted.
   package var includesReceipts = true
   /// The read-only node that forwarded the request, if one did.
-  package var readOnlyEntry: NodeID?
+  package var readOnlyOrigin: NodeID?
   /// Whether the node makes the request itself, for an agent that an admin has named.
   package var isInternal = false
-  /// The phases of its write, where the API reports them.
+  /// The durations of the write's phases, if the API reports them.
   package var timing: WriteTiming?
 
   package init(
@@ -71,7 +71,7 @@ package struct RequestContext {
   }
 
   /// Whether a write is recorded for retries, as it is inside `once`.
-  package var isKeyed: Bool { keyed != nil }
+  package var isKeyed: Bool { keyedRequest != nil }
 
   /// The time at which the client's timeout expires.
   package var deadline: Instant { start + .milliseconds(UInt64(options.timeoutMilliseconds)) }

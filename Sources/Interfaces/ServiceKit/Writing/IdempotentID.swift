@@ -73,13 +73,13 @@ extension LaneWrite {
     hash.update(scope)
     hash.update(context.bytes)
     let fingerprint = hash.finalize()
-    if let earlier = writer.undecided.creation(fingerprint, at: backend.now) {
+    if let previousID = writer.undecided.creation(fingerprint, at: backend.now) {
       return IdempotentID(
-        high: earlier.high, low: earlier.low, fingerprint: fingerprint, isRepeatable: true)
+        high: previousID.high, low: previousID.low, fingerprint: fingerprint, isRepeatable: true)
     }
-    let fresh: Identifier<IdempotentID> = Entropy.identifier()
+    let randomID: Identifier<IdempotentID> = Entropy.identifier()
     return IdempotentID(
-      high: fresh.high, low: fresh.low, fingerprint: fingerprint, isRepeatable: false)
+      high: randomID.high, low: randomID.low, fingerprint: fingerprint, isRepeatable: false)
   }
 
 }

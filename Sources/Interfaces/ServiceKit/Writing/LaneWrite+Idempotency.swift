@@ -11,13 +11,13 @@ struct KeyedRequest {
   let question: QuestionID?
 }
 
-/// The result of the first request with a key.
-package struct FirstResult {
-  /// The values that it passed to `LaneWrite.write` as its result.
+/// The stored result of the original request with an idempotency key.
+package struct RecordedResult {
+  /// The values that the original request passed to `LaneWrite.write` as its result.
   package let values: [String]
-  /// The stamp of its record, which directly follows its operations.
+  /// The stamp of the request record, which directly follows the request's operations.
   package let stamp: OperationStamp
-  /// Its operations, confirmed at the level that the retry asks for.
+  /// The original operations, confirmed at the level that the retry requests.
   package let receipt: WriteReceipt
 }
 
@@ -27,38 +27,39 @@ package struct FirstResult {
 extension LaneWrite {
   private var sender: AgentID { context.credentials.agent?.agent ?? RequestRecord.noAgent }
 
-  /// Runs `first`, unless a request with the same key, `action` and `subject` has written before:
-  /// then `replay` responds from its record.
+  /// Runs `perform`, unless a request with the same key, `action` and `subject` has already
+  /// written; in that case `replay` responds from the recorded result.
   ///
-  /// Every node sees a digest of the body. A request with private content names `body` instead.
+  /// A digest of the request body is replicated to every node. If the content is private, the
+  /// caller passes a substitute `body` to hash.
   package func once<Value>(
     _ action: String, about subject: [UInt8] = [], body: [UInt8]? = nil,
     question: QuestionID? = nil,
-    first: @escaping (RequestContext) throws(APIProblem) -> Deferred<Value>,
-    replay: @escaping (FirstResult) throws(APIProblem) -> Deferred<Value>
+    perform: @escaping (RequestContext) throws(APIProblem) -> Deferred<Value>,
+    replay: @escaping (RecordedResult) throws(APIProblem) -> Deferred<Value>
   ) throws(APIProblem) -> Deferred<Value> {
-    guard let key = context.options.idempotencyKey, context.keyed == nil,
+    guard let key = context.options.idempotencyKey, context.keyedRequest == nil,
       backend.protocolVersion >= RequestRecord.protocolVersion
-    else { return try first(context) }
+    else { return try perform(context) }
     let scope = sender.bytes + Blake2b.hash(Array(action.utf8) + subject, .idempotency).bytes
     let digest = Blake2b.hash(Array(key.utf8) + [0] + (body ?? context.canonicalBody), .idempotency)
     let request = KeyedRequest(
       id: RequestContext.identifier(for: key, scope: scope, kind: 11),
       fingerprint: KeyedRequestID(truncating: digest), question: question)
     var call = self
-    call.context.keyed = request
+    call.context.keyedRequest = request
     return try exclusively(.keyed(request.id)) { [call] () throws(APIProblem) in
-      try firstResult(of: request).then { found throws(APIProblem) in
-        if let found { return try replay(found) }
-        return try Deferred.attempt { () throws(APIProblem) in try first(call.context) }.then {
+      try recordedResult(of: request).then { original throws(APIProblem) in
+        if let original { return try replay(original) }
+        return try Deferred.attempt { () throws(APIProblem) in try perform(call.context) }.then {
           result throws(APIProblem) in
           guard case .failure(let problem) = result, problem.kind == .notFound else {
             return .now(try result.get())
           }
           // The first request may have just arrived from another node, and deleted the subject.
-          return try firstResult(of: request).then { found throws(APIProblem) in
-            guard let found else { throw problem }
-            return try replay(found)
+          return try recordedResult(of: request).then { original throws(APIProblem) in
+            guard let original else { throw problem }
+            return try replay(original)
           }
         }
       }
@@ -69,23 +70,23 @@ extension LaneWrite {
   package func record(of operations: [SwarmOperation], result: [String]) -> SwarmOperation? {
     // Several bundles can fail separately. Only an import is that large, and it is idempotent by
     // the ids of its memories.
-    guard let keyed = context.keyed,
+    guard let request = context.keyedRequest,
       OperationLimits.requestOperations.contains(UInt64(operations.count))
     else {
       return nil
     }
     return .request(
       RequestRecord(
-        agent: sender, request: keyed.id, fingerprint: keyed.fingerprint,
+        agent: sender, request: request.id, fingerprint: request.fingerprint,
         operationCount: UInt32(operations.count), result: result.joined(separator: " "),
-        question: keyed.question))
+        question: request.question))
   }
 
   /// Records that the request wrote nothing, and refuses it.
   package func recordRefusal<Value>(_ problem: APIProblem) throws(APIProblem) -> Deferred<Value> {
     guard let record = record(of: [], result: []) else { throw problem }
     var call = self
-    call.context.keyed = nil
+    call.context.keyedRequest = nil
     return try call.write([record], to: []) { _ throws(APIProblem) in
       throw problem
     } done: { _ throws(APIProblem) in
@@ -93,7 +94,7 @@ extension LaneWrite {
     }
   }
 
-  private func firstResult(of request: KeyedRequest) throws(APIProblem) -> Deferred<FirstResult?> {
+  private func recordedResult(of request: KeyedRequest) throws(APIProblem) -> Deferred<RecordedResult?> {
     try writer.history.storedRequest(request.id, about: request.question).then {
       stored throws(APIProblem) in
       guard let stored else { return .now(nil) }
@@ -108,14 +109,14 @@ extension LaneWrite {
       let start = max(0, stamp.index - Int(stored.record.operationCount))
       let operations = (start..<stamp.index).map { OperationID(bundle: bundle, index: $0) }
       return try confirm(operations.isEmpty ? [OperationID(stamp)] : operations).map {
-        FirstResult(
+        RecordedResult(
           values: stored.record.result.split(separator: " ").map(String.init), stamp: stamp,
           receipt: $0)
       }
     }
   }
 
-  /// Runs `work` while no other request at this node does so for the same object (A2).
+  /// Runs `work` under a node-local lock on `object` (A2).
   private func exclusively<Value>(
     _ object: ObjectKey, _ work: @escaping () throws(APIProblem) -> Deferred<Value>
   ) throws(APIProblem) -> Deferred<Value> {

@@ -69,7 +69,7 @@ package struct LaneWrite {
     if isLimited, let refusal = admit(operations.count).refusal { throw refusal }
     let level = releasesEarly ? .local : context.options.level
     let group = record(of: operations, result: result).map { operations + [$0] } ?? operations
-    let written: Deferred<WriteResult> = .later { done in
+    let submission: Deferred<WriteResult> = .later { done in
       writer.inFlight.formUnion(objects)
       backend.submit(
         group, level: level, deadlineMilliseconds: context.remainingMilliseconds(at: backend.now)
@@ -78,12 +78,12 @@ package struct LaneWrite {
         done(.success($0.prefix(operations.count)))
       }
     }
-    return try written.then(awaitRequestedLevel).then { result throws(APIProblem) in
+    return try submission.then(awaitRequestedLevel).then { result throws(APIProblem) in
       try settle(result, isReplayed: false)
     }.then { receipt throws(APIProblem) in
       let exists = UInt32(ResultCode.exists.rawValue)
       guard !context.isRerun, refusal(in: receipt)?.code == exists else {
-        return try done(try accepted(receipt))
+        return try done(try requireAccepted(receipt))
       }
       // An earlier attempt went through another node, so compare this one with the stored result.
       var call = self
@@ -96,7 +96,7 @@ package struct LaneWrite {
   package func confirm(_ operations: [OperationID]) throws(APIProblem) -> Deferred<WriteReceipt> {
     try reached(operations).then { result throws(APIProblem) in
       try settle(result, isReplayed: true)
-    }.map(accepted)
+    }.map(requireAccepted)
   }
 
   /// Returns a position that covers the request's operations and everything its client had seen.
@@ -223,11 +223,11 @@ package struct LaneWrite {
     return receipt.receipts.first { $0.code != 0 && !($0.code == exists && receipt.isReplayed) }
   }
 
-  private func accepted(_ receipt: WriteReceipt) throws(APIProblem) -> WriteReceipt {
-    guard let refused = refusal(in: receipt) else { return receipt }
+  private func requireAccepted(_ receipt: WriteReceipt) throws(APIProblem) -> WriteReceipt {
+    guard let rejection = refusal(in: receipt) else { return receipt }
     throw APIProblem(
       .refusedFinally,
-      "\(ResultCode.text(of: refused.code)) when it was executed at height \(refused.height);"
+      "\(ResultCode.text(of: rejection.code)) when it was executed at height \(rejection.height);"
         + " earlier operations in the final order take precedence; see the receipt"
     ).with("receipts", receipt.receipts.map { ReceiptView(receipt: $0) })
   }

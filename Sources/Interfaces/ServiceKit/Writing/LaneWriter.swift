@@ -48,16 +48,16 @@ extension LaneHandler {
       retry: { context throws(APIProblem) in try retry(with(context)) }, done: done)
   }
 
-  /// Calls `LaneWrite.once`, with a handler of this type for `first`.
+  /// Calls `LaneWrite.once`, with a handler of this type for `perform`.
   package func once<Value>(
     _ action: String, about subject: [UInt8] = [], body: [UInt8]? = nil,
     question: QuestionID? = nil,
-    first: @escaping (Self) throws(APIProblem) -> Deferred<Value>,
-    replay: @escaping (FirstResult) throws(APIProblem) -> Deferred<Value>
+    perform: @escaping (Self) throws(APIProblem) -> Deferred<Value>,
+    replay: @escaping (RecordedResult) throws(APIProblem) -> Deferred<Value>
   ) throws(APIProblem) -> Deferred<Value> {
     try writing.once(
       action, about: subject, body: body, question: question,
-      first: { context throws(APIProblem) in try first(with(context)) }, replay: replay)
+      perform: { context throws(APIProblem) in try perform(with(context)) }, replay: replay)
   }
 
   /// Rejects an operation that fails its own validation, which covers more than the field rules.
