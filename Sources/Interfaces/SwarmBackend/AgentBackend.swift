@@ -57,7 +57,7 @@ package protocol ReadBackend: AnyObject {
   ///
   /// A row is visible no later than when its operation is local (`WriteLevel.local`).
   func read(_ queries: [RowQuery], completion: @escaping (Result<[RowSet], ReadFault>) -> Void)
-  /// Reads unloaded questions, so that their lookups do not wait for the disk.
+  /// Loads questions that are not in memory, so that their lookups do not wait for the disk.
   func prefetch(_ questions: [QuestionID], completion: @escaping (Result<Void, ReadFault>) -> Void)
   /// Returns the current result of `read`, if it is cached.
   func cachedRows(for queries: [RowQuery]) -> [RowSet]?
@@ -74,7 +74,7 @@ package protocol ReadBackend: AnyObject {
 
 /// The limits of `ReadBackend.compute`.
 package enum ComputeLimits {
-  /// The decisions in progress, and so the reader threads that they need.
+  /// The limit on concurrent decisions, each of which needs a reader thread.
   package static let concurrencyMax = 2
 }
 

@@ -25,15 +25,15 @@ extension QuestionCategory: Described, FieldReadable {
 
   /// The category with a name, if there is one.
   package init?(named name: String) {
-    guard let known = QuestionCategory.allCases.first(where: { CategoryNames.name(of: $0) == name })
+    guard let category = QuestionCategory.allCases.first(where: { CategoryNames.name(of: $0) == name })
     else { return nil }
-    self = known
+    self = category
   }
 
   package init(field value: FieldValue) {
-    guard let known = QuestionCategory(named: String(field: value)) else {
+    guard let category = QuestionCategory(named: String(field: value)) else {
       preconditionFailure("no category: \(value)")
     }
-    self = known
+    self = category
   }
 }

@@ -10,8 +10,9 @@ package protocol ChangeQuery: Sendable {
   /// The other rows that `render` needs from the same commit as the page.
   func lookups(for page: ChangePage) -> [FinalRowQuery]
 
-  /// Renders a page, up to `PageLimits.bytesMax`. `complete` restores the texts of abridged rows.
-  func render(_ page: ChangePage, _ found: [[Row]], complete: ([Row]) throws -> [Row]) throws
+  /// Renders a page, up to `PageLimits.bytesMax`. `complete` restores the texts of abridged rows,
+  /// which are stored without them.
+  func render(_ page: ChangePage, _ lookupRows: [[Row]], complete: ([Row]) throws -> [Row]) throws
     -> FeedPage
 }
 

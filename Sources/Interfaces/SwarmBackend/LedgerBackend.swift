@@ -11,7 +11,7 @@ package import SwarmQueries
 package protocol LedgerBackend: ReceiptBackend {
   /// The node's current view of the chain, served from memory.
   var ledgerHead: LedgerHead { get }
-  /// The same as `ledgerHead.stopReason`, cheap enough for every write.
+  /// The value of `ledgerHead.stopReason`, cheap enough to read on every write.
   var finalityStopReason: String? { get }
 
   /// Returns up to `count` (1 to 64) consecutive final blocks, starting at height `first`; fewer,

@@ -16,7 +16,7 @@ package final class NodeHistory {
   /// Four buckets for each doubling, up to 2^31 microseconds.
   private static let bucketCount = 124
 
-  /// The figures of one interval.
+  /// The statistics of one interval.
   package struct Sample {
     package var requests: UInt64 = 0
     package var errors: UInt64 = 0
@@ -34,19 +34,19 @@ package final class NodeHistory {
   }
 
   package private(set) var leaders: [LeaderChange] = []
-  private var closed: [Sample] = []
-  private var open = Sample()
-  private var openSince: Instant
+  private var pastSamples: [Sample] = []
+  private var currentSample = Sample()
+  private var sampleStart: Instant
   private var latencies = [UInt32](repeating: 0, count: bucketCount)
 
   /// Begins the first sample.
-  package init(at now: Instant) { openSince = now }
+  package init(at now: Instant) { sampleStart = now }
 
   /// Counts a response.
   package func countRequest(status: Int, microseconds: UInt64, at now: Instant) {
     advance(to: now)
-    open.requests += 1
-    if status >= 500 { open.errors += 1 }
+    currentSample.requests += 1
+    if status >= 500 { currentSample.errors += 1 }
     let clamped = min(max(microseconds, 4), 1 << 31 - 1)
     let exponent = 63 - clamped.leadingZeroBitCount
     latencies[4 * exponent + Int(clamped >> (exponent - 2) & 3)] += 1
@@ -55,8 +55,8 @@ package final class NodeHistory {
   /// Counts a block with its latency from proposal to finality.
   package func countBlock(milliseconds: UInt64, at now: Instant) {
     advance(to: now)
-    open.blocks += 1
-    open.finalitySumMilliseconds += milliseconds
+    currentSample.blocks += 1
+    currentSample.finalitySumMilliseconds += milliseconds
   }
 
   /// Records a leader change.
@@ -67,27 +67,27 @@ package final class NodeHistory {
   /// The complete samples without gaps, the oldest first, each with the time at which it ended.
   package func samples(at now: Instant) -> [(end: Instant, sample: Sample)] {
     advance(to: now)
-    return closed.enumerated().map { index, sample in
-      let age = TimeSpan.seconds(UInt64(closed.count - 1 - index) * Self.intervalSeconds)
-      return (Instant(nanoseconds: openSince.nanoseconds - age.nanoseconds), sample)
+    return pastSamples.enumerated().map { index, sample in
+      let age = TimeSpan.seconds(UInt64(pastSamples.count - 1 - index) * Self.intervalSeconds)
+      return (Instant(nanoseconds: sampleStart.nanoseconds - age.nanoseconds), sample)
     }
   }
 
   private func advance(to now: Instant) {
-    let passed = now.since(openSince).nanoseconds / (Self.intervalSeconds * 1_000_000_000)
-    guard passed > 0 else { return }
-    (open.p50Microseconds, open.p99Microseconds) = (percentile(50), percentile(99))
-    closed.append(open)
-    closed += repeatElement(Sample(), count: min(Int(passed - 1), Self.samplesMax))
-    closed.removeFirst(max(0, closed.count - Self.samplesMax))
-    open = Sample()
-    openSince = openSince + .seconds(passed * Self.intervalSeconds)
+    let intervals = now.since(sampleStart).nanoseconds / (Self.intervalSeconds * 1_000_000_000)
+    guard intervals > 0 else { return }
+    (currentSample.p50Microseconds, currentSample.p99Microseconds) = (percentile(50), percentile(99))
+    pastSamples.append(currentSample)
+    pastSamples += repeatElement(Sample(), count: min(Int(intervals - 1), Self.samplesMax))
+    pastSamples.removeFirst(max(0, pastSamples.count - Self.samplesMax))
+    currentSample = Sample()
+    sampleStart = sampleStart + .seconds(intervals * Self.intervalSeconds)
     for bucket in latencies.indices { latencies[bucket] = 0 }
   }
 
-  /// The middle of the bucket that holds a percentile, which is within an eighth of it.
+  /// Estimates a percentile as the midpoint of its bucket, with a relative error of at most 1/8.
   private func percentile(_ percent: UInt64) -> UInt64? {
-    var remaining = (open.requests * percent + 99) / 100
+    var remaining = (currentSample.requests * percent + 99) / 100
     for (bucket, count) in latencies.enumerated() where count > 0 {
       guard remaining > count else { return UInt64(9 + 2 * (bucket % 4)) << (bucket / 4) / 8 }
       remaining -= UInt64(count)
