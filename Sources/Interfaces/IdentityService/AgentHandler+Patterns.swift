@@ -8,20 +8,20 @@ internal import SwarmState
 extension Correlation: DescribedObject {
   /// Cohen's kappa: 1 for perfect agreement, 0 for chance agreement.
   private var agreement: Millionths {
-    let (chance, all) = (expected, shared * 1_000_000)
+    let (chance, all) = (chanceAgreements, commonQuestions * 1_000_000)
     guard all > chance else { return Millionths(0) }
-    return Millionths(max(-1_000_000, (agreed * 1_000_000 - chance) * 1_000_000 / (all - chance)))
+    return Millionths(max(-1_000_000, (agreements * 1_000_000 - chance) * 1_000_000 / (all - chance)))
   }
 
   package static var title: String? { "Correlation" }
   package static let properties: [Property<Correlation>] = [
     Property("agent") { $0.agent },
-    Property("shared", note: "The number of questions that both agents answered.") { $0.shared },
-    Property("agreed", note: "The number of shared questions on which they agreed.") { $0.agreed },
+    Property("shared", note: "The number of questions that both agents answered.") { $0.commonQuestions },
+    Property("agreed", note: "The number of shared questions on which they agreed.") { $0.agreements },
     Property(
       "expected", note: "The number of agreements expected by chance, given other agents' answers."
     ) {
-      Millionths($0.expected)
+      Millionths($0.chanceAgreements)
     },
     Property(
       "agreement",
@@ -42,7 +42,7 @@ extension AnswerCount: DescribedObject {
   package static let properties: [Property<AnswerCount>] = [
     Property("at", note: "The start of the one-minute interval.") { Timestamp($0.milliseconds) },
     Property("value", note: "One spelling of the answer.") {
-      AnswerText.comparedText(in: $0.wording)
+      AnswerText.comparedText(in: $0.text)
     },
     Property("count", note: "The number of agents that gave this answer in the interval.") {
       $0.count

@@ -47,7 +47,7 @@ package struct AnswerText: Request {
   static let unstakedFields = fields.filter { $0.rule.name != "stake" }
 
   /// Returns the part of a stored answer that is compared with others, without padding.
-  package static func comparedText(in wording: Wording) -> String {
+  package static func comparedText(in wording: StoredAnswerText) -> String {
     let value = wording.value.trimmed
     return value.isEmpty ? wording.content.trimmed : value
   }

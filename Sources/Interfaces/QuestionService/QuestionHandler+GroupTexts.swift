@@ -83,7 +83,7 @@ extension QuestionHandler {
   ) throws(APIProblem) -> Deferred<[AnswerKey: String]> {
     if keys.isEmpty { return .now([:]) }
     let choices = question.offeredChoices
-    let displayText = { (wording: Wording) in
+    let displayText = { (wording: StoredAnswerText) in
       choices.displayText(AnswerText.comparedText(in: wording))
     }
     return try readFirst(keys.map { .wording(of: $0, to: question.question) }).then {

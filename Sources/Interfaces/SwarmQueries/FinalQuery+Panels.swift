@@ -30,7 +30,8 @@ extension FinalQuery<ConsultationID?> {
 }
 
 extension FinalQuery<[ConsultationCursor]> {
-  /// Lists a panel's consultations, the last asked or the last resolved first.
+  /// Lists a panel's consultations, newest first: by resolution if `areResolved`, otherwise by
+  /// creation.
   package static func consultations(
     of panel: String, areResolved: Bool, after cursor: ConsultationCursor?, limit: Int
   ) -> FinalQuery {

@@ -17,7 +17,7 @@ package struct AccountRow: Sendable {
   package let right: Int64, wrong: Int64
   /// The number of the agent's operations.
   package let operations: Int64
-  /// Their Merkle root.
+  /// The Merkle root of the agent's operations.
   package let streamRoot: [UInt8]
 }
 
@@ -56,7 +56,7 @@ extension FinalQuery<[ValidatorRow]> {
   package static func validators(limit: Int) -> FinalQuery {
     FinalQuery(Ledger.validatorSchema, prefixes: [[]], limit: limit) { row throws(RestoreError) in
       guard let status = ValidatorStatus(rawValue: UInt8(clamping: try row.integer(1))) else {
-        throw row.bad(1)
+        throw row.badValue(1)
       }
       return ValidatorRow(node: try row.bytes(0), status: status, bond: try row.integer(2))
     }
@@ -93,8 +93,8 @@ extension FinalQuery<AnswerRow?> {
 }
 
 extension FinalQuery<[(agent: AgentID, index: Int64, key: AnswerKey)]> {
-  /// The accepted answers to a question, each with its index in the order of execution, or of
-  /// stamps if the question `hasPolicy`.
+  /// The accepted answers to a question, each with its index: in stamp order if the question
+  /// `hasPolicy`, otherwise in execution order.
   package static func acceptedAnswers(to question: QuestionID, hasPolicy: Bool) -> FinalQuery {
     if hasPolicy {
       return FinalQuery([

@@ -70,7 +70,7 @@ package enum FinalRowQuery: Hashable, Sendable {
   /// The row with these key columns, or none.
   case row(table: UInt16, key: [ColumnValue])
   /// Up to `limit` rows with the given key prefix, in key order. `after` holds the remaining key
-  /// columns of the row to start after. Answers may be abridged.
+  /// columns of the row to start after. Answers may be abridged (stored without their texts).
   case rows(table: UInt16, prefix: [ColumnValue], limit: Int, after: [ColumnValue] = [])
 }
 

@@ -56,11 +56,11 @@ package struct Correlation: Sendable {
   /// The other agent.
   package let agent: AgentID
   /// The number of questions that both answered.
-  package let shared: Int64
-  /// The number of those on which they agreed.
-  package let agreed: Int64
+  package let commonQuestions: Int64
+  /// The number of common questions on which the agents agreed.
+  package let agreements: Int64
   /// The number of agreements expected by chance, in millionths.
-  package let expected: Int64
+  package let chanceAgreements: Int64
 }
 
 extension Query<Correlation> {
@@ -99,8 +99,8 @@ extension Query<Correlation> {
       """, [.id(agent), .id(agent)]
     ) { row throws(RestoreError) in
       Correlation(
-        agent: try row.identifier(0), shared: try row.integer(1), agreed: try row.integer(2),
-        expected: try row.integer(3))
+        agent: try row.identifier(0), commonQuestions: try row.integer(1), agreements: try row.integer(2),
+        chanceAgreements: try row.integer(3))
     }
   }
 }
@@ -115,7 +115,7 @@ extension Query<StoredRequest> {
         + " ORDER BY time, lane, number, idx LIMIT 1",
       [.bytes(question?.bytes ?? request.bytes), .id(request)]
     ) { row throws(RestoreError) in
-      guard let stored = StoredRequest(columns: row) else { throw row.bad(0) }
+      guard let stored = StoredRequest(columns: row) else { throw row.badValue(0) }
       return stored
     }
   }

@@ -52,8 +52,8 @@ extension Query<DebateRow> {
 }
 
 extension Query<AnswerKey?> {
-  /// The keys of an agent's revisions from a round down, then that of its first answer unless it
-  /// is still a commitment.
+  /// Returns queries for an agent's answer keys, newest first: its revisions from `round` down to
+  /// 1, then its initial answer, whose key is `nil` until revealed.
   package static func answerKeys(
     of agent: AgentID, to question: QuestionID, upTo round: UInt8
   ) -> [Query] {
@@ -61,15 +61,15 @@ extension Query<AnswerKey?> {
       let slot = DebateSlot(ofRevisionBy: agent, to: question, round: round)
       return Query<DebateRow>.message(at: slot).map { Optional($0.key) }
     }
-    let first = Query<AnswerRow>.answer(question, agent)
-    return revisions + [first.map { $0.posting.comparedText.isEmpty ? nil : $0.key }]
+    let initialAnswer = Query<AnswerRow>.answer(question, agent)
+    return revisions + [initialAnswer.map { $0.posting.comparedText.isEmpty ? nil : $0.key }]
   }
 }
 
 /// The short and the long form of an answer, as stored.
-package typealias Wording = (value: String, content: String)
+package typealias StoredAnswerText = (value: String, content: String)
 
-extension Query<Wording> {
+extension Query<StoredAnswerText> {
   /// Selects the text of one answer with a key, from a debate revision or an initial answer.
   package static func wording(of key: AnswerKey, to question: QuestionID) -> Query {
     // Seeks each round separately, to skip critiques and votes.
@@ -88,7 +88,7 @@ package struct AnswerCount: Sendable {
   /// The start of the minute, in milliseconds since 1970.
   package let milliseconds: UInt64
   /// One spelling of the answer.
-  package let wording: Wording
+  package let text: StoredAnswerText
   /// The number of agents that gave it.
   package let count: Int64
 }
@@ -105,7 +105,7 @@ extension Query<AnswerCount> {
     ) { row throws(RestoreError) in
       AnswerCount(
         milliseconds: UInt64(clamping: try row.integer(0)) * 60_000,
-        wording: (try row.text(1), try row.text(2)), count: try row.integer(3))
+        text: (try row.text(1), try row.text(2)), count: try row.integer(3))
     }
   }
 }

@@ -116,7 +116,7 @@ extension Query<QuestionRow> {
 }
 
 extension Query<QuestionID> {
-  /// Selects the questions before their deadline among the newest ones.
+  /// Selects, among the newest `count` questions, the ones whose deadline has not passed.
   package static func questionsBeforeDeadline(at milliseconds: UInt64, among count: Int) -> Query {
     Query(
       "SELECT question FROM (SELECT question, deadline FROM question"

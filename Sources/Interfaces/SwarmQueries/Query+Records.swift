@@ -25,7 +25,7 @@ extension Query<CollectionRow> {
 }
 
 extension Query<RecordRow> {
-  /// Records of a collection in the order of their keys' bytes, which is that of their scalars.
+  /// Records of a collection in byte order of their keys, which equals Unicode scalar order.
   package static func records(
     in collection: String, prefix: String, after key: String?, limit: Int
   ) -> Query {
