@@ -77,24 +77,24 @@ package struct SwarmHealth {
   }
 
   private static func failures(of swarm: SwarmRecord, _ reports: [NodeID: HostReport]) -> [String] {
-    var found: [String] = []
+    var failures: [String] = []
     if swarm.voterSets.contains(where: { voters in
       2 * voters.count { reports[$0]?.isReady == true } <= voters.count
     }) {
-      found.append("no majority of the hosts is ready, so quorum writes fail")
+      failures.append("no majority of the hosts is ready, so quorum writes fail")
     }
-    let ready = reports.values.filter(\.isReady)
-    let (present, needed) = (
-      ready.count(where: \.isValidator), ready.map(\.validatorQuorum).min() ?? 1
+    let readyHosts = reports.values.filter(\.isReady)
+    let (present, quorum) = (
+      readyHosts.count(where: \.isValidator), readyHosts.map(\.validatorQuorum).min() ?? 1
     )
-    if present < needed {
-      found.append(
-        "finality needs \(needed) validators, and \(present) are ready; "
+    if present < quorum {
+      failures.append(
+        "finality needs \(quorum) validators, and \(present) are ready; "
           + "start the others, add them again if they were removed, or restore the swarm")
-    } else if let age = ready.map(\.finalAgeSeconds).min(), age > finalSecondsMax {
-      found.append("nothing has become final for \(age) s")
+    } else if let age = readyHosts.map(\.finalAgeSeconds).min(), age > finalSecondsMax {
+      failures.append("nothing has become final for \(age) s")
     }
-    return found
+    return failures
   }
 
   /// The load as the autoscaler sees it. A host that did not report has no free memory.

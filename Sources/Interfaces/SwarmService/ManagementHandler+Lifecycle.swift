@@ -100,10 +100,10 @@ private struct CreationRequest: Request {
 
   static var title: String? { "SwarmCreation" }
   static let fields =
-    own + Field.all(SwarmChanges.fields, in: \CreationRequest.changes)
+    baseFields + Field.all(SwarmChanges.fields, in: \CreationRequest.changes)
     + Field.all(TokenRequest.fields, in: \CreationRequest.token)
 
-  private static let own: [Field<CreationRequest>] = [
+  private static let baseFields: [Field<CreationRequest>] = [
     Field(
       "name", .token(1...SwarmGenesis.nameBytesMax), \.name, isRequired: true,
       "Lowercase letters, digits and hyphens, beginning with a letter."),
@@ -181,7 +181,7 @@ extension ManagementHandler {
     try control.synchronize().then { () throws(APIProblem) in try body(requestedSwarm()) }
   }
 
-  private func order(
+  private func submit(
     _ command: SwarmCommand, showing token: String? = nil,
     needingMasterKeys hosts: @escaping (SwarmRecord) -> [NodeID] = { _ in [] }
   ) throws(APIProblem)
@@ -214,29 +214,29 @@ extension ManagementHandler {
   }
 
   fileprivate func scale(_ changes: SwarmChanges) throws(APIProblem) -> Deferred<SwarmView> {
-    try order(.update(changes.list)) {
+    try submit(.update(changes.list)) {
       changes[flag: .encrypted] == true ? $0.hosts.map(\.node) : []
     }
   }
 
   fileprivate func terminate(_ request: ForceRequest) throws(APIProblem) -> Deferred<SwarmView> {
-    try order(.terminate(isForced: request.force, at: backend.wallMilliseconds))
+    try submit(.terminate(isForced: request.force, at: backend.wallMilliseconds))
   }
 
   fileprivate func addHost() throws(APIProblem) -> Deferred<SwarmView> {
     let node = try member(context.pathParameters[1])
-    return try order(.changeHost(node, .add)) {
+    return try submit(.changeHost(node, .add)) {
       $0.settings.isEncrypted && $0.host(node) == nil ? [node] : []
     }
   }
 
   fileprivate func removeHost(_ request: ForceRequest) throws(APIProblem) -> Deferred<SwarmView> {
-    try order(.changeHost(member(context.pathParameters[1]), request.force ? .evict : .remove))
+    try submit(.changeHost(member(context.pathParameters[1]), request.force ? .evict : .remove))
   }
 
   fileprivate func replaceToken(_ request: TokenRequest) throws(APIProblem) -> Deferred<SwarmView> {
     let token = try request.resolve(context)
-    return try order(.setAdminDigest(token.digest), showing: token.shown)
+    return try submit(.setAdminDigest(token.digest), showing: token.shown)
   }
 
   private func member(_ text: String) throws(APIProblem) -> NodeID {
@@ -309,7 +309,8 @@ extension ManagementHandler {
     }
   }
 
-  /// Completes with whether the reachable hosts, and a majority, became ready before the deadline.
+  /// Waits until a majority of the hosts responds and every responding host is ready; completes
+  /// with `false` at the deadline.
   private func awaitHosts(of swarm: SwarmRecord, completion: @escaping (Bool) -> Void) {
     directory?.reports(on: swarm, withHistory: false) { reports in
       let isReady = reports.values.allSatisfy(\.isReady) && 2 * reports.count > swarm.hosts.count

@@ -45,10 +45,10 @@ private struct PeeringRequest: Request {
 }
 
 private struct PeeringView: DescribedObject {
-  let own: SwarmRecord
+  let swarm: SwarmRecord
   let other: SwarmRecord
 
-  private var peering: Peering? { own.peering(with: other.number) }
+  private var peering: Peering? { swarm.peering(with: other.number) }
 
   private static func kinds(
     _ name: String, note: String? = nil,
@@ -65,10 +65,10 @@ private struct PeeringView: DescribedObject {
     kinds("send") { $0.peering?.send.contains($1) },
     kinds("accept") { $0.peering?.accept.contains($1) },
     kinds("sending", note: "The kinds in send that the other swarm accepts.") {
-      $0.own.maySend($1, to: $0.other)
+      $0.swarm.maySend($1, to: $0.other)
     },
     kinds("receiving", note: "The kinds in accept that the other swarm sends.") {
-      $0.other.maySend($1, to: $0.own)
+      $0.other.maySend($1, to: $0.swarm)
     },
     Property("agent") { $0.peering?.agent },
   ]
@@ -84,11 +84,11 @@ private struct PeeringList: DescribedObject {
 extension ManagementHandler {
 
   fileprivate func listPeerings() throws(APIProblem) -> Deferred<PeeringList> {
-    try withCurrentSwarm { own in
+    try withCurrentSwarm { swarm in
       .now(
         PeeringList(
-          peerings: own.peerings.compactMap { state.swarm($0.other) }.map {
-            PeeringView(own: own, other: $0)
+          peerings: swarm.peerings.compactMap { state.swarm($0.other) }.map {
+            PeeringView(swarm: swarm, other: $0)
           }))
     }
   }
@@ -99,21 +99,21 @@ extension ManagementHandler {
 
   fileprivate func putPeering(_ request: PeeringRequest) throws(APIProblem) -> Deferred<PeeringView>
   {
-    try withCurrentSwarm { own throws(APIProblem) in
-      guard let other = state.swarm(named: context.pathParameters[1]), other.number != own.number
+    try withCurrentSwarm { swarm throws(APIProblem) in
+      guard let other = state.swarm(named: context.pathParameters[1]), other.number != swarm.number
       else {
         throw APIProblem(.unknownSwarm, "the peer must be another existing swarm, and not main")
       }
       let peering = Peering(
         with: other.number, send: request.send.compactMap(PeeringKind.init(caseName:)),
         accept: request.accept.compactMap(PeeringKind.init(caseName:)), agent: request.agent)
-      try Self.check(peering.send, from: own, to: other)
-      try Self.check(peering.accept, from: other, to: own)
+      try Self.check(peering.send, from: swarm, to: other)
+      try Self.check(peering.accept, from: other, to: swarm)
       guard request.agent != nil || !peering.accept.contains(.sync) else {
         throw APIProblem(field: "agent", rule: "required", "is required to accept sync")
       }
-      return try control.order(.swarm(own.number, .setPeering(peering))).map { _ in
-        PeeringView(own: state.swarm(own.number) ?? own, other: other)
+      return try control.order(.swarm(swarm.number, .setPeering(peering))).map { _ in
+        PeeringView(swarm: state.swarm(swarm.number) ?? swarm, other: other)
       }
     }
   }
@@ -121,14 +121,14 @@ extension ManagementHandler {
   private static func check(
     _ kinds: [PeeringKind], from source: SwarmRecord, to target: SwarmRecord
   ) throws(APIProblem) {
-    let allowed = PeeringKind.allCases.filter {
+    let allowedKinds = PeeringKind.allCases.filter {
       $0.isAllowed(from: source.settings, to: target.settings)
     }
-    guard let kind = kinds.first(where: { !allowed.contains($0) }) else { return }
+    guard let kind = kinds.first(where: { !allowedKinds.contains($0) }) else { return }
     let ends = [source, target].map {
       "\($0.name) (\($0.settings.environment), \($0.settings.isolation))"
     }
-    let names = allowed.isEmpty ? "none" : allowed.map { "\($0)" }.joined(separator: ", ")
+    let names = allowedKinds.isEmpty ? "none" : allowedKinds.map { "\($0)" }.joined(separator: ", ")
     throw APIProblem(
       .isolation, "\(kind) is not allowed from \(ends[0]) to \(ends[1]); allowed: \(names)")
   }

@@ -13,33 +13,33 @@ extension ManagementHandler {
     members.filter { $0.role == "voter" || $0.role == "learner" }
   }
 
-  /// Places a swarm on the `named` hosts, or on `count` others. With `encrypted` unset, it is
-  /// encrypted if enough of them have a master key.
-  func place(on named: [NodeID]?, count: Int?, encrypted: Bool?) throws(APIProblem) -> Deferred<
+  /// Places a swarm on `requestedHosts`, or else on `count` automatically selected hosts. If
+  /// `encrypted` is `nil`, the swarm is encrypted when enough hosts have a master key.
+  func place(on requestedHosts: [NodeID]?, count: Int?, encrypted: Bool?) throws(APIProblem) -> Deferred<
     Placement
   > {
-    let reachable = eligibleHosts.filter(\.isReachable)
+    let candidates = eligibleHosts.filter(\.isReachable)
     let (nodes, count) = (
-      named ?? reachable.map(\.node), named?.count ?? count ?? min(4, eligibleHosts.count)
+      requestedHosts ?? candidates.map(\.node), requestedHosts?.count ?? count ?? min(4, eligibleHosts.count)
     )
     guard nodes.count >= max(count, 1) else {
       throw APIProblem(
         .noHosts,
         "\(count) hosts are needed, and \(nodes.count) are reachable; set replicas or hosts")
     }
-    return try reports(from: encrypted == false && named != nil ? [] : nodes).then {
+    return try reports(from: encrypted == false && requestedHosts != nil ? [] : nodes).then {
       reports throws(APIProblem) in
-      let keyed = reports.values.count(where: \.hasMasterKey)
+      let masterKeyCount = reports.values.count(where: \.hasMasterKey)
       // A node that does not respond must not turn encryption off.
-      guard encrypted ?? (keyed > 0 && keyed + nodes.count - reports.count >= count) else {
-        return .now((named ?? spread(count, over: reachable, reports), false))
+      guard encrypted ?? (masterKeyCount > 0 && masterKeyCount + nodes.count - reports.count >= count) else {
+        return .now((requestedHosts ?? spread(count, over: candidates, reports), false))
       }
-      guard keyed >= count else { throw missingMasterKeys(among: nodes, reports) }
+      guard masterKeyCount >= count else { throw missingMasterKeys(among: nodes, reports) }
       return .now(
         (
-          named
+          requestedHosts
             ?? spread(
-              count, over: reachable.filter { reports[$0.node]?.hasMasterKey == true }, reports),
+              count, over: candidates.filter { reports[$0.node]?.hasMasterKey == true }, reports),
           true
         ))
     }
@@ -58,14 +58,14 @@ extension ManagementHandler {
   private func missingMasterKeys(among nodes: [NodeID], _ reports: [NodeID: HostReport])
     -> APIProblem
   {
-    let lacking = members.filter {
+    let reasons = members.filter {
       nodes.contains($0.node) && reports[$0.node]?.hasMasterKey != true
     }.prefix(8).map {
       "\($0.name) \(reports[$0.node] == nil ? "does not respond" : "has none")"
     }
     return APIProblem(
       .noHosts,
-      "an encrypted swarm needs hosts with a master key: \(lacking.joined(separator: ", ")); "
+      "an encrypted swarm needs hosts with a master key: \(reasons.joined(separator: ", ")); "
         + "choose other hosts, or see 'swarmoracle keys init --help'")
   }
 
@@ -73,18 +73,18 @@ extension ManagementHandler {
   private func spread(
     _ count: Int, over candidates: [MemberStatus], _ reports: [NodeID: HostReport]
   ) -> [NodeID] {
-    var (free, chosen) = (candidates, [MemberStatus]())
+    var (pool, selection) = (candidates, [MemberStatus]())
     let swarms = state.swarms
     func rank(_ member: MemberStatus) -> (Int, Int, Int, Int) {
-      let sameRegion = chosen.filter { $0.view?.region == member.view?.region }
+      let sameRegion = selection.filter { $0.view?.region == member.view?.region }
       return (
         reports[member.node]?.isReadOnly == true ? 1 : 0, sameRegion.count,
         sameRegion.count { $0.view?.zone == member.view?.zone },
         swarms.count { $0.host(member.node) != nil }
       )
     }
-    while chosen.count < count, let best = free.indices.min(by: { rank(free[$0]) < rank(free[$1]) })
-    { chosen.append(free.remove(at: best)) }
-    return chosen.map(\.node)
+    while selection.count < count, let best = pool.indices.min(by: { rank(pool[$0]) < rank(pool[$1]) })
+    { selection.append(pool.remove(at: best)) }
+    return selection.map(\.node)
   }
 }

@@ -61,11 +61,11 @@ extension Endpoint<QueueHandler> {
 }
 
 extension QueueHandler {
-  /// The swarm's number; no message has that of `main`.
-  private var own: SwarmNumber { swarms.budget?.number ?? 0 }
+  /// This swarm's number; 0 in `main`, which neither sends nor receives messages.
+  private var localSwarm: SwarmNumber { swarms.budget?.number ?? 0 }
 
   /// The kinds that the caller may claim and settle. Hosts claim `sync` themselves.
-  private func claimable() throws(APIProblem) -> [PeeringKind] {
+  private func claimableKinds() throws(APIProblem) -> [PeeringKind] {
     let caller = context.credentials
     if caller.isOperator { return [.share, .notify] }
     guard !caller.capabilities.isEmpty else {
@@ -85,7 +85,7 @@ extension QueueHandler {
 
   fileprivate func get() throws(APIProblem) -> Deferred<MessageView> {
     try swarms.control.synchronize().map { () throws(APIProblem) in
-      try message(UInt64(context.pathParameters[0])) { $0.source == own }
+      try message(UInt64(context.pathParameters[0])) { $0.source == localSwarm }
     }
   }
 
@@ -93,12 +93,12 @@ extension QueueHandler {
     MessageList
   > {
     try swarms.control.synchronize().map {
-      let (state, wanted) = (
+      let (state, stateFilter) = (
         swarms.state, request.state.flatMap(QueuedMessage.State.init(caseName:))
       )
       let page = state.queue.page(
-        of: own, isInbox: isInbox, after: request.after, limit: request.limit + 1
-      ) { wanted == nil || $0.reportedState == wanted }
+        of: localSwarm, isInbox: isInbox, after: request.after, limit: request.limit + 1
+      ) { stateFilter == nil || $0.reportedState == stateFilter }
       return MessageList(
         messages: page.prefix(request.limit).map { MessageView($0, in: state) },
         more: page.count > request.limit)
@@ -106,8 +106,8 @@ extension QueueHandler {
   }
 
   fileprivate func reportPool(_ request: PoolRequest) throws(APIProblem) -> Deferred<PoolTarget> {
-    _ = try claimable()
-    guard let swarm = swarms.state.swarm(own) else {
+    _ = try claimableKinds()
+    guard let swarm = swarms.state.swarm(localSwarm) else {
       throw APIProblem(.notFound, "main has no autoscaler; use /v1/swarms/NAME/pool")
     }
     try swarms.budget?.record(pool: request.pool, busy: request.busy, total: request.total)
@@ -118,20 +118,20 @@ extension QueueHandler {
 
   fileprivate func send(_ request: MessageRequest) throws(APIProblem) -> Deferred<MessageView> {
     let kind = PeeringKind(caseName: request.kind) ?? .notify
-    guard try claimable().contains(.share) || kind != .share else {
+    guard try claimableKinds().contains(.share) || kind != .share else {
       throw APIProblem(.forbidden, "share requires the swarm's admin token")
     }
     return try swarms.control.synchronize().then { () throws(APIProblem) in
-      var terms = MessageSpec(
+      var spec = MessageSpec(
         to: try shared.peer(named: request.target, for: kind).number, kind,
         body: Array(request.body.utf8))
-      let body = try MessageBody.read(terms)
-      (terms.priority, terms.expiresSeconds, terms.attemptsMax) = (
+      let body = try MessageBody.read(spec)
+      (spec.priority, spec.expiresSeconds, spec.attemptsMax) = (
         UInt8(request.priority), request.expiresSeconds, request.attemptsMax
       )
-      (terms.periodSeconds, terms.amount) = (body.seconds, body.amount)
-      return try checkReference(body, of: kind).then { [terms] () throws(APIProblem) in
-        try swarms.control.order(.swarm(own, .enqueue(terms, at: backend.wallMilliseconds)))
+      (spec.periodSeconds, spec.amount) = (body.seconds, body.amount)
+      return try checkReference(body, of: kind).then { [spec] () throws(APIProblem) in
+        try swarms.control.order(.swarm(localSwarm, .enqueue(spec, at: backend.wallMilliseconds)))
       }
     }.map { result throws(APIProblem) in try message(result.revision) }
   }
@@ -158,8 +158,8 @@ extension QueueHandler {
   // MARK: Claiming
 
   fileprivate func claim(_ request: ClaimRequest) throws(APIProblem) -> Deferred<MessageList> {
-    let kinds = try claimable()
-    guard own != 0 else { return .now(MessageList(messages: [])) }
+    let kinds = try claimableKinds()
+    guard localSwarm != 0 else { return .now(MessageList(messages: [])) }
     return try claim(request, kinds).then {
       messages throws(APIProblem) in
       try attachQuestions(messages, from: 0, until: backend.now + .seconds(2)).map {
@@ -177,12 +177,12 @@ extension QueueHandler {
       kinds, limit: request.limit, leaseSeconds: request.leaseSeconds, at: backend.wallMilliseconds)
     let deadline = backend.now + .milliseconds(UInt64(context.options.timeoutMilliseconds))
     return try swarms.control.submit(
-      .swarm(own, command), commandID: context.commandID, until: deadline
+      .swarm(localSwarm, command), commandID: context.commandID, until: deadline
     ).then {
       result throws(APIProblem) in
-      let claimed =
+      let messages =
         result.outcome == .swarmsChanged ? swarms.state.queue.claimed(with: result.revision) : []
-      guard claimed.isEmpty else { return .now(claimed.map { MessageView($0, in: swarms.state) }) }
+      guard messages.isEmpty else { return .now(messages.map { MessageView($0, in: swarms.state) }) }
       return try awaitMessage(kinds, until: context.start + .seconds(request.waitSeconds)).then {
         isReady throws(APIProblem) in
         isReady && !context.isDisconnected() ? try claim(request, kinds) : .now([])
@@ -192,13 +192,13 @@ extension QueueHandler {
 
   private func awaitMessage(_ kinds: [PeeringKind], until deadline: Instant) -> Deferred<Bool> {
     guard backend.now < deadline else { return .now(false) }
-    var seen: UInt64 = 0
+    var lastRevision: UInt64 = 0
     return .later { done in
       backend.wait(for: .event, until: deadline) { () -> Bool? in
         guard isServing else { return false }
-        guard seen != controlRevision else { return nil }
-        seen = controlRevision
-        return swarms.state.queue.ready(for: own, kinds, limit: 1).isEmpty ? nil : true
+        guard lastRevision != controlRevision else { return nil }
+        lastRevision = controlRevision
+        return swarms.state.queue.ready(for: localSwarm, kinds, limit: 1).isEmpty ? nil : true
       } completion: {
         done(.success($0 ?? false))
       }
@@ -211,8 +211,8 @@ extension QueueHandler {
     throws(APIProblem) -> Deferred<[MessageView]>
   {
     guard index < messages.count else { return .now(messages) }
-    let isWanted = messages[index].message.spec.kind == .handoff && backend.now < deadline
-    return try (isWanted ? exchange.fetch(messages[index].message) : .now(nil)).then {
+    let needsQuestion = messages[index].message.spec.kind == .handoff && backend.now < deadline
+    return try (needsQuestion ? exchange.fetch(messages[index].message) : .now(nil)).then {
       content throws(APIProblem) in
       var messages = messages
       (messages[index].includesToken, messages[index].question) = (true, content)
@@ -223,9 +223,9 @@ extension QueueHandler {
   fileprivate func settle(_ request: SettlementRequest, _ verdict: QueuedMessage.Verdict)
     throws(APIProblem) -> Deferred<MessageView>
   {
-    let (kinds, id) = (try claimable(), UInt64(context.pathParameters[0]))
+    let (kinds, id) = (try claimableKinds(), UInt64(context.pathParameters[0]))
     return try swarms.control.synchronize().then { () throws(APIProblem) -> Deferred<String> in
-      let message = try message(id) { $0.spec.target == own }.message
+      let message = try message(id) { $0.spec.target == localSwarm }.message
       guard kinds.contains(message.spec.kind) else {
         throw APIProblem(.forbidden, "the caller cannot settle a \(message.spec.kind) message")
       }
@@ -238,7 +238,7 @@ extension QueueHandler {
     }.then { result throws(APIProblem) in
       try swarms.control.order(
         .swarm(
-          own,
+          localSwarm,
           .settle(
             id ?? 0, token: request.token, verdict, result: Array(result.utf8),
             at: backend.wallMilliseconds)))

@@ -63,11 +63,11 @@ struct MessageBody: Request {
     }
   }
 
-  static func read(_ terms: MessageSpec) throws(APIProblem) -> MessageBody {
-    guard terms.kind != .notify else { return MessageBody() }
+  static func read(_ spec: MessageSpec) throws(APIProblem) -> MessageBody {
+    guard spec.kind != .notify else { return MessageBody() }
     // Invalid JSON fails validation just as null does.
-    let value = (try? JSONValue.parse(terms.body)) ?? .null
-    return MessageBody(try ObjectRule("", fields(of: terms.kind).map(\.rule)).read(value).get())
+    let value = (try? JSONValue.parse(spec.body)) ?? .null
+    return MessageBody(try ObjectRule("", fields(of: spec.kind).map(\.rule)).read(value).get())
   }
 }
 

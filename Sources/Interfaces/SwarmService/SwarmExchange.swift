@@ -57,23 +57,23 @@ package struct SwarmExchange {
     try shared.requireSwarm()
     let body = try MessageBody.read(message.spec)
     guard let id = body.question else { return try records(in: body.collection, after: key) }
-    guard let known = shared.backend.summary(of: id) else {
+    guard let summary = shared.backend.summary(of: id) else {
       throw shared.backend.unknownQuestion(id)
     }
     let handler = QuestionHandler(shared: shared, outcomes: outcomes, context: context([]))
-    return try handler.readRow(.question(id), writtenBy: known.stamp).map {
-      SwarmExchange.handoff(of: $0, known.terms).compact
+    return try handler.readRow(.question(id), writtenBy: summary.stamp).map {
+      SwarmExchange.handoff(of: $0, summary.terms).compact
     }
   }
 
   /// The request that asks a question in another swarm. Rewards stay in their own swarm's ledger.
   private static func handoff(of row: QuestionRow, _ terms: QuestionTerms?) -> JSONValue {
-    let (asked, form, policy) = (QuestionText(row.posting), terms?.form, terms?.policy)
+    let (question, form, policy) = (QuestionText(row.posting), terms?.form, terms?.policy)
     let (start, end) = (row.stamp.time.milliseconds, row.posting.deadlineMilliseconds)
     return .present([
-      "text": .string(asked.text), "category": .string(CategoryNames.name(of: asked.category)),
-      "choices": asked.choices.isEmpty ? nil : .strings(asked.choices),
-      "minimumAnswers": .number(asked.minimumAnswers), "type": .text(form?.kind.name),
+      "text": .string(question.text), "category": .string(CategoryNames.name(of: question.category)),
+      "choices": question.choices.isEmpty ? nil : .strings(question.choices),
+      "minimumAnswers": .number(question.minimumAnswers), "type": .text(form?.kind.name),
       "unit": form?.unit == "" ? nil : .text(form?.unit),
       "tolerance": form.flatMap {
         $0.toleranceMillionths == 0 ? nil : .fixedPoint(Int64($0.toleranceMillionths), scale: 6)
@@ -135,10 +135,10 @@ package struct SwarmExchange {
     request.assignedID = IdempotentID(
       high: id.high, low: id.low, fingerprint: nil, isRepeatable: true)
     if shared.backend.expiry(of: id) != nil { return .now("\(id)") }
-    if let known = shared.backend.summary(of: id) {
+    if let summary = shared.backend.summary(of: id) {
       return try QuestionHandler(shared: shared, outcomes: outcomes, context: request).writing
         .confirm([
-          OperationID(known.stamp)
+          OperationID(summary.stamp)
         ]).map { _ in "\(id)" }
     }
     return try fetch(message).then { [request] content throws(APIProblem) in
@@ -170,7 +170,7 @@ package struct SwarmExchange {
           .limitReached, "the collection has more than \(SwarmExchange.recordsMax) records")
       }
       let isDefined = shared.backend.lookUp { $0.collection(collection) } != nil
-      let defined: Deferred<Void> =
+      let definition: Deferred<Void> =
         isDefined
         ? .now(())
         : try pipeline.call(
@@ -178,7 +178,7 @@ package struct SwarmExchange {
           TypedEndpoint.defineCollection.input(from: ["policy": page["policy"] ?? .null]),
           on: RecordHandler(shared: shared, context: context([collection], by: caller))
         ).map { _ in }
-      return try defined.then { _ throws(APIProblem) in
+      return try definition.then { _ throws(APIProblem) in
         Deferred<Void>.all(
           try records.map { record throws(APIProblem) in
             try copy(record, into: collection, as: caller)
@@ -192,16 +192,16 @@ package struct SwarmExchange {
     }
   }
 
-  /// Writes one copy. It supersedes only earlier copies, so the target's own writes conflict with
-  /// it.
+  /// Writes the copy of one record. The write supersedes only earlier copies, so it conflicts with
+  /// the target swarm's own writes.
   private func copy(_ record: JSONValue, into collection: String, as caller: Credentials)
     throws(APIProblem) -> Deferred<Void>
   {
     let name = RecordName(collection: collection, key: record["key"]?.string ?? "")
     var request = context([collection, name.key], by: caller, level: "quorum")
     request.options.idempotencyKey = record["operation"]?.string
-    let known = shared.backend.lookUp { $0.record(name.record) }
-    let liveWrites = known?.writes ?? []
+    let summary = shared.backend.lookUp { $0.record(name.record) }
+    let liveWrites = summary?.writes ?? []
     let hasWinner = shared.backend.lookUp { $0.collection(collection) }?.policy != .siblings
     let value = try record["value"]?.string.map { text throws(APIProblem) in
       try SwarmExchange.parse(Base64.bytes(urlText: text))
@@ -212,10 +212,10 @@ package struct SwarmExchange {
     ).then { writes throws(APIProblem) in
       var latest = SortedMap<LaneID, HybridTime>()
       let copies = writes.map(\.row).filter { $0.agent == caller.agent?.agent }
-      let hasWon = hasWinner && copies.contains { $0.stamp == known?.currentWrite?.stamp }
+      let hasWon = hasWinner && copies.contains { $0.stamp == summary?.currentWrite?.stamp }
       for row in copies {
-        // A dot covers all earlier writes of its lane. Unless the target's own writes have already
-        // lost, the record waits until their conflict is resolved.
+        // A dot in a causal context covers all earlier writes of its lane. Skip the record if that
+        // would supersede a write of the target swarm, unless a copy already wins the conflict.
         guard
           hasWon
             || !writes.contains(where: {
@@ -225,11 +225,11 @@ package struct SwarmExchange {
         else { return .now(()) }
         latest[row.stamp.lane] = max(row.stamp.time, latest[row.stamp.lane] ?? .zero)
       }
-      let seen = RecordContext(
+      let causalContext = RecordContext(
         record: name.record, versions: latest.entries.map { RecordDot(lane: $0.key, time: $0.value) })
       var put = PutRequest()
       (put.options.context, put.options.priority) = (
-        seen.text, Int(UInt8(clamping: record["priority"]?.integer ?? 0))
+        causalContext.text, Int(UInt8(clamping: record["priority"]?.integer ?? 0))
       )
       guard let value else {
         return try pipeline.call(.deleteRecord, put.options, on: handler).map { _ in }

@@ -9,8 +9,8 @@ extension CaseIterable {
   static var caseNames: [String] { allCases.map { "\($0)" } }
 
   init?(caseName: String) {
-    guard let found = Self.allCases.first(where: { "\($0)" == caseName }) else { return nil }
-    self = found
+    guard let match = Self.allCases.first(where: { "\($0)" == caseName }) else { return nil }
+    self = match
   }
 }
 
