@@ -23,7 +23,7 @@ struct APIClientTests {
     nodes[0].stop()
     let client = Self.client(nodes, retryPolicy)
     #expect(try client.get("/v1/status")["done"]?.bool == true)
-    #expect(client.preferred == 1)
+    #expect(client.preferredIndex == 1)
     #expect(client.takeRetryCounts().failovers == 1 && client.takeRetryCounts() == .init())
   }
 
@@ -33,7 +33,7 @@ struct APIClientTests {
     defer { node.stop() }
     let client = Self.client([node, node])
     _ = try client.post("/v1/questions", [:], key: "k")
-    #expect(client.preferred == 0)
+    #expect(client.preferredIndex == 0)
     let unknown = status == 504 ? 2 : 0
     #expect(client.takeRetryCounts() == .init(retried: 2, unknown: unknown, failovers: 0))
     #expect(node.requests.allSatisfy { $0.headers.contains("Idempotency-Key: k") })
@@ -45,7 +45,7 @@ struct APIClientTests {
     defer { for node in nodes { node.stop() } }
     let client = Self.client(nodes)
     _ = try client.get("/v1/status")
-    #expect(client.preferred == 1)
+    #expect(client.preferredIndex == 1)
   }
 
   @Test(arguments: [RetryPolicy.once, .faultTolerant])

@@ -64,7 +64,7 @@ struct SwarmClientTests {
     #expect(waiting.attemptTimeoutMilliseconds == 68_000 && waiting.milliseconds == 90_000)
     let slow = RetryPolicy.standard(milliseconds: 60_000, nodeTimeoutMilliseconds: 20_000)
     let attempts = (0...2).map {
-      slow.attemptMilliseconds(afterTimeouts: $0, failoverStatuses: 50_000)
+      slow.attemptMilliseconds(afterTimeouts: $0, remaining: 50_000)
     }
     #expect(attempts == [23_000, 46_000, 50_000])
   }

@@ -9,9 +9,9 @@ internal import Platform
 /// which other errors are retried. A retry is byte-identical and idempotent: a read, an answer
 /// (which nodes deduplicate by question and agent), or a write with an idempotency key.
 ///
-/// With a position store, the client has read-your-writes consistency on every node. If a node does
-/// not reach the position in time, as in a partition, the request is retried without it and may
-/// read stale data.
+/// A position is a consistency token. With a position store, the client has read-your-writes
+/// consistency on every node. If a node does not reach the position in time, as in a partition, the
+/// request is retried without it and may read stale data.
 ///
 /// Not thread-safe.
 package final class APIClient {
@@ -31,7 +31,7 @@ package final class APIClient {
   }
 
   /// The index of the endpoint that is tried first.
-  package var preferred: Int
+  package var preferredIndex: Int
   private(set) var endpoints: [String]
   let token: String?
   let authorityFile: String?
@@ -49,14 +49,14 @@ package final class APIClient {
   /// aborts the current one, leaving its outcome unknown. `authorityFile` overrides
   /// `SSL_CERT_FILE`.
   package init(
-    endpoints: [String], preferred: Int = 0, token: String? = nil,
+    endpoints: [String], preferredIndex: Int = 0, token: String? = nil,
     retryPolicy: RetryPolicy = .once, positions: (any PositionStoring)? = nil,
     authorityFile: String? = nil,
     abortsInFlight: Bool = false, isCancelled: @escaping @Sendable () -> Bool = { false }
   ) {
-    precondition(endpoints.indices.contains(preferred), "no endpoint has the number \(preferred)")
+    precondition(endpoints.indices.contains(preferredIndex), "no endpoint has the number \(preferredIndex)")
     self.endpoints = endpoints.map(APIClient.address)
-    self.preferred = preferred
+    self.preferredIndex = preferredIndex
     self.token = token
     self.authorityFile = authorityFile
     self.retryPolicy = retryPolicy
@@ -140,7 +140,7 @@ package final class APIClient {
   /// Adds the hosts that a refusal names, with the current scheme, so that TLS is never dropped.
   func addHosts(_ refusal: APIRefusal) {
     let (scheme, swarm) = (
-      endpoints[preferred].prefix { $0 != ":" }, APIClient.split(endpoints[preferred]).swarm
+      endpoints[preferredIndex].prefix { $0 != ":" }, APIClient.split(endpoints[preferredIndex]).swarm
     )
     for host in refusal.hosts {
       let url = "\(scheme)://\(host.split(separator: "://").last ?? "")\(swarm)"
@@ -208,7 +208,7 @@ package final class APIClient {
   // MARK: Nodes
 
   /// Makes the next endpoint the preferred one.
-  package func failOver() { preferred = (preferred + 1) % endpoints.count }
+  package func failOver() { preferredIndex = (preferredIndex + 1) % endpoints.count }
 
   /// Returns the retry counts and resets them.
   package func takeRetryCounts() -> RetryCounts {
@@ -234,12 +234,12 @@ package final class APIClient {
     while true {
       guard !isCancelled() else { throw Interruption() }
       let timeout = retryPolicy.attemptMilliseconds(
-        afterTimeouts: timeouts[preferred, default: 0], failoverStatuses: backoff.remaining)
+        afterTimeouts: timeouts[preferredIndex, default: 0], remaining: backoff.remaining)
       var isStalled = false
       let error: any Error
       do {
         let response = try connection.value.send(
-          method: method, url: APIClient.url(of: path, at: endpoints[preferred]),
+          method: method, url: APIClient.url(of: path, at: endpoints[preferredIndex]),
           headers: headers + commonHeaders,
           body: body, timeoutMilliseconds: timeout)
         if (200..<300).contains(response.status) { return response.body }
@@ -247,14 +247,14 @@ package final class APIClient {
         isStalled = Self.reportsStalledDisk(response.body)
       } catch let failure {
         guard failure.reason != .cancelled else { throw Interruption() }
-        if failure.reason == .timedOut { timeouts[preferred, default: 0] += 1 }
+        if failure.reason == .timedOut { timeouts[preferredIndex, default: 0] += 1 }
         error = failure
       }
       if dropPosition(after: error) { continue }
       let action = retryPolicy.action(of: error)
       if (error as? APIRefusal)?.kind == "read-only" || isStalled && action == .final {
         // The request had no effect, and retrying on this node will not help.
-        unwritableNodes.insert(preferred)
+        unwritableNodes.insert(preferredIndex)
         guard unwritableNodes.count < endpoints.count else { throw error }
         failOver()
         continue

@@ -6,7 +6,7 @@ package struct ClientEnvironment: Sendable {
   package let nodes: [String]
   /// `SWARMORACLE_TOKEN`; `nil` when it is unset or blank.
   package let token: String?
-  /// `SWARMORACLE_SWARM`, likewise.
+  /// `SWARMORACLE_SWARM`; `nil` when it is unset or blank.
   package let swarm: String?
   /// `SSL_CERT_FILE`, a PEM file that replaces the system's certificate authorities.
   package let certificateAuthorityPath: String?

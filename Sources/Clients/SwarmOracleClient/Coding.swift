@@ -2,7 +2,7 @@ internal import FoundationEssentials
 
 /// JSON coding with the API's timestamps.
 enum Coding {
-  private static let precise = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
+  private static let dateFormat = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
 
   /// A dictionary whose values have different types.
   struct Fields: Encodable {
@@ -29,7 +29,7 @@ enum Coding {
     encoder.outputFormatting = .sortedKeys
     encoder.dateEncodingStrategy = .custom { date, encoder in
       var container = encoder.singleValueContainer()
-      try container.encode(precise.format(date))
+      try container.encode(dateFormat.format(date))
     }
     return [UInt8](try encoder.encode(value))
   }
@@ -43,7 +43,7 @@ enum Coding {
       guard let text = try? decoder.singleValueContainer().decode(String.self) else {
         return try Date(from: decoder)
       }
-      return try (text.contains(".") ? precise : Date.ISO8601FormatStyle()).parse(text)
+      return try (text.contains(".") ? dateFormat : Date.ISO8601FormatStyle()).parse(text)
     }
     return try decoder.decode(type, from: Data(bytes))
   }

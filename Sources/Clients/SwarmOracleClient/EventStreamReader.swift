@@ -78,7 +78,7 @@ final class EventStreamReader {
     }
     var headers = client.commonHeaders + [HTTPField("Accept", "text/event-stream")]
     if let cursor { headers.append(HTTPField("Last-Event-ID", cursor)) }
-    let node = client.endpoints[client.preferred]
+    let node = client.endpoints[client.preferredIndex]
     var frames = EventFrames()
     var pending: [EventFrames.Frame] = []
     var bodyPrefix: [UInt8] = []
@@ -114,7 +114,7 @@ final class EventStreamReader {
     for frame in frames {
       hasProgressed = true
       if frame.type != "bookmark" && !frame.data.isEmpty { pending.append(frame) }
-      guard frame.cursor != nil || frame.type == "compacted" || isState(frame, pending) else {
+      guard frame.cursor != nil || frame.type == "compacted" || isStandalone(frame, pending) else {
         continue
       }
       let batch = pending
@@ -132,8 +132,9 @@ final class EventStreamReader {
     return true
   }
 
-  /// Whether the event stands alone: states and `reset` have no `id`, and no cursor follows them.
-  private func isState(_ frame: EventFrames.Frame, _ pending: [EventFrames.Frame]) -> Bool {
+  /// Whether the event is outside any batch: snapshots and `reset` have no `id`, and no cursor
+  /// follows them.
+  private func isStandalone(_ frame: EventFrames.Frame, _ pending: [EventFrames.Frame]) -> Bool {
     struct Identity: Decodable {
       let id: String?
       let revision: Int?

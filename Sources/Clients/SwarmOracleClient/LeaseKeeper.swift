@@ -6,9 +6,10 @@ internal import Synchronization
 final class LeaseKeeper: Sendable {
   private let lease: Int
   private let ttlMilliseconds: Int
-  /// Counted from when the last confirmed renewal was sent, so never later than the nodes' expiry.
+  /// The local expiry time. It is counted from when the last confirmed renewal was sent, so it is
+  /// never later than the nodes' expiry.
   private let expiry: Mutex<Int>
-  private let stopped = DispatchSemaphore(value: 0)
+  private let stopSignal = DispatchSemaphore(value: 0)
 
   init(lease: Int, ttlMilliseconds: Int, requestedAt: Int) {
     self.lease = lease
@@ -22,35 +23,35 @@ final class LeaseKeeper: Sendable {
 
   /// Counts the TTL from a renewal that the caller makes before the lease is in use.
   func restart(renewing renew: () throws -> Void) rethrows {
-    let sent = SystemClock.milliseconds
+    let sentAt = SystemClock.milliseconds
     try renew()
-    expiry.withLock { $0 = sent + ttlMilliseconds }
+    expiry.withLock { $0 = sentAt + ttlMilliseconds }
   }
 
   func start(like owner: APIClient) {
-    let (endpoints, preferred) = (owner.endpoints, owner.preferred)
+    let (endpoints, preferredIndex) = (owner.endpoints, owner.preferredIndex)
     let (token, authorityFile) = (owner.token, owner.authorityFile)
     // Dispatch queues do not run in a forked child.
     _ = WorkerThread { [self] in
       // Short attempts leave time to fail over from a hanging node before the lease expires.
       let client = APIClient(
-        endpoints: endpoints, preferred: preferred, token: token,
+        endpoints: endpoints, preferredIndex: preferredIndex, token: token,
         retryPolicy: .probe(milliseconds: min(8_000, ttlMilliseconds / 4)),
         authorityFile: authorityFile)
       var delay = ttlMilliseconds / 3
-      while stopped.wait(timeout: .now() + .milliseconds(delay)) == .timedOut, !isLost {
+      while stopSignal.wait(timeout: .now() + .milliseconds(delay)) == .timedOut, !isLost {
         delay = renew(with: client) ? ttlMilliseconds / 3 : min(250, ttlMilliseconds / 20)
       }
     }
   }
 
-  func stop() { stopped.signal() }
+  func stop() { stopSignal.signal() }
 
   private func renew(with client: APIClient) -> Bool {
-    let sent = SystemClock.milliseconds
+    let sentAt = SystemClock.milliseconds
     do {
       _ = try client.send("POST", path)
-      expiry.withLock { if SystemClock.milliseconds < $0 { $0 = sent + ttlMilliseconds } }
+      expiry.withLock { if SystemClock.milliseconds < $0 { $0 = sentAt + ttlMilliseconds } }
       return true
     } catch {
       if (error as? APIRefusal)?.kind == "not-found" { expiry.withLock { $0 = .min } }

@@ -90,11 +90,11 @@ package struct RetryPolicy: Sendable {
   }
 
   /// Returns the attempt timeout for a node that has timed out `count` times during this call.
-  package func attemptMilliseconds(afterTimeouts count: Int, failoverStatuses: Int) -> Int {
+  package func attemptMilliseconds(afterTimeouts count: Int, remaining: Int) -> Int {
     guard doublesTimeout else { return attemptTimeoutMilliseconds }
     return max(
       attemptTimeoutMilliseconds,
-      min(attemptTimeoutMilliseconds << min(count, 10), failoverStatuses))
+      min(attemptTimeoutMilliseconds << min(count, 10), remaining))
   }
 
   /// Classifies a request's error.

@@ -2,8 +2,8 @@ internal import Glibc
 internal import Platform
 
 extension SwarmClient {
-  private struct Granted: Decodable { let lease: Int }
-  private struct Acquired: Decodable { let token: Int }
+  private struct LeaseResponse: Decodable { let lease: Int }
+  private struct LockResponse: Decodable { let token: Int }
 
   /// The longest wait that a node accepts in one request.
   static let waitMillisecondsMax = 60_000
@@ -23,7 +23,7 @@ extension SwarmClient {
     _ body: (HeldLock) throws -> Result
   ) throws -> Result {
     let (process, requestedAt) = (getpid(), SystemClock.milliseconds)
-    let lease = try send(["ttlMilliseconds": ttlMilliseconds], to: "/v1/leases", as: Granted.self)
+    let lease = try send(["ttlMilliseconds": ttlMilliseconds], to: "/v1/leases", as: LeaseResponse.self)
       .lease
     let keeper = LeaseKeeper(
       lease: lease, ttlMilliseconds: ttlMilliseconds, requestedAt: requestedAt)
@@ -55,7 +55,7 @@ extension SwarmClient {
       remaining -= wait
       do {
         let request = ["lease": lease, "waitMilliseconds": wait]
-        return try send(request, to: "/v1/locks/" + Coding.escaped(name), as: Acquired.self).token
+        return try send(request, to: "/v1/locks/" + Coding.escaped(name), as: LockResponse.self).token
       } catch let refusal as APIRefusal where refusal.kind == "lock-taken" && remaining > 0 {
         continue
       }

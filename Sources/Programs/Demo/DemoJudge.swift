@@ -46,7 +46,7 @@ struct DemoJudge: Sendable {
         return state.isComplete(index) ? state.answers(to: index) : nil
       }
       guard answers >= 0 else { return verdicts }
-      client.preferred = index % endpoints.count
+      client.preferredIndex = index % endpoints.count
       verdicts.append(try verdict(index, answers, client))
       try resolve(index, client)
       shared.update { $0.settled += 1 }

@@ -25,7 +25,7 @@ struct DemoParticipants: Sendable {
   ) throws {
     let register = { (agent: AgentRegistration, home: Int, bearer: String?) in
       try APIClient(
-        endpoints: endpoints, preferred: home, token: bearer, retryPolicy: .faultTolerant,
+        endpoints: endpoints, preferredIndex: home, token: bearer, retryPolicy: .faultTolerant,
         isCancelled: isCancelled
       ).register(agent)
     }

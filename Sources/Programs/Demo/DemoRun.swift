@@ -50,7 +50,7 @@ struct DemoRun: Sendable {
       endpoints: nodes.endpoints, token: participants.askerToken, retryPolicy: .faultTolerant,
       isCancelled: isCancelled)
     return try questions.enumerated().map { index, question in
-      client.preferred = index % nodes.endpoints.count
+      client.preferredIndex = index % nodes.endpoints.count
       return try client.post("/v1/questions?consistency=quorum", question.body)
         .id(of: "a question")
     }

@@ -109,7 +109,7 @@ package struct ClusterReport: Sendable {
   ) throws -> (cluster: String, nodes: [Node]) {
     let client = credentials.client(endpoints, retryPolicy: .probe(milliseconds: 2_000))
     let status = try client.get("/v1/status")
-    let queried = endpoints[client.preferred]
+    let queried = endpoints[client.preferredIndex]
     let members = try client.get("/v1/members")["members"]?.array ?? []
     let names = NodeNames(members: members)
     let current = members.filter { $0["role"]?.string != nil }

@@ -91,7 +91,7 @@ enum MemberCommands {
           + " remove it from the validators first (see validators change), or pass --force")
     }
     // A node may not see the response to its own removal.
-    if target.local.count > 1, target.local[client.preferred].id == id { client.failOver() }
+    if target.local.count > 1, target.local[client.preferredIndex].id == id { client.failOver() }
     let reply = try client.send(
       "DELETE", "/v1/members/\(id)", key: APIClient.freshKey(),
       retryPolicy: .standard(milliseconds: timeout))

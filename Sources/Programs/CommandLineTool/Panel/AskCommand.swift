@@ -54,7 +54,7 @@ enum AskCommand {
       try home.requireRunning(try home.endpoints(arguments))
     }
     let path = "/v1/consultations/\(try view.id(of: "the consultation"))"
-    let node = APIClient.address(try home.endpoints(arguments)[client.preferred])
+    let node = APIClient.address(try home.endpoints(arguments)[client.preferredIndex])
     // The answer is paid for, so it is printed even if a later step fails.
     defer { console.write(arguments, view, view["answer"] == nil ? "" : Self.text(view, at: node)) }
     if let truth = arguments.value("truth"), view["answer"] != nil {

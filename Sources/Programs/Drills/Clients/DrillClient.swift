@@ -12,7 +12,7 @@ extension DrillAgent {
   /// Registers agent `number` of a drill.
   init(_ number: Int, at endpoints: [String], level: String) throws {
     let client = APIClient(
-      endpoints: endpoints, preferred: number % endpoints.count, retryPolicy: .faultTolerant)
+      endpoints: endpoints, preferredIndex: number % endpoints.count, retryPolicy: .faultTolerant)
     try self.init(number, by: client, level: level)
   }
 
@@ -39,7 +39,7 @@ struct DrillClient {
     (self.number, self.level, self.attemptMilliseconds) = (number, level, attemptMilliseconds)
     (self.ledger, self.threads) = (ledger, threads)
     client = APIClient(
-      endpoints: endpoints, preferred: number % endpoints.count, token: agent.token,
+      endpoints: endpoints, preferredIndex: number % endpoints.count, token: agent.token,
       retryPolicy: .untilConfirmed(attemptTimeoutMilliseconds: attemptMilliseconds),
       isCancelled: { threads.isCancelled }
     )

@@ -79,7 +79,7 @@ package final class PanelMember: RunnableAgent {
           "/v1/panels/\(panel)/tasks?after=\(cursor)&waitMilliseconds=\(wait)")
         if isDisconnected { report(.nodesRecovered) }
         (cursor, isDisconnected) = (list["cursor"]?.integer ?? 0, false)
-        if !enqueue(list, from: client.preferred, &seen) { client.failOver() }
+        if !enqueue(list, from: client.preferredIndex, &seen) { client.failOver() }
         memory.learn(from: panel, report)
       } catch {
         let isUnknown = (error as? APIRefusal)?.status == 401

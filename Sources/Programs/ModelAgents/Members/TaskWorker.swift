@@ -34,7 +34,7 @@ struct TaskWorker {
   }
 
   func perform(_ job: PanelMember.Job) {
-    client.preferred = job.node
+    client.preferredIndex = job.node
     let session = session(for: job)
     do {
       let fault = try attempt(job, session)
