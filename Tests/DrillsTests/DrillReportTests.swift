@@ -12,7 +12,7 @@ import Testing
     #expect(server.requests.last?.path == "/v1/collections/drills")
     try report.write(
       "split 2/3", isPassed: false, failures: ["lost: 1", String(repeating: "x", count: 900)],
-      figures: [
+      metrics: [
         "lost": .number(1), "tiers": .array([["tier": "local"]]), "command": "drill split",
       ])
     #expect(server.requests.count == (token == nil ? 3 : 2))

@@ -36,7 +36,7 @@ extension Drill {
       if let path = arguments.value("json") { try Files.save(path, JSONLayout.bytes(verdict.json)) }
       report?.publish(
         String(help.name.trimmingPrefix("drill ")), isPassed: verdict.isPassed,
-        failures: verdict.failures, figures: verdict.figures.json(of: ()), console)
+        failures: verdict.failures, metrics: verdict.metrics.json(of: ()), console)
       return verdict.isPassed ? ExitStatus.success : ExitStatus.failure
     }
   }

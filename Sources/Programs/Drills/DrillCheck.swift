@@ -28,19 +28,19 @@ struct DrillCheck {
 
   /// The ids of all questions that a node lists.
   static func questions(_ reader: APIClient) throws -> Set<String> {
-    var listed: Set<String> = []
+    var ids: Set<String> = []
     try reader.forEachPage(of: "questions", at: "/v1/questions") { page in
-      listed.formUnion(page.compactMap { $0["id"]?.string })
+      ids.formUnion(page.compactMap { $0["id"]?.string })
       return true
     }
-    return listed
+    return ids
   }
 
   /// Returns, for each node, the number of acknowledged questions that it does not list.
   func missing(questions: [String]) throws -> [Int] {
     try Threads.map(endpoints) { endpoint in
-      let listed = try DrillCheck.questions(APIClient(endpoints: [endpoint]))
-      return questions.count { !listed.contains($0) }
+      let ids = try DrillCheck.questions(APIClient(endpoints: [endpoint]))
+      return questions.count { !ids.contains($0) }
     }
   }
 }

@@ -82,7 +82,7 @@ extension DrillCommands {
     let unmet = verdict.expectations.filter { !$0.isMet }.map { "\($0.text): \($0.found)" }
     report.publish(
       verdict.scenario, isPassed: verdict.outcome == .pass, failures: violations + unmet,
-      figures: try JSONValue.parse(verdict.json), console)
+      metrics: try JSONValue.parse(verdict.json), console)
   }
 
   private static func write(_ result: ScenarioDrill.Result, _ arguments: ArgumentList) throws {

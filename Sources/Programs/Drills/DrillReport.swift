@@ -37,22 +37,22 @@ package struct DrillReport {
     client = APIClient(endpoints: [endpoint], token: token, retryPolicy: .faultTolerant)
   }
 
-  /// Stores a verdict, with only its scalar figures.
+  /// Stores a verdict, with only its scalar metrics.
   package func write(
-    _ drill: String, isPassed: Bool, failures: [String], figures: JSONValue
+    _ drill: String, isPassed: Bool, failures: [String], metrics: JSONValue
   ) throws {
-    let scalars = (figures.object ?? []).filter { figure in
-      switch figure.value {
+    let scalars = (metrics.object ?? []).filter { metric in
+      switch metric.value {
       case .bool, .integer, .decimal: true
       case .string(let text): text.count <= DrillReport.charactersMax
       case .null, .array, .object: false
       }
     }
-    let shown = failures.prefix(DrillReport.failuresMax)
+    let excerpts = failures.prefix(DrillReport.failuresMax)
       .map { String($0.prefix(DrillReport.charactersMax)) }
     let value: JSONValue = [
       "passed": .bool(isPassed), "atMilliseconds": .number(SystemClock.wallMilliseconds),
-      "failures": .strings(shown), "figures": .object(scalars),
+      "failures": .strings(excerpts), "figures": .object(scalars),
     ]
     // Scenario names can contain any character.
     let key = String(
@@ -63,10 +63,10 @@ package struct DrillReport {
 
   /// Stores a verdict. An error is only printed, so that it does not mask the drill's result.
   func publish(
-    _ drill: String, isPassed: Bool, failures: [String], figures: JSONValue, _ console: Console
+    _ drill: String, isPassed: Bool, failures: [String], metrics: JSONValue, _ console: Console
   ) {
     do {
-      try write(drill, isPassed: isPassed, failures: failures, figures: figures)
+      try write(drill, isPassed: isPassed, failures: failures, metrics: metrics)
     } catch {
       console.error("the verdict was not reported: \(error)")
     }

@@ -6,7 +6,7 @@ struct DrillShutdown {
   /// The nodes that exited on their own or did not exit after SIGTERM.
   private(set) var uncleanExits: [Int] = []
   /// The number of nodes whose directory was verified.
-  private(set) var verified = 0
+  private(set) var verifiedCount = 0
   /// The problems found in those directories.
   private(set) var findings: [String] = []
 
@@ -17,7 +17,7 @@ struct DrillShutdown {
     uncleanExits += try cluster.stop(running)
     for directory in try StoredSwarms.directories(in: cluster.directory) {
       let report = try StoredSwarms.verify(directory)
-      if !directory.contains("/data/swarms/") { verified += 1 }
+      if !directory.contains("/data/swarms/") { verifiedCount += 1 }
       findings += report.findings.map { "\(directory): \($0)" }
     }
   }
@@ -28,8 +28,8 @@ struct DrillShutdown {
     if !uncleanExits.isEmpty {
       failures.append("nodes that did not shut down cleanly: \(uncleanExits)")
     }
-    if verified != nodes {
-      failures.append("only \(verified) of \(nodes) directories could be verified")
+    if verifiedCount != nodes {
+      failures.append("only \(verifiedCount) of \(nodes) directories could be verified")
     }
     return failures + findings.map { "verify: \($0)" }
   }

@@ -1,10 +1,10 @@
 internal import JSONText
 internal import ProgramKit
 
-/// The result of a drill: violated guarantees and figures, each in the order of the report.
+/// The result of a drill: violated guarantees and metrics, each in report order.
 struct DrillVerdict {
   var failures: [String] = []
-  private(set) var figures: [ReportField<Void>] = []
+  private(set) var metrics: [ReportField<Void>] = []
   /// A row for each node, round or step.
   var table = Table([])
   /// Lines that help to understand a failure.
@@ -17,9 +17,9 @@ struct DrillVerdict {
     if !condition { failures.append(failure()) }
   }
 
-  /// Adds a figure; one without a label appears only in JSON.
+  /// Adds a metric; one without a label appears only in JSON.
   mutating func add(_ key: String, _ value: FigureValue, _ label: String? = nil) {
-    figures.append(ReportField(key, label) { _ in value })
+    metrics.append(ReportField(key, label) { _ in value })
   }
 
   /// Sets the table, which appears in JSON under `key`.
@@ -37,7 +37,7 @@ struct DrillVerdict {
   }
 
   /// Records abandoned writes, and responses that no fault explains.
-  mutating func require(noneUndecided count: Int = 0, noneUnexpected responses: [String]) {
+  mutating func require(noneAbandoned count: Int = 0, noneUnexpected responses: [String]) {
     require(count == 0, else: "\(count) writes were never decided")
     failures += responses.map { "unexpected response: \($0)" }
   }
@@ -46,11 +46,11 @@ struct DrillVerdict {
   mutating func addShutdown(of cluster: LocalCluster) throws {
     let shutdown = try DrillShutdown(stopping: cluster)
     failures += shutdown.failures(nodes: cluster.indices.count)
-    add("directoriesVerified", .number(shutdown.verified), "directories verified")
+    add("directoriesVerified", .number(shutdown.verifiedCount), "directories verified")
   }
 
-  /// The labelled figures, one per line.
-  func facts(_ console: Console) -> String { figures.facts(of: ()).text(console) }
+  /// The labelled metrics, one per line.
+  func facts(_ console: Console) -> String { metrics.facts(of: ()).text(console) }
 
   /// Returns the last lines of the text report: details, failures, and PASS or FAIL.
   func conclusion(_ console: Console) -> String {
@@ -61,6 +61,6 @@ struct DrillVerdict {
 
   var json: JSONValue {
     let head: JSONValue = ["passed": .bool(isPassed), "failures": .strings(failures)]
-    return .object((head.object ?? []) + figures.members(of: ()))
+    return .object((head.object ?? []) + metrics.members(of: ()))
   }
 }

@@ -81,8 +81,8 @@ package struct FinalityDrill: Drill {
     verdict.add("clients", .number(clients))
     verdict.addTable("kills", kills, Self.columns)
     writers.finish(&verdict)
-    verdict.add("retriedRequests", .number(writers.ledger.value.retried), "retried requests")
-    verdict.add("unknownOutcomes", .number(writers.ledger.value.unknown), "unknown outcomes")
+    verdict.add("retriedRequests", .number(writers.ledger.value.retryCount), "retried requests")
+    verdict.add("unknownOutcomes", .number(writers.ledger.value.unknownCount), "unknown outcomes")
     verdict.add("longestGapMilliseconds", .number(gap), "longest gap with one node down, ms")
     let names = victims.map { "\($0)" }.joined(separator: ", ")
     verdict.add(
@@ -104,25 +104,25 @@ package struct FinalityDrill: Drill {
       ($0.lastMilliseconds, $0.longestGapMilliseconds) = (SystemClock.milliseconds, 0)
     }
     try cluster.kill(index)
-    let killed = SystemClock.milliseconds
+    let killedAt = SystemClock.milliseconds
     try hold(context)
-    try waitForFinal(sentAfter: killed, writers, context)
+    try waitForFinal(sentAfter: killedAt, writers, context)
     let other = try cluster.node(index == 1 ? 2 : 1).api
-    let goal = height(other) ?? 0
-    let started = SystemClock.milliseconds
+    let target = height(other) ?? 0
+    let restartedAt = SystemClock.milliseconds
     try cluster.start([index])
     let api = try cluster.node(index).api
     try context.signals.wait(
-      for: "node \(index) to execute height \(goal)",
+      for: "node \(index) to execute height \(target)",
       milliseconds: Self.timeoutMilliseconds
     ) {
-      height(api).map { $0 >= goal } ?? false
+      height(api).map { $0 >= target } ?? false
     }
-    let caughtUp = SystemClock.milliseconds
-    try waitForFinal(sentAfter: caughtUp, writers, context)
+    let caughtUpAt = SystemClock.milliseconds
+    try waitForFinal(sentAfter: caughtUpAt, writers, context)
     let gap = writers.ledger.read { $0.longestGapMilliseconds }
     context.console.error("node \(index) was down; the longest gap was \(gap) ms")
-    return (index, gap, caughtUp - started)
+    return (index, gap, caughtUpAt - restartedAt)
   }
 
   /// Kills enough validators to lose the quorum, checks that nothing becomes final, and restarts
@@ -132,20 +132,20 @@ package struct FinalityDrill: Drill {
     _ context: DrillContext
   ) throws -> (length: Int, acknowledged: Int, resumed: Int) {
     for victim in victims { try cluster.kill(victim) }
-    let killed = SystemClock.milliseconds
+    let killedAt = SystemClock.milliseconds
     context.console.error("nodes \(victims) are down: nothing may become final")
     try hold(context)
     // Counted before any restart, so these writes became final without a quorum.
-    let acknowledged = writers.ledger.value.acknowledged.count { $0.sentMilliseconds > killed }
-    let started = SystemClock.milliseconds
+    let acknowledged = writers.ledger.value.acknowledged.count { $0.sentMilliseconds > killedAt }
+    let restartedAt = SystemClock.milliseconds
     try cluster.start(victims.prefix(1))
-    try waitForFinal(sentAfter: started, writers, context)
-    let resumed = SystemClock.milliseconds - started
+    try waitForFinal(sentAfter: restartedAt, writers, context)
+    let resumed = SystemClock.milliseconds - restartedAt
     context.console.error("finality resumed \(resumed) ms after one was restarted")
     try cluster.start(victims.dropFirst())
     try cluster.waitUntilReady(cluster.indices, withQuorum: true)
     try waitForFinal(sentAfter: SystemClock.milliseconds, writers, context)
-    return (started - killed, acknowledged, resumed)
+    return (restartedAt - killedAt, acknowledged, resumed)
   }
 
   // MARK: Waiting

@@ -126,13 +126,13 @@ struct FlipDrill: Drill {
     verdict.require(noneMissing: missing)
     for node in cluster.file.nodes {
       let count = try RepairLog(directory: Files.resolve("data/main", in: node.dir)).history().count
-      let flipped = flips.count { $0.node == node.index }
+      let flipCount = flips.count { $0.node == node.index }
       verdict.require(
-        count == flipped,
-        else: "node \(node.index) was repaired \(count) times for \(flipped) flips")
+        count == flipCount,
+        else: "node \(node.index) was repaired \(count) times for \(flipCount) flips")
     }
     verdict.require(
-      noneUndecided: quorum.undecided, noneUnexpected: Array(writers.unexpected.prefix(5)))
+      noneAbandoned: quorum.abandonedCount, noneUnexpected: Array(writers.unexpected.prefix(5)))
     verdict.failures += try DrillShutdown(stopping: cluster).failures(nodes: nodes)
     verdict.addTable("flips", flips, Self.columns)
     verdict.add("acknowledged", .number(writers.acknowledged), "# writes acknowledged meanwhile, ")
@@ -143,7 +143,7 @@ struct FlipDrill: Drill {
   }
 
   func text(of verdict: DrillVerdict, _ console: Console) -> String {
-    verdict.table.text(console) + verdict.figures.prose(of: ()) + verdict.conclusion(console)
+    verdict.table.text(console) + verdict.metrics.prose(of: ()) + verdict.conclusion(console)
   }
 
   /// Flips a byte, and waits for detection, repair and convergence.
@@ -155,7 +155,7 @@ struct FlipDrill: Drill {
     let timeout = Self.convergenceMillisecondsMax
     let directory = Files.resolve("data/main", in: try cluster.node(victim).dir)
     let repairLog = RepairLog(directory: directory)
-    let before = try repairLog.history().count
+    let oldCount = try repairLog.history().count
     // Rows use write-behind, so the file may have none yet. A persistent error is thrown below.
     _ = try signals.wait(milliseconds: timeout) { (try? FlipTarget(file, in: directory)) != nil }
     let target = try FlipTarget(file, in: directory)
@@ -165,7 +165,7 @@ struct FlipDrill: Drill {
     console.error("flipped byte \(target.offset) of \(file.name) of node \(victim)")
     // Reading can fail while the repair log is being replaced; the next poll retries.
     let isDetected = try signals.wait(milliseconds: timeout) {
-      (try? repairLog.history().count) ?? before > before
+      (try? repairLog.history().count) ?? oldCount > oldCount
     }
     guard isDetected else { return flip }
     flip.detectedMilliseconds = SystemClock.milliseconds - start

@@ -91,11 +91,11 @@ struct HealDrill: Drill {
     let injector = try FaultInjector(cluster, network: nil, seed: 1)
     var load = Scenario(name: "heal-storm")
     (load.clients.count, load.commands.count) = (clients, clients)
-    let others = try ScenarioClients(load, injector.target, seed: 1)
+    let otherClients = try ScenarioClients(load, injector.target, seed: 1)
     let writers = try FinalWriters(clients * nodes, cluster.endpoints, arePinned: true)
     let threads = writers.threads
     defer { threads.stop() }
-    others.start(in: threads)
+    otherClients.start(in: threads)
     for _ in 0..<busyThreads { threads.start { while !threads.isCancelled {} } }
     context.console.error("\(nodes) nodes and \(busyThreads) busy threads share the CPUs")
     var rounds: [Round] = []
@@ -105,14 +105,14 @@ struct HealDrill: Drill {
       rounds.append(try recover(number, victim, injector, writers, context.signals))
       context.console.error(rounds[number].text)
     }
-    for node in 0..<nodes { raise(&longestTurn, toThatOf: node, injector) }
+    for node in 0..<nodes { updateMaximum(&longestTurn, from: node, injector) }
     var verdict = DrillVerdict()
     evaluate(rounds, &verdict)
     verdict.add(
       "longestTurnMicroseconds", FigureValue(.number(longestTurn), "\(longestTurn / 1_000)"),
       "longest event loop iteration, ms")
     writers.finish(&verdict)
-    let log = others.log.value
+    let log = otherClients.log.value
     let count = log.attempts.count { $0.outcome == .acknowledged }
     verdict.add("confirmedAtOtherLevels", .number(count), "acknowledged at other levels")
     verdict.require(noneUnexpected: Array(log.unexpected.prefix(10)))
@@ -154,7 +154,7 @@ struct HealDrill: Drill {
     let half = nodes / 2
     partition([Array(ring.prefix(half)), Array(ring.dropFirst(half))], injector)
     try hold(HealDrill.pauseMilliseconds, injector, signals)
-    raise(&longestTurn, toThatOf: victim, injector)
+    updateMaximum(&longestTurn, from: victim, injector)
     try injector.kill(victim, .crash(victim))
     try hold(HealDrill.partitionMilliseconds - HealDrill.pauseMilliseconds, injector, signals)
     injector.heal()
@@ -191,9 +191,9 @@ struct HealDrill: Drill {
     var round = Round(number: index + 1, victim: victim + 1)
     let start = SystemClock.milliseconds
     try injector.start(victim)
-    var goal = HealGoal(injector)
+    var check = ConvergenceCheck(injector)
     _ = try signals.wait(milliseconds: Self.timeoutMilliseconds) {
-      if round.convergedMilliseconds == nil, goal.isReached() {
+      if round.convergedMilliseconds == nil, check.hasConverged() {
         round.convergedMilliseconds = SystemClock.milliseconds - start
       }
       round.finalMilliseconds = finalMilliseconds(after: start, writers.ledger.value)
@@ -207,19 +207,19 @@ struct HealDrill: Drill {
   /// Returns the time from `time` until every node had finalized a write sent after it; `nil` if
   /// one has not yet.
   private func finalMilliseconds(after time: Int, _ ledger: WriteLedger) -> Int? {
-    var first = [Int?](repeating: nil, count: nodes)
+    var delays = [Int?](repeating: nil, count: nodes)
     for write in ledger.acknowledged.reversed() {
       if write.atMilliseconds < time { break }
       guard write.sentMilliseconds >= time else { continue }
-      first[write.client % nodes] = write.atMilliseconds - time
+      delays[write.client % nodes] = write.atMilliseconds - time
     }
-    let times = first.compactMap(\.self)
+    let times = delays.compactMap(\.self)
     return times.count == nodes ? times.max() : nil
   }
 
   /// Raises the maximum to a node's longest event loop iteration, a metric that is lost when the
   /// process dies.
-  private func raise(_ microseconds: inout Int, toThatOf node: Int, _ injector: FaultInjector) {
+  private func updateMaximum(_ microseconds: inout Int, from node: Int, _ injector: FaultInjector) {
     let client = APIClient(probing: injector.cluster.endpoints[node], milliseconds: 2_000)
     // A missing response only loses one sample; other checks cover the node's health.
     let nanoseconds = FinalityView(querying: client)?.longestTurnNanoseconds ?? 0

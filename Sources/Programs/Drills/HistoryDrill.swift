@@ -24,11 +24,11 @@ struct HistoryDrill: Drill {
     examples: ["drill history": "four nodes, about twenty seconds"])
 
   /// The numbers of bundles that a node retains and that were ever written.
-  private typealias Retained = (node: Int, held: Int64, written: Int64)
+  private typealias BundleCounts = (node: Int, held: Int64, written: Int64)
 
   /// The snapshot interval, short so that a snapshot exists soon.
   private static let snapshotBlocks = 32
-  private static let columns: [ReportField<Retained>] = [
+  private static let columns: [ReportField<BundleCounts>] = [
     ReportField("node", "NODE") { .number($0.node) },
     ReportField("bundlesHeld", "BUNDLES HELD") { .number($0.held) },
     ReportField("bundlesWritten", "OF") { .number($0.written) },
@@ -62,19 +62,19 @@ struct HistoryDrill: Drill {
     let writers = try FinalWriters(clients, cluster.endpoints)
     defer { writers.threads.stop() }
     context.console.error("\(nodes) nodes retain \(historySeconds) s of history")
-    var held: [Retained] = []
+    var counts: [BundleCounts] = []
     try context.signals.wait(
       for: "every node to delete some history", milliseconds: timeoutMilliseconds
     ) {
-      held = zip(1..., probes.compactMap(Lane.all)).map { node, lanes in
+      counts = zip(1..., probes.compactMap(Lane.all)).map { node, lanes in
         let written = lanes.map(\.number).reduce(0, +)
         return (node, written - lanes.map(\.base).reduce(0, +), written)
       }
-      return held.count == probes.count && held.allSatisfy { $0.held < $0.written }
+      return counts.count == probes.count && counts.allSatisfy { $0.held < $0.written }
     }
     let (downtime, rejoinTime) = try killAndRejoin(nodes, probes, &cluster, context)
     var verdict = DrillVerdict()
-    verdict.addTable("nodes", held, Self.columns)
+    verdict.addTable("nodes", counts, Self.columns)
     writers.finish(&verdict)
     verdict.add(
       "awayMilliseconds", .number(downtime),
@@ -92,7 +92,7 @@ struct HistoryDrill: Drill {
     let victim = probes[index - 1]
     let others = probes.indices.filter { $0 != index - 1 }.map { probes[$0] }
     try cluster.kill(index)
-    let killed = SystemClock.milliseconds
+    let killedAt = SystemClock.milliseconds
     context.console.error(
       "node \(index) is down; waiting until the others delete the history that it missed")
     func wait(_ description: String, until condition: () -> Bool) throws {
@@ -101,31 +101,31 @@ struct HistoryDrill: Drill {
     }
     // If queried before the kill, the node could still receive more bundles and then need no
     // snapshot. After the kill, it cannot have more of a lane than the lane's author.
-    var known: [String: Int64] = [:]
+    var laneHeads: [String: Int64] = [:]
     for other in others {
       try wait("the lanes of the others") {
         guard let lanes = Lane.all(at: other) else { return false }
-        for lane in lanes { known[lane.name] = max(known[lane.name] ?? 0, lane.number) }
+        for lane in lanes { laneHeads[lane.name] = max(laneHeads[lane.name] ?? 0, lane.number) }
         return true
       }
     }
     try wait("the others to delete what node \(index) missed") {
       others.allSatisfy { other in
-        (Lane.all(at: other) ?? []).contains { known[$0.name] ?? .max < $0.base }
+        (Lane.all(at: other) ?? []).contains { laneHeads[$0.name] ?? .max < $0.base }
       }
     }
-    let started = SystemClock.milliseconds
+    let restartedAt = SystemClock.milliseconds
     try cluster.start([index])
     try wait("node \(index) to rejoin from a snapshot") {
       FinalityView(querying: victim).map { $0.joinedHeight > 0 } ?? false
     }
-    let goal = FinalityView(querying: others[0])?.executedHeight ?? 0
-    try wait("node \(index) to execute height \(goal)") {
-      FinalityView(querying: victim).map { $0.executedHeight >= goal } ?? false
+    let target = FinalityView(querying: others[0])?.executedHeight ?? 0
+    try wait("node \(index) to execute height \(target)") {
+      FinalityView(querying: victim).map { $0.executedHeight >= target } ?? false
     }
-    let rejoinTime = SystemClock.milliseconds - started
+    let rejoinTime = SystemClock.milliseconds - restartedAt
     context.console.error("it caught up after \(rejoinTime) ms")
-    return (started - killed, rejoinTime)
+    return (restartedAt - killedAt, rejoinTime)
   }
 }
 

@@ -104,7 +104,7 @@ struct JoinDrill: Drill {
 
   func text(of verdict: DrillVerdict, _ console: Console) -> String {
     (verdict.isPassed ? "PASS\n" : "FAIL\n") + verdict.failures.map { "  \($0)\n" }.joined()
-      + verdict.figures.prose(of: ()) + verdict.table.text(console)
+      + verdict.metrics.prose(of: ()) + verdict.table.text(console)
   }
 
   // MARK: Load
@@ -118,18 +118,18 @@ struct JoinDrill: Drill {
     let probes = cluster.probes()
     var answers = try AnswerLoad(endpoints: endpoints, clientCount: clients, bytes: 64)
     while true {
-      let stored = try inspection.state(0).operations
+      let count = try inspection.state(0).operations
       let height = FinalityView(querying: probes[0])?.height ?? 0
-      context.console.error("\(stored) operations, height \(height)")
-      if stored >= Int64(operations), height >= heightMin { break }
+      context.console.error("\(count) operations, height \(height)")
+      if count >= Int64(operations), height >= heightMin { break }
       // Use small blocks once only the height is still too low.
-      let isEnough = stored >= Int64(operations)
+      let isEnough = count >= Int64(operations)
       try answers.submitFinal(
         seconds: isEnough ? 1 : JoinDrill.loadSeconds, inBatches: !isEnough)
       try context.signals.pause(milliseconds: 10)
     }
     guard
-      let settled = FinalitySettlement.wait(
+      let settlement = FinalitySettlement.wait(
         endpoints, timeoutMilliseconds: Self.timeoutMilliseconds)
     else { throw WorkFailure("the nodes did not execute the same blocks") }
     // Snapshots in progress would slow down the first new node but not the second.
@@ -140,8 +140,8 @@ struct JoinDrill: Drill {
     }
     verdict.add("nodes", .number(nodes), "# nodes, ")
     verdict.add("operations", .number(try inspection.state(0).operations), "# operations final ")
-    verdict.add("height", .number(settled.views[0].executedHeight), "at height #, ")
-    verdict.add("root", .text(settled.views[0].rootText), "root #, ")
+    verdict.add("height", .number(settlement.views[0].executedHeight), "at height #, ")
+    verdict.add("root", .text(settlement.views[0].rootText), "root #, ")
     let time = SystemClock.milliseconds - start
     verdict.add(
       "loadMilliseconds", FigureValue(.number(time), "\(time / 1_000)"), "loaded in # s\n")

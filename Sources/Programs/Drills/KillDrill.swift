@@ -37,9 +37,9 @@ struct KillDrill: Drill {
 
   private static let tiers: [ReportField<WriteLedger>] = [
     ReportField("acknowledged", "acknowledged") { .number($0.acknowledged.count) },
-    ReportField("retriedRequests", "retried requests") { .number($0.retried) },
-    ReportField("unknownOutcomes", "unknown outcomes") { .number($0.unknown) },
-    ReportField("undecided", "undecided writes") { .number($0.undecided) },
+    ReportField("retriedRequests", "retried requests") { .number($0.retryCount) },
+    ReportField("unknownOutcomes", "unknown outcomes") { .number($0.unknownCount) },
+    ReportField("undecided", "undecided writes") { .number($0.abandonedCount) },
     ReportField("longestGapMilliseconds", "longest gap, ms") { .number($0.longestGapMilliseconds) },
   ]
 
@@ -71,19 +71,19 @@ struct KillDrill: Drill {
     let start = SystemClock.milliseconds
     writers.start(0..<answers)
     defer { writers.threads.stop() }
-    let restarted = try kill(&cluster, writers, start, context)
+    let restartedAt = try kill(&cluster, writers, start, context)
     writers.threads.join()
     var verdict = DrillVerdict()
     describeLoad(writers, &verdict)
     verdict.add("loadMilliseconds", .number(SystemClock.milliseconds - start), "load, ms")
     context.console.error("all answers submitted; waiting for the nodes to converge")
-    let converged = check.waitUntilEqual(milliseconds: DrillCheck.timeoutMilliseconds)
+    let convergence = check.waitUntilEqual(milliseconds: DrillCheck.timeoutMilliseconds)
     let missing = try writers.missing()
     // An unchanged digest proves that the data read back was already there at convergence.
     let isStable =
-      converged != nil && check.waitUntilEqual(milliseconds: 0)?.state == converged?.state
-    let read = SystemClock.milliseconds - restarted
-    let delay = converged.map { $0.atMilliseconds - restarted }
+      convergence != nil && check.waitUntilEqual(milliseconds: 0)?.state == convergence?.state
+    let readBackTime = SystemClock.milliseconds - restartedAt
+    let delay = convergence.map { $0.atMilliseconds - restartedAt }
     verdict.require(noneMissing: missing)
     checkResponses(writers, &verdict)
     verdict.require(delay != nil, else: "the nodes never converged")
@@ -94,7 +94,7 @@ struct KillDrill: Drill {
     verdict.add("lost", .faults(Set(missing.joined()).count), "lost")
     verdict.add(
       "equalMilliseconds", .number(delay, none: "never"), "converged after last restart, ms")
-    verdict.add("readBackMilliseconds", .number(read), "read back on every node, ms")
+    verdict.add("readBackMilliseconds", .number(readBackTime), "read back on every node, ms")
     let lostInBlackout = try blackOut(&cluster, context) + writers.missing().joined().count
     verdict.require(
       lostInBlackout == 0, else: "acknowledged writes were lost when all nodes were killed")
@@ -120,11 +120,11 @@ struct KillDrill: Drill {
   }
 
   private func checkResponses(_ writers: AnswerWriters, _ verdict: inout DrillVerdict) {
-    let (undecided, unexpected) = (writers.quorum.value.undecided, writers.unexpected)
+    let (abandonedCount, unexpected) = (writers.quorum.value.abandonedCount, writers.unexpected)
     verdict.require(
-      writers.acknowledged + undecided + unexpected.count >= answers,
+      writers.acknowledged + abandonedCount + unexpected.count >= answers,
       else: "not every answer was submitted")
-    verdict.require(noneUndecided: undecided + writers.local.value.undecided, noneUnexpected: [])
+    verdict.require(noneAbandoned: abandonedCount + writers.local.value.abandonedCount, noneUnexpected: [])
     verdict.require(unexpected.isEmpty, else: "\(unexpected.count) unexpected responses")
     verdict.failures += unexpected.prefix(5).map { "  \($0)" }
   }
@@ -137,15 +137,15 @@ struct KillDrill: Drill {
     for (index, round) in rounds.enumerated() {
       let isLast = index == rounds.count - 1
       try wait(context) { SystemClock.milliseconds >= start + round.atMilliseconds }
-      let confirmed = writers.acknowledged
+      let ackCount = writers.acknowledged
       for victim in round.victims { try cluster.kill(victim) }
       let names = round.victims.map { "\($0)" }.joined(separator: ", ")
-      context.console.error("killed node \(names) after \(confirmed) acknowledged answers")
-      let up = SystemClock.milliseconds + round.downMilliseconds
-      try wait(context) { SystemClock.milliseconds >= up && !(isLast && writers.isBusy) }
-      let restarted = SystemClock.milliseconds
+      context.console.error("killed node \(names) after \(ackCount) acknowledged answers")
+      let restartDue = SystemClock.milliseconds + round.downMilliseconds
+      try wait(context) { SystemClock.milliseconds >= restartDue && !(isLast && writers.isBusy) }
+      let restartedAt = SystemClock.milliseconds
       try cluster.start(round.victims)
-      if isLast { return restarted }
+      if isLast { return restartedAt }
       try cluster.waitUntilReady(round.victims, withQuorum: true)
     }
     preconditionFailure("a drill of \(kills) kills has no round")

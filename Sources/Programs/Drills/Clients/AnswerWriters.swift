@@ -45,11 +45,11 @@ struct AnswerWriters: Sendable {
     let now = SystemClock.milliseconds
     for ledger in [quorum, local] { ledger.update { $0.lastMilliseconds = now } }
     busyClients.update { $0 = agents.count }
-    for first in agents.indices {
+    for index in agents.indices {
       threads.start {
-        let start = numbers.lowerBound + first
+        let start = numbers.lowerBound + index
         let client = DrillClient(
-          first, as: agents[start % agents.count], endpoints: endpoints, level: "quorum", quorum,
+          index, as: agents[start % agents.count], endpoints: endpoints, level: "quorum", quorum,
           threads)
         for number in stride(from: start, to: numbers.upperBound, by: agents.count) {
           // Space writes evenly, so that any gap is caused by the cluster and not by the clients.
@@ -90,9 +90,9 @@ struct AnswerWriters: Sendable {
           missing.append("answer \(number)")
         }
       }
-      let listed = try DrillCheck.questions(reader)
-      let lost = (questions + local.value.ids).filter { !listed.contains($0) }
-      return missing + lost.map { "question \($0)" }
+      let listedIDs = try DrillCheck.questions(reader)
+      let lostIDs = (questions + local.value.ids).filter { !listedIDs.contains($0) }
+      return missing + lostIDs.map { "question \($0)" }
     }
   }
 

@@ -57,14 +57,14 @@ struct DrillClient {
   func post(_ number: Int, _ path: String, _ body: JSONValue, needsID: Bool = false) {
     // Rotate the first node for each write, so that all nodes receive writes.
     defer { client.failOver() }
-    let sent = SystemClock.milliseconds
+    let sentAt = SystemClock.milliseconds
     let result = Result {
       try client.post("\(path)?consistency=\(level)&timeout=\(attemptMilliseconds)", body)
     }
     let retries = client.takeRetryCounts()
     ledger.update { ledger in
-      ledger.retried += retries.retried
-      ledger.unknown += retries.unknown
+      ledger.retryCount += retries.retried
+      ledger.unknownCount += retries.unknown
       switch result {
       case .success(let reply):
         let (reached, id) = (reply["consistency"]?["reached"]?.string, reply["id"]?.string)
@@ -76,11 +76,11 @@ struct DrillClient {
         if needsID, id == nil { return ledger.unexpected.append("a question without an id") }
         ledger.record(
           WriteLedger.Write(
-            number: number, id: id, client: self.number, sentMilliseconds: sent,
+            number: number, id: id, client: self.number, sentMilliseconds: sentAt,
             atMilliseconds: SystemClock.milliseconds))
       case .failure(let error) where client.hasGivenUp(error):
         // A cancelled client abandons its last write.
-        if !threads.isCancelled { ledger.undecided += 1 }
+        if !threads.isCancelled { ledger.abandonedCount += 1 }
       case .failure(let error): ledger.unexpected.append("\(path): \(error)")
       }
     }

@@ -52,7 +52,7 @@ struct FinalWriters: Sendable {
     verdict.require(
       !views.contains(where: \.isHalted), else: "a node halted after detecting a contradiction")
     verdict.require(
-      noneUndecided: writes.undecided, noneUnexpected: Array(writes.unexpected.prefix(5)))
+      noneAbandoned: writes.abandonedCount, noneUnexpected: Array(writes.unexpected.prefix(5)))
     verdict.add("lost", .faults(missing.reduce(0, +)), "lost")
     verdict.add(
       "executedHeight", .number(views.first?.executedHeight, none: "differs"),

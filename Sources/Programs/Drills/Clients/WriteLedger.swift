@@ -16,11 +16,11 @@ struct WriteLedger: Sendable {
 
   private(set) var acknowledged: [Write] = []
   /// The number of retries, on another node or after an unknown outcome.
-  var retried = 0
+  var retryCount = 0
   /// The number of 504 responses and connections lost mid-request.
-  var unknown = 0
+  var unknownCount = 0
   /// The number of abandoned writes.
-  var undecided = 0
+  var abandonedCount = 0
   /// Responses that no fault explains; any of them fails the drill.
   var unexpected: [String] = []
   /// The longest time between two acknowledgements.

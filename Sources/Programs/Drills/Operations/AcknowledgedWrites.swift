@@ -12,8 +12,8 @@ struct AcknowledgedWrites: Sendable {
   /// Responses under load that no fault explains.
   var unexplained: [String] = []
 
-  /// Records an expectation, unless something was lost since its write began: the client's thread
-  /// may record it only after the loss, and the write may build on one that did not survive.
+  /// Records an expectation, unless a disk or the cluster was lost after its write began. Such a
+  /// write, or one that it depends on, may not have survived the loss.
   mutating func record(_ expectation: Expectation, lossesAtStart: Int) {
     let isLocal = expectation.level == .local
     guard lossesAtStart >= (isLocal ? losses : lossesAtRestore) else { return }

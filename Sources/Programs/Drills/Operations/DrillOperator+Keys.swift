@@ -5,7 +5,7 @@ internal import Simulator
 
 /// The procedures of docs/encryption.md in `drill operations`.
 extension DrillOperator {
-  /// Begins a rotation at every member, for the next step and its fault to overlap.
+  /// Starts a key rotation on every member, so that it overlaps the next step and its fault.
   func beginRotations() throws {
     for node in roster.members {
       // A node that a fault has just restarted may not be listening yet.
@@ -27,11 +27,11 @@ extension DrillOperator {
       try keys("rewrap", "--master-key", "\(self[victim].dir).master-\(round).key", at: victim)
       try start(victim)
       for node in roster.members {
-        let before = try dataKeys(at: node)
+        let oldKeys = try dataKeys(at: node)
         try keys("rotate", "--wait", at: node)
-        let after = try dataKeys(at: node)
-        guard after.count >= 2,
-          zip(before, after).allSatisfy({ $0["key"] != $1["key"] && $1["state"] == "active" })
+        let newKeys = try dataKeys(at: node)
+        guard newKeys.count >= 2,
+          zip(oldKeys, newKeys).allSatisfy({ $0["key"] != $1["key"] && $1["state"] == "active" })
         else {
           throw WorkFailure("node \(node + 1) has not retired its old keys")
         }

@@ -27,7 +27,7 @@ extension DrillOperator {
     case .loseHost(let node):
       try cluster.kill(node + 1)
       try loseDisk(of: node)
-      lost.insert(node)
+      lostNodes.insert(node)
     case .remove(let node): try remove(node)
     case .transferLeadership: try transferLeadership()
     case .restore(let node, let nodeCount): try restore(from: node, nodeCount: nodeCount)
@@ -52,11 +52,11 @@ extension DrillOperator {
     let directory = Files.resolve("node-\(node + 1)", in: cluster.directory)
     let (api, quic) = try {
       // The ports of stopped nodes must not be reused.
-      let taken = cluster.file.nodes.flatMap { [$0.api, $0.quic] }
+      let usedAddresses = cluster.file.nodes.flatMap { [$0.api, $0.quic] }
       let ports = PortReservation()
       func address(_ kind: PortReservation.Kind) throws -> String {
-        let free = "127.0.0.1:\(try ports.reserve(kind))"
-        return taken.contains { $0.hasSuffix(free) } ? try address(kind) : free
+        let candidate = "127.0.0.1:\(try ports.reserve(kind))"
+        return usedAddresses.contains { $0.hasSuffix(candidate) } ? try address(kind) : candidate
       }
       return (try address(.tcp), try address(.udp))
     }()
@@ -79,17 +79,17 @@ extension DrillOperator {
   private func changeValidators(_ added: [Int], _ removed: [Int]) throws {
     let request = AdminRequests.consent(
       add: added.map { self[$0].id }, remove: removed.map { self[$0].id })
-    let desired = Set(
+    let targetSet = Set(
       (roster.validators.filter { !removed.contains($0) } + added).map { self[$0].id })
     var consent = (atMilliseconds: Int.min, refusal: "none")
     _ = try callAnyMember("the change of validators") { client in
       let validators = try client.get("/v1/ledger/validators")["validators"]?.array ?? []
       guard
-        Set(validators.compactMap { $0["node"]?.string }) != desired
+        Set(validators.compactMap { $0["node"]?.string }) != targetSet
           || validators.contains(where: { $0["status"]?.string != "active" })
       else { return }
       if SystemClock.milliseconds > consent.atMilliseconds + 1_000 {
-        for node in roster.validators where !lost.contains(node) {
+        for node in roster.validators where !lostNodes.contains(node) {
           do {
             try AdminRequests.send(request, to: self[node])
           } catch {
@@ -106,7 +106,7 @@ extension DrillOperator {
     _ = try callAnyMember("the removal", excluding: node) {
       try $0.send("DELETE", "/v1/members/\(self[node].id)")
     }
-    if lost.remove(node) == nil {
+    if lostNodes.remove(node) == nil {
       // A node may exit on its own once it learns of its removal.
       try cluster.stop([node + 1])
       try loseDisk(of: node)
@@ -114,12 +114,12 @@ extension DrillOperator {
   }
 
   private func transferLeadership() throws {
-    let former = try callAnyMember("the leadership transfer") {
+    let reply = try callAnyMember("the leadership transfer") {
       try $0.post("/v1/control/transfer", [:])
     }
     try callAnyMember("a leader") { client in
       guard ControlView(querying: client)?.leader != nil else {
-        throw WorkFailure("no leader since \(former["leader"]?.string ?? "the last") resigned")
+        throw WorkFailure("no leader since \(reply["leader"]?.string ?? "the last") resigned")
       }
     }
   }
@@ -129,12 +129,12 @@ extension DrillOperator {
   private func restore(from node: Int, nodeCount: Int) throws {
     restoreCount += 1
     let backups = DrillBackups(context, named: "backups-\(restoreCount)")
-    let required = clients.writes.value.recentFinal
+    let finalWrites = clients.writes.value.recentFinal
     // After a linearizable read the node has applied every command that was acknowledged before.
     _ = try retry("the Raft log") { try client(of: node).get("/v1/settings") }
     try backUp(node, to: backups.directory)
     for member in roster.members { try cluster.kill(member + 1) }
-    clients.writes.update { $0.loseCluster(keeping: required) }
+    clients.writes.update { $0.loseCluster(keeping: finalWrites) }
     for old in cluster.file.nodes { try Files.removeTree(old.dir) }
     _ = try backups.verify()
     let directory = Files.resolve("restored-\(restoreCount)", in: context.directory)

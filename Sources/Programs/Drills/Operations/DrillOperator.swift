@@ -21,7 +21,7 @@ final class DrillOperator {
   var cluster: LocalCluster
   var roster: OperationsPlan.Roster
   /// Nodes whose host is lost and that are not removed yet.
-  var lost: Set<Int> = []
+  var lostNodes: Set<Int> = []
   var restoreCount = 0
   private var fault: (kind: OperationsPlan.Disturbance.Kind, endMilliseconds: Int)?
 
@@ -128,14 +128,14 @@ final class DrillOperator {
   /// Waits until `node health` prints just `ready`, which the manual documents as sufficient.
   func waitUntilReady(_ node: Int) throws {
     // Some memory content may exist only on a lost host, until that host is removed.
-    let accepted =
-      ["ready"] + (lost.isEmpty ? [] : ["ready, with health conditions: memories-unavailable"])
+    let readyLines =
+      ["ready"] + (lostNodes.isEmpty ? [] : ["ready, with health conditions: memories-unavailable"])
     try retry("node \(node + 1) to be ready") {
       if fault?.kind != .crash(node), try cluster.process(node + 1).isAlive == false {
         throw try cluster.notReady(node + 1, "exited unexpectedly")
       }
       let line = try context.execute(["node", "health", "--dir", self[node].dir]).output
-      guard accepted.contains(line) else { throw WorkFailure(line) }
+      guard readyLines.contains(line) else { throw WorkFailure(line) }
     }
   }
 

@@ -25,15 +25,15 @@ struct Expectation: Sendable {
 
   /// Performs the read once, and returns the violation, if any.
   func violation(_ client: APIClient) -> String? {
-    let found: String
+    let response: String
     do {
       let body = try client.send(query == nil ? "GET" : "POST", path, query)
       if case .body(let isExpected) = result, isExpected(body) { return nil }
-      found = String(decoding: body.compact.prefix(300), as: UTF8.self)
+      response = String(decoding: body.compact.prefix(300), as: UTF8.self)
     } catch {
       if case .status(let status) = result, (error as? APIRefusal)?.status == status { return nil }
-      found = "\(error)"
+      response = "\(error)"
     }
-    return "\(write), but \(path) returns: \(found)"
+    return "\(write), but \(path) returns: \(response)"
   }
 }

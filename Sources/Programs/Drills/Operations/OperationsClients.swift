@@ -37,10 +37,10 @@ struct OperationsClients: Sendable {
     try body()
   }
 
-  private func writeRoundRobin(from first: Int, isCancelled: @escaping @Sendable () -> Bool) {
+  private func writeRoundRobin(from start: Int, isCancelled: @escaping @Sendable () -> Bool) {
     let kinds = WriteKind.all.filter { !$0.isSlow }
     let retryPolicy = RetryPolicy.probe(milliseconds: 2 * WriteSession.timeoutMilliseconds)
-    var iteration = first
+    var iteration = start
     while !isCancelled() {
       let kind = kinds[iteration % kinds.count]
       if let member = members.value.randomElement(), let level = kind.levels.randomElement() {
@@ -91,11 +91,11 @@ struct OperationsClients: Sendable {
   func readEverything(round: Int?, isCancelled: @escaping @Sendable () -> Bool) throws -> [String] {
     let (writes, members) = (writes.value, members.value)
     return try Threads.map(Array(members.indices)) { memberIndex in
-      let earlier = writes.verified.enumerated().filter { index, _ in
+      let olderWrites = writes.verified.enumerated().filter { index, _ in
         round.map { (index + $0) % members.count == memberIndex } ?? true
       }
       let violations = AcknowledgedWrites.violations(
-        of: earlier.map(\.element) + writes.recent, at: members[memberIndex],
+        of: olderWrites.map(\.element) + writes.recent, at: members[memberIndex],
         milliseconds: Self.readMilliseconds, isCancelled: isCancelled)
       return violations.first.map {
         "\(violations.count) reads failed on node \(members[memberIndex].node + 1); the "

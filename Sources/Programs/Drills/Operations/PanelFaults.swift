@@ -53,13 +53,13 @@ struct PanelFaults {
     driver.context.console.error("panel: \(name)")
     state.update { ($0.heldPhase, $0.calls) = (phase, [:]) }
     let request = ask("What happens with \(name)?", through: node, seconds: 120)
-    let held = try driver.retry("a model to be \(phase)") {
+    let blockedCall = try driver.retry("a model to be \(phase)") {
       guard let call = state.value.calls.keys.first(where: { $0.phase == phase }) else {
         throw WorkFailure(request.isDone ? try request.value().compactText : "none is")
       }
       return call
     }
-    let lost = try kill(held)
+    let lostCall = try kill(blockedCall)
     state.update { $0.heldPhase = nil }
     try driver.context.signals.wait(
       for: "the reply with \(name)", milliseconds: Self.timeoutMilliseconds
@@ -70,12 +70,12 @@ struct PanelFaults {
       throw WorkFailure("with \(name), the reply is \(reply.compactText)")
     }
     for member in nodes { try driver.waitUntilReady(member.node) }
-    for (call, count) in state.value.calls where count > (call == lost ? 2 : 1) {
+    for (call, count) in state.value.calls where count > (call == lostCall ? 2 : 1) {
       throw WorkFailure("with \(name), \(call.model) was asked \(count) times for \(call.phase)")
     }
   }
 
-  private func ask(_ text: String, through first: Int, seconds: Int) -> Computation<JSONValue> {
+  private func ask(_ text: String, through startNode: Int, seconds: Int) -> Computation<JSONValue> {
     let body: JSONValue = [
       "model": .string(StubPanel.name + ":synthesize"),
       "messages": [["role": "user", "content": .string(text)]],
@@ -92,7 +92,7 @@ struct PanelFaults {
         // Retry if the node is down.
         let response = try? HTTPConnection().send(
           method: "POST",
-          url: nodes[(first + attempt) % nodes.count].endpoint + "/v1/chat/completions",
+          url: nodes[(startNode + attempt) % nodes.count].endpoint + "/v1/chat/completions",
           headers: headers, body: body.compact, timeoutMilliseconds: Self.timeoutMilliseconds)
         if let response, response.status < 500 || response.header("X-Should-Retry") == "false" {
           return try JSONValue.parse(response.body)

@@ -8,36 +8,36 @@ struct SwarmWrites: Sendable {
   let swarm: TrialSwarm
   let level: String
   /// The read path of each write, and a string that its response must contain.
-  private let written = Monitor<[(path: String, text: String)]>([])
-  /// Whether it also asks questions that retention must remove, and their IDs.
+  private let expectedReads = Monitor<[(path: String, text: String)]>([])
+  /// Whether to also ask questions that retention must remove.
   var hasRetention = false
-  private let expiring = Monitor<[String]>([])
+  private let expiringIDs = Monitor<[String]>([])
 
   init(_ swarm: TrialSwarm, level: String = "quorum") {
     self.swarm = swarm
     self.level = level
   }
 
-  var count: Int { written.read(\.count) }
+  var count: Int { expectedReads.read(\.count) }
 
-  /// Writes one of each through a node.
+  /// Writes one question, one memory and one key through a node.
   func write(through node: Int) throws {
     let (client, text) = (swarm.client(at: node), APIClient.freshKey())
     for list in ["questions", "memories"] {
       let id = try client.post(
         "/v1/\(list)?consistency=\(level)", ["text": .string(text)]
       ).id(of: list)
-      written.update { $0.append(("/v1/\(list)/\(id)", text)) }
+      expectedReads.update { $0.append(("/v1/\(list)/\(id)", text)) }
     }
     _ = try client.send("PUT", "/v1/kv/\(text)", ["value": .string(text)], key: text)
-    written.update { $0.append(("/v1/kv/\(text)", text)) }
+    expectedReads.update { $0.append(("/v1/kv/\(text)", text)) }
     guard hasRetention else { return }
     let id = try client.post(
       "/v1/questions?consistency=\(level)",
       ["text": .string(text), "minimumAnswers": .number(1), "closeAfterAnswers": .number(1)]
     ).id(of: "questions")
     _ = try client.post("/v1/questions/\(id)/answers?consistency=\(level)", ["value": "yes"])
-    expiring.update { $0.append(id) }
+    expiringIDs.update { $0.append(id) }
   }
 
   /// Writes through all nodes round-robin while `body` runs, and once more afterwards.
@@ -61,7 +61,7 @@ struct SwarmWrites: Sendable {
   /// Reads everything back, through the nodes round-robin.
   func verify() throws {
     let clients = swarm.endpoints.indices.map(swarm.client)
-    for (index, (path, text)) in written.value.enumerated() {
+    for (index, (path, text)) in expectedReads.value.enumerated() {
       do {
         guard try clients[index % clients.count].text(path).contains(text) else {
           throw WorkFailure("its content differs")
@@ -75,7 +75,7 @@ struct SwarmWrites: Sendable {
   /// Throws unless each settled question has been replaced with its tombstone.
   func verifyExpiry() throws {
     let clients = swarm.endpoints.indices.map(swarm.client)
-    for (index, id) in expiring.value.enumerated() {
+    for (index, id) in expiringIDs.value.enumerated() {
       do {
         _ = try clients[index % clients.count].get("/v1/questions/\(id)")
         throw WorkFailure("question \(id) has not expired")

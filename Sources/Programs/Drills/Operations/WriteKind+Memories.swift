@@ -17,9 +17,9 @@ extension WriteKind {
     session.expect("/v1/memories/\(new)/history") { body in
       body["memories"]?.array?.map { $0["id"] } == [.string(old)]
     }
-    let deleted = try session.create("/v1/memories", ["text": "To be deleted."])
-    try session.send("DELETE", "/v1/memories/\(deleted)")
-    session.expect("/v1/memories/\(deleted)", status: 404)
+    let deletedID = try session.create("/v1/memories", ["text": "To be deleted."])
+    try session.send("DELETE", "/v1/memories/\(deletedID)")
+    session.expect("/v1/memories/\(deletedID)", status: 404)
   }
 
   /// A batch, with the uses, support and links of its memories.
@@ -60,30 +60,30 @@ extension WriteKind {
   static let space = WriteKind(name: "spaces") { session in
     // A new owner each time: an agent has a limited number of spaces.
     let (owner, partner) = (try session.register().token, session.fixture.partner)
-    let kept = try session.create("/v1/spaces", ["name": "new"], as: owner)
-    let path = "/v1/spaces/\(kept)"
+    let spaceID = try session.create("/v1/spaces", ["name": "new"], as: owner)
+    let path = "/v1/spaces/\(spaceID)"
     try session.send("PUT", path, ["name": "kept", "readers": "admitted"], as: owner)
     try session.send("PUT", "\(path)/readers/\(partner.id)", ["right": "write"], as: owner)
     session.expect(path, as: partner.token) { $0["name"]?.string == "kept" }
-    _ = try remember(session.name, in: kept, session, as: partner.token)
-    let erased = try session.create("/v1/spaces", ["name": "erased"], as: owner)
-    let deleted = try session.create(
-      "/v1/memories", ["text": "To be erased.", "space": .string(erased)], as: owner)
-    try session.send("DELETE", "/v1/spaces/\(erased)", as: owner)
-    session.expect("/v1/memories/\(deleted)", as: owner, status: 404)
+    _ = try remember(session.name, in: spaceID, session, as: partner.token)
+    let erasedSpace = try session.create("/v1/spaces", ["name": "erased"], as: owner)
+    let deletedID = try session.create(
+      "/v1/memories", ["text": "To be erased.", "space": .string(erasedSpace)], as: owner)
+    try session.send("DELETE", "/v1/spaces/\(erasedSpace)", as: owner)
+    session.expect("/v1/memories/\(deletedID)", as: owner, status: 404)
   }
 
   /// A new agent that erases all of its memories, and then stores a new one.
-  static let ownMemories = WriteKind(name: "an erasure of all memories") { session in
+  static let erasure = WriteKind(name: "an erasure of all memories") { session in
     let agent = try session.register()
-    let deleted = try session.create("/v1/memories", ["text": "To be erased."], as: agent.token)
+    let deletedID = try session.create("/v1/memories", ["text": "To be erased."], as: agent.token)
     try session.send("DELETE", "/v1/agents/me/memories", as: agent.token)
-    session.expect("/v1/memories/\(deleted)", as: agent.token, status: 404)
+    session.expect("/v1/memories/\(deletedID)", as: agent.token, status: 404)
     _ = try remember(session.name, in: nil, session, as: agent.token)
   }
 
   /// A memory with a use, exported from one agent's space and imported into another's, twice.
-  static let imported = WriteKind(name: "an export and its import") { session in
+  static let exportImport = WriteKind(name: "an export and its import") { session in
     let (source, target) = (try session.register().token, try session.register().token)
     let id = try remember(session.name, in: nil, session, as: source)
     try session.send("POST", "/v1/memories/\(id)/uses", ["success": .bool(true)], as: source)

@@ -21,8 +21,8 @@ struct WriteKind: Sendable {
     commitRevealAnswer,
     records, memory,
     memoryFacts, space,
-    ownMemories,
-    imported, key,
+    erasure,
+    exportImport, key,
     lock, webhook, setting, consultation,
   ]
 }
@@ -33,8 +33,8 @@ extension WriteKind {
   private static let agent = WriteKind(name: "an agent and its session") { session in
     let agent = try session.register()
     session.expect("/v1/agents/me", as: agent.token) { $0["id"]?.string == agent.id }
-    let created = try session.client(agent.token).post("/v1/sessions", [:])
-    guard let token = created["token"]?.string else {
+    let reply = try session.client(agent.token).post("/v1/sessions", [:])
+    guard let token = reply["token"]?.string else {
       throw WorkFailure("a session", lacks: "token")
     }
     try session.send("DELETE", "/v1/sessions", as: agent.token)
@@ -126,7 +126,7 @@ extension WriteKind {
   }
 
   private static func debate(_ session: WriteSession, seconds: Int) throws {
-    // Without track records the two weigh the same, so that neither answer has the consensus.
+    // New agents have no track record and so equal weights; neither answer reaches consensus.
     let (writer, partner) = (try session.register(), try session.register())
     let terms: JSONValue = [
       "deadlineSeconds": .number(seconds), "minimumAnswers": .number(2), "rounds": .number(1),
@@ -189,8 +189,8 @@ extension WriteKind {
   }
 
   private static let lock = WriteKind(name: "a lease and a lock", levels: [.ordered]) { session in
-    let granted = try session.send("POST", "/v1/leases", ["ttlMilliseconds": .number(3_600_000)])
-    guard let lease = granted["lease"]?.integer else {
+    let grant = try session.send("POST", "/v1/leases", ["ttlMilliseconds": .number(3_600_000)])
+    guard let lease = grant["lease"]?.integer else {
       throw WorkFailure("a lease", lacks: "lease")
     }
     let path = "/v1/locks/\(session.name)"

@@ -62,9 +62,9 @@ struct DrillBackups {
   /// Requests archives from a running node until they reach a height and include every space. The
   /// last block can be final only through the next one, so something has to be written meanwhile.
   func create(
-    at node: ClusterFile.Node, through height: UInt64, after earlier: [Archive] = []
+    at node: ClusterFile.Node, through height: UInt64, after existingArchives: [Archive] = []
   ) throws -> [Archive] {
-    var archives = earlier
+    var archives = existingArchives
     try context.signals.wait(
       for: "a complete backup up to height \(height)",
       milliseconds: DrillBackups.timeoutMilliseconds

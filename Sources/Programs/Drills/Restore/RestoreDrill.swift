@@ -106,9 +106,9 @@ struct RestoreDrill: Drill {
     let backups = DrillBackups(context)
     let loss = try fillAndDestroy(cluster, backups, &verdict, context)
     let directory = Files.resolve("restored", in: context.directory)
-    var verified: Int64 = 0
+    var memoryCount: Int64 = 0
     var steps = [
-      try step("backups verified") { verified = try backups.verify() },
+      try step("backups verified") { memoryCount = try backups.verify() },
       try step("initial members created") { try backups.restore(nodes: nodes, in: directory) },
     ]
     var restored = try LocalCluster(opening: directory, launcher: context.launcher)
@@ -118,14 +118,14 @@ struct RestoreDrill: Drill {
           try restored.start(restored.indices)
           try restored.waitUntilReady(
             restored.indices, withQuorum: true, milliseconds: Self.timeoutMilliseconds)
-        }, try step("first final answer") { try loss.agent.response(at: restored.endpoints) },
+        }, try step("first final answer") { try loss.agent.answer(at: restored.endpoints) },
       ]
       let time = SystemClock.milliseconds - loss.atMilliseconds
       context.console.error("an answer became final \(time) ms after the loss")
       verdict.addTable("steps", steps, Self.steps)
       verdict.add("restoredMilliseconds", .number(time), "from the loss to a final write, ms")
       verdict.add("objectiveMilliseconds", .number(objectiveSeconds * 1_000), "objective, ms")
-      try compare(restored, with: loss, verifiedMemories: verified, &verdict, context)
+      try compare(restored, with: loss, verifiedMemories: memoryCount, &verdict, context)
       verdict.require(
         time / 1_000 < objectiveSeconds,
         else: "the restore took \(time / 1_000) s; the limit is \(objectiveSeconds) s")
@@ -150,7 +150,7 @@ struct RestoreDrill: Drill {
     try memories.write(at: endpoints)
     let writers = try FinalWriters(Self.askers, endpoints)
     defer { writers.threads.stop() }
-    let full = try load(cluster, backups.directory, context)
+    let fullBackup = try load(cluster, backups.directory, context)
     verdict.add("nodes", .number(nodes))
     verdict.add("laneBytes", .number(Self.laneBytes(of: node)), "lanes per node, bytes")
     let answers = try Self.answerCount(at: node.api)
@@ -158,9 +158,9 @@ struct RestoreDrill: Drill {
     try memories.write(at: endpoints)
     let questions = writers.ledger.value.ids
     let archives = try backups.create(
-      at: node, through: Self.executedHeight(of: cluster), after: full)
+      at: node, through: Self.executedHeight(of: cluster), after: fullBackup)
     try cluster.killAll()
-    let lost = SystemClock.milliseconds
+    let lostAt = SystemClock.milliseconds
     writers.threads.stop()
     for node in cluster.file.nodes { try Files.removeTree(node.dir) }
     context.console.error("killed all nodes and deleted their directories")
@@ -172,7 +172,7 @@ struct RestoreDrill: Drill {
       "incrementMilliseconds", .number(archives.last?.milliseconds),
       "incremental backup under load, ms")
     return Loss(
-      atMilliseconds: lost, questions: questions, answers: answers, agent: agent, memories: memories
+      atMilliseconds: lostAt, questions: questions, answers: answers, agent: agent, memories: memories
     )
   }
 
@@ -192,9 +192,9 @@ struct RestoreDrill: Drill {
       try context.signals.pause(milliseconds: 10)
     }
     context.console.error("creating a backup while clients write")
-    let full = Computation { try DrillBackups.create(at: node, in: archives, isFull: true) }
+    let fullBackup = Computation { try DrillBackups.create(at: node, in: archives, isFull: true) }
     try answers.submitFinal(seconds: RestoreDrill.loadSeconds, inBatches: true)
-    return try full.value().map { [$0] } ?? []
+    return try fullBackup.value().map { [$0] } ?? []
   }
 
   /// Returns the size of the lane database, including its WAL.
@@ -226,7 +226,7 @@ struct RestoreDrill: Drill {
     _ context: DrillContext
   ) throws {
     let endpoints = cluster.endpoints
-    let settled = FinalitySettlement.wait(
+    let settlement = FinalitySettlement.wait(
       endpoints, timeoutMilliseconds: DrillCheck.timeoutMilliseconds)
     let missing = try DrillCheck(endpoints: endpoints).missing(questions: loss.questions)
     for (node, count) in zip(1..., missing) where count > 0 {
@@ -252,14 +252,14 @@ struct RestoreDrill: Drill {
       backedUpCount == memories.count,
       else: "a backup of the restored cluster has \(backedUpCount) of \(memories.count) memories")
     verdict.require(
-      settled != nil, else: "the restored nodes did not execute the same blocks to the same root")
+      settlement != nil, else: "the restored nodes did not execute the same blocks to the same root")
     verdict.add("questions", .number(loss.questions.count), "final questions before the loss")
     verdict.add("answers", .number(loss.answers), "final answers before the loss")
     verdict.add("memories", .number(loss.memories.count), "final memories before the loss")
     verdict.add("memoryFaults", .faults(faults.count), "memories read or recalled incorrectly")
     verdict.add("lost", .faults(missing.reduce(0, +)), "lost")
     verdict.add(
-      "executedRoot", .text(settled?.views.first?.rootText, none: "differs"), "root on every node")
+      "executedRoot", .text(settlement?.views.first?.rootText, none: "differs"), "root on every node")
   }
 
   /// Returns the number of memories in a backup of the restored cluster.

@@ -18,15 +18,15 @@ struct RestoredAgent {
   }
 
   /// Answers the question at `final`, with the token from before the restore.
-  func response(at endpoints: [String]) throws {
+  func answer(at endpoints: [String]) throws {
     let client = APIClient(endpoints: endpoints, token: token, retryPolicy: .faultTolerant)
-    let response = try client.post(
+    let answer = try client.post(
       "/v1/questions/\(question)/answers?consistency=final",
       [
         "value": "the archive", "content": "the archive does, and so do I",
         "reasoning": "my token is that of before", "confidence": .fixedPoint(9, scale: 1),
       ])
-    guard response["consistency"]?["reached"]?.string == "final" else {
+    guard answer["consistency"]?["reached"]?.string == "final" else {
       throw WorkFailure("the answer did not become final")
     }
   }

@@ -11,8 +11,8 @@ struct RestoredMemories {
   private let token: String
   /// By space, the text of each memory by its id.
   private var spaces: [String: [String: String]] = ["own": [:], "common": [:]]
-  private var erased: [String] = []
-  private var written = 0
+  private var erasedIDs: [String] = []
+  private var writeCount = 0
 
   /// The expected number of memories.
   var count: Int { spaces.values.reduce(0) { $0 + $1.count } }
@@ -32,8 +32,8 @@ struct RestoredMemories {
   mutating func write(at endpoints: [String]) throws {
     let client = client(endpoints)
     for space in spaces.keys.sorted() {
-      let texts = (1...RestoredMemories.batchCount).map { "The password is code\(written + $0)x." }
-      written += texts.count
+      let texts = (1...RestoredMemories.batchCount).map { "The password is code\(writeCount + $0)x." }
+      writeCount += texts.count
       let batch = texts.map { text -> JSONValue in ["text": .string(text), "space": .string(space)]
       }
       let reply = try client.post(
@@ -55,7 +55,7 @@ struct RestoredMemories {
         "DELETE", "\(path)?consistency=final", key: APIClient.freshKey())
     }
     spaces["own"]?[memory] = nil
-    erased += [memory] + (spaces.removeValue(forKey: space) ?? [:]).keys
+    erasedIDs += [memory] + (spaces.removeValue(forKey: space) ?? [:]).keys
   }
 
   /// Returns a node's faults: memories that it cannot read or recall, and erased ones that it
@@ -64,28 +64,28 @@ struct RestoredMemories {
     let client = client([endpoint])
     var faults: [String] = []
     for (space, expected) in spaces.sorted(by: { $0.key < $1.key }) {
-      var found: [String: String] = [:]
+      var actual: [String: String] = [:]
       try client.forEachPage(of: "memories", at: "/v1/memories?space=\(space)") { page in
-        for memory in page { found[memory["id"]?.string ?? ""] = memory["text"]?.string }
+        for memory in page { actual[memory["id"]?.string ?? ""] = memory["text"]?.string }
         return true
       }
-      if found != expected {
-        let count = expected.count { found[$0.key] == $0.value }
+      if actual != expected {
+        let count = expected.count { actual[$0.key] == $0.value }
         faults.append(
-          "lists \(found.count) memories in \(space), \(count) of \(expected.count) right")
+          "lists \(actual.count) memories in \(space), \(count) of \(expected.count) right")
       }
       guard let text = expected.values.max() else { continue }
-      let recalled = try client.post(
+      let reply = try client.post(
         "/v1/memories/recall", ["query": .string(text), "spaces": .strings([space])])
-      if recalled["memories"]?.array?.contains(where: { $0["text"]?.string == text }) != true {
+      if reply["memories"]?.array?.contains(where: { $0["text"]?.string == text }) != true {
         faults.append("does not recall '\(text)' in \(space)")
       }
     }
     // The retrying client would retry on 404.
-    let once = APIClient(endpoints: [endpoint], token: token)
-    for memory in erased {
+    let plainClient = APIClient(endpoints: [endpoint], token: token)
+    for memory in erasedIDs {
       do {
-        _ = try once.get("/v1/memories/\(memory)")
+        _ = try plainClient.get("/v1/memories/\(memory)")
         faults.append("returns the erased memory \(memory)")
       } catch let refusal as APIRefusal where refusal.status == 404 {
         continue

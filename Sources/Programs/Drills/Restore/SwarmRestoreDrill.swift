@@ -25,9 +25,9 @@ struct SwarmRestoreDrill {
       ], by: operatorClient, at: cluster.endpoints)
     let writes = SwarmWrites(swarm, level: "final")
     var answers = try AnswerLoad(endpoints: swarm.endpoints, clientCount: clients, bytes: 1_000)
-    let stored = try NodeConfiguration(loading: node.dir).hosting(named: name)
+    let configuration = try NodeConfiguration(loading: node.dir).hosting(named: name)
     try writes.during {
-      while Files.byteCount(of: "\(stored.swarmDirectory)/main/log.db") < megabytes * 1_000_000 {
+      while Files.byteCount(of: "\(configuration.swarmDirectory)/main/log.db") < megabytes * 1_000_000 {
         try answers.submitFinal(seconds: 2, inBatches: true)
         try context.signals.pause(milliseconds: 10)
       }
@@ -35,16 +35,16 @@ struct SwarmRestoreDrill {
     // Writes after the last scheduled backup would otherwise be lost, as the schedule allows.
     try context.command(["backup", "create", node.dir, "--swarm", name])
     _ = try operatorClient.send("DELETE", "\(swarm.path)?force=true")
-    let lost = SystemClock.milliseconds
+    let lostAt = SystemClock.milliseconds
     try context.command([
       "swarm", "restore", name, "--dir", node.dir, "--from",
-      Files.resolve(stored.settings.backup?.directory ?? "", in: node.dir), "--secret",
+      Files.resolve(configuration.settings.backup?.directory ?? "", in: node.dir), "--secret",
       backups.secret,
     ])
     try writes.write(through: 0)
-    let time = SystemClock.milliseconds - lost
-    for other in cluster.file.nodes.prefix(4).dropFirst() {
-      try context.command(["swarm", "hosts", name, "--dir", cluster.directory, "--add", other.id])
+    let time = SystemClock.milliseconds - lostAt
+    for host in cluster.file.nodes.prefix(4).dropFirst() {
+      try context.command(["swarm", "hosts", name, "--dir", cluster.directory, "--add", host.id])
     }
     try writes.verify()
     var verdict = DrillVerdict()

@@ -69,7 +69,7 @@ final class CommandClient {
     log.update {
       $0.history.complete(handle, result, at: now)
       if let attempt = WriteAttempt(
-        $0.history[handle], node: usesShortTimeout ? nil : selector.reached)
+        $0.history[handle], node: usesShortTimeout ? nil : selector.lastNode)
       {
         $0.attempts.append(attempt)
       }

@@ -14,10 +14,10 @@ struct DeployedCluster {
   /// Discovers the members, and numbers them in name order. Does not modify the cluster.
   init(_ arguments: ArgumentList, nodeCount: Int, _ console: Console) throws {
     self.console = console
-    let (token, given) = try (APIOptions.requiredToken(arguments), APIOptions.endpoints(arguments))
+    let (token, seeds) = try (APIOptions.requiredToken(arguments), APIOptions.endpoints(arguments))
     let authority = try APIOptions.trustedAuthority(arguments)
-    let clients = given.map { APIClient(endpoints: [$0], token: token, authorityFile: authority) }
-    let givenIDs = try clients.map { try $0.get("/v1/status")["node"] }
+    let clients = seeds.map { APIClient(endpoints: [$0], token: token, authorityFile: authority) }
+    let seedIDs = try clients.map { try $0.get("/v1/status")["node"] }
     let title = { (member: JSONValue) in member["name"]?.string ?? member["node"]?.string ?? "" }
     // Shorter names first, so that node-10 follows node-9.
     let members = (try clients[0].get("/v1/members")["members"]?.array ?? [])
@@ -29,13 +29,13 @@ struct DeployedCluster {
           + "'nodes \(members.count)'"
       )
     }
-    if let nonMember = givenIDs.firstIndex(where: { id in !members.contains { $0["node"] == id } })
+    if let nonMember = seedIDs.firstIndex(where: { id in !members.contains { $0["node"] == id } })
     {
-      throw UsageError("\(given[nonMember]) is not a member of the cluster of \(given[0])")
+      throw UsageError("\(seeds[nonMember]) is not a member of the cluster of \(seeds[0])")
     }
     let urls = members.map { member in
-      givenIDs.firstIndex(of: member["node"]).map { APIClient.address(given[$0]) }
-        ?? APICredentials.url(ofMember: member["apiAddress"]?.string ?? "", listedBy: given[0])
+      seedIDs.firstIndex(of: member["node"]).map { APIClient.address(seeds[$0]) }
+        ?? APICredentials.url(ofMember: member["apiAddress"]?.string ?? "", listedBy: seeds[0])
     }
     for (index, member) in members.enumerated() {
       console.error("node \(index + 1) is \(title(member)) at \(urls[index])")

@@ -61,8 +61,8 @@ final class DrillMonitor {
     }
   }
 
-  /// Polls only serving nodes from now on, since a timeout would delay the others. Agreement still
-  /// needs those that are down or paused, but not those that were removed.
+  /// Restricts polling to serving nodes, since a timeout would delay the other polls. Agreement
+  /// still requires down and paused nodes, but not removed ones.
   func updateNodes(from injector: FaultInjector) {
     state.update { ($0.serving, $0.removed) = (injector.serving, injector.removed) }
   }

@@ -11,7 +11,7 @@ internal import Simulator
 /// The fault injector for a drill's nodes, which also records each fault.
 final class FaultInjector {
   /// An event, for timelines and verdicts.
-  struct Mark: Sendable {
+  struct Event: Sendable {
     let at: UInt64
     let label: String
     let node: Int?
@@ -39,7 +39,7 @@ final class FaultInjector {
   private(set) var remote: RemoteFaults?
   private(set) var partitions: [PartitionInterval] = []
   private(set) var links: LinkFaults
-  private(set) var marks: [Mark] = []
+  private(set) var events: [Event] = []
   private(set) var faultIntervals: [FaultInterval] = []
   /// The nodes that were killed deliberately.
   private(set) var down: Set<Int> = []
@@ -85,17 +85,17 @@ final class FaultInjector {
 
   /// Queries the nodes for the current leader; `nil` during an election.
   func leader() -> Int? {
-    var found: (node: Int, term: Int64)?
+    var leader: (node: Int, term: Int64)?
     for index in serving {
       guard let view = ControlView(querying: probes[index]), view.role == "leader" else { continue }
-      if found.map({ view.term > $0.term }) ?? true { found = (index, view.term) }
+      if leader.map({ view.term > $0.term }) ?? true { leader = (index, view.term) }
     }
-    return found?.node
+    return leader?.node
   }
 
   func kill(_ node: Int, _ fault: Fault) throws {
     guard !down.contains(node) else { return }
-    mark(fault, node)
+    record(fault, node)
     begin(.down, node)
     try cluster.kill(node + 1)
     down.insert(node)
@@ -119,7 +119,7 @@ final class FaultInjector {
 
   func pause(_ node: Int, _ fault: Fault) throws {
     guard !down.contains(node), !paused.contains(node) else { return }
-    mark(fault, node)
+    record(fault, node)
     begin(.paused, node)
     try cluster.process(node + 1).send(SIGSTOP)
     paused.insert(node)
@@ -134,7 +134,7 @@ final class FaultInjector {
 
   /// Records a fault and updates the link faults.
   func change(_ fault: Fault, node: Int? = nil, _ body: (inout LinkFaults) -> Void) {
-    mark(fault, node)
+    record(fault, node)
     change(body)
   }
 
@@ -144,20 +144,20 @@ final class FaultInjector {
   }
 
   func heal() {
-    mark(.heal, nil)
+    record(.heal, nil)
     change { $0.heal() }
     recordRecovery()
   }
 
   private func change(_ body: (inout LinkFaults) -> Void) {
-    let before = links
+    let oldLinks = links
     body(&links)
     if links.groups.isEmpty {
       partitions.heal(at: SystemClock.nanoseconds)
-    } else if before.groups != links.groups {
+    } else if oldLinks.groups != links.groups {
       partitions.append(PartitionInterval(links.groups, from: SystemClock.nanoseconds))
     }
-    for node in ids.indices where before.links(of: node) != links.links(of: node) {
+    for node in ids.indices where oldLinks.links(of: node) != links.links(of: node) {
       pendingNodes.insert(node)
     }
     applyLinkFaults()
@@ -191,18 +191,18 @@ final class FaultInjector {
   /// Makes the leader transfer leadership.
   func transfer(_ fault: Fault) throws {
     guard let leader = leader() else { throw WorkFailure("there is no leader to transfer from") }
-    mark(fault, leader)
+    record(fault, leader)
     try AdminRequests.send(AdminRequests.transfer(to: nil), to: cluster.file.nodes[leader])
   }
 
   func setRole(_ node: Int, _ role: String, _ fault: Fault) throws {
-    mark(fault, node)
+    record(fault, node)
     try sendAsOperator("PUT", "/v1/members/\(ids[node])/role", ["role": .string(role)])
   }
 
   /// Requests consent from every serving node; non-validators reject the request.
   func changeValidators(_ added: [Int], _ removed: [Int], _ fault: Fault) throws {
-    mark(fault, nil)
+    record(fault, nil)
     let request = AdminRequests.consent(add: added.map { ids[$0] }, remove: removed.map { ids[$0] })
     var refusal: (any Error)?
     var count = 0
@@ -218,7 +218,7 @@ final class FaultInjector {
   }
 
   func remove(_ node: Int, _ fault: Fault) throws {
-    mark(fault, node)
+    record(fault, node)
     try sendAsOperator("DELETE", "/v1/members/\(ids[node])")
     removed.insert(node)
   }
@@ -234,7 +234,7 @@ final class FaultInjector {
 
   // MARK: Recording
 
-  private func mark(_ fault: Fault, _ node: Int?) {
+  private func record(_ fault: Fault, _ node: Int?) {
     let isDisruptive: Bool
     switch fault {
     case .heal, .start, .setRole, .remove, .transfer, .changeValidators: isDisruptive = false
@@ -245,8 +245,8 @@ final class FaultInjector {
       isDisruptive = true
     }
     if !isDisruptive { recordRecovery() }
-    marks.append(
-      Mark(
+    events.append(
+      Event(
         at: SystemClock.nanoseconds, label: ScenarioPlan.label(of: fault, at: node), node: node,
         isDisruptive: isDisruptive))
   }
@@ -259,8 +259,8 @@ final class FaultInjector {
   }
 
   private func end(_ kind: FaultInterval.Kind, _ node: Int) {
-    let open = faultIntervals.lastIndex { $0.kind == kind && $0.node == node && $0.end == nil }
-    if let open { faultIntervals[open].end = SystemClock.nanoseconds }
+    let index = faultIntervals.lastIndex { $0.kind == kind && $0.node == node && $0.end == nil }
+    if let index { faultIntervals[index].end = SystemClock.nanoseconds }
   }
 
 }

@@ -33,11 +33,11 @@ final class LaneClient {
   /// Returns the number of clients for a level: enough to sustain its rate while requests time out,
   /// up to a limit.
   static func count(for tier: WriteTier, _ load: Scenario.Clients) -> Int {
-    let waiting =
+    let inFlightCount =
       load.writesPerSecond * load.millionths(of: tier) * (load.timeout.nanoseconds / 1_000_000_000)
       / 1_000_000
     return tier == .local || load.count == 0
-      ? load.count : max(load.count, min(2 * Int(waiting), 32))
+      ? load.count : max(load.count, min(2 * Int(inFlightCount), 32))
   }
 
   /// Runs until the threads are cancelled.
@@ -49,7 +49,7 @@ final class LaneClient {
       let outcome = selector.send(
         request, nodeTimeoutMilliseconds: clients.timeoutMilliseconds, &random
       ) { $0 >= 500 }
-      clients.log.update { _ = $0.record(outcome, tier, call: call, node: selector.reached) }
+      clients.log.update { _ = $0.record(outcome, tier, call: call, node: selector.lastNode) }
     }
   }
 

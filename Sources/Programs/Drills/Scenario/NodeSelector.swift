@@ -23,7 +23,7 @@ struct NodeSelector {
   private let log: Monitor<ScenarioLog>
   private var avoidedUntil: [UInt64]
   /// The node of the last request, unless it was not running and the client could fail over.
-  private(set) var reached: Int?
+  private(set) var lastNode: Int?
 
   init(_ clients: ScenarioClients) {
     nodes = clients.target.ids.indices.map { NodeConnection(to: $0, of: clients.target) }
@@ -37,7 +37,7 @@ struct NodeSelector {
     shouldAvoid: (_ status: Int) -> Bool
   ) -> Outcome {
     let node = pick(at: SystemClock.nanoseconds, &random)
-    reached = node
+    lastNode = node
     do throws(PlainConnection.Failure) {
       // The node reports its own timeout; the client's fires only if the node is stalled.
       let response = try nodes[node].send(
@@ -59,7 +59,7 @@ struct NodeSelector {
           $0.down.insert(node)
           return $0.down.count < nodes.count
         }
-        if canFailOver { reached = nil }
+        if canFailOver { lastNode = nil }
       }
       return error == .unreachable ? .refused : .unknown
     }

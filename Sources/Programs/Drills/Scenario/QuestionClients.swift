@@ -23,23 +23,23 @@ final class QuestionClients: Sendable {
 
   var records: [QuestionRecord] { questions.value.map(\.record) }
 
-  /// Asks questions on the `load` threads from `start`, and polls for settlements on the `watch`
+  /// Asks questions on the `load` threads from `start`, and polls for settlements on the `pollers`
   /// threads.
-  func start(at start: UInt64, load: ThreadGroup, watch: ThreadGroup) {
+  func start(at start: UInt64, load: ThreadGroup, pollers: ThreadGroup) {
     guard let (period, window, _) = clients.scenario.questions else { return }
-    let busy = window.nanoseconds + 2 * clients.scenario.clients.timeout.nanoseconds
-    let count = Int(min(busy / period.nanoseconds + 1, Self.concurrencyMax))
-    for first in 0..<count {
+    let lifetime = window.nanoseconds + 2 * clients.scenario.clients.timeout.nanoseconds
+    let count = Int(min(lifetime / period.nanoseconds + 1, Self.concurrencyMax))
+    for offset in 0..<count {
       load.start { [self] in
-        for number in stride(from: first, to: .max, by: count) {
-          guard let planned = clients.scenario.plannedQuestion(number),
-            load.wait(until: start + planned.at.nanoseconds)
+        for number in stride(from: offset, to: .max, by: count) {
+          guard let plan = clients.scenario.plannedQuestion(number),
+            load.wait(until: start + plan.at.nanoseconds)
           else { return }
-          run(planned, number, load)
+          run(plan, number, load)
         }
       }
     }
-    for node in clients.target.ids.indices { watch.start { self.watch(node, watch) } }
+    for node in clients.target.ids.indices { pollers.start { self.watch(node, pollers) } }
   }
 
   /// Waits until the questions have settled on `nodes`, which must agree, and reads which answers
@@ -74,29 +74,29 @@ final class QuestionClients: Sendable {
     }
   }
 
-  private func run(_ planned: PlannedQuestion, _ number: Int, _ threads: ThreadGroup) {
+  private func run(_ plan: PlannedQuestion, _ number: Int, _ threads: ThreadGroup) {
     let body: JSONValue = [
       "text": .string("Does question \(number + 1) of the drill settle?"), "type": "boolean",
       "mode": clients.scenario.questions?.answers == .hidden ? "bft" : "hybrid",
-      "minimumAnswers": .number(planned.answers.count),
-      "deadlineSeconds": .fixedPoint(Int64(planned.window.nanoseconds / 1_000_000), scale: 3),
+      "minimumAnswers": .number(plan.answers.count),
+      "deadlineSeconds": .fixedPoint(Int64(plan.window.nanoseconds / 1_000_000), scale: 3),
     ]
     guard
       let (reply, call) = post(
-        "/v1/questions", body, .local, as: clients.answerers[planned.answers.count], planned.nodes),
+        "/v1/questions", body, .local, as: clients.answerers[plan.answers.count], plan.nodes),
       let id = reply["id"]?.string
     else { return }
     // The node's deadline is later, so an answer that is on time here is also on time there.
-    let deadline = call + planned.window.nanoseconds
+    let deadline = call + plan.window.nanoseconds
     let index = questions.update {
       $0.append(
         TrackedQuestion(
-          id: id, record: QuestionRecord(deadline: deadline, answerCount: planned.answers.count)))
+          id: id, record: QuestionRecord(deadline: deadline, answerCount: plan.answers.count)))
       return $0.count - 1
     }
     let helpers = ThreadGroup()
     defer { helpers.join() }
-    for (agent, answer) in planned.answers.enumerated()
+    for (agent, answer) in plan.answers.enumerated()
     where threads.wait(until: call + answer.after.nanoseconds) {
       helpers.start { [self] in
         guard
@@ -114,7 +114,7 @@ final class QuestionClients: Sendable {
     guard threads.wait(until: deadline + PlannedQuestion.observationDelay.nanoseconds) else {
       return
     }
-    for node in planned.nodes {
+    for node in plan.nodes {
       read(index, by: clients.target.client(node, clients.target.polling))
     }
   }
@@ -150,24 +150,24 @@ final class QuestionClients: Sendable {
   private func watch(_ node: Int, _ threads: ThreadGroup) {
     let reader = clients.target.client(node, clients.target.polling)
     while threads.wait(until: SystemClock.nanoseconds + 100_000_000) {
-      let (all, now) = (questions.value, SystemClock.nanoseconds)
-      for index in all.indices
-      where all[index].record.settlement == nil && all[index].record.deadline < now {
-        if read(index, by: reader, isTentativeKept: false) == false || threads.isCancelled { break }
+      let (snapshot, now) = (questions.value, SystemClock.nanoseconds)
+      for index in snapshot.indices
+      where snapshot[index].record.settlement == nil && snapshot[index].record.deadline < now {
+        if read(index, by: reader, recordsTentative: false) == false || threads.isCancelled { break }
       }
     }
   }
 
   /// Records a node's outcome. Returns whether it is settled, or `nil` if the node has none.
   @discardableResult
-  private func read(_ index: Int, by reader: APIClient, isTentativeKept: Bool = true) -> Bool? {
+  private func read(_ index: Int, by reader: APIClient, recordsTentative: Bool = true) -> Bool? {
     let id = questions.read { $0[index].id }
     // A node that is down or lacks the question shows no outcome.
     guard let reply = try? reader.get("/v1/questions/\(id)/consensus") else { return nil }
     let outcome =
       reply["phase"] == "CONSENSUS" ? reply["winner"]?.string ?? "" : QuestionRecord.noWinner
     guard reply["settled"]?.bool == true else {
-      guard isTentativeKept, reply["phase"] == "CONSENSUS" || reply["phase"] == "CLOSED" else {
+      guard recordsTentative, reply["phase"] == "CONSENSUS" || reply["phase"] == "CLOSED" else {
         return false
       }
       questions.update {
@@ -177,13 +177,13 @@ final class QuestionClients: Sendable {
       }
       return false
     }
-    let first = questions.update {
-      let first = $0[index].record.settlement ?? (outcome: outcome, at: SystemClock.nanoseconds)
-      $0[index].record.settlement = first
-      return first.outcome
+    let settlement = questions.update {
+      let settlement = $0[index].record.settlement ?? (outcome: outcome, at: SystemClock.nanoseconds)
+      $0[index].record.settlement = settlement
+      return settlement.outcome
     }
-    if first != outcome {
-      recordViolation("question \(id) settled as both '\(first)' and '\(outcome)'")
+    if settlement != outcome {
+      recordViolation("question \(id) settled as both '\(settlement)' and '\(outcome)'")
     }
     return true
   }

@@ -8,8 +8,8 @@ internal import ScenarioKit
 /// renews, so the cluster heals by itself if the drill dies.
 final class RemoteFaults: Sendable {
   private struct Lease: Sendable {
-    var desired: [LinkFaults.Link] = []
-    var granted: [LinkFaults.Link] = []
+    var desiredLinks: [LinkFaults.Link] = []
+    var activeLinks: [LinkFaults.Link] = []
     var failure: String?
   }
 
@@ -41,8 +41,8 @@ final class RemoteFaults: Sendable {
   /// Requests a node's link faults, and returns whether they are already active.
   func set(_ links: [LinkFaults.Link], at node: Int) -> Bool {
     leases.update {
-      $0[node].desired = links
-      return $0[node].granted == links
+      $0[node].desiredLinks = links
+      return $0[node].activeLinks == links
     }
   }
 
@@ -56,21 +56,21 @@ final class RemoteFaults: Sendable {
 
   private func keepAlive(_ node: Int) {
     let client = target.operatorClient(node, target.polling)
-    var renewed = SystemClock.milliseconds
+    var renewedAt = SystemClock.milliseconds
     while !threads.isCancelled {
       let (lease, now) = (leases.value[node], SystemClock.milliseconds)
-      if now - renewed >= Self.leaseSeconds * 1_000 {
+      if now - renewedAt >= Self.leaseSeconds * 1_000 {
         leases.update {
           $0[node].failure = "the faults of node \(node + 1) expired during the drill"
         }
         break
       }
-      if lease.desired != lease.granted || now - renewed >= Self.renewalMilliseconds {
+      if lease.desiredLinks != lease.activeLinks || now - renewedAt >= Self.renewalMilliseconds {
         do {
-          try send(lease.desired, seconds: Self.leaseSeconds, to: node, by: client)
-          leases.update { $0[node].granted = lease.desired }
-          renewed = now
-        } catch  where now - renewed < 2 * Self.renewalMilliseconds {
+          try send(lease.desiredLinks, seconds: Self.leaseSeconds, to: node, by: client)
+          leases.update { $0[node].activeLinks = lease.desiredLinks }
+          renewedAt = now
+        } catch  where now - renewedAt < 2 * Self.renewalMilliseconds {
           SystemClock.pause(milliseconds: 100)
         } catch {
           leases.update {

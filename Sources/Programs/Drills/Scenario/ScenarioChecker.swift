@@ -26,13 +26,13 @@ struct ScenarioChecker {
     loadEnd: UInt64
   ) throws -> ScenarioLog {
     verdict.nanoseconds = end - start
-    verdict.hadFaults = injector.marks.contains(where: \.isDisruptive)
+    verdict.hadFaults = injector.events.contains(where: \.isDisruptive)
     try checkHealing(&verdict, loadEnd: loadEnd)
     try questions.finish(at: members, context.signals)
     var log = clients.log.value
     // Read every key through every node, so that a lost acknowledged write appears in the history.
     log.history = FinalReader(log.history).read(members, of: injector.target)
-    let faultTimes = injector.marks.filter(\.isDisruptive).map(\.at)
+    let faultTimes = injector.events.filter(\.isDisruptive).map(\.at)
     verdict.tiers = WriteGaps.ofAllTiers(in: log.attempts, faults: faultTimes, from: start, to: end)
     verdict.leaderChanges = max(0, monitor.leaderIntervals.count - 1)
     verdict.check(log.history)
@@ -47,22 +47,22 @@ struct ScenarioChecker {
   // MARK: Healing
 
   private func checkHealing(_ verdict: inout ControlVerdict, loadEnd: UInt64) throws {
-    let healed = injector.healedAt ?? loadEnd
+    let healedAt = injector.healedAt ?? loadEnd
     let convergedAt = try waitUntilConverged()
     // Nodes cannot converge while clients write, so measure from the later of the heal and the end
     // of the load.
-    verdict.healNanoseconds = convergedAt.map { $0 - min(max(healed, loadEnd), $0) }
+    verdict.healNanoseconds = convergedAt.map { $0 - min(max(healedAt, loadEnd), $0) }
     let limit = scenario.convergence
     verdict.expectations.append(
       .init(
         "all nodes converge within \(text(limit.nanoseconds))",
         found: verdict.healNanoseconds.map(text) ?? "never",
         isMet: verdict.healNanoseconds.map { $0 <= limit.nanoseconds } ?? false))
-    let view = monitor.agreedAt.map { $0 - min(healed, $0) }
+    let agreementDelay = monitor.agreedAt.map { $0 - min(healedAt, $0) }
     verdict.expectations.append(
       .init(
         "one leader, all nodes alive, no partition within \(text(limit.nanoseconds)) of healing",
-        found: view.map(text) ?? "never", isMet: view.map { $0 <= limit.nanoseconds } ?? false))
+        found: agreementDelay.map(text) ?? "never", isMet: agreementDelay.map { $0 <= limit.nanoseconds } ?? false))
   }
 
   /// Waits until all nodes have the same lanes, rows, control plane state and view. Returns that
@@ -113,8 +113,8 @@ struct ScenarioChecker {
   }
 
   private func listConflicts(_ verdict: inout ControlVerdict) throws {
-    guard let first = members.first else { return }
-    let client = injector.target.client(first, .once)
+    guard let node = members.first else { return }
+    let client = injector.target.client(node, .once)
     for status in ["open", "resolved"] {
       try client.forEachPage(of: "conflicts", at: "/v1/conflicts?status=\(status)") { page in
         for entry in page {
@@ -150,8 +150,9 @@ struct ScenarioChecker {
         isMet: report.timelyRefused == 0))
   }
 
-  /// Whether every majority of voters intersects every quorum of validators. Of ten validators
-  /// three may be missing, which is a majority of five voters; a scratch swarm's hosts are both.
+  /// Whether every majority of voters intersects every quorum of validators. A quorum of ten
+  /// validators may omit three, which could be a majority of five voters. In a scratch swarm, every
+  /// host is both a voter and a validator.
   private var doQuorumsIntersect: Bool {
     let changesRoles = scenario.steps.contains {
       switch $0.fault {
@@ -190,18 +191,18 @@ struct ScenarioChecker {
 
   private func checkStorage(_ verdict: inout ControlVerdict) throws {
     let shutdown = try DrillShutdown(stopping: injector.cluster)
-    let bad = shutdown.uncleanExits.filter { !injector.removed.contains($0 - 1) }
+    let exits = shutdown.uncleanExits.filter { !injector.removed.contains($0 - 1) }
     verdict.expectations.append(
       .init(
         "no node exits unexpectedly",
-        found: bad.isEmpty ? "as expected" : "failed on nodes \(bad)", isMet: bad.isEmpty))
+        found: exits.isEmpty ? "as expected" : "failed on nodes \(exits)", isMet: exits.isEmpty))
     let findings = shutdown.findings
-    let first = findings.prefix(3).joined(separator: "; ")
+    let sample = findings.prefix(3).joined(separator: "; ")
     verdict.expectations.append(
       .init(
-        "the stored data of \(shutdown.verified) nodes is valid",
-        found: findings.isEmpty ? "as expected" : "\(findings.count) findings: \(first)",
-        isMet: findings.isEmpty && shutdown.verified == injector.ids.count))
+        "the stored data of \(shutdown.verifiedCount) nodes is valid",
+        found: findings.isEmpty ? "as expected" : "\(findings.count) findings: \(sample)",
+        isMet: findings.isEmpty && shutdown.verifiedCount == injector.ids.count))
   }
 
   private func text(_ nanoseconds: UInt64) -> String { "\(nanoseconds / 1_000_000) ms" }
@@ -233,7 +234,7 @@ struct ScenarioChecker {
       timeline.addPartition(span.groups, from: span.start, to: span.end)
     }
     timeline.questions = questions.records
-    for mark in injector.marks { timeline.addFault(mark.label, at: mark.at, node: mark.node) }
+    for event in injector.events { timeline.addFault(event.label, at: event.at, node: event.node) }
     timeline.addWrites(log.attempts)
     return timeline
   }

@@ -101,7 +101,7 @@ final class ScenarioDrill {
     defer { for group in [threads, watchers] { group.stop() } }
     let start = SystemClock.nanoseconds
     clients.start(in: threads)
-    questions.start(at: start, load: threads, watch: watchers)
+    questions.start(at: start, load: threads, pollers: watchers)
     try runSchedule(injector, monitor, from: start)
     threads.cancel()
     let end = SystemClock.nanoseconds

@@ -23,11 +23,11 @@ struct ScenarioLog: Sendable {
   var unexpected: [String] = []
 
   /// Records a write to a lane that has just ended; returns the response if it was acknowledged.
-  mutating func record(_ sent: NodeSelector.Outcome, _ tier: WriteTier, call: UInt64, node: Int?)
+  mutating func record(_ result: NodeSelector.Outcome, _ tier: WriteTier, call: UInt64, node: Int?)
     -> JSONValue?
   {
     let (outcome, reply): (WriteAttempt.Outcome, JSONValue?) =
-      switch sent {
+      switch result {
       case .response(let response): read(response, tier)
       case .refused: (.refused, nil)
       case .unknown: (.unknown, nil)

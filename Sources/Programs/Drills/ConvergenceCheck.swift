@@ -4,36 +4,36 @@ internal import ProgramKit
 
 /// A convergence test under continuing writes: all nodes agree on the leader and on liveness, and
 /// each has persisted everything that any node had when first queried.
-struct HealGoal {
+struct ConvergenceCheck {
   private let nodes: [(id: String, probe: APIClient)]
-  private var lanes: [JSONMember] = []
-  private var sampled: Set<String> = []
+  private var target: [JSONMember] = []
+  private var sampledNodes: Set<String> = []
 
   init(_ injector: FaultInjector) {
     nodes = injector.cluster.file.nodes.map { ($0.id, APIClient(probing: $0.api)) }
   }
 
   /// Queries every node, and returns whether they have converged.
-  mutating func isReached() -> Bool {
+  mutating func hasConverged() -> Bool {
     var frontiers: [[JSONMember]] = []
     for node in nodes {
       // An unresponsive node is queried again on the next call.
       guard let state = NodeState(querying: node.probe) else { continue }
-      if sampled.insert(node.id).inserted { raise(to: state.frontier) }
+      if sampledNodes.insert(node.id).inserted { advanceTarget(to: state.frontier) }
       frontiers.append(state.synced)
     }
     return frontiers.count == nodes.count
-      && frontiers.allSatisfy { NodeState.missing($0, of: lanes) == 0 }
+      && frontiers.allSatisfy { NodeState.missing($0, of: target) == 0 }
       && ControlView.agree(nodes.map { ($0.id, ControlView(querying: $0.probe)) })
   }
 
-  private mutating func raise(to frontier: [JSONMember]) {
+  private mutating func advanceTarget(to frontier: [JSONMember]) {
     for lane in frontier {
-      guard let index = lanes.firstIndex(where: { $0.key == lane.key }) else {
-        lanes.append(lane)
+      guard let index = target.firstIndex(where: { $0.key == lane.key }) else {
+        target.append(lane)
         continue
       }
-      if (lane.value.integer ?? 0) > (lanes[index].value.integer ?? 0) { lanes[index] = lane }
+      if (lane.value.integer ?? 0) > (target[index].value.integer ?? 0) { target[index] = lane }
     }
   }
 }
