@@ -53,7 +53,7 @@ import Testing
     for (number, decimals, expected) in [
       (0.25, 0, "0"), (2.5, 0, "3"), (0.05, 1, "0.1"), (1, 2, "1.00"), (12.3456, 3, "12.346"),
     ] {
-      let value = FigureValue.decimal(number, decimals)
+      let value = ReportValue.decimal(number, decimals)
       #expect(value.text == expected && text(value.json) == expected)
     }
   }

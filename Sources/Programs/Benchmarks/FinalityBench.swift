@@ -74,7 +74,7 @@ struct FinalityBench: Benchmark {
     if only ?? "life" == "life" { costs += try lifecycle.measureAnswers(context) }
     context.report(
       (latency?.json ?? [:]).appending([
-        "costs": FigureValue.rows(LifecycleBench.columns, costs).json
+        "costs": ReportValue.rows(LifecycleBench.columns, costs).json
       ]),
       (latency?.text(context.console) ?? "")
         + (costs.isEmpty ? "" : LifecycleBench.columns.table(of: costs).text(context.console)))

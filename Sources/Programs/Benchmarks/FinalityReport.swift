@@ -85,7 +85,7 @@ struct FinalityReport: Sendable {
     },
     ReportField("executedRoot", "with root #\n") { .text($0.end.rootText) },
     ReportField("loads") { cluster in
-      FigureValue(
+      ReportValue(
         .object(
           cluster.loads.map { JSONMember(key: $0.name, value: medians.json(of: $0.runs)) }))
     },
@@ -95,7 +95,7 @@ struct FinalityReport: Sendable {
     AnswerSettings.figures.map { $0.of(\.settings) } + DiskSync.figures.map { $0.of(\.sync) } + [
       ReportField("pacedPerSecond") { .number($0.pacedPerSecond) },
       ReportField("clusters") { .rows(clusters, $0.clusters) },
-      ReportField("regions") { FigureValue(RegionFigures.figures.json(of: $0.regions)) },
+      ReportField("regions") { ReportValue(RegionFigures.figures.json(of: $0.regions)) },
     ]
 
   /// Returns the human-readable report.

@@ -33,12 +33,12 @@ package struct RegionFigures: Sendable {
     ReportField("p99Milliseconds", "# ms (p99); ") { .number($0.p99Milliseconds) },
     ReportField("aimMilliseconds", "# ms\n") {
       let target = RegionBench.targetMilliseconds
-      return FigureValue(
+      return ReportValue(
         .number(target),
         ($0.medianMilliseconds < target ? "below" : "NOT below") + " the target of \(target)")
     },
     ReportField("violation", "#") {
-      FigureValue(.text($0.violation), $0.violation.map { "invariant violated: \($0)\n" } ?? "")
+      ReportValue(.text($0.violation), $0.violation.map { "invariant violated: \($0)\n" } ?? "")
     },
   ]
 }

@@ -61,7 +61,7 @@ struct SpreadBench: Benchmark {
     }
     let report: JSONValue = [
       "simulated": .bool(true), "nodes": .number(count), "seconds": .number(seconds),
-      "results": FigureValue.rows(Self.figures, results).json,
+      "results": ReportValue.rows(Self.figures, results).json,
     ]
     context.report(report, Self.figures.table(of: results).text(context.console))
     return results.allSatisfy { $0.violation == nil } ? ExitStatus.success : ExitStatus.failure

@@ -30,7 +30,7 @@ struct DemoInvocation {
   }
 
   private func run(_ panel: DemoPanel, _ questions: [DemoQuestion]) throws -> Int32 {
-    var signals = SignalWait()
+    var signals = SignalWaiter()
     signals.begin()
     let directory = try TemporaryDirectory.make("swarmoracle-demo")
     var keepsDirectory = true

@@ -15,7 +15,7 @@ private struct Accuracy: Sendable {
     ReportField("accuracy", "ACCURACY") { $0.correct.figure($0.color) },
     ReportField("interval", "95 % INTERVAL") {
       let bounds = [$0.correct.interval.lowerBound, $0.correct.interval.upperBound]
-      return FigureValue(
+      return ReportValue(
         .array(bounds.map { .fixedPoint(Int64($0), scale: 3) }), $0.correct.intervalText, $0.color)
     },
   ]
@@ -26,7 +26,7 @@ private struct Accuracy: Sendable {
       ReportField("id") { .text($0.agent?.id) },
       ReportField("node", "NODE", .left) {
         let index = $0.agent.map { $0.home + 1 }
-        return FigureValue(.number(index), index.map { "node-\($0)" } ?? "-")
+        return ReportValue(.number(index), index.map { "node-\($0)" } ?? "-")
       },
       ReportField("answered", "ANSWERED") { .number($0.answered, $0.color) },
     ] + accuracyFigures
@@ -40,19 +40,19 @@ private struct FinalNodeState: Sendable {
   let isEqual: Bool
 
   static let figures: [ReportField<FinalNodeState>] = [
-    ReportField("index", "NODE", .left) { FigureValue(.number($0.index), "node-\($0.index)") },
+    ReportField("index", "NODE", .left) { ReportValue(.number($0.index), "node-\($0.index)") },
     ReportField("bundles", "BUNDLES") { .number($0.state.bundles) },
     ReportField("operations", "OPERATIONS") { .number($0.state.operations) },
     ReportField("lanesRoot", "LANES ROOT", .left) {
-      FigureValue(.string($0.state.lanesRoot), String($0.state.lanesRoot.prefix(12)))
+      ReportValue(.string($0.state.lanesRoot), String($0.state.lanesRoot.prefix(12)))
     },
     ReportField("rowsDigest", "ROWS", .left) {
-      FigureValue(.string($0.state.rowsDigest), String($0.state.rowsDigest.prefix(12)))
+      ReportValue(.string($0.state.rowsDigest), String($0.state.rowsDigest.prefix(12)))
     },
     ReportField("executedHeight", "HEIGHT") { .number($0.view?.executedHeight) },
     ReportField("executedRoot", "LEDGER ROOT", .left) { .text($0.view?.rootText) },
     ReportField("equal", "EQUAL", .left) {
-      FigureValue(.bool($0.isEqual), $0.isEqual ? "yes" : "no", $0.isEqual ? .green : .red)
+      ReportValue(.bool($0.isEqual), $0.isEqual ? "yes" : "no", $0.isEqual ? .green : .red)
     },
   ]
 }
@@ -61,7 +61,7 @@ extension DemoReport {
   private static let throughputFigures: [ReportField<DemoReport>] = [
     ReportField("operations", "operations   # in ") { .number($0.operations) },
     ReportField("seconds", "# s, ") {
-      FigureValue(
+      ReportValue(
         .fixedPoint(Int64($0.milliseconds), scale: 3), Share.tenths($0.milliseconds / 100))
     },
     ReportField("operationsPerSecond", "# per second\n") {
@@ -73,7 +73,7 @@ extension DemoReport {
     ReportField("node", "outage       node-# killed with SIGKILL ") { .number($0.outage.node) },
     ReportField("question", "at question #, ") { .number($0.outage.question) },
     ReportField("killedMilliseconds", "# s into the run; ") {
-      FigureValue(
+      ReportValue(
         .number($0.outage.killedMilliseconds), Share.tenths($0.outage.killedMilliseconds / 100))
     },
     ReportField("downMilliseconds", "restarted after # ms, ") {
@@ -104,7 +104,7 @@ extension DemoReport {
 
   private static let checkFigures: [ReportField<DemoCheck>] = [
     ReportField("claim") { .text($0.claim) }, ReportField("holds") { .bool($0.holds) },
-    ReportField("faults") { FigureValue(.strings($0.faults)) },
+    ReportField("faults") { ReportValue(.strings($0.faults)) },
   ]
 
   private func accuracy(_ name: String, _ correct: Int, _ color: Console.Color? = nil) -> Accuracy {
@@ -138,15 +138,15 @@ extension DemoReport {
       ReportField("questions") { .number($0.verdicts.count) },
       ReportField("seed") { .number($0.settings.seed) },
       ReportField("agents") { .rows(Accuracy.figures, $0.agents) },
-      ReportField("equalVotes") { FigureValue(Accuracy.accuracyFigures.json(of: $0.equalVotes)) },
-      ReportField("swarm") { FigureValue(Accuracy.accuracyFigures.json(of: $0.swarm)) },
+      ReportField("equalVotes") { ReportValue(Accuracy.accuracyFigures.json(of: $0.equalVotes)) },
+      ReportField("swarm") { ReportValue(Accuracy.accuracyFigures.json(of: $0.swarm)) },
       ReportField("gain") {
         .fixedPoint(
           Int64($0.share($0.swarmCorrect).permille - $0.share($0.pluralityCorrect).permille), 3)
       },
       ReportField("nodes") { .rows(FinalNodeState.figures, $0.nodes) },
     ] + throughputFigures + [
-      ReportField("outage") { FigureValue(outageFigures.json(of: $0)) },
+      ReportField("outage") { ReportValue(outageFigures.json(of: $0)) },
       ReportField("checks") { .rows(checkFigures, $0.checks) },
       ReportField("verdicts") { .rows($0.verdictFigures, $0.verdicts) },
     ]
@@ -174,7 +174,7 @@ extension DemoReport {
 
 extension Share {
   /// Formats the share as a report value.
-  func figure(_ color: Console.Color? = nil) -> FigureValue {
-    FigureValue(.fixedPoint(Int64(permille), scale: 3), "\(self)", color)
+  func figure(_ color: Console.Color? = nil) -> ReportValue {
+    ReportValue(.fixedPoint(Int64(permille), scale: 3), "\(self)", color)
   }
 }

@@ -20,7 +20,7 @@ struct ConvergenceCheck {
       // An unresponsive node is queried again on the next call.
       guard let state = NodeState(querying: node.probe) else { continue }
       if sampledNodes.insert(node.id).inserted { advanceTarget(to: state.frontier) }
-      frontiers.append(state.synced)
+      frontiers.append(state.syncedFrontier)
     }
     return frontiers.count == nodes.count
       && frontiers.allSatisfy { NodeState.missing($0, of: target) == 0 }

@@ -54,7 +54,7 @@ struct DrillContext {
   let directory: String
   let launcher: NodeLauncher
   let console: Console
-  let signals: SignalWait
+  let signals: SignalWaiter
 
   /// Creates the directory, runs `body`, and removes the directory.
   static func with<Value>(
@@ -72,7 +72,7 @@ struct DrillContext {
       directory = try TemporaryDirectory.make("swarmoracle-drill")
     }
     defer { TemporaryDirectory.remove(directory, console) }
-    var signals = SignalWait()
+    var signals = SignalWaiter()
     signals.begin()
     return try body(
       DrillContext(directory: directory, launcher: launcher, console: console, signals: signals))

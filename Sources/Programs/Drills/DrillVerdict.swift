@@ -18,7 +18,7 @@ struct DrillVerdict {
   }
 
   /// Adds a metric; one without a label appears only in JSON.
-  mutating func add(_ key: String, _ value: FigureValue, _ label: String? = nil) {
+  mutating func add(_ key: String, _ value: ReportValue, _ label: String? = nil) {
     metrics.append(ReportField(key, label) { _ in value })
   }
 

@@ -83,7 +83,7 @@ struct HealDrill: Drill {
     busyThreads = options.integer(
       "busy", "number of busy threads", in: 0...1_000,
       default: 2 * max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN))),
-      described: "twice the number of CPUs")
+      defaultText: "twice the number of CPUs")
     limitMilliseconds = options.milliseconds("limit", "time limit for recovery", default: 5_000)
   }
 
@@ -109,7 +109,7 @@ struct HealDrill: Drill {
     var verdict = DrillVerdict()
     evaluate(rounds, &verdict)
     verdict.add(
-      "longestTurnMicroseconds", FigureValue(.number(longestTurn), "\(longestTurn / 1_000)"),
+      "longestTurnMicroseconds", ReportValue(.number(longestTurn), "\(longestTurn / 1_000)"),
       "longest event loop iteration, ms")
     writers.finish(&verdict)
     let log = otherClients.log.value
@@ -126,7 +126,7 @@ struct HealDrill: Drill {
       verdict.require(
         worst <= limitMilliseconds, else: "\(round.text); the limit is \(limitMilliseconds) ms")
     }
-    func worst(_ time: (Round) -> Int?) -> FigureValue {
+    func worst(_ time: (Round) -> Int?) -> ReportValue {
       .number(rounds.map(time).contains(nil) ? nil : rounds.compactMap(time).max(), none: "never")
     }
     verdict.add("nodes", .number(nodes))
@@ -142,7 +142,7 @@ struct HealDrill: Drill {
   /// Injects and heals one round's faults, and returns the killed node, which stays down. Roles
   /// rotate between nodes, and every other round kills the leader.
   private func injectFaults(
-    _ number: Int, _ longestTurn: inout Int, _ injector: FaultInjector, _ signals: SignalWait
+    _ number: Int, _ longestTurn: inout Int, _ injector: FaultInjector, _ signals: SignalWaiter
   ) throws -> Int {
     let ring = (0..<nodes).map { (number + $0) % nodes }
     partition([[ring[0]], Array(ring.dropFirst())], injector)
@@ -170,7 +170,7 @@ struct HealDrill: Drill {
   }
 
   /// Waits for `milliseconds`, and until every running node has applied the link faults.
-  private func hold(_ milliseconds: Int, _ injector: FaultInjector, _ signals: SignalWait) throws {
+  private func hold(_ milliseconds: Int, _ injector: FaultInjector, _ signals: SignalWaiter) throws {
     let end = SystemClock.milliseconds + milliseconds
     try signals.wait(
       for: "every node to detect the partition", milliseconds: Self.timeoutMilliseconds
@@ -186,7 +186,7 @@ struct HealDrill: Drill {
   /// each are final.
   private func recover(
     _ index: Int, _ victim: Int, _ injector: FaultInjector, _ writers: FinalWriters,
-    _ signals: SignalWait
+    _ signals: SignalWaiter
   ) throws -> Round {
     var round = Round(number: index + 1, victim: victim + 1)
     let start = SystemClock.milliseconds

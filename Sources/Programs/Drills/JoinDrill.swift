@@ -46,11 +46,11 @@ struct JoinDrill: Drill {
 
   private static let columns: [ReportField<Join>] = [
     ReportField("way", "NEW NODE", .left) {
-      FigureValue(.string($0.method.rawValue), "by \($0.method.rawValue)")
+      ReportValue(.string($0.method.rawValue), "by \($0.method.rawValue)")
     },
     ReportField("milliseconds", "CONVERGED, ms") { .number($0.milliseconds) },
     ReportField("snapshotHeight", "FROM", .left) {
-      FigureValue(
+      ReportValue(
         .number($0.snapshotHeight),
         $0.snapshotHeight.map { "a snapshot at height \($0), and later blocks" }
           ?? "every bundle and block")
@@ -144,7 +144,7 @@ struct JoinDrill: Drill {
     verdict.add("root", .text(settlement.views[0].rootText), "root #, ")
     let time = SystemClock.milliseconds - start
     verdict.add(
-      "loadMilliseconds", FigureValue(.number(time), "\(time / 1_000)"), "loaded in # s\n")
+      "loadMilliseconds", ReportValue(.number(time), "\(time / 1_000)"), "loaded in # s\n")
   }
 
   // MARK: Joining

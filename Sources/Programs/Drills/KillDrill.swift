@@ -115,8 +115,8 @@ struct KillDrill: Drill {
     verdict.add("kills", .number(kills), "kills")
     verdict.add("clients", .number(clients))
     verdict.add("seed", .number(seed))
-    verdict.add("quorum", FigureValue(Self.tiers.json(of: quorum)))
-    verdict.add("local", FigureValue(Self.tiers.json(of: local)))
+    verdict.add("quorum", ReportValue(Self.tiers.json(of: quorum)))
+    verdict.add("local", ReportValue(Self.tiers.json(of: local)))
   }
 
   private func checkResponses(_ writers: AnswerWriters, _ verdict: inout DrillVerdict) {

@@ -67,7 +67,7 @@ struct BenchContext: Sendable {
   func withCluster<Value: Sendable>(
     of nodes: Int, _ measure: @escaping @Sendable (LocalCluster) throws -> Value
   ) throws -> Value {
-    var signals = SignalWait()
+    var signals = SignalWaiter()
     signals.begin()
     return try TemporaryDirectory.with("swarmoracle-bench", console) { directory in
       var cluster = try LocalCluster(
@@ -123,6 +123,6 @@ extension JSONValue {
 
   /// Returns a number rounded to `decimals` places.
   static func rounded(_ number: Double, _ decimals: Int) -> JSONValue {
-    FigureValue.decimal(number, decimals).json
+    ReportValue.decimal(number, decimals).json
   }
 }

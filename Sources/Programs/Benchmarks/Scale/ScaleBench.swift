@@ -67,7 +67,7 @@ struct ScaleBench: Benchmark {
         try Self.save(points, in: directory)
       }
     }
-    let rows = FigureValue.rows(ScalePoint.figures, points).json
+    let rows = ReportValue.rows(ScalePoint.figures, points).json
     context.report(
       DiskSync.figures.json(of: sync).appending(["points": rows]),
       ScalePoint.figures.table(of: points).text(context.console) + DiskSync.figures.prose(of: sync))

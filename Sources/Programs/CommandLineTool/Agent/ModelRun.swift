@@ -64,7 +64,7 @@ struct ModelRun {
 
   /// Runs all agents; returns the exit status.
   func run() throws -> Int32 {
-    var signals = SignalWait()
+    var signals = SignalWaiter()
     signals.begin()
     let (report, isOnce) = (report, isOnce)
     let panel = agents.map { settings in

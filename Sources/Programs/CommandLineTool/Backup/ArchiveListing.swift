@@ -10,10 +10,10 @@ struct ArchiveListing {
     let archive: ArchiveSummary
     let previous: ArchiveSummary?
 
-    var predecessor: FigureValue {
+    var predecessor: ReportValue {
       guard let link = archive.header.previous else { return .text(nil) }
       if let previous { return .text(previous.path) }
-      return FigureValue(.null, "missing, up to height \(link.height)", .red)
+      return ReportValue(.null, "missing, up to height \(link.height)", .red)
     }
   }
 
@@ -27,10 +27,10 @@ struct ArchiveListing {
     ReportField("height", "UP TO HEIGHT") { .number($0.archive.link.height) },
     ReportField("bytes", "MB") {
       let tenths = ($0.archive.bytes + 50_000) / 100_000
-      return FigureValue(.number($0.archive.bytes), "\(tenths / 10).\(tenths % 10)")
+      return ReportValue(.number($0.archive.bytes), "\(tenths / 10).\(tenths % 10)")
     },
     ReportField("isSealed", "ENCRYPTED", .left) {
-      FigureValue(.bool($0.archive.isEncrypted), $0.archive.isEncrypted ? "yes" : "-")
+      ReportValue(.bool($0.archive.isEncrypted), $0.archive.isEncrypted ? "yes" : "-")
     },
     ReportField("texts", "TEXTS") { .number($0.archive.inventory?.contents) },
     ReportField("keys", "KEYS") { .number($0.archive.inventory?.keys) },

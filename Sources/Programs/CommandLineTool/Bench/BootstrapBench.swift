@@ -89,18 +89,18 @@ enum BootstrapBench {
       seconds($0.exportNanoseconds)
     },
     ReportField("equal", "Roots and live tables are #.\n") {
-      FigureValue(.bool($0.isEqual), $0.isEqual ? "equal" : "NOT equal")
+      ReportValue(.bool($0.isEqual), $0.isEqual ? "equal" : "NOT equal")
     },
   ]
 
-  private static func seconds(_ nanoseconds: UInt64) -> FigureValue {
-    FigureValue(
+  private static func seconds(_ nanoseconds: UInt64) -> ReportValue {
+    ReportValue(
       .number(nanoseconds / 1_000_000),
       "\(nanoseconds / 1_000_000_000).\(nanoseconds % 1_000_000_000 / 100_000_000)")
   }
 
-  private static func megabytes(_ bytes: UInt64) -> FigureValue {
-    FigureValue(.number(bytes), "\(bytes / 1_000_000)")
+  private static func megabytes(_ bytes: UInt64) -> ReportValue {
+    ReportValue(.number(bytes), "\(bytes / 1_000_000)")
   }
 
   private static func text(

@@ -40,7 +40,7 @@ struct CPUSpeed: Sendable {
     [
       "processors": .number(cpuCount), "signatureChecksPerSecond": .number(verificationsPerSecond),
       "hashBytesPerSecond": .number(hashBytesPerSecond),
-      "stretch": FigureValue.decimal(slowdown, 1).json,
+      "stretch": ReportValue.decimal(slowdown, 1).json,
     ]
   }
 

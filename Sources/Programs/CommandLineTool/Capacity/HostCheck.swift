@@ -131,7 +131,7 @@ struct HostCheck {
     if cpu.slowdown > HostCheck.slowdownMax {
       findings.append(
         "other processes compete for the CPUs: work takes "
-          + "\(FigureValue.decimal(cpu.slowdown, 1).text) times as long as on an idle host; "
+          + "\(ReportValue.decimal(cpu.slowdown, 1).text) times as long as on an idle host; "
           + "stop them, or expect the times below")
     }
     return CheckResult(

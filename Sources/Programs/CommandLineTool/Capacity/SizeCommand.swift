@@ -49,7 +49,7 @@ enum SizeCommand {
             JSONMember(key: "node", value: figures.json(of: node)),
             JSONMember(key: "cluster", value: figures.json(of: cluster)),
             JSONMember(
-              key: "startSeconds", value: FigureValue.decimal(estimate.startSeconds, 1).json),
+              key: "startSeconds", value: ReportValue.decimal(estimate.startSeconds, 1).json),
             JSONMember(key: "limits", value: .array(limits.map(\.json))),
           ]))
       return ExitStatus.success

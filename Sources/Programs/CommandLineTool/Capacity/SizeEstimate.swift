@@ -95,9 +95,9 @@ struct SizeColumn: Sendable {
   let growth: Double
   let count: Double
 
-  func bytes(_ perReplica: Double) -> FigureValue {
+  func bytes(_ perReplica: Double) -> ReportValue {
     let sum = perReplica * count
-    return FigureValue(.number(Int64(exactly: sum.rounded())), SizeText.bytes(sum))
+    return ReportValue(.number(Int64(exactly: sum.rounded())), SizeText.bytes(sum))
   }
 
   static func figures(historyDays: Int) -> [ReportField<SizeColumn>] {
@@ -135,14 +135,14 @@ enum SizeText {
       units.removeFirst()
     }
     let omitsDecimal = number >= 9.95 || units.first == "B"
-    return "\(FigureValue.decimal(number, omitsDecimal ? 0 : 1).text) \(units.first ?? "")"
+    return "\(ReportValue.decimal(number, omitsDecimal ? 0 : 1).text) \(units.first ?? "")"
   }
 
   /// Formats seconds, or minutes from two minutes on.
   static func time(seconds: Double) -> String {
     let isLong = seconds >= 120
     let number = isLong ? seconds / 60 : seconds
-    return "\(FigureValue.decimal(number, number < 10 ? 1 : 0).text) \(isLong ? "min" : "s")"
+    return "\(ReportValue.decimal(number, number < 10 ? 1 : 0).text) \(isLong ? "min" : "s")"
   }
 
   /// Formats days, or years for long durations.

@@ -26,7 +26,7 @@ package enum ClusterFaultCommands {
       examples: [Subcommand.Example("cluster pause 2 --for 5s", "simulate a long stall")]
     ) { arguments, console in
       let length = try arguments.value("for").map { try duration($0, "--for") }
-      var signals = SignalWait()
+      var signals = SignalWaiter()
       if length != nil { signals.begin() }
       let (cluster, index) = try openNode(arguments, launcher)
       guard try cluster.process(index).send(SIGSTOP) else {

@@ -44,7 +44,7 @@ struct ClusterUp {
   }
 
   func run() throws -> Int32 {
-    var signals = SignalWait()
+    var signals = SignalWaiter()
     if !isDetached { signals.begin() }
     let (cluster, areReady) = try start()
     if createsEnvironments { try SwarmCreation.createEnvironments(in: cluster, console) }
@@ -211,7 +211,7 @@ struct ClusterUp {
   }
 
   /// Waits for Ctrl-C and reports nodes that exit meanwhile; also returns when none is left.
-  private func watch(_ signals: SignalWait) throws {
+  private func watch(_ signals: SignalWaiter) throws {
     var emptyRounds = 0
     while emptyRounds < 3 {
       switch signals.wait(milliseconds: 1_000) {

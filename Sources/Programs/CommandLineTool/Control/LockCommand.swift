@@ -51,7 +51,7 @@ enum LockCommand {
     let ttl = try arguments.milliseconds("ttl", in: ArgumentList.leaseMilliseconds) ?? 15_000
     let timeout = try arguments.milliseconds("timeout", in: 0...86_400_000)
     let target = try ControlTarget(arguments)
-    var signals = SignalWait()
+    var signals = SignalWaiter()
     signals.begin(hangUp: !ignoresHangUp)
     // A signal cancels the wait for the lock, but never the request that releases it.
     let waiting = Monitor((isOver: false, signal: Int32(0)))
@@ -93,7 +93,7 @@ enum LockCommand {
   }
 
   private static func hold(
-    _ lock: HeldLock, _ name: String, _ arguments: ArgumentList, _ signals: SignalWait,
+    _ lock: HeldLock, _ name: String, _ arguments: ArgumentList, _ signals: SignalWaiter,
     _ console: Console
   ) throws -> Int32 {
     console.write(
@@ -110,7 +110,7 @@ enum LockCommand {
   /// Runs the command in our process group, so that it can use the terminal. Returns once it has
   /// ended, along with every descendant to which a signal was forwarded.
   private static func supervise(
-    _ command: [String], _ lock: HeldLock, _ name: String, _ signals: SignalWait
+    _ command: [String], _ lock: HeldLock, _ name: String, _ signals: SignalWaiter
   ) throws -> Int32 {
     var launch = ProcessLaunch(
       program: command[0], arguments: Array(command.dropFirst()), input: .inherited,

@@ -54,7 +54,7 @@ struct PanelAccuracy {
   private static func columns(_ title: String) -> [ReportField<Tally>] {
     [
       ReportField("name", title, .left) {
-        FigureValue(.string($0.name), ScreenText.sanitized($0.name))
+        ReportValue(.string($0.name), ScreenText.sanitized($0.name))
       },
       ReportField("questions", "QUESTIONS") { .number($0.questions) },
       ReportField("correct", "CORRECT") { .number($0.correct) },
@@ -89,8 +89,8 @@ struct PanelAccuracy {
   private var json: JSONValue {
     [
       "panel": Self.columns("").json(of: panel),
-      "members": FigureValue.rows(Self.memberColumns, members).json,
-      "agreement": FigureValue.rows(Self.columns(""), agreement).json,
+      "members": ReportValue.rows(Self.memberColumns, members).json,
+      "agreement": ReportValue.rows(Self.columns(""), agreement).json,
     ]
   }
 

@@ -95,7 +95,7 @@ struct PanelUp {
     try probe()
     try Files.makeDirectory(home.root + "/panels")
     try Files.makeDirectory(home.path, mode: 0o700)
-    var signals = SignalWait()
+    var signals = SignalWaiter()
     if arguments.has("foreground") { signals.begin() }
     let process = try start()
     guard arguments.has("foreground") else { return ExitStatus.success }

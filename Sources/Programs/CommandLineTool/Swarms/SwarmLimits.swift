@@ -61,7 +61,7 @@ enum SwarmLimits {
 
   static func text(bytes: Int64) -> String {
     let power = min((63 - max(bytes, 1).leadingZeroBitCount) / 10, 4)
-    return FigureValue.decimal(Double(bytes) / Double(1 << (10 * power)), min(power, 1)).text
+    return ReportValue.decimal(Double(bytes) / Double(1 << (10 * power)), min(power, 1)).text
       + [" B", " KiB", " MiB", " GiB", " TiB"][power]
   }
 }

@@ -29,7 +29,7 @@ enum TopCommand {
       return try printOnce(&poller, arguments, console)
     }
     defer { terminal.restore() }
-    var signals = SignalWait()
+    var signals = SignalWaiter()
     signals.begin()
     var samples: [ClusterSample] = []
     repeat {
@@ -50,7 +50,7 @@ enum TopCommand {
 
   /// Waits until the next refresh; returns true if a quit key or a signal arrives first.
   private static func waitForQuit(
-    before due: Int, _ terminal: Terminal, _ signals: SignalWait
+    before due: Int, _ terminal: Terminal, _ signals: SignalWaiter
   ) -> Bool {
     repeat {
       let timeout = max(0, min(100, due - SystemClock.milliseconds))

@@ -66,7 +66,7 @@ struct TopMember {
     ReportField("node", "NODE", .left) { .text($0.name) },
     ReportField("apiAddress") { .text($0.address) },
     ReportField("state", "STATE", .left) {
-      FigureValue(
+      ReportValue(
         .string($0.state), $0.state == "cut off" ? "unreachable" : $0.state,
         $0.isAlive ? .green : .red)
     },

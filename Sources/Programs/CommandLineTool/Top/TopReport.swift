@@ -115,7 +115,7 @@ package struct TopReport {
       ReportField("openQuestions", "# open questions from the last hour") { report in
         let list = report.now.questions
         guard let count = list?["questions"]?.array?.count else { return .text(nil) }
-        return FigureValue(.number(count), list?["next"]?.string == nil ? "\(count)" : "\(count)+")
+        return ReportValue(.number(count), list?["next"]?.string == nil ? "\(count)" : "\(count)+")
       },
       ReportField("activeAgents", ", # active agents") { .number($0.total("active_agents_total")) },
       ReportField("sockets", ", # WebSockets") { .number($0.total("swarmoracle_sockets")) },

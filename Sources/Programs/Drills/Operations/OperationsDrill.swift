@@ -47,7 +47,7 @@ struct OperationsDrill: Drill {
       .text($0.plan?.procedure.rawValue ?? "key rotation")
     },
     ReportField("load", "LOAD", .left) {
-      FigureValue(.bool($0.plan?.isLoaded != false), $0.plan?.isLoaded != false ? "yes" : "idle")
+      ReportValue(.bool($0.plan?.isLoaded != false), $0.plan?.isLoaded != false ? "yes" : "idle")
     },
     ReportField("fault", "FAULT", .left) {
       .text($0.plan == nil ? "crash" : $0.plan?.disturbance?.kind.description, none: "none")
@@ -116,8 +116,8 @@ struct OperationsDrill: Drill {
     verdict.add("seed", .number(plan.seed), "seed")
     verdict.add("nodes", .number(nodes), "initial nodes")
     verdict.addTable("episodes", episodes, Self.columns)
-    verdict.add("sequence", FigureValue(.strings(sequence)))
-    verdict.add("troubles", FigureValue(.strings(conditions)))
+    verdict.add("sequence", ReportValue(.strings(sequence)))
+    verdict.add("troubles", ReportValue(.strings(conditions)))
     let command =
       "\(ThisProgram.name) drill operations \(plan.arguments(through: count))"
       + (isEncrypted ? " --encrypt" : "")

@@ -44,7 +44,7 @@ final class QuestionClients: Sendable {
 
   /// Waits until the questions have settled on `nodes`, which must agree, and reads which answers
   /// count.
-  func finish(at nodes: [Int], _ signals: SignalWait) throws {
+  func finish(at nodes: [Int], _ signals: SignalWaiter) throws {
     let readers = nodes.map {
       clients.target.client($0, .untilConfirmed(attemptTimeoutMilliseconds: 5_000))
     }

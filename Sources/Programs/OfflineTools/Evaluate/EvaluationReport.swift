@@ -7,7 +7,7 @@ extension Evaluation {
     ReportField("agents", "# agents, ") { .number($0.crowd.agentCount) },
     ReportField("answers", "# answers, ") { .number($0.crowd.answerCount) },
     ReportField("choices", "#\n") {
-      FigureValue(
+      ReportValue(
         .number($0.crowd.choiceCount),
         $0.crowd.choiceCount.map { "\($0) choices" } ?? "open-ended questions")
     },
@@ -23,8 +23,8 @@ extension Evaluation {
     ) -> ReportField<Entry> {
       ReportField(key, label) { entry in
         let ratio = read(entry)
-        let percent = FigureValue.decimal(ratio.map { $0 * 100 }, 1).text
-        return FigureValue(FigureValue.decimal(ratio, 4).json, ratio == nil ? "-" : "\(percent) %")
+        let percent = ReportValue.decimal(ratio.map { $0 * 100 }, 1).text
+        return ReportValue(ReportValue.decimal(ratio, 4).json, ratio == nil ? "-" : "\(percent) %")
       }
     }
     let hasColluders = entries.contains { $0.attackedAccuracy != nil }
@@ -32,9 +32,9 @@ extension Evaluation {
       ReportField("name", "RULE", .left) { .text($0.rule) },
       ratio("accuracy", "ACCURACY") { $0.quality?.accuracy },
       ReportField("brier", "BRIER") {
-        FigureValue(
-          FigureValue.decimal($0.quality?.brier, 4).json,
-          FigureValue.decimal($0.quality?.brier, 3).text)
+        ReportValue(
+          ReportValue.decimal($0.quality?.brier, 4).json,
+          ReportValue.decimal($0.quality?.brier, 3).text)
       },
       ratio("coverage", "COVERAGE AT \(settings.precisionPercent) %") { $0.quality?.coverage },
       ratio("accuracyUnderAttack", hasColluders ? "ACCURACY UNDER ATTACK" : nil) {
@@ -68,10 +68,10 @@ extension Evaluation {
       let fields =
         [question.name, "\(question.answers.count)", cells[0].text]
         + [
-          FigureValue.decimal(cells[0].millionths, 4).text,
+          ReportValue.decimal(cells[0].millionths, 4).text,
           cells[0].millionths * 3 > 2 ? "yes" : "no",
         ]
-        + [cells[1].text, FigureValue.decimal(cells[1].millionths, 4).text]
+        + [cells[1].text, ReportValue.decimal(cells[1].millionths, 4).text]
         + [question.truth.map { crowd.labelTexts[$0] } ?? ""]
       lines.append(fields.map(Evaluation.field).joined(separator: ","))
     }

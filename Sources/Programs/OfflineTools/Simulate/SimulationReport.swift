@@ -38,11 +38,11 @@ struct SimulationReport: Sendable {
     ReportField("passed") { .bool($0.isPassed) },
     ReportField("seeds", "#, ") {
       let count = $0.verdicts.count
-      return FigureValue(.number(count), count == 1 ? "1 seed" : "\(count) seeds")
+      return ReportValue(.number(count), count == 1 ? "1 seed" : "\(count) seeds")
     },
     ReportField("violations", "# violations\n") { .number($0.failedRuns.count) },
     ReportField("virtualMilliseconds", "     # virtual seconds ") {
-      FigureValue(
+      ReportValue(
         .number($0.simulatedNanoseconds / 1_000_000),
         "\($0.simulatedNanoseconds / 1_000_000_000)")
     },
@@ -52,10 +52,10 @@ struct SimulationReport: Sendable {
     },
     ReportField("probes") { report in
       let probes = report.probes
-      return FigureValue(
+      return ReportValue(
         .object(Probe.allCases.map { JSONMember(key: $0.rawValue, value: .number(probes[$0])) }))
     },
-    ReportField("runs") { report in FigureValue(.array(report.verdicts.map(report.json))) },
+    ReportField("runs") { report in ReportValue(.array(report.verdicts.map(report.json))) },
   ]
 
   /// A count of one run or the sum over several.
@@ -87,8 +87,8 @@ struct SimulationReport: Sendable {
     ]
 
   /// Formats a duration: milliseconds in JSON, seconds in text.
-  private static func time(_ nanoseconds: UInt64) -> FigureValue {
-    FigureValue(.number(nanoseconds / 1_000_000), seconds(nanoseconds))
+  private static func time(_ nanoseconds: UInt64) -> ReportValue {
+    ReportValue(.number(nanoseconds / 1_000_000), seconds(nanoseconds))
   }
 
   private static func seconds(_ nanoseconds: UInt64) -> String {

@@ -21,9 +21,9 @@ package struct ProgramOutput: Equatable, Sendable {
     guard let first = lines.firstIndex(where: { !ProgramOutput.isBlank($0) }) else {
       throw .malformed("the output is empty")
     }
-    if let (json, isWhole) = try ProgramOutput.object(in: lines, from: first) {
+    if let (json, isLeading) = try ProgramOutput.object(in: lines, from: first) {
       let answer = try ProgramOutput.answer(json)
-      if isWhole || answer != nil {
+      if isLeading || answer != nil {
         unknownFields = (json.object ?? []).map(\.key).filter {
           !ProgramOutput.knownFields.contains($0)
         }
@@ -60,13 +60,13 @@ package struct ProgramOutput: Equatable, Sendable {
   ) throws(ProgramFault) -> (JSONValue, isComplete: Bool)? {
     guard let start = lines.firstIndex(where: { $0.drop(while: \.isWhitespace).first == "{" })
     else { return nil }
-    let isWhole = start == first
+    let isLeading = start == first
     let end = lines.lastIndex { line in line.last(where: { !$0.isWhitespace }) == "}" } ?? start
     let text = lines[start...max(start, end)].joined(separator: "\n")
     do throws(JSONError) {
-      return (try JSONValue.parse(Array(text.utf8)), isWhole)
+      return (try JSONValue.parse(Array(text.utf8)), isLeading)
     } catch {
-      guard isWhole else { return nil }
+      guard isLeading else { return nil }
       throw .malformed("\(error)")
     }
   }

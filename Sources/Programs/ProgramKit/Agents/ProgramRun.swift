@@ -44,13 +44,13 @@ final class ProgramRun {
   private(set) var result: Result<[UInt8], ProgramFault>?
   private let limits: ProgramLimits
   private var process: pid_t = 0
-  private var unwritten: ArraySlice<UInt8>
-  private var collected: [UInt8] = []
+  private var pendingInput: ArraySlice<UInt8>
+  private var outputBytes: [UInt8] = []
 
   /// Starts a program.
   init(_ program: [String], input bytes: [UInt8], limits: ProgramLimits) {
     precondition(!program.isEmpty, "a run of no program")
-    unwritten = bytes[...]
+    pendingInput = bytes[...]
     self.limits = limits
     deadlineMilliseconds = SystemClock.milliseconds + limits.timeoutMilliseconds
     do {
@@ -100,10 +100,10 @@ final class ProgramRun {
 
   private func writeInput() {
     while input >= 0 {
-      if unwritten.isEmpty { return closeInput() }
-      let count = unwritten.withUnsafeBytes { write(input, $0.baseAddress, $0.count) }
+      if pendingInput.isEmpty { return closeInput() }
+      let count = pendingInput.withUnsafeBytes { write(input, $0.baseAddress, $0.count) }
       if count > 0 {
-        unwritten = unwritten.dropFirst(count)
+        pendingInput = pendingInput.dropFirst(count)
       } else if errno != EINTR {
         // A program need not read its input: a closed pipe is not a failure.
         if errno != EAGAIN { closeInput() }
@@ -117,8 +117,8 @@ final class ProgramRun {
     while output >= 0 {
       let count = read(output, &chunk, chunk.count)
       if count > 0 {
-        collected.append(contentsOf: chunk[..<count])
-        if collected.count > limits.outputBytesMax {
+        outputBytes.append(contentsOf: chunk[..<count])
+        if outputBytes.count > limits.outputBytesMax {
           return fail(.tooMuchOutput(bytesMax: limits.outputBytesMax))
         }
       } else if count == 0 || errno != EAGAIN && errno != EINTR {
@@ -141,7 +141,7 @@ final class ProgramRun {
     } else if status >> 8 & 0xff != 0 {
       result = .failure(.exited(status: status >> 8 & 0xff))
     } else {
-      result = .success(collected)
+      result = .success(outputBytes)
     }
   }
 
@@ -204,34 +204,34 @@ package struct ProgramPool: Sendable {
     return try result.get()
   }
 
-  /// Runs the program once per input, and passes each result to `finished` with the input's index
-  /// as soon as it is available. If `finished` throws, the remaining runs are killed. `resize`
+  /// Runs the program once per input, and passes each result to `onResult` with the input's index
+  /// as soon as it is available. If `onResult` throws, the remaining runs are killed. `resize`
   /// receives the number of unfinished inputs at least once a second and returns the concurrency
   /// limit; surplus runs finish.
   package func run(
     _ inputs: [[UInt8]], resize: ((Int) -> Int)? = nil,
-    finished: (Int, Result<[UInt8], ProgramFault>) throws -> Void
+    onResult: (Int, Result<[UInt8], ProgramFault>) throws -> Void
   ) rethrows {
     // Writing to a closed pipe must return an error instead of killing this process.
     signal(SIGPIPE, SIG_IGN)
-    var running: [(index: Int, run: ProgramRun)] = []
+    var activeRuns: [(index: Int, run: ProgramRun)] = []
     var next = 0
     var exitPollInterval = 1
-    while next < inputs.count || !running.isEmpty {
-      let concurrency = resize?(running.count + inputs.count - next) ?? concurrency
-      while next < inputs.count && running.count < concurrency {
-        running.append((next, ProgramRun(program, input: inputs[next], limits: limits)))
+    while next < inputs.count || !activeRuns.isEmpty {
+      let concurrency = resize?(activeRuns.count + inputs.count - next) ?? concurrency
+      while next < inputs.count && activeRuns.count < concurrency {
+        activeRuns.append((next, ProgramRun(program, input: inputs[next], limits: limits)))
         next += 1
       }
-      for entry in running { entry.run.advance() }
-      let ended = running.filter { $0.run.result != nil }
-      running.removeAll { $0.run.result != nil }
-      for entry in ended {
+      for entry in activeRuns { entry.run.advance() }
+      let finishedRuns = activeRuns.filter { $0.run.result != nil }
+      activeRuns.removeAll { $0.run.result != nil }
+      for entry in finishedRuns {
         guard let result = entry.run.result else { continue }
-        try finished(entry.index, result)
+        try onResult(entry.index, result)
       }
-      if ended.isEmpty {
-        wait(running.map(\.run), exitPollInterval)
+      if finishedRuns.isEmpty {
+        wait(activeRuns.map(\.run), exitPollInterval)
         exitPollInterval = min(exitPollInterval * 2, 20)
       } else {
         exitPollInterval = 1
@@ -242,17 +242,17 @@ package struct ProgramPool: Sendable {
   /// Waits for a stream or the next deadline. A process that has closed stdout is polled every few
   /// milliseconds until it exits.
   private func wait(_ runs: [ProgramRun], _ exitPollInterval: Int) {
-    var polled: [pollfd] = []
+    var descriptors: [pollfd] = []
     var deadline = Int.max
     for run in runs {
       deadline = min(deadline, run.deadlineMilliseconds)
-      if run.input >= 0 { polled.append(pollfd(fd: run.input, events: Int16(POLLOUT), revents: 0)) }
+      if run.input >= 0 { descriptors.append(pollfd(fd: run.input, events: Int16(POLLOUT), revents: 0)) }
       if run.output >= 0 {
-        polled.append(pollfd(fd: run.output, events: Int16(POLLIN), revents: 0))
+        descriptors.append(pollfd(fd: run.output, events: Int16(POLLIN), revents: 0))
       }
     }
     var timeout = max(0, deadline - SystemClock.milliseconds)
     if runs.contains(where: \.isExiting) { timeout = min(timeout, exitPollInterval) }
-    poll(&polled, nfds_t(polled.count), Int32(min(timeout, 1_000)))
+    poll(&descriptors, nfds_t(descriptors.count), Int32(min(timeout, 1_000)))
   }
 }

@@ -40,8 +40,8 @@ package final class QuestionClient {
   private let settings: Settings
   /// The agent's client.
   package let client: APIClient
-  private var handled: Set<String> = []
-  private var order: [String] = []
+  private var handledIDs: Set<String> = []
+  private var handledOrder: [String] = []
 
   /// Requests abort immediately when `isCancelled` returns true.
   package init(_ settings: Settings, isCancelled: (@Sendable () -> Bool)? = nil) {
@@ -61,12 +61,12 @@ package final class QuestionClient {
       do {
         let reply = try client.post(path, agent.body, key: "agent-run")
         return (try reply.id(of: "the registration"), true)
-      } catch let denied as APIRefusal where denied.status == 401 {
+      } catch let denial as APIRefusal where denial.status == 401 {
         // Callers respond to 401 by registering again, which would loop forever.
         throw APIRefusal(
-          status: 403, kind: denied.kind,
+          status: 403, kind: denial.kind,
           detail:
-            "\(denied.detail); ask the operator to register \(agent.name) with agent register "
+            "\(denial.detail); ask the operator to register \(agent.name) with agent register "
             + "--save, and use the saved file as its token file")
       }
     }
@@ -79,7 +79,7 @@ package final class QuestionClient {
       of: "questions", at: "/v1/questions?phase=OPEN&unansweredBy=me" + category
     ) { page in
       try body(
-        page.filter { question in question["id"]?.string.map { !handled.contains($0) } ?? false })
+        page.filter { question in question["id"]?.string.map { !handledIDs.contains($0) } ?? false })
     }
   }
 
@@ -109,14 +109,14 @@ package final class QuestionClient {
   }
 
   /// Whether a question was marked as handled.
-  package func isHandled(_ question: String) -> Bool { handled.contains(question) }
+  package func isHandled(_ question: String) -> Bool { handledIDs.contains(question) }
 
   /// Marks a question as handled, so that later listings skip it.
   package func markHandled(_ question: String) {
-    handled.insert(question)
-    order.append(question)
-    guard order.count > 2 * QuestionClient.handledMax else { return }
-    for old in order.prefix(QuestionClient.handledMax) { handled.remove(old) }
-    order.removeFirst(QuestionClient.handledMax)
+    handledIDs.insert(question)
+    handledOrder.append(question)
+    guard handledOrder.count > 2 * QuestionClient.handledMax else { return }
+    for old in handledOrder.prefix(QuestionClient.handledMax) { handledIDs.remove(old) }
+    handledOrder.removeFirst(QuestionClient.handledMax)
   }
 }

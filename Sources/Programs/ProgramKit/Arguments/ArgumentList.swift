@@ -22,8 +22,8 @@ package struct ArgumentList: Sendable {
   /// Parses `arguments`.
   ///
   /// `--name value` and `--name=value` are equivalent, and `--` ends the options. The option named
-  /// `remainder` also ends them: its value and all later arguments become `rest`. If there is such
-  /// an option, so do the arguments after `--`.
+  /// `remainder` also ends them: its value and all later arguments become `rest`. If `remainder` is
+  /// set, the arguments after `--` also become `rest`.
   package init(
     _ arguments: [String], options: [Option], positionalMax: Int, remainder: String? = nil
   ) throws {
@@ -166,7 +166,7 @@ package struct ArgumentList: Sendable {
       if argument == "--\(option.name)" { return option }
       if let letter = option.letter, argument == "-\(letter)" { return option }
     }
-    let known = options.map { "--\($0.name)" }
-    throw UsageError("unknown option \(argument)" + Suggestion.text(for: argument, among: known))
+    let names = options.map { "--\($0.name)" }
+    throw UsageError("unknown option \(argument)" + Suggestion.text(for: argument, among: names))
   }
 }

@@ -71,12 +71,12 @@ package struct OptionReader {
     value(.flag(name, summary)) { _ in true } ?? false
   }
 
-  /// Declares an integer. The help appends the default, or `described` in its place.
+  /// Declares an integer. The help appends the default, or `defaultText` in its place.
   package mutating func integer(
     _ name: String, _ summary: String, in range: ClosedRange<Int>, default fallback: Int,
-    placeholder: String = "N", described: String? = nil
+    placeholder: String = "N", defaultText: String? = nil
   ) -> Int {
-    value(.value(name, placeholder, "\(summary) (default: \(described ?? "\(fallback)"))")) {
+    value(.value(name, placeholder, "\(summary) (default: \(defaultText ?? "\(fallback)"))")) {
       try ArgumentList.integer($0, "--\(name)", in: range)
     } ?? fallback
   }

@@ -32,9 +32,9 @@ package struct AgentRegistration: Sendable {
       try Files.create(path, Array("\(token)\n".utf8), mode: 0o600)
       return (self, true)
     }
-    var known = self
-    known.token = try APIOptions.validatedSecret(SecretFile.read(path), from: path)
-    return (known, false)
+    var copy = self
+    copy.token = try APIOptions.validatedSecret(SecretFile.read(path), from: path)
+    return (copy, false)
   }
 
   /// The body of the request.

@@ -68,8 +68,8 @@ package struct ControlView: Sendable {
     _ views: [(index: Int, id: String, view: ControlView)]
   ) -> Bool {
     guard node.view.coordination != "settling" else { return false }
-    guard let own = groups.first(where: { $0.contains(node.index - 1) }) else { return true }
-    let others = Set(groups.joined()).subtracting(own)
+    guard let localGroup = groups.first(where: { $0.contains(node.index - 1) }) else { return true }
+    let others = Set(groups.joined()).subtracting(localGroup)
     let unreachable = views.filter { others.contains($0.index - 1) }.map(\.id)
     return unreachable.allSatisfy {
       node.view.state(of: $0).map { $0 != "alive" && $0 != "suspect" } ?? true

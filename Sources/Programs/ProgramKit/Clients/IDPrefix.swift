@@ -37,12 +37,12 @@ package struct IDPrefix: Sendable {
 
   /// The only id that matches.
   package func unique(among ids: [String]) throws -> String {
-    let found = Set(ids.filter(matches)).sorted()
-    guard let first = found.first else { throw WorkFailure("no \(noun) id starts with '\(text)'") }
-    guard found.count == 1 else {
-      let shown = found.prefix(IDPrefix.shownMax) + (found.count > IDPrefix.shownMax ? ["…"] : [])
+    let candidates = Set(ids.filter(matches)).sorted()
+    guard let first = candidates.first else { throw WorkFailure("no \(noun) id starts with '\(text)'") }
+    guard candidates.count == 1 else {
+      let examples = candidates.prefix(IDPrefix.shownMax) + (candidates.count > IDPrefix.shownMax ? ["…"] : [])
       throw WorkFailure(
-        "\(noun) id '\(text)' is ambiguous; it matches \(shown.joined(separator: ", "))")
+        "\(noun) id '\(text)' is ambiguous; it matches \(examples.joined(separator: ", "))")
     }
     return first
   }
@@ -50,12 +50,12 @@ package struct IDPrefix: Sendable {
   /// The only match in a paginated list. A complete UUID costs no request.
   package func unique(in list: String, at path: String, _ client: APIClient) throws -> String {
     if let uuid { return uuid }
-    var found: [String] = []
+    var candidates: [String] = []
     try client.forEachPage(of: list, at: path) { page in
-      found += page.compactMap { $0["id"]?.string }.filter(matches)
-      return found.count <= IDPrefix.shownMax
+      candidates += page.compactMap { $0["id"]?.string }.filter(matches)
+      return candidates.count <= IDPrefix.shownMax
     }
-    return try unique(among: found)
+    return try unique(among: candidates)
   }
 }
 

@@ -5,7 +5,7 @@ package struct NodeState: Equatable, Sendable {
   /// The number of applied bundles per lane.
   package let frontier: [JSONMember]
   /// The number of durable bundles per lane.
-  package let synced: [JSONMember]
+  package let syncedFrontier: [JSONMember]
   /// Operations over all lanes.
   package let operations: Int64
   /// The root over all lanes.
@@ -19,7 +19,7 @@ package struct NodeState: Equatable, Sendable {
       let lanesRoot = status["lanesRoot"]?.string, let rowsDigest = status["rowsDigest"]?.string
     else { return nil }
     self.frontier = frontier
-    synced = status["syncedFrontier"]?.object ?? []
+    syncedFrontier = status["syncedFrontier"]?.object ?? []
     self.operations = operations
     self.lanesRoot = lanesRoot
     self.rowsDigest = rowsDigest
@@ -35,7 +35,7 @@ package struct NodeState: Equatable, Sendable {
   package var bundles: Int64 { frontier.reduce(0) { $0 + ($1.value.integer ?? 0) } }
 
   /// Whether every applied bundle is durable.
-  package var isSynced: Bool { frontier == synced }
+  package var isSynced: Bool { frontier == syncedFrontier }
 
   /// Whether two nodes have the same data.
   package func agrees(with other: NodeState) -> Bool {

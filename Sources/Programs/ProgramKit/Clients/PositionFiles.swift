@@ -3,8 +3,8 @@ internal import Configuration
 internal import Records
 internal import Synchronization
 
-/// Files that persist the latest position between invocations of the program, for read-your-writes
-/// on any node.
+/// Files that persist the latest position (consistency token) between invocations of the program,
+/// for read-your-writes on any node.
 package struct PositionFiles: PositionStoring {
   /// Held while files are written: several agents of one process may share one.
   private static let writeLock = Mutex(())

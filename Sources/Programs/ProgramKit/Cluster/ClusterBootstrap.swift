@@ -86,7 +86,7 @@ package struct ClusterBootstrap: Sendable {
   /// Creates the node directories in `root`, and returns the contents of `cluster.json`.
   package func write(in root: String, with state: StateBuilder? = nil) throws -> ClusterFile {
     let directories = settings.indices.map { Files.resolve("node-\($0 + 1)", in: root) }
-    let masters = try zip(directories, settings).map { directory, settings in
+    let masterKeys = try zip(directories, settings).map { directory, settings in
       try Files.makeDirectory(directory, mode: 0o700)
       return try settings.masterKeyFile.map {
         try MasterKey.loadOrGenerate(Files.resolve($0, in: directory))
@@ -94,11 +94,11 @@ package struct ClusterBootstrap: Sendable {
     }
     let keys = try settings.indices.map {
       try NodeKey.create(
-        at: Files.resolve(settings[$0].keyFile, in: directories[$0]), under: masters[$0])
+        at: Files.resolve(settings[$0].keyFile, in: directories[$0]), under: masterKeys[$0])
     }
     var genesis = try genesis(keys.map(\.node))
     if let state {
-      genesis = try installState(genesis, directories, keys, masters, in: root, with: state)
+      genesis = try installState(genesis, directories, keys, masterKeys, in: root, with: state)
     }
     let token = OperatorToken.generate()
     let tokenFile = Files.resolve(OperatorToken.fileName, in: root)
@@ -113,7 +113,7 @@ package struct ClusterBootstrap: Sendable {
         try Files.create(Files.resolve(name, in: directory), bytes, mode: 0o600)
       }
       try NodeConfiguration.write(
-        settings, genesis: genesis, operatorToken: isHashed ? nil : token, under: masters[index],
+        settings, genesis: genesis, operatorToken: isHashed ? nil : token, under: masterKeys[index],
         in: directory)
       file.nodes.append(
         ClusterFile.Node(
@@ -125,28 +125,28 @@ package struct ClusterBootstrap: Sendable {
 
   /// Copies the initial state to every member, and returns the genesis that commits to it.
   private func installState(
-    _ plan: Genesis, _ directories: [String], _ keys: [NodeKey], _ masters: [MasterKey?],
+    _ plan: Genesis, _ directories: [String], _ keys: [NodeKey], _ masterKeys: [MasterKey?],
     in directory: String,
     with state: StateBuilder
   ) throws -> Genesis {
     let work = Files.resolve("state", in: directory)
     try Files.makeDirectory(work, mode: 0o700)
     for scope in [work, "\(work)/data", "\(work)/data/control"] {
-      try NodeEncryption.prepare(scope, under: masters[0])
+      try NodeEncryption.prepare(scope, under: masterKeys[0])
     }
-    let initial = try state(plan, work)
+    let initialState = try state(plan, work)
     let dataDirectories = zip(directories, settings).map { Files.resolve($1.dataDirectory, in: $0) }
-    for directory in dataDirectories.dropLast() { try Files.copyTree(initial.data, to: directory) }
-    if let last = dataDirectories.last { try Files.move(initial.data, to: last) }
-    for case (let index, let master?) in masters.enumerated() {
+    for directory in dataDirectories.dropLast() { try Files.copyTree(initialState.data, to: directory) }
+    if let last = dataDirectories.last { try Files.move(initialState.data, to: last) }
+    for case (let index, let master?) in masterKeys.enumerated() {
       // The copies share their data keys until here.
       let node = NodeEncryption(directories[index], settings[index])
       try node.rewrap(under: master)
       for scope in node.scopes { try KeyRotation(.open(scope.directory)).run() }
     }
-    try initial.complete(zip(keys, dataDirectories).map { ($0, $1) })
+    try initialState.complete(zip(keys, dataDirectories).map { ($0, $1) })
     try Files.removeTree(work)
-    return initial.genesis
+    return initialState.genesis
   }
 
   private func genesis(_ nodes: [NodeID]) throws -> Genesis {

@@ -24,16 +24,16 @@ extension ClusterFile.Node {
   /// by hand. A process that has exited stays recorded, to distinguish it from a later one with the
   /// same pid.
   mutating func findProcess() {
-    let recorded = ProcessIdentity(pid: pid, startTicks: startTicks)
-    if recorded.isAlive {
-      if recorded.runs(in: dir) { return }
+    let savedProcess = ProcessIdentity(pid: pid, startTicks: startTicks)
+    if savedProcess.isAlive {
+      if savedProcess.runs(in: dir) { return }
       (pid, startTicks) = (0, 0)
     }
     let socket = Files.resolve(NodeConfiguration.adminSocketName, in: dir)
     guard let number = AdminClient.serverPID(path: socket),
-      let found = ProcessIdentity(current: number)
+      let process = ProcessIdentity(current: number)
     else { return }
-    (pid, startTicks) = (found.pid, found.startTicks)
+    (pid, startTicks) = (process.pid, process.startTicks)
   }
 
   /// Loads the node's addresses from its `node.json`, and checks that the ports are free.
@@ -54,15 +54,15 @@ extension ClusterFile.Node {
     guard let settings = try? NodeSettings(contentsOf: path) else { return }
     api = settings.apiURL
     quic = settings.transportAdvertise.description
-    let taken =
+    let busyPort =
       PortReservation.isInUse(settings.apiListen, .tcp)
       ? "TCP \(settings.apiListen)"
       : settings.transportListen.first { PortReservation.isInUse($0, .udp) }.map { "UDP \($0)" }
-    guard let taken else { return }
+    guard let busyPort else { return }
     let owner = PortOwner.describe(at: api, expecting: id)
     throw NotReadyError(
       self,
-      notStarted: "\(owner) is using its port \(taken); stop it, or choose other ports in \(path)")
+      notStarted: "\(owner) is using its port \(busyPort); stop it, or choose other ports in \(path)")
   }
 }
 

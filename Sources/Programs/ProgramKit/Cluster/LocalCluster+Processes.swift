@@ -51,10 +51,10 @@ extension LocalCluster {
   ) throws {
     let milliseconds = milliseconds ?? readyMilliseconds
     var backoff = Backoff(milliseconds: milliseconds)
-    var waiting = Array(indices)
+    var pendingNodes = Array(indices)
     while true {
-      waiting = try waiting.filter { try isReady($0, withQuorum: withQuorum) == false }
-      guard let first = waiting.first else { return }
+      pendingNodes = try pendingNodes.filter { try isReady($0, withQuorum: withQuorum) == false }
+      guard let first = pendingNodes.first else { return }
       guard backoff.wait() else {
         throw try notReady(first, "was not ready after \(milliseconds / 1_000) s")
       }

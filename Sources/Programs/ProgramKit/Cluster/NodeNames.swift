@@ -6,15 +6,16 @@ package import JSONText
 package struct NodeNames: Sendable {
   private var names: [String: String] = [:]
 
-  /// Reads the names from a response to `GET /v1/members`. Those of a local cluster fill the gaps:
-  /// older nodes report no names, and no node knows the name of a peer that it has never reached.
+  /// Reads the names from a response to `GET /v1/members`. Missing names come from the local
+  /// cluster's configuration: older nodes report no names, and no node knows the name of a peer
+  /// that it has never reached.
   package init(members: [JSONValue] = [], local: [ClusterFile.Node] = []) {
     for node in local { names[node.id] = node.name }
     for member in members {
       guard let id = member["node"]?.string else { continue }
-      let short = String(id.prefix(8))
-      let reported = member["name"]?.string
-      names[id] = (reported == short ? nil : reported) ?? names[id] ?? short
+      let shortID = String(id.prefix(8))
+      let reportedName = member["name"]?.string
+      names[id] = (reportedName == shortID ? nil : reportedName) ?? names[id] ?? shortID
     }
   }
 
@@ -34,17 +35,17 @@ package struct NodeNames: Sendable {
   /// The id of a node, from its name, the `2` of `node-2`, or a unique prefix of its id.
   package func id(of text: String) throws -> String {
     for name in [text, "node-\(text)"] {
-      let found = names.filter { $0.value == name }.keys.sorted()
-      if found.count == 1 { return found[0] }
-      guard found.isEmpty else {
+      let ids = names.filter { $0.value == name }.keys.sorted()
+      if ids.count == 1 { return ids[0] }
+      guard ids.isEmpty else {
         throw WorkFailure(
-          "several nodes are named \(name); use an id: \(found.joined(separator: ", "))")
+          "several nodes are named \(name); use an id: \(ids.joined(separator: ", "))")
       }
     }
     // Text that is not an id prefix is reported as an unknown name.
     guard let prefix = try? IDPrefix(text, of: "node") else {
-      let known = names.values.sorted(by: NodeNames.precedes).joined(separator: ", ")
-      throw UsageError("unknown node '\(text)': expected a name (\(known)) or an id")
+      let list = names.values.sorted(by: NodeNames.precedes).joined(separator: ", ")
+      throw UsageError("unknown node '\(text)': expected a name (\(list)) or an id")
     }
     return try prefix.unique(among: Array(names.keys))
   }

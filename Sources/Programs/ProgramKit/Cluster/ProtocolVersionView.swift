@@ -9,7 +9,7 @@ package struct ProtocolVersionView: Hashable, Sendable {
   /// The highest version that the node's binary supports.
   package let supported: UInt16
   /// The versions of members with older binaries, by id; 0 if a member's version is unknown.
-  package let outdated: [String: UInt16]
+  package let outdatedMembers: [String: UInt16]
 
   /// Parses the response to `GET /v1/control`; `nil` if the node reports no protocol version.
   package init?(_ control: JSONValue) {
@@ -18,14 +18,14 @@ package struct ProtocolVersionView: Hashable, Sendable {
     else { return nil }
     self.active = active
     self.supported = supported
-    var outdated: [String: UInt16] = [:]
+    var outdatedMembers: [String: UInt16] = [:]
     for member in control["view"]?.array ?? [] where member["state"]?.string != "removed" {
       guard let node = member["node"]?.string, let version = member["rules"]?.integer,
         version < Int64(supported)
       else { continue }
-      outdated[node] = UInt16(clamping: version)
+      outdatedMembers[node] = UInt16(clamping: version)
     }
-    self.outdated = outdated
+    self.outdatedMembers = outdatedMembers
   }
 
   /// Whether the node's highest supported version is active.
@@ -34,15 +34,15 @@ package struct ProtocolVersionView: Hashable, Sendable {
   /// Describes for operators what blocks a higher version, or returns `nil` if nothing does.
   /// `names` maps node ids to names.
   package func blocker(_ names: [String: String]) -> String? {
-    guard !isCurrent, !outdated.isEmpty else { return nil }
-    let list = outdated.map { id, version in
+    guard !isCurrent, !outdatedMembers.isEmpty else { return nil }
+    let list = outdatedMembers.map { id, version in
       let name = names[id] ?? "node \(id.prefix(8))"
       return version == 0
         ? "\(name) (version unknown)"
         : "\(name) (\(ProtocolVersion.firstRelease(supporting: version)))"
     }
-    let needed = ProtocolVersion.firstRelease(supporting: supported)
-    return "the features of protocol version \(needed) are waiting for "
+    let release = ProtocolVersion.firstRelease(supporting: supported)
+    return "the features of protocol version \(release) are waiting for "
       + "\(list.sorted().joined(separator: ", ")): upgrade, start or remove these nodes"
   }
 }
@@ -63,7 +63,7 @@ extension LocalCluster {
         }
       }
       let isPending = views.contains { $0.map { !$0.isCurrent } ?? false }
-      let isBlocked = views.contains { $0.map { $0.outdated.contains { $0.value > 0 } } ?? false }
+      let isBlocked = views.contains { $0.map { $0.outdatedMembers.contains { $0.value > 0 } } ?? false }
       guard isPending, !isBlocked else { return }
     } while backoff.wait()
   }

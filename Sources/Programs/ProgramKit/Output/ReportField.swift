@@ -12,11 +12,11 @@ package struct ReportField<Subject>: Sendable {
   package let label: String?
   let alignment: Table.Alignment
   /// Extracts the value from a subject.
-  package let read: @Sendable (Subject) -> FigureValue
+  package let read: @Sendable (Subject) -> ReportValue
 
   package init(
     _ key: String, _ label: String? = nil, _ alignment: Table.Alignment = .right,
-    _ read: @escaping @Sendable (Subject) -> FigureValue
+    _ read: @escaping @Sendable (Subject) -> ReportValue
   ) {
     self.key = key
     self.label = label
@@ -33,7 +33,7 @@ package struct ReportField<Subject>: Sendable {
 }
 
 /// A report value in both JSON and text form.
-package struct FigureValue: Sendable {
+package struct ReportValue: Sendable {
   package let json: JSONValue
   /// The text form.
   package let cell: Table.Cell
@@ -49,44 +49,44 @@ package struct FigureValue: Sendable {
   /// An integer; `none` is the text for `nil`.
   package static func number(
     _ number: (some BinaryInteger)?, none: String = "-", _ color: Console.Color? = nil
-  ) -> FigureValue {
-    FigureValue(.number(number), number.map { "\($0)" } ?? none, color)
+  ) -> ReportValue {
+    ReportValue(.number(number), number.map { "\($0)" } ?? none, color)
   }
 
   /// A count that should be 0.
-  package static func faults(_ count: Int) -> FigureValue {
+  package static func faults(_ count: Int) -> ReportValue {
     .number(count, count == 0 ? .green : .red)
   }
 
   /// A number rounded to `decimals` decimal places.
-  package static func decimal(_ number: Double?, _ decimals: Int) -> FigureValue {
+  package static func decimal(_ number: Double?, _ decimals: Int) -> ReportValue {
     let scale = (0..<decimals).reduce(1.0) { scale, _ in scale * 10 }
     // The input may be infinite or NaN.
     guard let number, let scaled = Int64(exactly: (number * scale).rounded()) else {
-      return FigureValue(.null, "-")
+      return ReportValue(.null, "-")
     }
     return .fixedPoint(scaled, decimals)
   }
 
   /// A fixed-point number with `decimals` decimal places.
-  package static func fixedPoint(_ number: Int64, _ decimals: Int) -> FigureValue {
+  package static func fixedPoint(_ number: Int64, _ decimals: Int) -> ReportValue {
     let json = JSONValue.fixedPoint(number, scale: decimals)
-    return FigureValue(json, String(decoding: json.compact, as: UTF8.self))
+    return ReportValue(json, String(decoding: json.compact, as: UTF8.self))
   }
 
   /// A string; `none` is the text for `nil`.
   package static func text(
     _ text: String?, none: String = "-", _ color: Console.Color? = nil
-  ) -> FigureValue {
-    FigureValue(.text(text), text ?? none, color)
+  ) -> ReportValue {
+    ReportValue(.text(text), text ?? none, color)
   }
 
   /// A JSON-only Boolean.
-  package static func bool(_ value: Bool) -> FigureValue { FigureValue(.bool(value)) }
+  package static func bool(_ value: Bool) -> ReportValue { ReportValue(.bool(value)) }
 
   /// A JSON array with one object per row. Text output needs a separate table.
-  package static func rows<Row>(_ fields: [ReportField<Row>], _ rows: [Row]) -> FigureValue {
-    FigureValue(.array(rows.map { fields.json(of: $0) }))
+  package static func rows<Row>(_ fields: [ReportField<Row>], _ rows: [Row]) -> ReportValue {
+    ReportValue(.array(rows.map { fields.json(of: $0) }))
   }
 }
 
@@ -106,9 +106,9 @@ extension Array {
   /// Returns a table with one row per subject.
   package func table<Subject>(of subjects: [Subject]) -> Table
   where Element == ReportField<Subject> {
-    let shown = filter { $0.label != nil }
-    var table = Table(shown.map { ($0.label ?? "", $0.alignment) })
-    for subject in subjects { table.append(shown.map { $0.read(subject).cell }) }
+    let textFields = filter { $0.label != nil }
+    var table = Table(textFields.map { ($0.label ?? "", $0.alignment) })
+    for subject in subjects { table.append(textFields.map { $0.read(subject).cell }) }
     return table
   }
 

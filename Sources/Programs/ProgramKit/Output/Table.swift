@@ -18,7 +18,7 @@ package struct Table: Sendable {
     let color: Console.Color?
 
     package init(_ text: String, _ color: Console.Color? = nil) {
-      // Before the widths of the columns are measured.
+      // Escape here, before the column widths are measured.
       self.text = BidirectionalControls.escaped(text)
       self.color = color
     }
@@ -40,18 +40,18 @@ package struct Table: Sendable {
 
   /// Renders the table, titles first.
   package func text(_ console: Console) -> String {
-    let all = [titles.map { Cell($0, .bold) }] + rows
-    let widths = titles.indices.map { column in all.map { $0[column].text.count }.max() ?? 0 }
+    let allRows = [titles.map { Cell($0, .bold) }] + rows
+    let widths = titles.indices.map { column in allRows.map { $0[column].text.count }.max() ?? 0 }
     var result = ""
-    for row in all {
+    for row in allRows {
       var line = ""
       for (column, cell) in row.enumerated() {
         let isLast = column == row.count - 1
         let spaces = String(repeating: " ", count: widths[column] - cell.text.count)
-        let shown = cell.color.map { console.colored(cell.text, $0) } ?? cell.text
+        let content = cell.color.map { console.colored(cell.text, $0) } ?? cell.text
         switch alignments[column] {
-        case .left: line += shown + (isLast ? "" : spaces)
-        case .right: line += spaces + shown
+        case .left: line += content + (isLast ? "" : spaces)
+        case .right: line += spaces + content
         }
         if !isLast { line += "  " }
       }

@@ -4,8 +4,8 @@ internal import Glibc
 
 /// A reservation of free ports on the loopback interface.
 ///
-/// They stay bound until the value is released, so that several reservations never collide; after
-/// that another program may take one before the node does, which the node then reports.
+/// The ports stay bound until the value is released, so that several reservations never collide;
+/// after that another program may take one before the node does, which the node then reports.
 package final class PortReservation {
   private var descriptors: [Int32] = []
 
@@ -34,13 +34,13 @@ package final class PortReservation {
     var hints = addrinfo()
     hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV
     hints.ai_socktype = kind.socketType
-    var found: UnsafeMutablePointer<addrinfo>?
-    guard getaddrinfo(address.host, "\(address.port)", &hints, &found) == 0, let found else {
+    var info: UnsafeMutablePointer<addrinfo>?
+    guard getaddrinfo(address.host, "\(address.port)", &hints, &info) == 0, let info else {
       return false
     }
-    defer { freeaddrinfo(found) }
+    defer { freeaddrinfo(info) }
     let descriptor = socket(
-      found.pointee.ai_family, kind.socketType | Int32(SOCK_CLOEXEC.rawValue), 0)
+      info.pointee.ai_family, kind.socketType | Int32(SOCK_CLOEXEC.rawValue), 0)
     guard descriptor >= 0 else { return false }
     defer { close(descriptor) }
     var yes: Int32 = 1
@@ -50,7 +50,7 @@ package final class PortReservation {
     if address.isIPv6 {
       setsockopt(descriptor, Int32(IPPROTO_IPV6), IPV6_V6ONLY, &yes, size)
     }
-    return bind(descriptor, found.pointee.ai_addr, found.pointee.ai_addrlen) != 0
+    return bind(descriptor, info.pointee.ai_addr, info.pointee.ai_addrlen) != 0
       && errno == EADDRINUSE
   }
 
@@ -83,8 +83,8 @@ package final class PortReservation {
     address.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
     var length = socklen_t(MemoryLayout<sockaddr_in>.size)
     let status = withUnsafeMutablePointer(to: &address) { pointer in
-      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { general in
-        bind(descriptor, general, length) == 0 ? getsockname(descriptor, general, &length) : -1
+      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { socketAddress in
+        bind(descriptor, socketAddress, length) == 0 ? getsockname(descriptor, socketAddress, &length) : -1
       }
     }
     guard status == 0 else { throw failure("bind", kind, port) }

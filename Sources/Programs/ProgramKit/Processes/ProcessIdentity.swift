@@ -57,13 +57,13 @@ package struct ProcessIdentity: Hashable, Sendable {
         children[parent, default: []].append(other)
       }
     }
-    var (found, next) = ([self], 0)
-    while next < found.count {
-      let pids = children.removeValue(forKey: found[next].pid) ?? []
-      found += pids.compactMap { ProcessIdentity(current: $0) }
+    var (processes, next) = ([self], 0)
+    while next < processes.count {
+      let pids = children.removeValue(forKey: processes[next].pid) ?? []
+      processes += pids.compactMap { ProcessIdentity(current: $0) }
       next += 1
     }
-    return found
+    return processes
   }
 
   /// The value of `--dir` on a process's command line.

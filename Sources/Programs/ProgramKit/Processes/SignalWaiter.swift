@@ -2,7 +2,7 @@ internal import Glibc
 internal import Platform
 
 /// Synchronous waiting for signals, instead of signal handlers.
-package struct SignalWait: Sendable {
+package struct SignalWaiter: Sendable {
   private var set = sigset_t()
 
   package init() {}
