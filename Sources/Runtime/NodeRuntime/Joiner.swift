@@ -9,7 +9,8 @@ internal import Records
 internal import Telemetry
 internal import Wire
 
-/// Connects to the introducer with the join token's guest key, before the node starts.
+/// A client that requests admission from the introducer (the node that issued the join token),
+/// using the token's temporary guest key, before the node starts.
 ///
 /// It runs its own transport and event loop, to keep the guest key separate from the node's key.
 final class Joiner: OutboundOnlyDelegate {
@@ -50,8 +51,8 @@ final class Joiner: OutboundOnlyDelegate {
   }
 
   private func run() throws {
-    let any = joinToken.address.isIPv6 ? "[::]:0" : "0.0.0.0:0"
-    guard let bind = SocketAddress(any), let target = SocketAddress(joinToken.address.description)
+    let wildcard = joinToken.address.isIPv6 ? "[::]:0" : "0.0.0.0:0"
+    guard let bind = SocketAddress(wildcard), let target = SocketAddress(joinToken.address.description)
     else { throw StartError("cannot connect to the address in the join token") }
     let quic = QUICConfiguration(
       identitySeed: joinToken.guestSeed.bytes, bindAddresses: [bind], jitterSeed: loop.now())
@@ -102,7 +103,8 @@ final class Joiner: OutboundOnlyDelegate {
     _ transport: QUICTransport, disconnected id: PeerConnectionID, key: PeerKey,
     reason: DisconnectReason
   ) {
-    // Once a request was sent, its end sets the reason; a later disconnect is this side's own.
+    // Once a request was sent, the end of its response sets the reason; any later disconnect was
+    // initiated by this node.
     if !isAdmitted && requestID == nil { lastReason = reason.description }
   }
 

@@ -35,11 +35,11 @@ final class KeyCheck: OutboundOnlyDelegate {
     let seed = Entropy.digest().bytes
     var checks: [(check: KeyCheck, transport: QUICTransport)] = []
     for address in addresses {
-      guard let any = SocketAddress(address.family == .ipv6 ? "[::]:0" : "0.0.0.0:0") else {
+      guard let wildcard = SocketAddress(address.family == .ipv6 ? "[::]:0" : "0.0.0.0:0") else {
         continue
       }
       var quic = QUICConfiguration(
-        identitySeed: seed, bindAddresses: [any], jitterSeed: loop.now())
+        identitySeed: seed, bindAddresses: [wildcard], jitterSeed: loop.now())
       quic.dialTimeout = timeoutNanoseconds
       quic.reconnectDelayMin = 2_000_000
       let check = KeyCheck(key, at: address)
@@ -56,9 +56,9 @@ final class KeyCheck: OutboundOnlyDelegate {
     {
       try loop.runOnce(until: deadline)
     }
-    guard let found = checks.first(where: \.check.isKeyInUse)?.check else { return }
+    guard let conflict = checks.first(where: \.check.isKeyInUse)?.check else { return }
     throw StartError(
-      "the key of this node is in use by another process at \(found.address). If you copied "
+      "the key of this node is in use by another process at \(conflict.address). If you copied "
         + "the directory to add a node, create that node with: swarmoracle node init --join "
         + "TICKET. If you moved the node here, stop the old process first")
   }
@@ -66,13 +66,13 @@ final class KeyCheck: OutboundOnlyDelegate {
   /// Returns the key's known addresses, except those that this process will listen on.
   private static func addresses(of configuration: NodeConfiguration) -> [String] {
     let settings = configuration.settings
-    let own = settings.transportListen.map(\.description)
-    let known = [
+    let listenAddresses = settings.transportListen.map(\.description)
+    let candidates = [
       configuration.genesis.voter(configuration.node)?.transport.description,
       settings.transportAdvertise.description, KnownPeers.ownAddress(configuration),
     ]
-    let unusable = own + [NetworkAddress.placeholder.description]
-    return known.compactMap(\.self).reduce(into: []) { addresses, address in
+    let unusable = listenAddresses + [NetworkAddress.placeholder.description]
+    return candidates.compactMap(\.self).reduce(into: []) { addresses, address in
       if !unusable.contains(address), !addresses.contains(address) { addresses.append(address) }
     }
   }

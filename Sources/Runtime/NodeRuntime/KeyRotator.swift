@@ -28,7 +28,8 @@ package final class KeyRotator: Sendable {
   ) {
     self.node = node
     self.logger = logger
-    // At normal priority, because writers wait for its locks. It pauses instead.
+    // The thread runs at normal priority, because writers wait for its locks. It throttles itself
+    // by pausing instead.
     worker.start { [self] worker in
       maintain(at: now())
       while let requests = worker.nextBatch(timeoutNanoseconds: KeyRotator.periodNanoseconds) {
@@ -106,7 +107,7 @@ package final class KeyRotator: Sendable {
     }
     var stepStart = SystemClock.nanoseconds
     do {
-      let before = keyring.keys
+      let previousKeys = keyring.keys
       let rotation = KeyRotation(keyring) { [worker] in
         // Half of the time is left to the node's own work, unless an operator is waiting.
         if pauses, worker.pendingCount == 0 {
@@ -116,7 +117,7 @@ package final class KeyRotator: Sendable {
         return !worker.isClosed && Files.exists(directory)
       }
       try body(rotation, keyring)
-      if keyring.keys != before, !keyring.keys.isRotating {
+      if keyring.keys != previousKeys, !keyring.keys.isRotating {
         logger.log(
           .info, "rotated a data key", ["directory": directory, "key": "\(keyring.keys.number)"])
       }

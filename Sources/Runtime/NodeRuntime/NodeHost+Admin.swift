@@ -70,13 +70,13 @@ extension NodeHost {
   }
 
   private func acknowledgeLoss(_ reply: @escaping (String) -> Void) {
-    let (missing, steps) = (swarms.flatMap(\.missingWrites), swarms.map { $0.acknowledgeLosses() })
+    let (lostWrites, steps) = (swarms.flatMap(\.missingWrites), swarms.map { $0.acknowledgeLosses() })
     logger.log(
-      .warning, "the operator acknowledged a loss", ["lost": missing.joined(separator: ", ")])
+      .warning, "the operator acknowledged a loss", ["lost": lostWrites.joined(separator: ", ")])
     for swarm in fleet.hosted { swarm.checkHealth(force: true) }
     fleet.offload {
       for step in steps { try step() }
-      return missing.count
+      return lostWrites.count
     } completion: {
       reply(NodeHost.line("acknowledged", $0))
     }
@@ -116,7 +116,7 @@ extension NodeHost {
     case .acknowledgeLoss, .backup, .consent, .purge, .restore, .resumeVoting, .rotateKeys:
       preconditionFailure("\(command) is answered elsewhere")
     case .faults(let faults, let seed, let isAddition):
-      let all = isAddition ? PeerFault.merged(links.injected.local, faults) : faults
+      let all = isAddition ? PeerFault.merged(links.injectedFaults.local, faults) : faults
       guard all.count <= AdminCommand.faultsMax else {
         throw AdminCommandError(
           "this would make \(all.count) faults; the maximum is \(AdminCommand.faultsMax)")

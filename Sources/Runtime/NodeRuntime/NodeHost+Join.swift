@@ -173,9 +173,9 @@ extension NodeHost {
       node: configuration.node, role: isVoter ? .voter : .learner,
       transportAddress: settings.transportAdvertise.description,
       apiAddress: settings.apiURL)
-    let known = main.machine.tables.members.first { $0.node == configuration.node }
-    if known?.transportAddress == announcement.transportAddress,
-      known?.apiAddress == announcement.apiAddress
+    let member = main.machine.tables.members.first { $0.node == configuration.node }
+    if member?.transportAddress == announcement.transportAddress,
+      member?.apiAddress == announcement.apiAddress
     {
       return
     }

@@ -11,7 +11,7 @@ internal import Records
 internal import SwarmRuntime
 internal import Wire
 
-/// An outstanding join token.
+/// An outstanding join token. Its bearer connects as a guest, with a temporary key from the token.
 struct Guest: Sendable {
   /// In Unix milliseconds.
   let expiresMilliseconds: UInt64

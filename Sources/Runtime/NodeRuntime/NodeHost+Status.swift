@@ -78,13 +78,13 @@ extension NodeHost {
   }
 
   private func peerStatuses(_ frontier: Frontier, of swarm: SwarmHost) -> [PeerStatus] {
-    links.dialled.entries.map { member, address in
+    links.dialTargets.entries.map { member, address in
       let statistics = links.statistics(of: member)
       return PeerStatus(
         node: member, address: address, isConnected: links.isConnected(member),
-        lagBundles: frontier.entries.reduce(0) { behind, entry in
-          let held = swarm.withMachine { $0.gossip.synced(entry.lane, at: member) }
-          return behind + entry.number - min(entry.number, held)
+        lagBundles: frontier.entries.reduce(0) { lag, entry in
+          let syncedNumber = swarm.withMachine { $0.gossip.synced(entry.lane, at: member) }
+          return lag + entry.number - min(entry.number, syncedNumber)
         }, roundTripMicroseconds: statistics.map { $0.smoothedRoundTripNanoseconds / 1_000 })
     }
   }

@@ -142,9 +142,9 @@ final class NodeHost {
   /// Replaces a swarm's core.
   func install(_ machine: consuming SwarmMachine, as swarm: SwarmIndex, number: SwarmNumber?) {
     // Freeing the old core takes time proportional to its tables.
-    var earlier = Int(swarm.value) < core.swarms.count ? core.swarms[Int(swarm.value)] : nil
+    var oldCore = Int(swarm.value) < core.swarms.count ? core.swarms[Int(swarm.value)] : nil
     core.host(machine, as: swarm, number: number, at: moment)
-    deallocator.take(&earlier, weight: 1)
+    deallocator.take(&oldCore, weight: 1)
     hasStepped = true
     loop.requestTurnEnd()
   }
@@ -196,16 +196,17 @@ final class NodeHost {
     return lend(&spareEffects) { perform($0, for: due) }
   }
 
-  private func perform(_ requested: borrowing NodeEffects, for due: [SwarmHost]) -> Bool {
-    var hasEvents = perform(requested.swarms[0], for: main)
+  private func perform(_ batch: borrowing NodeEffects, for due: [SwarmHost]) -> Bool {
+    var hasEvents = perform(batch.swarms[0], for: main)
     for swarm in due {
-      hasEvents = perform(requested.swarms[Int(swarm.index.value)], for: swarm) || hasEvents
+      hasEvents = perform(batch.swarms[Int(swarm.index.value)], for: swarm) || hasEvents
     }
     guard fatal == nil else { return false }
-    // Before the replies, so that a client's next request finds what its command has changed.
+    // Reconcile before sending the replies, so that a client's next request sees the effects of its
+    // command.
     fleet.reconcile()
-    perform(requested.control)
-    if requested.isClockSkewed != nil { fleet.main.checkHealth(force: true) }
+    perform(batch.control)
+    if batch.isClockSkewed != nil { fleet.main.checkHealth(force: true) }
     return hasEvents
   }
 

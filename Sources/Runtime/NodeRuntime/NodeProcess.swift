@@ -44,7 +44,7 @@ package final class NodeProcess {
     volume = Volume.mount(at: configuration.dataDirectory)
     // Reject invalid recipients now rather than when the first backup is due.
     _ = try BackupRun.recipients(configuration)
-    // A running node holds this lock also during a repair, when it has released its swarm's.
+    // A running node holds this lock even during a repair, when it has released its swarm's lock.
     let control = Files.resolve("control", in: configuration.dataDirectory)
     if Files.isDirectory(control) { try DirectoryRepair.checkIsUnlocked(control) }
     let encryption = NodeEncryption(configuration.directory, configuration.settings)
@@ -93,12 +93,12 @@ package final class NodeProcess {
     let main = try SwarmStart.open(setup) {
       try SnapshotClient($0, configuration, logger).run()
     }
-    weak var started: NodeHost?
+    weak var host: NodeHost?
     let durable = loop.makeMailbox(limit: 1 << 20) { (sequences: [UInt64]) in
-      if let last = sequences.last { started?.markControlDurable(through: last) }
+      if let last = sequences.last { host?.markControlDurable(through: last) }
     }
     let failures = loop.makeMailbox(limit: 16) { (reasons: [String]) in
-      if let reason = reasons.first { started?.fail(reason) }
+      if let reason = reasons.first { host?.fail(reason) }
     }
     let control = try NodeStart.openControl(
       configuration, logger, reserve, onDurable: { _ = durable.post($0) },
@@ -111,7 +111,7 @@ package final class NodeProcess {
       core: try NodeMachine(
         NodeStart.controlConfiguration(configuration), recovery: control.recovery,
         main: main.makeMachine(at: now), at: now))
-    started = node
+    host = node
     node.reserve = reserve
     node.swarms = [node.fleet.main.swarm]
     try node.main.start(main)
@@ -186,13 +186,13 @@ package final class NodeProcess {
     node.service?.leaveLoop()
     sockets.stop()
     node.keyRotator?.stop()
-    let closed = Result { try node.fleet.stop() }
+    let closeResult = Result { try node.fleet.stop() }
     if let fatal = node.fatal {
       if DiskSpace.isFull(configuration.dataDirectory) { throw StartError(fatal) }
       return 1
     }
     try node.closeControl()
-    try closed.get()
+    try closeResult.get()
     logger.log(.info, "the node has stopped")
     return 0
   }
@@ -206,7 +206,7 @@ package final class NodeProcess {
     node.step(.control(.leaving))
     node.onTurnEnd = { [unowned self] in
       guard node.swarms.allSatisfy({ $0.waits.count(.level) == 0 }),
-        node.fleet.forwarder.serving.isEmpty
+        node.fleet.forwarder.openResponses.isEmpty
       else { return }
       // Only after the pending responses.
       sockets.closeAll()

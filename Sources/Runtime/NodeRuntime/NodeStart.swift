@@ -42,11 +42,11 @@ enum NodeStart {
     let repair = try ControlRepair(node: configuration.directory, data: configuration.dataDirectory)
     try repair.recordIfMissing()
     guard let corruption = repair.report.corruptions.first,
-      let aside = try repair.run(isForced: false)
+      let quarantinePath = try repair.run(isForced: false)
     else { return }
     logger.log(
       .error, "the Raft log was corrupt",
-      ["found": "\(corruption)", "repair": repair.plan, "setAside": aside])
+      ["found": "\(corruption)", "repair": repair.plan, "setAside": quarantinePath])
     try NodeEncryption.prepare(
       "\(configuration.dataDirectory)/control", under: configuration.masterKey)
   }

@@ -38,9 +38,9 @@ package struct ConditionDebouncer: Sendable {
   /// Records the conditions found at `now`, each at most once, and returns the transitions to
   /// report.
   package mutating func update(
-    _ found: [(condition: HealthCondition, reason: String?)], at now: Instant, milliseconds: UInt64
+    _ findings: [(condition: HealthCondition, reason: String?)], at now: Instant, milliseconds: UInt64
   ) -> [Change] {
-    for (condition, reason) in found {
+    for (condition, reason) in findings {
       guard let index = entries.firstIndex(where: { $0.report.condition == condition }) else {
         entries.append(
           Entry(
@@ -53,11 +53,11 @@ package struct ConditionDebouncer: Sendable {
       entries[index].absentSince = nil
     }
     var changes: [Change] = []
-    var kept: [Entry] = []
+    var liveEntries: [Entry] = []
     for var entry in entries {
       let condition = entry.report.condition
       let delay = TimeSpan.seconds(UInt64(condition.debounceSeconds))
-      if !found.contains(where: { $0.condition == condition }) {
+      if !findings.contains(where: { $0.condition == condition }) {
         let absentSince = entry.absentSince ?? now
         entry.absentSince = absentSince
         guard entry.isReported else { continue }
@@ -69,9 +69,9 @@ package struct ConditionDebouncer: Sendable {
         entry.isReported = true
         changes.append(.began(entry.report))
       }
-      kept.append(entry)
+      liveEntries.append(entry)
     }
-    entries = kept
+    entries = liveEntries
     return changes
   }
 }

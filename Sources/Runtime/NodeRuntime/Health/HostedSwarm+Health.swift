@@ -5,12 +5,12 @@ internal import NodeCore
 internal import ServiceKit
 internal import SwarmRuntime
 
-/// The health check of a swarm. That of `main` includes the conditions of the node.
+/// The health check of a swarm. The check of `main` also covers the node's conditions.
 extension HostedSwarm {
   /// Conditions that are logged where they begin.
   private static let loggedElsewhere: [HealthCondition] = [.diskFull, .stopping, .repairing]
   /// Conditions that every start goes through.
-  private static let routine: [HealthCondition] = [.catchingUp, .memoriesBehind, .swarmsBehind]
+  private static let startupConditions: [HealthCondition] = [.catchingUp, .memoriesBehind, .swarmsBehind]
 
   var conditions: [ConditionReport] {
     checkHealth()
@@ -30,17 +30,17 @@ extension HostedSwarm {
       return
     }
     healthCheckedAt = now
-    // A removed node reaches no peer; that needs no conditions of its own.
+    // A removed node reaches no peer, which is expected and raises no further conditions.
     let isMember = !node.isRemoved
-    var found =
+    var findings =
       (tenant?.environmentConditions ?? node.environmentConditions)
       + swarm.conditions(isMember: isMember)
-    if isMember, swarm.isOpen { addReadinessConditions(to: &found) }
-    for change in debouncer.update(found, at: now, milliseconds: wallMilliseconds) {
+    if isMember, swarm.isOpen { addReadinessConditions(to: &findings) }
+    for change in debouncer.update(findings, at: now, milliseconds: wallMilliseconds) {
       switch change {
       case .began(let report) where !Self.loggedElsewhere.contains(report.condition):
         logger.logCondition(
-          report.condition, report.reason, at: Self.routine.contains(report.condition) ? .info : nil
+          report.condition, report.reason, at: Self.startupConditions.contains(report.condition) ? .info : nil
         )
       case .ended(let condition) where !Self.loggedElsewhere.contains(condition):
         logger.logEnd(of: condition)
@@ -49,20 +49,20 @@ extension HostedSwarm {
     }
   }
 
-  /// Each of these is present until the node has checked, so that their absence means that it is
-  /// safe to take down the next node.
-  private func addReadinessConditions(to found: inout [ConditionFinding]) {
+  /// Adds the readiness conditions. Each is present until the node has ruled it out, so their
+  /// absence means that it is safe to take down the next node.
+  private func addReadinessConditions(to findings: inout [ConditionFinding]) {
     var (tracker, now) = (catchUp, node.moment.instant)
     let lag = node.withMachine { tracker.check(at: $0, now: now) }
     catchUp = tracker
     // A swarm that has caught up needs no leader.
-    if lag == .raftLog, tenant != nil { found.append((.noLeader, nil)) }
+    if lag == .raftLog, tenant != nil { findings.append((.noLeader, nil)) }
     let isExplained = lastConditions.contains { report in
       [.noQuorum, .noLeader, .alone].contains(report.condition)
-        && found.contains { $0.condition == report.condition }
+        && findings.contains { $0.condition == report.condition }
     }
-    if let lag, !isExplained { found.append((.catchingUp, Self.reason(for: lag))) }
-    found += swarm.memoryConditions
+    if let lag, !isExplained { findings.append((.catchingUp, Self.reason(for: lag))) }
+    findings += swarm.memoryConditions
   }
 
   private static func reason(for lag: CatchUpTracker.Lag) -> String {

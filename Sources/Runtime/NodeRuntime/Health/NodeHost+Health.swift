@@ -58,68 +58,68 @@ extension NodeHost {
   // MARK: This node
 
   private var nodeConditions: [Finding] {
-    var found: [Finding] = []
-    if let fatal { found.append((.stopping, fatal)) }
-    if isRemoved { found.append((.removed, nil)) }
+    var findings: [Finding] = []
+    if let fatal { findings.append((.stopping, fatal)) }
+    if isRemoved { findings.append((.removed, nil)) }
     if isDiskFull {
-      found.append((.diskFull, nil))
+      findings.append((.diskFull, nil))
     } else if let reason = healthMonitor.lowDisk {
-      found.append((.diskLow, reason))
+      findings.append((.diskLow, reason))
     }
-    let missing = swarms.flatMap(\.missingWrites)
-    if !missing.isEmpty {
-      found.append((.dataLost, "this node has lost " + NodeHost.list(missing)))
+    let lostWrites = swarms.flatMap(\.missingWrites)
+    if !lostWrites.isEmpty {
+      findings.append((.dataLost, "this node has lost " + NodeHost.list(lostWrites)))
     }
-    if core.time.isHostSkewed { found.append((.clockWrong, clockOffset)) }
+    if core.time.isHostSkewed { findings.append((.clockWrong, clockOffset)) }
     if !links.faults.isEmpty {
-      found.append((.networkDisturbed, "the operator has injected \(links.faults.count) faults"))
+      findings.append((.networkDisturbed, "the operator has injected \(links.faults.count) faults"))
     }
     let reporters = links.disconnectedReporters.map(\.key.short)
     if !reporters.isEmpty {
-      found.append(
+      findings.append(
         (.keyInUse, "\(NodeHost.list(reporters)) saw another process using this node's key"))
     }
     if let count = healthMonitor.connectionsMax {
-      found.append((.fewConnections, "at most \(count) agents can connect at a time"))
+      findings.append((.fewConnections, "at most \(count) agents can connect at a time"))
     }
-    if let reason = keyRotator?.failure { found.append((.keyRotationFailed, reason)) }
-    if let reason = healthMonitor.adminFault { found.append((.noAdminSocket, reason)) }
-    return found
+    if let reason = keyRotator?.failure { findings.append((.keyRotationFailed, reason)) }
+    if let reason = healthMonitor.adminFault { findings.append((.noAdminSocket, reason)) }
+    return findings
   }
 
   // MARK: The cluster
 
   private var clusterConditions: [Finding] {
-    var found: [Finding] = []
+    var findings: [Finding] = []
     if !isQuorumReachable {
       let voters = voters
-      found.append(
+      findings.append(
         (
           .noQuorum,
           NodeStatus.describeReachable(
             voters.count(where: links.isReachable), ofVoters: voters.count)
         ))
     }
-    if core.control.leaderNode == nil { found.append((.noLeader, lostLogOfSmallCluster)) }
-    if !links.dialled.isEmpty, !links.hasPeers {
+    if core.control.leaderNode == nil { findings.append((.noLeader, lostLogOfSmallCluster)) }
+    if !links.dialTargets.isEmpty, !links.hasPeers {
       let seeds = configuration.settings.transportSeeds.map(\.description)
-      let known = links.dialled.entries.map(\.value)
+      let addresses = links.dialTargets.entries.map(\.value)
         .filter { $0 != NetworkAddress.placeholder.description }
-      found.append(
+      findings.append(
         (
           .alone,
           "no other node is reachable, "
-            + (known.isEmpty ? "not even " : "neither at \(NodeHost.list(known)) nor ")
+            + (addresses.isEmpty ? "not even " : "neither at \(NodeHost.list(addresses)) nor ")
             + "at the seeds (\(seeds.isEmpty ? "none" : NodeHost.list(seeds)))"
         ))
     }
-    if let reason = brokenLinks { found.append((.linkBroken, reason)) }
-    if let reason = olderMembers { found.append((.oldMembers, reason)) }
-    if main.isOpen, case let behind = fleet.swarmsBehind, !behind.isEmpty {
-      found.append(
-        (.swarmsBehind, "these swarms have not caught up here: \(NodeHost.list(behind))"))
+    if let reason = brokenLinks { findings.append((.linkBroken, reason)) }
+    if let reason = olderMembers { findings.append((.oldMembers, reason)) }
+    if main.isOpen, case let lagging = fleet.swarmsBehind, !lagging.isEmpty {
+      findings.append(
+        (.swarmsBehind, "these swarms have not caught up here: \(NodeHost.list(lagging))"))
     }
-    return found
+    return findings
   }
 
   /// The explanation for an initial member that has lost its Raft log: with one or two voters, no

@@ -36,7 +36,7 @@ extension NodeHost {
   }
 }
 
-/// The one-line status of a running node. It has no figures, which would change every second.
+/// The one-line status of a running node. It omits numbers, which would change every second.
 package enum ServiceStatus {
   /// Describes a node by its health conditions, role and background work.
   package static func text(

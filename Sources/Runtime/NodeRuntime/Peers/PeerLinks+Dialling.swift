@@ -18,18 +18,18 @@ extension PeerLinks {
     addresses[configuration.node] = configuration.settings.transportAdvertise.description
     savePeers(addresses)
     addresses[configuration.node] = nil
-    for (member, _) in dialled.entries where addresses[member] == nil {
-      dialled[member] = nil
+    for (member, _) in dialTargets.entries where addresses[member] == nil {
+      dialTargets[member] = nil
       transport.forget(member.key)
     }
     let families = transport.boundAddresses.map(\.family)
     // Reserve half of the connections for inbound peers.
     let dialledMax = transport.configuration.connectionsMax / 2
-    for (member, address) in addresses.entries where dialled[member] != address {
+    for (member, address) in addresses.entries where dialTargets[member] != address {
       let isVoter = configuration.genesis.voter(member) != nil
-      guard isVoter || dialled[member] != nil || dialled.count < dialledMax else { continue }
+      guard isVoter || dialTargets[member] != nil || dialTargets.count < dialledMax else { continue }
       // A member without a usable address may still be found through seeds.
-      dialled[member] = address
+      dialTargets[member] = address
       guard address != NetworkAddress.placeholder.description else { continue }
       // An announced address is untrusted input: it may be a host name, or of a family that this
       // node has no socket for.
@@ -88,7 +88,7 @@ extension PeerLinks {
   /// since: any member can announce a wrong one, and a voter may have moved.
   func tryOtherAddress(of key: PeerKey, than address: SocketAddress) {
     guard let voter = configuration.genesis.voter(NodeID(key: key)) else { return }
-    let announced = dialled[voter.node].flatMap { SocketAddress($0) }
+    let announced = dialTargets[voter.node].flatMap { SocketAddress($0) }
     let genesisAddress =
       voter.isDiscoveredBySeed ? announced : SocketAddress(voter.transport.description)
     guard let other = address == genesisAddress ? announced : genesisAddress, other != address,

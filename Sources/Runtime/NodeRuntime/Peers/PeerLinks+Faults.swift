@@ -18,37 +18,37 @@ struct InjectedFaults {
 extension PeerLinks {
   /// The faults in force.
   var faults: [PeerFault] {
-    PeerFault.merged(injected.local, injected.remote?.lease.faults.map(PeerFault.init) ?? [])
+    PeerFault.merged(injectedFaults.local, injectedFaults.remote?.lease.faults.map(PeerFault.init) ?? [])
   }
 
-  /// Replaces the faults of the admin socket. With none, those of a drill end too.
+  /// Replaces the admin socket's faults. An empty list also ends a remote drill's faults.
   func setFaults(_ local: [PeerFault], seed: UInt64) {
-    injected.local = local
-    if local.isEmpty, let remote = injected.remote.take() { loop.cancel(remote.expiry) }
+    injectedFaults.local = local
+    if local.isEmpty, let remote = injectedFaults.remote.take() { loop.cancel(remote.expiry) }
     applyFaults(seed: seed)
   }
 
   /// Replaces, renews or ends the faults of a remote drill.
   func grant(_ lease: FaultLease) -> FaultLease.Refusal? {
     guard configuration.settings.allowsRemoteFaults else { return .disabled }
-    if let holder = injected.remote?.lease.holder, holder != lease.holder {
+    if let holder = injectedFaults.remote?.lease.holder, holder != lease.holder {
       return .held(by: holder)
     }
-    let before = injected.remote.take()
-    if let before { loop.cancel(before.expiry) }
+    let previous = injectedFaults.remote.take()
+    if let previous { loop.cancel(previous.expiry) }
     if lease.seconds > 0 {
       let expiry = loop.schedule(at: loop.now() + lease.seconds * 1_000_000_000) { [weak self] in
-        self?.injected.remote = nil
+        self?.injectedFaults.remote = nil
         self?.logger.log(.info, "injected faults expired", ["holder": lease.holder])
         self?.applyFaults(seed: 0)
       }
-      injected.remote = (lease, expiry)
+      injectedFaults.remote = (lease, expiry)
     }
-    let after = injected.remote?.lease.faults ?? []
-    guard after != before?.lease.faults ?? [] else { return nil }
+    let newFaults = injectedFaults.remote?.lease.faults ?? []
+    guard newFaults != previous?.lease.faults ?? [] else { return nil }
     logger.audit([
       LogField("operation", "injectFaults"), LogField("subject", lease.holder),
-      LogField("body", after.map(\.peer.key.short).joined(separator: ",")),
+      LogField("body", newFaults.map(\.peer.key.short).joined(separator: ",")),
     ])
     applyFaults(seed: lease.seed)
     return nil

@@ -13,12 +13,12 @@ extension PeerLinks {
 
   /// Requests the names of the peers that have connected since the last call.
   func requestNames() {
-    guard !unnamed.isEmpty, node.main.protocolVersion >= PeerLinks.nameVersion else { return }
-    for member in unnamed {
+    guard !unnamedPeers.isEmpty, node.main.protocolVersion >= PeerLinks.nameVersion else { return }
+    for member in unnamedPeers {
       guard let id = request([RequestKind.name.rawValue], ofMember: member) else { continue }
       nameRequests[id] = member
     }
-    unnamed = []
+    unnamedPeers = []
   }
 
   /// Handles a response, and returns false unless it is to a name request. An invalid name is
@@ -36,13 +36,13 @@ extension PeerLinks {
   /// Returns the members' display names. An unknown name is replaced with the short node ID, and a
   /// name shared with another current member gets that ID appended.
   func displayNames(of members: [NodeID]) -> [String] {
-    let given = members.map { $0 == configuration.node ? configuration.settings.name : names[$0] }
+    let memberNames = members.map { $0 == configuration.node ? configuration.settings.name : names[$0] }
     let isPresent = members.map { !node.core.control.isRemoved($0) }
-    let counts = Dictionary(zip(given, isPresent.map { $0 ? 1 : 0 }), uniquingKeysWith: +)
+    let counts = Dictionary(zip(memberNames, isPresent.map { $0 ? 1 : 0 }), uniquingKeysWith: +)
     return members.indices.map { index in
-      let short = members[index].key.short
-      guard let name = given[index] else { return short }
-      return counts[name, default: 0] > (isPresent[index] ? 1 : 0) ? "\(name)@\(short)" : name
+      let shortID = members[index].key.short
+      guard let name = memberNames[index] else { return shortID }
+      return counts[name, default: 0] > (isPresent[index] ? 1 : 0) ? "\(name)@\(shortID)" : name
     }
   }
 }

@@ -96,7 +96,7 @@ extension PeerLinks {
   }
 
   func transport(_ transport: QUICTransport, requestCancelled id: RequestID) {
-    node.fleet.forwarder.serving[id]?.abandon()
+    node.fleet.forwarder.openResponses[id]?.abandon()
     pendingResponses[id] = nil
   }
 

@@ -16,7 +16,7 @@ struct SeedDialling {
 extension PeerLinks {
   /// Dials the seeds if that is due. Called whenever a connection opens or closes.
   func discoverMembers() {
-    guard isUp, !dialled.entries.isEmpty else { return }
+    guard isUp, !dialTargets.entries.isEmpty else { return }
     if seeds.search.shouldDial(connectivity, at: moment.instant) { lookUpSeeds() }
     guard let deadline = seeds.search.deadline else { return }
     let timer = seeds.timer ?? loop.makeTimer { [unowned self] in discoverMembers() }

@@ -24,14 +24,14 @@ final class PeerLinks: PeerNetwork {
   private var attachedTransport: QUICTransport?
   private var indexes: [NodeID: PeerIndex] = [:]
   var peers: [PeerRecord] = []
-  /// All other members, and where they are dialled.
-  var dialled = SortedMap<NodeID, String>()
-  /// The other members that this node knew when it started, whatever its tables have.
+  /// The dial address of every other member.
+  var dialTargets = SortedMap<NodeID, String>()
+  /// The other members in the peers file at startup, regardless of this node's tables.
   let savedPeers: SortedMap<NodeID, String>
   /// The names that other members have reported.
   var names: [NodeID: String]
   /// Members that have not been asked for their name since they connected.
-  var unnamed: Set<NodeID> = []
+  var unnamedPeers: Set<NodeID> = []
   var nameRequests: [RequestID: NodeID] = [:]
   /// The file of known peers as it was last written.
   var savedPeersFile: [UInt8] = []
@@ -44,7 +44,7 @@ final class PeerLinks: PeerNetwork {
   private(set) var arePaused = false
   /// Members that have reported another process using this node's key.
   private var duplicateKeyReporters: Set<NodeID> = []
-  var injected = InjectedFaults()
+  var injectedFaults = InjectedFaults()
   /// The frames of in-flight responses that the transport has not accepted yet, in reverse order.
   var pendingResponses: [RequestID: [[UInt8]]] = [:]
   var counters = LinkCounters()
@@ -291,8 +291,8 @@ extension PeerLinks: QUICTransportDelegate {
     let member = NodeID(key: key)
     guard isMember(member) else { return }
     let index: PeerIndex
-    if let known = indexes[member] {
-      index = known
+    if let existingIndex = indexes[member] {
+      index = existingIndex
     } else {
       guard peers.count < PeerLinks.peersMax else {
         reject("too many peers", id, "\(peers.count) are already known")
@@ -305,7 +305,7 @@ extension PeerLinks: QUICTransportDelegate {
     peers[Int(index.value)].connection = id
     peers[Int(index.value)].isPushBlocked = false
     peers[Int(index.value)].isConsensusBlocked = false
-    unnamed.insert(member)
+    unnamedPeers.insert(member)
     if arePaused { transport.pauseBundles(id) }
     logger.log(.info, "connected", ["peer": member.key.short, "address": address.description])
     // Redial the address that worked, whatever the member has announced.
@@ -339,7 +339,7 @@ extension PeerLinks: QUICTransportDelegate {
   /// have accepted nothing from it, and two processes must not vote as one.
   private func recordDuplicateKey(at address: String, seenBy member: NodeID) {
     duplicateKeyReporters.insert(member)
-    guard duplicateKeyReporters.count > dialled.count / 3 else { return }
+    guard duplicateKeyReporters.count > dialTargets.count / 3 else { return }
     node.fail(
       "another process is using this node's key, at \(address): stop one of them; to add a "
         + "node, run swarmoracle node init --join")

@@ -8,16 +8,19 @@ internal import ServiceKit
 internal import SwarmRuntime
 internal import Wire
 
-/// The revocations of agents whose sessions read a peered swarm at this node.
+/// A cache of the session revocations of guests: agents of another swarm that read a peered swarm
+/// at this node.
 ///
-/// They are in the lanes of the agent's own swarm, so its hosts are polled while a session is in
-/// use. Without a recent report a session is rejected, since it may have been revoked.
+/// Revocations are in the lanes of the agent's own swarm, so that swarm's hosts are polled while a
+/// session is in use. Without a recent report a session is rejected, since it may have been
+/// revoked.
 final class GuestCredentials {
-  private static let period = TimeSpan.seconds(1)
+  private static let pollInterval = TimeSpan.seconds(1)
   private static let ageMax = TimeSpan.seconds(5)
-  /// Longer than any long poll, which checks its session again at its end.
+  /// The idle time after which an entry is dropped. It exceeds any long poll, which rechecks its
+  /// session when it ends.
   private static let idleMax = TimeSpan.seconds(90)
-  /// The guests from one swarm; they fit one request.
+  /// The maximum number of guests from one swarm, so that they fit in one request.
   private static let agentsMax = 4_096
 
   private struct Entry {
@@ -36,7 +39,7 @@ final class GuestCredentials {
 
   /// Returns an agent's recent state, and keeps it up to date from now on.
   func state(of agent: AgentID, in source: SwarmNumber) -> CredentialState? {
-    if let local = replica(of: source) { return CredentialState(of: agent, at: local) }
+    if let localHost = replica(of: source) { return CredentialState(of: agent, at: localHost) }
     if let entry = entries[source]?[agent] {
       entries[source]?[agent]?.usedAt = now
       return now < entry.reportedAt + Self.ageMax ? entry.state : nil
@@ -53,10 +56,10 @@ final class GuestCredentials {
   /// Responds to another node's request.
   func serve(_ body: [UInt8], _ id: RequestID, in source: SwarmNumber) throws(WireError) {
     guard body.count <= Self.agentsMax * AgentID.byteCount else { throw .overLimit }
-    guard let local = replica(of: source) else { return fleet.node.links.cancel(id) }
+    guard let localHost = replica(of: source) else { return fleet.node.links.cancel(id) }
     var (cursor, writer) = (WireCursor(), WireWriter())
     while cursor.offset < body.count {
-      CredentialState(of: try cursor.readIdentifier(body.span.bytes), at: local).encode(
+      CredentialState(of: try cursor.readIdentifier(body.span.bytes), at: localHost).encode(
         into: &writer)
     }
     fleet.node.links.respond(id, writer.bytes)
@@ -67,13 +70,13 @@ final class GuestCredentials {
     fleet.swarm(source).flatMap { $0.servingAPI == nil ? nil : $0.swarm }
   }
 
-  private func schedule() { fleet.node.loop.arm(timer, at: (now + Self.period).nanoseconds) }
+  private func schedule() { fleet.node.loop.arm(timer, at: (now + Self.pollInterval).nanoseconds) }
 
   private func refresh() {
     for (source, agents) in entries {
-      let used = agents.filter { now < $0.value.usedAt + Self.idleMax }
-      entries[source] = used.isEmpty ? nil : used
-      if !used.isEmpty { request(Array(used.keys), in: source) }
+      let activeEntries = agents.filter { now < $0.value.usedAt + Self.idleMax }
+      entries[source] = activeEntries.isEmpty ? nil : activeEntries
+      if !activeEntries.isEmpty { request(Array(activeEntries.keys), in: source) }
     }
     if !entries.isEmpty { schedule() }
   }
@@ -88,11 +91,11 @@ final class GuestCredentials {
         var cursor = WireCursor()
         for agent in agents {
           // A malformed response counts as none.
-          guard let reported = try? CredentialState(from: response.span.bytes, at: &cursor) else {
+          guard let report = try? CredentialState(from: response.span.bytes, at: &cursor) else {
             break
           }
-          var state = entries[source]?[agent]?.state ?? reported
-          state.merge(reported)
+          var state = entries[source]?[agent]?.state ?? report
+          state.merge(report)
           entries[source]?[agent]?.state = state
           entries[source]?[agent]?.reportedAt = now
         }

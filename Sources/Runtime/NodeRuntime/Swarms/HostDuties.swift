@@ -26,10 +26,10 @@ final class HostDuties {
   private unowned let tenant: Tenant
   /// The version whose confirmation this host has proposed.
   private(set) var confirmedVersion: UInt64?
-  private var running: Set<Task> = []
-  private var change = HostChangeTracker()
+  private var runningTasks: Set<Task> = []
+  private var hostChange = HostChangeTracker()
   private var wait: HostChangeTracker.Blocker?
-  private var measured: (operations: Int, at: Instant, milliseconds: UInt64)?
+  private var lastMeasurement: (operations: Int, at: Instant, milliseconds: UInt64)?
   private var history: [SwarmUsage] = []
   private var sampleDue = Instant.origin
   private var countDue = Instant.origin
@@ -53,7 +53,7 @@ final class HostDuties {
     if let event = swarm.withMachine({ [record] in HostChangeTracker.consent(for: record, in: $0) }) {
       swarm.step(.finality(event))
     }
-    if tenant.replica?.hasConfirmed == false, !running.contains(.confirming) {
+    if tenant.replica?.hasConfirmed == false, !runningTasks.contains(.confirming) {
       if let start = record.drainingMilliseconds {
         drain(since: start, budget)
       } else {
@@ -71,7 +71,7 @@ final class HostDuties {
 
   private func propose(_ command: SwarmCommand, ending task: Task? = nil) {
     tenant.fleet.propose(.swarm(record.number, command)) { [self] _ in
-      if let task { running.remove(task) }
+      if let task { runningTasks.remove(task) }
     }
   }
 
@@ -81,10 +81,10 @@ final class HostDuties {
   private func measure(_ budget: SwarmBudget) {
     let operations = swarm.withMachine { $0.tables.counts.operations }
     let isChanging =
-      operations != measured?.operations || record.drainingMilliseconds != nil
+      operations != lastMeasurement?.operations || record.drainingMilliseconds != nil
       || record.settings[.autoscale] == 1
-    guard now >= sampleDue || isChanging && now >= (measured?.at ?? .origin) + .seconds(1),
-      running.insert(.measuring).inserted
+    guard now >= sampleDue || isChanging && now >= (lastMeasurement?.at ?? .origin) + .seconds(1),
+      runningTasks.insert(.measuring).inserted
     else { return }
     let (start, setup) = ((operations, now, tenant.node.wallMilliseconds), swarm.setup)
     swarm.compute { _ in
@@ -93,14 +93,14 @@ final class HostDuties {
       if case .success(let bytes) = result { budget.fileBytes = bytes }
       // Counting runs on the event loop, so its interval grows with the number of open questions.
       guard now >= min(countDue, sampleDue) else {
-        running.remove(.measuring)
-        measured?.at = now
+        runningTasks.remove(.measuring)
+        lastMeasurement?.at = now
         return
       }
       budget.countQuestions { [self] in
         countDue = now + .milliseconds(10 * budget.usage.openQuestions)
-        running.remove(.measuring)
-        measured = start
+        runningTasks.remove(.measuring)
+        lastMeasurement = start
         guard now >= sampleDue else { return }
         sampleDue = now + HostDuties.samplePeriod
         history = history.suffix(HostReport.historyMax - 1) + [budget.usage]
@@ -151,7 +151,7 @@ final class HostDuties {
     )
     let reachable = record.hosts.map(\.node).filter(tenant.peers.isReachable)
     wait = swarm.withMachine {
-      change.blocker(
+      hostChange.blocker(
         for: record, in: $0, isCaughtUp: isCaughtUp, areMemoriesPlaced: arePlaced,
         isReachable: reachable.contains)
     }
@@ -159,19 +159,19 @@ final class HostDuties {
   }
 
   private func drain(since start: UInt64, _ budget: SwarmBudget) {
-    let isQuiet = measured?.milliseconds ?? 0 > start && budget.usage.openQuestions == 0
+    let isQuiet = lastMeasurement?.milliseconds ?? 0 > start && budget.usage.openQuestions == 0
     guard isQuiet || tenant.node.wallMilliseconds >= start + SwarmRecord.questionGraceMilliseconds
     else {
       return
     }
     guard swarm.backupAgeSeconds != nil else { return confirm() }
-    running.insert(.confirming)
+    runningTasks.insert(.confirming)
     // A failure is logged, and the files remain in the trash.
     swarm.backUp(BackupOptions()) { [self] _ in confirm() }
   }
 
   private func confirm() {
-    running.insert(.confirming)
+    runningTasks.insert(.confirming)
     confirmedVersion = record.version
     propose(.confirm(tenant.configuration.node, version: record.version), ending: .confirming)
   }
@@ -182,11 +182,11 @@ final class HostDuties {
     let listeners = record.peerings.filter { $0.send.contains(.notify) }
     guard record.settings[.autoscale] == 1 || !listeners.isEmpty,
       now >= assessedAt + .seconds(record.settings[.scaleIntervalSeconds]),
-      running.insert(.assessing).inserted
+      runningTasks.insert(.assessing).inserted
     else { return }
     assessedAt = now
     tenant.fleet.reports(on: record, withHistory: false) { [self] reports in
-      running.remove(.assessing)
+      runningTasks.remove(.assessing)
       let health = SwarmHealth(record, reports, in: tenant.fleet.controlState, members: [])
       let time = tenant.node.wallMilliseconds
       if let scale = autoscaler.step(record, health.sample, at: time) {
@@ -204,7 +204,7 @@ final class HostDuties {
   private func sync(_ service: AgentService) {
     guard !record.peerings.isEmpty, tenant.hosted.catchUp.isCaughtUp,
       !tenant.fleet.controlState.queue.ready(for: record.number, [.sync], limit: 1).isEmpty,
-      running.insert(.syncing).inserted
+      runningTasks.insert(.syncing).inserted
     else { return }
     let claim = SwarmCommand.claim(
       [.sync], limit: 1, leaseSeconds: HostDuties.syncLeaseSeconds, at: tenant.node.wallMilliseconds
@@ -213,7 +213,7 @@ final class HostDuties {
       guard let result, result.outcome == .swarmsChanged,
         let message = tenant.fleet.controlState.queue.claimed(with: result.revision).first
       else {
-        running.remove(.syncing)
+        runningTasks.remove(.syncing)
         return
       }
       Deferred.run({ [self] in settle(message, $0) }) { () throws(APIProblem) in

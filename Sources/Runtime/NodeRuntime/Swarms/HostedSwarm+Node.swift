@@ -106,9 +106,9 @@ extension HostedSwarm: SwarmNode {
     var pendingQuery: ControlQuery?
     node.request { id in
       switch make(id) {
-      case .submit(_, let operation, let name, let deadline):
+      case .submit(_, let operation, let key, let deadline):
         return .submit(
-          id, scoped(operation, to: number), idempotencyKey: name.map(scoped), deadline: deadline)
+          id, scoped(operation, to: number), idempotencyKey: key.map(scoped), deadline: deadline)
       case .read(_, let query, let level, let deadline):
         // The read is only a barrier; the scope is read once it has passed.
         pendingQuery = query
@@ -131,7 +131,7 @@ extension HostedSwarm: SwarmNode {
   }
 
   /// Keeps equal idempotency keys of different swarms apart.
-  private func scoped(_ name: Identifier<ControlIdempotency>) -> Identifier<ControlIdempotency> {
-    Identifier(truncating: Blake2b.hash(swarm.setup.id.identifier.bytes + name.bytes, .idempotency))
+  private func scoped(_ key: Identifier<ControlIdempotency>) -> Identifier<ControlIdempotency> {
+    Identifier(truncating: Blake2b.hash(swarm.setup.id.identifier.bytes + key.bytes, .idempotency))
   }
 }

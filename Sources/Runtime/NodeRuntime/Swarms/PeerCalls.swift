@@ -5,9 +5,10 @@ internal import Records
 internal import SwarmRuntime
 internal import QUICTransport
 
-/// The node's own requests about swarms, with their responses.
+/// A tracker of this node's outgoing RPCs about swarms.
 final class PeerCalls {
-  /// Requests to one peer at a time; the transport keeps further streams for replication.
+  /// The maximum number of requests in flight to one peer; the transport reserves further streams
+  /// for replication.
   static let callsMax = 256
 
   private unowned let links: PeerLinks

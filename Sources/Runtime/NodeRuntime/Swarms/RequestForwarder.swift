@@ -22,7 +22,8 @@ final class RequestForwarder {
   /// Well below the transport's timeout for a silent request.
   private static let keepAlive = TimeSpan.seconds(2)
   private static let clientPollInterval = TimeSpan.milliseconds(50)
-  /// Asks a read-only host to decline. Reads follow writes, so that clients read their own.
+  /// The header that asks a read-only host to decline. Reads are routed like writes, for
+  /// read-your-writes consistency.
   private static let preference = HTTPField(EntryPolicy.header, "prefer-writable")
   /// The time after which a read-only host is asked again.
   private static let readOnlyExpiry = TimeSpan.seconds(60)
@@ -36,10 +37,10 @@ final class RequestForwarder {
   private unowned let fleet: SwarmFleet
   private var readOnlyUntil: [NodeID: Instant] = [:]
   /// The requests of other nodes that are being served.
-  private(set) var serving: [RequestID: ForwardedResponse] = [:]
+  private(set) var openResponses: [RequestID: ForwardedResponse] = [:]
   private lazy var timer = fleet.node.loop.makeTimer { [unowned self] in sendKeepAlives() }
   /// The forwarded requests, each with a test of whether its client has disconnected.
-  private var waiting: [RequestID: () -> Bool] = [:]
+  private var disconnectChecks: [RequestID: () -> Bool] = [:]
   private lazy var clientTimer = fleet.node.loop.makeTimer { [unowned self] in checkClients() }
 
   init(_ fleet: SwarmFleet) { self.fleet = fleet }
@@ -91,7 +92,7 @@ final class RequestForwarder {
 
   private func send(
     _ bytes: [UInt8], _ number: SwarmNumber, to host: NodeID, _ responder: Responder,
-    failed: @escaping (Failure) -> Void
+    onFailure: @escaping (Failure) -> Void
   ) {
     var (response, sink, failure): (HTTPResponse?, (any EventSink)?, Failure) = (
       nil, nil, .mayHaveRun
@@ -107,27 +108,27 @@ final class RequestForwarder {
       case .head, .streamHead:
         // Without a valid head there is no response.
         guard response == nil, let head = try? HTTPHead(decoding: content),
-          let status = Int(head.first), (200...599).contains(status)
+          let status = Int(head.methodOrStatus), (200...599).contains(status)
         else { return }
         response = HTTPResponse(
-          status: status, contentType: head.second.isEmpty ? nil : head.second, headers: head.fields
+          status: status, contentType: head.targetOrType.isEmpty ? nil : head.targetOrType, headers: head.fields
         )
-        if part == .streamHead { sink = responder.stream(head.second, head.fields) }
+        if part == .streamHead { sink = responder.stream(head.targetOrType, head.fields) }
       }
     } end: { [self] isComplete in
-      if let id { waiting[id] = nil }
+      if let id { disconnectChecks[id] = nil }
       if let sink { return isComplete ? sink.close() : sink.abandon() }
-      if let response, isComplete { responder.respond(response) } else { failed(failure) }
+      if let response, isComplete { responder.respond(response) } else { onFailure(failure) }
     }
-    guard let id else { return failed(.declined) }
-    if waiting.isEmpty { arm(clientTimer, after: RequestForwarder.clientPollInterval) }
-    waiting[id] = { sink.map { !$0.isOpen } ?? responder.isDisconnected() }
+    guard let id else { return onFailure(.declined) }
+    if disconnectChecks.isEmpty { arm(clientTimer, after: RequestForwarder.clientPollInterval) }
+    disconnectChecks[id] = { sink.map { !$0.isOpen } ?? responder.isDisconnected() }
   }
 
   /// Cancels the requests of clients that have disconnected, so that they claim no message or lock.
   private func checkClients() {
-    for (id, hasLeft) in waiting where hasLeft() { fleet.calls.cancel(id) }
-    if !waiting.isEmpty { arm(clientTimer, after: RequestForwarder.clientPollInterval) }
+    for (id, isDisconnected) in disconnectChecks where isDisconnected() { fleet.calls.cancel(id) }
+    if !disconnectChecks.isEmpty { arm(clientTimer, after: RequestForwarder.clientPollInterval) }
   }
 
   // MARK: At the host
@@ -135,10 +136,10 @@ final class RequestForwarder {
   func serve(_ bytes: [UInt8], _ id: RequestID, at api: AgentAPI?) throws(WireError) {
     var cursor = WireCursor()
     let head = try HTTPHead(from: bytes.span.bytes, at: &cursor)
-    guard let method = head.first == "HEAD" ? .get : HTTPMethod(rawValue: head.first),
+    guard let method = head.methodOrStatus == "HEAD" ? .get : HTTPMethod(rawValue: head.methodOrStatus),
       let request = HTTPRequest(
-        method, head.second, headers: head.fields, body: Array(bytes[cursor.offset...]),
-        isHead: head.first == "HEAD")
+        method, head.targetOrType, headers: head.fields, body: Array(bytes[cursor.offset...]),
+        isHead: head.methodOrStatus == "HEAD")
     else { throw .invalid("a malformed HTTP request") }
     guard let api, !api.service.shared.isStopping else {
       return fleet.node.links.respond(id, [Part.declined.rawValue])
@@ -148,9 +149,9 @@ final class RequestForwarder {
     {
       return fleet.node.links.respond(id, [Part.readOnly.rawValue])
     }
-    let response = ForwardedResponse(id, fleet.node.links) { [unowned self] in serving[id] = nil }
-    if serving.isEmpty { arm(timer, after: RequestForwarder.keepAlive) }
-    serving[id] = response
+    let response = ForwardedResponse(id, fleet.node.links) { [unowned self] in openResponses[id] = nil }
+    if openResponses.isEmpty { arm(timer, after: RequestForwarder.keepAlive) }
+    openResponses[id] = response
     api.handle(
       request,
       Responder(
@@ -163,8 +164,8 @@ final class RequestForwarder {
   }
 
   private func sendKeepAlives() {
-    for response in serving.values { response.send(.keepAlive, []) }
-    if !serving.isEmpty { arm(timer, after: RequestForwarder.keepAlive) }
+    for response in openResponses.values { response.send(.keepAlive, []) }
+    if !openResponses.isEmpty { arm(timer, after: RequestForwarder.keepAlive) }
   }
 }
 
@@ -233,17 +234,17 @@ final class ForwardedResponse: EventSink {
 
 /// A method and a target, or a status and a media type, with header fields.
 private struct HTTPHead: WireCodable {
-  let first: String
-  let second: String
+  let methodOrStatus: String
+  let targetOrType: String
   var fields: [HTTPField] = []
 
-  init(_ first: String, _ second: String, _ fields: [HTTPField]) {
-    (self.first, self.second, self.fields) = (first, second, fields)
+  init(_ methodOrStatus: String, _ targetOrType: String, _ fields: [HTTPField]) {
+    (self.methodOrStatus, self.targetOrType, self.fields) = (methodOrStatus, targetOrType, fields)
   }
 
   func encode(into writer: inout WireWriter) {
     writer.writeVariable(UInt64(fields.count))
-    for text in [first, second] + fields.flatMap({ [$0.name, $0.value] }) { writer.writeText(text) }
+    for text in [methodOrStatus, targetOrType] + fields.flatMap({ [$0.name, $0.value] }) { writer.writeText(text) }
   }
 
   init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {

@@ -18,7 +18,7 @@ extension SwarmFleet {
   func purge(_ name: String, completion: @escaping (Result<Int, any Error>) -> Void) {
     let isHosted = swarm(named: name) != nil
     node.main.wait(for: .request, until: node.moment.instant + .seconds(10)) { [self] in
-      busy.contains { $0.dropLast(13) == name } ? nil : ()
+      busyDirectories.contains { $0.dropLast(13) == name } ? nil : ()
     } completion: { [self] _ in
       offload(
         { [files] in
@@ -50,9 +50,9 @@ extension SwarmFleet {
               + "terminate it, or pass --allow-copy with another name")
         }
         let name = restore.plan.genesis.directoryName
-        busy.insert(name)
+        busyDirectories.insert(name)
         create(restore) { [self] result in
-          busy.remove(name)
+          busyDirectories.remove(name)
           reconcile(always: true)
           guard case .success = result else { return completion(result) }
           node.main.wait(for: .request, until: node.moment.instant + .seconds(300)) { [self] in
@@ -72,7 +72,7 @@ extension SwarmFleet {
   private func create(
     _ restore: SwarmRestore, completion: @escaping (Result<Int, any Error>) -> Void
   ) {
-    let unfinished = StartError(
+    let interruption = StartError(
       "the restore was interrupted; run 'swarmoracle swarm terminate \(restore.plan.genesis.name) "
         + "--force' if the swarm exists, and restore again")
     propose(.createSwarm(restore.plan)) { [self] result in
@@ -81,9 +81,9 @@ extension SwarmFleet {
         return completion(
           .failure(StartError("\(problem.kind.title.lowercased()): \(problem.detail)")))
       }
-      guard let result, !result.isRefused else { return completion(.failure(unfinished)) }
+      guard let result, !result.isRefused else { return completion(.failure(interruption)) }
       propose(restore.operations[...], in: result.revision) { [self] isComplete in
-        guard isComplete else { return completion(.failure(unfinished)) }
+        guard isComplete else { return completion(.failure(interruption)) }
         offload(
           { [configuration = node.configuration.hosting(restore.plan.genesis)] in
             try Files.makeDirectory(configuration.swarmsDirectory)
@@ -101,11 +101,11 @@ extension SwarmFleet {
   ) {
     let batch = operations.prefix(SwarmFleet.batchSize)
     guard !batch.isEmpty else { return completion(true) }
-    var (missing, isComplete) = (batch.count, true)
+    var (pendingCount, isComplete) = (batch.count, true)
     for operation in batch {
       propose(.inSwarm(number, operation)) { [self] result in
-        (missing, isComplete) = (missing - 1, isComplete && result?.isRefused == false)
-        guard missing == 0 else { return }
+        (pendingCount, isComplete) = (pendingCount - 1, isComplete && result?.isRefused == false)
+        guard pendingCount == 0 else { return }
         if isComplete {
           propose(operations.dropFirst(batch.count), in: number, completion: completion)
         } else {

@@ -38,18 +38,18 @@ extension SwarmFleet: SwarmDirectory {
     on swarm: SwarmNumber, from nodes: [NodeID], withHistory: Bool,
     completion: @escaping ([NodeID: HostReport]) -> Void
   ) {
-    var (found, missing) = ([NodeID: HostReport](), nodes.count)
+    var (results, pendingCount) = ([NodeID: HostReport](), nodes.count)
     for host in nodes {
       // The call to this node itself ends at once, without a response.
       calls.call(.usage, swarm, [withHistory ? 1 : 0], to: host, within: .seconds(1)) {
         [self] bytes in
         // A report that cannot be decoded counts as none.
-        found[host] = bytes.flatMap { try? HostReport(decoding: $0) }
+        results[host] = bytes.flatMap { try? HostReport(decoding: $0) }
         if host == node.configuration.node {
-          found[host] = report(on: swarm, withHistory: withHistory)
+          results[host] = report(on: swarm, withHistory: withHistory)
         }
-        missing -= 1
-        if missing == 0 { completion(found) }
+        pendingCount -= 1
+        if pendingCount == 0 { completion(results) }
       }
     }
   }
@@ -104,7 +104,8 @@ extension SwarmFleet: SwarmDirectory {
     return (try cursor.readVariable(frame.span.bytes), Array(frame[cursor.offset...]))
   }
 
-  /// Passes an envelope to its swarm; that of a swarm which does not run here is dropped.
+  /// Passes an envelope (a frame prefixed with a swarm number) to its swarm, or drops it if that
+  /// swarm does not run here.
   func receive(_ envelope: [UInt8], on channel: Channel, from peer: PeerIndex) {
     do throws(WireError) {
       let (number, frame) = try SwarmFleet.split(envelope)

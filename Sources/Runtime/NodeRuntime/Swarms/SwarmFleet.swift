@@ -28,16 +28,16 @@ final class SwarmFleet {
   private(set) lazy var main = HostedSwarm(
     SwarmSetup(node.configuration, logger: node.logger, reserve: node.reserve), as: .main, at: node)
   private(set) var tenants: [Tenant] = []
-  private var retired: [(swarm: Tenant, until: Instant)] = []
+  private var retiredSwarms: [(swarm: Tenant, until: Instant)] = []
   private(set) lazy var calls = PeerCalls(node.links)
   private(set) lazy var forwarder = RequestForwarder(self)
   private(set) lazy var credentials = GuestCredentials(self)
-  private var stored: [String: UInt64]
+  private var storedRevisions: [String: UInt64]
   /// Directories that a thread is working on.
-  var busy: Set<String> = []
+  var busyDirectories: Set<String> = []
   private var threads: [Int: WorkerThread] = [:]
   private var threadCount = 0
-  private var reconciled: (revision: UInt64, isCurrent: Bool)?
+  private var reconciledVersion: (revision: UInt64, isCurrent: Bool)?
   private var isStopping = false
   private var trashDue = Instant.origin
   /// The last change to the lanes of each swarm, by index.
@@ -49,7 +49,7 @@ final class SwarmFleet {
   init(of node: NodeHost) {
     self.node = node
     files = SwarmFiles(configuration: node.configuration)
-    stored = files.stored
+    storedRevisions = files.storedRevisions
   }
 
   /// All swarms, `main` first.
@@ -74,7 +74,7 @@ final class SwarmFleet {
       : tenants.filter { isBusy($0.index) }.map(\.record.settings.weight).max() ?? 0
   }
 
-  /// Returns how late a swarm's timers may fire: those of an idle one wait for the node's next
+  /// Returns how late a swarm's timers may fire: an idle swarm's timers wait for the node's next
   /// wakeup.
   func timerSlack(of swarm: SwarmHost, at now: Instant) -> TimeSpan {
     let isIdle =
@@ -134,13 +134,13 @@ final class SwarmFleet {
 
   /// Opens and retires swarms if the control state has changed, or if `always`.
   func reconcile(always: Bool = false) {
-    let seen = node.withMachine {
+    let version = node.withMachine {
       (revision: $0.control.state.swarmsChanged, isCurrent: $0.control.hasBeenCurrent)
     }
-    guard !isStopping, always || reconciled.map({ $0 != seen }) ?? true else { return }
-    reconciled = seen
+    guard !isStopping, always || reconciledVersion.map({ $0 != version }) ?? true else { return }
+    reconciledVersion = version
     let (state, localNode) = (controlState, node.configuration.node)
-    let assigned = state.swarms.filter { $0.host(localNode) != nil }
+    let assignedSwarms = state.swarms.filter { $0.host(localNode) != nil }
     for swarm in tenants {
       if let record = state.swarm(swarm.record.number), record.host(localNode) != nil {
         swarm.update(record)
@@ -148,15 +148,15 @@ final class SwarmFleet {
         retire(swarm)
       }
     }
-    for record in assigned where swarm(record.number) == nil {
+    for record in assignedSwarms where swarm(record.number) == nil {
       let name = record.genesis.directoryName
       // A node that replays its log passes through swarms that are long gone.
-      if !busy.contains(name), stored[name].map({ $0 <= state.revision }) ?? seen.isCurrent {
+      if !busyDirectories.contains(name), storedRevisions[name].map({ $0 <= state.revision }) ?? version.isCurrent {
         open(record)
       }
     }
-    for (name, since) in stored
-    where since <= state.revision && seen.isCurrent && !busy.contains(name) {
+    for (name, since) in storedRevisions
+    where since <= state.revision && version.isCurrent && !busyDirectories.contains(name) {
       if !tenants.contains(where: { $0.directoryName == name }) { discard(name) }
     }
     tickSoon()
@@ -171,7 +171,7 @@ final class SwarmFleet {
     else { return }
     do {
       let swarm = try Tenant(record, as: index, in: self)
-      stored[swarm.directoryName] = swarm.replica?.since
+      storedRevisions[swarm.directoryName] = swarm.replica?.since
       tenants.append(swarm)
       node.swarms.append(swarm.swarm)
       swarm.open()
@@ -182,12 +182,12 @@ final class SwarmFleet {
 
   private func retire(_ swarm: Tenant) {
     tenants.removeAll { $0 === swarm }
-    retired.append((swarm, node.moment.instant + SwarmFleet.retirementDelay))
+    retiredSwarms.append((swarm, node.moment.instant + SwarmFleet.retirementDelay))
     work(on: swarm.directoryName, "a swarm is closed at this node", swarm.hosted.retire())
   }
 
   private func discard(_ name: String) {
-    stored[name] = nil
+    storedRevisions[name] = nil
 
     work(on: name, "a swarm's files are in the trash") { [files, now = node.wallMilliseconds] in
       try files.discard(name, at: now)
@@ -197,14 +197,14 @@ final class SwarmFleet {
   private func work(
     on name: String, _ message: StaticString, _ body: @escaping @Sendable () throws -> Void
   ) {
-    busy.insert(name)
+    busyDirectories.insert(name)
     offload(body) { [self] result in
       switch result {
       case .success: node.logger.log(.info, message, ["directory": name])
       case .failure(let error):
         node.logger.log(.error, "cannot remove a swarm", ["directory": name, "reason": "\(error)"])
       }
-      busy.remove(name)
+      busyDirectories.remove(name)
       reconcile(always: true)
     }
   }
@@ -216,13 +216,13 @@ final class SwarmFleet {
   private func tick() {
     let now = node.moment.instant
     for swarm in tenants { swarm.tick() }
-    while let (swarm, until) = retired.first, until <= now, !swarm.hosted.isInUse {
+    while let (swarm, until) = retiredSwarms.first, until <= now, !swarm.hosted.isInUse {
       // Creating an empty core has already succeeded for this swarm.
       try? swarm.hosted.resetCore()
       swarm.swarm.detachFromLoop()
       node.loop.cancel(swarm.hosted.watchTimer)
       node.swarms.removeAll { $0 === swarm.swarm }
-      retired.removeFirst()
+      retiredSwarms.removeFirst()
     }
     if now >= trashDue { emptyTrash() }
     let isSettling = tenants.contains {
@@ -230,7 +230,7 @@ final class SwarmFleet {
         || $0.hosted.lastConditions.contains { $0.condition == .catchingUp }
     }
     let next =
-      tenants.isEmpty && retired.isEmpty ? trashDue : now + .milliseconds(isSettling ? 100 : 1_000)
+      tenants.isEmpty && retiredSwarms.isEmpty ? trashDue : now + .milliseconds(isSettling ? 100 : 1_000)
     node.loop.arm(timer, at: next.nanoseconds)
   }
 

@@ -8,10 +8,12 @@ internal import Records
 internal import SwarmRuntime
 internal import QUICTransport
 
-/// The node's connections as one swarm other than `main` uses them: only to its hosts, and with
-/// every frame in an envelope of the byte 0 and the swarm's number.
+/// The peer network of a swarm other than `main`, multiplexed over the node's connections. It
+/// reaches only the swarm's hosts, and wraps every frame in an envelope: the byte 0 and the swarm's
+/// number.
 final class SwarmNetwork: SwarmLinks {
-  /// The first byte of an envelope, and within one on the control channel, of a greeting.
+  /// The first byte of an envelope. Inside an envelope on the control channel, it marks a
+  /// handshake.
   static let tag: UInt8 = 0
   private static let handshakeTimeout = TimeSpan.seconds(3)
   private static let earlyFramesMax = 16
@@ -19,15 +21,15 @@ final class SwarmNetwork: SwarmLinks {
   private struct Session {
     var link: SwarmLink
     let startedAt: Instant
-    /// BFT frames that have overtaken the peer's greeting.
-    var early: [[UInt8]] = []
+    /// BFT frames that arrived before the peer's handshake.
+    var earlyFrames: [[UInt8]] = []
   }
 
   private unowned let tenant: Tenant
   private let number: [UInt8]
   private var sessions: [PeerIndex: Session] = [:]
   /// The number of peers whose indexes the swarm's core knows.
-  private var introduced = 0
+  private var knownPeerCount = 0
   private var openedAt = Instant.origin
   private var pendingResponses: Set<RequestID> = []
 
@@ -50,7 +52,7 @@ final class SwarmNetwork: SwarmLinks {
     for (peer, session) in sessions where !hosts.contains(peer) {
       sessions[peer] = nil
       if session.link.isUp { swarm.step(.disconnected(peer)) }
-      greet(peer, SwarmLink(nonce: 0))
+      sendHandshake(peer, SwarmLink(nonce: 0))
     }
     for peer in hosts {
       if let session = sessions[peer],
@@ -60,13 +62,13 @@ final class SwarmNetwork: SwarmLinks {
       }
       let link = SwarmLink(nonce: Entropy.digest().words.0 | 1)
       sessions[peer] = Session(link: link, startedAt: now)
-      greet(peer, link)
+      sendHandshake(peer, link)
     }
   }
 
   func willReplaceCore() { sessions = [:] }
 
-  func didReplaceCore() { (introduced, openedAt) = (0, links.moment.instant) }
+  func didReplaceCore() { (knownPeerCount, openedAt) = (0, links.moment.instant) }
 
   func peerChanged(_ peer: PeerIndex, isConnected: Bool) {
     if sessions.removeValue(forKey: peer)?.link.isUp == true { swarm.step(.disconnected(peer)) }
@@ -81,7 +83,7 @@ final class SwarmNetwork: SwarmLinks {
     tenant.record.host(links.peers[Int(peer.value)].node) != nil
   }
 
-  private func greet(_ peer: PeerIndex, _ link: SwarmLink) {
+  private func sendHandshake(_ peer: PeerIndex, _ link: SwarmLink) {
     links.send(wrap([SwarmNetwork.tag] + link.handshake.encoded), on: .control, to: peer)
   }
 
@@ -95,11 +97,11 @@ final class SwarmNetwork: SwarmLinks {
   /// Processes the content of an envelope.
   func receive(_ frame: [UInt8], on channel: Channel, from peer: PeerIndex) throws(WireError) {
     if channel == .control, frame.first == SwarmNetwork.tag {
-      return handleGreeting(try SwarmLink.Handshake(decoding: Array(frame.dropFirst())), from: peer)
+      return handleHandshake(try SwarmLink.Handshake(decoding: Array(frame.dropFirst())), from: peer)
     }
     guard isUp(peer) else {
-      if channel == .consensus, sessions[peer]?.early.count ?? 0 < SwarmNetwork.earlyFramesMax {
-        sessions[peer]?.early.append(frame)
+      if channel == .consensus, sessions[peer]?.earlyFrames.count ?? 0 < SwarmNetwork.earlyFramesMax {
+        sessions[peer]?.earlyFrames.append(frame)
       }
       return
     }
@@ -111,22 +113,22 @@ final class SwarmNetwork: SwarmLinks {
     }
   }
 
-  private func handleGreeting(_ greeting: SwarmLink.Handshake, from peer: PeerIndex) {
+  private func handleHandshake(_ greeting: SwarmLink.Handshake, from peer: PeerIndex) {
     guard let step = sessions[peer]?.link.receive(greeting), let session = sessions[peer] else {
       return
     }
     if step.hasExited { swarm.step(.disconnected(peer)) }
-    if step.mustReply { greet(peer, session.link) }
+    if step.mustReply { sendHandshake(peer, session.link) }
     guard step.hasBegun else { return }
     // A core learns the peers in the order of their indexes.
-    for index in introduced..<max(introduced, Int(peer.value)) {
+    for index in knownPeerCount..<max(knownPeerCount, Int(peer.value)) {
       swarm.step(.connected(PeerIndex(UInt16(index)), links.peers[index].node))
       swarm.step(.disconnected(PeerIndex(UInt16(index))))
     }
-    introduced = max(introduced, Int(peer.value) + 1)
+    knownPeerCount = max(knownPeerCount, Int(peer.value) + 1)
     swarm.step(.connected(peer, links.peers[Int(peer.value)].node))
-    sessions[peer]?.early = []
-    for frame in session.early { swarm.receiveFinality(Array(frame.dropFirst()), from: peer) }
+    sessions[peer]?.earlyFrames = []
+    for frame in session.earlyFrames { swarm.receiveFinality(Array(frame.dropFirst()), from: peer) }
   }
 
   // MARK: PeerNetwork

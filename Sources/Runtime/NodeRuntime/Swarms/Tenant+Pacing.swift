@@ -6,15 +6,16 @@ internal import CoreKit
 internal import Glibc
 internal import Primitives
 
-/// The pacing of bulk writes in favor of a heavier swarm.
+/// The pacing of bulk writes in favor of a swarm with a greater weight.
 ///
-/// Hosts need no messages to share one rate: each pauses after the bulk data that it replicates,
-/// and they take turns by the cluster's clock, so that no two start at once.
+/// Hosts share one rate without exchanging messages: each pauses after the bulk data that it
+/// replicates, and starts writes only in its own slot of cluster time (time-division multiplexing),
+/// so that no two start at once.
 extension Tenant {
   /// Several times the processing cost of a byte, so that few small writes overlap a bulk write.
   private static let nanosecondsPerByte = 20_000 / max(sysconf(Int32(_SC_NPROCESSORS_ONLN)), 1)
   private static let pauseMax = TimeSpan.seconds(2)
-  /// The longest time for which one swarm's bulk write holds back those of the others.
+  /// The longest time for which one swarm's bulk write delays the bulk writes of other swarms.
   private static let spacingMax = TimeSpan.milliseconds(100)
   private static let slotMilliseconds: UInt64 = 23
 

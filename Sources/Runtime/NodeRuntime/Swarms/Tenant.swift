@@ -50,18 +50,18 @@ final class Tenant {
 
   /// The conditions of the disk and of the other hosts.
   var environmentConditions: [ConditionFinding] {
-    var found: [ConditionFinding] = node.isDiskFull ? [(.diskFull, nil)] : []
+    var findings: [ConditionFinding] = node.isDiskFull ? [(.diskFull, nil)] : []
     if swarm.isOpen, !isQuorumReachable, case let hosts = record.activeHosts {
-      found.append(
+      findings.append(
         (
           .noQuorum,
           "\(hosts.count(where: peers.isReachable)) of \(hosts.count) hosts are reachable"
         ))
     }
     if let writes = swarm.missingWrites.first {
-      found.append((.dataLost, "this node has lost \(writes)"))
+      findings.append((.dataLost, "this node has lost \(writes)"))
     }
-    return found
+    return findings
   }
 
   private var setup: SwarmSetup {

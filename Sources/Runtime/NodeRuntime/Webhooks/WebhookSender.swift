@@ -51,10 +51,10 @@ final class WebhookSender: WebhookBackend {
 
   /// Returns the destination policy, from the operator's allowlist and this node's own addresses.
   private static func policy(_ settings: NodeSettings) -> EgressPolicy {
-    let own =
+    let localAddresses =
       [settings.apiListen, settings.apiAdvertise, settings.transportAdvertise]
       + settings.transportListen
-    let addresses = own.compactMap { InternetAddress($0.host) }
+    let addresses = localAddresses.compactMap { InternetAddress($0.host) }
     guard let policy = EgressPolicy(allowing: settings.webhookHosts, ownAddresses: addresses) else {
       preconditionFailure("hosts that the settings have taken: \(settings.webhookHosts)")
     }
