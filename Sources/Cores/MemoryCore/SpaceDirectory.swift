@@ -31,7 +31,7 @@ package struct SpaceDirectory: Sendable {
     var knownKeys: [(stamp: OperationStamp, key: Digest)] = []
     /// The latest grant for each grantor and reader.
     var admissions:
-      [(deadline: AgentID, reader: AgentID, stamp: OperationStamp, right: SpaceRight)] = []
+      [(grantor: AgentID, reader: AgentID, stamp: OperationStamp, right: SpaceRight)] = []
     /// The agents that requested its deletion.
     var forgottenBy: [AgentID] = []
     /// The lanes of the nodes that have erased the space.
@@ -106,7 +106,7 @@ package struct SpaceDirectory: Sendable {
     addToIndex(admission.space, of: admission.reader)
     var entry = entries[admission.space] ?? Entry()
     let index = entry.admissions.firstIndex {
-      $0.deadline == admission.agent && $0.reader == admission.reader
+      $0.grantor == admission.agent && $0.reader == admission.reader
     }
     if let index {
       if entry.admissions[index].stamp < stamp {
@@ -184,7 +184,7 @@ extension SpaceDirectory {
   /// Returns the grants of a space's owner, sorted by reader.
   package func admissions(to space: SpaceID) -> [(reader: AgentID, right: SpaceRight)] {
     guard let entry = entries[space], let owner = entry.owner(of: space) else { return [] }
-    return entry.admissions.filter { $0.deadline == owner && $0.right > .nothing }
+    return entry.admissions.filter { $0.grantor == owner && $0.right > .nothing }
       .map { ($0.reader, $0.right) }.sorted { $0.reader < $1.reader }
   }
 

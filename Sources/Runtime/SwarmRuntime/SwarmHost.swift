@@ -65,7 +65,7 @@ package final class SwarmHost {
   private var inlineBudget = InlineBudget()
   /// The durable heads of all lanes, and the hash of the matching rows.
   private(set) var durableHeads = SortedMap<LaneID, LaneHead>()
-  private var durableRowSet: [UInt8] = []
+  private var durableRowsHash: [UInt8] = []
   private(set) var durableBatch: UInt64 = 0
   /// The batches that are not yet durable: their heads and row hash, their bundles for event
   /// subscribers, and whether they change memories.
@@ -110,7 +110,7 @@ package final class SwarmHost {
   package func start(_ opened: OpenedSwarm) throws {
     precondition(stores == nil, "the swarm \(setup.name) is open")
     (stores, losses) = (opened.stores, opened.losses)
-    (durableHeads, durableRowSet) = (SortedMap(), withMachine { $0.tables.rowsHash.bytes })
+    (durableHeads, durableRowsHash) = (SortedMap(), withMachine { $0.tables.rowsHash.bytes })
     for head in withMachine({ $0.gossip.heads }) { durableHeads[head.lane] = head }
     (batchesInFlight, pendingBatches, rowCache, durableBatch) = ([], [], RowCache(), 0)
     finality = FinalityProgress(executed: opened.stores.executed, delays: finality.delays)
@@ -145,8 +145,8 @@ package final class SwarmHost {
   /// Passes one event to the swarm's core.
   package func step(_ event: consuming SwarmEvent) { node.step(.swarm(index, event)) }
 
-  /// Whether the loop may verify a frame whose verifier was just seen idle. With an empty inbox it
-  /// then overtakes no earlier one.
+  /// Whether the event loop may verify a frame inline. The caller has just seen the verifier idle,
+  /// so an empty inbox guarantees that the frame overtakes no earlier frame.
   func admitInline(_ frame: [UInt8]) -> Bool {
     stores?.inbox.isEmpty == true
       && inlineBudget.admit(bytes: frame.count, turnStart: loop.now(), turnAge: loop.age)
@@ -175,7 +175,7 @@ package final class SwarmHost {
       // After a repair of the log, executed bundles are delivered again.
       let header = prepared.bundle.header
       if header.number > withMachine({ $0.executed(header.lane) }) {
-        stores?.worker.prepared.insert(prepared)
+        stores?.worker.preparedBundles.insert(prepared)
       }
     }
     if isOpen, let batch = effects.batch { persist(batch) }
@@ -222,12 +222,12 @@ package final class SwarmHost {
 
   /// Records that all batches through `sequence` are durable.
   func markDurable(through sequence: UInt64) {
-    while let first = batchesInFlight.first, first.sequence <= sequence {
-      for head in first.heads { durableHeads[head.lane] = head }
-      if !first.rowsHash.isEmpty { durableRowSet = first.rowsHash }
-      if !first.bundles.isEmpty { feedObserver?.becameDurable(first.bundles) }
-      recordOwn(first.bundles, isDurable: true)
-      if first.hasMemories { memories?.recordChange() }
+    while let batch = batchesInFlight.first, batch.sequence <= sequence {
+      for head in batch.heads { durableHeads[head.lane] = head }
+      if !batch.rowsHash.isEmpty { durableRowsHash = batch.rowsHash }
+      if !batch.bundles.isEmpty { feedObserver?.becameDurable(batch.bundles) }
+      recordLocal(batch.bundles, isDurable: true)
+      if batch.hasMemories { memories?.recordChange() }
       batchesInFlight.removeFirst()
     }
     durableBatch = sequence
@@ -243,7 +243,7 @@ package final class SwarmHost {
 
   private func persist(_ batch: StorageBatch) {
     rowCache.invalidate()
-    recordOwn(batch.bundles, isDurable: false)
+    recordLocal(batch.bundles, isDurable: false)
     let hasMemories = batch.rows.contains { LiveTables.memoryTables.contains($0.table) }
     batchesInFlight.append(
       (batch.sequence, batch.heads, batch.rowsHash, batch.bundles, hasMemories))
@@ -284,7 +284,7 @@ package final class SwarmHost {
   /// The digest of the live rows.
   package var rowsDigest: Digest {
     guard withMachine({ $0.isApplying || $0.heldBatch != nil }),
-      let durable = LatticeHash(durableRowSet)
+      let durable = LatticeHash(durableRowsHash)
     else {
       return withMachine { $0.tables.rowsDigest }
     }

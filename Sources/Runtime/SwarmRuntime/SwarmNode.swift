@@ -25,7 +25,7 @@ package protocol SwarmNode: NodeServices {
 
   /// Reads the node's core in place. `body` must not call the node.
   func withMachine<Output>(_ body: (borrowing NodeMachine) -> Output) -> Output
-  /// Reads a swarm's core in the same way.
+  /// Reads a swarm's core in place. `body` must not call the node.
   func withMachine<Output>(_ swarm: SwarmIndex, _ body: (borrowing SwarmMachine) -> Output)
     -> Output
   /// Passes one event to the core. Its effects are performed at the end of the loop iteration.

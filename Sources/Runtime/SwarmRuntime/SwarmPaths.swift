@@ -37,18 +37,18 @@ struct SwarmPaths {
     heights.filter { Files.exists("\(served($0))/\(SwarmPaths.manifestName)") }
   }
   /// The directory of the snapshot being downloaded.
-  var incoming: String { "\(root)/incoming" }
+  var downloads: String { "\(root)/incoming" }
   /// The staging directory for databases built from a snapshot.
-  var joining: String { "\(root)/joining" }
-  /// The marker that the content of `joining` is complete.
-  var ready: String { "\(joining)/ready" }
+  var staging: String { "\(root)/joining" }
+  /// The marker that the content of `staging` is complete.
+  var readyMarker: String { "\(staging)/ready" }
   /// The staging and final directories of the lanes and live tables.
   var swarm: (staged: String, installed: String) {
-    ("\(joining)/\(lanesName)", "\(root)/\(lanesName)")
+    ("\(staging)/\(lanesName)", "\(root)/\(lanesName)")
   }
   /// The staging and final directories of the ledger.
   var ledger: (staged: String, installed: String) {
-    ("\(joining)/ledger", "\(finality)/ledger")
+    ("\(staging)/ledger", "\(finality)/ledger")
   }
 
   /// The final path of the row database.
@@ -62,7 +62,7 @@ struct SwarmPaths {
 
   /// Syncs the directory entries that a killed process may have left in the page cache.
   func syncNames() throws(IOError) {
-    for directory in [swarm.installed, finality, incoming, joining] {
+    for directory in [swarm.installed, finality, downloads, staging] {
       try Files.syncNames(below: directory)
     }
     for name in [swarm.installed, root] { try Files.syncName(name) }

@@ -74,9 +74,9 @@ package enum SwarmStart {
   }
 
   /// Opens storage, and restores and replays the tables. If the databases were just built from a
-  /// snapshot, their content is moved out of `joined`.
+  /// snapshot, their content is moved out of `snapshotState`.
   private static func openStores(
-    _ setup: SwarmSetup, _ join: SnapshotJoin, _ joined: inout SnapshotState, memoryRepair: String?
+    _ setup: SwarmSetup, _ join: SnapshotJoin, _ snapshotState: inout SnapshotState, memoryRepair: String?
   ) throws -> OpenedSwarm {
     let (inbox, logger) = (SwarmInbox(), setup.logger)
     logger.logCondition(.restoring)
@@ -93,10 +93,10 @@ package enum SwarmStart {
     restored.lanes = recovery.content.lanes
     restored.proofs = recovery.content.proofs
     restored.withheld = recovery.content.withheld
-    let ledger = try FinalityStart.beginOpening(setup, joined.ledger.take())
+    let ledger = try FinalityStart.beginOpening(setup, snapshotState.ledger.take())
     do {
       try restore(
-        &restored.tables, from: recovery, joined.tables.take(), cachedMax: cachedMax, logger)
+        &restored.tables, from: recovery, snapshotState.tables.take(), cachedMax: cachedMax, logger)
     } catch {
       ledger.cancel()
       throw error
@@ -156,15 +156,15 @@ package enum SwarmStart {
   private static func checkCluster(
     _ configuration: NodeConfiguration, _ storage: SwarmStorage
   ) throws {
-    let own = configuration.cluster.digest.bytes
+    let clusterID = configuration.cluster.digest.bytes
     if let stored = try storage.meta(clusterKey) {
-      guard stored == own else {
+      guard stored == clusterID else {
         throw StartError(
           "the data directory \(configuration.dataDirectory) belongs to cluster "
             + "\(Hexadecimal.text(stored).prefix(8)), not to \(configuration.cluster.digest.short)")
       }
     } else {
-      try storage.setMeta(clusterKey, own)
+      try storage.setMeta(clusterKey, clusterID)
     }
   }
 
@@ -184,14 +184,14 @@ package enum SwarmStart {
     return epoch
   }
 
-  /// Restores the tables from the rows, unless the `known` tables match them.
+  /// Restores the tables from the rows, unless `cachedTables` match them.
   static func restore(
-    _ tables: inout LiveTables, from recovery: Recovery, _ known: consuming LiveTables? = nil,
+    _ tables: inout LiveTables, from recovery: Recovery, _ cachedTables: consuming LiveTables? = nil,
     cachedMax: Int? = nil,
     _ logger: Logger = .silent
   ) throws {
-    if let known, known.rowsHash.bytes == recovery.content.rowsHash {
-      tables = known
+    if let cachedTables, cachedTables.rowsHash.bytes == recovery.content.rowsHash {
+      tables = cachedTables
       return
     }
     tables = try SwarmRepair.detectingCorruptRows {
@@ -209,24 +209,24 @@ package enum SwarmStart {
     var applied = recovery.content.applied
     var batch = StorageBatch(sequence: 1)
     // Write missing aggregates now, so that the next startup is fast.
-    var pending = tables.hasUnwrittenTotals ? 1 : 0
+    var pendingCount = tables.hasUnwrittenTotals ? 1 : 0
     var total = 0
     func write(_ tables: inout LiveTables) throws {
-      guard pending > 0 else { return }
+      guard pendingCount > 0 else { return }
       tables.complete(&batch)
       while storage.submitReplay(batch, applied: applied) == .busy { try storage.flush() }
       logger.report(.advanced)
       batch = StorageBatch(sequence: batch.sequence + 1)
-      pending = 0
+      pendingCount = 0
     }
     try recovery.forEachUnappliedBundle { bundle in
       try SwarmRepair.detectingCorruptRows {
         try tables.apply(bundle, into: &batch.rows, reading: recovery.reader)
       }
       applied.advance(bundle.header.lane, to: bundle.header.number)
-      pending += 1
+      pendingCount += 1
       total += 1
-      if pending == replayBatchSize { try write(&tables) }
+      if pendingCount == replayBatchSize { try write(&tables) }
     }
     try write(&tables)
     try storage.flush()

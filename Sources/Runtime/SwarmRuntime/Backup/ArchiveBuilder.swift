@@ -28,7 +28,7 @@ package struct BackupUnavailable: Error, CustomStringConvertible {
 /// increment  genesis  control  the blocks above the archive before, with their bundles
 /// ```
 ///
-/// An encrypted archive also gets the texts and keys that its records name, from a
+/// An encrypted archive also gets the memory contents and keys that its records reference, from a
 /// `MemoryCollector`.
 ///
 /// It uses its own connections and holds each read transaction for only one page of blocks or one
@@ -41,7 +41,7 @@ package struct ArchiveBuilder {
     package var directory: String
     /// The archive is unencrypted if this is empty.
     package var recipients: [ArchiveRecipient]
-    /// The source of texts and keys; `nil` omits them.
+    /// The source of memory contents and keys; `nil` omits them.
     package var memories: (any MemorySource)?
 
     package init(
@@ -126,9 +126,9 @@ package struct ArchiveBuilder {
     for _ in 0..<ArchiveBuilder.attemptsMax {
       do {
         return try makeFull(control, beyond: control.isNew ? 0 : archivedHeight, of: source)
-      } catch let found as ArchiveSource.Gap {
+      } catch let error as ArchiveSource.Gap {
         // A newer snapshot may have been written meanwhile, and the history before it pruned.
-        gap = found
+        gap = error
       }
     }
     throw BackupUnavailable(
@@ -172,14 +172,14 @@ package struct ArchiveBuilder {
   /// Opens a local snapshot and verifies its certificate.
   private func open(_ directory: String) throws -> StoredSnapshot {
     do {
-      let stored = try StoredSnapshot(directory)
-      let fault = stored.manifest.check(
+      let snapshot = try StoredSnapshot(directory)
+      let fault = snapshot.manifest.check(
         chain: SwarmSetup(configuration).chain,
         genesis: try SwarmSetup(configuration).genesisValidators())
       if let fault { throw SnapshotError("its manifest is not certified: \(fault)") }
-      return stored
+      return snapshot
     } catch {
-      // A running node removes old ones.
+      // A running node may remove an old snapshot while it is being read.
       throw error as? SnapshotError ?? SnapshotError("it cannot be read: \(error)")
     }
   }

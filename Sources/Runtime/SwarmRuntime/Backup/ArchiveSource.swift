@@ -42,14 +42,14 @@ final class ArchiveSource {
   /// Returns the height of the last block above `height` that has its own certificate and an
   /// unbroken sequence of handovers to its epoch; `nil` if there is none yet.
   func finalHeight(above height: UInt64) throws -> UInt64? {
-    let found = try ledger.snapshot { (reads) throws(LedgerError) -> Result<UInt64?, Gap> in
+    let result = try ledger.snapshot { (reads) throws(LedgerError) -> Result<UInt64?, Gap> in
       guard let tip = try reads.tip()?.height, tip > height else { return .success(nil) }
       let start = height == 0 ? LedgerTrust.firstEpoch : try reads.header(at: height)?.epoch
       guard var epoch = start else { return .failure(Gap(description: "block \(height)")) }
       while try reads.epoch(epoch + 1)?.handover != nil { epoch += 1 }
       return .success(try reads.certifiedBlock(throughEpoch: epoch)?.height)
     }
-    return try found.get().flatMap { $0 > height ? $0 : nil }
+    return try result.get().flatMap { $0 > height ? $0 : nil }
   }
 
   /// Whether all blocks and bundles since genesis are stored.

@@ -55,30 +55,30 @@ package struct BackupPlan: Sendable {
       now < archive.createdMilliseconds || now - archive.createdMilliseconds < BackupPlan.day
     }
     let chains = ArchiveChain.chains(of: archives)
-    var kept = chains.suffix(2).flatMap(\.archives)
+    var archivesToKeep = chains.suffix(2).flatMap(\.archives)
     for chain in chains.dropLast(2) where chain.archives.contains(where: isRecent) {
-      kept += chain.archives
+      archivesToKeep += chain.archives
     }
-    let fulls = chains.map(\.full)
-    kept += BackupPlan.last(ofEach: BackupPlan.day, of: fulls, count: keepDays, at: now)
-    kept += BackupPlan.last(ofEach: 7 * BackupPlan.day, of: fulls, count: keepWeeks, at: now)
-    let paths = Set(kept.map(\.path))
+    let fullArchives = chains.map(\.full)
+    archivesToKeep += BackupPlan.last(ofEach: BackupPlan.day, of: fullArchives, count: keepDays, at: now)
+    archivesToKeep += BackupPlan.last(ofEach: 7 * BackupPlan.day, of: fullArchives, count: keepWeeks, at: now)
+    let paths = Set(archivesToKeep.map(\.path))
     // Orphaned incremental archives are also kept for a day: their base may be copied back.
     return archives.filter { !isRecent($0) && !paths.contains($0.path) }
   }
 
   /// Returns the last archive of each of the latest `count` periods.
   private static func last(
-    ofEach period: UInt64, of fulls: [ArchiveSummary], count: UInt64, at now: UInt64
+    ofEach period: UInt64, of fullArchives: [ArchiveSummary], count: UInt64, at now: UInt64
   ) -> [ArchiveSummary] {
     func number(_ archive: ArchiveSummary) -> UInt64 {
       min(archive.createdMilliseconds, now) / period
     }
-    var kept: [ArchiveSummary] = []
-    for full in fulls where now / period - number(full) < count {
-      if let last = kept.last, number(last) == number(full) { kept.removeLast() }
-      kept.append(full)
+    var archivesToKeep: [ArchiveSummary] = []
+    for full in fullArchives where now / period - number(full) < count {
+      if let last = archivesToKeep.last, number(last) == number(full) { archivesToKeep.removeLast() }
+      archivesToKeep.append(full)
     }
-    return kept
+    return archivesToKeep
   }
 }

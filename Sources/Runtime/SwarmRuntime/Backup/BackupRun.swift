@@ -22,8 +22,8 @@ package struct BackupRun: Sendable {
   package init(
     _ configuration: NodeConfiguration, _ options: BackupOptions?, at now: UInt64, _ logger: Logger
   ) throws {
-    let configured = configuration.settings.backup
-    guard let directory = options?.directory ?? configured?.directory else {
+    let nodeSettings = configuration.settings.backup
+    guard let directory = options?.directory ?? nodeSettings?.directory else {
       throw ConfigurationError(
         source: Files.resolve(NodeSettings.fileName, in: configuration.directory),
         key: "backup.directory", reason: "the key is missing; specify a directory with --to")
@@ -32,7 +32,7 @@ package struct BackupRun: Sendable {
     self.options = options
     self.now = now
     self.logger = logger
-    settings = configured ?? BackupSettings(directory: directory)
+    settings = nodeSettings ?? BackupSettings(directory: directory)
     self.directory = Files.resolve(directory, in: configuration.directory)
     nodeRecipients = try BackupRun.recipients(configuration)
   }
@@ -67,20 +67,20 @@ package struct BackupRun: Sendable {
     unless isCancelled: @escaping () -> Bool = { false }
   ) throws -> BackupOutcome {
     let plan = BackupPlan(settings)
-    var existing = try ArchiveDirectory(directory, of: SwarmSetup(configuration).chain, logger)
-    if options == nil, !plan.isDue(after: existing.archives, at: now) {
-      return try outcome(existing, cluster, created: nil, isTooSoon: true)
+    var listing = try ArchiveDirectory(directory, of: SwarmSetup(configuration).chain, logger)
+    if options == nil, !plan.isDue(after: listing.archives, at: now) {
+      return try outcome(listing, cluster, created: nil, isTooSoon: true)
     }
     func removeObsolete() {
       if isScheduledDirectory {
-        existing.remove(plan.obsolete(in: existing.archives, at: now), logger)
+        listing.remove(plan.obsolete(in: listing.archives, at: now), logger)
       }
     }
     // Delete first, to free space on a full disk.
     removeObsolete()
     let recipients = BackupRecipients(
       cluster: cluster.recipients, node: nodeRecipients, command: options?.recipients ?? [])
-    let chain = ArchiveChain.chains(of: existing.archives).last
+    let chain = ArchiveChain.chains(of: listing.archives).last
     var target = ArchiveBuilder.Target(directory: directory, recipients: recipients.archive)
     // Each recipient of the next archive must also be able to decrypt its predecessors.
     var continues = chain?.isDecryptable(by: recipients.archive) ?? true
@@ -99,15 +99,15 @@ package struct BackupRun: Sendable {
     let builder = ArchiveBuilder(
       of: configuration, for: target, at: now, logger: logger, unless: isCancelled)
     // An archive that cannot be read does not have the state.
-    let archived = try? chain?.last.controlRevision()
+    let archivedRevision = try? chain?.last.controlRevision()
     let state = ArchiveBuilder.Control(
-      bytes: try control(), revision: cluster.revision, isNew: cluster.revision > archived ?? 0)
+      bytes: try control(), revision: cluster.revision, isNew: cluster.revision > archivedRevision ?? 0)
     let created = try builder.make(
-      after: wantsFull ? nil : plan.previous(in: existing.archives, at: now),
-      beyond: wantsFull || !isComplete ? 0 : plan.height(of: existing.archives), control: state)
-    if let created { existing.add(created) }
+      after: wantsFull ? nil : plan.previous(in: listing.archives, at: now),
+      beyond: wantsFull || !isComplete ? 0 : plan.height(of: listing.archives), control: state)
+    if let created { listing.add(created) }
     removeObsolete()
-    return try outcome(existing, cluster, created: created, isTooSoon: false)
+    return try outcome(listing, cluster, created: created, isTooSoon: false)
   }
 
   /// Backs up a stopped node, with only the memories on its own disk.
@@ -125,13 +125,13 @@ package struct BackupRun: Sendable {
   }
 
   private func outcome(
-    _ existing: ArchiveDirectory, _ cluster: BackupCluster, created: ArchiveSummary?,
+    _ listing: ArchiveDirectory, _ cluster: BackupCluster, created: ArchiveSummary?,
     isTooSoon: Bool
   ) throws -> BackupOutcome {
-    let gaps = try (created ?? existing.archives.last)?.gaps() ?? MemoryGaps()
+    let gaps = try (created ?? listing.archives.last)?.gaps() ?? MemoryGaps()
     return BackupOutcome(
       created: created, isTooSoon: isTooSoon, isScheduledDirectory: isScheduledDirectory,
-      archives: existing.archives,
+      archives: listing.archives,
       missingSpaces: gaps.spaces.keys.sorted(),
       missingReason: gaps.spaces.isEmpty ? nil : BackupRun.reason(for: gaps, in: cluster))
   }

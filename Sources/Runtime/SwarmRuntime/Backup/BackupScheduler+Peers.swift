@@ -13,7 +13,8 @@ internal import Records
 internal import SwarmState
 internal import Wire
 
-/// The exchange of texts and keys between a node that makes a backup and the other members.
+/// The exchange of memory contents and keys between a node that makes a backup and the other
+/// members.
 extension BackupScheduler {
   /// The time to wait for the leader, or for a revision of the control state.
   private static let settingTimeout = TimeSpan.seconds(3)
@@ -106,8 +107,8 @@ extension BackupScheduler {
         delivered = response.wait(nanoseconds: retryNanoseconds / 10) { $0 }
       }
       // A response that cannot be decoded counts as none.
-      if let bytes = delivered ?? nil, let share = try? BackupResponse(decoding: bytes) {
-        return share
+      if let bytes = delivered ?? nil, let decodedResponse = try? BackupResponse(decoding: bytes) {
+        return decodedResponse
       }
       if attempt < attemptsMax { isStopping.wait(nanoseconds: retryNanoseconds) }
     }

@@ -107,7 +107,7 @@ final class BackupScheduler {
       heads.allSatisfy { swarm.machine.finality?.executed($0.lane) ?? .max >= $0.number }
     }
     let enqueue = { [weak self] in
-      guard let self, !isStopping.isSet else { return reply(.failure(BackupScheduler.closed)) }
+      guard let self, !isStopping.isSet else { return reply(.failure(BackupScheduler.closedError)) }
       pendingBackups.append(PendingBackup(options: options, reply: reply))
       tick()
     }
@@ -122,7 +122,7 @@ final class BackupScheduler {
   /// The reason to alert the operator about backups, if any.
   var overdueReason: String? { progress?.overdueReason(at: SystemClock.wallMilliseconds) }
 
-  fileprivate static let closed = BackupUnavailable("the swarm is closed: retry")
+  fileprivate static let closedError = BackupUnavailable("the swarm is closed: retry")
 
   /// Cancels the work in progress, and returns a function that joins the threads.
   func stop() -> @Sendable () -> Void {
@@ -130,7 +130,7 @@ final class BackupScheduler {
     if let timer { swarm.loop.cancel(timer) }
     timer = nil
     copyCommand?.stop()
-    for pending in pendingBackups { pending.reply(.failure(BackupScheduler.closed)) }
+    for pending in pendingBackups { pending.reply(.failure(BackupScheduler.closedError)) }
     pendingBackups = []
     return { [backupThread, copyThread] in
       backupThread?.join()
@@ -151,9 +151,10 @@ final class BackupScheduler {
     _ options: BackupOptions?, in cluster: Result<BackupCluster, BackupUnavailable>, at now: UInt64
   ) {
     let start = swarm.loop.now()
-    let waiting = swarm.machine.finality?.waitingSince
-    let waited = waiting.map { swarm.moment.instant.since($0).nanoseconds / 1_000_000 } ?? 0
-    // The thread releases it early: until then, each change to the state triggers copy-on-write.
+    let waitStart = swarm.machine.finality?.waitingSince
+    let waitMilliseconds = waitStart.map { swarm.moment.instant.since($0).nanoseconds / 1_000_000 } ?? 0
+    // The thread releases this copy early: until then, each change to the control state triggers
+    // copy-on-write.
     let state = Monitor(
       Optional(node.withMachine { $0.control.state }.archived(for: node.swarmRecord?.number)))
     let (configuration, logger, isStopping) = (swarm.backupConfiguration, swarm.logger, isStopping)
@@ -168,22 +169,22 @@ final class BackupScheduler {
         }
       }
       _ = handle.post { _ in
-        host.value?.finish(result, isManual: options != nil, started: (now, start), waited: waited)
+        host.value?.finish(result, isManual: options != nil, started: (now, start), waitMilliseconds: waitMilliseconds)
       }
     }
   }
 
   private static func encode(_ state: Monitor<ControlState?>) -> [UInt8]? {
-    let taken = state.update { state in
+    let value = state.update { state in
       defer { state = nil }
       return state
     }
-    return taken?.snapshotBytes
+    return value?.snapshotBytes
   }
 
   private func finish(
     _ result: Result<Outcome, any Error>, isManual: Bool,
-    started: (milliseconds: UInt64, loop: UInt64), waited: UInt64
+    started: (milliseconds: UInt64, loop: UInt64), waitMilliseconds: UInt64
   ) {
     backupThread?.join()
     backupThread = nil
@@ -195,9 +196,9 @@ final class BackupScheduler {
       if outcome.isTooSoon, let newest = outcome.newest {
         progress?.recordExisting(createdMilliseconds: newest.createdMilliseconds)
       } else if !isManual {
-        progress?.recordSuccess(at: started.milliseconds, waitedMilliseconds: waited)
+        progress?.recordSuccess(at: started.milliseconds, waitedMilliseconds: waitMilliseconds)
       }
-      // An operator's backup into the directory of the scheduled ones counts for them.
+      // A manual backup into the directory of scheduled backups also updates their status.
       if outcome.isScheduledDirectory {
         recordMissing(outcome)
         updateStatus(outcome.archives)
@@ -335,7 +336,7 @@ extension SwarmHost {
   package func backUp(
     _ options: BackupOptions, reply: @escaping (Result<BackupOutcome, any Error>) -> Void
   ) {
-    guard let backup else { return reply(.failure(BackupScheduler.closed)) }
+    guard let backup else { return reply(.failure(BackupScheduler.closedError)) }
     backup.requestBackup(options, reply: reply)
   }
 }

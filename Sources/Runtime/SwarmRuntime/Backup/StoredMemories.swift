@@ -72,14 +72,14 @@ final class StoredMemories: MemorySource {
   func query(_ member: NodeID, for request: BackupRequest) throws -> BackupResponse? {
     var request = request
     request.revision = cluster.revision
-    let share = member == configuration.node ? localShare(request) : cluster.fetch(member, request)
+    let response = member == configuration.node ? localResponse(request) : cluster.fetch(member, request)
     if isCancelled() { throw ArchiveBuilder.Cancelled() }
-    return share
+    return response
   }
 
-  /// Returns this node's share; `nil` if its store is unreadable, so that other replicas are
-  /// queried.
-  private func localShare(_ request: BackupRequest) -> BackupResponse? {
+  /// Serves a request from this node's store; `nil` if the store is unreadable, so that other
+  /// replicas are queried.
+  private func localResponse(_ request: BackupRequest) -> BackupResponse? {
     do {
       let files = MemoryFiles(SwarmSetup(configuration).paths, key: configuration.nodeKey)
       let store = try store ?? MemoryStore(reading: files.directory, secret: files.secret)
@@ -100,7 +100,7 @@ final class StoredMemories: MemorySource {
       let page =
         try space.map { try facts.facts(of: $0, afterRow: last?.row, limit: limit) }
         ?? facts.facts(in: table, after: last?.row ?? 0, limit: limit)
-      for found in page { try MemoryFact(found.fact).map(body) }
+      for row in page { try MemoryFact(row.fact).map(body) }
       guard page.count == limit else { return }
       last = page.last
     }

@@ -5,7 +5,7 @@ internal import Records
 
 /// A state with its proof of finality.
 struct CertifiedState: Sendable {
-  let certified: CertifiedHeader
+  let certifiedHeader: CertifiedHeader
   let links: HandoverLinks
   /// The state that the header certifies.
   let roots: LedgerHistory.Roots
@@ -13,10 +13,10 @@ struct CertifiedState: Sendable {
   /// Returns the proof of a subject under the state's roots.
   func proof(_ subject: LedgerProofSubject) -> LedgerProof {
     LedgerProof(
-      chain: certified.header.chain, height: roots.height, rowsRoot: roots.rows,
+      chain: certifiedHeader.header.chain, height: roots.height, rowsRoot: roots.rows,
       lanesRoot: roots.lanes,
-      headers: [certified.header], certificate: certified.certificate,
-      handovers: certified.handovers,
+      headers: [certifiedHeader.header], certificate: certifiedHeader.certificate,
+      handovers: certifiedHeader.handovers,
       links: links, subject: subject)
   }
 }
@@ -39,7 +39,7 @@ extension ExecutionState {
       newest.header.executedHeight >= max(height, 1)
     else { return .notFinal }
     guard let roots = history.roots(at: newest.header.executedHeight) else { return .overtaken }
-    return .certified(CertifiedState(certified: newest, links: links, roots: roots))
+    return .certified(CertifiedState(certifiedHeader: newest, links: links, roots: roots))
   }
 
   /// The lane heads of a state.

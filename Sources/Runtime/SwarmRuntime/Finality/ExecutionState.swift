@@ -60,22 +60,22 @@ struct ExecutionState {
   private static let rowOverheadBytes = 1_024
   /// The minimum amount of trimmed history that is freed at once.
   private static let freeBatchBytesMin = 256 << 10
-  /// The tree's caches are freed when it gets fewer edits than these in this time.
+  /// The tree's caches are freed if it receives fewer than `edits` edits within `nanoseconds`.
   private static let idleThreshold = (edits: 4_096, nanoseconds: UInt64(10_000_000_000))
 
   private(set) var ledger: Ledger
   /// The heights before the ledger's, for proofs.
   private(set) var history: LedgerHistory
   /// Trimmed heights, collected until they are worth waking the thread that frees them.
-  private var trimmed: LedgerHistory.Discarded?
+  private var trimmedHistory: LedgerHistory.Discarded?
   private let deallocator = BackgroundDeallocator(weightMax: LedgerHistory.bytesMax)
   /// The history of validator sets.
   private(set) var handovers = HandoverHistory()
   /// The epoch up to which every handover has a certificate.
-  private var confirmed = LedgerTrust.firstEpoch
+  private var confirmedEpoch = LedgerTrust.firstEpoch
   let database: LedgerDatabase
   let lanes: any BundleSource
-  let prepared = PreparedBundles()
+  let preparedBundles = PreparedBundles()
   private(set) var unflushed = UnflushedRows()
   /// Whether rows are committed with their blocks, because readers want them anyway.
   var writesThrough = false
@@ -105,10 +105,10 @@ struct ExecutionState {
     ledger: Ledger, database: LedgerDatabase, lanes: any BundleSource,
     snapshots: SnapshotService? = nil
   ) throws(LedgerError) {
-    let written = (ledger.trie.file as? TreeFile)?.height ?? ledger.height
+    let checkpointHeight = (ledger.trie.file as? TreeFile)?.height ?? ledger.height
     tree = TreeCheckpointer(
       directory: database.directory,
-      changeCount: try database.reads.treeChangeCount(after: written), options: .fromEnvironment,
+      changeCount: try database.reads.treeChangeCount(after: checkpointHeight), options: .fromEnvironment,
       logger: snapshots?.logger ?? .silent)
     committedTree = CommittedTree(ledger)
     self.snapshots = snapshots
@@ -141,8 +141,8 @@ struct ExecutionState {
         reports.append(
           try execute(
             final.block, endsEpoch: final.endsEpoch, into: &transaction, &byteCount))
-      } catch let found as Contradiction {
-        contradiction = found
+      } catch let conflict as Contradiction {
+        contradiction = conflict
         break
       }
       // A certificate for a descendant is stored separately from the block.
@@ -185,10 +185,10 @@ struct ExecutionState {
           _ = try execute(
             final.block, endsEpoch: boundaries.contains(final.height), into: &transaction,
             &byteCount)
-        } catch let missing as BundleNotHeld {
+        } catch let error as BundleNotHeld {
           // A log repair dropped the bundle. Rebuilding the ledger fetches it from peers, and then
           // the blocks.
-          throw LedgerCorruption(finding: "\(missing), and block \(final.height) depends on it")
+          throw LedgerCorruption(finding: "\(error), and block \(final.height) depends on it")
         }
       }
       guard !eventBuffer.events.isEmpty else {
@@ -207,14 +207,14 @@ struct ExecutionState {
     _ byteCount: inout Int
   ) throws -> ExecutionReport {
     let header = block.header
-    let loaded = try load(block, endsEpoch: endsEpoch)
-    let bundles = loaded.bundles
+    let input = try load(block, endsEpoch: endsEpoch)
+    let bundles = input.bundles
     byteCount += bundles.reduce(0) { $0 + $1.header.bodyByteCount }
     var changes = LedgerChanges()
     let executed: ExecutedBlock
     do throws(ExecutionError) {
       executed = try ledger.execute(
-        loaded, into: &changes)
+        input, into: &changes)
     } catch {
       throw try failure(error, at: header.height)
     }
@@ -245,25 +245,25 @@ struct ExecutionState {
   private mutating func load(_ block: Block, endsEpoch: Bool) throws -> BlockToExecute {
     let bundles = try ledger.bundles(below: block.body).map { position in
       guard
-        let found = try prepared.remove(at: position)
+        let bundle = try preparedBundles.remove(at: position)
           ?? lanes.bundle(at: position).map({ PreparedBundle($0) })
       else { throw BundleNotHeld(position: position) }
-      return found
+      return bundle
     }
     let (header, reads) = (block.header, database.reads)
-    let loaded = BlockToExecute(
+    let input = BlockToExecute(
       epoch: header.epoch, height: header.height, timestamp: header.timestamp, endsEpoch: endsEpoch,
       body: block.body, prepared: bundles)
     // Only expiry reads or changes rows of questions that are not yet evicted to the database.
     let overlay =
-      hasUnflushedExpiry || !loaded.proposedExpiries.isEmpty ? unflushed.overlay(on: reads) : nil
+      hasUnflushedExpiry || !input.proposedExpiries.isEmpty ? unflushed.overlay(on: reads) : nil
     let count = try reads.inTransaction {
-      try ledger.load(for: loaded) {
+      try ledger.load(for: input) {
         try overlay?($0, $1) ?? reads.rows(table: $0, beginningWith: .bytes($1.bytes))
       }
     }
     unflushed.loadedCount += count
-    return loaded
+    return input
   }
 
   /// Whether the buffer has tombstones, which readers look for in the database.
@@ -398,9 +398,9 @@ struct ExecutionState {
       LedgerReads.expectedRowCount(ledger.restoreRowCount, at: ledger.height))
     try database.commit(transaction, durable: true)
     try didCommit(transaction)
-    let moved = try tree.committed(
+    let newTree = try tree.committed(
       transaction, ledger.trie, rows: ledger.rowCount, height: ledger.height)
-    if let moved { replaceTree(moved) }
+    if let newTree { replaceTree(newTree) }
     ledger.evictAnswers()
     ledger.unload(keeping: cachedQuestions)
     flushCount += 1
@@ -413,8 +413,8 @@ struct ExecutionState {
     tree.onWritten = onWritten
     // The checkpointer knows only of committed edits.
     try flush()
-    guard let moved = try tree.finishCheckpoint(ledger.trie) else { return }
-    replaceTree(moved)
+    guard let newTree = try tree.finishCheckpoint(ledger.trie) else { return }
+    replaceTree(newTree)
     committedTree.update(ledger)
   }
 
@@ -434,12 +434,12 @@ struct ExecutionState {
   /// Drops old heights from the history. Freeing a large block's data on this thread would delay a
   /// small block 64 heights later.
   private mutating func trimHistory() {
-    var gathered = trimmed.take() ?? LedgerHistory.Discarded()
-    history.trim(certified: certifiedHeight, into: &gathered)
-    // Every block writes a row, so that this bounds the heights, too.
-    let weight = gathered.byteCount + gathered.rowCount * ExecutionState.rowOverheadBytes
-    trimmed = consume gathered
-    if weight >= ExecutionState.freeBatchBytesMin { deallocator.take(&trimmed, weight: weight) }
+    var garbage = trimmedHistory.take() ?? LedgerHistory.Discarded()
+    history.trim(certified: certifiedHeight, into: &garbage)
+    // Every block writes a row, so this weight also bounds the number of heights.
+    let weight = garbage.byteCount + garbage.rowCount * ExecutionState.rowOverheadBytes
+    trimmedHistory = consume garbage
+    if weight >= ExecutionState.freeBatchBytesMin { deallocator.take(&trimmedHistory, weight: weight) }
   }
 
   // MARK: Epoch handovers
@@ -463,15 +463,15 @@ struct ExecutionState {
   }
 
   /// Returns the end of the earliest epoch without a handover certificate, if any.
-  mutating func unconfirmed() throws -> EpochEnd? {
-    guard let next = try database.reads.unconfirmedEpoch(after: confirmed),
-      let ended = try database.reads.epoch(next.epoch - 1)
+  mutating func unconfirmedEnd() throws -> EpochEnd? {
+    guard let next = try database.reads.unconfirmedEpoch(after: confirmedEpoch),
+      let previous = try database.reads.epoch(next.epoch - 1)
     else { return nil }
-    confirmed = ended.epoch
+    confirmedEpoch = previous.epoch
     let boundary = BlockReference(
-      epoch: ended.epoch, view: 0, height: next.parent.height, hash: next.parent.hash)
+      epoch: previous.epoch, view: 0, height: next.parent.height, hash: next.parent.hash)
     return EpochEnd(
-      chain: database.reads.chain, boundary: boundary, validators: ended.validators,
+      chain: database.reads.chain, boundary: boundary, validators: previous.validators,
       next: next.validators)
   }
 

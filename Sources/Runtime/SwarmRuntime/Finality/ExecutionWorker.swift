@@ -52,15 +52,15 @@ final class ExecutionWorker: Sendable {
   private static let writeThroughNanoseconds: UInt64 = 100_000_000
 
   /// The readers' view of the write-behind buffer.
-  private struct Flushing {
+  private struct FlushState {
     var isPending = false
     var waiters: [@Sendable () -> Void] = []
     var writeThroughUntil: UInt64 = 0
     var count: UInt64 = 0
   }
 
-  let prepared: PreparedBundles
-  private let flushing = Mutex(Flushing())
+  let preparedBundles: PreparedBundles
+  private let flushState = Mutex(FlushState())
   private let queue = Worker<Job>(weightMax: readsMax) { $0.isRead ? 1 : 0 }
   private let state: Mutex<ExecutionState>
 
@@ -70,7 +70,7 @@ final class ExecutionWorker: Sendable {
   init(
     _ state: sending ExecutionState, onCorruption: @escaping @Sendable (StorageCorruption) -> Void
   ) {
-    prepared = state.prepared
+    preparedBundles = state.preparedBundles
     self.state = Mutex(state)
     self.onCorruption = onCorruption
   }
@@ -79,18 +79,18 @@ final class ExecutionWorker: Sendable {
   func submit(_ job: Job) -> Bool { queue.submit(job, isEssential: !job.isRead) == .accepted }
 
   /// The number of row commits so far.
-  var flushCount: UInt64 { flushing.withLock { $0.count } }
+  var flushCount: UInt64 { flushState.withLock { $0.count } }
 
   /// Calls `body`, on any thread, once the database has the rows of every reported block. The
   /// caller bounds these waits.
   func whenFlushed(_ body: @escaping @Sendable () -> Void) {
-    let waiting = flushing.withLock { flushing in
-      flushing.writeThroughUntil = SystemClock.nanoseconds + ExecutionWorker.writeThroughNanoseconds
-      if flushing.isPending { flushing.waiters.append(body) }
-      return flushing.waiters.count
+    let waiterCount = flushState.withLock { flushState in
+      flushState.writeThroughUntil = SystemClock.nanoseconds + ExecutionWorker.writeThroughNanoseconds
+      if flushState.isPending { flushState.waiters.append(body) }
+      return flushState.waiters.count
     }
-    if waiting == 0 { body() }
-    if waiting == 1 { _ = submit(.flush) }
+    if waiterCount == 0 { body() }
+    if waiterCount == 1 { _ = submit(.flush) }
   }
 
   /// Waits for the queued jobs, except blocks: they could delay shutdown too long, and the next
@@ -116,12 +116,12 @@ final class ExecutionWorker: Sendable {
         due = try state.withLock { state in
           for job in jobs { try perform(job, &state, report) }
           let next = try state.runTimers()
-          publishFlushing(state)
+          publishFlushState(state)
           if let summary = state.takeNewSummary() { report(.summary(summary)) }
           return next
         }
       }
-      // Not after a failure, which may have left a block half executed.
+      // Skipped after a failure, which may have left a block half executed.
       try state.withLock { try $0.flush() }
     } catch {
       if let corruption = LedgerCorruption(error) { return report(.corrupt(corruption)) }
@@ -131,11 +131,11 @@ final class ExecutionWorker: Sendable {
     }
   }
 
-  private func publishFlushing(_ state: borrowing ExecutionState) {
+  private func publishFlushState(_ state: borrowing ExecutionState) {
     let (isPending, count) = (state.unflushed.dueNanoseconds != nil, state.flushCount)
-    let waiters = flushing.withLock { flushing in
-      (flushing.isPending, flushing.count) = (isPending, count)
-      return isPending ? [] : exchange(&flushing.waiters, with: [])
+    let waiters = flushState.withLock { flushState in
+      (flushState.isPending, flushState.count) = (isPending, count)
+      return isPending ? [] : exchange(&flushState.waiters, with: [])
     }
     for waiter in waiters { waiter() }
   }
@@ -149,32 +149,32 @@ final class ExecutionWorker: Sendable {
       while start < blocks.count, !queue.isClosed {
         let end = start + state.batchSize(blocks.count - start)
         guard state.contradiction == nil else { return }
-        state.writesThrough = flushing.withLock {
+        state.writesThrough = flushState.withLock {
           !$0.waiters.isEmpty || SystemClock.nanoseconds < $0.writeThroughUntil
         }
         let executed = try state.execute(blocks[start..<end])
-        publishFlushing(state)
+        publishFlushState(state)
         // Report the summary first, so that a client that learns of a final write can read its
         // effects.
         if let summary = state.takeNewSummary() { report(.summary(summary)) }
         report(.executed(executed, events: state.eventBuffer.events))
-        if let height = state.candidates.uncertified { report(.certificationNeeded(height)) }
+        if let height = state.candidates.uncertifiedHeight { report(.certificationNeeded(height)) }
         if executed.contains(where: { $0.nextValidators != nil }) {
-          report(.unconfirmed(try state.unconfirmed()))
+          report(.unconfirmed(try state.unconfirmedEnd()))
         }
-        if let found = state.contradiction { return report(.contradicted(found)) }
+        if let conflict = state.contradiction { return report(.contradicted(conflict)) }
         start += executed.count
       }
     case .handover(let certificate):
       try state.store(handover: certificate)
-      report(.unconfirmed(try state.unconfirmed()))
+      report(.unconfirmed(try state.unconfirmedEnd()))
     case .inspect(let body): body(state)
     case .flush:
       try state.flush()
-      publishFlushing(state)
+      publishFlushState(state)
     case .adoptCheckpoint:
       try state.adoptCheckpoint { [weak self] in _ = self?.submit(.adoptCheckpoint) }
-      publishFlushing(state)
+      publishFlushState(state)
       if let summary = state.takeNewSummary() { report(.summary(summary)) }
     }
   }

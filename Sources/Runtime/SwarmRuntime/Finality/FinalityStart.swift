@@ -109,8 +109,8 @@ enum FinalityStart {
     VoteJournal, VoteRecovery
   ) {
     if Files.exists(setup.paths.votes), let loss = try VoteJournal.inspect(setup.paths.votes).loss {
-      let aside = try Quarantine.move(directory: setup.paths.votes)
-      setup.logger.log(.error, "the vote journal was corrupt", ["found": loss, "setAside": aside])
+      let quarantinePath = try Quarantine.move(directory: setup.paths.votes)
+      setup.logger.log(.error, "the vote journal was corrupt", ["found": loss, "setAside": quarantinePath])
     }
     var options = VoteJournalOptions()
     options.reserve = setup.reserve
@@ -130,11 +130,11 @@ enum FinalityStart {
 
   // MARK: The ledger
 
-  /// Starts opening a node's ledger. `known` is the executed state, if it is already in memory.
-  static func beginOpening(_ setup: SwarmSetup, _ known: Ledger?) throws -> LedgerOpening {
+  /// Starts opening a node's ledger. `ledger` is the executed state, if it is already in memory.
+  static func beginOpening(_ setup: SwarmSetup, _ ledger: Ledger?) throws -> LedgerOpening {
     try Files.makeDirectory(setup.paths.finality)
     return try LedgerOpening(
-      setup.chain, setup.paths.ledger.installed, repair: LedgerRepair(setup), known: known,
+      setup.chain, setup.paths.ledger.installed, repair: LedgerRepair(setup), cachedLedger: ledger,
       reserve: setup.reserve)
   }
 
@@ -209,9 +209,9 @@ enum FinalityStart {
     var chain = StoredChain()
     chain.epochs = try reads.epochs()
     // Height 0 has a root if the chain started from an imported state.
-    for earlier in (height - min(height, StoredChain.rootsMax - 1))...height {
-      if let executed = try reads.executed(at: earlier) {
-        chain.roots.append((earlier, executed.root))
+    for rootHeight in (height - min(height, StoredChain.rootsMax - 1))...height {
+      if let executed = try reads.executed(at: rootHeight) {
+        chain.roots.append((rootHeight, executed.root))
       }
     }
     if height == 0 {

@@ -41,7 +41,7 @@ final class FinalityVerifierWorker: Sendable {
   private let byteCounts = Mutex<[PeerIndex: Int]>([:])
 
   /// This node's votes, which the verifier marks as trusted before the next frame.
-  private let ownVotes = Mutex<[Vote]>([])
+  private let localVotes = Mutex<[Vote]>([])
 
   init(chain: ChainID) {
     verifier = Mutex(FinalityVerifier(chain: chain))
@@ -62,14 +62,14 @@ final class FinalityVerifierWorker: Sendable {
   /// Records this node's vote in an outgoing message, so that it needs no verification.
   func recordSent(_ message: FinalityMessage) {
     let vote: Vote
-    if case .vote(let own) = message {
-      vote = own
+    if case .vote(let sentVote) = message {
+      vote = sentVote
     } else if case .proposal(let proposal) = message {
       vote = proposal.leaderVote
     } else {
       return
     }
-    ownVotes.withLock { if $0.count < 16, $0.last != vote { $0.append(vote) } }
+    localVotes.withLock { if $0.count < 16, $0.last != vote { $0.append(vote) } }
   }
 
   /// Queues a frame without its tag. Returns false if the queue or the peer's quota is full.
@@ -109,7 +109,7 @@ final class FinalityVerifierWorker: Sendable {
   /// Decodes and checks one frame on the calling thread.
   func verify(_ bytes: [UInt8], from peer: PeerIndex) -> [Verdict] {
     verifier.withLock { verifier in
-      for vote in ownVotes.withLock({ exchange(&$0, with: []) }) { verifier.trust(vote) }
+      for vote in localVotes.withLock({ exchange(&$0, with: []) }) { verifier.trust(vote) }
       return Self.verify(bytes, from: peer, &verifier)
     }
   }

@@ -6,16 +6,16 @@ internal import SwarmState
 struct LedgerCorruption: Error, CustomStringConvertible {
   let finding: String
   /// Whether only the Merkle tree is corrupt, which can be rebuilt from the rows.
-  var isOfTree = false
+  var isTreeOnly = false
 
   var description: String { "the ledger is corrupt: \(finding)" }
 
   /// Rows are missing from the index, so lookups by key would silently miss them.
   static let incompleteIndex = LedgerCorruption(finding: "its row index is incomplete")
 
-  init(finding: String, isOfTree: Bool = false) {
+  init(finding: String, isTreeOnly: Bool = false) {
     self.finding = finding
-    self.isOfTree = isOfTree
+    self.isTreeOnly = isTreeOnly
   }
 
   /// Classifies an error; `nil` if it does not indicate ledger corruption.
@@ -25,7 +25,7 @@ struct LedgerCorruption: Error, CustomStringConvertible {
     case let error as LedgerError where error.isCorruption: self.init(finding: "\(error)")
     // Corrupt live rows are reported as `StorageCorruption` where they are read.
     case let error as RestoreError: self.init(finding: "\(error)")
-    case let fault as TrieFileError: self.init(finding: "\(fault)", isOfTree: true)
+    case let fault as TrieFileError: self.init(finding: "\(fault)", isTreeOnly: true)
     // open set: errors of any ledger operation
     default: return nil
     }

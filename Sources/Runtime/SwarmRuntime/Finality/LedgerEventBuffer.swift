@@ -28,10 +28,10 @@ struct LedgerEventBuffer {
       events[event].setWinnerText(content)
     }
     lookups = []
-    return stored
+    return encodedBlocks
   }
 
-  private var stored: [BlockEvents] {
+  private var encodedBlocks: [BlockEvents] {
     var blocks: [BlockEvents] = []
     var rest = events[...]
     while let first = rest.first {
@@ -48,20 +48,20 @@ extension LedgerReads {
   func finalEvents(
     after height: UInt64, limit: Int
   ) throws(LedgerError) -> (events: [FinalEvent], through: UInt64, isComplete: Bool) {
-    var found = (events: [FinalEvent](), through: height, isComplete: true)
-    while found.isComplete, found.events.count < max(limit, 1) {
-      guard let block = try events(after: found.through) else {
+    var page = (events: [FinalEvent](), through: height, isComplete: true)
+    while page.isComplete, page.events.count < max(limit, 1) {
+      guard let block = try events(after: page.through) else {
         // Blocks executed by an older release, or covered by a snapshot, have no stored events.
-        let executed = try executedTip()?.height ?? 0
-        if executed > found.through { (found.through, found.isComplete) = (executed, false) }
+        let executedHeight = try executedTip()?.height ?? 0
+        if executedHeight > page.through { (page.through, page.isComplete) = (executedHeight, false) }
         break
       }
       // A newer release may have stored unknown kinds of events; treat them as pruned.
       let decoded = try? FinalEvent.decode(block.bytes, at: block.height)
-      if decoded == nil || block.height - found.through > 1 { found.isComplete = false }
-      found.events += decoded ?? []
-      found.through = block.height
+      if decoded == nil || block.height - page.through > 1 { page.isComplete = false }
+      page.events += decoded ?? []
+      page.through = block.height
     }
-    return found
+    return page
   }
 }

@@ -19,9 +19,9 @@ struct LedgerOpening {
   private let restoring: Computation<Ledger?>
 
   /// Opens the files. With a `repair`, corrupt files are set aside, and blocks are fetched from
-  /// peers and executed again. The executed state is not read if it is `known`.
+  /// peers and executed again. The executed state is not read if `cachedLedger` matches it.
   init(
-    _ chain: ChainID, _ directory: String, repair: LedgerRepair? = nil, known: Ledger? = nil,
+    _ chain: ChainID, _ directory: String, repair: LedgerRepair? = nil, cachedLedger: Ledger? = nil,
     reserve: DiskReserve? = nil
   ) throws {
     self.chain = chain
@@ -36,10 +36,10 @@ struct LedgerOpening {
     } catch {
       database = try LedgerOpening.repairAndReopen(chain, directory, after: error, repair, options)
     }
-    let executed = known == nil ? nil : try database.reads.executedTip()
+    let executed = cachedLedger == nil ? nil : try database.reads.executedTip()
     let logger = repair?.logger ?? .silent
     restoring = Computation {
-      if let known, known.root == executed?.root { return known }
+      if let cachedLedger, cachedLedger.root == executed?.root { return cachedLedger }
       return try LedgerOpening.restore(chain, directory, logger)
     }
   }
@@ -101,12 +101,12 @@ struct LedgerOpening {
 
   /// Reads all rows and rebuilds the Merkle tree from them.
   private static func restoreFromRows(at view: LedgerReadView, _ logger: Logger) throws -> Ledger {
-    var restoring = StateRestorer(chain: view.reads.chain)
+    var restorer = StateRestorer(chain: view.reads.chain)
     try view.reads.forEachPage { rows in
-      for row in rows { try restoring.add(row) }
+      for row in rows { try restorer.add(row) }
       logger.report(.advanced)
     }
-    let ledger = try restoring.finish()
+    let ledger = try restorer.finish()
     // The scan bypassed the index, which lookups depend on.
     guard try view.reads.rowCount() == ledger.rowCount else {
       throw LedgerCorruption.incompleteIndex
@@ -124,25 +124,25 @@ struct LedgerOpening {
     guard let tree = try TreeCheckpointer.tree(in: directory, view.executed, reads) else {
       return nil
     }
-    var restoring = StateRestorer(chain: reads.chain, tree: tree)
-    restoring.skipsSettled = true
-    let states = Ledger.questionStateSchema.number
-    for excluded in [
-      Ledger.schemas.map(\.number).filter { $0 != states },
-      StateRestorer.evictableTables + [states],
+    var restorer = StateRestorer(chain: reads.chain, tree: tree)
+    restorer.skipsSettled = true
+    let stateTable = Ledger.questionStateSchema.number
+    for excludedTables in [
+      Ledger.schemas.map(\.number).filter { $0 != stateTable },
+      StateRestorer.evictableTables + [stateTable],
     ] {
-      try reads.forEachRow(excluding: excluded) { try restoring.add($0) }
+      try reads.forEachRow(excluding: excludedTables) { try restorer.add($0) }
     }
-    for question in restoring.openQuestions {
-      for row in try reads.rows(of: question) { try restoring.add(row) }
+    for question in restorer.openQuestions {
+      for row in try reads.rows(of: question) { try restorer.add(row) }
       logger.report(.advanced)
     }
-    let expected = LedgerReads.expectedRowCount(restoring.rowCount, at: view.executed.height)
+    let expected = LedgerReads.expectedRowCount(restorer.rowCount, at: view.executed.height)
     // An unreadable file counts as a mismatch.
     guard try reads.value(expected.name) == expected.bytes,
-      let matches = try? restoring.matchesTree(), matches
+      let matches = try? restorer.matchesTree(), matches
     else { return nil }
-    return try restoring.finish()
+    return try restorer.finish()
   }
 
   /// Moves the Merkle tree of a large ledger into a file, unless it is in one already.

@@ -4,8 +4,8 @@ internal import Records
 internal import SwarmQueries
 internal import SwarmState
 
-/// The error that the live rows lack the text of a final answer, as they do until a repaired log
-/// has caught up.
+/// An error indicating that the live rows lack the text of a final answer. This lasts until a
+/// repaired log has caught up.
 struct TextMissing: Error, CustomStringConvertible {
   var description: String {
     "the text of a final answer has not been replicated to this node again yet"
@@ -27,37 +27,38 @@ extension LedgerReads {
   /// The number of answer lookups at which reading all answers to the question becomes cheaper.
   private static let bulkLookupsMin = 8
 
-  /// Returns the rows that match each query. Answer rows may be abridged.
+  /// Returns the rows that match each query, including answers stored in packs (many rows in one
+  /// record). Answer rows may be abridged: they omit the text, which the live rows store.
   func rows(for queries: [FinalRowQuery]) throws(LedgerError) -> [[Row]] {
-    let answers = LiveTables.answerSchema.number
+    let answerTable = LiveTables.answerSchema.number
     let isBulk =
-      queries.count { if case .row(answers, _) = $0 { true } else { false } }
+      queries.count { if case .row(answerTable, _) = $0 { true } else { false } }
       >= LedgerReads.bulkLookupsMin
-    var packed: (question: ColumnValue, rows: [ColumnValue: Row]) = (.null, [:])
+    var packCache: (question: ColumnValue, rows: [ColumnValue: Row]) = (.null, [:])
     return try queries.map { query throws(LedgerError) in
       switch query {
       case .row(let table, let key):
-        if isBulk, table == answers {
-          if packed.question != key[0] {
-            packed = (
+        if isBulk, table == answerTable {
+          if packCache.question != key[0] {
+            packCache = (
               key[0],
               Dictionary(try packedRows(table: table, key: [key[0]]).map { ($0[1], $0) }) { $1 }
             )
           }
-          if let found = packed.rows[key[1]] { return [found] }
+          if let packedRow = packCache.rows[key[1]] { return [packedRow] }
         }
         return try row(table: table, key: key).map { [$0] } ?? []
       case .rows(let table, let prefix, let limit, let after):
         let start = Row.encoded(table: table, prefix)
-        let unpacked = try rows(table: table, after: prefix + after, limit: limit).prefix {
+        let unpackedRows = try rows(table: table, after: prefix + after, limit: limit).prefix {
           $0.encoded.starts(with: start)
         }
-        guard table == answers else { return Array(unpacked) }
-        let first = RowCoding.key(prefix + after)
-        return try (unpacked + packedRows(table: table, key: prefix)).map {
+        guard table == answerTable else { return Array(unpackedRows) }
+        let startKey = RowCoding.key(prefix + after)
+        return try (unpackedRows + packedRows(table: table, key: prefix)).map {
           (key: RowCoding.key([$0[0], $0[1]]), row: $0)
         }
-        .filter { first.lexicographicallyPrecedes($0.key) }.sorted {
+        .filter { startKey.lexicographicallyPrecedes($0.key) }.sorted {
           $0.key.lexicographicallyPrecedes($1.key)
         }.prefix(limit).map(\.row)
       }

@@ -80,12 +80,12 @@ final class LedgerScrubber: Sendable {
         return (scrub, step, try reads.executedTip()?.height)
       }
       if let finding = step.findings.first { return LedgerCorruption(finding: finding.description) }
-      let newest = tree.value
-      if try step.leaves.allSatisfy({ try newest.tree.value(of: $0.key) == $0.value }) {
+      let latestCommit = tree.value
+      if try step.leaves.allSatisfy({ try latestCommit.tree.value(of: $0.key) == $0.value }) {
         (scrub, retries) = (after, 0)
-      } else if newest.height == height {
+      } else if latestCommit.height == height {
         return LedgerCorruption(
-          finding: "a row of height \(newest.height) is not the latest version")
+          finding: "a row of height \(latestCommit.height) is not the latest version")
       } else {
         // Blocks were committed between the two reads. Rows that change with every block are read
         // by execution anyway.
@@ -106,10 +106,10 @@ final class LedgerScrubber: Sendable {
     for _ in 0..<LedgerScrubber.retriesMax {
       let isComplete = try reader.snapshot {
         [tree, schedule] (reads) throws(LedgerError) -> Bool? in
-        let newest = tree.value
-        guard try (reads.executedTip()?.height ?? 0) == newest.height else { return nil }
+        let latestCommit = tree.value
+        guard try (reads.executedTip()?.height ?? 0) == latestCommit.height else { return nil }
         let count = try reads.rowCount { schedule.isStopped }
-        return count == nil || count == newest.tree.count
+        return count == nil || count == latestCommit.tree.count
       }
       if let isComplete { return isComplete }
       // The tree is published shortly after the rows are committed.

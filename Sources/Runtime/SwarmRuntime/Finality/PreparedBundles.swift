@@ -2,8 +2,8 @@ internal import Records
 internal import SwarmState
 internal import Synchronization
 
-/// Bundles on their way from the live tables to execution. Those that do not fit are read from the
-/// log and prepared again.
+/// A bounded cache of bundles that were decoded for the live tables, for reuse by execution.
+/// Bundles that do not fit are read from the log and decoded again.
 final class PreparedBundles: Sendable {
   /// The budget of all swarms of the process.
   private static let bytesMax = 64 << 20
@@ -24,9 +24,9 @@ final class PreparedBundles: Sendable {
   }
 
   func remove(at position: LanePosition) -> PreparedBundle? {
-    let found = bundles.withLock { $0.removeValue(forKey: position) }
-    if let found { Self.release(found) }
-    return found
+    let bundle = bundles.withLock { $0.removeValue(forKey: position) }
+    if let bundle { Self.release(bundle) }
+    return bundle
   }
 
   private static func release(_ bundle: PreparedBundle) {

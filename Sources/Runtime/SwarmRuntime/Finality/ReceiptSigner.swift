@@ -8,7 +8,7 @@ struct ReceiptRequest: Sendable {
   let operations: [OperationID]
   /// Whether to skip the receipts if all operations were accepted. Signing is a large part of an
   /// operation's cost, so unused signatures are avoided.
-  let onlyOfRefused: Bool
+  let onlyIfRejected: Bool
 }
 
 /// Signs the results of operations on a reader thread, caching the records that they share.
@@ -16,7 +16,7 @@ struct ReceiptSigner {
   private let chain: ChainID
   private let key: SigningKey
   private var outcomes: [LanePosition: BundleOutcome] = [:]
-  private var blocks: [UInt64: Digest] = [:]
+  private var blockHashes: [UInt64: Digest] = [:]
 
   init(chain: ChainID, key: SigningKey) {
     self.chain = chain
@@ -27,7 +27,7 @@ struct ReceiptSigner {
   mutating func sign(
     _ request: ReceiptRequest, _ reads: LedgerReads
   ) throws(LedgerError) -> [OperationReceipt?] {
-    if request.onlyOfRefused, try areAccepted(request.operations, reads) { return [] }
+    if request.onlyIfRejected, try areAccepted(request.operations, reads) { return [] }
     var receipts: [OperationReceipt?] = []
     for operation in request.operations {
       guard let outcome = try outcome(of: operation.bundle, reads),
@@ -59,18 +59,18 @@ struct ReceiptSigner {
   private mutating func outcome(
     of bundle: LanePosition, _ reads: LedgerReads
   ) throws(LedgerError) -> BundleOutcome? {
-    if let known = outcomes[bundle] { return known }
-    let found = try reads.outcome(ofLane: bundle.lane, number: bundle.number)
-    outcomes[bundle] = found
-    return found
+    if let cached = outcomes[bundle] { return cached }
+    let storedOutcome = try reads.outcome(ofLane: bundle.lane, number: bundle.number)
+    outcomes[bundle] = storedOutcome
+    return storedOutcome
   }
 
   private mutating func block(
     at height: UInt64, _ reads: LedgerReads
   ) throws(LedgerError) -> Digest? {
-    if let known = blocks[height] { return known }
-    let found = try reads.header(at: height)?.hash
-    blocks[height] = found
-    return found
+    if let cached = blockHashes[height] { return cached }
+    let hash = try reads.header(at: height)?.hash
+    blockHashes[height] = hash
+    return hash
   }
 }

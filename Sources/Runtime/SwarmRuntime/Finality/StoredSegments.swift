@@ -15,9 +15,9 @@ enum StoredSegments {
     _ request: BlockLoadRequest, in reads: LedgerReads
   ) throws(LedgerError) -> BlockRange {
     if let hash = request.hash {
-      let found = try reads.block(named: hash)
+      let entry = try reads.block(named: hash)
       return BlockRange(
-        first: found?.height ?? 0, blocks: found.map { [$0.block] } ?? [], certificate: nil)
+        first: entry?.height ?? 0, blocks: entry.map { [$0.block] } ?? [], certificate: nil)
     }
     let first = request.first
     let range = try segment(first: first, count: request.count, reads)
@@ -31,39 +31,39 @@ enum StoredSegments {
   private static func segment(
     first: UInt64, count: Int, _ reads: LedgerReads
   ) throws(LedgerError) -> BlockRange {
-    var found: [FinalizedBlock] = []
+    var finalBlocks: [FinalizedBlock] = []
     var byteCount = 0
     var isCertified = false
-    search: while found.count < FinalityMessage.segmentBlocksMax {
+    search: while finalBlocks.count < FinalityMessage.segmentBlocksMax {
       let page = try reads.blocks(
-        from: first + UInt64(found.count), count: LedgerReads.blocksMax)
-      for final in page {
-        if let epoch = found.first?.block.header.epoch, final.block.header.epoch != epoch {
+        from: first + UInt64(finalBlocks.count), count: LedgerReads.blocksMax)
+      for entry in page {
+        if let epoch = finalBlocks.first?.block.header.epoch, entry.block.header.epoch != epoch {
           break search
         }
         // No blocks are stored below the snapshot that this ledger was created from.
-        guard final.height == first + UInt64(found.count) else { break search }
-        found.append(FinalizedBlock(block: final.block, certificate: final.certificate))
-        isCertified = isCertified || final.certificate != nil
-        byteCount += Int(final.block.header.bodyByteCount)
+        guard entry.height == first + UInt64(finalBlocks.count) else { break search }
+        finalBlocks.append(FinalizedBlock(block: entry.block, certificate: entry.certificate))
+        isCertified = isCertified || entry.certificate != nil
+        byteCount += Int(entry.block.header.bodyByteCount)
         // A segment must fit in one message.
-        if byteCount > FinalityMessage.bytesMax || isCertified && found.count >= count {
+        if byteCount > FinalityMessage.bytesMax || isCertified && finalBlocks.count >= count {
           break search
         }
       }
       if page.count < LedgerReads.blocksMax { break }
     }
-    if !isCertified, byteCount > FinalityMessage.bytesMax, let header = found.first?.block.header {
-      found = try certifiedSuffix(from: header, reads)
+    if !isCertified, byteCount > FinalityMessage.bytesMax, let header = finalBlocks.first?.block.header {
+      finalBlocks = try certifiedSuffix(from: header, reads)
     }
-    if let last = found.last, last.certificate == nil,
+    if let last = finalBlocks.last, last.certificate == nil,
       let bytes = try reads.value(boundaryName(last.block.header.height)),
       case .segment(let descendants, let certificate)? = try? FinalityMessage(decoding: bytes)
     {
-      found[found.count - 1] = FinalizedBlock(
+      finalBlocks[finalBlocks.count - 1] = FinalizedBlock(
         block: last.block, certificate: certificate, descendants: descendants)
     }
-    let segment = FinalSegment(found, count: count)
+    let segment = FinalSegment(finalBlocks, count: count)
     return BlockRange(
       first: first, blocks: segment?.blocks ?? [], certificate: segment?.certificate)
   }
@@ -76,13 +76,13 @@ enum StoredSegments {
     let certified = try reads.certifiedBlock(atOrAbove: first.height)
     let boundary = try reads.epoch(first.epoch + 1)?.parent.height
     guard let end = [certified?.height, boundary].compactMap(\.self).min() else { return [] }
-    var found: [FinalizedBlock] = []
+    var suffix: [FinalizedBlock] = []
     var byteCount = 0
     for height in (first.height...end).reversed() where byteCount <= FinalityMessage.bytesMax {
-      guard let final = try reads.block(at: height) else { break }
-      found.append(FinalizedBlock(block: final.block, certificate: final.certificate))
-      byteCount += Int(final.block.header.bodyByteCount)
+      guard let entry = try reads.block(at: height) else { break }
+      suffix.append(FinalizedBlock(block: entry.block, certificate: entry.certificate))
+      byteCount += Int(entry.block.header.bodyByteCount)
     }
-    return found.reversed()
+    return suffix.reversed()
   }
 }

@@ -15,7 +15,7 @@ struct UnflushedRows {
   private(set) var heights: [Digest: UInt64] = [:]
   private(set) var executed: [ExecutedState] = []
   var events: [BlockEvents] = []
-  /// Rows that were read for ground truths, which stay in memory until the flush.
+  /// The number of rows loaded to apply ground truths; they stay in memory until the flush.
   var loadedCount = 0
   private var startNanoseconds: UInt64?
   private var indexes: [Digest: Int] = [:]
@@ -71,13 +71,13 @@ struct UnflushedRows {
   /// Returns a function that reads a table's current rows whose key starts with a question.
   /// O(rows).
   func overlay(on reads: LedgerReads) -> (UInt16, QuestionID) throws -> [Row] {
-    let buffered = Dictionary(grouping: rows) { $0.encoded[..<$0.field(0).end] }
+    let rowsByPrefix = Dictionary(grouping: rows) { $0.encoded[..<$0.field(0).end] }
     return { [indexes] table, question in
-      let name = ColumnValue.bytes(question.bytes)
-      let stored = try reads.rows(table: table, beginningWith: name)
-      guard let newer = buffered[Row.encoded(table: table, [name])[...]] else { return stored }
-      return stored.filter { indexes[Ledger.trieKey(of: $0)] == nil }
-        + newer.filter { !$0.isRemoval }
+      let keyPrefix = ColumnValue.bytes(question.bytes)
+      let storedRows = try reads.rows(table: table, beginningWith: keyPrefix)
+      guard let newerRows = rowsByPrefix[Row.encoded(table: table, [keyPrefix])[...]] else { return storedRows }
+      return storedRows.filter { indexes[Ledger.trieKey(of: $0)] == nil }
+        + newerRows.filter { !$0.isRemoval }
     }
   }
 }

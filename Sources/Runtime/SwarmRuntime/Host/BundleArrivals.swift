@@ -22,13 +22,13 @@ struct BundleArrivals {
   }
 
   private static let countMax = 65_536
-  private static let ownTimesMax: UInt64 = 1_024
+  private static let localTimesMax: UInt64 = 1_024
 
   fileprivate var ring: [Arrival] = []
   private var count = 0
   fileprivate var senders: [PeerIndex: NodeID] = [:]
   /// The write and sync times of this node's latest bundles, by number.
-  fileprivate var ownTimes: [UInt64: (stored: Instant, durable: Instant?)] = [:]
+  fileprivate var localTimes: [UInt64: (stored: Instant, durable: Instant?)] = [:]
   /// The in-flight requests to peers, with their responses.
   var requests: [RequestID: (hop: Hop?, node: NodeID, isDone: Bool)] = [:]
 
@@ -40,12 +40,12 @@ struct BundleArrivals {
       sender: sender)
     if count < Self.countMax { ring.append(arrival) } else { ring[count % Self.countMax] = arrival }
     count += 1
-    if sender == nil, header.number > Self.ownTimesMax {
-      ownTimes[header.number - Self.ownTimesMax] = nil
+    if sender == nil, header.number > Self.localTimesMax {
+      localTimes[header.number - Self.localTimesMax] = nil
     }
   }
 
-  /// Handles a response frame. Returns false if the request is not one of these.
+  /// Handles a response frame. Returns false if `id` is not a pending arrival request.
   mutating func receive(_ frame: [UInt8], _ id: RequestID) -> Bool {
     guard let node = requests[id]?.node else { return false }
     var cursor = WireCursor()
@@ -72,26 +72,26 @@ extension SwarmHost {
   }
 
   /// Records when this node's bundles are submitted to storage or become durable.
-  func recordOwn(_ bundles: [SignedBundle], isDurable: Bool) {
+  func recordLocal(_ bundles: [SignedBundle], isDurable: Bool) {
     let lane = withMachine { $0.gossip.ownLane }
     for header in bundles.lazy.map(\.header) where header.lane == lane {
       if isDurable {
-        arrivals.ownTimes[header.number]?.durable = now
+        arrivals.localTimes[header.number]?.durable = now
       } else {
-        arrivals.ownTimes[header.number] = (now, nil)
+        arrivals.localTimes[header.number] = (now, nil)
         arrivals.record(header, from: nil, at: wallMilliseconds)
       }
     }
   }
 
   package func times(ofOwnBundle number: UInt64) -> (stored: Instant, durable: Instant)? {
-    arrivals.ownTimes[number].flatMap { times in times.durable.map { (times.stored, $0) } }
+    arrivals.localTimes[number].flatMap { times in times.durable.map { (times.stored, $0) } }
   }
 
   package func hops(
     of bundle: LanePosition, completion: @escaping (Result<[Hop], ReadFault>) -> Void
   ) {
-    // Replication needs the streams to peers, too.
+    // Limits the requests in flight, because replication shares the streams to peers.
     guard arrivals.requests.count <= 16 * links.connectedPeers.count else {
       return rejectAsBusy { completion($1) }
     }
@@ -130,10 +130,10 @@ extension SwarmHost {
 
   private func hop(of bundle: LanePosition) -> Hop? {
     let lane = bundle.lane.digest.words.0
-    let first = arrivals.ring.lazy.filter { $0.number == bundle.number && $0.lane == lane }.min {
+    let firstArrival = arrivals.ring.lazy.filter { $0.number == bundle.number && $0.lane == lane }.min {
       $0.milliseconds < $1.milliseconds
     }
-    return first.map {
+    return firstArrival.map {
       Hop(
         node: configuration.node, from: $0.sender.flatMap { arrivals.senders[$0] },
         milliseconds: $0.milliseconds)

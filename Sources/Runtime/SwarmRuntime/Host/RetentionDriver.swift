@@ -20,7 +20,7 @@ struct RetentionDriver {
   /// The cursor up to which no question is waiting to become due, and the time to rescan from the
   /// start for skipped questions.
   fileprivate var scan: (cursor: ChangeCursor?, restart: Instant) = (nil, .origin)
-  /// The last tombstone or base applied to the live tables.
+  /// The position of the last tombstone or track record base applied to the live tables.
   fileprivate var appliedCursor: ChangeCursor?
 }
 
@@ -42,12 +42,12 @@ extension SwarmHost {
       validators.index(of: localNode) != nil
     else { return }
     guard vote == seconds else { return propose(.vote(seconds: seconds)) }
-    let agreed = finality.summary.retention.seconds(among: validators)
+    let agreedSeconds = finality.summary.retention.seconds(among: validators)
     // The proposer rotates every second, so that no validator can withhold expiry.
-    guard agreed > 0,
+    guard agreedSeconds > 0,
       validators.members[Int(wallMilliseconds / 1_000) % validators.count] == localNode
     else { return }
-    findDueQuestions(after: max(seconds, agreed))
+    findDueQuestions(after: max(seconds, agreedSeconds))
   }
 
   private func propose(_ operation: RetentionOperation) {
@@ -68,10 +68,10 @@ extension SwarmHost {
       try reads.dueQuestions(after: cursor, by: state) { state.isDue($0, after: seconds, at: time) }
     } end: { host, result in
       host.retention.isProposing = false
-      guard case .success(let found) = result else { return }
-      guard found.due.isEmpty else { return host.propose(.expire(found.due)) }
-      host.retention.scan.cursor = found.next
-      guard found.next == cursor, host.retention.scan.restart <= host.now else { return }
+      guard case .success(let batch) = result else { return }
+      guard batch.due.isEmpty else { return host.propose(.expire(batch.due)) }
+      host.retention.scan.cursor = batch.next
+      guard batch.next == cursor, host.retention.scan.restart <= host.now else { return }
       host.retention.scan = (nil, host.now + .seconds(min(seconds / 16, 3_600)))
     }
   }
@@ -95,11 +95,11 @@ extension SwarmHost {
       try reads.expiry(after: cursor)
     } end: { host, result in
       host.retention.isApplyingExpiry = false
-      guard case .success(let found) = result,
-        found.height <= host.stores?.snapshots.heldHeight ?? .max
+      guard case .success(let batch) = result,
+        batch.height <= host.stores?.snapshots.pinnedHeight ?? .max
       else { return }
-      host.retention.appliedCursor = found.next
-      host.step(.expired(found.page))
+      host.retention.appliedCursor = batch.next
+      host.step(.expired(batch.page))
     }
   }
 
@@ -148,7 +148,7 @@ extension LedgerReads {
     return (due, next)
   }
 
-  /// The next tombstones and bases, at most those of one block, and their height.
+  /// Returns the next page of tombstones and bases, all from one block, with that block's height.
   fileprivate func expiry(after cursor: ChangeCursor) throws(LedgerError) -> (
     page: ExpiryPage, next: ChangeCursor, height: UInt64
   ) {

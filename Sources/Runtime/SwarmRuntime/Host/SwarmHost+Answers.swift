@@ -8,10 +8,10 @@ extension Reader: RowSource {}
 /// On-demand loading of evicted answers.
 extension SwarmHost {
   /// Loads the answers that the tables are blocked on, on a dedicated reader thread.
-  func loadAnswers(_ wanted: [LoadRequest]) {
+  func loadAnswers(_ loads: [LoadRequest]) {
     guard let stores else { return }
     let (packed, ledger) = (
-      wanted.map { PackedAnswers($0, of: machine.tables) }, stores.urgentReader
+      loads.map { PackedAnswers($0, of: machine.tables) }, stores.urgentReader
     )
     // Storage that has stopped has already reported its failure.
     _ = stores.storage.read(as: .urgent) { reader in
@@ -19,9 +19,9 @@ extension SwarmHost {
         if packed.allSatisfy({ $0 != nil }) {
           try reader.beginSnapshot(currentIn: PackedAnswers.liveTables)
         }
-        return try zip(wanted, packed).flatMap { wanted, packed in
+        return try zip(loads, packed).flatMap { loads, packed in
           try packed?.read(from: ledger, checkedAgainst: reader).map { [$0] }
-            ?? reader.find([wanted])
+            ?? reader.find([loads])
         }
       }
     } completion: { [inbox = stores.inbox] outcome in
@@ -31,7 +31,7 @@ extension SwarmHost {
 
   private func handleLoadedAnswers(_ outcome: Result<[LoadResult], any Error>) {
     switch outcome {
-    case .success(let found): step(.answersLoaded(found))
+    case .success(let results): step(.answersLoaded(results))
     // Storage reports the corruption itself.
     case .failure(let error) where error is StorageCorruption: break
     case .failure(let error): fail("stored answers cannot be read: \(error)")
@@ -39,8 +39,8 @@ extension SwarmHost {
   }
 
   /// Classifies a mismatch in loaded answers as a concurrent change or as corruption.
-  func fault(of changed: AnswersChanged) -> ReadFault {
-    guard machine.tables.checksum(of: changed.question) == changed.checksum else { return .moved }
+  func fault(of mismatch: AnswersChanged) -> ReadFault {
+    guard machine.tables.checksum(of: mismatch.question) == mismatch.checksum else { return .moved }
     reportCorruptAnswers()
     return .failed("stored answers are corrupt")
   }

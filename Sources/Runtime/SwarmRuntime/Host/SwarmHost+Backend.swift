@@ -79,8 +79,8 @@ extension SwarmHost: AgentBackend {
     }
     let deadline = moment.instant + .milliseconds(UInt64(deadlineMilliseconds))
     // A commit-reveal answer is first written as its commitment.
-    let isHidden = if case .reveal = operations[0] { true } else { false }
-    let writer = isHidden ? operations[0].author : operations[0].writer
+    let isCommitReveal = if case .reveal = operations[0] { true } else { false }
+    let writer = isCommitReveal ? operations[0].author : operations[0].writer
     // Copied without their spare capacity, which gossip's cache would keep and not count.
     let groups = SwarmHost.groups(operations.map { $0.encoded.withUnsafeBytes { [UInt8]($0) } })
     let collector = WriteCollector(
@@ -98,9 +98,9 @@ extension SwarmHost: AgentBackend {
 
   /// Whether this node can hold the commit-reveal answers in `operations` until they are revealed.
   private func hasCapacity(for operations: [SwarmOperation]) -> Bool {
-    let hidden = operations.count { if case .reveal = $0 { true } else { false } }
-    guard hidden > 0, let agent = operations[0].author else { return true }
-    return withMachine { $0.hasCapacity(forAnswers: hidden, of: agent) }
+    let revealCount = operations.count { if case .reveal = $0 { true } else { false } }
+    guard revealCount > 0, let agent = operations[0].author else { return true }
+    return withMachine { $0.hasCapacity(forAnswers: revealCount, of: agent) }
   }
 
   package func wait(
@@ -136,9 +136,9 @@ extension SwarmHost: AgentBackend {
     var byteCount = 0
     for operation in operations {
       // A commit-reveal answer is written as its commitment, which the escrow makes longer.
-      let isHidden = SwarmOperation.escrowOperation(operation, includingReveals: true) != nil
+      let isCommitReveal = SwarmOperation.escrowOperation(operation, includingReveals: true) != nil
       let size =
-        SignedBundle.bodyByteCount(of: [operation]) + (isHidden ? AnswerEscrow.extraByteCount : 0)
+        SignedBundle.bodyByteCount(of: [operation]) + (isCommitReveal ? AnswerEscrow.extraByteCount : 0)
       let last = groups.count - 1
       if groups[last].count == BundleLimits.operationsMax
         || byteCount + size > BundleLimits.bodyBytesMax
@@ -165,13 +165,13 @@ extension SwarmHost: AgentBackend {
   package func read(
     _ queries: [RowQuery], completion: @escaping (Result<[RowSet], ReadFault>) -> Void
   ) {
-    guard isOpen, let held = withMachine({ $0.heldBatch }) else {
+    guard isOpen, let heldBatch = withMachine({ $0.heldBatch }) else {
       return readNow(queries, completion)
     }
     // Otherwise a lazy sync would leave the rows staler than the tables that prompted the query.
     step(.syncAwaited)
     wait(for: .reading, until: now + .milliseconds(100)) { [unowned self] in
-      durableBatch >= held ? () : nil
+      durableBatch >= heldBatch ? () : nil
     } completion: { [self] _ in
       readNow(queries, completion)
     }
@@ -254,23 +254,23 @@ extension SwarmHost: AgentBackend {
 
   package var health: NodeHealth {
     // Cached per loop iteration, because many callers read it.
-    if let known = cachedHealth, known.at == now { return known.health }
+    if let cached = cachedHealth, cached.at == now { return cached.health }
     let peers = links.connectedPeers.map(\.node)
-    let (behind, parked) = withMachine { machine in
-      var behind: UInt64 = 0
+    let (maxLag, parkedCount) = withMachine { machine in
+      var maxLag: UInt64 = 0
       for peer in peers {
         var missing: UInt64 = 0
         for head in durableHeads.entries {
-          let held = machine.gossip.synced(head.key, at: peer)
-          missing += head.value.number - min(head.value.number, held)
+          let syncedNumber = machine.gossip.synced(head.key, at: peer)
+          missing += head.value.number - min(head.value.number, syncedNumber)
         }
-        behind = max(behind, missing)
+        maxLag = max(maxLag, missing)
       }
-      return (behind, machine.gossip.parkedCount)
+      return (maxLag, machine.gossip.parkedCount)
     }
     let health = NodeHealth(
       version: node.version, pendingWrites: waits.count(.level),
-      pendingReads: pendingReads, pendingBundles: parked, lagBundles: behind)
+      pendingReads: pendingReads, pendingBundles: parkedCount, lagBundles: maxLag)
     cachedHealth = (now, health)
     return health
   }
@@ -327,7 +327,7 @@ final class WriteCollector {
     var operationIDs: [OperationID] = []
     var reached: WriteLevel? = .final
     var isUndecided = false
-    var overloaded = 0
+    var overloadedCount = 0
     for case .some(let outcome) in outcomes {
       switch outcome {
       case .reached(_, let operations):
@@ -335,14 +335,14 @@ final class WriteCollector {
       case .undecided(let level, let operations):
         operationIDs += operations
         isUndecided = true
-        if let level, let known = reached { reached = min(level, known) } else { reached = nil }
+        if let level, let lowestLevel = reached { reached = min(level, lowestLevel) } else { reached = nil }
       case .overloaded:
-        overloaded += 1
+        overloadedCount += 1
       }
     }
-    if overloaded == outcomes.count { return refusal() }
+    if overloadedCount == outcomes.count { return refusal() }
     // A partial write: the client must check the result, or retry with the same idempotency key.
-    if overloaded > 0 { return .undecided(reached: nil, operationIDs) }
+    if overloadedCount > 0 { return .undecided(reached: nil, operationIDs) }
     if isUndecided { return .undecided(reached: reached, operations ?? operationIDs) }
     return .reached(level, operations ?? operationIDs)
   }

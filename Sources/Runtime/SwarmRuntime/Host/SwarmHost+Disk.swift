@@ -11,15 +11,15 @@ extension SwarmHost {
   package var diskStall: TimeSpan? { TimeSpan(nanoseconds: setup.volume.stallNanoseconds) }
 
   var diskConditions: [ConditionFinding] {
-    var found: [ConditionFinding] = []
+    var findings: [ConditionFinding] = []
     if let stall = diskStall, stall >= DiskDeadline.stallMax {
-      found.append(
+      findings.append(
         (
           .diskStalled,
           "a file operation has been outstanding for \(stall.nanoseconds / 1_000_000_000) s"
         ))
     }
-    return found
+    return findings
   }
 
   /// Descriptions of the acknowledged writes that are missing.
@@ -29,14 +29,14 @@ extension SwarmHost {
       case .permanent(let text): return text
       case .blocks(let end):
         // While finality advances, the blocks are arriving from peers.
-        guard isOpen, let held = machine.finality?.engine.finalized.height, held < end,
+        guard isOpen, let localEnd = machine.finality?.engine.finalized.height, localEnd < end,
           finalityBlocker != nil
         else { return nil }
-        return "blocks \(held + 1) to \(end) of \(setup.name)"
+        return "blocks \(localEnd + 1) to \(end) of \(setup.name)"
       case .bundles(let end):
-        let held = durableHeads[end.lane]?.number ?? 0
-        return held < end.number
-          ? "bundles \(held + 1) to \(end.number) of lane \(end.lane.digest.short) in \(setup.name)"
+        let localEnd = durableHeads[end.lane]?.number ?? 0
+        return localEnd < end.number
+          ? "bundles \(localEnd + 1) to \(end.number) of lane \(end.lane.digest.short) in \(setup.name)"
           : nil
       }
     }

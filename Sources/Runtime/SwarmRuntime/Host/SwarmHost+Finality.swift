@@ -49,9 +49,9 @@ extension SwarmHost {
     if !effects.execute.isEmpty {
       let now = wallMilliseconds
       for block in effects.execute {
-        let proposed = min(block.block.header.timestamp, now)
-        finality.delays.count(microseconds: (now - proposed) * 1_000)
-        history.countBlock(milliseconds: now - proposed, at: moment.instant)
+        let proposalTime = min(block.block.header.timestamp, now)
+        finality.delays.count(microseconds: (now - proposalTime) * 1_000)
+        history.countBlock(milliseconds: now - proposalTime, at: moment.instant)
       }
       _ = stores?.worker.submit(.execute(effects.execute))
     }
@@ -118,8 +118,8 @@ extension SwarmHost {
       try reads.block(ofEpoch: statement.epoch, fromView: statement.view)
     } end: { host, result in
       switch result {
-      case .success(let found):
-        if let found { host.step(.finality(.compared(certificate, with: found.block))) }
+      case .success(let finalBlock):
+        if let finalBlock { host.step(.finality(.compared(certificate, with: finalBlock.block))) }
       case .failure: host.counters.finalityReadsDropped += 1
       }
     }
@@ -184,8 +184,8 @@ extension SwarmHost {
       step(.finality(.unconfirmed(end)))
     case .certificationNeeded(let height): step(.finality(.wanted(.root(height: height))))
     case .snapshotRetained(let cut): step(.snapshotRetained(cut))
-    case .contradicted(let found):
-      step(.finality(.contradicted(found.position, after: found.after)))
+    case .contradicted(let conflict):
+      step(.finality(.contradicted(conflict.position, after: conflict.after)))
     case .corrupt(let finding): repairLedger(finding)
     case .failed(let reason): fail("execution failed: \(reason)")
     }
@@ -211,10 +211,10 @@ extension SwarmHost {
         .error, "found conflicting certificates",
         breach.certificates.map { LogField("proof", Hexadecimal.text($0.encoded)) })
       node.swarm(self, did: .raiseCondition)
-    case .diverged(let height, let own, let theirs):
+    case .diverged(let height, let localRoot, let certifiedRoot):
       logger.log(
         .error, "this node's state root differs from the certified one",
-        ["height": "\(height)", "own": own.hexadecimal, "theirs": theirs.hexadecimal])
+        ["height": "\(height)", "own": localRoot.hexadecimal, "theirs": certifiedRoot.hexadecimal])
       node.swarm(self, did: .raiseCondition)
     case .evidence(let evidence):
       counters.finalityEvidence += 1

@@ -55,15 +55,15 @@ extension SwarmHost: LedgerBackend {
     if let reason = plane.haltReason {
       return (plane.isBreached ? .finalityHalted : .ledgerDiffers, reason)
     }
-    if plane.isAmnesiac, let engine = machine.finality?.engine {
+    if plane.hasLostVotes, let engine = machine.finality?.engine {
       return (.votesLost, lostVotesReason(engine))
     }
-    let waited = plane.waitingSince.map(moment.instant.since) ?? .zero
+    let waitTime = plane.waitingSince.map(moment.instant.since) ?? .zero
     let validators = plane.validators
     let reachable = validators.members.count { links.isReachable($0) }
     guard reachable >= validators.quorum else {
       // A restarting validator returns quickly, so writes wait for it.
-      let elapsed = max(waited, moment.instant.since(links.changedAt))
+      let elapsed = max(waitTime, moment.instant.since(links.changedAt))
       guard elapsed >= SwarmHost.finalityStallTimeout else { return nil }
       return (
         .validatorsMissing,
@@ -71,13 +71,13 @@ extension SwarmHost: LedgerBackend {
           + "\(validators.quorum)"
       )
     }
-    guard waited >= SwarmHost.finalityStallTimeout else { return nil }
+    guard waitTime >= SwarmHost.finalityStallTimeout else { return nil }
     let advice =
       validators.members.count == 1
       ? "; a sole validator that has lost blocks must be restored from a backup" : ""
     return (
       .finalityStalled,
-      "no block was finalized for \(waited.nanoseconds / 1_000_000_000) s\(advice)"
+      "no block was finalized for \(waitTime.nanoseconds / 1_000_000_000) s\(advice)"
     )
   }
 
@@ -88,10 +88,10 @@ extension SwarmHost: LedgerBackend {
     completion: @escaping (Result<[FinalBlock], ReadFault>) -> Void
   ) {
     readLedger(completion) { (reads) throws(LedgerError) in
-      let found = try reads.blocks(from: first, count: UInt64(clamping: count))
+      let storedBlocks = try reads.blocks(from: first, count: UInt64(clamping: count))
       var byteCount = 0
-      let page = found.prefix { final in
-        defer { byteCount += Int(final.block.header.bodyByteCount) }
+      let page = storedBlocks.prefix { entry in
+        defer { byteCount += Int(entry.block.header.bodyByteCount) }
         return byteCount <= SwarmHost.pageBytesMax
       }
       return Array(page)
@@ -131,7 +131,7 @@ extension SwarmHost: LedgerBackend {
     for operations: [OperationID], onlyIfRejected: Bool,
     completion: @escaping (Result<[OperationReceipt?], ReadFault>) -> Void
   ) {
-    let request = ReceiptRequest(operations: operations, onlyOfRefused: onlyIfRejected)
+    let request = ReceiptRequest(operations: operations, onlyIfRejected: onlyIfRejected)
     let wait = begin(
       .receipt, onTimeout: .failure(.busy(retryAfterSeconds: 1)), completion: completion)
     finality.receiptRequests.append((request, wait))
@@ -148,9 +148,9 @@ extension SwarmHost: LedgerBackend {
     let (chain, key) = (setup.chain, configuration.nodeKey.signingKey)
     readLedger { (reads) throws(LedgerError) in
       var signer = ReceiptSigner(chain: chain, key: key)
-      var signed: [[OperationReceipt?]] = []
-      for request in requests { signed.append(try signer.sign(request, reads)) }
-      return signed
+      var batches: [[OperationReceipt?]] = []
+      for request in requests { batches.append(try signer.sign(request, reads)) }
+      return batches
     } end: { host, result in
       for (index, wait) in waitIDs.enumerated() {
         host.waits.end(wait, with: result.map { $0[index] })
@@ -162,10 +162,10 @@ extension SwarmHost: LedgerBackend {
     _ queries: [FinalRowQuery], completion: @escaping (Result<FinalRows, ReadFault>) -> Void
   ) {
     readFlushed(completion) { ledger, texts in
-      let (executed, found) = try ledger.snapshot { (reads) throws(LedgerError) in
+      let (executed, results) = try ledger.snapshot { (reads) throws(LedgerError) in
         try (reads.executedTip(), reads.rows(for: queries))
       }
-      let rows = try zip(queries, found).map { query, rows in
+      let rows = try zip(queries, results).map { query, rows in
         if case .row = query { try rows.map(texts.complete) } else { rows }
       }
       return FinalRows(
@@ -281,8 +281,8 @@ extension SwarmHost: LedgerBackend {
     completion: @escaping (Result<LedgerProofResult, ReadFault>) -> Void
   ) {
     // Another node may have confirmed a write that this one holds and has yet to execute.
-    let held = durableHeads.entries.map { LanePosition(lane: $0.key, number: $0.value.number) }
-    whenCertified(held.filter { end in withMachine { $0.gossip.fault(of: end.lane) == nil } }) {
+    let durableEnds = durableHeads.entries.map { LanePosition(lane: $0.key, number: $0.value.number) }
+    whenCertified(durableEnds.filter { end in withMachine { $0.gossip.fault(of: end.lane) == nil } }) {
       [unowned self] height in
       inspectLedger { state -> LedgerProofResult in
         switch try state.certifiedState(atLeast: 1, links) {
@@ -388,7 +388,7 @@ extension FinalityPlane {
   /// The fields that indicate whether finality is advancing, readable without copying the core.
   fileprivate var liveness:
     (
-      haltReason: String?, isBreached: Bool, isAmnesiac: Bool, waitingSince: Instant?,
+      haltReason: String?, isBreached: Bool, hasLostVotes: Bool, waitingSince: Instant?,
       validators: ValidatorSet
     )
   { (engine.haltReason, engine.breach != nil, engine.isQueryingPeers, waitingSince, engine.validators) }

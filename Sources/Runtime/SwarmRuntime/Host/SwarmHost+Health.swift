@@ -17,48 +17,48 @@ extension SwarmHost {
   /// Returns the active conditions. Those that depend on peers are included only if `isMember`.
   package func conditions(isMember: Bool) -> [ConditionFinding] {
     guard isOpen else { return diskConditions + [(.repairing, nil)] }
-    var found = diskConditions + loadConditions
-    if rescue != nil { found.append((.rescueAwaited, nil)) }
+    var findings = diskConditions + loadConditions
+    if rescue != nil { findings.append((.rescueAwaited, nil)) }
     if let reason = memoryStore.checkCorruption(at: now, isComplete: memories?.isComplete == true) {
-      found.append((.memoriesCorrupt, reason))
+      findings.append((.memoriesCorrupt, reason))
     }
-    if let reason = backup?.overdueReason { found.append((.backupLate, reason)) }
-    if let reason = backup?.incompleteReason { found.append((.backupIncomplete, reason)) }
-    guard isMember else { return found }
+    if let reason = backup?.overdueReason { findings.append((.backupLate, reason)) }
+    if let reason = backup?.incompleteReason { findings.append((.backupIncomplete, reason)) }
+    guard isMember else { return findings }
     let missing = lag.lanes.check(at: now) {
       withMachine { $0.gossip.frontierAhead }
     } remaining: { target in
       target.entries.reduce(0) { sum, entry in
-        let held = withMachine { $0.gossip.head(of: entry.lane) }?.number ?? 0
-        let gap = entry.number - min(entry.number, held)
+        let localNumber = withMachine { $0.gossip.head(of: entry.lane) }?.number ?? 0
+        let gap = entry.number - min(entry.number, localNumber)
         // Peers may claim any number.
         return sum > .max - gap ? .max : sum + gap
       }
     }
     if missing > 0 {
-      found.append((.behind, "this node is lagging by \(missing) bundles"))
+      findings.append((.behind, "this node is lagging by \(missing) bundles"))
     }
-    if let reason = exporterLag { found.append((.exporterBehind, reason)) }
-    if let reason = forkedLanes { found.append((.laneForked, reason)) }
-    return found + finalityConditions(at: now)
+    if let reason = exporterLag { findings.append((.exporterBehind, reason)) }
+    if let reason = forkedLanes { findings.append((.laneForked, reason)) }
+    return findings + finalityConditions(at: now)
   }
 
   private var loadConditions: [ConditionFinding] {
-    var found: [ConditionFinding] = []
-    if withMachine({ $0.isAwaitingClock }) { found.append((.clockAwaited, nil)) }
+    var findings: [ConditionFinding] = []
+    if withMachine({ $0.isAwaitingClock }) { findings.append((.clockAwaited, nil)) }
     if areWritesFull {
-      found.append(
+      findings.append(
         (.writesFull, "\(waits.count(.level)) writes are waiting for their consistency level"))
     }
     if let stores, isStorageBacklogged || links.arePaused, !isDiskFull {
-      found.append(
+      findings.append(
         (
           .overloaded,
           "\(stores.verifier.pendingBytes >> 10) KiB of bundles from peers are queued for "
             + "verification, and \(stores.storage.statistics.pendingBytes >> 10) KiB for the disk"
         ))
     }
-    return found
+    return findings
   }
 
   private var areWritesFull: Bool {
@@ -79,9 +79,9 @@ extension SwarmHost {
       } else {
         (.overloaded, "too many writes are pending")
       }
-    let active = conditions.first { $0.condition == condition }
+    let report = conditions.first { $0.condition == condition }
     return .overloaded(
-      retryAfterSeconds: active?.retryAfterSeconds(atMilliseconds: wallMilliseconds)
+      retryAfterSeconds: report?.retryAfterSeconds(atMilliseconds: wallMilliseconds)
         ?? condition.retryAfterSeconds.lowerBound, reason: reason)
   }
 
@@ -89,26 +89,26 @@ extension SwarmHost {
   package var memoryConditions: [ConditionFinding] {
     guard let memories else { return [] }
     let status = memories.status
-    var found: [ConditionFinding] = []
+    var findings: [ConditionFinding] = []
     if let failure = memories.driver.failure {
-      found.append((.memoriesBehind, "the memories of this node cannot be checked: \(failure)"))
+      findings.append((.memoriesBehind, "the memories of this node cannot be checked: \(failure)"))
     } else if !node.catchUp.isCaughtUp {
       // Until it has caught up, the node cannot know what is missing; `catching-up` reports that.
     } else if !status.isChecked {
-      found.append(
+      findings.append(
         (
           .memoriesBehind,
           "this node is checking and fetching its memories; \(status.missingCount) are known "
             + "to be missing"
         ))
     } else if !memories.isCataloged {
-      found.append((.memoriesBehind, "this node is indexing its memories"))
+      findings.append((.memoriesBehind, "this node is indexing its memories"))
     } else if status.isLeaving, status.surplusCount > 0 {
-      found.append((.memoriesBehind, "this node is handing over \(status.surplusCount) spaces"))
+      findings.append((.memoriesBehind, "this node is handing over \(status.surplusCount) spaces"))
     }
     if status.isChecked, status.unavailableCount > 0 {
       let names = status.absentMembers.map(\.key.short).joined(separator: ", ")
-      found.append(
+      findings.append(
         (
           .memoriesUnavailable,
           "\(status.unavailableCount) memory contents or keys have no reachable replica"
@@ -116,11 +116,11 @@ extension SwarmHost {
         ))
     }
     if status.lostCount > 0 {
-      found.append(
+      findings.append(
         (.memoriesLost, "no node has the content or key of \(status.lostCount) memories"))
     }
-    if let reason = memories.embeddingCondition { found.append((.embeddingsBehind, reason)) }
-    return found
+    if let reason = memories.embeddingCondition { findings.append((.embeddingsBehind, reason)) }
+    return findings
   }
 
   /// A description of the forked lanes whose nodes have not started new ones.
@@ -128,13 +128,13 @@ extension SwarmHost {
     let forks = machine.gossip.forkProofs
     guard !forks.isEmpty else { return nil }
     let heads = machine.gossip.heads
-    let stopped = forks.filter { fork in
+    let frozenForks = forks.filter { fork in
       let end = heads.first { $0.lane == fork.lane }?.lastTime ?? .zero
       let node = fork.first.header.node
       return !heads.contains { $0.node == node && $0.lane != fork.lane && $0.lastTime > end }
     }
-    guard !stopped.isEmpty else { return nil }
-    let names = stopped.map { "\($0.first.header.node.key.short)" }
+    guard !frozenForks.isEmpty else { return nil }
+    let names = frozenForks.map { "\($0.first.header.node.key.short)" }
     return "new bundles are rejected from the forked lanes of \(names.joined(separator: ", "))"
   }
 
@@ -142,9 +142,9 @@ extension SwarmHost {
 
   private func finalityConditions(at now: Instant) -> [ConditionFinding] {
     guard let plane = machine.finality else { return [] }
-    var found: [ConditionFinding] = []
-    if let blocker = finalityBlocker { found.append(blocker) }
-    if let abstention = abstention { found.append(abstention) }
+    var findings: [ConditionFinding] = []
+    if let blocker = finalityBlocker { findings.append(blocker) }
+    if let abstention = abstention { findings.append(abstention) }
     let executed = finality.executed.height
     let missing = lag.ledger.check(at: now) {
       plane.engine.finalized.height
@@ -152,13 +152,13 @@ extension SwarmHost {
       target - min(target, executed)
     }
     if missing > 0 {
-      found.append(
+      findings.append(
         (.ledgerBehind, "execution is lagging by \(missing) final blocks"))
     }
     if let reason = stores?.snapshots.statistics.lastFailure {
-      found.append((.snapshotFailed, "the last snapshot failed: \(reason)"))
+      findings.append((.snapshotFailed, "the last snapshot failed: \(reason)"))
     }
-    return found
+    return findings
   }
 }
 

@@ -19,9 +19,9 @@ extension SwarmHost {
   /// Stops serving immediately, then closes, repairs and reopens the files on another thread.
   func close(because reason: any Error) {
     guard isRunning else { return }
-    let closing = Monitor(detach())
+    let teardown = Monitor(detach())
     reopen { [setup] relay in
-      let cause = try SwarmHost.close(closing, because: reason, setup)
+      let cause = try SwarmHost.close(teardown, because: reason, setup)
       // A node that is stopping leaves the repair to its next start.
       if relay.isStopped { throw SnapshotDownload.Stopped() }
       try SwarmRepair.begin(after: cause, setup)
@@ -40,7 +40,7 @@ extension SwarmHost {
 
   /// Stops serving permanently, and returns a blocking function that closes the files.
   package func retire() -> @Sendable () throws -> Void {
-    let (closing, reopening) = (detach(), reopening.take())
+    let (teardown, reopening) = (detach(), reopening.take())
     reopening?.relay.stop()
     stopServing()
     return {
@@ -48,7 +48,7 @@ extension SwarmHost {
       if case .success(let opened)? = reopening?.result.update({ $0.take() }) {
         try opened.stores.close()
       }
-      try closing?.run()
+      try teardown?.run()
     }
   }
 
@@ -87,13 +87,13 @@ extension SwarmHost {
     // Deferred: the core's effects may be in progress, and completions reenter the host.
     loop.schedule(at: loop.now()) { [weak self] in self?.waits.expire([.level, .reading, .receipt])
     }
-    let ended = node.close(index)
+    let notices = node.close(index)
     node.swarm(self, did: .close)
-    endWrites(ended)
+    endWrites(notices)
   }
 
   /// The blocking part of closing, which can run on any thread.
-  private struct Closing: Sendable {
+  private struct Teardown: Sendable {
     let stores: SwarmStores
     /// Functions that stop the threads that read the stores.
     let stops: [@Sendable () -> Void]
@@ -105,32 +105,32 @@ extension SwarmHost {
   }
 
   /// Detaches the stores and their threads from the event loop.
-  private func detach() -> Closing? {
+  private func detach() -> Teardown? {
     guard let stores = stores.take() else { return nil }
     if let rescue = rescue.take() { loop.cancel(rescue.timer) }
     pulls = [:]
     retention.timer.take().map(loop.cancel)
-    return Closing(stores: stores, stops: [backup?.stop(), memories?.stop()].compactMap(\.self))
+    return Teardown(stores: stores, stops: [backup?.stop(), memories?.stop()].compactMap(\.self))
   }
 
   /// Records the repair and closes the stores, whose connections are released on return. Returns
   /// the error to repair, or throws it if it is not repairable.
   private static func close(
-    _ closing: Monitor<Closing?>, because reason: any Error, _ setup: SwarmSetup
+    _ teardown: Monitor<Teardown?>, because reason: any Error, _ setup: SwarmSetup
   ) throws -> any Error {
-    guard let closing = closing.update({ $0.take() }) else { throw reason }
+    guard let teardown = teardown.update({ $0.take() }) else { throw reason }
     // First, since closing may take long, and the process may be killed meanwhile.
-    let recorded = Result { try SwarmRepair.record(reason, setup) }
+    let recordResult = Result { try SwarmRepair.record(reason, setup) }
     do {
-      try closing.run()
+      try teardown.run()
     } catch {
       setup.logger.log(.warning, "storage did not close", ["reason": "\(error)"])
     }
-    if let corruption = closing.stores.inbox.corruption {
+    if let corruption = teardown.stores.inbox.corruption {
       try SwarmRepair.record(corruption, setup)
       return corruption
     }
-    try recorded.get()
+    try recordResult.get()
     return reason
   }
 
@@ -164,9 +164,9 @@ extension SwarmHost {
     case .failure(let error): if !(error is SnapshotDownload.Stopped) { throw error }
     case nil: break
     }
-    guard let closing = detach() else { return }
-    let closed = Result { try closing.run() }
-    guard let corruption = closing.stores.inbox.corruption else { return try closed.get() }
+    guard let teardown = detach() else { return }
+    let closeResult = Result { try teardown.run() }
+    guard let corruption = teardown.stores.inbox.corruption else { return try closeResult.get() }
     try SwarmRepair.record(corruption, setup)
   }
 

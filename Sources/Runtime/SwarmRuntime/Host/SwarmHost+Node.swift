@@ -31,10 +31,10 @@ extension SwarmHost {
   package var swarmID: SwarmID? { setup.isMain ? nil : setup.id }
 
   package func admits(_ agent: AgentID, of source: SwarmNumber, issuer: NodeID) -> Bool {
-    guard let own = node.swarmRecord,
-      let other = node.withMachine({ $0.control.state.swarm(source) })
+    guard let localSwarm = node.swarmRecord,
+      let sourceSwarm = node.withMachine({ $0.control.state.swarm(source) })
     else { return false }
-    return other.maySend(.read, to: own) && other.host(issuer) != nil
+    return sourceSwarm.maySend(.read, to: localSwarm) && sourceSwarm.host(issuer) != nil
       && !node.withMachine { $0.control.state.scope(source).isSuspended(agent) }
   }
 

@@ -126,17 +126,17 @@ extension SwarmHost {
         return
       }
       // Use the durable heads, so that no bundle is deleted while its other copy is only in memory.
-      var held = Frontier()
-      for (lane, head) in durableHeads.entries { held[lane] = head.number }
+      var durableFrontier = Frontier()
+      for (lane, head) in durableHeads.entries { durableFrontier[lane] = head.number }
       if !links.arePaused {
-        let stopped = machine.gossip.heads.map(\.lane).filter {
+        let frozenLanes = machine.gossip.heads.map(\.lane).filter {
           machine.gossip.fault(of: $0) != nil
         }
         let frames = try rescue.bundles.next(
-          holding: held, limit: SwarmHost.rescueBatchSize, stopped: Set(stopped))
+          holding: durableFrontier, limit: SwarmHost.rescueBatchSize, stopped: Set(frozenLanes))
         if !frames.isEmpty { stores?.verifier.submit(.frames(frames, from: .ownDisk, .pulled)) }
       }
-      loop.arm(rescue.timer, at: loop.now() + rescue.nextDelay(holding: held))
+      loop.arm(rescue.timer, at: loop.now() + rescue.nextDelay(holding: durableFrontier))
       self.rescue = rescue
     } catch {
       self.rescue = nil
@@ -154,7 +154,7 @@ struct Rescue {
 
   let bundles: RescuedBundles
   let timer: TimerToken
-  private var held = Frontier()
+  private var durableFrontier = Frontier()
   private var nanoseconds = nanosecondsMin
 
   init(bundles: RescuedBundles, timer: TimerToken) {
@@ -165,8 +165,8 @@ struct Rescue {
   /// Returns the delay until the next poll, which doubles while there is no progress.
   mutating func nextDelay(holding frontier: Frontier) -> UInt64 {
     nanoseconds =
-      frontier == held ? min(nanoseconds * 2, Rescue.nanosecondsMax) : Rescue.nanosecondsMin
-    held = frontier
+      frontier == durableFrontier ? min(nanoseconds * 2, Rescue.nanosecondsMax) : Rescue.nanosecondsMin
+    durableFrontier = frontier
     return nanoseconds
   }
 }

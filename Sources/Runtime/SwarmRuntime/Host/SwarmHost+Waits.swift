@@ -66,7 +66,7 @@ extension SwarmHost {
     let inbox = stores?.inbox
     return { outcome in
       let corruption = outcome.ledgerCorruption
-      let changed: AnswersChanged? =
+      let mismatch: AnswersChanged? =
         if case .failure(let error as AnswersChanged) = outcome { error } else { nil }
       let result = outcome.mapError { error -> ReadFault in
         switch error {
@@ -78,7 +78,7 @@ extension SwarmHost {
       }
       inbox?.call { host in
         if let corruption { host.repairLedger(corruption) }
-        end(host, changed.map { .failure(host.fault(of: $0)) } ?? result)
+        end(host, mismatch.map { .failure(host.fault(of: $0)) } ?? result)
       }
     }
   }

@@ -8,15 +8,16 @@ internal import LedgerStorage
 internal import SwarmQueries
 internal import Synchronization
 
-/// Recent lookups of unloaded questions, valid until the next commit to their database.
+/// A cache of lookups of unloaded questions, which are on disk but no longer in memory. It is valid
+/// until the next commit to their database.
 private struct LookupCache<Value: Sendable>: ~Copyable, Sendable {
   private let state = Mutex<(commit: UInt64, values: [QuestionID: Value?])>((0, [:]))
 
   func value(of question: QuestionID, at commit: UInt64, read: () throws -> Value?) rethrows
     -> Value?
   {
-    if let known = state.withLock({ $0.commit == commit ? $0.values[question] : nil }) {
-      return known
+    if let cached = state.withLock({ $0.commit == commit ? $0.values[question] : nil }) {
+      return cached
     }
     let value = try read()
     state.withLock { state in
@@ -27,8 +28,9 @@ private struct LookupCache<Value: Sendable>: ~Copyable, Sendable {
   }
 }
 
-/// The live rows of unloaded questions. The loop reads them itself, by key; requests `prefetch` on
-/// a reader thread first, so that it finds them here or in the page cache.
+/// The live rows of unloaded questions. The event loop reads them synchronously, by key. Requests
+/// first call `prefetch` on a reader thread, so that the loop's read hits this cache or the page
+/// cache.
 final class UnloadedQuestions: QuestionStore {
   private let storage: SwarmStorage
   private let cache = LookupCache<StoredQuestion>()
@@ -74,12 +76,12 @@ final class UnloadedSettlements: SettlementStore {
     for question in questions { _ = settlement(of: question, from: reader) }
   }
 
-  private func settlement(of question: QuestionID, from other: LedgerReader?) -> QuestionSettlement?
+  private func settlement(of question: QuestionID, from preferredReader: LedgerReader?) -> QuestionSettlement?
   {
     guard let (reader, worker, inbox) = source.withLock({ $0 }) else { return nil }
     do {
       return try cache.value(of: question, at: worker.flushCount) {
-        let rows = try (other ?? reader).snapshot { reads throws(LedgerError) in
+        let rows = try (preferredReader ?? reader).snapshot { reads throws(LedgerError) in
           try reads.rows(
             for: Ledger.settlementSchemas.map {
               .row(table: $0.number, key: [.bytes(question.bytes)])

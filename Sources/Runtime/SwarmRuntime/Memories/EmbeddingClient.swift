@@ -115,10 +115,10 @@ package final class EmbeddingClient {
     }
     let response = try post(to: endpoints[0])
     guard response.status == 404, endpoints.count > 1 else { return response }
-    let other = try post(to: endpoints[1])
-    guard other.status == 200 else { return response }
+    let fallback = try post(to: endpoints[1])
+    guard fallback.status == 200 else { return response }
     endpoints.reverse()
-    return other
+    return fallback
   }
 }
 

@@ -90,14 +90,14 @@ extension MemoryReplicator {
 
   /// Returns the model that produced a batch, and notifies the engine if it has changed.
   private func observe(_ batch: EmbeddingClient.Batch) -> EmbeddingModel? {
-    guard let known = embedding?.model else { return nil }
-    let model = known.having(dimensions: batch.dimensions)
-    guard model != known else { return model }
+    guard let currentModel = embedding?.model else { return nil }
+    let model = currentModel.having(dimensions: batch.dimensions)
+    guard model != currentModel else { return model }
     embedding?.model = model
     withEngine {
       try $0.use(model)
     } completion: { [weak self] result in
-      if case .failure = result { self?.embedding?.model = known }
+      if case .failure = result { self?.embedding?.model = currentModel }
       self?.embedMemories()
     }
     return model
@@ -207,12 +207,12 @@ extension MemoryReplicator {
   /// The reason why semantic search is degraded, if it is.
   var embeddingCondition: String? {
     guard let state = embedding else { return nil }
-    let waiting = "\(state.counters.pending) memories are waiting to be embedded"
-    if let reason = state.batchFailure { return "\(waiting), and the server is failing: \(reason)" }
+    let summary = "\(state.counters.pending) memories are waiting to be embedded"
+    if let reason = state.batchFailure { return "\(summary), and the server is failing: \(reason)" }
     if let (reason, time) = state.queryFailure, moment.instant < time + Self.lagMax {
       return "the server did not embed the last query: \(reason)"
     }
-    return lag >= Self.lagMax ? waiting : nil
+    return lag >= Self.lagMax ? summary : nil
   }
 }
 

@@ -30,13 +30,13 @@ extension MemoryReplicator {
   ) {
     // A write is visible to every later read at its home node, also without a position.
     let lane = swarm.withMachine { $0.gossip.ownLane }
-    let written = swarm.durableHeads[lane]?.number ?? 0
+    let lastWritten = swarm.durableHeads[lane]?.number ?? 0
     var queries = queries
-    for index in queries.indices { queries[index].position.advance(lane, to: written) }
-    ask(queries, attempt: 0, until: deadline, completion: completion)
+    for index in queries.indices { queries[index].position.advance(lane, to: lastWritten) }
+    queryWithRetries(queries, attempt: 0, until: deadline, completion: completion)
   }
 
-  private func ask(
+  private func queryWithRetries(
     _ queries: [SpaceQuery], attempt: Int, until deadline: Instant,
     completion: @escaping ([SpaceResponse?]) -> Void
   ) {
@@ -54,7 +54,7 @@ extension MemoryReplicator {
       else { return completion(responses) }
       loop.schedule(at: loop.now() + delay.nanoseconds) {
         // A strong capture: the request must complete even if the swarm is reopened meanwhile.
-        self.ask(queries, attempt: attempt + 1, until: deadline, completion: completion)
+        self.queryWithRetries(queries, attempt: attempt + 1, until: deadline, completion: completion)
       }
     }
   }
@@ -70,28 +70,28 @@ extension MemoryReplicator {
     let localNode = swarm.configuration.node
     let work = { @Sendable (engine: MemoryEngine) in
       try queries.map { query -> (answer: SpaceResponse?, replicas: [NodeID]) in
-        let others = engine.replicas(of: query.space).filter { $0 != localNode }
+        let peers = engine.replicas(of: query.space).filter { $0 != localNode }
         do {
           let response = try engine.response(query)
           // A node that has lost its disk does not know yet what it lacks.
           let mayBeIncomplete = response.hits.isEmpty && !engine.replication.view.isCaughtUp
-          return (response, response.shortfall(of: query) == 0 && !mayBeIncomplete ? [] : others)
+          return (response, response.shortfall(of: query) == 0 && !mayBeIncomplete ? [] : peers)
         } catch MemoryEngineFault.notReplica {
-          return (nil, others)
+          return (nil, peers)
         }
       }
     }
     consult(work, timeout: max(deadline, moment.instant).since(moment.instant)) {
       [weak self] result in
-      guard let self, case .success(let found) = result else {
+      guard let self, case .success(let lookups) = result else {
         return completion(queries.map { _ in nil })
       }
-      let missing = found.indices.filter { !found[$0].replicas.isEmpty }
-      guard !missing.isEmpty else { return completion(found.map(\.answer)) }
-      let collector = ResponseCollector(found.map(\.answer), missing: missing.count, completion)
+      let missing = lookups.indices.filter { !lookups[$0].replicas.isEmpty }
+      guard !missing.isEmpty else { return completion(lookups.map(\.answer)) }
+      let collector = ResponseCollector(lookups.map(\.answer), missing: missing.count, completion)
       for index in missing {
         queryReplicas(
-          queries[index], of: found[index].replicas, best: found[index].answer, until: deadline
+          queries[index], of: lookups[index].replicas, best: lookups[index].answer, until: deadline
         ) {
           collector.record($0, at: index)
         }

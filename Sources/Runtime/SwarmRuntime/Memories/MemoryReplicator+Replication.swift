@@ -19,11 +19,11 @@ struct ReplicationDriver {
   var view: ReplicaView
   var viewRefreshedAt = Instant.origin
   /// The number of the last step that was submitted.
-  var submitted: UInt64 = 0
+  var submittedStep: UInt64 = 0
   /// The first step that has seen the current membership and catch-up state.
-  var firstCurrent: UInt64 = 1
+  var firstCurrentStep: UInt64 = 1
   /// The step that `status` comes from.
-  var reported: UInt64 = 0
+  var reportedStep: UInt64 = 0
   var status = ReplicaStatus()
   /// The error of the latest step, if it failed.
   var failure: String?
@@ -32,7 +32,7 @@ struct ReplicationDriver {
   var lastWrite: UInt64 = 0
   var writes: [UInt64: WaitID<ReplicaOutcome>] = [:]
   /// Small batches buffered for the next step, since the core would hold them until `batchDue`.
-  var buffered: [ReplicaBatch] = []
+  var bufferedBatches: [ReplicaBatch] = []
   var batchDue = Instant.origin
 }
 
@@ -59,7 +59,7 @@ extension MemoryReplicator {
   var status: ReplicaStatus {
     refreshView()
     var status = driver.status
-    if driver.reported < driver.firstCurrent || driver.failure != nil { status.isChecked = false }
+    if driver.reportedStep < driver.firstCurrentStep || driver.failure != nil { status.isChecked = false }
     return status
   }
 
@@ -68,7 +68,7 @@ extension MemoryReplicator {
 
   static func view(of swarm: SwarmHost) -> ReplicaView {
     let node = swarm.node
-    let members = witnesses(of: swarm).filter { !$0.isRemoved }.map { entry in
+    let members = replicaCandidates(of: swarm).filter { !$0.isRemoved }.map { entry in
       ReplicaMember(
         node: entry.node, lanes: entry.lanes,
         isEdge: node.swarmRecord?.host(entry.node)?.isLeaving
@@ -88,7 +88,7 @@ extension MemoryReplicator {
       || !old.members.elementsEqual(
         new.members, by: { ($0.node, $0.isEdge) == ($1.node, $1.isEdge) })
     {
-      driver.firstCurrent = driver.submitted + 1
+      driver.firstCurrentStep = driver.submittedStep + 1
     }
     // This field advances constantly and can wait for the next step.
     (old.completeAsOf, new.completeAsOf) = (nil, nil)
@@ -115,11 +115,11 @@ extension MemoryReplicator {
       return
     }
     if moment.instant >= driver.viewRefreshedAt + MemoryReplicator.viewLifetime { refreshView() }
-    driver.submitted += 1
-    let (number, view) = (driver.submitted, driver.view)
+    driver.submittedStep += 1
+    let (number, view) = (driver.submittedStep, driver.view)
     let now = Moment(instant: moment.instant, wallMilliseconds: node.wallMilliseconds)
-    // If the step fails, the replicas fetch them.
-    let batches = exchange(&driver.buffered, with: [])
+    // If the step fails, the replicas fetch these batches themselves.
+    let batches = exchange(&driver.bufferedBatches, with: [])
     withEngine { engine -> Step in
       var effects = ReplicationEffects()
       if engine.replication.view != view {
@@ -147,8 +147,8 @@ extension MemoryReplicator {
   }
 
   private func perform(_ step: Step, _ number: UInt64) {
-    if number > driver.reported {
-      (driver.reported, driver.status, driver.failure) = (number, step.status, nil)
+    if number > driver.reportedStep {
+      (driver.reportedStep, driver.status, driver.failure) = (number, step.status, nil)
       (counters.replication, counters.status) = (step.counters, step.status)
       driver.batchDue = step.batchDue
       let wait = max(step.deadline, moment.instant).since(moment.instant)
@@ -181,9 +181,9 @@ extension MemoryReplicator {
     completion: @escaping (ReplicaOutcome) -> Void
   ) {
     if !batch.needsConfirmation(isQuorum: isQuorum), moment.instant < driver.batchDue,
-      driver.buffered.count < Self.bufferedMax.count, batch.byteCount <= Self.bufferedMax.bytes
+      driver.bufferedBatches.count < Self.bufferedMax.count, batch.byteCount <= Self.bufferedMax.bytes
     {
-      driver.buffered.append(batch)
+      driver.bufferedBatches.append(batch)
       scheduleTick(after: driver.batchDue.since(moment.instant))
       loop.schedule(at: loop.now()) { completion(.replicated) }
       return
@@ -237,8 +237,8 @@ extension MemoryReplicator {
     } completion: { [weak self] result in
       guard let self else { return }
       if isDown(member) { return completion(.complete) }
-      guard case .success(let found) = result else { return completion(.unknown) }
-      guard found.hasSpaces, canQuery || found.isSole else { return completion(.complete) }
+      guard case .success(let placement) = result else { return completion(.unknown) }
+      guard placement.hasSpaces, canQuery || placement.isSole else { return completion(.complete) }
       guard swarm.links.isReachable(member) else { return completion(.unknown) }
       guard canQuery else { return completion(.unsupported) }
       if member == swarm.configuration.node {
@@ -261,7 +261,7 @@ extension MemoryReplicator {
     return !node.withMachine { $0.control.membership.liveNodes.contains(member) }
   }
 
-  /// Whether this node is an edge and has nothing left that belongs on another.
+  /// Whether this node is an edge and has transferred all its memories to their replicas.
   var isHandedOver: Bool {
     // Reading the health conditions refreshes the node's catch-up state.
     _ = node.conditions

@@ -21,7 +21,7 @@ internal import SwarmState
 /// thread, and connects them to the other members.
 ///
 /// ```
-/// agents ── consult, ask ──► MemoryWorker ──► what this node stores
+/// agents ── requests ──────► MemoryWorker ──► what this node stores
 ///                 └────────► other replicas    (request 6)
 /// MemoryReplication ── keep, fetch ──► members (requests 4 and 5)
 /// removal of a member ── handover ──► it       (request 7)
@@ -35,7 +35,7 @@ final class MemoryReplicator: MemoryBackend {
   var embedding: EmbeddingState?
   /// Whether the catalog has been current since the start; after an upgrade that takes a while.
   private(set) var isCataloged = false
-  /// For events, which are routed on this thread.
+  /// The owner of each space, cached for routing events on this thread.
   private var owners: [SpaceID: AgentID] = [:]
   /// The completions of requests to other nodes.
   var pendingRequests: [RequestID: (Result<[UInt8], ReadFault>) -> Void] = [:]
@@ -171,10 +171,10 @@ final class MemoryReplicator: MemoryBackend {
   // MARK: Members
 
   var possibleReplicas: [(node: NodeID, lanes: [LaneID], isRemoved: Bool)] {
-    MemoryReplicator.witnesses(of: swarm)
+    MemoryReplicator.replicaCandidates(of: swarm)
   }
 
-  static func witnesses(
+  static func replicaCandidates(
     of swarm: SwarmHost
   ) -> [(node: NodeID, lanes: [LaneID], isRemoved: Bool)] {
     if let record = swarm.node.swarmRecord {
@@ -223,7 +223,8 @@ extension SwarmHost {
   /// The service's interface to memories; replaced whenever the swarm is reopened.
   package var memoryBackend: (any MemoryBackend)? { memories }
 
-  /// Whether this node has the memories that belong here; if it is leaving, whether it has none.
+  /// Whether this node stores all memories assigned to it or, if it is leaving, has handed them all
+  /// over.
   package var areMemoriesPlaced: Bool {
     guard let status = memories?.status else { return false }
     return node.swarmRecord?.host(configuration.node)?.isLeaving == true

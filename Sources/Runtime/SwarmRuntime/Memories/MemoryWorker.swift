@@ -22,14 +22,14 @@ final class MemoryWorker: Sendable {
   /// The maximum number of requests per sync, which bounds their latency.
   private static let groupMax = 64
   /// The maximum number of requests that wait for indexing.
-  private static let waitingMax = 512
+  private static let deferredMax = 512
 
   /// The longest pause after a slice.
   private static let pauseNanosecondsMax: UInt64 = 100_000_000
 
-  /// The pause while the catalog is current, and the number of new facts that ends it early.
-  /// Requests evaluate what they need themselves, and a larger batch of the other entries shares
-  /// more pages.
+  /// The pause in background work while the catalog is current, and the number of new facts that
+  /// ends it early. Requests evaluate the entries that they need on demand; batching the remaining
+  /// entries lets them share page writes.
   private static let idlePause = (nanoseconds: UInt64(500_000_000), facts: Int64(256))
 
   private let queue = Worker<Work>(jobsMax: queuedMax)
@@ -53,9 +53,9 @@ final class MemoryWorker: Sendable {
         try? engine.close()
       } catch {
         report(.openFailed(error))
-        let closed = MemoryEngineClosed(reason: "\(error)")
+        let closedError = MemoryEngineClosed(reason: "\(error)")
         while let jobs = queue.nextBatch() {
-          _ = perform(jobs, .failure(closed))
+          _ = perform(jobs, .failure(closedError))
         }
       }
     }
@@ -84,35 +84,35 @@ final class MemoryWorker: Sendable {
     var now: UInt64 { SystemClock.nanoseconds - start }
     var maintenance = MemoryMaintenance(engine.store, scrubSeconds: scrubSeconds, at: 0)
     var (due, pauseEnd): (UInt64, UInt64) = (0, 0)
-    var (waiting, reported): ([Work], UInt64?) = ([], nil)
+    var (deferredJobs, reportedCount): ([Work], UInt64?) = ([], nil)
     var rowsMax: Int64 = 0
-    defer { _ = perform(waiting, .failure(MemoryEngineClosed(reason: "the node is stopping"))) }
+    defer { _ = perform(deferredJobs, .failure(MemoryEngineClosed(reason: "the node is stopping"))) }
     while let jobs = queue.nextBatch(limit: Self.groupMax, timeoutNanoseconds: due - min(now, due))
     {
       engine.beginRound()
       engine.store.beginBatch()
-      waiting = perform(waiting + jobs, .success(engine))
-      let begin = now
+      deferredJobs = perform(deferredJobs + jobs, .success(engine))
+      let sliceStart = now
       due = pauseEnd
-      let isDue = begin >= pauseEnd || engine.lastFactRow > rowsMax || !engine.store.isUsable
-      guard isDue || !waiting.isEmpty else { continue }
+      let isDue = sliceStart >= pauseEnd || engine.lastFactRow > rowsMax || !engine.store.isUsable
+      guard isDue || !deferredJobs.isEmpty else { continue }
       // A failure here also fails the next request, and corruption is reported below.
       let progress = (try? engine.workInBackground()) ?? (isCurrent: false, hasMore: false)
       // The store keeps any failure that the next commit does not resolve. Successive slices change
       // the same pages, so they share a commit.
       if progress.isCurrent || !progress.hasMore { try? engine.store.endBatch() }
-      if progress.isCurrent, reported != engine.evaluationCount {
-        reported = engine.evaluationCount
+      if progress.isCurrent, reportedCount != engine.evaluationCount {
+        reportedCount = engine.evaluationCount
         onCataloged()
       }
       if isScrubRequested.exchange(false, ordering: .relaxed) { maintenance.scrubNow() }
       let before = maintenance.statistics
       let events = maintenance.step(at: now)
-      let (end, isUrgent) = (now, !progress.isCurrent && progress.hasMore || !waiting.isEmpty)
+      let (end, isUrgent) = (now, !progress.isCurrent && progress.hasMore || !deferredJobs.isEmpty)
       // Recalls wait for vectors, and embedding starts only from here.
       let isAwaited = progress.hasMore || engine.model != nil
       let idle = isAwaited ? 0 : maintenance.nextStep - min(end, maintenance.nextStep)
-      let pause = min(2 * (end - begin), Self.pauseNanosecondsMax)
+      let pause = min(2 * (end - sliceStart), Self.pauseNanosecondsMax)
       pauseEnd = isUrgent ? 0 : end + max(pause, min(idle, Self.idlePause.nanoseconds))
       rowsMax = isAwaited ? .max : engine.lastFactRow + Self.idlePause.facts
       due =
@@ -127,7 +127,7 @@ final class MemoryWorker: Sendable {
   /// Runs and completes jobs. Returns those deferred to the next round.
   private func perform(_ jobs: [Work], _ engine: Result<MemoryEngine, any Error>) -> [Work] {
     var completions: [Completion] = []
-    var waiting: [Work] = []
+    var deferredJobs: [Work] = []
     var (rest, capacity) = (jobs[...], Self.groupMax - jobs.count)
     /// Requests that arrive before a sync share it.
     func next() -> Work? {
@@ -139,10 +139,10 @@ final class MemoryWorker: Sendable {
     }
     while let work = next() {
       guard
-        let completion = waiting.count < Self.waitingMax
+        let completion = deferredJobs.count < Self.deferredMax
           ? work(engine) : work(.failure(MemoryFault.busy))
       else {
-        waiting.append(work)
+        deferredJobs.append(work)
         continue
       }
       if case .success(let engine) = engine, !engine.isSynced {
@@ -151,14 +151,14 @@ final class MemoryWorker: Sendable {
         completion(nil)
       }
     }
-    guard !completions.isEmpty, case .success(let engine) = engine else { return waiting }
+    guard !completions.isEmpty, case .success(let engine) = engine else { return deferredJobs }
     let outcome = Result { try engine.sync() }
     // Restarts the count of unsynced bytes, or small commits would wait for the disk twice.
     WorkerThread.paceWrites()
     var failure: (any Error)?
     if case .failure(let error) = outcome { failure = error }
     for completion in completions { completion(failure) }
-    return waiting
+    return deferredJobs
   }
 }
 

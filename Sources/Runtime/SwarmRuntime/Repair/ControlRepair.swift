@@ -46,12 +46,12 @@ package struct ControlRepair {
   package func run(isForced: Bool) throws -> String? {
     if memberCount == 1, let copy = try truncate() { return copy }
     guard isForced || report.configuration?.voters.count ?? memberCount >= 3 else { return nil }
-    let founded = Files.resolve(NodeConfiguration.foundedFileName, in: node)
+    let markerPath = Files.resolve(NodeConfiguration.foundedFileName, in: node)
     // Without it, an initial member would restart in its first incarnation and could vote twice.
-    if !Files.exists(founded) { try Files.create(founded, Array("yes\n".utf8)) }
-    let aside = try Quarantine.move(directory: path)
+    if !Files.exists(markerPath) { try Files.create(markerPath, Array("yes\n".utf8)) }
+    let quarantinePath = try Quarantine.move(directory: path)
     try JournalMark.remove(of: path)
-    return aside
+    return quarantinePath
   }
 
   /// Truncates the log before the corruption and returns the path of a copy; `nil` without a usable

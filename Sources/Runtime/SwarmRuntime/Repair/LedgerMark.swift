@@ -3,7 +3,8 @@ internal import LaneStorage
 internal import LedgerStorage
 internal import Platform
 
-/// The comparison of a ledger with its `JournalMark`, for startup and the offline checks.
+/// Detects lost blocks by comparing a ledger with its `JournalMark`, a separately stored high-water
+/// mark of durable blocks. Used by startup and the offline checks.
 package struct LedgerMark {
   private let paths: SwarmPaths
   private let height: UInt64
@@ -17,11 +18,11 @@ package struct LedgerMark {
 
   /// A description of the durable blocks that a readable ledger lacks.
   package var loss: String? {
-    guard let stored = LedgerDatabase.storedHeight(in: paths.ledger.installed), stored < height
+    guard let storedHeight = LedgerDatabase.storedHeight(in: paths.ledger.installed), storedHeight < height
     else {
       return nil
     }
-    return "the ledger ends at block \(stored), but block \(height) was durable"
+    return "the ledger ends at block \(storedHeight), but block \(height) was durable"
   }
 
   /// If the ledger is behind the mark, records the missing blocks as lost and removes the mark.

@@ -39,7 +39,7 @@ struct LedgerRepair {
   func record(_ corruption: LedgerCorruption) throws {
     guard !Files.exists(marker) else { return }
     try repairLog.appendHistory(RepairLog.ledgerName, atMilliseconds: SystemClock.wallMilliseconds)
-    let prefix = corruption.isOfTree ? LedgerRepair.treePrefix : ""
+    let prefix = corruption.isTreeOnly ? LedgerRepair.treePrefix : ""
     try StoredFile.replace(marker, with: Array("\(prefix)\(corruption.finding)\n".utf8))
   }
 

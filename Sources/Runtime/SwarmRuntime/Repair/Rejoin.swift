@@ -51,17 +51,17 @@ package enum Rejoin {
 
   /// Durably records that the node must rejoin.
   static func record(
-    _ needed: RejoinNeeded, _ setup: SwarmSetup
+    _ cause: RejoinNeeded, _ setup: SwarmSetup
   ) throws {
-    setup.logger.log(.error, "this node must rejoin from a snapshot", ["reason": "\(needed)"])
+    setup.logger.log(.error, "this node must rejoin from a snapshot", ["reason": "\(cause)"])
     var state = try state(at: setup.paths.rejoin)
-    if state.stage == .none, needed.isLocalFault {
+    if state.stage == .none, cause.isLocalFault {
       state.times.append(SystemClock.wallMilliseconds)
     }
     if state.stage == .none || state.stage == .requested {
       state.stage = .requested
-      state.scope = needed.scope
-      state.reason = String(needed.description.map { $0.isNewline ? " " : $0 })
+      state.scope = cause.scope
+      state.reason = String(cause.description.map { $0.isNewline ? " " : $0 })
       try write(state, setup)
     }
   }
@@ -104,11 +104,11 @@ package enum Rejoin {
     var state = try state(at: setup.paths.rejoin)
     guard case .setAside(let suffix) = state.stage else { return }
     let directory = setup.paths.swarm.installed
-    let aside = "\(directory)\(Quarantine.infix)\(suffix)"
-    let log = "\(aside)/\(DatabaseFile.log.name)"
+    let oldDirectory = "\(directory)\(Quarantine.infix)\(suffix)"
+    let log = "\(oldDirectory)/\(DatabaseFile.log.name)"
     if state.scope == .rows { try RepairLog(directory: directory).removeMarker() }
     if Files.exists(log) {
-      try RescuedBundles.move(from: aside, into: directory)
+      try RescuedBundles.move(from: oldDirectory, into: directory)
       _ = try CarriedProofs.copy(from: log, into: directory)
       let count = try RescuedBundles.collect(from: log, into: directory)
       setup.logger.log(.info, "kept the bundles newer than the snapshot", ["bundles": "\(count)"])

@@ -26,9 +26,9 @@ enum SwarmRepair {
     } catch let failure as StorageFailure {
       // Buffered rows could not be committed, which storage reports itself.
       throw failure
-    } catch let changed as AnswersChanged {
+    } catch let mismatch as AnswersChanged {
       // Only the tables can tell whether this is corruption.
-      throw changed
+      throw mismatch
     } catch {
       throw StorageCorruption(.state, ["\(error)"])
     }
@@ -44,10 +44,10 @@ enum SwarmRepair {
     }
     switch error {
     case is NewLaneNeeded: break
-    case let lost as ForkLost: _ = try setup.repairLog.record(withdrawalAfter: lost.after)
+    case let fork as ForkLost: _ = try setup.repairLog.record(withdrawalAfter: fork.after)
     case let corruption as MemoryCorruption:
       try MemoryStoreMonitor.mark(corruption.file, corruption.finding, setup)
-    case let needed as RejoinNeeded: try Rejoin.record(needed, setup)
+    case let cause as RejoinNeeded: try Rejoin.record(cause, setup)
     case let error as OpenStorageError:
       guard case .rowsLost = error.reason else { throw error }
       try Rejoin.record(RejoinNeeded(description: error.description, scope: .rows), setup)

@@ -18,7 +18,7 @@ struct ArchiveUnusable: Error, CustomStringConvertible {
 }
 
 /// The bundles of archived blocks, held until the blocks are executed.
-private final class ArchivedBundles: BundleSource {
+private finalBlock class ArchivedBundles: BundleSource {
   var bundles: [LanePosition: SignedBundle] = [:]
 
   func bundle(at position: LanePosition) -> SignedBundle? { bundles[position] }
@@ -35,9 +35,9 @@ private final class ArchivedBundles: BundleSource {
 /// after the last certificate are ignored. Later headers certify the results of execution.
 ///
 /// A class, because the code to copy a whole state is large.
-final class ArchivedChain {
+finalBlock class ArchivedChain {
   /// The limit on blocks awaiting a certificate: more than consensus ever leaves uncertified.
-  private static let waitingMax = 4 * BFT.blocksMax
+  private static let uncertifiedMax = 4 * BFT.blocksMax
   /// The size of buffered bundles that triggers execution.
   private static let bytesMax = 32 << 20
 
@@ -51,7 +51,7 @@ final class ArchivedChain {
   private var importer: StateImport?
   private var state: ExecutionState?
   /// Blocks that are not executed, and how many of them a certificate covers.
-  private var waiting: [FinalBlock] = []
+  private var pendingBlocks: [FinalBlock] = []
   private var certifiedCount = 0
   private var byteCount = 0
   /// The last block added.
@@ -102,19 +102,19 @@ final class ArchivedChain {
   /// Creates the ledger on which the first block is executed.
   private func begin() throws {
     guard state == nil else { return }
-    try Files.makeDirectory(paths.joining)
-    var known: Ledger?
+    try Files.makeDirectory(paths.staging)
+    var importedLedger: Ledger?
     if let manifest, let importer = importer.take() {
       defer { importer.cancel() }
       let executed = try importer.close()
       try SnapshotInstall.check(executed, against: manifest)
       try importer.finish(
         executed, SnapshotInstall.origin(manifest, chain, validators), values: [])
-      known = importer.state.ledger
+      importedLedger = importer.state.ledger
     } else if hasBase {
       throw ArchiveUnusable("its chain started from another chain's state, and it has no snapshot")
     }
-    let (database, ledger) = try LedgerOpening(chain, paths.ledger.staged, known: known).finish()
+    let (database, ledger) = try LedgerOpening(chain, paths.ledger.staged, cachedLedger: importedLedger).finish()
     state = try ExecutionState(
       ledger: ledger
         ?? FinalityStart.createGenesisLedger(
@@ -126,10 +126,10 @@ final class ArchivedChain {
   // MARK: Blocks
 
   /// Adds the next block with the bundles that it finalizes.
-  func add(_ final: FinalBlock, _ blockBundles: [SignedBundle]) throws {
-    let header = final.block.header
+  func add(_ finalBlock: FinalBlock, _ blockBundles: [SignedBundle]) throws {
+    let header = finalBlock.block.header
     guard header.chain == chain, header.height == last.height + 1, header.parentHash == last.hash,
-      final.block.isConsistent, blockBundles.allSatisfy(\.isConsistent)
+      finalBlock.block.isConsistent, blockBundles.allSatisfy(\.isConsistent)
     else { throw ArchiveUnusable("block \(header.height) does not follow \(last.height)") }
     try begin()
     last = header.reference
@@ -137,9 +137,9 @@ final class ArchivedChain {
       bundles.bundles[LanePosition(lane: bundle.header.lane, number: bundle.header.number)] = bundle
       byteCount += Int(bundle.header.bodyByteCount)
     }
-    waiting.append(final)
-    if final.certificate != nil { certifiedCount = waiting.count }
-    guard waiting.count - certifiedCount <= ArchivedChain.waitingMax else {
+    pendingBlocks.append(finalBlock)
+    if finalBlock.certificate != nil { certifiedCount = pendingBlocks.count }
+    guard pendingBlocks.count - certifiedCount <= ArchivedChain.uncertifiedMax else {
       throw ArchiveUnusable("no certificate covers block \(header.height)")
     }
     // Hold back the last block: only its successor shows whether it ends its epoch.
@@ -152,12 +152,12 @@ final class ArchivedChain {
     guard count > 0 else { return }
     var index = 0
     while index < count {
-      let epoch = waiting[index].block.header.epoch
-      let end = waiting[index..<count].firstIndex { $0.block.header.epoch != epoch } ?? count
-      try execute(waiting[index..<end], before: end < waiting.count ? waiting[end] : nil)
+      let epoch = pendingBlocks[index].block.header.epoch
+      let end = pendingBlocks[index..<count].firstIndex { $0.block.header.epoch != epoch } ?? count
+      try execute(pendingBlocks[index..<end], before: end < pendingBlocks.count ? pendingBlocks[end] : nil)
       index = end
     }
-    waiting.removeFirst(count)
+    pendingBlocks.removeFirst(count)
     certifiedCount -= count
     byteCount = bundles.bundles.values.reduce(0) { $0 + Int($1.header.bodyByteCount) }
   }
@@ -166,11 +166,11 @@ final class ArchivedChain {
   private func execute(
     _ blocks: ArraySlice<FinalBlock>, before next: FinalBlock?
   ) throws {
-    let finalized = blocks.map { final in
-      let successor = final.height == blocks.last?.height ? next : nil
+    let finalized = blocks.map { finalBlock in
+      let successor = finalBlock.height == blocks.last?.height ? next : nil
       return FinalizedBlock(
-        block: final.block, certificate: final.certificate,
-        endsEpoch: successor.map { $0.block.header.epoch != final.block.header.epoch } ?? false)
+        block: finalBlock.block, certificate: finalBlock.certificate,
+        endsEpoch: successor.map { $0.block.header.epoch != finalBlock.block.header.epoch } ?? false)
     }
     var rest = finalized[...]
     while let first = rest.first {
@@ -181,10 +181,10 @@ final class ArchivedChain {
       }
       rest = rest.dropFirst(reports.count)
     }
-    for final in blocks {
-      try verifyStateRoot(final.block.header)
-      for position in final.block.body.advances { releaseBundles(position) }
-      unverifiedCertificate = final.certificate ?? unverifiedCertificate
+    for finalBlock in blocks {
+      try verifyStateRoot(finalBlock.block.header)
+      for position in finalBlock.block.body.advances { releaseBundles(position) }
+      unverifiedCertificate = finalBlock.certificate ?? unverifiedCertificate
     }
     if let last = finalized.last, last.endsEpoch { try verifyCertificate() }
   }
@@ -212,9 +212,9 @@ final class ArchivedChain {
   /// Verifies the last certificate of an executed epoch.
   private func verifyCertificate() throws {
     guard let certificate = unverifiedCertificate.take() else { return }
-    var memo = SignatureCache()
+    var cache = SignatureCache()
     let epoch = try state?.database.reads.epoch(certificate.statement.epoch)
-    guard let epoch, Verified(checking: certificate, in: epoch.validators, cache: &memo) != nil
+    guard let epoch, Verified(checking: certificate, in: epoch.validators, cache: &cache) != nil
     else {
       throw ArchiveUnusable(
         "its last certificate is not signed by a quorum of epoch \(certificate.statement.epoch)")

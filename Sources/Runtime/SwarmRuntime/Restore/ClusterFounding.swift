@@ -57,7 +57,7 @@ struct ClusterFounding {
       StateImport.Origin(
         chain: trust.chain, block: nil, epochs: [LedgerEpoch(first: validators, of: trust.chain)]),
       values: [(SwarmStart.clusterKey, genesis.cluster.digest.bytes)])
-    try StoredFile.replace(paths.ready, with: Array("yes\n".utf8))
+    try StoredFile.replace(paths.readyMarker, with: Array("yes\n".utf8))
     try SnapshotInstall.finish(paths)
     if plan.swarm == nil { try createControlLog(control) }
     return genesis

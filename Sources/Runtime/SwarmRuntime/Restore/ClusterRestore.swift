@@ -52,11 +52,11 @@ package enum ClusterRestore {
     _ archives: ArchiveSet, trust: Genesis?, for plan: Genesis, in directory: String,
     logger: Logger
   ) throws -> RestoredCluster {
-    let old = "\(directory)/old"
-    try Files.makeDirectory(old)
+    let replayDirectory = "\(directory)/old"
+    try Files.makeDirectory(replayDirectory)
     var chain: ArchivedChain?
     defer { chain?.cancel() }
-    var trusted = trust
+    var trustedGenesis = trust
     var control: [UInt8]?
     logger.log(.info, "reading the backup", ["height": "\(archives.height)"])
     let memories = try ArchivedMemories(archives, scratch: directory)
@@ -65,15 +65,15 @@ package enum ClusterRestore {
       switch record {
       case .genesis(let bytes):
         let genesis = try Genesis(json: bytes)
-        if let reason = genesis.mismatch(with: trusted ?? genesis) { throw ArchiveUnusable(reason) }
+        if let reason = genesis.mismatch(with: trustedGenesis ?? genesis) { throw ArchiveUnusable(reason) }
         guard (genesis.swarm == nil) == (plan.swarm == nil) else {
           throw ArchiveUnusable(
             genesis.swarm == nil
               ? "it is a backup of main, which restores a cluster"
               : "it is a backup of one swarm: use 'swarmoracle swarm restore'")
         }
-        trusted = genesis
-        if chain == nil { chain = try ArchivedChain(genesis, in: old) }
+        trustedGenesis = genesis
+        if chain == nil { chain = try ArchivedChain(genesis, in: replayDirectory) }
       case .control(let bytes): control = bytes
       case .manifest(let manifest): try chain?.add(manifest)
       case .part(let index, let rows): try chain?.add(part: rows, at: index)
@@ -82,16 +82,16 @@ package enum ClusterRestore {
       case .handover, .key, .text, .other: break
       }
     }
-    guard let executed = chain.take() else {
+    guard let oldChain = chain.take() else {
       throw ArchiveUnusable("it does not identify a cluster")
     }
-    defer { executed.cancel() }
-    let ledger = try executed.finish()
+    defer { oldChain.cancel() }
+    let ledger = try oldChain.finish()
     logger.log(
       .info, "replayed the backup", ["height": "\(ledger.height)", "rows": "\(ledger.rowCount)"])
     let founding = ClusterFounding(plan: plan, directory: directory)
-    let genesis = try founding.make(after: executed, ledger, control: control)
-    try executed.remove()
+    let genesis = try founding.make(after: oldChain, ledger, control: control)
+    try oldChain.remove()
     logger.log(.info, "created the data of the initial members", ["directory": founding.data])
     return RestoredCluster(
       genesis: genesis, data: founding.data, memories: memories, control: control)

@@ -39,11 +39,11 @@ final class RestoredReplicas {
   }
 
   func add(_ secret: SpaceSecret, of space: SpaceID) {
-    for node in selected(of: space) { replicas[node]?.keys.append((secret, space)) }
+    for node in replicaNodes(of: space) { replicas[node]?.keys.append((secret, space)) }
   }
 
   func add(_ text: EncryptedContent) throws {
-    for node in selected(of: text.space) { replicas[node]?.texts.append(text) }
+    for node in replicaNodes(of: text.space) { replicas[node]?.texts.append(text) }
     pendingBytes += text.bytes.count
     if pendingBytes >= RestoredReplicas.pendingBytesMax { try flush() }
   }
@@ -63,11 +63,11 @@ final class RestoredReplicas {
     pendingBytes = 0
   }
 
-  private func selected(of space: SpaceID) -> [NodeID] {
-    if let known = placements[space] { return known }
+  private func replicaNodes(of space: SpaceID) -> [NodeID] {
+    if let cached = placements[space] { return cached }
     let count = Int(directory.space(space)?.description.replicas ?? 0)
-    let selected = Placement.replicas(of: space, count: count, among: nodes)
-    placements[space] = selected
-    return selected
+    let replicaNodes = Placement.replicas(of: space, count: count, among: nodes)
+    placements[space] = replicaNodes
+    return replicaNodes
   }
 }

@@ -40,12 +40,12 @@ package struct SwarmRestore: Sendable {
       // Before anything is written in plaintext.
       try archives.read {
         guard case .control(let bytes) = $0 else { return }
-        for old in try ControlState(snapshot: bytes, through: .max).swarms {
-          try node.checkMasterKey(for: old.settings)
+        for oldSwarm in try ControlState(snapshot: bytes, through: .max).swarms {
+          try node.checkMasterKey(for: oldSwarm.settings)
         }
       }
     }
-    // With keys of their own, the node's rotation leaves these files alone.
+    // These directories get their own data keys, so the node's key rotation does not affect them.
     for scope in [directory, "\(directory)/data"] {
       try NodeEncryption.prepare(scope, under: node.masterKey)
     }
@@ -62,11 +62,11 @@ package struct SwarmRestore: Sendable {
     data = "\(directory)/data"
     let state = try ControlState(
       snapshot: StoredFile.read("\(directory)/control", limit: 1 << 28), through: .max)
-    guard let old = state.swarms.first,
+    guard let oldSwarm = state.swarms.first,
       let genesis = try Genesis(contentsOf: "\(data)/\(Genesis.fileName)").swarm
     else { throw ArchiveUnusable("it has no settings of a swarm") }
-    (plan, original) = (SwarmPlan(genesis, old.settings, adminDigest: old.adminDigest), old.genesis)
-    operations = state.scope(old.number).restoreOperations(
+    (plan, original) = (SwarmPlan(genesis, oldSwarm.settings, adminDigest: oldSwarm.adminDigest), oldSwarm.genesis)
+    operations = state.scope(oldSwarm.number).restoreOperations(
       webhookCursor: SwarmPosition().description)
   }
 }

@@ -65,7 +65,7 @@ package struct BootstrapBenchmark {
   /// The digests of a node's resulting state.
   private struct Outcome: Equatable {
     let root: Digest
-    let rowSet: [UInt8]
+    let rowsHash: [UInt8]
   }
 
   /// Runs the benchmark, and calls `onProgress` before each phase.
@@ -120,16 +120,16 @@ package struct BootstrapBenchmark {
   private func join(_ source: BootstrapSource, _ result: inout Result) throws -> Outcome {
     let paths = SwarmPaths(data: "\(directory)/joined")
     var start = clock
-    let fetched = try fetch(source, to: paths, &result)
+    let download = try fetch(source, to: paths, &result)
     result.fetchNanoseconds = clock - start
     start = clock
-    var built = try SnapshotInstall.build(
-      fetched.manifest, fetched.parts, chain: source.chain, genesis: source.validators, paths,
+    var snapshotState = try SnapshotInstall.build(
+      download.manifest, download.parts, chain: source.chain, genesis: source.validators, paths,
       values: [])
     try SnapshotInstall.finish(paths)
     result.installNanoseconds = clock - start
     start = clock
-    var node = try OpenedNode(source, paths, built.ledger.take(), built.tables.take())
+    var node = try OpenedNode(source, paths, snapshotState.ledger.take(), snapshotState.tables.take())
     result.openNanoseconds = clock - start
     let outcome = node.outcome
     try node.close()
@@ -150,18 +150,18 @@ package struct BootstrapBenchmark {
     /// Uses the in-memory state if it is given, and otherwise reads it.
     init(
       _ source: BootstrapSource, _ paths: SwarmPaths, _ ledger: consuming Ledger? = nil,
-      _ known: consuming LiveTables? = nil
+      _ cachedTables: consuming LiveTables? = nil
     ) throws {
-      let opening = try LedgerOpening(source.chain, paths.ledger.installed, known: ledger)
+      let opening = try LedgerOpening(source.chain, paths.ledger.installed, cachedLedger: ledger)
       let recovery: Recovery
       (storage, recovery) = try SwarmStorage.open(
         directory: paths.swarm.installed, tables: LiveTables.storedSchemas, logger: .silent,
         onDurable: { _ in }, onFailure: { _ in })
       var tables = LiveTables()
-      try SwarmStart.restore(&tables, from: recovery, known)
+      try SwarmStart.restore(&tables, from: recovery, cachedTables)
       state = try FinalityStart.makeExecutionState(
         source.chain, source.validators, opening, lanes: storage.makeReader())
-      outcome = Outcome(root: state.ledger.root, rowSet: tables.rowsHash.bytes)
+      outcome = Outcome(root: state.ledger.root, rowsHash: tables.rowsHash.bytes)
     }
 
     mutating func close() throws {
@@ -173,10 +173,10 @@ package struct BootstrapBenchmark {
   private func fetch(
     _ source: BootstrapSource, to paths: SwarmPaths, _ result: inout Result
   ) throws -> (manifest: SnapshotManifest, parts: SnapshotFile) {
-    let served = try StoredSnapshot("\(directory)/snapshot")
-    let (bytes, height) = (served.manifestBytes, served.manifest.height)
-    try Files.makeDirectory(paths.incoming)
-    let parts = try SnapshotFile(path: "\(paths.incoming)/parts", isNew: true)
+    let snapshot = try StoredSnapshot("\(directory)/snapshot")
+    let (bytes, height) = (snapshot.manifestBytes, snapshot.manifest.height)
+    try Files.makeDirectory(paths.downloads)
+    let parts = try SnapshotFile(path: "\(paths.downloads)/parts", isNew: true)
     var fetch = SnapshotFetch(
       chain: source.chain, genesis: source.validators, tables: Ledger.schemas)
     var effects = SnapshotFetch.Effects()
@@ -195,7 +195,7 @@ package struct BootstrapBenchmark {
           switch outgoing.request {
           case .offer: .offer(height: height)
           case .manifest: .manifest(bytes)
-          case .part(_, let index): .part(try served.part(Int(index)))
+          case .part(_, let index): .part(try snapshot.part(Int(index)))
           }
         events.append(.responded(outgoing.identifier, response.encoded))
       }
@@ -215,7 +215,7 @@ package struct BootstrapBenchmark {
       reading: "\(source.directory)/\(Genesis.swarmName)")
     let start = clock
     let node = try BootstrapNode(source, directory: "\(directory)/replayed")
-    var waiting: [FinalBlock] = []
+    var pendingBlocks: [FinalBlock] = []
     for block in source.blocks {
       var bundles: [Verified<SignedBundle>] = []
       for advance in block.block.body.advances {
@@ -231,16 +231,16 @@ package struct BootstrapBenchmark {
       }
       bundles.sort { $0.value.header.firstTime < $1.value.header.firstTime }
       try node.receive(bundles)
-      waiting.append(block)
-      if waiting.count == ExecutionState.blocksPerCommit {
-        try node.execute(waiting)
-        waiting = []
+      pendingBlocks.append(block)
+      if pendingBlocks.count == ExecutionState.blocksPerCommit {
+        try node.execute(pendingBlocks)
+        pendingBlocks = []
       }
     }
-    if !waiting.isEmpty { try node.execute(waiting) }
+    if !pendingBlocks.isEmpty { try node.execute(pendingBlocks) }
     try node.flush()
     result.replayNanoseconds = clock - start
-    let outcome = Outcome(root: node.executed.root, rowSet: node.rowSet)
+    let outcome = Outcome(root: node.executed.root, rowsHash: node.rowsHash)
     try node.close()
     return outcome
   }

@@ -49,7 +49,7 @@ final class BootstrapNode {
   }
 
   /// The digest of the live rows.
-  var rowSet: [UInt8] { tables.rowsHash.bytes }
+  var rowsHash: [UInt8] { tables.rowsHash.bytes }
 
   /// Admits bundles, applies them and submits them to storage.
   func receive(_ bundles: [Verified<SignedBundle>]) throws {

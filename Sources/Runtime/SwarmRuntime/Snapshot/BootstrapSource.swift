@@ -97,7 +97,7 @@ struct BootstrapSource {
         index = end
       }
       try node.receive(bundles)
-      let block = certified(after: parent, cut: bundles.map(\.value), executed: node.executed)
+      let block = makeCertifiedBlock(after: parent, cut: bundles.map(\.value), executed: node.executed)
       parent = block.block.header
       blocks.append(block)
       try node.execute([block])
@@ -108,7 +108,7 @@ struct BootstrapSource {
         directory: "\(directory)/ledger", chain: chain, tables: Ledger.schemas)
     else { throw SnapshotError("no block was made") }
     let source = SnapshotExport.Source(view, node.state.ledger)
-    try node.execute([certified(after: parent, cut: [], executed: node.executed)])
+    try node.execute([makeCertifiedBlock(after: parent, cut: [], executed: node.executed)])
     try node.flush()
     return source
   }
@@ -137,7 +137,7 @@ struct BootstrapSource {
   }
 
   /// Returns the next block, certified by three of the four validators.
-  private func certified(
+  private func makeCertifiedBlock(
     after parent: BlockHeader?, cut: [SignedBundle], executed: (height: UInt64, root: Digest)
   ) -> FinalBlock {
     let advances = cut.map {

@@ -18,8 +18,8 @@ enum OwnSnapshot {
     guard let height = paths.heightsServed.last else { return false }
     let genesis = try setup.genesisValidators()
     do {
-      try SnapshotExport.remove(paths.incoming)
-      try copy(from: paths.served(height), to: paths.incoming) {
+      try SnapshotExport.remove(paths.downloads)
+      try copy(from: paths.served(height), to: paths.downloads) {
         $0.check(chain: setup.chain, genesis: genesis) == nil
       }
       setup.logger.log(.info, "restoring from this node's own snapshot", ["height": "\(height)"])
@@ -36,13 +36,13 @@ enum OwnSnapshot {
   private static func copy(
     from source: String, to incoming: String, _ isValid: (SnapshotManifest) -> Bool
   ) throws {
-    let stored = try StoredSnapshot(source)
-    guard isValid(stored.manifest) else { throw SnapshotError("its manifest is not certified") }
+    let snapshot = try StoredSnapshot(source)
+    guard isValid(snapshot.manifest) else { throw SnapshotError("its manifest is not certified") }
     try Files.makeDirectory(incoming)
     let copy = try SnapshotFile(path: "\(incoming)/\(SwarmPaths.partsName)", isNew: true)
-    for index in stored.indexes { try copy.append(index, stored.part(index)) }
+    for index in snapshot.indexes { try copy.append(index, snapshot.part(index)) }
     // The repair sets the old data aside next, and this may be the only copy of the snapshot.
     try copy.sync()
-    try StoredFile.replace("\(incoming)/\(SwarmPaths.manifestName)", with: stored.manifestBytes)
+    try StoredFile.replace("\(incoming)/\(SwarmPaths.manifestName)", with: snapshot.manifestBytes)
   }
 }

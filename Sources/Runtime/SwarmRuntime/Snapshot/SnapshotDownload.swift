@@ -59,7 +59,7 @@ package final class SnapshotDownload {
     if !hasStarted { (hasStarted, offerDeadline) = (true, now + SnapshotDownload.offerTimeout) }
     var effects = SnapshotFetch.Effects()
     fetch.handle(event, at: Moment(instant: now, wallMilliseconds: 0), into: &effects)
-    if let begun = effects.started { try begin(begun.manifest, keeping: begun.kept) }
+    if let start = effects.started { try begin(start.manifest, keeping: start.kept) }
     for entry in effects.store {
       try parts?.append(entry.part, SnapshotRowCodec.encode(entry.rows))
       setup.logger.report(.advanced)
@@ -107,11 +107,11 @@ package final class SnapshotDownload {
       return outcome
     }
     let isFullInstall = paths.isFresh
-    let built = try SnapshotInstall.build(
+    let builtState = try SnapshotInstall.build(
       manifest, parts, chain: client.chain, genesis: genesis, paths,
       values: [(SwarmStart.clusterKey, setup.configuration.cluster.digest.bytes)], setup.logger)
     try SnapshotInstall.finish(paths)
-    if isFullInstall { state = built }
+    if isFullInstall { state = builtState }
     setup.logger.log(
       .info, "joined by a snapshot",
       [
@@ -142,38 +142,38 @@ package final class SnapshotDownload {
 
   /// Resumes an earlier download; invalid parts are fetched again.
   private func resume(_ genesis: ValidatorSet) throws {
-    try Files.makeDirectory(paths.incoming)
+    try Files.makeDirectory(paths.downloads)
     guard Files.exists(manifestPath),
-      let stored = try? SnapshotManifest(
+      let saved = try? SnapshotManifest(
         decoding: StoredFile.read(manifestPath, limit: SnapshotLimits.manifestBytesMax)),
-      stored.check(
+      saved.check(
         chain: chain, genesis: genesis, checkpoint: checkpoint) == nil
     else { return }
     if Files.exists(partsPath) { try StoredFile.rewrite(partsPath) }
     let file = try SnapshotFile(path: partsPath, isNew: false)
     let codec = SnapshotRowCodec(Ledger.schemas)
     let validParts = file.indexes.filter { index in
-      guard stored.parts.indices.contains(index), let bytes = file.part(index) else { return false }
-      return stored.rows(bytes, of: index, codec) != nil
+      guard saved.parts.indices.contains(index), let bytes = file.part(index) else { return false }
+      return saved.rows(bytes, of: index, codec) != nil
     }
-    manifest = stored
+    manifest = saved
     parts = file
     fetch = SnapshotFetch(
       chain: chain, genesis: genesis, checkpoint: checkpoint,
-      tables: Ledger.schemas, resuming: (stored, validParts))
+      tables: Ledger.schemas, resuming: (saved, validParts))
     isFinished = fetch.isComplete
     setup.logger.log(
       .info, "resuming a snapshot download",
-      ["height": "\(stored.height)", "parts": "\(validParts.count) of \(stored.parts.count)"])
+      ["height": "\(saved.height)", "parts": "\(validParts.count) of \(saved.parts.count)"])
   }
 
-  private var manifestPath: String { "\(paths.incoming)/\(SwarmPaths.manifestName)" }
-  private var partsPath: String { "\(paths.incoming)/\(SwarmPaths.partsName)" }
+  private var manifestPath: String { "\(paths.downloads)/\(SwarmPaths.manifestName)" }
+  private var partsPath: String { "\(paths.downloads)/\(SwarmPaths.partsName)" }
 
-  private func begin(_ next: SnapshotManifest, keeping kept: [Int]) throws {
-    let old = kept.compactMap { index in parts?.part(index).map { (index, $0) } }
+  private func begin(_ next: SnapshotManifest, keeping keptIndexes: [Int]) throws {
+    let keptParts = keptIndexes.compactMap { index in parts?.part(index).map { (index, $0) } }
     let file = try SnapshotFile(path: partsPath, isNew: true)
-    for (index, bytes) in old { try file.append(index, bytes) }
+    for (index, bytes) in keptParts { try file.append(index, bytes) }
     try StoredFile.replace(manifestPath, with: next.encoded)
     manifest = next
     parts = file

@@ -43,10 +43,10 @@ struct SnapshotProof: Sendable {
     var links: [BlockHeader] = []
     var certificate: Certificate?
     var isCertified = false
-    for final in try reads.blocks(from: height + 1, count: UInt64(SnapshotLimits.linksMax)) {
-      links.append(final.block.header)
-      isCertified = isCertified || final.block.header.executedHeight == height
-      certificate = final.certificate
+    for entry in try reads.blocks(from: height + 1, count: UInt64(SnapshotLimits.linksMax)) {
+      links.append(entry.block.header)
+      isCertified = isCertified || entry.block.header.executedHeight == height
+      certificate = entry.certificate
       if isCertified, certificate != nil { break }
     }
     guard isCertified, let certificate, let last = links.last else { return nil }
@@ -73,8 +73,8 @@ struct SnapshotProof: Sendable {
     guard last >= second else { return [] }
     guard form == .changes else { return Array(second...last) }
     let latest = max(second, last - min(last, latestEpochs - 1))
-    let changed = history.changes.map { $0.certificate.statement.epoch + 1 }
-    return changed.filter { $0 < latest } + Array(latest...last)
+    let changedEpochs = history.changes.map { $0.certificate.statement.epoch + 1 }
+    return changedEpochs.filter { $0 < latest } + Array(latest...last)
   }
 }
 
@@ -113,31 +113,31 @@ enum SnapshotExport {
   }
 
   /// Creates a directory and writes a layer and then the manifest into it. The layer has the rows
-  /// that changed since an `earlier` snapshot, or all rows; returns their number. `texts` completes
-  /// abridged rows.
+  /// that changed since the `base` snapshot, or all rows; returns their number. `texts` supplies
+  /// the answer texts that ledger rows omit.
   ///
   /// Throws `LedgerCorruption` if the rows do not match the tree, and `Cancelled` once
   /// `isCancelled` returns true.
   @discardableResult static func write(
     _ source: Source, _ proof: SnapshotProof, to directory: String,
-    after earlier: StoredSnapshot? = nil, texts: Reader?, unless isCancelled: () -> Bool = { false }
+    after base: StoredSnapshot? = nil, texts: Reader?, unless isCancelled: () -> Bool = { false }
   ) throws -> Int {
     try Files.makeDirectory(directory)
-    var layer = try SnapshotLayerWriter(in: directory, after: earlier?.layers)
-    try source.view.reads.forEachPage(changedAfter: earlier?.manifest.height) { rows in
+    var layer = try SnapshotLayerWriter(in: directory, after: base?.layers)
+    try source.view.reads.forEachPage(changedAfter: base?.manifest.height) { rows in
       if isCancelled() { throw Cancelled() }
       for row in try texts?.complete(rows, of: LiveTables.answerSchema) ?? rows {
         try layer.add(texts?.complete(row) ?? row, at: Ledger.trieKey(of: row))
       }
     }
-    var cut = SnapshotPartitioner()
+    var partitioner = SnapshotPartitioner()
     var counts = [UInt64](repeating: 0, count: 1 << SnapshotLimits.depthMax)
     let mismatch = LedgerCorruption(
       finding: "the rows of height \(source.height) do not match their root")
     do {
       try layer.finish(as: source.tree, count: source.rowCount) { key, byteCount in
         if isCancelled() { throw Cancelled() }
-        cut.add(key, byteCount: byteCount)
+        partitioner.add(key, byteCount: byteCount)
         counts[key.leadingBits(SnapshotLimits.depthMax)] += 1
       }
     } catch is SnapshotLayerWriter.Mismatch {
@@ -145,7 +145,7 @@ enum SnapshotExport {
       try source.tree.checkFile()
       throw mismatch
     }
-    let depth = cut.depth
+    let depth = partitioner.depth
     let width = counts.count >> depth
     let parts = try (0..<1 << depth).map { index in
       SnapshotManifest.Part(
@@ -156,7 +156,7 @@ enum SnapshotExport {
       block: proof.block, lanesRoot: source.view.executed.lanesRoot, links: proof.links,
       certificate: proof.certificate, epochs: proof.epochs, form: proof.form, parts: parts)
     guard manifest.rowsRoot == source.tree.root, manifest.height == source.height,
-      earlier != nil || layer.rowCount == source.rowCount
+      base != nil || layer.rowCount == source.rowCount
     else { throw mismatch }
     try StoredFile.replace("\(directory)/\(SwarmPaths.manifestName)", with: manifest.encoded)
     return layer.rowCount

@@ -17,8 +17,8 @@ internal import Wire
 /// incoming: manifest, parts ──► joining: main, ledger ──► ready ──► moved into place
 /// ```
 ///
-/// After a crash, startup completes the moves if `ready` exists, and otherwise removes the partial
-/// files.
+/// After a crash, startup completes the moves if `readyMarker` exists, and otherwise removes the
+/// partial files.
 enum SnapshotInstall {
   /// Builds the databases from parts, verifying each again as it is read.
   ///
@@ -52,7 +52,7 @@ enum SnapshotInstall {
     try importer.finish(executed, origin(manifest, chain, genesis), values: values)
     // Lanes that start at this height cannot continue older snapshots.
     try paths.removeServed { $0 < manifest.height }
-    try StoredFile.replace(paths.ready, with: Array("yes\n".utf8))
+    try StoredFile.replace(paths.readyMarker, with: Array("yes\n".utf8))
     return importer.state
   }
 
@@ -88,8 +88,8 @@ enum SnapshotInstall {
   /// Moves a completed build into place, or removes an unfinished one. Existing databases are kept,
   /// because a rejoining node may lack only some.
   static func finish(_ paths: SwarmPaths) throws {
-    guard Files.exists(paths.joining) else { return }
-    guard Files.exists(paths.ready) else { return try discard(paths) }
+    guard Files.exists(paths.staging) else { return }
+    guard Files.exists(paths.readyMarker) else { return try discard(paths) }
     try Files.makeDirectory(paths.finality)
     let rows = (
       staged: "\(paths.swarm.staged)/\(DatabaseFile.state.name)", own: paths.rows
@@ -101,35 +101,35 @@ enum SnapshotInstall {
 
     try serveIncoming(paths)
     try discard(paths)
-    try SnapshotExport.remove(paths.incoming)
+    try SnapshotExport.remove(paths.downloads)
   }
 
   /// Keeps the downloaded snapshot to serve it. This node has no history below it, so once every
   /// disk has been replaced there would be no other way to join.
   private static func serveIncoming(_ paths: SwarmPaths) throws {
-    let path = "\(paths.incoming)/\(SwarmPaths.manifestName)"
+    let path = "\(paths.downloads)/\(SwarmPaths.manifestName)"
     guard Files.exists(path) else { return }
     let bytes = try StoredFile.read(path, limit: SnapshotLimits.manifestBytesMax)
     let served = paths.served(try SnapshotManifest(decoding: bytes).height)
-    try SnapshotFile(path: "\(paths.incoming)/\(SwarmPaths.partsName)", isNew: false).sync()
+    try SnapshotFile(path: "\(paths.downloads)/\(SwarmPaths.partsName)", isNew: false).sync()
     try SnapshotExport.remove(served)
     try Files.makeDirectory(paths.served)
-    try Files.move(paths.incoming, to: served)
+    try Files.move(paths.downloads, to: served)
   }
 
   static func discard(_ paths: SwarmPaths) throws {
     try FlatDirectory.remove(paths.ledger.staged)
     try FlatDirectory.remove(paths.swarm.staged)
-    try FlatDirectory.remove(paths.joining)
+    try FlatDirectory.remove(paths.staging)
   }
 
   private static func epochs(
     _ manifest: SnapshotManifest, _ chain: ChainID, _ genesis: ValidatorSet
   ) -> [LedgerEpoch] {
     // Epochs that start after the block are learned by executing the blocks in between.
-    let known = manifest.epochs.filter { $0.boundary.height <= manifest.height }
+    let pastEpochs = manifest.epochs.filter { $0.boundary.height <= manifest.height }
     return [LedgerEpoch(first: genesis, of: chain)]
-      + known.map { link in
+      + pastEpochs.map { link in
         LedgerEpoch(
           epoch: link.boundary.epoch + 1,
           parent: BlockReference(

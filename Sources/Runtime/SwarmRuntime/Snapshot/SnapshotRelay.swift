@@ -22,12 +22,12 @@ package struct SnapshotRequests {
     return requests
   }
 
-  /// Appends a frame to the response of a request, if that is one of these.
+  /// Appends a frame to the response of a pending request; ignores unknown requests.
   package mutating func receive(_ frame: [UInt8], _ request: RequestID) {
     pending[request]?.bytes += frame
   }
 
-  /// Returns the event for the end of a response; `nil` when the request is not one of these.
+  /// Returns the event for the end of a response; `nil` if the request is unknown.
   package mutating func end(_ request: RequestID, _ reason: ResponseEnd) -> SnapshotFetch.Event? {
     guard let (id, bytes) = pending.removeValue(forKey: request) else { return nil }
     if case .complete = reason { return .responded(id, bytes) }

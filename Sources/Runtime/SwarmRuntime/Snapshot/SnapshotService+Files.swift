@@ -58,21 +58,21 @@ extension SnapshotService {
   /// Writes a delta on top of the newest snapshot if possible, and otherwise a full snapshot.
   private func writeFiles(_ source: SnapshotExport.Source, _ proof: SnapshotProof) throws -> Int {
     let (directory, texts) = (paths.served(source.height), try openTexts())
-    func write(after earlier: StoredSnapshot?) throws -> Int {
+    func write(after base: StoredSnapshot?) throws -> Int {
       try SnapshotExport.remove(directory)
-      return try SnapshotExport.write(source, proof, to: directory, after: earlier, texts: texts) {
+      return try SnapshotExport.write(source, proof, to: directory, after: base, texts: texts) {
         isStopping.load(ordering: .relaxed)
       }
     }
-    if let earlier = state.withLock({ $0.isCorrupt ? nil : $0.served.last?.files }) {
+    if let base = state.withLock({ $0.isCorrupt ? nil : $0.served.last?.files }) {
       do {
-        if earlier.layers.isTruncated { throw SnapshotError("a layer is truncated") }
-        if earlier.layers.prefersDelta { return try write(after: earlier) }
+        if base.layers.isTruncated { throw SnapshotError("a layer is truncated") }
+        if base.layers.prefersDelta { return try write(after: base) }
       } catch  where !(error is SnapshotExport.Cancelled) {
         logger.log(
           .warning, "cannot extend the last snapshot; writing a full one",
           [
-            "snapshot": paths.served(earlier.manifest.height),
+            "snapshot": paths.served(base.manifest.height),
             "reason": LedgerCorruption(error)?.finding ?? "\(error)",
           ])
       }
@@ -82,11 +82,11 @@ extension SnapshotService {
 
   /// Keeps the newest snapshots and removes all others.
   private func trim() {
-    let kept = state.withLock { state -> [UInt64] in
+    let retainedHeights = state.withLock { state -> [UInt64] in
       state.served.removeFirst(max(0, state.served.count - SnapshotService.retainedMax))
       return state.served.map(\.height)
     }
-    clear { !kept.contains($0) }
+    clear { !retainedHeights.contains($0) }
   }
 
   /// Removes snapshots from the disk.
@@ -112,18 +112,18 @@ extension SnapshotService {
   }
 
   /// Opens a snapshot that was written.
-  func read(_ height: UInt64) throws -> Served {
+  func read(_ height: UInt64) throws -> ServedSnapshot {
     let files = try StoredSnapshot(paths.served(height))
     guard files.manifest.height == height else {
       throw SnapshotError("its manifest is for another height")
     }
-    return Served(height: height, files: files)
+    return ServedSnapshot(height: height, files: files)
   }
 
   // MARK: Serving, on any thread
 
   /// The height of the newest snapshot; `nil` when there is none.
-  var newest: UInt64? { state.withLock { $0.served.last?.height } }
+  var latestHeight: UInt64? { state.withLock { $0.served.last?.height } }
 
   var statistics: SnapshotStatistics { state.withLock { $0.statistics } }
 
@@ -133,7 +133,7 @@ extension SnapshotService {
     }
     let response: SnapshotResponse? =
       switch request {
-      case .offer: newest.map { .offer(height: $0) }
+      case .offer: latestHeight.map { .offer(height: $0) }
       case .manifest(let height): served(height).map { .manifest($0.manifestBytes) }
       case .part(let height, let index):
         served(height).flatMap { part(Int(index), of: $0) }.map { .part($0) }

@@ -26,7 +26,7 @@ final class SnapshotService: Sendable {
 
   /// A box that moves a state from the execution thread to the writer thread.
   ///
-  /// Safe: the former never uses it again, and the latter takes it once.
+  /// Safe: the execution thread never uses it again, and the writer thread takes it once.
   private final class Transfer: @unchecked Sendable {
     var source: SnapshotExport.Source?
 
@@ -36,7 +36,7 @@ final class SnapshotService: Sendable {
   }
 
   /// A snapshot that is served.
-  struct Served {
+  struct ServedSnapshot {
     let height: UInt64
     let files: StoredSnapshot
     /// The cut of the snapshot's block; empty while unknown.
@@ -44,15 +44,15 @@ final class SnapshotService: Sendable {
   }
 
   struct State {
-    var served: [Served] = []
+    var served: [ServedSnapshot] = []
     /// Called whenever the oldest snapshot's cut changes.
     var onCut: (@Sendable (Frontier) -> Void)?
     var onCorruption: (@Sendable (LedgerCorruption) -> Void)?
     /// Ledger corruption found before a listener was set.
     var corruption: LedgerCorruption?
     var isWriting = false
-    /// The lowest height that may become a snapshot, and the one that was last begun.
-    var heldHeights: (candidate: UInt64?, written: UInt64) = (nil, 0)
+    /// The lowest candidate height, and the height of the most recently started snapshot.
+    var pinnedHeights: (candidate: UInt64?, written: UInt64) = (nil, 0)
     /// Whether a due snapshot failed, which makes the next multiple due.
     var hasFailed = false
     /// Whether a served part was corrupt: the next snapshot is then due, and shares no file.
@@ -89,10 +89,10 @@ final class SnapshotService: Sendable {
     self.chain = chain
     self.logger = logger
     self.openTexts = openTexts
-    let complete = paths.heightsServed
+    let completeHeights = paths.heightsServed
     // A crash may have left a partial snapshot.
-    clear { !complete.contains($0) }
-    for height in complete {
+    clear { !completeHeights.contains($0) }
+    for height in completeHeights {
       do {
         let served = try read(height)
         state.withLock { $0.served.append(served) }
@@ -109,13 +109,13 @@ final class SnapshotService: Sendable {
   struct Candidates {
     fileprivate var sources: [SnapshotExport.Source] = []
     /// The candidate that a header certifies.
-    fileprivate var chosen: SnapshotExport.Source?
+    fileprivate var certifiedSource: SnapshotExport.Source?
     /// The exclusive upper bound on candidate heights.
     fileprivate var end: UInt64 = 0
     fileprivate var schedule = SnapshotCadence()
 
     /// The height whose root a snapshot waits to have certified.
-    var uncertified: UInt64? { sources.first?.height }
+    var uncertifiedHeight: UInt64? { sources.first?.height }
   }
 
   /// Whether the state at a height may become a snapshot, so that its rows must be committed.
@@ -138,8 +138,8 @@ final class SnapshotService: Sendable {
     _ handovers: HandoverHistory, _ candidates: inout Candidates
   ) {
     defer {
-      let lowest = (candidates.chosen ?? candidates.sources.first)?.height
-      state.withLock { $0.heldHeights.candidate = lowest }
+      let lowest = (candidates.certifiedSource ?? candidates.sources.first)?.height
+      state.withLock { $0.pinnedHeights.candidate = lowest }
     }
     do {
       for block in blocks {
@@ -176,7 +176,7 @@ final class SnapshotService: Sendable {
   /// Decides whether a snapshot is due at a multiple of the interval, which is committed alone. A
   /// ledger that is being rebuilt revisits heights that already have snapshots.
   private func begin(_ height: UInt64, _ ledger: Ledger, _ candidates: inout Candidates) {
-    guard candidates.chosen == nil, !isWriting, height > newest ?? 0 else { return }
+    guard candidates.certifiedSource == nil, !isWriting, height > latestHeight ?? 0 else { return }
     let hasFailed = state.withLock { state -> Bool in
       defer { state.hasFailed = false }
       return state.hasFailed || state.isCorrupt
@@ -199,8 +199,8 @@ final class SnapshotService: Sendable {
   var isWriting: Bool { state.withLock { $0.isWriting } }
 
   /// The height whose texts the live tables must keep for a snapshot, if there is one.
-  var heldHeight: UInt64? {
-    state.withLock { $0.isWriting ? $0.heldHeights.written : $0.heldHeights.candidate }
+  var pinnedHeight: UInt64? {
+    state.withLock { $0.isWriting ? $0.pinnedHeights.written : $0.pinnedHeights.candidate }
   }
 
   /// Whether the candidates are too old to be certified: a header lags execution by at most the
@@ -216,7 +216,7 @@ final class SnapshotService: Sendable {
     else { return }
     candidates.sources = []
     candidates.end = 0
-    candidates.chosen = source
+    candidates.certifiedSource = source
   }
 
   /// Starts writing the chosen state once a header above it has its own finalization certificate.
@@ -224,21 +224,21 @@ final class SnapshotService: Sendable {
     _ reads: LedgerReads, _ handovers: HandoverHistory, _ form: HandoverLinks,
     _ candidates: inout Candidates
   ) throws {
-    guard let source = candidates.chosen else { return }
+    guard let source = candidates.certifiedSource else { return }
     let height = source.height
     guard let proof = try SnapshotProof(height: height, in: reads, handovers, form) else {
       let tip = try reads.tip()?.height ?? height
       if tip > height + UInt64(SnapshotLimits.linksMax) {
-        candidates.chosen = nil
+        candidates.certifiedSource = nil
         state.withLock { $0.hasFailed = true }
       }
       return
     }
-    candidates.chosen = nil
+    candidates.certifiedSource = nil
     let transfer = Transfer(source)
     let previous = state.withLock { state -> WorkerThread? in
       state.isWriting = true
-      state.heldHeights.written = height
+      state.pinnedHeights.written = height
       defer { state.thread = nil }
       return state.thread
     }
@@ -258,7 +258,7 @@ extension SnapshotService: MetricSource {
   static let metrics: Metrics<SnapshotService> = [
     "swarmoracle_snapshot_height": Metric(
       "Height of the latest snapshot that this node serves; 0 if there is none."
-    ) { $0.newest ?? 0 },
+    ) { $0.latestHeight ?? 0 },
     "swarmoracle_snapshot_in_progress": Metric(
       "Whether a snapshot is being written: 1 or 0."
     ) { $0.isWriting ? 1 : 0 },

@@ -11,7 +11,7 @@ internal import SwarmState
 /// state that startup would read from them.
 ///
 /// ```
-/// add ... ─► close: the state and its roots ─► finish: files in `joining`, complete and durable
+/// add ... ─► close: the state and its roots ─► finish: files in `staging`, complete and durable
 /// ```
 ///
 /// A class, because the code to copy a whole state is large.
@@ -28,10 +28,10 @@ final class StateImport {
   private let paths: SwarmPaths
   private let ledger: DatabaseLoader<LedgerImport>?
   private let swarm: DatabaseLoader<StorageImport>?
-  private var restoring: StateRestorer?
+  private var restorer: StateRestorer?
   private let hasLiveTables: Bool
   /// Rows buffered for the loader threads.
-  private var pending: [Row] = []
+  private var pendingRows: [Row] = []
   private static let pendingMax = 4_096
   /// Live rows that add to or replace those of the final state.
   private var changes: [Row] = []
@@ -42,7 +42,7 @@ final class StateImport {
   init(_ paths: SwarmPaths, of chain: ChainID, withSwarm hasLiveTables: Bool = true) throws {
     self.paths = paths
     self.hasLiveTables = hasLiveTables
-    try Files.makeDirectory(paths.joining)
+    try Files.makeDirectory(paths.staging)
     // A rejoining node may keep one of its databases.
     ledger =
       Files.exists(paths.ledger.installed)
@@ -54,7 +54,7 @@ final class StateImport {
       : DatabaseLoader {
         try StorageImport(directory: paths.swarm.staged, tables: LiveTables.storedSchemas)
       }
-    restoring = StateRestorer(chain: chain, withLiveTables: hasLiveTables)
+    restorer = StateRestorer(chain: chain, withLiveTables: hasLiveTables)
   }
 
   /// Stops the threads after an unrelated failure.
@@ -65,14 +65,14 @@ final class StateImport {
 
   /// Adds a row, with its Merkle tree key if that is known.
   func add(_ row: Row, at key: Digest? = nil) throws {
-    try restoring?.add(row, at: key)
-    pending.append(row)
-    if pending.count == StateImport.pendingMax { try flush() }
+    try restorer?.add(row, at: key)
+    pendingRows.append(row)
+    if pendingRows.count == StateImport.pendingMax { try flush() }
   }
 
   private func flush() throws {
-    let rows = pending
-    pending = []
+    let rows = pendingRows
+    pendingRows = []
     try ledger?.submit { try $0.add(rows) }
     try swarm?.submit { database in
       try database.add(rows.filter { Ledger.isLive($0.table) })
@@ -82,12 +82,12 @@ final class StateImport {
   /// Ends the input and returns the roots of the resulting state.
   func close() throws -> ExecutedState {
     try flush()
-    guard let restoring = restoring.take() else { preconditionFailure("a state was closed twice") }
+    guard let restorer = restorer.take() else { preconditionFailure("a state was closed twice") }
     if hasLiveTables {
-      let restored = try restoring.finish(into: &changes)
+      let restored = try restorer.finish(into: &changes)
       state = SnapshotState(ledger: restored.ledger, tables: restored.tables)
     } else {
-      state.ledger = try restoring.finish()
+      state.ledger = try restorer.finish()
     }
     guard let ledger = state.ledger else { preconditionFailure("no state was made") }
     return ExecutedState(
@@ -99,14 +99,14 @@ final class StateImport {
   func finish(
     _ state: ExecutedState, _ origin: Origin, values: [(key: String, bytes: [UInt8])]
   ) throws {
-    guard var imported = self.state.ledger.take() else {
+    guard var importedLedger = self.state.ledger.take() else {
       preconditionFailure("a state is finished that was not closed")
     }
-    let heads = imported.laneHeads
-    if let rowSet = self.state.tables?.rowsHash.bytes {
+    let heads = importedLedger.laneHeads
+    if let rowsHash = self.state.tables?.rowsHash.bytes {
       try swarm?.submit { [changes] database in
         try database.add(changes)
-        try database.finish(lanes: heads, rowsHash: rowSet, proofs: [], values: values)
+        try database.finish(lanes: heads, rowsHash: rowsHash, proofs: [], values: values)
       }
     }
     try ledger?.submit { database in
@@ -117,7 +117,7 @@ final class StateImport {
     }
     try swarm?.finish()
     try ledger?.finish()
-    if ledger != nil { LedgerOpening.moveTree(of: &imported, to: paths.ledger.staged) }
-    self.state.ledger = imported
+    if ledger != nil { LedgerOpening.moveTree(of: &importedLedger, to: paths.ledger.staged) }
+    self.state.ledger = importedLedger
   }
 }
