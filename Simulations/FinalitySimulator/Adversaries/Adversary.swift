@@ -38,23 +38,23 @@ package enum Adversary: String, CaseIterable, Sendable {
 
 /// The state of a Byzantine node.
 struct AdversaryState: Sendable {
-  /// The capacity of `sent` and of `received`.
+  /// The capacity of `sentMessages` and of `receivedMessages`.
   static let historyMax = 64
 
   let kind: Adversary
   let key: SigningKey
   var random: Xoshiro256
-  let nodes: Int
+  let nodeCount: Int
   /// The node that a turncoat deceives.
   var victim: Int?
   /// The last proposal that a turncoat sent.
   var lastProposal: Proposal?
-  var sent: [FinalityMessage] = []
-  var received: [FinalityMessage] = []
+  var sentMessages: [FinalityMessage] = []
+  var receivedMessages: [FinalityMessage] = []
 
   /// Returns the messages to send to `receiver` in place of `message`.
   mutating func outgoing(_ message: FinalityMessage, to receiver: Int) -> [FinalityMessage] {
-    remember(message, in: \.sent)
+    remember(message, in: \.sentMessages)
     switch kind {
     case .chaos: return apply(chaosKind(), message, receiver)
     case .equivocator, .conflicter, .nuller, .silent, .withholder, .impersonator, .outdated,
@@ -65,7 +65,7 @@ struct AdversaryState: Sendable {
 
   /// Records a received message.
   mutating func incoming(_ message: FinalityMessage) {
-    remember(message, in: \.received)
+    remember(message, in: \.receivedMessages)
   }
 
   private mutating func remember(
@@ -96,8 +96,8 @@ struct AdversaryState: Sendable {
     case .silent: []
     case .withholder: withhold(message, receiver)
     case .impersonator: impersonate(message)
-    case .outdated: replay(message, from: sent)
-    case .replayer: replay(message, from: received)
+    case .outdated: replay(message, from: sentMessages)
+    case .replayer: replay(message, from: receivedMessages)
     case .selective: excludeLastNode(message, receiver)
     case .usurper: usurp(message)
     case .skipper: skip(message)

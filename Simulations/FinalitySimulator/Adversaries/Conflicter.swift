@@ -21,7 +21,7 @@ extension AdversaryState {
 
   /// Returns the hash of another block proposed in the vote's view, or else a random hash.
   private mutating func otherBlock(_ vote: Vote) -> Digest {
-    for case .proposal(let proposal) in received + sent
+    for case .proposal(let proposal) in receivedMessages + sentMessages
     where proposal.block.header.view == vote.statement.view
       && proposal.block.hash != vote.statement.hash
     {

@@ -14,7 +14,7 @@ extension AdversaryState {
           .vote(sign(.finalize, like: vote, hash: vote.statement.hash)),
         ]
       case .nullify:
-        for case .proposal(let proposal) in received
+        for case .proposal(let proposal) in receivedMessages
         where proposal.block.header.view == vote.statement.view {
           return [message, .vote(sign(.finalize, like: vote, hash: proposal.block.hash))]
         }

@@ -5,7 +5,7 @@ extension AdversaryState {
   /// Builds the proposal on the grandparent block, with no nullification for the skipped view.
   func skip(_ message: FinalityMessage) -> [FinalityMessage] {
     guard case .proposal(let proposal) = message else { return [message] }
-    for case .proposal(let parent) in received
+    for case .proposal(let parent) in receivedMessages
     where parent.block.hash == proposal.block.header.parentHash {
       let skipped = parent.block.header
       var header = proposal.block.header

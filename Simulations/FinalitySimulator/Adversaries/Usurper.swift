@@ -5,9 +5,9 @@ extension AdversaryState {
   /// Adds to each notarization a proposal for the next view, regardless of that view's leader.
   func usurp(_ message: FinalityMessage) -> [FinalityMessage] {
     guard case .certificate(let certificate) = message, certificate.statement.kind == .notarize,
-      let signer = sent.lazy.compactMap({ $0.voteSigner }).first
+      let signer = sentMessages.lazy.compactMap({ $0.voteSigner }).first
     else { return [message] }
-    for case .proposal(let proposal) in received
+    for case .proposal(let proposal) in receivedMessages
     where proposal.block.hash == certificate.statement.hash {
       var header = proposal.block.header
       header.height += 1

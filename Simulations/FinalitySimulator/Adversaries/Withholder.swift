@@ -16,7 +16,7 @@ extension AdversaryState {
 
   /// Sends proposals to every node but the last.
   func excludeLastNode(_ message: FinalityMessage, _ receiver: Int) -> [FinalityMessage] {
-    guard case .proposal = message, receiver == nodes - 1 else { return [message] }
+    guard case .proposal = message, receiver == nodeCount - 1 else { return [message] }
     return []
   }
 }

@@ -5,33 +5,33 @@ extension FinalityObserver {
   /// Records and checks a statement that a quorum signed.
   mutating func certify(_ statement: Statement) {
     let viewKey = ViewKey(epoch: statement.epoch, view: statement.view)
-    var known = certified[viewKey] ?? Certified()
+    var certificates = certificatesByView[viewKey] ?? ViewCertificates()
     switch statement.kind {
     case .notarize:
-      if let other = known.notarized {
+      if let other = certificates.notarizedHash {
         if other != statement.hash {
           report(.exclusiveCertificates, "two blocks are notarized in view \(statement.view)")
         }
         return
       }
-      known.notarized = statement.hash
-      certified[viewKey] = known
+      certificates.notarizedHash = statement.hash
+      certificatesByView[viewKey] = certificates
       checkJustification(of: statement)
     case .nullify:
-      if known.finalized != nil {
+      if certificates.finalizedHash != nil {
         report(.exclusiveCertificates, "view \(statement.view) is finalized and nullified")
       }
-      known.isNullified = true
-      certified[viewKey] = known
+      certificates.isNullified = true
+      certificatesByView[viewKey] = certificates
     case .finalize:
-      if known.isNullified {
+      if certificates.isNullified {
         report(.exclusiveCertificates, "view \(statement.view) is nullified and finalized")
       }
-      if let other = known.finalized ?? known.notarized, other != statement.hash {
+      if let other = certificates.finalizedHash ?? certificates.notarizedHash, other != statement.hash {
         report(.exclusiveCertificates, "view \(statement.view) is finalized with a different block")
       }
-      known.finalized = statement.hash
-      certified[viewKey] = known
+      certificates.finalizedHash = statement.hash
+      certificatesByView[viewKey] = certificates
     case .handover, .reconfigure, .rules: break
     }
   }
@@ -46,9 +46,9 @@ extension FinalityObserver {
       let isParent = view == header.parentView
       let isJustified =
         isParent
-        ? view == 0 || certified[viewKey]?.notarized == header.parentHash
-          || certified[viewKey]?.finalized == header.parentHash
-        : certified[viewKey]?.isNullified == true
+        ? view == 0 || certificatesByView[viewKey]?.notarizedHash == header.parentHash
+          || certificatesByView[viewKey]?.finalizedHash == header.parentHash
+        : certificatesByView[viewKey]?.isNullified == true
       if !isJustified {
         report(.justification, "the block of view \(header.view) skips view \(view)")
       }
@@ -62,14 +62,14 @@ extension FinalityObserver {
     let offset =
       (UInt64(header.proposer) + UInt64(count) - header.view % UInt64(count))
       % UInt64(count)
-    if let known = leaderOffsets[header.epoch], known != offset {
+    if let expectedOffset = leaderOffsets[header.epoch], expectedOffset != offset {
       report(.leadership, "validator \(header.proposer) leads view \(header.view) out of turn")
     }
     leaderOffsets[header.epoch] = offset
   }
 
   /// Checks a block that an honest node finalized.
-  package mutating func finalized(_ block: Block, at host: Int) {
+  package mutating func checkFinalized(_ block: Block, at host: Int) {
     let header = block.header
     let tip = tips[host]
     let extendsTip = header.height == tip.height + 1 && header.parentHash == tip.hash
@@ -90,7 +90,7 @@ extension FinalityObserver {
   }
 
   /// Checks an execution result that is durable at an honest node.
-  package mutating func executed(height: UInt64, root: Digest, at host: Int) {
+  package mutating func checkExecuted(height: UInt64, root: Digest, at host: Int) {
     if let other = roots[height] {
       if other != root {
         report(.execution, "node \(host) has a different state at height \(height)")
@@ -98,18 +98,18 @@ extension FinalityObserver {
     } else {
       roots[height] = root
     }
-    floors[host] = max(floors[host], height)
+    durableHeights[host] = max(durableHeights[host], height)
   }
 
   /// Records that a node lost its ledger and restarts from height 0.
-  package mutating func lostLedger(_ host: Int) { floors[host] = 0 }
+  package mutating func recordLedgerLoss(_ host: Int) { durableHeights[host] = 0 }
 
   /// Checks the height at which a node restarts.
-  package mutating func restarted(
+  package mutating func checkRestart(
     _ host: Int, height: UInt64, hash: Digest, epoch: UInt64, view: UInt64
   ) {
-    if height < floors[host] {
-      report(.monotoneFloor, "node \(host) starts at \(height), below \(floors[host])")
+    if height < durableHeights[host] {
+      report(.monotoneFloor, "node \(host) starts at \(height), below \(durableHeights[host])")
     }
     tips[host] = Tip(height: height, hash: hash, epoch: epoch, view: view)
   }

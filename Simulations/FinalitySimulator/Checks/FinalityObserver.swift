@@ -19,17 +19,17 @@ package struct FinalityObserver: Sendable {
     let viewKey: ViewKey
   }
 
-  struct Signed: Sendable {
+  struct SignerVotes: Sendable {
     /// The number of journals that the signer had lost when it first voted in the view.
     let lostJournals: Int
-    var notarized: Digest?
-    var finalized: Digest?
+    var notarizedHash: Digest?
+    var finalizedHash: Digest?
     var isNullified = false
   }
 
-  struct Certified: Sendable {
-    var notarized: Digest?
-    var finalized: Digest?
+  struct ViewCertificates: Sendable {
+    var notarizedHash: Digest?
+    var finalizedHash: Digest?
     var isNullified = false
   }
 
@@ -41,19 +41,19 @@ package struct FinalityObserver: Sendable {
   }
 
   let chain: ChainID
-  let honest: [NodeID]
+  let honestNodes: [NodeID]
   private var sets = SortedMap<UInt64, ValidatorSet>()
   private var signatureCache = SignatureCache()
-  var signed: [SignerKey: Signed] = [:]
+  var votesBySigner: [SignerKey: SignerVotes] = [:]
   private var lostJournals: [NodeID: Int] = [:]
   var tallies: [Statement: UInt64] = [:]
-  var certified: [ViewKey: Certified] = [:]
+  var certificatesByView: [ViewKey: ViewCertificates] = [:]
   var headers: [Digest: BlockHeader] = [:]
   var finalHashes = SortedMap<UInt64, Digest>()
   var roots = SortedMap<UInt64, Digest>()
   var leaderOffsets = SortedMap<UInt64, UInt64>()
   var tips: [Tip]
-  var floors: [UInt64]
+  var durableHeights: [UInt64]
   /// The violations, in order of occurrence.
   package private(set) var violations: [FinalityViolation] = []
   /// Pieces of evidence that honest nodes reported.
@@ -67,13 +67,13 @@ package struct FinalityObserver: Sendable {
   /// The virtual time.
   package var now = Instant.origin
 
-  /// Observes `hosts` nodes. `honest` lists the keys that must follow the protocol.
-  package init(chain: ChainID, genesis: ValidatorSet, honest: [NodeID], hosts: Int) {
+  /// Observes `hosts` nodes. `honestNodes` lists the keys that must follow the protocol.
+  package init(chain: ChainID, genesis: ValidatorSet, honestNodes: [NodeID], hosts: Int) {
     self.chain = chain
-    self.honest = honest
+    self.honestNodes = honestNodes
     sets[1] = genesis
     tips = Array(repeating: Tip(hash: chain.digest), count: hosts)
-    floors = Array(repeating: 0, count: hosts)
+    durableHeights = Array(repeating: 0, count: hosts)
   }
 
   /// Records a violation.
@@ -85,15 +85,15 @@ package struct FinalityObserver: Sendable {
   }
 
   /// Records an epoch's validators, on which all nodes must agree.
-  package mutating func began(epoch: UInt64, with set: ValidatorSet) {
-    if let known = sets[epoch], known != set {
+  package mutating func recordEpoch(epoch: UInt64, with set: ValidatorSet) {
+    if let existingSet = sets[epoch], existingSet != set {
       report(.agreement, "epoch \(epoch) begins with different validators")
     }
     sets[epoch] = set
   }
 
   /// Records that a node lost its journal. Its earlier votes still bind it.
-  mutating func lostJournal(of node: NodeID) { lostJournals[node, default: 0] += 1 }
+  mutating func recordJournalLoss(of node: NodeID) { lostJournals[node, default: 0] += 1 }
 
   /// Checks a vote that a node sent.
   package mutating func observe(_ vote: Vote, from sender: NodeID) {
@@ -103,7 +103,7 @@ package struct FinalityObserver: Sendable {
     else { return }
     let signer = set.members[Int(vote.signer)]
     record(statement, by: signer)
-    if signer == sender, honest.contains(signer), FinalityObserver.quorum(of: set.count) < set.count
+    if signer == sender, honestNodes.contains(signer), FinalityObserver.quorum(of: set.count) < set.count
     {
       checkAbstention(from: statement, of: signer)
     }
@@ -145,7 +145,7 @@ package struct FinalityObserver: Sendable {
     guard isAuthentic(vote, in: set), isAuthentic(evidence.second, in: set) else {
       return report(.evidenceIsTrue, "evidence against validator \(vote.signer) is forged")
     }
-    if honest.contains(set.members[Int(vote.signer)]) {
+    if honestNodes.contains(set.members[Int(vote.signer)]) {
       report(.evidenceIsTrue, "evidence accuses the honest validator \(vote.signer)")
     }
   }
@@ -167,8 +167,8 @@ package struct FinalityObserver: Sendable {
 
   private mutating func checkAbstention(from statement: Statement, of signer: NodeID) {
     let viewKey = ViewKey(epoch: statement.epoch, view: statement.view)
-    guard let first = signed[SignerKey(signer: signer, viewKey: viewKey)],
-      first.lostJournals < lostJournals[signer] ?? 0
+    guard let earlierVotes = votesBySigner[SignerKey(signer: signer, viewKey: viewKey)],
+      earlierVotes.lostJournals < lostJournals[signer] ?? 0
     else { return }
     report(.abstention, "\(signer.key.short) votes in view \(viewKey.view) before and after a wipe")
   }
@@ -176,27 +176,27 @@ package struct FinalityObserver: Sendable {
   private mutating func record(_ statement: Statement, by signer: NodeID) {
     let viewKey = ViewKey(epoch: statement.epoch, view: statement.view)
     let key = SignerKey(signer: signer, viewKey: viewKey)
-    var votes = signed[key] ?? Signed(lostJournals: lostJournals[signer] ?? 0)
+    var votes = votesBySigner[key] ?? SignerVotes(lostJournals: lostJournals[signer] ?? 0)
     var conflict: String?
     switch statement.kind {
     case .notarize:
-      if let other = votes.notarized, other != statement.hash { conflict = "notarizes two blocks" }
-      votes.notarized = statement.hash
+      if let other = votes.notarizedHash, other != statement.hash { conflict = "notarizes two blocks" }
+      votes.notarizedHash = statement.hash
     case .finalize:
-      if let other = votes.finalized, other != statement.hash { conflict = "finalizes two blocks" }
+      if let other = votes.finalizedHash, other != statement.hash { conflict = "finalizes two blocks" }
       if votes.isNullified { conflict = "finalizes what it nullified" }
-      votes.finalized = statement.hash
+      votes.finalizedHash = statement.hash
     case .nullify:
-      if votes.finalized != nil { conflict = "nullifies what it finalized" }
+      if votes.finalizedHash != nil { conflict = "nullifies what it finalized" }
       votes.isNullified = true
     case .handover, .reconfigure, .rules: return
     }
-    signed[key] = votes
-    if statement.kind == .notarize, honest.contains(signer), let header = headers[statement.hash] {
+    votesBySigner[key] = votes
+    if statement.kind == .notarize, honestNodes.contains(signer), let header = headers[statement.hash] {
       checkLeadership(of: header)
     }
     guard let conflict else { return }
-    if honest.contains(signer) {
+    if honestNodes.contains(signer) {
       report(.voteExclusivity, "\(signer.key.short) \(conflict) in view \(statement.view)")
     } else {
       sawEquivocation = true

@@ -74,7 +74,7 @@ package enum CrashCampaign<Engine: FinalityEngine> {
     func plan(_ point: CrashPoint, torn: Int = 0) -> FinalitySetup.PlannedCrash {
       var plan = FinalitySetup.PlannedCrash(
         host: host, point: point, step: step, downFor: .milliseconds(50))
-      plan.torn = torn
+      plan.survivors = torn
       return plan
     }
     let torn = (0..<max(records, 1)).map { plan(.beforeJournal, torn: $0) }
@@ -93,7 +93,7 @@ package enum CrashCampaign<Engine: FinalityEngine> {
     if row.firstFailure == nil, let violation = run.violations.first {
       row.firstFailure =
         "node \(plan.host), step \(plan.step), \(plan.point.rawValue), "
-        + "\(plan.torn) records: \(violation)"
+        + "\(plan.survivors) records: \(violation)"
     }
   }
 
@@ -101,7 +101,7 @@ package enum CrashCampaign<Engine: FinalityEngine> {
     -> FinalitySetup
   {
     var setup = FinalitySetup(validators: validators)
-    setup.goal = 8
+    setup.targetBlocks = 8
     setup.hasForgers = false
     setup.mutant = mutant
     switch name {

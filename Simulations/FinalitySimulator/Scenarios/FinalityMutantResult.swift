@@ -4,7 +4,7 @@ internal import Primitives
 package struct FinalityMutantResult: Sendable {
   package let mutant: FinalityMutant
   /// The run and rule that killed the mutant; `nil` if it survived every run.
-  package let found: (scenario: String, validators: Int, seed: UInt64, rule: FinalityRule)?
+  package let kill: (scenario: String, validators: Int, seed: UInt64, rule: FinalityRule)?
   /// The number of runs performed.
   package let runs: Int
   /// The reason for using more validators than requested.
@@ -12,9 +12,9 @@ package struct FinalityMutantResult: Sendable {
 
   /// A one-line summary.
   package var line: String {
-    guard let found else { return "\(mutant.rawValue): SURVIVES \(runs) runs" }
-    return "\(mutant.rawValue): \(found.rule.rawValue) broken in \(found.scenario) of "
-      + "\(found.validators), seed \(found.seed)" + (note.map { " (\($0))" } ?? "")
+    guard let kill else { return "\(mutant.rawValue): SURVIVES \(runs) runs" }
+    return "\(mutant.rawValue): \(kill.rule.rawValue) broken in \(kill.scenario) of "
+      + "\(kill.validators), seed \(kill.seed)" + (note.map { " (\($0))" } ?? "")
   }
 }
 
@@ -33,12 +33,12 @@ extension FinalityCampaign {
         let run = run(scenario, validators: validators, seed: seed, mutant: mutant)
         if let violation = run.violations.first {
           return FinalityMutantResult(
-            mutant: mutant, found: (scenario.name, validators, seed, violation.rule), runs: runs,
+            mutant: mutant, kill: (scenario.name, validators, seed, violation.rule), runs: runs,
             note: note)
         }
       }
     }
-    return FinalityMutantResult(mutant: mutant, found: nil, runs: runs)
+    return FinalityMutantResult(mutant: mutant, kill: nil, runs: runs)
   }
 
   /// Tests every mutant.

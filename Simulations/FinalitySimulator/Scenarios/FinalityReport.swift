@@ -31,7 +31,7 @@ package struct FinalityReport: Sendable {
   /// Reports mutation test results.
   init(_ results: [FinalityMutantResult], replayWith arguments: String) {
     text = results.map(\.line).joined(separator: "\n")
-    failures = results.filter { $0.found == nil }.map {
+    failures = results.filter { $0.kill == nil }.map {
       Failure(finding: $0.line, arguments: arguments)
     }
   }

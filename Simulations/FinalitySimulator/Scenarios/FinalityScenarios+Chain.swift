@@ -10,21 +10,21 @@ extension FinalityScenario {
     },
     FinalityScenario("divergent-execution") { validators, random in
       var setup = FinalitySetup(validators: validators)
-      setup.divergent = [random.next(below: validators)]
-      setup.actions.append((after(milliseconds: 100), .corrupt(setup.divergent[0])))
+      setup.divergentHosts = [random.next(below: validators)]
+      setup.actions.append((after(milliseconds: 100), .corrupt(setup.divergentHosts[0])))
       return setup
     },
     FinalityScenario("idle") { validators, _ in
       var setup = FinalitySetup(validators: validators)
       setup.bundlesUntil = after(milliseconds: 300)
       setup.quietFrom = after(milliseconds: 2_000)
-      setup.goal = 2
+      setup.targetBlocks = 2
       return setup
     },
     FinalityScenario("epochs") { validators, random in
       var setup = byzantine(.silent, validators, &random, unstable: false)
       setup.epochLength = 5
-      setup.goal = 12
+      setup.targetBlocks = 12
       return setup
     },
     FinalityScenario("epochs-with-storm") { validators, random in
@@ -32,7 +32,7 @@ extension FinalityScenario {
       setup.network = unstableNetwork(until: 2_000)
       setup.randomCrashes = 6
       setup.epochLength = 4
-      setup.goal = 10
+      setup.targetBlocks = 10
       return setup
     },
     // An epoch's last block is final long before it is executed. The lag varies by node, and one
@@ -45,7 +45,7 @@ extension FinalityScenario {
       setup.diskJitter = .milliseconds(60)
       setup.executionJitter = .milliseconds(200)
       setup.epochLength = 4
-      setup.goal = 12
+      setup.targetBlocks = 12
       return setup
     },
     FinalityScenario("removed-validator", sizes: [5, 8]) { validators, random in
@@ -56,7 +56,7 @@ extension FinalityScenario {
         Array(0..<validators), (0..<validators).filter { $0 != removed },
       ]
       setup.adversaries = [(removed, .outdated)]
-      setup.goal = 14
+      setup.targetBlocks = 14
       return setup
     },
   ]

@@ -18,10 +18,10 @@ extension FinalityScenario {
     // steps, and the leader that it voted for then proposes a conflicting block.
     FinalityScenario("turncoat-leader") { validators, random in
       var setup = byzantine(.turncoat, validators, &random, unstable: false)
-      let honest = (0..<validators).filter { host in
+      let honestHosts = (0..<validators).filter { host in
         !setup.adversaries.contains { $0.index == host }
       }
-      let victim = honest[random.next(below: honest.count)]
+      let victim = honestHosts[random.next(below: honestHosts.count)]
       setup.victim = victim
       setup.crashes = (1...48).filter { _ in random.chance(Ratio(1, in: 2)) }.map {
         FinalitySetup.PlannedCrash(
@@ -32,15 +32,15 @@ extension FinalityScenario {
     },
     FinalityScenario("all-crash") { validators, random in
       var setup = FinalitySetup(validators: validators)
-      let down = random.next(below: validators)
+      let downHost = random.next(below: validators)
       setup.network.stableFrom = after(milliseconds: 2_000)
-      setup.actions.append((after(milliseconds: 1), .crash(down)))
+      setup.actions.append((after(milliseconds: 1), .crash(downHost)))
       let at = 10 + random.next(below: UInt64(800))
-      for host in 0..<validators where host != down {
+      for host in 0..<validators where host != downHost {
         setup.actions.append((after(milliseconds: at), .crash(host)))
         setup.actions.append((after(milliseconds: at + 100), .restart(host)))
       }
-      setup.actions.append((after(milliseconds: 2_000), .restart(down)))
+      setup.actions.append((after(milliseconds: 2_000), .restart(downHost)))
       return setup
     },
     FinalityScenario("all-crash-after-nullify") { validators, random in
@@ -86,35 +86,35 @@ extension FinalityScenario {
       var setup = FinalitySetup(validators: validators)
       setup.epochLength = 5
       setup.network = unstableNetwork(until: 2_500)
-      let wiped = random.next(below: validators)
-      let rebuilding = (wiped + 1 + random.next(below: validators - 1)) % validators
+      let wipedHost = random.next(below: validators)
+      let rebuildingHost = (wipedHost + 1 + random.next(below: validators - 1)) % validators
       for round in 0..<UInt64(4) {
         let at = 300 + round * 500 + random.next(below: UInt64(300))
-        let other = at + random.next(below: UInt64(60))
-        setup.actions.append((after(milliseconds: at), .loseLedger(rebuilding)))
-        setup.actions.append((after(milliseconds: at + 5), .restart(rebuilding)))
-        setup.actions.append((after(milliseconds: other), .wipe(wiped)))
-        setup.actions.append((after(milliseconds: other + 5), .restart(wiped)))
+        let wipeTime = at + random.next(below: UInt64(60))
+        setup.actions.append((after(milliseconds: at), .loseLedger(rebuildingHost)))
+        setup.actions.append((after(milliseconds: at + 5), .restart(rebuildingHost)))
+        setup.actions.append((after(milliseconds: wipeTime), .wipe(wipedHost)))
+        setup.actions.append((after(milliseconds: wipeTime + 5), .restart(wipedHost)))
       }
       return setup
     },
     FinalityScenario("lost-journal") { validators, random in
       var setup = FinalitySetup(validators: validators)
       setup.network.stableFrom = after(milliseconds: 2_500)
-      let wiped = random.next(below: validators)
+      let wipedHost = random.next(below: validators)
       let at = 50 + random.next(below: UInt64(500))
-      setup.actions.append((after(milliseconds: at), .wipe(wiped)))
-      setup.actions.append((after(milliseconds: at + 5), .restart(wiped)))
+      setup.actions.append((after(milliseconds: at), .wipe(wipedHost)))
+      setup.actions.append((after(milliseconds: at + 5), .restart(wipedHost)))
       return setup
     },
     FinalityScenario("lost-journal-and-twins") { validators, random in
       var setup = twin(validators, &random)
-      setup.goal = 0
-      let wiped = (setup.twins[0] + 1) % validators
+      setup.targetBlocks = 0
+      let wipedHost = (setup.twins[0] + 1) % validators
       for round in 0..<UInt64(4) {
         let at = round * 400 + random.next(below: UInt64(300))
-        setup.actions.append((after(milliseconds: at), .wipe(wiped)))
-        setup.actions.append((after(milliseconds: at + 1), .restart(wiped)))
+        setup.actions.append((after(milliseconds: at), .wipe(wipedHost)))
+        setup.actions.append((after(milliseconds: at + 1), .restart(wipedHost)))
       }
       return setup
     },

@@ -5,7 +5,7 @@ extension FinalityScenario {
   static let network: [FinalityScenario] = [
     FinalityScenario("happy-path", sizes: [4, 5, 7, 10]) { validators, _ in
       var setup = FinalitySetup(validators: validators)
-      setup.goal = 20
+      setup.targetBlocks = 20
       return setup
     },
     FinalityScenario("outage") { validators, _ in outage(validators, of: .seconds(900)) },

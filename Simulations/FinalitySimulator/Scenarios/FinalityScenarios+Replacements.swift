@@ -27,13 +27,13 @@ extension FinalityScenario {
     setup.bundleInterval = .milliseconds(40)
     setup.epochLength = random.chance(Ratio(1, in: 2)) ? 1_000 : 5 + random.next(below: UInt64(8))
     setup.checkpointRecords = random.chance(Ratio(1, in: 2)) ? 1_024 : 16
-    setup.goal = 3
+    setup.targetBlocks = 3
     var order = (0..<setup.validators).filter { host in
       !setup.adversaries.contains { $0.index == host }
     }
     random.shuffle(&order)
-    let repeated = random.next(below: order.count)
-    order.insert(order[repeated], at: repeated)
+    let repeatIndex = random.next(below: order.count)
+    order.insert(order[repeatIndex], at: repeatIndex)
     setup.replacements = order.map { replacement(of: $0, among: base.validators, &random) }
     setup.replacements[0].startDelay = .milliseconds(300 + random.next(below: UInt64(100)))
     return setup

@@ -46,7 +46,7 @@ package struct FinalityScenario: Sendable {
     setup.network.stableFrom = after(milliseconds: 0) + duration
     setup.lateLearners = Array(0...(validators - 1) / 3)
     setup.bundleInterval = .seconds(300)
-    setup.goal = 1
+    setup.targetBlocks = 1
     return setup
   }
 

@@ -96,7 +96,7 @@ package enum TwinsCampaign<Engine: FinalityEngine> {
       let schedule = (0..<rounds).map { _ in
         Partition.sample(nodes: validators + faults, twins: pairs, &random)
       }
-      world.setup.network.scripted = schedule.map { FinalityNetwork.masks($0.sides) }
+      world.setup.network.viewPartitions = schedule.map { FinalityNetwork.masks($0.sides) }
       world.begin()
       for round in 1...UInt64(rounds) {
         guard world.advance(beyond: round, until: world.now + TwinsSearch<Engine>.roundTimeout)
@@ -105,7 +105,7 @@ package enum TwinsCampaign<Engine: FinalityEngine> {
         }
       }
       world.heal()
-      let run = world.runToGoal()
+      let run = world.runToTarget()
       row.add(
         run, equivocated: world.observer.sawEquivocation,
         "seed \(seed), \(schedule.map(\.description).joined(separator: " / "))")
@@ -124,7 +124,7 @@ package enum TwinsCampaign<Engine: FinalityEngine> {
     setup.bundleInterval = .milliseconds(40)
     // Twins that lead at the same time must propose different blocks.
     setup.clockErrors = Array(repeating: 0, count: validators) + twins.map { _ in 1 }
-    setup.goal = 3
+    setup.targetBlocks = 3
     setup.hasForgers = false
     setup.mutant = mutant
     return setup

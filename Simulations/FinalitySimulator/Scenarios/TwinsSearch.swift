@@ -16,7 +16,7 @@ struct TwinsSearch<Engine: FinalityEngine> {
   var verifier: FinalityVerifier
   var row: TwinsRow
   /// The trace hashes of healed worlds. Equal traces have equal continuations.
-  private var healed: Set<UInt64> = []
+  private var visitedTraces: Set<UInt64> = []
 
   init(options: [Partition], rounds: Int, position: Int, verifier: FinalityVerifier, row: TwinsRow)
   {
@@ -38,7 +38,7 @@ struct TwinsSearch<Engine: FinalityEngine> {
       if isSymmetric, mirror.sides.lexicographicallyPrecedes(option.sides) { continue }
       let schedule = prefix + [option]
       var branch = world
-      branch.setup.network.scripted.append(FinalityNetwork.masks(option.sides))
+      branch.setup.network.viewPartitions.append(FinalityNetwork.masks(option.sides))
       swap(&branch.verifier, &verifier)
       let timeout = option.isStalled ? Self.stalledTimeout : Self.roundTimeout
       let hasAdvanced = branch.advance(
@@ -49,12 +49,12 @@ struct TwinsSearch<Engine: FinalityEngine> {
         continue
       }
       branch.heal()
-      guard healed.insert(branch.trace).inserted else {
+      guard visitedTraces.insert(branch.trace).inserted else {
         swap(&branch.verifier, &verifier)
         row.pruned += 1
         continue
       }
-      let run = branch.runToGoal()
+      let run = branch.runToTarget()
       swap(&branch.verifier, &verifier)
       row.add(
         run, equivocated: branch.observer.sawEquivocation,

@@ -20,7 +20,7 @@ struct FinalityHost<Engine: FinalityEngine>: Sendable {
   var adversary: AdversaryState?
   /// Messages to honest nodes that the network holds back until after a wipe; `nil` while it
   /// holds none back.
-  var withheld: [(message: Verified<FinalityMessage>, receiver: Int)]?
+  var withheldMessages: [(message: Verified<FinalityMessage>, receiver: Int)]?
   var armedDeadline: Instant?
   var steps = 0
   /// The number of records in each step, for torn writes.

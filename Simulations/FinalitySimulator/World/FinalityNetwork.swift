@@ -41,7 +41,7 @@ package struct FinalityNetwork: Sendable {
 
   /// Partitions for the first views of the first epoch: by view and sender, a bit mask of the nodes
   /// that messages about that view do not reach.
-  package var scripted: [[UInt64]] = []
+  package var viewPartitions: [[UInt64]] = []
 
   package init() {}
 
@@ -56,8 +56,8 @@ package struct FinalityNetwork: Sendable {
 
   /// Returns whether the scripted partitions let a message about `view` through.
   func scriptAllows(from sender: Int, to receiver: Int, about view: UInt64) -> Bool {
-    guard view > 0, view <= UInt64(scripted.count) else { return true }
-    return scripted[Int(view) - 1][sender] & (1 << UInt64(receiver)) == 0
+    guard view > 0, view <= UInt64(viewPartitions.count) else { return true }
+    return viewPartitions[Int(view) - 1][sender] & (1 << UInt64(receiver)) == 0
   }
 
   /// Returns the arrival time of each copy of a message; empty if it is lost.

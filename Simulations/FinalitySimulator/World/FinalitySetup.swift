@@ -26,7 +26,7 @@ package struct FinalitySetup: Sendable {
     let step: Int
     let downFor: TimeSpan
     /// The number of records of the unsynced step that survive.
-    var torn = 0
+    var survivors = 0
     /// Whether all other nodes lose power at the same time.
     var crashesAllNodes = false
 
@@ -56,8 +56,8 @@ package struct FinalitySetup: Sendable {
   /// The number of random crashes before the network stabilizes.
   package var randomCrashes = 0
   /// Blocks that every honest node must finalize once the network is stable.
-  package var goal: UInt64 = 8
-  /// The time allowed to reach `goal` after the network stabilizes.
+  package var targetBlocks: UInt64 = 8
+  /// The time allowed to reach `targetBlocks` after the network stabilizes.
   package var timeout = TimeSpan.seconds(60)
   /// The latency of a journal step.
   package var diskDelay = TimeSpan.microseconds(300)
@@ -93,7 +93,7 @@ package struct FinalitySetup: Sendable {
   /// it.
   package var expectsHalt = false
   /// Nodes whose execution diverges, which are checked separately.
-  package var divergent: [Int] = []
+  package var divergentHosts: [Int] = []
   /// Whether a node may forge signatures, in which case the observer verifies each one itself.
   package var hasForgers = true
   /// A bug injected into every honest node.

@@ -21,10 +21,10 @@ extension FinalityWorld {
         at: host)
     }
     for certificate in pending.comparisonRequests {
-      let found = hosts[host].application.ledger.first {
+      let localBlock = hosts[host].application.ledger.first {
         $0.block.header.reaches(certificate.statement)
       }
-      if let found { handle(.compared(certificate, with: found.block), at: host) }
+      if let localBlock { handle(.compared(certificate, with: localBlock.block), at: host) }
     }
     for request in pending.validationRequests {
       validate(request, at: host)
@@ -47,9 +47,9 @@ extension FinalityWorld {
 
   private mutating func applyFinalized(_ finalized: [FinalizedBlock], at host: Int) {
     guard !finalized.isEmpty else { return }
-    for final in finalized {
-      addToTrace(final.block.hash.words.0)
-      if hosts[host].isHonest { observer.finalized(final.block, at: host) }
+    for entry in finalized {
+      addToTrace(entry.block.hash.words.0)
+      if hosts[host].isHonest { observer.checkFinalized(entry.block, at: host) }
     }
     if hosts[host].isHonest && finalized.last?.certificate == nil {
       observer.report(.certificateValidity, "node \(host) finalizes without a certificate")
@@ -57,7 +57,7 @@ extension FinalityWorld {
     for case let certificate? in finalized.map(\.certificate) where hosts[host].isHonest {
       observer.observe(certificate, isHonest: true)
     }
-    if baselineHeights != nil && hosts[host].isHonest && !setup.divergent.contains(host) {
+    if baselineHeights != nil && hosts[host].isHonest && !setup.divergentHosts.contains(host) {
       longestWait = max(longestWait, now.since(hosts[host].lastFinal).nanoseconds)
     }
     hosts[host].lastFinal = now
@@ -88,7 +88,7 @@ extension FinalityWorld {
     case .epochBegan(let epoch, let set):
       hosts[host].knownEpoch = max(hosts[host].knownEpoch, epoch)
       if hosts[host].isHonest {
-        observer.began(epoch: epoch, with: set)
+        observer.recordEpoch(epoch: epoch, with: set)
         verifier.register(set, epoch: epoch)
       }
     case .halted(let breach):
@@ -99,7 +99,7 @@ extension FinalityWorld {
       }
     case .diverged(let height, _, _):
       hosts[host].hasDiverged = true
-      if hosts[host].isHonest && setup.divergent.isEmpty {
+      if hosts[host].isHonest && setup.divergentHosts.isEmpty {
         observer.report(.execution, "node \(host) diverges at height \(height)")
       }
     case .evidence(let evidence):
@@ -131,12 +131,12 @@ extension FinalityWorld {
       }
       return misvote(on: message, from: host, at: receiver)
     }
-    if !setup.network.scripted.isEmpty {
+    if !setup.network.viewPartitions.isEmpty {
       let view = message.statedView ?? hosts[host].view ?? 0
       guard setup.network.scriptAllows(from: host, to: receiver, about: view) else { return }
     }
-    if hosts[host].withheld != nil, hosts[receiver].isHonest {
-      hosts[host].withheld?.append((verified, receiver))
+    if hosts[host].withheldMessages != nil, hosts[receiver].isHonest {
+      hosts[host].withheldMessages?.append((verified, receiver))
       return
     }
     for arrival in setup.network.arrivals(from: host, to: receiver, at: now, &random) {
@@ -152,9 +152,9 @@ extension FinalityWorld {
     guard let epoch = message.statedEpoch, !verifier.knows(epoch: epoch),
       let set = observer.validators(ofEpoch: epoch)
     else { return verifier.check(message) }
-    var earlier = FinalityVerifier(chain: chain)
-    earlier.register(set, epoch: epoch)
-    return earlier.check(message)
+    var epochVerifier = FinalityVerifier(chain: chain)
+    epochVerifier.register(set, epoch: epoch)
+    return epochVerifier.check(message)
   }
 
   private func isOfUnknownEpoch(_ message: FinalityMessage) -> Bool {

@@ -21,7 +21,7 @@ extension FinalityWorld {
 
   /// Performs a planned crash and schedules the restart.
   mutating func performCrash(_ host: Int, _ plan: FinalitySetup.PlannedCrash) {
-    if plan.torn > 0 { hosts[host].disk.tear(keeping: plan.torn) }
+    if plan.survivors > 0 { hosts[host].disk.tear(keeping: plan.survivors) }
     crash(host, losingUnsynced: plan.point == .beforeJournal)
     heap.push(.restart(host), at: now + plan.downFor)
     guard plan.crashesAllNodes else { return }
@@ -52,11 +52,11 @@ extension FinalityWorld {
     case .wipe(let host):
       crash(host, losingUnsynced: false)
       hosts[host].disk.wipe()
-      observer.lostJournal(of: hosts[host].node)
+      observer.recordJournalLoss(of: hosts[host].node)
     case .loseLedger(let host):
       crash(host, losingUnsynced: false)
       hosts[host].application.loseLedger()
-      observer.lostLedger(host)
+      observer.recordLedgerLoss(host)
     case .corrupt(let host):
       hosts[host].application.corruptFrom = hosts[host].application.height + 1
     case .flood(let host, let count): flood(from: host, count: count)

@@ -18,8 +18,8 @@ extension FinalityWorld {
     case .smallQuorum:
       // Shrink the engine's validator set until its quorum is a majority of the full set.
       let majority = genesis.count / 2 + 1
-      let known = ValidatorSet(Array(genesis.members.prefix(majority + (majority - 1) / 2)))
-      configuration.genesis = known ?? genesis
+      let reducedSet = ValidatorSet(Array(genesis.members.prefix(majority + (majority - 1) / 2)))
+      configuration.genesis = reducedSet ?? genesis
     case .naiveAmnesia: recovery.hasLostVotes = false
     case .pruneAboveFloor:
       recovery.journal.removeAll { ownVote(in: $0) != nil }
@@ -77,8 +77,8 @@ extension FinalityWorld {
         hash: certified.hash)
     case (.skipJustification, .proposal(let proposal)):
       let header = proposal.block.header
-      let carried = UInt64(proposal.nullifications.count)
-      guard header.view > header.parentView + carried + 1 else { return }
+      let nullificationCount = UInt64(proposal.nullifications.count)
+      guard header.view > header.parentView + nullificationCount + 1 else { return }
       statement = proposal.leaderVote.statement
     case (.skipLeaderCheck, .proposal(let proposal)):
       statement = proposal.leaderVote.statement
@@ -101,6 +101,6 @@ extension FinalityWorld {
   private func hasNullified(_ statement: Statement, _ host: Int) -> Bool {
     let viewKey = FinalityObserver.ViewKey(epoch: statement.epoch, view: statement.view)
     let signer = FinalityObserver.SignerKey(signer: hosts[host].node, viewKey: viewKey)
-    return observer.signed[signer]?.isNullified ?? false
+    return observer.votesBySigner[signer]?.isNullified ?? false
   }
 }

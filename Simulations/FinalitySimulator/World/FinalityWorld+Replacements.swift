@@ -28,7 +28,7 @@ extension FinalityWorld {
   }
 
   private mutating func withhold(for replacement: DiskReplacement) {
-    hosts[replacement.host].withheld = []
+    hosts[replacement.host].withheldMessages = []
     let others = hosts.filter { $0.isHonest && $0.index != replacement.host }
       .reduce(UInt64(0)) { $0 | 1 << UInt64($1.index) }
     setup.network.outages.append(
@@ -44,12 +44,12 @@ extension FinalityWorld {
     perform(.loseLedger(host))
     let restartTime = now + Self.downtime
     heap.push(.restart(host), at: restartTime)
-    for (message, receiver) in hosts[host].withheld ?? [] {
+    for (message, receiver) in hosts[host].withheldMessages ?? [] {
       let delay = TimeSpan(
         nanoseconds: random.next(below: 2 * replacement.releaseDelay.nanoseconds + 1))
       heap.push(.arrival(message, from: host, to: receiver), at: restartTime + delay)
     }
-    hosts[host].withheld = nil
+    hosts[host].withheldMessages = nil
     for restarted in replacement.restarts.hosts {
       let crash = restartTime + replacement.restarts.after
       heap.push(.action(.crash(restarted)), at: crash)
@@ -68,6 +68,6 @@ extension FinalityWorld {
     guard let last = setup.bundlesUntil else { return }
     precondition(last + setup.bundleDelayMax < now, "the chain never was idle")
     setup.bundlesUntil = nil
-    heap.push(.bundle((hosts.map(\.application.known).max() ?? 0) + 1), at: now)
+    heap.push(.bundle((hosts.map(\.application.bundleCount).max() ?? 0) + 1), at: now)
   }
 }

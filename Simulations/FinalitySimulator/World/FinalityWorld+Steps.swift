@@ -14,9 +14,9 @@ extension FinalityWorld {
   mutating func start(_ host: Int) {
     var recovery = hosts[host].application.recovery()
     recovery.journal = hosts[host].disk.records
-    recovery.hasLostVotes = hosts[host].disk.isAmnesiac
+    recovery.hasLostVotes = hosts[host].disk.hasLostVotes
     let application = hosts[host].application
-    observer.restarted(
+    observer.checkRestart(
       host, height: application.height,
       hash: application.ledger.last?.block.hash ?? chain.digest, epoch: recovery.epoch,
       view: recovery.tip?.header.view ?? 0)
@@ -149,8 +149,8 @@ extension FinalityWorld {
 
   private mutating func execute(_ host: Int) {
     for outcome in hosts[host].application.execute() {
-      if hosts[host].isHonest && !setup.divergent.contains(host) {
-        observer.executed(height: outcome.height, root: outcome.root, at: host)
+      if hosts[host].isHonest && !setup.divergentHosts.contains(host) {
+        observer.checkExecuted(height: outcome.height, root: outcome.root, at: host)
       }
       handle(
         .executed(height: outcome.height, root: outcome.root, validators: outcome.next), at: host)
@@ -173,7 +173,7 @@ extension FinalityWorld {
     if now < setup.network.stableFrom, setup.lateLearners.contains(host) {
       return heap.push(.learned(host, number), at: setup.network.stableFrom)
     }
-    hosts[host].application.known = max(hosts[host].application.known, number)
+    hosts[host].application.bundleCount = max(hosts[host].application.bundleCount, number)
     reportWork(host)
     let missing = hosts[host].pendingChecks
     hosts[host].pendingChecks.removeAll(keepingCapacity: true)

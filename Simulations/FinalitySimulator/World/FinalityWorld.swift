@@ -46,7 +46,7 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
     let byzantine = Set(setup.adversaries.map(\.index) + setup.twins)
     observer = FinalityObserver(
       chain: chain, genesis: genesis,
-      honest: nodes.indices.filter { !byzantine.contains($0) }.map { nodes[$0] },
+      honestNodes: nodes.indices.filter { !byzantine.contains($0) }.map { nodes[$0] },
       hosts: setup.validators + setup.twins.count)
     observer.trustsSignatures = !setup.hasForgers
     if setup.expectsHalt { observer.exemptRules = FinalityRule.safetyRules }
@@ -61,17 +61,17 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
       if let kind = setup.adversaries.first(where: { $0.index == index })?.kind {
         host.adversary = AdversaryState(
           kind: kind, key: host.key, random: Xoshiro256(seed: random.next()),
-          nodes: setup.validators, victim: setup.victim)
+          nodeCount: setup.validators, victim: setup.victim)
       }
       if index < setup.clockErrors.count { host.clockError = setup.clockErrors[index] }
       hosts.append(host)
     }
   }
 
-  /// Starts the nodes and runs until a violation, the goal or the timeout.
+  /// Starts the nodes and runs until a violation, the target height or the timeout.
   package mutating func run() -> FinalityRun {
     begin()
-    return runToGoal()
+    return runToTarget()
   }
 
   /// Starts every node.
@@ -94,7 +94,7 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
 
   /// Ends the scripted partitions and stabilizes the network.
   mutating func heal() {
-    setup.network.scripted = []
+    setup.network.viewPartitions = []
     setup.network.stableFrom = now
     addToTrace(now.nanoseconds)
   }
@@ -107,8 +107,9 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
     dispatch(next.payload)
   }
 
-  /// Runs until a rule is violated, every honest node reaches the goal, or the timeout expires.
-  mutating func runToGoal() -> FinalityRun {
+  /// Runs until a rule is violated, every honest node reaches the target height, or the timeout
+  /// expires.
+  mutating func runToTarget() -> FinalityRun {
     let end = max(setup.network.stableFrom, now) + setup.timeout
     var isReached = false
     while let instant = heap.earliest {
@@ -116,12 +117,12 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
       step()
       recordBaseline()
       if !observer.violations.isEmpty || violatesQuiescence { return finish(isReached: true) }
-      if setup.quietFrom == nil, isGoalReached {
+      if setup.quietFrom == nil, isTargetReached {
         isReached = true
         break
       }
     }
-    return finish(isReached: isReached || setup.quietFrom != nil && isGoalReached)
+    return finish(isReached: isReached || setup.quietFrom != nil && isTargetReached)
   }
 
   private mutating func recordBaseline() {
@@ -139,17 +140,17 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
   }
 
   private func mustProgress(_ host: Int) -> Bool {
-    hosts[host].isHonest && !setup.divergent.contains(host)
+    hosts[host].isHonest && !setup.divergentHosts.contains(host)
   }
 
-  private var isGoalReached: Bool {
+  private var isTargetReached: Bool {
     guard let baselineHeights else { return false }
     if setup.expectsHalt {
       return hosts.indices.allSatisfy { hosts[$0].hasHalted || !hosts[$0].isHonest }
     }
-    let top = baselineHeights.max() ?? 0
+    let baseline = baselineHeights.max() ?? 0
     return hosts.indices.allSatisfy {
-      observer.tips[$0].height >= top + setup.goal || !mustProgress($0)
+      observer.tips[$0].height >= baseline + setup.targetBlocks || !mustProgress($0)
     }
   }
 
@@ -170,7 +171,7 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
       observer.report(
         .quiescence, "a message is sent while idle, at \(lastActivity.nanoseconds / 1_000_000) ms")
     }
-    for host in setup.divergent where !hosts[host].hasDiverged {
+    for host in setup.divergentHosts where !hosts[host].hasDiverged {
       observer.report(.divergenceIsFound, "node \(host) does not detect its diverged state")
     }
     return summary()

@@ -10,12 +10,12 @@ package import Records
 /// final.
 package struct StubApplication: Sendable {
   /// The number of bundles received.
-  package var known: UInt64 = 0
+  package var bundleCount: UInt64 = 0
   /// The final and executed blocks, from height 1.
   package private(set) var ledger: [FinalizedBlock] = []
   /// The roots from height 0.
   package private(set) var roots: [Digest] = [.zero]
-  private var pending: [[FinalizedBlock]] = []
+  private var pendingBatches: [[FinalizedBlock]] = []
   private let chain: ChainID
   private let epochLength: UInt64
   private let sets: [ValidatorSet]
@@ -40,14 +40,14 @@ package struct StubApplication: Sendable {
 
   /// Whether bundles wait for a final block.
   package var hasWork: Bool {
-    known > StubApplication.cut(of: ledger.last(where: { !$0.block.body.isEmpty })?.block)
+    bundleCount > StubApplication.cut(of: ledger.last(where: { !$0.block.body.isEmpty })?.block)
   }
 
   /// Returns the body for a block that extends `parents`.
   package func body(above parents: [Block]) -> BlockBody {
     let cut = self.cut(above: parents)
-    guard known > cut else { return BlockBody() }
-    let number = min(known, cut + BlockLimits.laneAdvanceMax)
+    guard bundleCount > cut else { return BlockBody() }
+    let number = min(bundleCount, cut + BlockLimits.laneAdvanceMax)
     return BlockBody(advances: [
       CutAdvance(lane: lane, number: number, digest: StubApplication.bundle(number))
     ])
@@ -60,29 +60,29 @@ package struct StubApplication: Sendable {
     guard block.body.advances.count == 1, advance.lane == lane, advance.number > cut,
       advance.number - cut <= BlockLimits.laneAdvanceMax
     else { return .invalid("the cut does not advance by a step") }
-    guard advance.number <= known else { return .missing }
+    guard advance.number <= bundleCount else { return .missing }
     return advance.digest == StubApplication.bundle(advance.number)
       ? .valid : .invalid("another bundle")
   }
 
   /// Queues blocks that became final together.
   package mutating func enqueue(_ batch: [FinalizedBlock]) {
-    pending.append(batch)
+    pendingBatches.append(batch)
   }
 
   /// Executes and stores the oldest batch, and returns the result for each height.
   package mutating func execute() -> [(height: UInt64, root: Digest, next: ValidatorSet?)] {
-    guard !pending.isEmpty else { return [] }
+    guard !pendingBatches.isEmpty else { return [] }
     var results: [(height: UInt64, root: Digest, next: ValidatorSet?)] = []
-    for final in pending.removeFirst() {
-      let header = final.block.header
+    for entry in pendingBatches.removeFirst() {
+      let header = entry.block.header
       guard header.height == height + 1 else { continue }
       var hash = Blake2b(.execution)
       hash.update(roots[roots.count - 1])
-      hash.update(final.block.hash)
+      hash.update(entry.block.hash)
       if let corruptFrom, header.height >= corruptFrom { hash.update(UInt64(1)) }
       roots.append(hash.finalize())
-      ledger.append(final)
+      ledger.append(entry)
       let isLast = header.height.isMultiple(of: epochLength)
       results.append(
         (
@@ -95,7 +95,7 @@ package struct StubApplication: Sendable {
 
   /// Drops unexecuted blocks.
   package mutating func crash() {
-    pending.removeAll()
+    pendingBatches.removeAll()
   }
 
   /// Drops all blocks, including executed ones.
@@ -119,10 +119,10 @@ package struct StubApplication: Sendable {
     recovery.validators = validators(ofEpoch: recovery.epoch)
     let oldest = recovery.epoch > 3 ? recovery.epoch - 3 : 1
     recovery.earlierSets = (oldest..<recovery.epoch).map { ($0, validators(ofEpoch: $0)) }
-    let below = (recovery.epoch - 1) * epochLength
-    if below > 0 {
+    let baseHeight = (recovery.epoch - 1) * epochLength
+    if baseHeight > 0 {
       recovery.genesis = BlockReference(
-        epoch: recovery.epoch, view: 0, height: below, hash: ledger[Int(below) - 1].block.hash)
+        epoch: recovery.epoch, view: 0, height: baseHeight, hash: ledger[Int(baseHeight) - 1].block.hash)
     }
     if !isLast {
       recovery.tip = last.block
@@ -152,8 +152,8 @@ package struct StubApplication: Sendable {
 
   /// The last final block with content, executed or not.
   private var lastNonEmptyFinal: Block? {
-    for batch in pending.reversed() {
-      if let final = batch.last(where: { !$0.block.body.isEmpty }) { return final.block }
+    for batch in pendingBatches.reversed() {
+      if let entry = batch.last(where: { !$0.block.body.isEmpty }) { return entry.block }
     }
     return ledger.last { !$0.block.body.isEmpty }?.block
   }
