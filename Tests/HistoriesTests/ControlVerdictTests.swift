@@ -18,7 +18,7 @@ import Testing
     lost.addLost("write 1")
     #expect(lost.outcome == .fail)
     var missed = verdict
-    missed.expectations = [ControlVerdict.Expectation("fast", found: "slow", isMet: false)]
+    missed.expectations = [ControlVerdict.Expectation("fast", actual: "slow", isMet: false)]
     #expect(missed.outcome == .fail)
     var conflicted = verdict
     conflicted.addConflict(ControlVerdict.Conflict(key: "k", policy: "p", detail: "d"))

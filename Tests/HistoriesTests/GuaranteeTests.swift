@@ -32,7 +32,7 @@ import Testing
     let first = put("a", at: 7, 10, 20)
     #expect(RevisionCheck.check(.of([first, put("b", at: 6, 15, 30)])).isEmpty)
     let late = RevisionCheck.check(.of([first, put("b", at: 6, 21, 30)]))
-    #expect(late.kept.map(\.rule) == [.revisionOrder] && late.kept[0].key == "b")
+    #expect(late.entries.map(\.rule) == [.revisionOrder] && late.entries[0].key == "b")
     let read = record("a", .get, .value("x", version: 9), 22, 25)
     #expect(RevisionCheck.check(.of([read, put("b", at: 8, 26, 30)])).count == 1)
     #expect(RevisionCheck.check(.of([read, put("b", at: 8, 24, 30)])).isEmpty)
@@ -40,8 +40,8 @@ import Testing
 
   @Test func `two changes cannot share a revision`() {
     let twice = RevisionCheck.check(.of([put("a", at: 7, 10, 20), put("b", at: 7, 12, 30)]))
-    #expect(twice.kept.map(\.rule) == [.revisionOrder])
-    #expect(twice.kept[0].detail.contains("revision 7 twice"))
+    #expect(twice.entries.map(\.rule) == [.revisionOrder])
+    #expect(twice.entries[0].detail.contains("revision 7 twice"))
   }
 
   // MARK: Locks
@@ -65,8 +65,8 @@ import Testing
   @Test func `a lock granted while it is held is an overlap`() {
     let history = History.of([grant(1, 10, 20), release(1, .released, 30), grant(2, 15, 29)])
     let faults = LockCheck.check(history)
-    #expect(faults.kept.map(\.rule) == [.lockOverlap])
-    #expect(faults.kept[0].line.contains("token 2"))
+    #expect(faults.entries.map(\.rule) == [.lockOverlap])
+    #expect(faults.entries[0].line.contains("token 2"))
   }
 
   @Test(arguments: [HistoryResult.lost, .unknown])
@@ -78,12 +78,12 @@ import Testing
   @Test func `fencing tokens neither decrease nor repeat`() {
     #expect(LockCheck.check(.of([grant(5, 10, 20), grant(4, 15, 30)])).isEmpty)
     let regression = LockCheck.check(.of([grant(5, 10, 20), grant(4, 21, 30)]))
-    #expect(regression.kept.map(\.rule) == [.tokenOrder])
+    #expect(regression.entries.map(\.rule) == [.tokenOrder])
     #expect(LockCheck.check(.of([grant(5, 10, 20), grant(5, 25, 30)])).isEmpty)
     let other = HistoryRecord(
       client: 2, key: "lock", operation: .lock, result: .acquired(token: 5), call: 15, returned: 30)
     let duplicate = LockCheck.check(.of([grant(5, 10, 20), other]))
-    #expect(duplicate.kept.map(\.rule) == [.tokenOrder])
+    #expect(duplicate.entries.map(\.rule) == [.tokenOrder])
   }
 
   @Test func `an overlap between non-adjacent holds is detected`() {
@@ -92,7 +92,7 @@ import Testing
       grant(3, 30, 40),
     ])
     // Token 3 was granted during both holds, and before token 2 was requested.
-    #expect(Set(LockCheck.check(history).kept.map(\.rule)) == [.lockOverlap, .tokenOrder])
+    #expect(Set(LockCheck.check(history).entries.map(\.rule)) == [.lockOverlap, .tokenOrder])
   }
 
   // MARK: Watches
@@ -114,7 +114,7 @@ import Testing
   }
 
   private func violations(_ watches: HistoryRecord...) -> [HistoryViolation.Rule] {
-    WatchCheck.check(.of(writes + watches)).kept.map(\.rule)
+    WatchCheck.check(.of(writes + watches)).entries.map(\.rule)
   }
 
   @Test func `a watch that delivers every write passes`() {
@@ -158,9 +158,9 @@ import Testing
   @Test func `faults beyond the bound are counted`() {
     let many = (1...150).map { put("k\($0)", at: 1, 1, 2) }
     let faults = RevisionCheck.check(.of(many))
-    #expect(faults.count == 149 && faults.kept.count == HistoryViolations.keptMax)
+    #expect(faults.count == 149 && faults.entries.count == HistoryViolations.entriesMax)
     var sum = faults
     sum.add(faults)
-    #expect(sum.count == 298 && sum.kept.count == HistoryViolations.keptMax)
+    #expect(sum.count == 298 && sum.entries.count == HistoryViolations.entriesMax)
   }
 }

@@ -64,7 +64,7 @@ import Testing
     var verdict = ControlVerdict(scenario: hostile, command: hostile)
     verdict.addLost(hostile)
     verdict.addConflict(ControlVerdict.Conflict(key: hostile, policy: hostile, detail: hostile))
-    verdict.expectations = [ControlVerdict.Expectation(hostile, found: hostile, isMet: false)]
+    verdict.expectations = [ControlVerdict.Expectation(hostile, actual: hostile, isMet: false)]
     verdict.check(
       .of([
         HistoryRecord(

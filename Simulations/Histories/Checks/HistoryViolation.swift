@@ -28,10 +28,10 @@ package struct HistoryViolation: Equatable, Sendable {
 /// A bounded list of violations, with their total count.
 package struct HistoryViolations: Equatable, Sendable {
   /// The limit on stored violations.
-  package static let keptMax = 100
+  package static let entriesMax = 100
 
   /// The first violations.
-  package private(set) var kept: [HistoryViolation] = []
+  package private(set) var entries: [HistoryViolation] = []
   /// The number of violations, stored or not.
   package private(set) var count = 0
 
@@ -44,13 +44,13 @@ package struct HistoryViolations: Equatable, Sendable {
     _ rule: HistoryViolation.Rule, _ key: String, _ detail: @autoclosure () -> String
   ) {
     count += 1
-    guard kept.count < Self.keptMax else { return }
-    kept.append(HistoryViolation(rule: rule, key: key, detail: detail()))
+    guard entries.count < Self.entriesMax else { return }
+    entries.append(HistoryViolation(rule: rule, key: key, detail: detail()))
   }
 
   /// Merges the violations of another check.
   package mutating func add(_ others: HistoryViolations) {
     count += others.count
-    kept += others.kept.prefix(max(0, Self.keptMax - kept.count))
+    entries += others.entries.prefix(max(0, Self.entriesMax - entries.count))
   }
 }

@@ -8,7 +8,7 @@ package enum LockCheck {
     let token: UInt64
     let grant: Int
     let call: UInt64
-    let granted: UInt64
+    let grantedAt: UInt64
     /// The call time of the acknowledged `unlock`.
     var heldUntil: UInt64?
   }
@@ -47,9 +47,9 @@ package enum LockCheck {
   ) {
     var holds = lock.grants.compactMap { index -> Hold? in
       guard case .acquired(let token) = records[index].result,
-        let granted = records[index].returned
+        let grantedAt = records[index].returned
       else { return nil }
-      return Hold(token: token, grant: index, call: records[index].call, granted: granted)
+      return Hold(token: token, grant: index, call: records[index].call, grantedAt: grantedAt)
     }
     holds.sort { ($0.token, $0.grant) < ($1.token, $1.grant) }
     matchReleases(lock.releases, of: &holds, records)
@@ -64,12 +64,12 @@ package enum LockCheck {
     var latest: Hold?
     var longest: Hold?
     for hold in holds {
-      if let latest, latest.token < hold.token, latest.call > hold.granted {
+      if let latest, latest.token < hold.token, latest.call > hold.grantedAt {
         violations.add(
           .tokenOrder, lock.name,
           "\(records[latest.grant].summary), after \(records[hold.grant].summary)")
       }
-      if let longest, longest.token < hold.token, let end = longest.heldUntil, end > hold.granted {
+      if let longest, longest.token < hold.token, let end = longest.heldUntil, end > hold.grantedAt {
         let until = Milliseconds.text(end, decimals: 3)
         violations.add(
           .lockOverlap, lock.name,

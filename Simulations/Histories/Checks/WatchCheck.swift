@@ -21,12 +21,12 @@ package enum WatchCheck {
   /// The writes of a history.
   private struct Writes {
     /// Writes of known revision.
-    var known: [ChangeID: Change] = [:]
+    var knownChanges: [ChangeID: Change] = [:]
     /// Writes of unknown revision.
     var indeterminate: Set<Change> = []
     /// Other changes that a watch delivered; the first delivery wins.
-    var delivered: [ChangeID: Change] = [:]
-    /// The keys of `known` and `delivered`, in revision order.
+    var deliveredChanges: [ChangeID: Change] = [:]
+    /// The keys of `knownChanges` and `delivered`, in revision order.
     var ids: [ChangeID] = []
   }
 
@@ -50,7 +50,7 @@ package enum WatchCheck {
     for record in history.records {
       guard let change = change(by: record) else { continue }
       if let revision = record.writtenVersion {
-        writes.known[ChangeID(revision: revision, key: change.key)] = change
+        writes.knownChanges[ChangeID(revision: revision, key: change.key)] = change
       } else if record.result == .unknown || record.result == .deleted(version: nil) {
         writes.indeterminate.insert(change)
       }
@@ -59,12 +59,12 @@ package enum WatchCheck {
       guard case .observed(_, let events) = record.result else { continue }
       for event in events {
         let (id, change) = parts(of: event)
-        if writes.known[id] == nil, writes.delivered[id] == nil {
-          writes.delivered[id] = change
+        if writes.knownChanges[id] == nil, writes.deliveredChanges[id] == nil {
+          writes.deliveredChanges[id] = change
         }
       }
     }
-    writes.ids = (Array(writes.known.keys) + writes.delivered.keys).sorted {
+    writes.ids = (Array(writes.knownChanges.keys) + writes.deliveredChanges.keys).sorted {
       $0.revision != $1.revision
         ? $0.revision < $1.revision : $0.key.lexicographicallyPrecedes($1.key)
     }
@@ -118,8 +118,8 @@ package enum WatchCheck {
       let (id, change) = parts(of: event)
       let isWatched = change.key.starts(with: record.key.utf8)
       let isWritten =
-        writes.known[id].map { $0 == change }
-        ?? (writes.indeterminate.contains(change) && writes.delivered[id] == change)
+        writes.knownChanges[id].map { $0 == change }
+        ?? (writes.indeterminate.contains(change) && writes.deliveredChanges[id] == change)
       guard !isWatched || !isWritten else { continue }
       let value = event.value.map { "\"\($0)\"" } ?? "a removal"
       violations.add(

@@ -12,7 +12,7 @@ struct EventList {
   /// The sentinel node.
   private var head: Int { 2 * count }
 
-  init(_ operations: [KeyHistory.Definite]) {
+  init(_ operations: [KeyHistory.DefiniteOperation]) {
     count = operations.count
     hasReturn = operations.map { $0.returned != nil }
     var events: [(at: UInt64, isReturn: Bool, node: Int32)] = []

@@ -4,7 +4,7 @@
 /// value that a client read, which also reveals their version. Other unknown writes are *possible*.
 /// Equal possible writes are interchangeable, so each equivalence class is consumed in call order.
 struct KeyHistory {
-  struct Definite {
+  struct DefiniteOperation {
     var step: RegisterStep
     let call: UInt64
     /// `nil` for an unknown write that was observed.
@@ -15,26 +15,26 @@ struct KeyHistory {
     var rank: Int32 = -1
   }
 
-  struct Possible {
+  struct WriteClass {
     var step: RegisterStep
     /// Calls in ascending order, with the record of each.
     var calls: [(call: UInt64, record: Int)]
   }
 
   /// In the order of calls.
-  private(set) var definite: [Definite] = []
-  private(set) var possible: [Possible] = []
+  private(set) var definite: [DefiniteOperation] = []
+  private(set) var possibleWrites: [WriteClass] = []
   /// For each known version, in ascending order: how many definite steps require it.
   private(set) var dependents: [Int32] = []
   /// The version index of each write, by rank.
   private(set) var versionIndices: [Int32] = []
   /// Classes that may happen at any version.
-  private(set) var versionless: [Int] = []
+  private(set) var unversionedClasses: [Int] = []
   /// Classes that require a version, in the order of the versions.
-  private(set) var versioned: [(version: UInt64, group: Int)] = []
-  /// The `versioned` classes worth trying after a write of unknown version: no known write has
-  /// their required version, and their effect is observable.
-  private(set) var revealing: [(version: UInt64, group: Int)] = []
+  private(set) var versionedClasses: [(version: UInt64, group: Int)] = []
+  /// The `versionedClasses` classes worth trying after a write of unknown version: no known write
+  /// has their required version, and their effect is observable.
+  private(set) var observableClasses: [(version: UInt64, group: Int)] = []
   /// For each known version, whether a definite write has it.
   private(set) var isWritten: [Bool] = []
   /// The interned values, by number.
@@ -43,49 +43,49 @@ struct KeyHistory {
   /// `records` holds the indices in `history` of the key's records.
   init(_ records: [Int], of history: [HistoryRecord]) {
     var numbers: [[UInt8]: Int32] = [:]
-    var unknown: [Definite] = []
+    var unknownWrites: [DefiniteOperation] = []
     for index in records {
       let record = history[index]
       guard let step = step(of: record, &numbers) else { continue }
       let isUnknown = record.result == .unknown
-      let entry = Definite(
+      let entry = DefiniteOperation(
         step: step, call: record.call, returned: isUnknown ? nil : record.returned, record: index)
-      if isUnknown { unknown.append(entry) } else { definite.append(entry) }
+      if isUnknown { unknownWrites.append(entry) } else { definite.append(entry) }
     }
-    resolve(unknown)
+    resolve(unknownWrites)
     definite.sort { ($0.call, $0.record) < ($1.call, $1.record) }
     rank()
   }
 
   /// Determines which unknown writes must have taken effect, and groups the rest into classes.
-  private mutating func resolve(_ unknown: [Definite]) {
-    guard !unknown.isEmpty else { return }
+  private mutating func resolve(_ unknownWrites: [DefiniteOperation]) {
+    guard !unknownWrites.isEmpty else { return }
     var writers = [Int](repeating: 0, count: values.count)
-    var seen = [UInt64?](repeating: nil, count: values.count)
-    for entry in definite + unknown {
+    var readVersions = [UInt64?](repeating: nil, count: values.count)
+    for entry in definite + unknownWrites {
       if case .write(let value) = entry.step.effect { writers[Int(value)] += 1 }
     }
     for entry in definite {
       if case .present(let value?, let version?) = entry.step.requirement {
-        seen[Int(value)] = seen[Int(value)] ?? version
+        readVersions[Int(value)] = readVersions[Int(value)] ?? version
       }
     }
     var classes: [RegisterStep: Int] = [:]
-    for var entry in unknown.sorted(by: { ($0.call, $0.record) < ($1.call, $1.record) }) {
+    for var entry in unknownWrites.sorted(by: { ($0.call, $0.record) < ($1.call, $1.record) }) {
       if case .write(let value) = entry.step.effect {
-        if let version = seen[Int(value)], writers[Int(value)] == 1 {
+        if let version = readVersions[Int(value)], writers[Int(value)] == 1 {
           entry.step.version = version
           definite.append(entry)
           continue
         }
-        if seen[Int(value)] == nil { entry.step.effect = .write(Register.unseen) }
+        if readVersions[Int(value)] == nil { entry.step.effect = .write(Register.unseen) }
       }
       let invocation = (call: entry.call, record: entry.record)
       if let index = classes[entry.step] {
-        possible[index].calls.append(invocation)
+        possibleWrites[index].calls.append(invocation)
       } else {
-        classes[entry.step] = possible.count
-        possible.append(Possible(step: entry.step, calls: [invocation]))
+        classes[entry.step] = possibleWrites.count
+        possibleWrites.append(WriteClass(step: entry.step, calls: [invocation]))
       }
     }
   }
@@ -116,17 +116,17 @@ struct KeyHistory {
       definite[index].rank = Int32(rank)
       versionIndices.append(definite[index].step.versionIndex)
     }
-    for index in possible.indices {
-      if let version = possible[index].step.requiredVersion {
-        possible[index].step.requiredIndex = indexOf[version] ?? -1
-        versioned.append((version, index))
+    for index in possibleWrites.indices {
+      if let version = possibleWrites[index].step.requiredVersion {
+        possibleWrites[index].step.requiredIndex = indexOf[version] ?? -1
+        versionedClasses.append((version, index))
       } else {
-        versionless.append(index)
+        unversionedClasses.append(index)
       }
     }
-    versioned.sort { ($0.version, $0.group) < ($1.version, $1.group) }
-    revealing = versioned.filter { _, group in
-      let step = possible[group].step
+    versionedClasses.sort { ($0.version, $0.group) < ($1.version, $1.group) }
+    observableClasses = versionedClasses.filter { _, group in
+      let step = possibleWrites[group].step
       let isTaken = step.requiredIndex >= 0 && isWritten[Int(step.requiredIndex)]
       return !isTaken && step.effect != .write(Register.unseen)
     }

@@ -56,8 +56,8 @@ package enum Linearizability {
     for group in groups(of: records) {
       report.keyCount += 1
       report.operationCount += group.count
-      let prepared = KeyHistory(group, of: records)
-      var search = PlacementSearch(prepared)
+      let keyHistory = KeyHistory(group, of: records)
+      var search = PlacementSearch(keyHistory)
       let stepsLeft = max(0, limits.stepsMax - report.stepCount)
       let outcome = search.run(stepsMax: min(limits.stepsPerKeyMax, stepsLeft))
       report.stepCount += search.steps
@@ -68,7 +68,7 @@ package enum Linearizability {
       case .stuck(let deadEnd):
         report.violatedKeys.append(key)
         if report.explanation == nil {
-          report.explanation = OrderFailure(deadEnd, of: prepared, in: records)
+          report.explanation = OrderFailure(deadEnd, of: keyHistory, in: records)
         }
       }
     }

@@ -2,7 +2,7 @@
 /// extend it.
 package struct OrderFailure: Sendable, Equatable {
   /// An operation that would have to come next.
-  package struct Stuck: Sendable, Equatable {
+  package struct BlockedOperation: Sendable, Equatable {
     package let record: HistoryRecord
     /// The reason it cannot come next.
     package let reason: String
@@ -17,22 +17,22 @@ package struct OrderFailure: Sendable, Equatable {
   /// The length of the longest prefix, in definite operations.
   package let placedCount: Int
   /// The last operations of the prefix.
-  package let last: [HistoryRecord]
+  package let prefixTail: [HistoryRecord]
   /// The register's state after the prefix.
   package let register: String
   /// One of these would have to come next, and none can.
-  package let stuck: [Stuck]
+  package let stuck: [BlockedOperation]
 
   init(_ deadEnd: PlacementSearch.DeadEnd, of history: KeyHistory, in records: [HistoryRecord]) {
     let formatter = RegisterFormatter(history: history, records: records)
     key = history.definite.first.map { records[$0.record].key } ?? ""
     operationCount = history.definite.count
     placedCount = deadEnd.placedCount
-    last = deadEnd.last.map { records[$0] }
+    prefixTail = deadEnd.last.map { records[$0] }
     register = formatter.text(deadEnd.register)
     stuck = deadEnd.candidates.prefix(Self.stuckMax).map { index in
       let operation = history.definite[Int(index)]
-      return Stuck(
+      return BlockedOperation(
         record: records[operation.record], reason: formatter.reason(operation, at: deadEnd))
     }
   }
@@ -40,8 +40,8 @@ package struct OrderFailure: Sendable, Equatable {
   /// The failure as lines of text.
   package var lines: [String] {
     var lines = ["key \"\(key)\": \(placedCount) of \(operationCount) operations can be linearized"]
-    if placedCount > last.count { lines.append("  …") }
-    lines += last.map { "  \($0.summary)" }
+    if placedCount > prefixTail.count { lines.append("  …") }
+    lines += prefixTail.map { "  \($0.summary)" }
     lines.append("then the register holds \(register), and none of these can come next:")
     for operation in stuck {
       lines.append("  \(operation.record.summary)")
@@ -66,13 +66,13 @@ private struct RegisterFormatter {
     number >= 0 ? "\"\(history.values[Int(number)])\"" : "a value that no client read"
   }
 
-  func reason(_ operation: KeyHistory.Definite, at deadEnd: PlacementSearch.DeadEnd) -> String {
+  func reason(_ operation: KeyHistory.DefiniteOperation, at deadEnd: PlacementSearch.DeadEnd) -> String {
     let (step, register) = (operation.step, deadEnd.register)
     if operation.rank >= 0, Int(operation.rank) != deadEnd.placedWrites,
-      let earlier = write(rank: deadEnd.placedWrites), earlier.step.version != step.version
+      let nextWrite = write(rank: deadEnd.placedWrites), nextWrite.step.version != step.version
     {
-      let version = earlier.step.version ?? 0
-      return "version \(version) comes before it: \(records[earlier.record].summary)"
+      let version = nextWrite.step.version ?? 0
+      return "version \(version) comes before it: \(records[nextWrite.record].summary)"
     }
     if step.applied(to: register) != nil {
       return "version \(register.version) would be overwritten before other operations observe it"
@@ -89,14 +89,14 @@ private struct RegisterFormatter {
     return "its version \(step.version ?? 0) is not above \(register.version)"
   }
 
-  private func write(rank: Int) -> KeyHistory.Definite? {
+  private func write(rank: Int) -> KeyHistory.DefiniteOperation? {
     history.definite.first { $0.rank == Int32(rank) }
   }
 
   private func writers(of value: Int32, version: UInt64?) -> String {
     let writer = history.definite.first { $0.step.effect == .write(value) }
     let text = history.values[Int(value)]
-    let isPossible = history.possible.contains { $0.step.effect == .write(value) }
+    let isPossible = history.possibleWrites.contains { $0.step.effect == .write(value) }
     guard let writer else {
       return isPossible
         ? "\"\(text)\" was written only with unknown outcome, at no matching point"

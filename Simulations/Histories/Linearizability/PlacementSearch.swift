@@ -5,11 +5,12 @@
 /// been called before the first return among those not placed. Visited configurations are memoized
 /// (Lowe). Four rules prune the search without changing its result:
 ///
-/// 1. An operation that can happen now and changes nothing is placed at once: in every order that
-///    has it later, it can be moved here.
+/// 1. An operation that can happen now and changes nothing is placed at once: any valid order that
+///    places it later stays valid if it is moved here.
 /// 2. Writes of known version are placed in the order of their versions.
 /// 3. A write does not replace or pass a version that definite operations still have to see.
-/// 4. An unknown write is not followed by an unconditional one: without it the order holds too.
+/// 4. An unknown write is not followed by an unconditional one: the order would also be valid
+///    without the unknown write.
 struct PlacementSearch {
   /// A definite operation by its index, or `-1 - class` for one of a possible class.
   private typealias Choice = Int32
@@ -32,7 +33,7 @@ struct PlacementSearch {
   private var events: EventList
   private var register = Register()
   private var dependents: [Int32]
-  private var used: [Int32]
+  private var usedCounts: [Int32]
   private var placedWrites = 0
   private var placedCount = 0
   private var isAfterPossible = false
@@ -49,21 +50,21 @@ struct PlacementSearch {
     self.history = history
     events = EventList(history.definite)
     dependents = history.dependents
-    used = [Int32](repeating: 0, count: history.possible.count)
+    usedCounts = [Int32](repeating: 0, count: history.possibleWrites.count)
   }
 
   /// Searches, with at most about `stepsMax` steps.
   mutating func run(stepsMax: Int) -> Outcome {
     while placedCount < history.definite.count {
       guard steps < stepsMax, visited.count < Self.configurationsMax else { return .exhausted }
-      let first = events.candidates(into: &candidates)
+      let firstReturn = events.candidates(into: &candidates)
       steps += 1 + candidates.count
       if let read = candidates.first(where: { isEnabledRead(Int($0)) }) {
         place(read, alternatives: alternatives.count)
         continue
       }
       let start = alternatives.count
-      if !wasVisited(first) { collectAlternatives(until: first) }
+      if !wasVisited(firstReturn) { collectAlternatives(until: firstReturn) }
       if start == alternatives.count {
         recordDeadEnd()
         guard backtrack() else { return .stuck(deadEnd) }
@@ -86,14 +87,14 @@ extension PlacementSearch {
     return step.effect == .none && step.applied(to: register) == register
   }
 
-  private mutating func collectAlternatives(until first: Int?) {
+  private mutating func collectAlternatives(until firstReturn: Int?) {
     for index in candidates where canPlace(history.definite[Int(index)]) {
       alternatives.append(index)
     }
-    let end = first.flatMap { history.definite[$0].returned } ?? .max
+    let end = firstReturn.flatMap { history.definite[$0].returned } ?? .max
     if register.value != Register.absent {
       // Try only the classes whose required version the register can have.
-      let groups = register.isExact ? history.versioned : history.revealing
+      let groups = register.isExact ? history.versionedClasses : history.observableClasses
       var (low, high) = (0, groups.count)
       while low < high {
         let middle = (low + high) / 2
@@ -104,20 +105,20 @@ extension PlacementSearch {
         low += 1
       }
     }
-    for group in history.versionless { collect(group, until: end) }
+    for group in history.unversionedClasses { collect(group, until: end) }
   }
 
   private mutating func collect(_ group: Int, until end: UInt64) {
     steps += 1
-    let possible = history.possible[group]
-    let count = Int(used[group])
-    guard count < possible.calls.count, possible.calls[count].call <= end,
-      canPlace(possible.step, isDefinite: false)
+    let writeClass = history.possibleWrites[group]
+    let count = Int(usedCounts[group])
+    guard count < writeClass.calls.count, writeClass.calls[count].call <= end,
+      canPlace(writeClass.step, isDefinite: false)
     else { return }
     alternatives.append(-1 - Int32(group))
   }
 
-  private func canPlace(_ operation: KeyHistory.Definite) -> Bool {
+  private func canPlace(_ operation: KeyHistory.DefiniteOperation) -> Bool {
     if operation.rank >= 0 {
       guard operation.rank == placedWrites else { return false }  // Rule 2.
       let own = operation.step.requiredIndex
@@ -150,20 +151,20 @@ extension PlacementSearch {
   ///
   /// The placed operations are exactly the non-candidates called before the first remaining return,
   /// so the candidates and that return identify the set.
-  private mutating func wasVisited(_ first: Int?) -> Bool {
+  private mutating func wasVisited(_ firstReturn: Int?) -> Bool {
     // With nothing to backtrack to, this configuration cannot recur; with nothing memoized, it is
     // new.
     guard !alternatives.isEmpty || !visited.isEmpty else { return false }
     var key: [UInt64] = []
     key.reserveCapacity(candidates.count + 8)
-    key.append(first.map { UInt64($0) } ?? .max)
+    key.append(firstReturn.map { UInt64($0) } ?? .max)
     key.append(register.version)
     let isExact: UInt64 = register.isExact ? 1 : 0
     let isAfter: UInt64 = isAfterPossible ? 2 : 0
     key.append(UInt64(UInt32(bitPattern: register.value)) << 2 | isExact | isAfter)
     key.append(UInt64(UInt32(bitPattern: register.versionIndex)) << 32 | UInt64(candidates.count))
     for candidate in candidates { key.append(UInt64(candidate)) }
-    for (group, count) in used.enumerated() where count > 0 {
+    for (group, count) in usedCounts.enumerated() where count > 0 {
       key.append(UInt64(group) << 32 | UInt64(count))
     }
     return !visited.insert(key).inserted
@@ -179,8 +180,8 @@ extension PlacementSearch {
         choice: choice, register: register, isAfterPossible: isAfterPossible, alternatives: start))
     if choice < 0 {
       let group = Int(-1 - choice)
-      apply(history.possible[group].step)
-      used[group] += 1
+      apply(history.possibleWrites[group].step)
+      usedCounts[group] += 1
       isAfterPossible = true
       return
     }
@@ -216,7 +217,7 @@ extension PlacementSearch {
     register = frame.register
     isAfterPossible = frame.isAfterPossible
     if frame.choice < 0 {
-      used[Int(-1 - frame.choice)] -= 1
+      usedCounts[Int(-1 - frame.choice)] -= 1
       return
     }
     let operation = history.definite[Int(frame.choice)]
@@ -237,15 +238,15 @@ extension PlacementSearch {
 
   /// The records of the last placements, the possible ones included.
   private func lastRecords() -> [Int] {
-    var used = self.used
+    var usedCounts = self.usedCounts
     var records: [Int] = []
     for frame in frames.reversed().prefix(Self.lastMax) {
       if frame.choice >= 0 {
         records.append(history.definite[Int(frame.choice)].record)
       } else {
         let group = Int(-1 - frame.choice)
-        used[group] -= 1
-        records.append(history.possible[group].calls[Int(used[group])].record)
+        usedCounts[group] -= 1
+        records.append(history.possibleWrites[group].calls[Int(usedCounts[group])].record)
       }
     }
     return records.reversed()

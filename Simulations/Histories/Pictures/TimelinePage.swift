@@ -38,7 +38,7 @@ enum TimelinePage {
     page.group("table") { page in
       for entry in verdict.expectations {
         let mark = entry.isMet ? "✓" : "✗"
-        row(["\(mark) \(entry.text)", entry.found], bad: entry.isMet ? nil : 1, &page)
+        row(["\(mark) \(entry.text)", entry.actual], bad: entry.isMet ? nil : 1, &page)
       }
     }
   }
@@ -98,9 +98,9 @@ enum TimelinePage {
       page.element("h2", "Why it is not linearizable")
       page.element("pre", lines.joined(separator: "\n"))
     }
-    list("Skipped statements", verdict.skipped, of: verdict.skipped.count, &page)
-    list("Lost writes", verdict.lost, of: verdict.lostCount, &page)
-    list("Faults found", verdict.violations.kept.map(\.line), of: verdict.violations.count, &page)
+    list("Skipped statements", verdict.skippedStatements, of: verdict.skippedStatements.count, &page)
+    list("Lost writes", verdict.lostWrites, of: verdict.lostCount, &page)
+    list("Faults found", verdict.violations.entries.map(\.line), of: verdict.violations.count, &page)
     if !verdict.conflicts.isEmpty {
       page.element("h2", "Conflicts (\(verdict.conflictCount))")
       page.group("table") { page in

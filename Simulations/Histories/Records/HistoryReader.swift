@@ -54,13 +54,13 @@ package struct HistoryReader {
     let key = try text(value, "key")
     let operation = try operation(value)
     let call = try number(value, "call")
-    let answered = try optionalNumber(value, "return", isRequired: true)
+    let returnTime = try optionalNumber(value, "return", isRequired: true)
     let result = try result(value, of: operation)
-    if let answered, answered < call { throw failure(.returnBeforeCall) }
-    if answered == nil, result != .unknown { throw failure(.missingReturn) }
+    if let returnTime, returnTime < call { throw failure(.returnBeforeCall) }
+    if returnTime == nil, result != .unknown { throw failure(.missingReturn) }
     return HistoryRecord(
       client: client, key: key, operation: operation, result: result, call: call,
-      returned: answered)
+      returned: returnTime)
   }
 
   private func operation(_ value: JSONValue) throws(HistoryReadError) -> HistoryOperation {

@@ -30,7 +30,7 @@ extension ControlVerdict {
   /// The verdict as one JSON object; times are in nanoseconds.
   package var json: [UInt8] {
     let extra =
-      workload.map { $0.json + [JSONMember(key: "skipped", value: .strings(skipped))] } ?? []
+      workload.map { $0.json + [JSONMember(key: "skipped", value: .strings(skippedStatements))] } ?? []
     return Self.object(all + extra.map { Statistic($0.key, $0.value) }).compact
   }
 
@@ -50,7 +50,7 @@ extension ControlVerdict {
         "acknowledged", .number(acknowledged), "acknowledged writes", Grouped.text(acknowledged)),
       Statistic(
         "lost", .number(lostCount), "lost", Grouped.text(lostCount), isFailure: lostCount > 0),
-      Statistic("lostWrites", .strings(lost)),
+      Statistic("lostWrites", .strings(lostWrites)),
       Statistic("leaderChanges", .number(leaderChanges), "leader changes", "\(leaderChanges)"),
       Statistic(
         "healNanoseconds", .number(healNanoseconds), hadFaults ? "time to heal" : "",
@@ -61,12 +61,12 @@ extension ControlVerdict {
         "faults", .number(violations.count), "revisions, locks, watches",
         violations.isEmpty ? "no faults" : "\(violations.count) faults",
         isFailure: !violations.isEmpty),
-      Statistic("faultLines", .strings(violations.kept.map(\.line))),
+      Statistic("faultLines", .strings(violations.entries.map(\.line))),
       Statistic(
         "expectations",
         .array(
           expectations.map {
-            ["text": .string($0.text), "found": .string($0.found), "met": .bool($0.isMet)]
+            ["text": .string($0.text), "found": .string($0.actual), "met": .bool($0.isMet)]
           })),
       Statistic("conflicts", .number(conflictCount), "conflicts", Grouped.text(conflictCount)),
       Statistic(

@@ -8,11 +8,11 @@ extension ControlVerdict {
     lines += tierLines
     for expectation in expectations {
       let mark = expectation.isMet ? "✓" : "✗"
-      lines.append("  \(mark) \(expectation.text): \(expectation.found)")
+      lines.append("  \(mark) \(expectation.text): \(expectation.actual)")
     }
-    lines += Self.section("skipped", skipped)
-    lines += Self.section("lost writes", lost, of: lostCount)
-    lines += Self.section("faults", violations.kept.map(\.line), of: violations.count)
+    lines += Self.section("skipped", skippedStatements)
+    lines += Self.section("lost writes", lostWrites, of: lostCount)
+    lines += Self.section("faults", violations.entries.map(\.line), of: violations.count)
     lines += Self.section("why", linearizability?.explanation?.lines ?? [])
     lines += Self.section(
       "conflicts", conflicts.map { "\($0.key) (\($0.policy)): \($0.detail)" }, of: conflictCount)

@@ -15,12 +15,12 @@ package struct ControlVerdict: Sendable {
     /// The expected condition, such as `longest ordered gap at most 1 s`.
     package let text: String
     /// The observed value, such as `312 ms`.
-    package let found: String
+    package let actual: String
     package let isMet: Bool
 
-    package init(_ text: String, found: String, isMet: Bool) {
+    package init(_ text: String, actual: String, isMet: Bool) {
       self.text = text
-      self.found = found
+      self.actual = actual
       self.isMet = isMet
     }
   }
@@ -66,11 +66,11 @@ package struct ControlVerdict: Sendable {
   package var expectations: [Expectation] = []
   package var workload: WorkloadReport?
   /// The statements of the scenario that had no effect.
-  package var skipped: [String] = []
+  package var skippedStatements: [String] = []
   /// The number of acknowledged writes missing at the end.
   package private(set) var lostCount = 0
   /// Descriptions of the first lost writes.
-  package private(set) var lost: [String] = []
+  package private(set) var lostWrites: [String] = []
   package private(set) var conflictCount = 0
   /// The first conflicts.
   package private(set) var conflicts: [Conflict] = []
@@ -84,7 +84,7 @@ package struct ControlVerdict: Sendable {
   /// Records the loss of an acknowledged write.
   package mutating func addLost(_ write: String) {
     lostCount += 1
-    if lost.count < Self.listedMax { lost.append(write) }
+    if lostWrites.count < Self.listedMax { lostWrites.append(write) }
   }
 
   /// Records a conflict.

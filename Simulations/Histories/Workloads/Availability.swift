@@ -10,8 +10,8 @@ package struct PartitionInterval: Sendable {
   }
 
   fileprivate func separates(_ node: Int, from other: Int) -> Bool {
-    guard let own = groups.first(where: { $0.contains(node) }) else { return false }
-    return !own.contains(other) && groups.contains { $0.contains(other) }
+    guard let group = groups.first(where: { $0.contains(node) }) else { return false }
+    return !group.contains(other) && groups.contains { $0.contains(other) }
   }
 }
 
@@ -45,13 +45,13 @@ package struct Availability: Equatable, Sendable {
 
   /// Counts each attempt on the side that its node was on when it began.
   package init(_ attempts: [WriteAttempt], _ partitions: [PartitionInterval], nodeCount: Int) {
-    if let healed = partitions.map(\.end).max() {
-      let later = attempts.filter { $0.outcome == .acknowledged && $0.returned ?? 0 >= healed }
-      let firsts = Set(attempts.map(\.tier)).map { tier in
-        later.filter { $0.tier == tier }.compactMap(\.returned).min()
+    if let healedAt = partitions.map(\.end).max() {
+      let successes = attempts.filter { $0.outcome == .acknowledged && $0.returned ?? 0 >= healedAt }
+      let firstSuccesses = Set(attempts.map(\.tier)).map { tier in
+        successes.filter { $0.tier == tier }.compactMap(\.returned).min()
       }
-      if !firsts.contains(nil) {
-        recoveryNanoseconds = firsts.compactMap(\.self).max().map { $0 - healed }
+      if !firstSuccesses.contains(nil) {
+        recoveryNanoseconds = firstSuccesses.compactMap(\.self).max().map { $0 - healedAt }
       }
     }
     for attempt in attempts {

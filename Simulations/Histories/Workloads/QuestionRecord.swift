@@ -16,7 +16,7 @@ package struct QuestionRecord: Sendable {
   package let deadline: UInt64
   package var answers: [Answer]
   /// The outcomes that nodes reported just after the deadline.
-  package var tentative: [String] = []
+  package var tentativeOutcomes: [String] = []
   /// The final outcome, and when the first node had it.
   package var settlement: (outcome: String, at: UInt64)?
 
@@ -31,7 +31,7 @@ package struct QuestionRecord: Sendable {
 
   /// Whether any tentative outcome differs from the final one.
   package var hasChanged: Bool {
-    settlement.map { final in tentative.contains { $0 != final.outcome } } ?? false
+    settlement.map { final in tentativeOutcomes.contains { $0 != final.outcome } } ?? false
   }
 
   /// The time from the deadline to the settlement.

@@ -193,13 +193,13 @@ extension World {
     case .undecided:
       report(.linearizability, nil, "undecided for \(verdict.undecidedKeys.count) keys")
     }
-    if let violation = RevisionCheck.check(commands.history).kept.first {
+    if let violation = RevisionCheck.check(commands.history).entries.first {
       report(.linearizability, nil, violation.line)
     }
-    if let violation = LockCheck.check(commands.history).kept.first {
+    if let violation = LockCheck.check(commands.history).entries.first {
       report(.mutualExclusion, nil, violation.line)
     }
-    if let violation = WatchCheck.check(commands.history).kept.first {
+    if let violation = WatchCheck.check(commands.history).entries.first {
       report(.watchCompleteness, nil, violation.line)
     }
   }

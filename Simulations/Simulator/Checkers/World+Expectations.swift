@@ -15,7 +15,7 @@ extension World {
 
   func checkExpectations() {
     if let unmet = expectations.first(where: { !$0.isMet }) {
-      report(.expectationsHold, nil, "expected that \(unmet.text); found: \(unmet.found)")
+      report(.expectationsHold, nil, "expected that \(unmet.text); found: \(unmet.actual)")
     } else if scenario.orderedGap != nil, control.statistics.confirmed == 0 {
       report(.expectationsHold, nil, "'expect commands' was never exercised: none was acknowledged")
     } else if scenario.detection != nil, ledger.detections == 0 {
@@ -40,7 +40,7 @@ extension World {
     )
     summary.workload = verdict.workload
     summary.expectations =
-      verdict.violation.map { [.init($0.checker.rawValue, found: $0.detail, isMet: false)] }
+      verdict.violation.map { [.init($0.checker.rawValue, actual: $0.detail, isMet: false)] }
       ?? expectations
     return summary
   }

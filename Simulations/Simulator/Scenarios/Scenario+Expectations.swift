@@ -20,7 +20,7 @@ extension Scenario {
       let count = attempts.count { $0.tier == .final && $0.outcome == .acknowledged }
       found.append(
         .init(
-          "final writes are acknowledged", found: count > 0 ? "\(count)" : "none", isMet: count > 0)
+          "final writes are acknowledged", actual: count > 0 ? "\(count)" : "none", isMet: count > 0)
       )
     }
     guard questions != nil || settleBound != nil else { return found }
@@ -30,12 +30,12 @@ extension Scenario {
       let hint =
         questions != nil && plannedQuestion(0) == nil
         ? "; the duration must be the deadline plus 2s or more" : ""
-      return found + [.init(text, found: "never exercised: none was asked" + hint, isMet: false)]
+      return found + [.init(text, actual: "never exercised: none was asked" + hint, isMet: false)]
     }
     let slowest = report.settleMaxNanoseconds
     return found + [
       .init(
-        text, found: "\(report.settled) of \(report.asked), within \(Self.text(slowest))",
+        text, actual: "\(report.settled) of \(report.asked), within \(Self.text(slowest))",
         isMet: report.settled == report.asked && slowest <= settleBound?.nanoseconds ?? .max)
     ]
   }
@@ -54,12 +54,12 @@ extension Scenario {
       let gaps = WriteGaps(of: bound.tier, in: matching, from: run.lowerBound, to: run.upperBound)
       let location = node.map { " on node \($0 + 1)" } ?? ""
       guard gaps.acknowledged > 0 else {
-        return .init(text, found: "never exercised: none was acknowledged" + location, isMet: false)
+        return .init(text, actual: "never exercised: none was acknowledged" + location, isMet: false)
       }
       if gaps.pauseMax > worst.pause { worst = (gaps.pauseMax, location) }
     }
     return .init(
-      text, found: Self.text(worst.pause) + worst.index,
+      text, actual: Self.text(worst.pause) + worst.index,
       isMet: worst.pause <= bound.longest.nanoseconds)
   }
 

@@ -156,7 +156,7 @@ extension World {
         let outcome = try? reading?.decide(reading: node.disk, into: &read).outcome,
         let lifecycle = live?.lifecycle(at: time, outcome: outcome), lifecycle.isOver
       else { continue }
-      questions.tracked[number]?.record.tentative.append(lifecycle.outcomeText)
+      questions.tracked[number]?.record.tentativeOutcomes.append(lifecycle.outcomeText)
     }
   }
 

@@ -79,7 +79,7 @@ extension DrillCommands {
   ) throws {
     guard let report else { return }
     let violations = verdict.statistics.filter(\.isFailure).map { "\($0.name): \($0.value)" }
-    let unmet = verdict.expectations.filter { !$0.isMet }.map { "\($0.text): \($0.found)" }
+    let unmet = verdict.expectations.filter { !$0.isMet }.map { "\($0.text): \($0.actual)" }
     report.publish(
       verdict.scenario, isPassed: verdict.outcome == .pass, failures: violations + unmet,
       metrics: try JSONValue.parse(verdict.json), console)

@@ -67,7 +67,7 @@ enum SampleRun {
         key: "note/<b>&\"7\"", policy: "last writer wins",
         detail: "node 4's write replaced node 1's"))
     verdict.expectations.append(
-      ControlVerdict.Expectation("one view within 5 s", found: "3.12 s", isMet: true))
+      ControlVerdict.Expectation("one view within 5 s", actual: "3.12 s", isMet: true))
     return verdict
   }
 

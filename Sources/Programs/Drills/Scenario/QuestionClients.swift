@@ -171,8 +171,8 @@ final class QuestionClients: Sendable {
         return false
       }
       questions.update {
-        if !$0[index].record.tentative.contains(outcome) {
-          $0[index].record.tentative.append(outcome)
+        if !$0[index].record.tentativeOutcomes.contains(outcome) {
+          $0[index].record.tentativeOutcomes.append(outcome)
         }
       }
       return false

@@ -56,13 +56,13 @@ struct ScenarioChecker {
     verdict.expectations.append(
       .init(
         "all nodes converge within \(text(limit.nanoseconds))",
-        found: verdict.healNanoseconds.map(text) ?? "never",
+        actual: verdict.healNanoseconds.map(text) ?? "never",
         isMet: verdict.healNanoseconds.map { $0 <= limit.nanoseconds } ?? false))
     let agreementDelay = monitor.agreedAt.map { $0 - min(healedAt, $0) }
     verdict.expectations.append(
       .init(
         "one leader, all nodes alive, no partition within \(text(limit.nanoseconds)) of healing",
-        found: agreementDelay.map(text) ?? "never", isMet: agreementDelay.map { $0 <= limit.nanoseconds } ?? false))
+        actual: agreementDelay.map(text) ?? "never", isMet: agreementDelay.map { $0 <= limit.nanoseconds } ?? false))
   }
 
   /// Waits until all nodes have the same lanes, rows, control plane state and view. Returns that
@@ -146,7 +146,7 @@ struct ScenarioChecker {
     verdict.expectations.append(
       .init(
         "answers acknowledged at quorum before the deadline count",
-        found: "\(report.timely - report.timelyRefused) of \(report.timely)",
+        actual: "\(report.timely - report.timelyRefused) of \(report.timely)",
         isMet: report.timelyRefused == 0))
   }
 
@@ -172,20 +172,20 @@ struct ScenarioChecker {
       verdict.expectations.append(
         .init(
           "no gap of \(text(limit.nanoseconds)) without a confirmed command",
-          found: longest.map(text) ?? "never exercised: none was acknowledged",
+          actual: longest.map(text) ?? "never exercised: none was acknowledged",
           isMet: longest.map { $0 <= limit.nanoseconds } ?? false))
     }
     if let limit = scenario.leadersMax {
       let count = monitor.leaderIntervals.count
       verdict.expectations.append(
-        .init("at most \(limit) leaders", found: "\(count)", isMet: count <= limit))
+        .init("at most \(limit) leaders", actual: "\(count)", isMet: count <= limit))
     }
     let (count, examples) = (
       log.unexpected.count, log.unexpected.prefix(10).joined(separator: "; ")
     )
     verdict.expectations.append(
       .init(
-        "no unexpected responses", found: count == 0 ? "none" : "\(count): \(examples)",
+        "no unexpected responses", actual: count == 0 ? "none" : "\(count): \(examples)",
         isMet: count == 0))
   }
 
@@ -195,13 +195,13 @@ struct ScenarioChecker {
     verdict.expectations.append(
       .init(
         "no node exits unexpectedly",
-        found: exits.isEmpty ? "as expected" : "failed on nodes \(exits)", isMet: exits.isEmpty))
+        actual: exits.isEmpty ? "as expected" : "failed on nodes \(exits)", isMet: exits.isEmpty))
     let findings = shutdown.findings
     let sample = findings.prefix(3).joined(separator: "; ")
     verdict.expectations.append(
       .init(
         "the stored data of \(shutdown.verifiedCount) nodes is valid",
-        found: findings.isEmpty ? "as expected" : "\(findings.count) findings: \(sample)",
+        actual: findings.isEmpty ? "as expected" : "\(findings.count) findings: \(sample)",
         isMet: findings.isEmpty && shutdown.verifiedCount == injector.ids.count))
   }
 

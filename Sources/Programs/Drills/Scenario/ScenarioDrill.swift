@@ -113,9 +113,9 @@ final class ScenarioDrill {
       scenario: scenario, injector: injector, monitor: monitor, context: context,
       questions: questions)
     var verdict = ControlVerdict(scenario: scenario.name, command: command, seed: seed)
-    verdict.skipped = ScenarioPlan.skipped(of: scenario)
+    verdict.skippedStatements = ScenarioPlan.skipped(of: scenario)
     for case (_, .fault(let fault)) in queue where fault != .heal {
-      verdict.skipped.append("\(fault.label): the duration was over")
+      verdict.skippedStatements.append("\(fault.label): the duration was over")
     }
     let log = try checker.evaluate(&verdict, of: clients, from: start, to: end, loadEnd: loadEnd)
     let timeline = checker.timeline(verdict, log, from: start, to: end)
