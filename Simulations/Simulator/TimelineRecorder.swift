@@ -13,32 +13,32 @@ struct TimelineRecorder {
   private let name: String
   private let nodeCount: Int
   private var intervals: [Interval] = []
-  /// Per node, the index of its open interval of being down; `leading` is analogous.
-  private var down: [Int?]
-  private var leading: [Int?]
+  /// Per node, the index of its open interval of being down; `leaderIntervals` is analogous.
+  private var downIntervals: [Int?]
+  private var leaderIntervals: [Int?]
   private var faults: [(label: String, at: UInt64)] = []
 
   init(_ name: String, nodeCount: Int) {
     self.name = name
     self.nodeCount = nodeCount
-    down = Array(repeating: nil, count: nodeCount)
-    leading = Array(repeating: nil, count: nodeCount)
+    downIntervals = Array(repeating: nil, count: nodeCount)
+    leaderIntervals = Array(repeating: nil, count: nodeCount)
   }
 
   mutating func recordStart(_ node: Int, at now: Instant) {
-    if let open = down[node] { close(open, at: now) }
-    down[node] = nil
+    if let open = downIntervals[node] { close(open, at: now) }
+    downIntervals[node] = nil
   }
 
   mutating func recordCrash(_ node: Int, at now: Instant) {
     recordRole(node, leads: nil, at: now)
-    down[node] = open(node, .down, at: now)
+    downIntervals[node] = open(node, .down, at: now)
   }
 
   mutating func recordRole(_ node: Int, leads term: UInt64?, at now: Instant) {
-    if let open = leading[node] { close(open, at: now) }
-    leading[node] = nil
-    if let term { leading[node] = open(node, .leader(term: term), at: now) }
+    if let open = leaderIntervals[node] { close(open, at: now) }
+    leaderIntervals[node] = nil
+    if let term { leaderIntervals[node] = open(node, .leader(term: term), at: now) }
   }
 
   mutating func record(_ fault: Fault, at now: Instant) {

@@ -53,7 +53,7 @@ extension SwarmEvent {
     case .awaitLevel(let write, _, _, _): 0x109 + write.value << 16
     case .durable(let sequence): 0x10a + sequence << 16
     case .headerLoaded(let header, _): header.digest.words.0
-    case .answersLoaded(let found): 0x111 + UInt64(found.count) << 16
+    case .answersLoaded(let loads): 0x111 + UInt64(loads.count) << 16
     case .snapshotRetained(let cut): 0x10f + UInt64(cut.count) << 16
     case .pruned(let heads): heads.reduce(0x110) { $0 &* 31 ^ $1.digest.words.0 }
     case .phases(let questions): 0x112 + UInt64(questions.inProgress.count) << 16
@@ -89,7 +89,7 @@ extension SwarmEvent {
       "waits as \(write.value) for \(position.number) at \(level.rawValue)"
     case .durable(let sequence): "is durable through step \(sequence)"
     case .headerLoaded(let header, _): "loaded header \(header.header.number)"
-    case .answersLoaded(let found): "has read answers at rest, asked for by \(found.count) names"
+    case .answersLoaded(let loads): "has read answers at rest, asked for by \(loads.count) names"
     case .snapshotRetained(let cut): "serves snapshots from a cut of \(cut.count) lanes on"
     case .pruned(let heads):
       "has let go of "

@@ -103,7 +103,7 @@ final class World {
   var verifier = SharedVerifier()
   var workload: Workload
   var records: RecordLoad
-  var late: LateLoad
+  var lateLoad: LateLoad
   var ledger: RunLedger
   var questions = QuestionTracker()
   /// Each node's bundle routes, when relays are used.
@@ -128,11 +128,11 @@ final class World {
   /// The frontier of the cluster that this one was restored from, if any.
   var origin: Frontier?
   /// Nodes that an operator has removed.
-  var removed: [Int] = []
+  var removedNodes: [Int] = []
   /// The propagation latency of writes, if it is measured.
   var propagation: PropagationStatistics?
   /// The visualization of the run, if requested.
-  var picture: TimelineRecorder?
+  var timelineRecorder: TimelineRecorder?
   // Buffers reused across iterations to keep their capacity.
   var effects = EffectsBox()
   var spareEffects = EffectsBox()
@@ -167,7 +167,7 @@ final class World {
     workload = Workload(scenario, seed: seed)
     commands = CommandClients(scenario, seed: seed)
     records = RecordLoad(seed: seed)
-    late = LateLoad(seed: seed)
+    lateLoad = LateLoad(seed: seed)
     subscribers = EventSubscribers(scenario, seed: seed)
     ledger = RunLedger()
     turnRandom = Xoshiro256(seed: seed, purpose: "turns")
@@ -182,7 +182,7 @@ final class World {
     isIdle = scenario.isOperated
     if options.measuresPropagation { propagation = PropagationStatistics() }
     if options.drawsTimeline {
-      picture = TimelineRecorder(scenario.name, nodeCount: scenario.nodeCount)
+      timelineRecorder = TimelineRecorder(scenario.name, nodeCount: scenario.nodeCount)
     }
     makeNodes()
     makeChains()
@@ -312,8 +312,8 @@ final class World {
     case .controlCommitEnd(let node, let incarnation): endControlCommit(node, incarnation)
     case .voteCommitEnd(let node, let incarnation): endVoteCommit(node, incarnation)
     case .executionEnd(let node, let incarnation): endExecution(node, incarnation)
-    case .withdrawal(let node, let incarnation, let swarmIndex):
-      truncateLane(node, incarnation, swarmIndex)
+    case .withdrawal(let node, let incarnation, let position):
+      truncateLane(node, incarnation, position)
     case .rejoining(let node, let incarnation): rejoinFromSnapshot(node, incarnation)
     case .leavingLane(let node, let incarnation): abandonLane(node, incarnation)
     case .restart(let node): startNode(node)
@@ -374,7 +374,7 @@ final class World {
       trace: trace,
       history: historyText, finalDelays: ledger.finalDelays.sorted())
     verdict.workload = workloadReport
-    verdict.timeline = picture?.html(of: self, verdict)
+    verdict.timeline = timelineRecorder?.html(of: self, verdict)
     verdict.propagation = propagation
     verdict.others = otherWorlds.map(\.verdict)
     return verdict

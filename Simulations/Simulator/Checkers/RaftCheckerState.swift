@@ -9,7 +9,7 @@ struct RaftCheckerState {
   /// The entries after `base`, as first applied by any node.
   var entries: [RaftEntry] = []
   /// An upper bound on the term in which each entry was committed.
-  var committedIn: [UInt64] = []
+  var commitTerms: [UInt64] = []
   /// The leader of each term, for election safety.
   var leaders: [UInt64: Int] = [:]
   /// The committed configurations, with the time at which each was first applied.
@@ -26,9 +26,9 @@ struct RaftCheckerState {
   /// The disks that were wiped.
   var lostDisks: [SimulatedControlDisk] = []
   /// Every entry appended to any log, by index; one per term.
-  var logged: [[LoggedEntry]] = []
+  var loggedEntries: [[LoggedEntry]] = []
 
-  /// Returns an entry's offset in `entries`, `committedIn` and `logged`.
+  /// Returns an entry's offset in `entries`, `commitTerms` and `loggedEntries`.
   func offset(of entry: RaftEntry) -> Int { Int(entry.index - base - 1) }
 
   /// A lease from one renewal to the next.

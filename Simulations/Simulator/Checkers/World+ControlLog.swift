@@ -18,8 +18,8 @@ extension World {
     control.leaders[term] = index
     checkVote(of: nodes[index].memberID, for: nodes[index].memberID, inTerm: term, by: index)
     // A paused node that resumes as leader of a stale term need not have later entries.
-    let lastEarlier = control.committedIn.lastIndex { $0 < term }
-    let committed = control.base + UInt64(lastEarlier.map { $0 + 1 } ?? 0)
+    let lastOffset = control.commitTerms.lastIndex { $0 < term }
+    let committed = control.base + UInt64(lastOffset.map { $0 + 1 } ?? 0)
     let log = nodes[index].withMachine {
       let first = max($0.control.raft.firstIndex, 1)
       return (
@@ -57,7 +57,7 @@ extension World {
       return
     }
     control.entries.append(entry)
-    control.committedIn.append(
+    control.commitTerms.append(
       nodes[index].withMachine { $0.control.raft.term } ?? entry.term)
     if entry.kind == .configuration {
       recordConfiguration(entry, at: index)
@@ -102,12 +102,12 @@ extension World {
       // Compacted entries cannot be compared.
       guard let previousTerm = previous else { continue }
       let offset = control.offset(of: entry)
-      while control.logged.count <= offset { control.logged.append([]) }
-      guard let known = control.logged[offset].first(where: { $0.entry.term == entry.term }) else {
-        control.logged[offset].append(.init(entry: entry, previousTerm: previousTerm))
+      while control.loggedEntries.count <= offset { control.loggedEntries.append([]) }
+      guard let existing = control.loggedEntries[offset].first(where: { $0.entry.term == entry.term }) else {
+        control.loggedEntries[offset].append(.init(entry: entry, previousTerm: previousTerm))
         continue
       }
-      if known.entry != entry || known.previousTerm != previousTerm {
+      if existing.entry != entry || existing.previousTerm != previousTerm {
         report(
           .logMatching, index,
           "appends a conflicting entry \(entry.index) of term \(entry.term), or after one")
@@ -168,8 +168,8 @@ extension World {
       report(
         .leaderStability, nil, "\(control.leaders.count) terms had a leader; the limit is \(limit)")
     }
-    let open = now.since(control.lastConfirmed ?? .origin)
-    let longest = max(control.longestGap, open)
+    let currentGap = now.since(control.lastConfirmed ?? .origin)
+    let longest = max(control.longestGap, currentGap)
     control.statistics.longestGap = longest
     if let bound = scenario.orderedGap, longest > bound {
       report(

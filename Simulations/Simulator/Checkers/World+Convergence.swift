@@ -13,14 +13,14 @@ extension World {
     }
     let difference = placement.map { $0.findBlocker() } ?? findDifference()
     let unreadable = difference == nil ? findUnreadable() : nil
-    guard let found = difference ?? unreadable?.found else {
+    guard let failure = difference ?? unreadable?.found else {
       convergedAt = now
       addToTrace { "all nodes hold the same" }
       return
     }
     let limit = Instant.origin + scenario.duration + scenario.convergence
     if now >= limit {
-      report(unreadable?.checker ?? .convergence, found.node, found.text)
+      report(unreadable?.checker ?? .convergence, failure.node, failure.text)
     } else {
       queue.add(.convergenceCheck, at: min(limit, now + .milliseconds(10)))
     }

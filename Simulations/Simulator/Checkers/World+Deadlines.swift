@@ -11,32 +11,32 @@ internal import SwarmState
 /// `deadlines-hold`: timely answers count, and questions settle.
 extension World {
   /// The time after a fault in which connections and timeouts recover.
-  private static let recovery = TimeSpan.seconds(3)
+  private static let recoveryTime = TimeSpan.seconds(3)
 
   /// The questions that the ledger has and whose deadline has passed.
   var questionRecords: [QuestionRecord] {
-    questions.tracked.entries.filter { $0.value.record.settlement != nil || isOverdue($0.key) }.map(
+    questions.entries.entries.filter { $0.value.record.settlement != nil || isOverdue($0.key) }.map(
       \.value.record)
   }
 
   /// The time after its deadline by which a question settles unless finality stalls. A clock that
   /// is ahead slews back at 10%, and a settlement takes a few blocks.
-  func settlementBound(of planned: PlannedQuestion) -> TimeSpan {
+  func settlementBound(of plan: PlannedQuestion) -> TimeSpan {
     let delay =
       (scenario.network.distances.map(\.delay) + [scenario.network.delay.longest]).max() ?? .zero
     let step = delay.nanoseconds + scenario.diskLatency.longest.nanoseconds
     return TimeSpan(
-      nanoseconds: planned.window.nanoseconds / 9 + max(1_500_000_000, 500_000_000 + 40 * step))
+      nanoseconds: plan.window.nanoseconds / 9 + max(1_500_000_000, 500_000_000 + 40 * step))
   }
 
   /// Records that an answer was acknowledged at `quorum`, and whether the guarantees cover it.
   func recordQuorum(of operation: OperationID, answer: Int, to number: Int, at index: Int) {
-    guard let deadline = questions.tracked[number]?.deadlineMilliseconds,
+    guard let deadline = questions.entries[number]?.deadlineMilliseconds,
       time(at: index) ?? .max <= deadline,
       nodes[index].disk.retained(operation.bundle)?.header.lastTime.milliseconds ?? 0 <= deadline,
       let validators = nodes[index].withSwarm({ $0.finality?.engine.validators }) ?? nil
     else { return }
-    questions.tracked[number]?.record.answers[answer].isTimely = true
+    questions.entries[number]?.record.answers[answer].isTimely = true
     let witnesses = nodes.count {
       validators.index(of: $0.id) != nil && $0.disk.retained(operation.bundle) != nil
         && time(at: $0.index) ?? 0 <= deadline + 250
@@ -45,26 +45,26 @@ extension World {
       nodes[index].chain?.ledger.activeVersions.current ?? 0 >= Tick.protocolVersion
     guard witnesses > validators.faultsTolerated, hasWatermark || options.mutant == .ignoreWatermark
     else { return }
-    questions.tracked[number]?.guaranteed.append((answer, index, nodes[index].incarnation))
+    questions.entries[number]?.guaranteed.append((answer, index, nodes[index].incarnation))
   }
 
-  /// Records and checks the questions that a node is the first to have settled.
+  /// Records and checks the questions that this node settled before any other node.
   func recordSettlements(at index: Int) {
     guard !questions.unsettled.isEmpty, let chain = nodes[index].chain else { return }
     for number in questions.unsettled {
       let question = QuestionTracker.id(number)
       guard let lifecycle = chain.ledger.question(question), lifecycle.isOver,
-        var tracked = questions.tracked[number]
+        var tracked = questions.entries[number]
       else { continue }
       questions.unsettled.removeAll { $0 == number }
       tracked.record.settlement = (lifecycle.outcomeText, now.nanoseconds)
-      let accepted = tracked.record.answers.indices.filter {
+      let acceptedAnswers = tracked.record.answers.indices.filter {
         chain.row(
           of: LiveTables.answerSchema,
           key: [.bytes(question.bytes), .bytes(QuestionTracker.agent($0).bytes)]) != nil
       }
       if byzantine.isEmpty,
-        let lost = tracked.guaranteed.first(where: { !accepted.contains($0.answer) })
+        let lost = tracked.guaranteed.first(where: { !acceptedAnswers.contains($0.answer) })
       {
         report(
           .deadlinesHold, index,
@@ -82,28 +82,28 @@ extension World {
           "\(counted) answers to question \(number + 1) count, but \(required.count) were timely")
       }
       for answer
-        in (accepted.filter(required.contains) + accepted.filter { !required.contains($0) })
+        in (acceptedAnswers.filter(required.contains) + acceptedAnswers.filter { !required.contains($0) })
         .prefix(counted)
       {
         tracked.record.answers[answer].isCounted = true
       }
-      questions.tracked[number] = tracked
+      questions.entries[number] = tracked
     }
   }
 
   /// Checks that a question has settled consistently with its answers, unless finality had a reason
   /// to be slow. A hidden answer of a dead node may take the whole reveal window.
-  func checkSettledOnTime(_ number: Int, _ planned: PlannedQuestion) {
-    guard let record = questions.tracked[number]?.record, !hidesAnswers,
-      questions.lastStall.map({ $0 + Self.recovery < .origin + planned.at }) ?? true
+  func checkSettledOnTime(_ number: Int, _ plan: PlannedQuestion) {
+    guard let record = questions.entries[number]?.record, !hidesAnswers,
+      questions.lastStall.map({ $0 + Self.recoveryTime < .origin + plan.at }) ?? true
     else { return }
     guard let outcome = record.settlement?.outcome else {
       guard isOverdue(number), latestLedger?.question(QuestionTracker.id(number))?.phase == .open
       else { return }
       return report(.deadlinesHold, nil, "question \(number + 1) is open after its deadline")
     }
-    let agree = planned.answers.allSatisfy { $0.value == planned.answers[0].value }
-    if record.answers.allSatisfy(\.isTimely), agree == (outcome == QuestionRecord.noWinner) {
+    let isUnanimous = plan.answers.allSatisfy { $0.value == plan.answers[0].value }
+    if record.answers.allSatisfy(\.isTimely), isUnanimous == (outcome == QuestionRecord.noWinner) {
       report(
         .deadlinesHold, nil, "question \(number + 1) ended with \(outcome) despite its answers")
     }
@@ -116,11 +116,11 @@ extension World {
     let validators = nodes.lazy.compactMap {
       $0.withSwarm { $0.finality?.engine.validators } ?? nil
     }.first
-    let voting = nodes.count { node in
-      validators?.index(of: node.id) != nil && !removed.contains(node.index)
+    let voterCount = nodes.count { node in
+      validators?.index(of: node.id) != nil && !removedNodes.contains(node.index)
         && node.withSwarm { $0.finality?.engine.isRecovering } == false
     }
-    if voting < validators?.quorum ?? 1 || network.isDisturbed(at: now) || !byzantine.isEmpty
+    if voterCount < validators?.quorum ?? 1 || network.isDisturbed(at: now) || !byzantine.isEmpty
       || scenario.network.lossMillionths > 20_000
       || nodes.contains(where: { max($0.pausedUntil, $0.slowUntil) > now })
     {
@@ -139,7 +139,7 @@ extension World {
   /// A crash can lose a question before it is acknowledged, and clock skew can put its deadline far
   /// in the future.
   private func isOverdue(_ number: Int) -> Bool {
-    let deadline = questions.tracked[number]?.deadlineMilliseconds ?? .max
+    let deadline = questions.entries[number]?.deadlineMilliseconds ?? .max
     return latestLedger?.question(QuestionTracker.id(number)) != nil
       && nodes.indices.allSatisfy { time(at: $0) ?? .max > deadline }
   }

@@ -20,11 +20,11 @@ extension World {
       return
     }
     for (operation, bytes) in zip(operations, record.operations) {
-      let stored = nodes[index].disk.bundle(operation.bundle)
-      let written = stored?.operations.dropFirst(operation.index).first
+      let storedBundle = nodes[index].disk.bundle(operation.bundle)
+      let storedBytes = storedBundle?.operations.dropFirst(operation.index).first
       ledger.acknowledged.append(
-        RunLedger.Acknowledged(operation: operation, bytes: written ?? bytes, level: level))
-      guard let bundle = stored, written.map(HiddenAnswers.withoutEscrow) == bytes
+        RunLedger.AcknowledgedOperation(operation: operation, bytes: storedBytes ?? bytes, level: level))
+      guard let bundle = storedBundle, storedBytes.map(HiddenAnswers.withoutEscrow) == bytes
       else {
         report(
           .acknowledgedIsDurable, index,
@@ -34,8 +34,8 @@ extension World {
       if level == .final { checkFinal(operation, at: index) }
       guard level != .local else { continue }
       // A disk that was wiped in the meantime still counts: the home node could not know.
-      let lost = ledger.lostDisks.filter { $0.at >= record.submittedAt }.map { ($0.node, $0.disk) }
-      let replicas = (nodes.map { ($0.id, $0.disk) } + lost).filter {
+      let lostDisks = ledger.lostDisks.filter { $0.at >= record.submittedAt }.map { ($0.node, $0.disk) }
+      let replicas = (nodes.map { ($0.id, $0.disk) } + lostDisks).filter {
         $0.1.bundle(operation.bundle)?.digest == bundle.digest
       }
       let isDurable =
@@ -71,25 +71,25 @@ extension World {
   }
 
   private func isQuorum(
-    _ replicas: [NodeID], seenAs seen: RaftConfiguration, since start: Instant
+    _ replicas: [NodeID], seenAs view: RaftConfiguration, since start: Instant
   ) -> Bool {
-    guard isQuorum(replicas, in: seen) else { return false }
+    guard isQuorum(replicas, in: view) else { return false }
     guard scenario.protocolVersion >= 2 else { return true }
-    let known = (main ?? self).control.configurations
+    let configurations = (main ?? self).control.configurations
     // Once a joint configuration is committed, every later leader transitions to its new voters.
-    if known.last?.configuration.voters == seen.voters { return true }
-    let first = known.lastIndex { $0.since <= start } ?? 0
-    return known[first...].contains { isQuorum(replicas, in: $0.configuration) }
+    if configurations.last?.configuration.voters == view.voters { return true }
+    let first = configurations.lastIndex { $0.since <= start } ?? 0
+    return configurations[first...].contains { isQuorum(replicas, in: $0.configuration) }
   }
 
   /// Returns whether the replicas are a majority of the voters; of both sets in a joint
   /// configuration.
   private func isQuorum(_ replicas: [NodeID], in configuration: RaftConfiguration) -> Bool {
     [configuration.voters, configuration.outgoing].allSatisfy { voters in
-      let present = voters.count { voter in
+      let replicaCount = voters.count { voter in
         configuration.member(voter).map { replicas.contains($0.node) } ?? false
       }
-      return voters.isEmpty || present > voters.count / 2
+      return voters.isEmpty || replicaCount > voters.count / 2
     }
   }
 

@@ -13,7 +13,7 @@ extension World {
   /// An edge that votes, although all voters have been running for a while.
   func findVotingEdge() -> (node: Int?, text: String)? {
     let voting = nodes.first { node in
-      !removed.contains(node.index) && node.isEdge && !lacksControlLog(node)
+      !removedNodes.contains(node.index) && node.isEdge && !lacksControlLog(node)
         && node.withMachine { machine in
           machine.control.desiredRole(of: node.id) == .edge
             && machine.control.raft.configuration.isVoter(node.memberID)

@@ -10,22 +10,22 @@ internal import SwarmState
 extension World {
   /// Checks a batch before it is written to the node's disk.
   func checkApplied(_ batch: StorageBatch, at index: Int) {
-    var frozen = nodes[index].view.frozen
-    for proof in batch.proofs { frozen.insert(proof.lane) }
+    var frozenLanes = nodes[index].view.frozen
+    for proof in batch.proofs { frozenLanes.insert(proof.lane) }
     for bundle in batch.bundles {
       let position = LanePosition(lane: bundle.header.lane, number: bundle.header.number)
       if bundle.header.node == nodes[index].id {
-        ledger.signed.insert(bundle.digest)
+        ledger.signedDigests.insert(bundle.digest)
         preverify(for: bundle, of: nodes[index])
         checkHidden(bundle, at: index)
       } else {
-        if !ledger.signed.contains(bundle.digest) {
+        if !ledger.signedDigests.contains(bundle.digest) {
           report(.authorship, index, "\(describe(position)) was never signed by that node")
         }
         checkNoFork(position, bundle.digest, at: index)
       }
       ledger.count(position)
-      checkCausality(bundle, frozen, at: index)
+      checkCausality(bundle, frozenLanes, at: index)
       nodes[index].view.apply(bundle)
     }
   }
@@ -39,16 +39,16 @@ extension World {
   }
 
   private func checkNoFork(_ position: LanePosition, _ digest: Digest, at index: Int) {
-    let known = ledger.digests[position, default: digest]
-    ledger.digests[position] = known
-    guard known != digest, let author = ledger.authors[position.lane], byzantine[author] == nil
+    let firstDigest = ledger.digests[position, default: digest]
+    ledger.digests[position] = firstDigest
+    guard firstDigest != digest, let author = ledger.authors[position.lane], byzantine[author] == nil
     else {
       return
     }
     report(.lanesDoNotFork, index, "\(describe(position)) differs from what another node holds")
   }
 
-  private func checkCausality(_ bundle: SignedBundle, _ frozen: Set<LaneID>, at index: Int) {
+  private func checkCausality(_ bundle: SignedBundle, _ frozenLanes: Set<LaneID>, at index: Int) {
     let header = bundle.header
     let view = nodes[index].view
     let lane = view.lanes[header.lane] ?? AppliedView.Lane()
@@ -67,7 +67,7 @@ extension World {
     {
       report(.causalOrder, index, "\(name) does not follow bundle \(lane.number)")
     }
-    for cause in header.context where !frozen.contains(cause.lane) {
+    for cause in header.context where !frozenLanes.contains(cause.lane) {
       guard let other = view.lanes[cause.lane], other.number >= cause.number else {
         report(.causalOrder, index, "\(name) is applied before its cause \(describe(cause))")
         return
@@ -121,14 +121,14 @@ extension World {
     hash.update(Digest(words: UInt64(node.withSwarm { $0.tables.tombstoneCount } ?? 0), 0, 0, 0))
     let key = hash.finalize()
     audit.mix(roots.rows)
-    guard let known = ledger.roots[key] else {
+    guard let expectedRoots = ledger.roots[key] else {
       ledger.roots[key] = roots
       return
     }
-    if known != roots {
+    if expectedRoots != roots {
       report(
         .equalFrontiersAreEqual, index,
-        known.lanes == roots.lanes
+        expectedRoots.lanes == roots.lanes
           ? "the rows differ from those of a node with the same frontier"
           : "the lanes root differs from that of a node with the same frontier")
     }
@@ -157,10 +157,10 @@ extension World {
     case .proof, .withVoters, .lazy: return
     }
     guard byzantine[index] == nil else { return }
-    let own = ownLane(of: index)
+    let localLane = ownLane(of: index)
     for entry in progress {
       let durable = nodes[index].disk.durable(entry.lane)
-      let reported = entry.lane == own ? entry.applied : entry.synced
+      let reported = entry.lane == localLane ? entry.applied : entry.synced
       if reported > durable {
         report(
           .publishedIsDurable, index,

@@ -13,19 +13,19 @@ extension World {
   func findOutcomeMismatch() -> (node: Int?, text: String)? {
     for node in nodes {
       guard let chain = node.chain, node.isAlive else { continue }
-      if let broken = chain.ledger.brokenInvariant { return (node.index, broken) }
+      if let violation = chain.ledger.brokenInvariant { return (node.index, violation) }
       for row in chain.rows(of: Ledger.questionStateSchema) {
         guard case .bytes(let name) = row.values[0], let question = QuestionID(name),
-          let final = try? Ledger.lifecycle(row), final.isOver
+          let finalState = try? Ledger.lifecycle(row), finalState.isOver
         else { continue }
-        let read = readByDefault(question, at: node, chain, isResolved: final.phase == .verified)
+        let read = readByDefault(question, at: node, chain, isResolved: finalState.phase == .verified)
         guard
-          read?.phase != final.phase || final.phase == .consensus && read?.winner != final.winner
+          read?.phase != finalState.phase || finalState.phase == .consensus && read?.winner != finalState.winner
         else { continue }
         return (
           node.index,
           "question \(question) is \(read.map { "\($0.phase)" } ?? "unknown") on a default read and"
-            + " \(final.phase) on a final one, or has two winners"
+            + " \(finalState.phase) on a final one, or has two winners"
         )
       }
     }
@@ -69,11 +69,11 @@ extension World {
   func findLifecycleMismatch() -> (node: Int?, text: String)? {
     for node in nodes {
       guard let ledger = node.chain?.ledger, let time = time(at: node.index) else { continue }
-      for (number, _) in questions.tracked.entries {
+      for (number, _) in questions.entries.entries {
         let question = QuestionTracker.id(number)
         var read: [CountedAnswers] = []
         // Unreadable answers are reported separately, when an operation needs them.
-        guard let final = ledger.question(question), final.round == 0,
+        guard let finalState = ledger.question(question), finalState.round == 0,
           let executed = ledger.tables.question(question),
           let (live, reading) = node.withSwarm({
             ($0.tables.question(question), $0.tables.outcomeInput(of: question))
@@ -81,11 +81,11 @@ extension World {
           live.answersCounted == executed.answersCounted
         else { continue }
         let lifecycle = live.lifecycle(at: time, outcome: outcome)
-        if lifecycle.phase != final.phase || lifecycle.winner != final.winner {
+        if lifecycle.phase != finalState.phase || lifecycle.winner != finalState.winner {
           return (
             node.index,
             "question \(question.low) is \(lifecycle.phase) in the live tables, and "
-              + "\(final.phase) in"
+              + "\(finalState.phase) in"
               + " the final state"
           )
         }

@@ -68,7 +68,7 @@ extension World {
   func findOutdatedVersion() -> (node: Int?, text: String)? {
     guard scenario.epochLength != nil else { return nil }
     let common = members.map(\.supportedVersion).min() ?? ProtocolVersion.latest
-    for node in members where !removed.contains(node.index) {
+    for node in members where !removedNodes.contains(node.index) {
       let version = node.withSwarm { $0.protocolVersion } ?? 0
       if version < common { return (node.index, "it still uses protocol version \(version)") }
     }

@@ -36,8 +36,8 @@ extension World {
     of member: RaftID, for candidate: RaftID, inTerm term: UInt64, by index: Int
   ) {
     let ballot = Ballot(member: member, term: term)
-    let earlier = control.ballots[ballot] ?? candidate
-    if earlier != candidate {
+    let previousVote = control.ballots[ballot] ?? candidate
+    if previousVote != candidate {
       report(.oneVotePerTerm, index, "votes in term \(term) again, for a different candidate")
     }
     control.ballots[ballot] = candidate

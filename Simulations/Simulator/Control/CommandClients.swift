@@ -16,7 +16,7 @@ struct CommandClients {
   struct Client {
     let role: Role
     /// The request in flight.
-    var pending: Pending?
+    var pending: PendingRequest?
     /// The node that last responded.
     var preferredNode: Int?
     /// The last version that it has seen of each key.
@@ -26,11 +26,11 @@ struct CommandClients {
     /// The lock that it believes it holds, and the fencing token.
     var hold: (key: Int, token: UInt64)?
     /// The revision through which a watcher has seen all changes.
-    var watched: UInt64 = 0
+    var watchRevision: UInt64 = 0
   }
 
   /// A request that awaits its response.
-  struct Pending {
+  struct PendingRequest {
     let request: ControlRequestID
     let node: Int
     let incarnation: UInt64
@@ -57,7 +57,7 @@ struct CommandClients {
   var clients: [Client] = []
   var history = History()
   /// Requests that timed out at the client, to which their nodes must still respond.
-  var abandoned = SortedMap<ControlRequestID, Pending>()
+  var abandonedRequests = SortedMap<ControlRequestID, PendingRequest>()
   var random: Xoshiro256
   private var nextRequest: UInt64 = 1
   private var nextValue: UInt64 = 1
@@ -103,7 +103,7 @@ struct CommandClients {
         action: lockerAction(client), key: key, timeout: timeout, choice: random.next())
     case .watcher:
       return Step(
-        action: .watch(after: clients[client].watched), key: 0, timeout: timeout,
+        action: .watch(after: clients[client].watchRevision), key: 0, timeout: timeout,
         choice: random.next())
     }
   }

@@ -66,11 +66,11 @@ struct SimulatedControlDisk {
 
   /// Drops a random suffix of the unsynced data. Returns true if a write was torn.
   mutating func crash(_ random: inout Xoshiro256) -> Bool {
-    let kept = random.next(below: inFlight.count + 1)
-    for write in inFlight.prefix(kept) { store(write, parts: .max, entries: .max) }
+    let survivorCount = random.next(below: inFlight.count + 1)
+    for write in inFlight.prefix(survivorCount) { store(write, parts: .max, entries: .max) }
     var isTorn = false
-    if kept < inFlight.count {
-      let write = inFlight[kept]
+    if survivorCount < inFlight.count {
+      let write = inFlight[survivorCount]
       let parts = random.next(below: 4)
       let entries = random.next(below: write.entries.count + 1)
       isTorn = parts > 0

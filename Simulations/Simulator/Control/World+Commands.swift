@@ -22,17 +22,17 @@ extension World {
     guard !isHealing, commands.clients[client].pending == nil else { return }
     guard !isIdle else { return queue.add(.command(client), at: now + commands.thinkTime()) }
     let step = commands.next(client)
-    let alive = nodes.indices.filter {
-      nodes[$0].isAlive && !lacksControlLog(nodes[$0]) && !removed.contains($0)
+    let liveNodes = nodes.indices.filter {
+      nodes[$0].isAlive && !lacksControlLog(nodes[$0]) && !removedNodes.contains($0)
     }
-    guard !alive.isEmpty else {
+    guard !liveNodes.isEmpty else {
       queue.add(.command(client), at: now + .milliseconds(50))
       return
     }
-    let preferred = commands.clients[client].preferredNode
+    let preferredNode = commands.clients[client].preferredNode
     let isSticky = step.choice >> 32 % 4 > 0
-    let picked = alive[Int(step.choice % UInt64(alive.count))]
-    let node = isSticky ? alive.first { $0 == preferred } ?? picked : picked
+    let randomNode = liveNodes[Int(step.choice % UInt64(liveNodes.count))]
+    let node = isSticky ? liveNodes.first { $0 == preferredNode } ?? randomNode : randomNode
     if case .watch(let after) = step.action {
       watch(client, after: after, at: node)
       queue.add(.command(client), at: now + commands.thinkTime())
@@ -60,7 +60,7 @@ extension World {
     {
       event = .read(request, query, .local, deadline: deadline)
     }
-    commands.clients[client].pending = CommandClients.Pending(
+    commands.clients[client].pending = CommandClients.PendingRequest(
       request: request, node: node, incarnation: nodes[node].incarnation, key: step.key,
       handle: handle,
       deadline: deadline, calledAt: now)
@@ -84,9 +84,9 @@ extension World {
   /// Handles a node's response to a request.
   func receive(_ reply: ControlReply, of request: ControlRequestID, at index: Int) {
     audit.mix(0xe5, request.value, UInt64(index))
-    if let submitted = adminRequests.removeValue(forKey: request) { return submitted.done(reply) }
-    if let pending = commands.abandoned[request] {
-      commands.abandoned[request] = nil
+    if let adminRequest = adminRequests.removeValue(forKey: request) { return adminRequest.done(reply) }
+    if let pending = commands.abandonedRequests[request] {
+      commands.abandonedRequests[request] = nil
       checkResponse(to: pending, from: index)
       return
     }
@@ -101,7 +101,7 @@ extension World {
     finish(pending, of: client, World.result(of: reply))
   }
 
-  private func checkResponse(to pending: CommandClients.Pending, from index: Int) {
+  private func checkResponse(to pending: CommandClients.PendingRequest, from index: Int) {
     if pending.node != index || pending.incarnation != nodes[index].incarnation {
       report(
         .exactlyOneResponse, index, "request \(pending.request.value) belongs to another node")
@@ -112,7 +112,7 @@ extension World {
     }
   }
 
-  private func finish(_ pending: CommandClients.Pending, of client: Int, _ result: HistoryResult) {
+  private func finish(_ pending: CommandClients.PendingRequest, of client: Int, _ result: HistoryResult) {
     let succeeded = result != .unknown && result != .refused
     commands.clients[client].preferredNode = succeeded ? pending.node : nil
     updateClient(result, client, pending.key)
@@ -127,7 +127,7 @@ extension World {
   /// Times a request out at the client. The node must still respond.
   func abandonCommand(_ client: Int, _ request: ControlRequestID) {
     guard let pending = commands.clients[client].pending, pending.request == request else { return }
-    commands.abandoned[request] = pending
+    commands.abandonedRequests[request] = pending
     finish(pending, of: client, .unknown)
   }
 
@@ -183,8 +183,8 @@ extension World {
   /// Ends a crashed node's pending requests with an unknown result. Their clients fail over.
   func abortCommands(at index: Int) {
     adminRequests = adminRequests.filter { $0.value.node != index }
-    for entry in commands.abandoned.entries where entry.value.node == index {
-      commands.abandoned[entry.key] = nil
+    for entry in commands.abandonedRequests.entries where entry.value.node == index {
+      commands.abandonedRequests[entry.key] = nil
     }
     for client in commands.clients.indices {
       guard let pending = commands.clients[client].pending, pending.node == index else { continue }

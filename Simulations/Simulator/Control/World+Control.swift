@@ -8,8 +8,8 @@ internal import Records
 /// The simulator's control plane driver, the counterpart of `NodeHost+Control`.
 extension World {
   func performControlEffects(_ batch: EffectsBox, of index: Int) {
-    if let isOff = batch.value.isClockSkewed {
-      addToTrace { "node \(index + 1) finds its clock \(isOff ? "off" : "right")" }
+    if let isSkewed = batch.value.isClockSkewed {
+      addToTrace { "node \(index + 1) finds its clock \(isSkewed ? "off" : "right")" }
     }
     if let write = batch.value.control.write { persist(write, of: index) }
     for entry in batch.value.control.applied { checkApplied(entry, at: index) }
@@ -118,7 +118,7 @@ extension World {
     switch notice {
     case .role(let role, let term):
       if role == .leader { recordLeader(index, term) }
-      picture?.recordRole(index, leads: role == .leader ? term : nil, at: now)
+      timelineRecorder?.recordRole(index, leads: role == .leader ? term : nil, at: now)
     case .snapshotInstalled: probes[.snapshotInstalled] += 1
     case .leaderForgotten: probes[.leaderForgotten] += 1
     case .quorumLost: probes[.quorumLost] += 1

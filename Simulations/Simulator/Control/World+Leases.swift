@@ -8,7 +8,7 @@ internal import Wire
 /// Leases and watches, as their clients see them.
 extension World {
   /// Updates a client's lease, which the history does not track.
-  func trackLease(_ reply: ControlReply, _ pending: CommandClients.Pending, _ client: Int) {
+  func trackLease(_ reply: ControlReply, _ pending: CommandClients.PendingRequest, _ client: Int) {
     guard commands.clients[client].role == .locker, case .result(let result) = reply else {
       return
     }
@@ -63,7 +63,7 @@ extension World {
       })
     else { return }
     switch response {
-    case .compacted: commands.clients[client].watched = max(after, revision)
+    case .compacted: commands.clients[client].watchRevision = max(after, revision)
     case .events(let events, let through):
       let record = HistoryRecord(
         client: UInt64(client), key: commands.prefix, operation: .watch(after: after),
@@ -71,7 +71,7 @@ extension World {
         call: now.nanoseconds, returned: now.nanoseconds)
       guard commands.history.append(record) else { return }
       ledger.commandNodes.append(nil)
-      commands.clients[client].watched = through
+      commands.clients[client].watchRevision = through
       if !events.isEmpty { probes[.changesWatched] += 1 }
     }
   }

@@ -19,11 +19,11 @@ struct SimulatedDisk {
     var bundles: [SignedBundle] = []
   }
 
-  /// The rows of one step, which may still be lost.
+  /// The rows of one step (storage batch), which a crash may still lose.
   private struct RowStep {
     let rows: [Row]
     let heads: [LanePosition]
-    let rowSet: [UInt8]
+    let rowsHash: [UInt8]
   }
 
   private struct RowKey: Hashable {
@@ -46,11 +46,11 @@ struct SimulatedDisk {
   private(set) var proofs: [EquivocationProof] = []
   /// Operations that the node has not published.
   private(set) var withheld: [WithheldOperation] = []
-  /// By table.
+  /// The merged rows, by table number.
   private var rows: [UInt16: [Row]] = [:]
   private var rowIndices: [RowKey: Int] = [:]
   private var applied = Frontier()
-  private var rowSet: [UInt8] = []
+  private var rowsHash: [UInt8] = []
   /// Steps not yet merged into `rows`, oldest first. The first `flushedCount` are durable.
   private var steps: [RowStep] = []
   private var flushedCount = 0
@@ -104,10 +104,10 @@ struct SimulatedDisk {
     return lane.bundles[Int(position.number - 1)]
   }
 
-  /// Returns the bundles after `seen` in storage order; `nil` if some of them are pruned.
-  func bundles(after seen: SwarmPosition, countMax: Int) -> [SignedBundle]? {
-    if bases.entries.contains(where: { $0.value.number > seen[$0.key] }) { return nil }
-    return order.lazy.filter { $0.number > seen[$0.lane] }.prefix(countMax).compactMap(bundle)
+  /// Returns the bundles after `cursor` in storage order; `nil` if some of them are pruned.
+  func bundles(after cursor: SwarmPosition, countMax: Int) -> [SignedBundle]? {
+    if bases.entries.contains(where: { $0.value.number > cursor[$0.key] }) { return nil }
+    return order.lazy.filter { $0.number > cursor[$0.lane] }.prefix(countMax).compactMap(bundle)
   }
 
   /// Returns the encoded bundles of a range: as many as fit, but at least one.
@@ -169,11 +169,11 @@ struct SimulatedDisk {
     addRows(
       batch.rows,
       heads: batch.heads.map { LanePosition(lane: $0.lane, number: $0.number) },
-      rowSet: batch.rowsHash)
+      rowsHash: batch.rowsHash)
   }
 
-  private mutating func addRows(_ rows: [Row], heads: [LanePosition], rowSet: [UInt8]) {
-    steps.append(RowStep(rows: rows, heads: heads, rowSet: rowSet))
+  private mutating func addRows(_ rows: [Row], heads: [LanePosition], rowsHash: [UInt8]) {
+    steps.append(RowStep(rows: rows, heads: heads, rowsHash: rowsHash))
     if steps.count - flushedCount > SimulatedDisk.unflushedStepsMax { flushedCount += 1 }
     if flushedCount > SimulatedDisk.flushedStepsMax { compactRows() }
   }
@@ -183,7 +183,7 @@ struct SimulatedDisk {
     for step in steps.prefix(flushedCount) {
       for row in step.rows { put(row) }
       for head in step.heads { applied.advance(head.lane, to: head.number) }
-      if !step.rowSet.isEmpty { rowSet = step.rowSet }
+      if !step.rowsHash.isEmpty { rowsHash = step.rowsHash }
     }
     steps.removeFirst(flushedCount)
     flushedCount = 0
@@ -251,13 +251,13 @@ extension SimulatedDisk {
   mutating func truncate(after position: LanePosition) {
     precondition(queued.isEmpty && inFlight.isEmpty, "a withdrawal from a disk in use")
     guard let lane = lanes[position.lane], position.number < durable(position.lane) else { return }
-    let kept = lane.bundles.prefix(Int(position.number))
-    lanes[position.lane] = SimulatedDisk.lane(of: kept)
+    let survivors = lane.bundles.prefix(Int(position.number))
+    lanes[position.lane] = SimulatedDisk.lane(of: survivors)
     order.removeAll { $0.lane == position.lane && $0.number > position.number }
     rows = [:]
     rowIndices = [:]
     applied = Frontier()
-    rowSet = []
+    rowsHash = []
     steps = []
     flushedCount = 0
   }
@@ -283,13 +283,13 @@ extension SimulatedDisk {
   /// Creates the disk of a node that joins from a snapshot, with lanes and rows at the snapshot's
   /// cut. `archive` supplies the earlier bundles for the checkers.
   init(joiningAt snapshot: SimulatedChain, _ archive: SimulatedDisk) throws(RestoreError) {
-    var restoring = StateRestorer(chain: snapshot.chain, withLiveTables: true)
+    var restorer = StateRestorer(chain: snapshot.chain, withLiveTables: true)
     for row in snapshot.rows {
-      try restoring.add(row)
+      try restorer.add(row)
       if Ledger.isLive(row.table) { put(row) }
     }
     var changes: [Row] = []
-    rowSet = try restoring.finish(into: &changes).tables.rowsHash.bytes
+    rowsHash = try restorer.finish(into: &changes).tables.rowsHash.bytes
     for row in changes { put(row) }
     let cut = snapshot.cut
     applied = cut
@@ -302,19 +302,19 @@ extension SimulatedDisk {
   }
 
   /// The result of recovery.
-  struct Recovered {
+  struct RecoveryResult {
     var lanes: [RestoredLane] = []
     var proofs: [EquivocationProof] = []
     var tables = LiveTables()
-    var replayed = 0
+    var replayCount = 0
   }
 
   /// Recovers as a node does: reads the log, loads the rows, and replays the bundles that they do
   /// not reflect. Throws if `LiveTables` rejects the rows; returns `nil` if a bundle is missing.
-  mutating func recover(evicting: Bool = false) throws -> Recovered? {
+  mutating func recover(evicting: Bool = false) throws -> RecoveryResult? {
     precondition(queued.isEmpty && inFlight.isEmpty, "recovery of a disk that was not crashed")
     compactRows()
-    var recovered = Recovered()
+    var recovered = RecoveryResult()
     for entry in lanes.entries {
       let retained = entry.value.bundles.dropFirst(Int(base(entry.key)))
       recovered.lanes.append(
@@ -324,20 +324,20 @@ extension SimulatedDisk {
     }
     recovered.proofs = proofs
     recovered.tables = try LiveTables(
-      restoring: self, rowsHash: rowSet, cachedMax: evicting ? 0 : nil)
+      restoring: self, rowsHash: rowsHash, cachedMax: evicting ? 0 : nil)
     questions = evicting ? SimulatedQuestionStore(self) : nil
     if let questions { recovered.tables.attach(questions, cachedMax: 0) }
     var batch = StorageBatch(sequence: 1)
     for position in order where position.number > applied[position.lane] {
       guard let bundle = retained(position) else { return nil }
       try recovered.tables.apply(bundle, into: &batch.rows, reading: self)
-      recovered.replayed += 1
+      recovered.replayCount += 1
     }
     recovered.tables.complete(&batch)
     for row in batch.rows { put(row) }
     questions?.add(batch.rows, through: 0)
     for entry in lanes.entries { applied.advance(entry.key, to: entry.value.head.number) }
-    if !batch.rows.isEmpty { rowSet = batch.rowsHash }
+    if !batch.rows.isEmpty { rowsHash = batch.rowsHash }
     return recovered
   }
 }
@@ -346,17 +346,17 @@ extension SimulatedDisk {
 
 extension SimulatedDisk: RowSource {
   /// Returns the latest version of each row of a table, optionally filtered by a key column.
-  func newest(
+  func newestRows(
     of table: TableSchema, where condition: (column: Int, value: ColumnValue)? = nil
   ) -> [Row] {
     var indexByKey: [[ColumnValue]: Int] = [:]
-    var found: [Row?] = []
+    var latestRows: [Row?] = []
     func merge(_ row: Row) {
       let key = (0..<table.keyColumnCount).map { row[$0] }
-      let slot = indexByKey[key] ?? found.count
-      if slot == found.count { found.append(nil) }
+      let slot = indexByKey[key] ?? latestRows.count
+      if slot == latestRows.count { latestRows.append(nil) }
       indexByKey[key] = slot
-      found[slot] = row.isRemoval ? nil : row
+      latestRows[slot] = row.isRemoval ? nil : row
     }
     // Iterate by index to avoid copying rows, most of which do not match.
     func scan(_ rows: [Row]) {
@@ -370,20 +370,20 @@ extension SimulatedDisk: RowSource {
     }
     scan(rows[table.number] ?? [])
     for index in steps.indices { scan(steps[index].rows) }
-    return found.compactMap(\.self)
+    return latestRows.compactMap(\.self)
   }
 
   func forEachRow(of table: TableSchema, _ body: (Row) throws -> Void) throws {
-    for row in newest(of: table) { try body(row) }
+    for row in newestRows(of: table) { try body(row) }
   }
 
   func forEachRow(
     of table: TableSchema, where first: ColumnValue, _ body: (Row) throws -> Void
   ) throws {
-    for row in newest(of: table, where: (0, first)) { try body(row) }
+    for row in newestRows(of: table, where: (0, first)) { try body(row) }
   }
 
   func firstColumns(of table: TableSchema, where second: ColumnValue) throws -> [ColumnValue] {
-    newest(of: table, where: (1, second)).map { $0[0] }
+    newestRows(of: table, where: (1, second)).map { $0[0] }
   }
 }

@@ -14,7 +14,7 @@ final class SimulatedQuestionStore: QuestionStore, @unchecked Sendable {
   private(set) var hitCount = 0
   private var rows: [ColumnValue: [Row]] = [:]
 
-  init(_ disk: SimulatedDisk) { add(Self.schemas.flatMap { disk.newest(of: $0) }, through: 0) }
+  init(_ disk: SimulatedDisk) { add(Self.schemas.flatMap { disk.newestRows(of: $0) }, through: 0) }
 
   func add(_ changes: [Row], through sequence: UInt64) {
     committedSequence = sequence
@@ -27,9 +27,9 @@ final class SimulatedQuestionStore: QuestionStore, @unchecked Sendable {
   }
 
   func question(_ question: QuestionID) -> StoredQuestion? {
-    guard let found = rows[.bytes(question.bytes)] else { return nil }
+    guard let questionRows = rows[.bytes(question.bytes)] else { return nil }
     hitCount += 1
-    do { return try StoredQuestion(question, found) } catch {
+    do { return try StoredQuestion(question, questionRows) } catch {
       preconditionFailure("the rows of \(question) are invalid: \(error)")
     }
   }

@@ -7,12 +7,12 @@ internal import Wire
 /// Byzantine faults: equivocation and forgery.
 extension World {
   /// Signs two bundles for one lane position with a node's key, and sends each to half of the
-  /// peers, or the second just to `only`. Does nothing unless both can be delivered.
-  func equivocate(_ author: Int, _ only: Int?) {
+  /// peers, or the second just to `soleRecipient`. Does nothing unless both can be delivered.
+  func equivocate(_ author: Int, _ soleRecipient: Int?) {
     let offset = hostileRandom.next(below: 2)
     let recipients = nodes.indices.filter { $0 != author && canInject(from: author, to: $0) }.map {
       other in
-      (node: other, version: only.map { other == $0 ? 1 : 0 } ?? (other + offset) % 2)
+      (node: other, version: soleRecipient.map { other == $0 ? 1 : 0 } ?? (other + offset) % 2)
     }
     guard Set(recipients.map(\.version)).count == 2 else { return }
     let head = nodes[author].disk.lanes[lane(of: author)]?.head
@@ -24,7 +24,7 @@ extension World {
     let versions = (0..<2).map { version in
       forkBundle(of: author, after: head, payload: "version \(version) of the truth")
     }
-    for bundle in versions { ledger.signed.insert(bundle.digest) }
+    for bundle in versions { ledger.signedDigests.insert(bundle.digest) }
     addToTrace { "node \(author + 1) signs two bundles \((head?.number ?? 0) + 1)" }
     for (other, version) in recipients {
       inject(.push(versions[version].encoded), from: author, to: other)
@@ -144,11 +144,11 @@ extension World {
   }
 
   private func forgedMessages(against target: Int) -> [Message.Content] {
-    let own = lane(of: target)
+    let targetLane = lane(of: target)
     let progress = [
       // Claims that the target's own lane is longer than it is.
       LaneProgress(
-        lane: own, applied: nodes[target].disk.durable(own) + 7, synced: 0, fingerprint: 1)
+        lane: targetLane, applied: nodes[target].disk.durable(targetLane) + 7, synced: 0, fingerprint: 1)
     ]
     let unknownLanes = (0..<8).map { _ in
       LaneProgress(

@@ -39,15 +39,15 @@ extension World {
 
   /// Returns whether the other nodes are a quorum in every configuration that may be current.
   private func canLoseDisk(of node: Int) -> Bool {
-    let known = nodes.compactMap { other in
+    let views = nodes.compactMap { other in
       other.withMachine {
         (index: $0.control.raft.configurationIndex, configuration: $0.control.raft.configuration)
       }
     }
-    let committed = known.map(\.index).sorted().dropLast(known.count / 2).last ?? 0
+    let committed = views.map(\.index).sorted().dropLast(views.count / 2).last ?? 0
     let survivors = nodes.indices.filter { $0 != node }.map { nodes[$0].memberID }
-    return known.allSatisfy { seen in
-      seen.index < committed || seen.configuration.isQuorum { survivors.contains($0) }
+    return views.allSatisfy { view in
+      view.index < committed || view.configuration.isQuorum { survivors.contains($0) }
     }
   }
 
@@ -117,13 +117,13 @@ extension World {
   }
 
   func remove(_ node: Int) {
-    removed.append(node)
+    removedNodes.append(node)
     submitAsOperator(.removeMember(nodes[node].id))
   }
 
   /// Submits an operator command through any running node, ignoring the response.
   private func submitAsOperator(_ operation: ControlOperation) {
-    guard let node = nodes.firstIndex(where: { $0.isAlive && !removed.contains($0.index) }) else {
+    guard let node = nodes.firstIndex(where: { $0.isAlive && !removedNodes.contains($0.index) }) else {
       return
     }
     submitCommand(operation, within: .seconds(10), at: node) { _ in }

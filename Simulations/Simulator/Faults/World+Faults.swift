@@ -7,7 +7,7 @@ extension World {
   func injectFault(_ fault: Fault) {
     guard !isHealing else { return }
     addToTrace { "fault: \(fault.label)" }
-    picture?.record(fault, at: now)
+    timelineRecorder?.record(fault, at: now)
     switch fault {
     case .partition(let groups): partition(groups)
     case .isolate(let node): isolate(node)
@@ -19,7 +19,7 @@ extension World {
     case .pauseLeader(let duration):
       if let leader {
         pause(leader, for: duration)
-        picture?.record(.pause(leader, duration), at: now)
+        timelineRecorder?.record(.pause(leader, duration), at: now)
       }
     case .wipe(let node, let duration): wipe(node, for: duration)
     case .wipeLeader(let duration): if let leader { wipe(leader, for: duration) }

@@ -18,7 +18,7 @@ struct SimulatedChain {
   /// Whether the key has ever signed; stored outside the journal.
   private(set) var hasSigned = false
   /// Whether signed votes were lost.
-  private(set) var isAmnesiac = false
+  private(set) var hasLostVotes = false
   private(set) var ledger: Ledger
   private(set) var blocks: [FinalizedBlock] = []
   private(set) var stored = StoredChain()
@@ -71,14 +71,14 @@ struct SimulatedChain {
     let rows =
       old.rows.compactMap(LedgerSuccession.row)
       + LedgerSuccession(after: old.ledger, to: founders).genesisRows
-    var restoring = StateRestorer(chain: chain)
+    var restorer = StateRestorer(chain: chain)
     rowsByKey = [:]
     for row in rows {
       let schema = Ledger.schemas.first { $0.number == row.table }
       rowsByKey[row.trieKey(columnCount: schema?.keyColumnCount ?? 0)] = row
-      try restoring.add(row)
+      try restorer.add(row)
     }
-    ledger = try restoring.finish()
+    ledger = try restorer.finish()
     stored.roots = [(0, ledger.root)]
     stored.startTimestamp = ledger.timestamp
     storeLedger()
@@ -191,7 +191,7 @@ struct SimulatedChain {
   private mutating func store(_ step: VoteStep) {
     if step.isCheckpoint {
       records.removeAll()
-      if step.endsRecovery { isAmnesiac = false }
+      if step.endsRecovery { hasLostVotes = false }
     }
     records += step.records
   }
@@ -278,9 +278,9 @@ struct SimulatedChain {
     defer { flush() }
     var rows = rowsByKey.mapValues(Optional.some).merging(unflushed.replaced) { $1 }
       .compactMapValues(\.self)
-    var restoring = StateRestorer(chain: chain)
-    for (_, row) in rows.sorted(by: { $0.key < $1.key }) { try restoring.add(row) }
-    var ledger = try restoring.finish()
+    var restorer = StateRestorer(chain: chain)
+    for (_, row) in rows.sorted(by: { $0.key < $1.key }) { try restorer.add(row) }
+    var ledger = try restorer.finish()
     ledger.unload(keeping: 0)
     for final in blocks.suffix(unflushed.blockCount) {
       let block = try SimulatedChain.load(final, for: ledger, read)
@@ -306,19 +306,19 @@ struct SimulatedChain {
   /// Final blocks for a peer, all of one epoch, up to one that has a certificate.
   func range(_ request: BlockLoadRequest) -> BlockRange {
     if let hash = request.hash {
-      let found = blocks.last { $0.block.hash == hash }?.block
+      let match = blocks.last { $0.block.hash == hash }?.block
       return BlockRange(
-        first: found?.header.height ?? 0, blocks: found.map { [$0] } ?? [], certificate: nil)
+        first: match?.header.height ?? 0, blocks: match.map { [$0] } ?? [], certificate: nil)
     }
     let first = request.first
     guard let lowest = blocks.first?.block.header.height, first >= lowest else {
       return BlockRange(first: first, blocks: [], certificate: nil)
     }
-    let found = blocks.dropFirst(Int(first - lowest))
-    let segment = FinalSegment(found, count: request.count)
+    let match = blocks.dropFirst(Int(first - lowest))
+    let segment = FinalSegment(match, count: request.count)
     return BlockRange(
       first: first, blocks: segment?.blocks ?? [], certificate: segment?.certificate,
-      handover: found.first.flatMap { final in
+      handover: match.first.flatMap { final in
         let header = final.block.header
         return header.parentView == 0 ? handovers[header.epoch - 1] : nil
       })
@@ -362,9 +362,9 @@ struct SimulatedChain {
     let signed = hasSigned
     self = SimulatedChain(chain: chain, founders: founders, initialVersion: initialVersion)
     hasSigned = signed
-    isAmnesiac = signed
+    hasLostVotes = signed
   }
 
   /// The state from which consensus resumes.
-  var recovery: FinalityRecovery { stored.recovery(votes: records, isAmnesiac: isAmnesiac) }
+  var recovery: FinalityRecovery { stored.recovery(votes: records, isAmnesiac: hasLostVotes) }
 }

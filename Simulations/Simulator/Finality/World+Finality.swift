@@ -274,12 +274,12 @@ extension World {
       finality.heights.append((final.block.hash, report.root))
       return
     }
-    let known = finality.heights[offset]
-    if known.block != final.block.hash || known.root != report.root {
+    let expected = finality.heights[offset]
+    if expected.block != final.block.hash || expected.root != report.root {
       self.report(
         .oneChain, index,
         "height \(report.height) is \(final.block.hash.short) with root \(report.root.short), "
-          + "elsewhere \(known.block.short) with \(known.root.short)")
+          + "elsewhere \(expected.block.short) with \(expected.root.short)")
     }
   }
 
@@ -300,10 +300,10 @@ extension World {
     case .epochBegan(let epoch, let set): nodes[index].epochs?.register(set, epoch: epoch)
     case .halted(let breach):
       report(.noConsensusHalt, index, "agreement halts: \(breach.reason)")
-    case .diverged(let height, let own, let theirs):
+    case .diverged(let height, let local, let remote):
       report(
         .noConsensusHalt, index,
-        "at height \(height) the root is \(own.short), but others certify \(theirs.short)")
+        "at height \(height) the root is \(local.short), but others certify \(remote.short)")
     case .evidence(let evidence):
       report(.noConsensusHalt, index, "validator \(evidence.first.signer) equivocates")
     case .abstaining(let view):
@@ -364,9 +364,9 @@ extension World {
       if let end = node.chain?.stored.unconfirmed {
         return (node.index, "it has not learned how epoch \(end.epoch) ended")
       }
-      let reached = node.withSwarm { $0.finality?.engine.finalizedExecutedHeight } ?? nil
+      let certifiedHeight = node.withSwarm { $0.finality?.engine.finalizedExecutedHeight } ?? nil
       let last = node.chain?.stored.recent.last { !$0.block.body.isEmpty }?.block.header.height
-      if let reached, let last, reached < last {
+      if let certifiedHeight, let last, certifiedHeight < last {
         // As a client would, by asking for a proof.
         enqueue(.finality(.wanted(.root(height: last))), to: node.index)
         return (node.index, "no final block certifies height \(last) yet")

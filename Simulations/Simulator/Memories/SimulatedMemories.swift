@@ -34,24 +34,25 @@ final class SimulatedMemories {
   }
 
   var core: MemoryReplication
-  var watch = CatchUpTracker()
+  var catchUp = CatchUpTracker()
   /// The node's lag in lanes and Raft log at the last check.
   var lag: CatchUpTracker.Lag? = .raftLog
   var timerAt: Instant?
 
   /// Effects that wait for the sync of the store.
-  var held = ReplicationEffects()
+  var pendingEffects = ReplicationEffects()
   var isSyncing = false
   /// Contents offered to the store since its last sync.
-  var offered: [EncryptedContent] = []
+  var unsyncedContents: [EncryptedContent] = []
 
   /// Outgoing requests that await a response, by ID.
-  var sent = SortedMap<UInt64, Call>()
-  var received: [UInt64: Call] = [:]
+  var outgoingCalls = SortedMap<UInt64, Call>()
+  var incomingCalls: [UInt64: Call] = [:]
   /// Writes that wait for replicas.
   var writes: [UInt64: (ReplicaOutcome, ReplicaView) -> Void] = [:]
-  /// The view in which each of the held outcomes was decided; it may change during the sync.
-  var heldViews: [ReplicaView] = []
+  /// The view in which each pending outcome was decided; the current view may change during the
+  /// sync.
+  var pendingViews: [ReplicaView] = []
   private var lastNumber: UInt64 = 0
 
   /// The erasures in the node's durable facts, derived independently of the core.

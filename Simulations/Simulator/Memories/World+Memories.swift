@@ -14,13 +14,13 @@ extension World {
   /// The interval at which a node polls the cluster state.
   private static let pollInterval = TimeSpan.milliseconds(100)
 
-  /// Starts the core with the facts that the node's rows hold.
+  /// Starts the core with the facts (stored memory operations) in the node's rows.
   func startMemories(_ index: Int) {
     guard scenario.memoriesPerSecond > 0 else { return }
     nodes[index].memories = SimulatedMemories(node: nodes[index].id)
     nodes[index].memoryStore.removeFacts()
     for table in [LiveTables.spaceFactSchema, LiveTables.memoryFactSchema] {
-      applyFacts(nodes[index].disk.newest(of: table), at: index)
+      applyFacts(nodes[index].disk.newestRows(of: table), at: index)
     }
     schedule(.poll, for: index, at: now)
   }
@@ -78,11 +78,11 @@ extension World {
     let node = nodes[index]
     guard let memories = node.memories else { return }
     let view = node.withMachine { machine in
-      memories.lag = memories.watch.check(at: machine, now: now)
+      memories.lag = memories.catchUp.check(at: machine, now: now)
       let heads = machine.swarms[0].gossip.heads
-      let known = Set(
+      let current = Set(
         initialMembers.map(\.id) + machine.swarms[0].tables.members.map(\.node) + [node.id])
-      let members = known.sorted().filter { !machine.control.isRemoved($0) }.map { id in
+      let members = current.sorted().filter { !machine.control.isRemoved($0) }.map { id in
         ReplicaMember(
           node: id, lanes: heads.filter { $0.node == id }.map(\.lane),
           isEdge: machine.control.desiredRole(of: id) == .edge,
@@ -93,19 +93,19 @@ extension World {
       }
       return ReplicaView(
         members: members, ownLane: node.lane, protocolVersion: machine.swarms[0].protocolVersion,
-        isCaughtUp: memories.watch.isCaughtUp, completeAsOf: memories.watch.completeAsOf)
+        isCaughtUp: memories.catchUp.isCaughtUp, completeAsOf: memories.catchUp.completeAsOf)
     }
     guard let view else { return }
     // `completeAsOf` advances with every poll and only orphan deletion needs it, so ignore small
     // changes.
-    var known = memories.core.view
-    if let old = known.completeAsOf, now.since(old) < .seconds(2) {
-      known.completeAsOf = view.completeAsOf
+    var current = memories.core.view
+    if let old = current.completeAsOf, now.since(old) < .seconds(2) {
+      current.completeAsOf = view.completeAsOf
     }
-    if view.members.map(\.node) != known.members.map(\.node) {
+    if view.members.map(\.node) != current.members.map(\.node) {
       addToTrace { "node \(index + 1) places memories on \(view.members.count) members" }
     }
-    if view != known { step(.cluster(view), at: index) }
+    if view != current { step(.cluster(view), at: index) }
   }
 
   /// Passes an event to the core. Its effects wait for the next sync of the store.
@@ -115,17 +115,17 @@ extension World {
     audit.mix(0xf0, now.nanoseconds, UInt64(index))
     do {
       try memories.core.handle(
-        event, at: node.moment(at: now), store: &node.memoryStore, into: &memories.held)
+        event, at: node.moment(at: now), store: &node.memoryStore, into: &memories.pendingEffects)
     } catch {
       report(.coreInvariants, index, "memory replication fails on a valid store: \(error)")
     }
-    memories.heldViews += repeatElement(
-      memories.core.view, count: memories.held.outcomes.count - memories.heldViews.count)
+    memories.pendingViews += repeatElement(
+      memories.core.view, count: memories.pendingEffects.outcomes.count - memories.pendingViews.count)
     if !memories.isSyncing {
       memories.isSyncing = true
       schedule(.synced, for: index, at: now + pickCommitLatency(index, &memoryRandom))
     }
-    if options.mutant == .confirmUnsyncedContent { performHeldEffects(of: index) }
+    if options.mutant == .confirmUnsyncedContent { performPendingEffects(of: index) }
     let due = memories.core.nextDeadline
     guard due < memories.timerAt ?? Instant(nanoseconds: .max) else { return }
     memories.timerAt = due
@@ -136,13 +136,13 @@ extension World {
     nodes[index].memories?.isSyncing = false
     nodes[index].memoryStore.sync()
     recordSyncedContents(at: index)
-    performHeldEffects(of: index)
+    performPendingEffects(of: index)
   }
 
-  private func performHeldEffects(of index: Int) {
+  private func performPendingEffects(of index: Int) {
     guard let memories = nodes[index].memories else { return }
-    let (effects, views) = (memories.held, memories.heldViews)
-    (memories.held, memories.heldViews) = (ReplicationEffects(), [])
+    let (effects, views) = (memories.pendingEffects, memories.pendingViews)
+    (memories.pendingEffects, memories.pendingViews) = (ReplicationEffects(), [])
     for (id, member, request) in effects.requests { send(request, id, to: member, from: index) }
     for (token, body) in effects.responses { respond(body, to: token, from: index) }
     if !effects.operations.isEmpty {

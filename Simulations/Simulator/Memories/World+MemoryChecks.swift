@@ -11,10 +11,10 @@ extension World {
   /// Records which offered contents a node has synced together with their keys.
   func recordSyncedContents(at index: Int) {
     guard let memories = nodes[index].memories else { return }
-    for content in memories.offered where nodes[index].memoryStore.canDecrypt(content) {
+    for content in memories.unsyncedContents where nodes[index].memoryStore.canDecrypt(content) {
       operations.copies[content.digest, default: []].insert(nodes[index].id)
     }
-    memories.offered = []
+    memories.unsyncedContents = []
   }
 
   /// Checks a write reported as replicated, against the view in which that was decided. A disk that
@@ -59,7 +59,7 @@ extension World {
         + batch.texts.count { memories.isErased($0) && store.text(of: $0.memory) != nil }
     }
     if batch.texts.contains(where: memories.isErased) { probes[.erasedContentOffered] += 1 }
-    memories.offered += batch.texts
+    memories.unsyncedContents += batch.texts
     let before = erasedCount()
     step()
     if erasedCount() > before {

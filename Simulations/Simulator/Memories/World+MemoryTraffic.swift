@@ -15,7 +15,7 @@ extension World {
     audit.mix(request.body)
     addToTrace { "node \(index + 1) sends request \(id) to node \(peer + 1): \(request.kind)" }
     let connection = network.link(index, peer).connection
-    nodes[index].memories?.sent[id] = Call(
+    nodes[index].memories?.outgoingCalls[id] = Call(
       peer: peer, incarnation: nodes[peer].incarnation, connection: connection, id: id)
     let call = Call(
       peer: index, incarnation: nodes[index].incarnation, connection: connection, id: id)
@@ -23,7 +23,7 @@ extension World {
   }
 
   func respond(_ body: [UInt8]?, to token: UInt64, from index: Int) {
-    guard let call = nodes[index].memories?.received.removeValue(forKey: token) else {
+    guard let call = nodes[index].memories?.incomingCalls.removeValue(forKey: token) else {
       return report(.exactlyOneResponse, index, "a replica's request gets a second response")
     }
     audit.mix(body ?? [])
@@ -39,7 +39,7 @@ extension World {
       let memories = nodes[index].memories
     else { return }
     let token = memories.makeNumber()
-    memories.received[token] = call
+    memories.incomingCalls[token] = call
     if options.mutant == .denyContent, request.kind == .fetch {
       return respond(ReplicaBatch().encoded, to: token, from: index)
     }
@@ -50,7 +50,7 @@ extension World {
 
   func deliver(_ body: [UInt8]?, _ call: SimulatedMemories.Call, at index: Int) {
     guard attemptDelivery(.response(body, call), call, to: index) else { return }
-    nodes[index].memories?.sent[call.id] = nil
+    nodes[index].memories?.outgoingCalls[call.id] = nil
     addToTrace { "node \(index + 1) gets \(body?.count ?? 0) bytes for request \(call.id)" }
     checkReceived(of: body, at: index) { step(.response(call.id, body), at: index) }
   }
@@ -71,9 +71,9 @@ extension World {
 
   /// Fails the requests whose connection has ended.
   func failBrokenCalls(of index: Int) {
-    for (id, call) in nodes[index].memories?.sent.entries ?? []
+    for (id, call) in nodes[index].memories?.outgoingCalls.entries ?? []
     where network.link(index, call.peer).connection != call.connection {
-      nodes[index].memories?.sent[id] = nil
+      nodes[index].memories?.outgoingCalls[id] = nil
       probes[.replicaRequestFailed] += 1
       step(.response(id, nil), at: index)
     }

@@ -162,9 +162,9 @@ extension CheckedWrite {
     let home = world.nodes[node]
     guard let memories = home.memories else { return }
     let batch = try memories.core.stage(
-      [ciphertext], in: ciphertext.space, store: &home.memoryStore, into: &memories.held)
+      [ciphertext], in: ciphertext.space, store: &home.memoryStore, into: &memories.pendingEffects)
     let id = memories.makeNumber()
-    memories.offered.append(ciphertext)
+    memories.unsyncedContents.append(ciphertext)
     memories.writes[id] = completion
     let write = ReplicaWrite(
       id: id, batch: batch, isQuorum: level != .local, deadline: world.now + kind.timeout)

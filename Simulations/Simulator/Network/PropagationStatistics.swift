@@ -11,7 +11,7 @@ package struct PropagationStatistics: Sendable {
   package private(set) var delays: [TimeSpan] = []
   /// The number of gossip messages: bundles and their metadata.
   package private(set) var messages: UInt64 = 0
-  /// Their total size, excluding transport overhead.
+  /// The total size of gossip messages, excluding transport overhead.
   package private(set) var bytes: UInt64 = 0
   /// The number of BFT messages.
   package private(set) var consensusMessages: UInt64 = 0

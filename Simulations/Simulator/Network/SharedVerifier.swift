@@ -5,8 +5,8 @@ internal import Wire
 
 /// The input verifier of all nodes: it decodes within limits and checks signatures.
 ///
-/// Every node checks the same bundles, and the result depends only on the bytes, so it is cached by
-/// them.
+/// Every node checks the same bundles, and the result depends only on the bytes, so results are
+/// cached with the bytes as key.
 struct SharedVerifier {
   /// A cache key. Its hash samples only a few words, since simulated forgers do not target it;
   /// equality compares all bytes.
@@ -37,7 +37,7 @@ struct SharedVerifier {
   mutating func bundle(_ bytes: [UInt8], unsignedFrom keys: [SigningKey]) -> Verified<SignedBundle>?
   {
     guard bytes.count <= BundleLimits.bytesMax else { return nil }
-    if let known = cache[Frame(bytes: bytes)] { return known }
+    if let cachedResult = cache[Frame(bytes: bytes)] { return cachedResult }
     let result = SharedVerifier.verify(bytes, unsignedFrom: keys)
     store(result, of: bytes)
     return result

@@ -86,8 +86,8 @@ extension World {
     network.announce(from, to)
     addToTrace { "connection \(connection) is up at node \(from + 1) to \(to + 1)" }
     let index: PeerIndex
-    if let known = nodes[from].peerIndexes[to] {
-      index = known
+    if let existingIndex = nodes[from].peerIndexes[to] {
+      index = existingIndex
     } else {
       index = PeerIndex(UInt16(nodes[from].peersByIndex.count))
       nodes[from].peerIndexes[to] = index

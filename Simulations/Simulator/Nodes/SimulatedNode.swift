@@ -98,7 +98,7 @@ final class SimulatedNode {
   /// The lane that the node writes.
   private(set) var lane: LaneID
   /// Bundles beyond the snapshot that the node held before it rejoined.
-  var rescued: [SignedBundle] = []
+  var rescuedBundles: [SignedBundle] = []
   /// The heads that were last compared, with their leaves.
   var heads: [LaneHead] = []
   var leaves: [Digest] = []

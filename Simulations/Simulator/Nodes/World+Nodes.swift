@@ -14,28 +14,28 @@ extension World {
   /// Starts a node from its disk.
   func startNode(_ index: Int) {
     guard !nodes[index].isAlive, nodes[index].isPresent, nodes[index].isHosted else { return }
-    let found: SimulatedDisk.Recovered
+    let result: SimulatedDisk.RecoveryResult
     do {
       // Nodes that evict questions must agree with those that do not.
       guard let recovered = try nodes[index].disk.recover(evicting: index % 4 < 2) else {
         report(.recoveryIsExact, index, "the stored rows lack a bundle that was pruned")
         return
       }
-      found = recovered
+      result = recovered
     } catch {
       report(.recoveryIsExact, index, "the stored rows are invalid: \(error)")
       return
     }
-    if found.replayed > 0 { probes[.replayedAfterCrash] += 1 }
+    if result.replayCount > 0 { probes[.replayedAfterCrash] += 1 }
     var recovery = SwarmRecovery()
-    recovery.lanes = found.lanes
-    recovery.proofs = found.proofs
+    recovery.lanes = result.lanes
+    recovery.proofs = result.proofs
     recovery.withheld = nodes[index].disk.withheld
     if !recovery.withheld.isEmpty { probes[.answersRecovered] += 1 }
-    recovery.tables = found.tables
+    recovery.tables = result.tables
     // Some nodes apply operations incrementally and others in one step. The results must be equal.
     if index % 2 == 1 { recovery.tables.inlineAnswersMax = 0 }
-    recovery.nextBatch = found.replayed > 0 ? 2 : 1
+    recovery.nextBatch = result.replayCount > 0 ? 2 : 1
     recovery.finality = recoverFinality(index)
     do {
       try startMachine(recovery, at: index)
@@ -44,13 +44,13 @@ extension World {
       return
     }
     nodes[index].incarnation += 1
-    picture?.recordStart(index, at: now)
+    timelineRecorder?.recordStart(index, at: now)
     resetDriver(of: index)
     rebuildView(of: index)
     beginFeed(of: index)
     audit.mix(0x5a, UInt64(index), nodes[index].incarnation)
     addToTrace {
-      "node \(index + 1) starts, life \(nodes[index].incarnation), replays \(found.replayed)"
+      "node \(index + 1) starts, life \(nodes[index].incarnation), replays \(result.replayCount)"
     }
     checkEqualFrontiers(index)
     checkVersionAfterStart(of: index)
@@ -135,7 +135,7 @@ extension World {
     collectProbes(of: index)
     recordVersionBeforeCrash(of: index)
     nodes[index].setMachine(nil)
-    picture?.recordCrash(index, at: now)
+    timelineRecorder?.recordCrash(index, at: now)
     let loss = nodes[index].disk.crash(&diskRandom)
     audit.mix(0x5b, UInt64(loss.stepsKept), UInt64(loss.stepsLost))
     if loss.stepsKept > 0 && loss.stepsLost > 0 { probes[.groupTorn] += 1 }
@@ -275,36 +275,36 @@ extension World {
     let hasEvents = performEffects(pending.value.swarms[Int(swarmIndex.value)], of: index) {
       if swarmIndex == .main { performControlEffects(pending, of: index) }
     }
-    for (guest, requested) in zip(otherWorlds, pending.value.swarms.dropFirst()) {
-      guest.performGuestEffects(requested, at: index)
+    for (guest, swarmEffects) in zip(otherWorlds, pending.value.swarms.dropFirst()) {
+      guest.performGuestEffects(swarmEffects, at: index)
     }
     return hasEvents
   }
 
   /// Performs the effects that a hosted swarm emitted for a node-wide event.
-  private func performGuestEffects(_ requested: SwarmEffects, at index: Int) {
+  private func performGuestEffects(_ swarmEffects: SwarmEffects, at index: Int) {
     guard nodes[index].isAlive else { return }
-    if performEffects(requested, of: index, {}) { scheduleTurn(index) }
+    if performEffects(swarmEffects, of: index, {}) { scheduleTurn(index) }
   }
 
   private func performEffects(
-    _ requested: SwarmEffects, of index: Int, _ performControl: () -> Void
+    _ swarmEffects: SwarmEffects, of index: Int, _ performControl: () -> Void
   ) -> Bool {
     var hasEvents = false
-    if let batch = requested.batch { persist(batch, of: index) }
+    if let batch = swarmEffects.batch { persist(batch, of: index) }
     performControl()
-    if scenario.epochLength != nil { performFinalityEffects(requested.finality, of: index) }
-    for send in requested.sends { self.send(send, from: index) }
-    for push in requested.pushes { hasEvents = self.push(push, from: index) || hasEvents }
-    for pull in requested.pulls { hasEvents = start(pull, from: index) || hasEvents }
-    for request in requested.headerRequests { loadHeader(request, at: index) }
-    if !requested.loadRequests.isEmpty { loadAnswers(requested.loadRequests, at: index) }
-    for disconnect in requested.disconnects {
+    if scenario.epochLength != nil { performFinalityEffects(swarmEffects.finality, of: index) }
+    for send in swarmEffects.sends { self.send(send, from: index) }
+    for push in swarmEffects.pushes { hasEvents = self.push(push, from: index) || hasEvents }
+    for pull in swarmEffects.pulls { hasEvents = start(pull, from: index) || hasEvents }
+    for request in swarmEffects.headerRequests { loadHeader(request, at: index) }
+    if !swarmEffects.loadRequests.isEmpty { loadAnswers(swarmEffects.loadRequests, at: index) }
+    for disconnect in swarmEffects.disconnects {
       addToTrace { "node \(index + 1) disconnects: \(disconnect.reason)" }
       breakLink(index, nodes[index].peersByIndex[Int(disconnect.peer.value)])
     }
-    if !requested.prune.isEmpty { prune(to: requested.prune, at: index) }
-    for notice in requested.notices { handleNotice(notice, at: index) }
+    if !swarmEffects.prune.isEmpty { prune(to: swarmEffects.prune, at: index) }
+    for notice in swarmEffects.notices { handleNotice(notice, at: index) }
     return hasEvents
   }
 
@@ -323,12 +323,12 @@ extension World {
     probes[.answersLoaded] += 1
     nodes[index].disk.compactRows()
     do {
-      let found = try nodes[index].disk.find(requests)
+      let result = try nodes[index].disk.find(requests)
       let delay = TimeSpan.microseconds(answerRandom.next(in: 50...2_000))
       queue.add(
         .localEvent(
           node: index, incarnation: nodes[index].incarnation,
-          .swarm(swarmIndex, .answersLoaded(found))),
+          .swarm(swarmIndex, .answersLoaded(result))),
         at: now + delay)
     } catch {
       report(.recoveryIsExact, index, "the stored answers are invalid: \(error)")

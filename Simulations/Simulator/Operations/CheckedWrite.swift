@@ -99,7 +99,7 @@ final class CheckedWrite {
   ) {
     state = .acknowledged
     world.operations.acknowledged.append(
-      CheckedWriteLog.Acknowledged(
+      CheckedWriteLog.AcknowledgedWrite(
         name: name, node: node, level: level, checker: checker, isReadable: isReadable,
         describe: describe))
   }

@@ -4,7 +4,7 @@ internal import Records
 /// The record of a run's `WriteKind` writes. It outlives a restore.
 struct CheckedWriteLog {
   /// An acknowledged write.
-  struct Acknowledged {
+  struct AcknowledgedWrite {
     let name: String
     /// The node that acknowledged it; `nil` once every member has been seen to hold it.
     var node: Int?
@@ -21,7 +21,7 @@ struct CheckedWriteLog {
   /// The number of checked writes started.
   var writeCount: UInt64 = 0
   /// The writes that must be readable.
-  var acknowledged: [Acknowledged] = []
+  var acknowledged: [AcknowledgedWrite] = []
   /// The nodes that have ever synced a memory's content and key, by content digest.
   var copies: [Digest: Set<NodeID>] = [:]
 

@@ -1,13 +1,14 @@
 internal import ExecutionCore
 internal import Primitives
 
-/// A generator of random episodes, using only procedures that the manual allows for the roster.
+/// A generator of random episodes (runs of one operator procedure), using only procedures that the
+/// manual allows for the current membership.
 struct EpisodePlanner {
   typealias Step = OperationsPlan.Step
 
   /// Procedures, repeated by weight. Disk replacement is the most frequent, since it is the one
   /// that destroys state.
-  private static let weighted: [OperationsPlan.Procedure] =
+  private static let weightedProcedures: [OperationsPlan.Procedure] =
     OperationsPlan.Procedure.allCases + [.diskReplacement, .diskReplacement, .diskReplacement]
   /// Fewer voters would not survive the loss of a disk.
   private static let votersMin = 3
@@ -17,7 +18,7 @@ struct EpisodePlanner {
 
   mutating func next() -> OperationsPlan.Episode {
     while true {
-      let procedure = pick(EpisodePlanner.weighted)
+      let procedure = pick(EpisodePlanner.weightedProcedures)
       guard let steps = steps(of: procedure) else { continue }
       let isLoaded = random.chance(Ratio(1, in: 2))
       let isDisturbed = procedure != .restore && random.chance(Ratio(1, in: 2))
@@ -71,15 +72,16 @@ struct EpisodePlanner {
     return [.changeValidators(added: [], removed: [node]), .remove(node)]
   }
 
-  /// A lost validator is replaced by a quorum of the others, which three validators do not have.
+  /// Replacing a lost validator needs a quorum of the others, which is impossible with only three
+  /// validators.
   private mutating func replacement() -> [Step]? {
-    let (lost, new) = (pick(roster.members), roster.nodeCount)
-    let isValidator = roster.validators.contains(lost)
+    let (lostNode, newNode) = (pick(roster.members), roster.nodeCount)
+    let isValidator = roster.validators.contains(lostNode)
     guard !isValidator || roster.validators.count >= ExecutionLimits.validatorsMin else {
       return nil
     }
-    return [.loseHost(lost), .join(new, asVoter: roster.voters.contains(lost))]
-      + (isValidator ? [.changeValidators(added: [new], removed: [lost])] : []) + [.remove(lost)]
+    return [.loseHost(lostNode), .join(newNode, asVoter: roster.voters.contains(lostNode))]
+      + (isValidator ? [.changeValidators(added: [newNode], removed: [lostNode])] : []) + [.remove(lostNode)]
   }
 
   private mutating func validatorChange() -> [Step]? {

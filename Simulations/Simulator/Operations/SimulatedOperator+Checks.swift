@@ -6,7 +6,7 @@ extension SimulatedOperator {
   /// Makes every kind of write at every member and level. A write is retried only where a client
   /// would: when the node wrote nothing, or its process ended.
   func checkWrites() throws(Stopped) {
-    var due = roster.members.flatMap { node in
+    var backlog = roster.members.flatMap { node in
       WriteKind.all.flatMap { kind in kind.levels.map { (kind: kind, level: $0, node: node) } }
     }
     var pending: [CheckedWrite] = []
@@ -15,16 +15,16 @@ extension SimulatedOperator {
         if case .failed(let reason) = write.state {
           world.report(.writesSucceed, write.node, "\(write.name) failed: \(reason)")
         } else if write.state == .rejected || write.isInterrupted {
-          due.append((write.kind, write.level, write.node))
+          backlog.append((write.kind, write.level, write.node))
         }
       }
       pending.removeAll { $0.state != .waiting || $0.isInterrupted }
-      for write in due where world.nodes[write.node].isAlive {
+      for write in backlog where world.nodes[write.node].isAlive {
         pending.append(CheckedWrite(write.kind, level: write.level, at: write.node, in: world))
       }
-      due.removeAll { world.nodes[$0.node].isAlive }
+      backlog.removeAll { world.nodes[$0.node].isAlive }
       return pending.first.map { ($0.node, "\($0.name) is not acknowledged") }
-        ?? due.first.map { ($0.node, "the node is not running") }
+        ?? backlog.first.map { ($0.node, "the node is not running") }
     }
   }
 

@@ -36,14 +36,14 @@ extension SimulatedOperator {
     request.procedure.seconds = killsMember ? 3 : 120
     let (ask, name) = ([SwarmOperation.panel(.consult(request))], "a fault while \(phase.rawValue)")
     try write(ask, .final, "a question to a panel")
-    var (dead, starts) = (AgentID?.none, [UInt64]())
-    while let open = try nextStep(of: request.id, after: starts.count) {
-      starts.append(open.step.start)
-      let isTarget = open.step.phase == phase
+    var (deadMember, starts) = (AgentID?.none, [UInt64]())
+    while let state = try nextStep(of: request.id, after: starts.count) {
+      starts.append(state.step.start)
+      let isTarget = state.step.phase == phase
       if isTarget, killsMember {
-        dead = open.step.members[random.next(below: open.step.members.count)]
+        deadMember = state.step.members[random.next(below: state.step.members.count)]
       }
-      let replies = open.step.members.filter { $0 != dead }.map { Self.reply(of: $0, to: open) }
+      let replies = state.step.members.filter { $0 != deadMember }.map { Self.reply(of: $0, to: state) }
       if isTarget, !killsMember {
         // The replies may or may not survive in the node's lane; all clients retry elsewhere.
         let node = roster.members[random.next(below: roster.members.count)]
@@ -54,7 +54,7 @@ extension SimulatedOperator {
       }
       for reply in replies { try write([reply], .quorum, "a contribution") }
     }
-    let first = roster.members.compactMap { world.nodes[$0].outcome(of: request.id) }.first
+    let firstOutcome = roster.members.compactMap { world.nodes[$0].outcome(of: request.id) }.first
 
     try write(ask, .final, "a late retry")
     try wait(for: "the crashed node") {
@@ -63,14 +63,14 @@ extension SimulatedOperator {
     try waitForConvergence()
     // Equal scores make the first draft the best, and only its author may synthesize.
     let expected: Consultation.Basis =
-      dead == Self.members[0] && phase != .drafting ? .order : .synthesis
+      deadMember == Self.members[0] && phase != .drafting ? .order : .synthesis
     for node in roster.members {
       let outcome = world.nodes[node].outcome(of: request.id)
       let isOpen = world.nodes[node].chain?.ledger.summary.panels.open[request.id] != nil
-      if isOpen || !Self.ranOnce(first, seenAt: starts) || outcome != first {
+      if isOpen || !Self.ranOnce(firstOutcome, seenAt: starts) || outcome != firstOutcome {
         world.report(.panelsDecideOnce, node, "with \(name), the members were asked again")
       } else if outcome?.basis != expected
-        || outcome?.steps.flatMap(\.missing) != (dead.map { [$0] } ?? [])
+        || outcome?.steps.flatMap(\.missing) != (deadMember.map { [$0] } ?? [])
       {
         world.report(.panelsDecideOnce, node, "with \(name), a contribution was lost or miscounted")
       }
@@ -78,15 +78,16 @@ extension SimulatedOperator {
     try advance(.zero)
   }
 
-  /// Whether an outcome has the steps that were seen. A stall may postpone one, but not beyond the
-  /// start of the next.
+  /// Whether the outcome's steps match the observed start times. A stall may postpone a step, but
+  /// not beyond the start of the next.
   private static func ranOnce(_ outcome: Consultation?, seenAt starts: [UInt64]) -> Bool {
-    let final = outcome?.steps.map(\.start) ?? []
-    return final.count == starts.count && zip(starts, final).allSatisfy(<=)
-      && zip(final, starts.dropFirst()).allSatisfy(<)
+    let finalStarts = outcome?.steps.map(\.start) ?? []
+    return finalStarts.count == starts.count && zip(starts, finalStarts).allSatisfy(<=)
+      && zip(finalStarts, starts.dropFirst()).allSatisfy(<)
   }
 
-  /// Waits until any node has more than `count` steps. Returns `nil` once one has the outcome.
+  /// Waits until the consultation has more than `count` steps on any node. Returns `nil` once a
+  /// node has the outcome.
   private func nextStep(of id: ConsultationID, after count: Int) throws(Stopped) -> Consultation? {
     var next: Consultation?
     try wait(.panelsDecideOnce, for: "a consultation") {
@@ -101,12 +102,12 @@ extension SimulatedOperator {
   }
 
   /// Every member insists on its own answer, and scores all others equally.
-  private static func reply(of member: AgentID, to open: Consultation) -> SwarmOperation {
-    var reply = Contribution(draftOf: member, in: open.request.id)
-    reply.step = UInt8(open.steps.count - 1)
-    if open.step.phase == .ranking || open.step.phase == .reviewing {
+  private static func reply(of member: AgentID, to state: Consultation) -> SwarmOperation {
+    var reply = Contribution(draftOf: member, in: state.request.id)
+    reply.step = UInt8(state.steps.count - 1)
+    if state.step.phase == .ranking || state.step.phase == .reviewing {
       (reply.kind, reply.scores) = (
-        .ballot, open.candidates(for: member, in: Int(reply.step)).map { _ in 5 }
+        .ballot, state.candidates(for: member, in: Int(reply.step)).map { _ in 5 }
       )
     }
     return .panel(.contribute(reply))

@@ -37,13 +37,13 @@ extension SimulatedOperator {
       try command(.setMember(world.nodes[node].id, role: isVoter ? .voter : .learner), step)
     case .loseHost(let node):
       world.loseHost(of: node)
-      lost.append(world.nodes[node].id)
+      lostMembers.append(world.nodes[node].id)
     case .remove(let node):
       try handOver(node, step)
       try command(.removeMember(world.nodes[node].id), step)
       try stop(node)
       world.loseHost(of: node)
-      lost.removeAll { $0 == world.nodes[node].id }
+      lostMembers.removeAll { $0 == world.nodes[node].id }
     case .transferLeadership:
       try waitForLeader()
       world.injectFault(.transfer)
@@ -79,7 +79,7 @@ extension SimulatedOperator {
   func waitUntilReady(_ node: Int) throws(Stopped) {
     // An operator cannot observe a node at the instant it starts.
     try advance(.milliseconds(1))
-    try wait(for: "'ready'") { world.readinessBlocker(of: node, lost: lost).map { (node, $0) } }
+    try wait(for: "'ready'") { world.readinessBlocker(of: node, lostMembers: lostMembers).map { (node, $0) } }
     world.addToTrace { "node \(node + 1) is ready" }
   }
 
@@ -128,7 +128,7 @@ extension SimulatedOperator {
       let lagging = running.filter {
         $0.withSwarm { $0.finality?.engine.validators.members } != target
       }
-      guard let first = lagging.first else { return nil }
+      guard let laggard = lagging.first else { return nil }
       if world.now >= due {
         due = world.now + .milliseconds(500)
         for node in lagging where node.mayConsent(to: change) {
@@ -136,7 +136,7 @@ extension SimulatedOperator {
             .finality(.proposeChange(added: change.added, removed: change.removed)), to: node.index)
         }
       }
-      return (first.index, "the change has not taken effect")
+      return (laggard.index, "the change has not taken effect")
     }
   }
 

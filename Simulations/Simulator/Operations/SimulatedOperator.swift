@@ -20,7 +20,7 @@ final class SimulatedOperator {
   var world: World
   var roster: OperationsPlan.Roster
   /// Members whose host is lost and that are not removed yet.
-  var lost: [NodeID] = []
+  var lostMembers: [NodeID] = []
   var random: Xoshiro256
   /// The number of episodes started.
   private(set) var episodeCount = 0
@@ -115,13 +115,13 @@ final class SimulatedOperator {
   /// `checker`.
   func wait(
     _ checker: @autoclosure () -> Checker = .proceduresComplete,
-    for goal: @autoclosure () -> String,
+    for label: @autoclosure () -> String,
     _ blocker: () -> (node: Int?, text: String)?
   ) throws(Stopped) {
     let limit = world.now + SimulatedOperator.timeout
     while let pending = blocker() {
       if world.now >= limit {
-        world.report(checker(), pending.node, "waiting for \(goal()): \(pending.text)")
+        world.report(checker(), pending.node, "waiting for \(label()): \(pending.text)")
       }
       try advance(SimulatedOperator.pollInterval)
     }
@@ -130,17 +130,17 @@ final class SimulatedOperator {
   /// Retries a request on random members until it succeeds, as a client does. `send` receives a
   /// node and a callback for the failure reason, or `nil` on success.
   func retry(
-    on goal: String, avoiding avoided: Int? = nil,
+    on label: String, avoiding excludedNode: Int? = nil,
     _ send: (_ node: Int, _ completion: @escaping (String?) -> Void) -> Void
   ) throws(Stopped) {
     var failure: String? = "no response"
     var inFlight: (node: SimulatedNode, life: UInt64)?
-    try wait(for: goal) {
+    try wait(for: label) {
       guard let text = failure else { return nil }
       if let inFlight, inFlight.node.isAlive, inFlight.node.incarnation == inFlight.life {
         return (inFlight.node.index, text)
       }
-      let running = roster.members.filter { $0 != avoided && world.nodes[$0].isAlive }
+      let running = roster.members.filter { $0 != excludedNode && world.nodes[$0].isAlive }
       guard !running.isEmpty else { return (nil, "no member is running") }
       let node = world.nodes[running[random.next(below: running.count)]]
       inFlight = (node, node.incarnation)
@@ -151,9 +151,9 @@ final class SimulatedOperator {
 
   /// Writes operations through any member until they have reached a level.
   func write(
-    _ operations: [SwarmOperation], _ level: WriteLevel, _ goal: String
+    _ operations: [SwarmOperation], _ level: WriteLevel, _ label: String
   ) throws(Stopped) {
-    try retry(on: goal) { node, completion in
+    try retry(on: label) { node, completion in
       world.submit(operations, level, within: .seconds(5), to: node) { outcome in
         if case .reached = outcome { completion(nil) } else { completion(outcome.traceText) }
       }

@@ -113,7 +113,7 @@ final class SimulatedPlacement {
       hosts[index].flatMap { $0.incarnation == node.incarnation ? $0 : nil }
       ?? Host(incarnation: node.incarnation, catchUp: CatchUpTracker(of: world.swarmIndex))
     _ = node.withMachine { host.catchUp.check(at: $0, now: world.now) }
-    let wait =
+    let blocker =
       node.withSwarm {
         host.change.blocker(
           for: swarm, in: $0, isCaughtUp: host.catchUp.isCaughtUp, areMemoriesPlaced: true,
@@ -122,7 +122,7 @@ final class SimulatedPlacement {
     hosts[index] = host
     let needsConfirmation = swarm.changingHost != nil || swarm.drainingMilliseconds != nil
     if needsConfirmation, !replica.hasConfirmed, node.inbox.isEmpty,
-      wait == nil || world.options.mutant == .confirmAtOnce
+      blocker == nil || world.options.mutant == .confirmAtOnce
     {
       submit(.swarm(swarm.number, .confirm(node.id, version: swarm.version)), at: index)
     }
@@ -140,7 +140,8 @@ final class SimulatedPlacement {
 
   // MARK: Checks
 
-  /// Whether some nodes are a majority of the hosts, or during a change of the old or the new ones.
+  /// Whether `replicas` are a majority of the hosts; during a host change, of either the old or the
+  /// new set.
   func isQuorum(_ replicas: [NodeID]) -> Bool {
     latest.swarm?.voterSets.contains { 2 * $0.count(where: replicas.contains) > $0.count } ?? true
   }

@@ -74,8 +74,9 @@ extension World {
   }
 
   /// Returns the reason that `node health` would not report a plain `ready`, or `nil`. Ignores
-  /// memories that only the `lost` nodes can have, which count as missing until those are removed.
-  func readinessBlocker(of index: Int, lost: [NodeID]) -> String? {
+  /// memories that only `lostMembers` can have: they count as missing until these members are
+  /// removed.
+  func readinessBlocker(of index: Int, lostMembers: [NodeID]) -> String? {
     guard let memories = nodes[index].memories else { return "the node is not running" }
     if options.mutant == .readyAtOnce { return nil }
     if nodes[index].withSwarm({ $0.finality?.engine.isRecovering }) == true {
@@ -83,7 +84,7 @@ extension World {
     }
     if let lag = memories.lag { return "it has not caught up: \(lag)" }
     let status = memories.core.status
-    let isExempt = status.isChecked && !lost.isEmpty && status.absentMembers.allSatisfy(lost.contains)
+    let isExempt = status.isChecked && !lostMembers.isEmpty && status.absentMembers.allSatisfy(lostMembers.contains)
     return status.isReady || isExempt ? nil : "\(status)"
   }
 
@@ -99,7 +100,7 @@ extension World {
     operations.loseDisk(of: index)
     node.disk = SimulatedDisk()
     node.memoryStore = VolatileReplicaStore()
-    node.rescued = []
+    node.rescuedBundles = []
     node.chain?.wipe()
     loseControlDisk(of: index)
     renewLane(of: index)

@@ -59,15 +59,15 @@ extension World {
   }
 
   private func bootstrap(with backup: SimulatedBackup) throws {
-    let first = try SimulatedChain(chain: chain, founders: foundingValidators, after: backup.chain)
-    let disk = try SimulatedDisk(joiningAt: first, backup.lanes)
+    let initialChain = try SimulatedChain(chain: chain, founders: foundingValidators, after: backup.chain)
+    let disk = try SimulatedDisk(joiningAt: initialChain, backup.lanes)
     let step = try ControlSuccession.step(
       for: initialMembers.map(\.id), after: backup.control,
       webhookCursor: SwarmPosition().description)
-    origin = first.cut
+    origin = initialChain.cut
     control.base = step.installedSnapshot?.metadata.index ?? 0
     for node in initialMembers {
-      node.chain = first
+      node.chain = initialChain
       node.disk = disk
       node.memoryStore = backup.memories
       node.controlDisk.begin(with: step)

@@ -97,12 +97,12 @@ extension WriteKind {
     write in
     let question: QuestionID = write.identifier()
     let policy = QuestionPolicy(closeAfterAnswers: 1, forfeitMillionths: 500_000)
-    var wrong = answer(to: question)
-    (wrong.form, wrong.stakeMillionths) = (AnswerFormat(.short).lenient, 1_000)
+    var wrongAnswer = answer(to: question)
+    (wrongAnswer.form, wrongAnswer.stakeMillionths) = (AnswerFormat(.short).lenient, 1_000)
     let truth = Resolution(
-      question: question, resolver: writer, form: wrong.form, value: "no", aliases: ["never"])
+      question: question, resolver: writer, form: wrongAnswer.form, value: "no", aliases: ["never"])
     write.submit([
-      ask(write, QuestionTerms(AnswerFormat(.short).lenient, policy: policy)), .answer(wrong),
+      ask(write, QuestionTerms(AnswerFormat(.short).lenient, policy: policy)), .answer(wrongAnswer),
       .close(QuestionClosing(question: question, closer: writer)), .resolve(truth),
     ]) {
       write.acknowledge(inTables: { tables in
@@ -117,9 +117,9 @@ extension WriteKind {
     var terms = QuestionTerms(
       form, policy: write.protocolVersion < QuestionPolicy.protocolVersion ? nil : QuestionPolicy())
     terms.mode = .bft
-    let hidden = AnswerReveal(answer(to: question), salt: write.identifier())
+    let reveal = AnswerReveal(answer(to: question), salt: write.identifier())
     write.submit([ask(write, terms)]) {
-      write.submit([.reveal(hidden)]) {
+      write.submit([.reveal(reveal)]) {
         write.acknowledge(inTables: { $0.question(question)?.answers == 1 })
       }
     }
@@ -135,10 +135,10 @@ extension WriteKind {
     (request.id, request.asker, request.panel) = (write.identifier(), writer, panel.name)
     let (id, draft) = (request.id, Contribution(draftOf: writer, in: request.id))
     write.submit([.panel(.define(panel)), .panel(.consult(request)), .panel(.contribute(draft))]) {
-      guard let decided = write.world.nodes[write.node].outcome(of: id) else {
+      guard let outcome = write.world.nodes[write.node].outcome(of: id) else {
         return write.fail("its last draft did not end it")
       }
-      (truth.resolver, truth.witness) = (writer, decided.encoded)
+      (truth.resolver, truth.witness) = (writer, outcome.encoded)
       write.submit([.panel(.resolve(truth))]) {
         write.acknowledge { node in
           node.outcome(of: id).map { $0.winner == draft && $0.resolution != nil } == true
@@ -175,7 +175,7 @@ extension WriteKind {
     write.submit(changes + (isRecorded ? [.request(request)] : [])) {
       write.acknowledge { node in
         let name = ColumnValue.bytes(request.request.bytes)
-        return node.disk.newest(of: LiveTables.requestRecordSchema, where: (0, name)).count
+        return node.disk.newestRows(of: LiveTables.requestRecordSchema, where: (0, name)).count
           == (isRecorded ? 1 : 0)
       }
       write.acknowledge(inTables: {
@@ -218,12 +218,12 @@ extension WriteKind {
 
 extension WriteKind {
   private static let key = WriteKind(name: "key", levels: [nil]) { write in
-    let (kept, deleted) = (controlName("kept", write), controlName("deleted", write))
-    write.command(.put(key: deleted, value: [1])) { _ in
-      write.command(.delete(key: deleted)) { _ in
-        write.command(.put(key: kept, value: [2], condition: .mustBeAbsent)) { _ in
-          write.acknowledge(.get(key: deleted)) { $0 == .entry(nil) }
-          write.acknowledge(.get(key: kept)) {
+    let (liveKey, deletedKey) = (controlName("kept", write), controlName("deleted", write))
+    write.command(.put(key: deletedKey, value: [1])) { _ in
+      write.command(.delete(key: deletedKey)) { _ in
+        write.command(.put(key: liveKey, value: [2], condition: .mustBeAbsent)) { _ in
+          write.acknowledge(.get(key: deletedKey)) { $0 == .entry(nil) }
+          write.acknowledge(.get(key: liveKey)) {
             if case .entry(let entry) = $0 { entry?.value == [2] } else { false }
           }
         }

@@ -74,8 +74,8 @@ extension World {
     // A node uses the median of all clocks. Its own clock may be behind that, but the latest is
     // not.
     let latest = nodes.map { $0.wallMilliseconds(at: now) }.max() ?? 0
-    let written = bundle.header.lastTime.milliseconds
-    let age = latest - min(latest, written)
+    let writtenAt = bundle.header.lastTime.milliseconds
+    let age = latest - min(latest, writtenAt)
     let keep = pruning.keep.nanoseconds / 1_000_000
     if age < keep {
       report(.safePruning, index, "\(describe(position)) is pruned after \(age) ms")
@@ -117,7 +117,7 @@ extension World {
     let old = nodes[index].disk
     let cut = snapshot.cut
     install(snapshot, of: source, at: index)
-    nodes[index].rescued += old.lanes.entries.flatMap { lane in
+    nodes[index].rescuedBundles += old.lanes.entries.flatMap { lane in
       lane.value.bundles.filter { $0.header.number > max(cut[lane.key], old.base(lane.key)) }
     }
     restartWithNewLane(of: index)
@@ -181,10 +181,10 @@ extension World {
     guard nodes[index].isAlive, nodes[index].incarnation == incarnation,
       let frontier = nodes[index].withSwarm({ $0.gossip.frontier })
     else { return }
-    nodes[index].rescued.removeAll { $0.header.number <= frontier[$0.header.lane] }
-    guard !nodes[index].rescued.isEmpty else { return }
+    nodes[index].rescuedBundles.removeAll { $0.header.number <= frontier[$0.header.lane] }
+    guard !nodes[index].rescuedBundles.isEmpty else { return }
     probes[.bundlesRescued] += 1
-    let bundles = nodes[index].rescued.prefix(World.rescueBatchSize).compactMap {
+    let bundles = nodes[index].rescuedBundles.prefix(World.rescueBatchSize).compactMap {
       Verified(checking: $0)
     }
     enqueue(.bundles(bundles, from: .ownDisk, .pulled), to: index)

@@ -25,7 +25,7 @@ extension World {
       var operations = now < .origin + scenario.duration ? load(round, at: node, time) : []
       if Int(round) % nodes.count == node.index {
         // Include questions that are too recent, as a Byzantine node might.
-        let settled = removable(in: chain).prefix(RetentionOperation.questionsMax)
+        let settled = removableQuestions(in: chain).prefix(RetentionOperation.questionsMax)
         if chain.ledger.summary.retention.votes[node.id] == nil {
           operations.append(.retention(.vote(seconds: seconds)))
         }
@@ -76,7 +76,7 @@ extension World {
   }
 
   /// The settled questions without a locked reward.
-  private func removable(in chain: SimulatedChain) -> [QuestionID] {
+  private func removableQuestions(in chain: SimulatedChain) -> [QuestionID] {
     chain.rows(of: Ledger.questionStateSchema).compactMap { row in
       guard row[7] == .integer(1), chain.row(of: Ledger.rewardSchema, key: [row[0]]) == nil,
         case .bytes(let name) = row[0]
@@ -85,7 +85,7 @@ extension World {
     }
   }
 
-  /// The height from which a node's live tables lack tombstones, if they do.
+  /// Returns the first height whose tombstones a node's live tables lack; `nil` if they lack none.
   private func expiryLag(of node: SimulatedNode) -> UInt64? {
     let last = node.chain?.ledger.summary.retention.lastExpiryHeight ?? 0
     return node.withSwarm { $0.tables.nextExpiryHeight }.flatMap {
@@ -98,12 +98,12 @@ extension World {
     guard scenario.retentionSeconds != nil else { return nil }
     for node in members {
       guard let chain = node.chain else { continue }
-      if let question = removable(in: chain).first {
+      if let question = removableQuestions(in: chain).first {
         return (node.index, "\(question) has not expired")
       }
       if expiryLag(of: node) != nil { return (node.index, "its live tables lack tombstones") }
       let expired = Set(chain.rows(of: LiveTables.tombstoneSchema).map { $0[0] })
-      let rows = chain.rows + LiveTables.storedSchemas.flatMap { node.disk.newest(of: $0) }
+      let rows = chain.rows + LiveTables.storedSchemas.flatMap { node.disk.newestRows(of: $0) }
       if let row = rows.first(where: {
         $0.table != LiveTables.tombstoneSchema.number && expired.contains($0[0])
       }) {

@@ -15,25 +15,25 @@ extension Scenario {
   package func expectations(
     of attempts: [WriteAttempt], _ report: WorkloadReport, during run: ClosedRange<UInt64>
   ) -> [ControlVerdict.Expectation] {
-    var found = gapBounds.map { evaluate($0, attempts, during: run) }
+    var results = gapBounds.map { evaluate($0, attempts, during: run) }
     if clients.count > 0, clients.finalMillionths > 0 {
       let count = attempts.count { $0.tier == .final && $0.outcome == .acknowledged }
-      found.append(
+      results.append(
         .init(
           "final writes are acknowledged", actual: count > 0 ? "\(count)" : "none", isMet: count > 0)
       )
     }
-    guard questions != nil || settleBound != nil else { return found }
+    guard questions != nil || settleBound != nil else { return results }
     let text =
       "every question settles" + (settleBound.map { " within \(Self.text($0.nanoseconds))" } ?? "")
     guard report.asked > 0 else {
       let hint =
         questions != nil && plannedQuestion(0) == nil
         ? "; the duration must be the deadline plus 2s or more" : ""
-      return found + [.init(text, actual: "never exercised: none was asked" + hint, isMet: false)]
+      return results + [.init(text, actual: "never exercised: none was asked" + hint, isMet: false)]
     }
     let slowest = report.settleMaxNanoseconds
-    return found + [
+    return results + [
       .init(
         text, actual: "\(report.settled) of \(report.asked), within \(Self.text(slowest))",
         isMet: report.settled == report.asked && slowest <= settleBound?.nanoseconds ?? .max)

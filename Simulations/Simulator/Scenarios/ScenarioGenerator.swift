@@ -46,7 +46,7 @@ package struct ScenarioGenerator {
     let loads = [
       workloads[random.next(below: workloads.count)], workloads[index % workloads.count],
     ]
-    let chosen = [faults[index / workloads.count], faults[random.next(below: commonCount)]]
+    let templates = [faults[index / workloads.count], faults[random.next(below: commonCount)]]
     let nodeCount = [4, 5, 5, 7][random.next(below: 4)]
     let network = ["200us..2ms", "1ms..15ms loss 1% duplicate 1%", "10ms..40ms"][
       random.next(below: 3)]
@@ -55,7 +55,7 @@ package struct ScenarioGenerator {
       "protocol current", "nodes \(nodeCount)", "duration 8s", "network delay \(network)",
       "clients 3 rate 15/s quorum 40% final 40% patient",
     ]
-    return (head + loads + chosen.map { generator.fill($0) } + ["expect converged within 1m"])
+    return (head + loads + templates.map { generator.fill($0) } + ["expect converged within 1m"])
       .joined(separator: "\n")
   }
 

@@ -266,13 +266,13 @@ extension Scenario {
   /// Validates and sorts the steps. Faults must lie within the duration, after which all are
   /// healed.
   private mutating func checkSteps() throws(ScenarioError) {
-    let named = outdated + network.distances.map(\.high)
-    if let node = named.max(), node >= nodeCount {
+    let referencedNodes = outdated + network.distances.map(\.high)
+    if let node = referencedNodes.max(), node >= nodeCount {
       throw ScenarioError(0, "node \(node + 1) is named, but there are only \(nodeCount)")
     }
-    if let late = steps.first(where: { $0.at.since(.origin) > duration }) {
+    if let step = steps.first(where: { $0.at.since(.origin) > duration }) {
       throw ScenarioError(
-        0, "a fault at \(late.at.nanoseconds / 1_000_000)ms is beyond the scenario's duration")
+        0, "a fault at \(step.at.nanoseconds / 1_000_000)ms is beyond the scenario's duration")
     }
     // Stable sort: simultaneous faults keep their order in the file.
     let order = steps.indices.sorted { (steps[$0].at, $0) < (steps[$1].at, $1) }

@@ -27,8 +27,8 @@ struct WordReader {
   }
 
   mutating func expect(_ word: String) throws(ScenarioError) {
-    let found = try next("'\(word)'")
-    guard found == word else { throw error("expected '\(word)' instead of '\(found)'") }
+    let token = try next("'\(word)'")
+    guard token == word else { throw error("expected '\(word)' instead of '\(token)'") }
   }
 
   func expectEnd() throws(ScenarioError) {

@@ -13,7 +13,7 @@ struct RecordLoad {
 
   /// A separate generator, so that records do not change the other clients' behavior.
   private var random: Xoshiro256
-  private var stale: [RecordDot] = []
+  private var staleContext: [RecordDot] = []
 
   init(seed: UInt64) {
     random = Xoshiro256(seed: seed, purpose: "records")
@@ -42,14 +42,14 @@ struct RecordLoad {
 
   private mutating func action(on record: RecordID, _ tables: LiveTables) -> RecordAction {
     let element = RecordLoad.elements[random.next(below: RecordLoad.elements.count)]
-    let current = tables.record(record)?.causalContext ?? []
-    let seen = random.chance(Ratio(1, in: 8)) ? stale : current
-    if random.chance(Ratio(1, in: 4)) { stale = current }
+    let currentContext = tables.record(record)?.causalContext ?? []
+    let context = random.chance(Ratio(1, in: 8)) ? staleContext : currentContext
+    if random.chance(Ratio(1, in: 4)) { staleContext = currentContext }
     let priority = UInt8(random.next(below: 10))
     switch random.next(below: 8) {
     case 0..<3:
-      return .put(value: "\(random.next(below: 1_000))", priority: priority, observed: seen)
-    case 3: return .delete(priority: priority, observed: seen)
+      return .put(value: "\(random.next(below: 1_000))", priority: priority, observed: context)
+    case 3: return .delete(priority: priority, observed: context)
     case 4, 5: return .add(delta: Int64(random.next(below: 1_000)) + 1)
     case 6:
       return .insert(element: element, observed: tables.additions(of: element, in: record))

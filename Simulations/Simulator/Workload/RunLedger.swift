@@ -20,7 +20,7 @@ struct RunLedger {
   }
 
   /// An acknowledged operation.
-  struct Acknowledged {
+  struct AcknowledgedOperation {
     let operation: OperationID
     let bytes: [UInt8]
     let level: WriteLevel
@@ -35,16 +35,16 @@ struct RunLedger {
   /// The node index of each lane's author.
   var authors: [LaneID: Int] = [:]
   /// Every bundle ever signed, by its digest.
-  var signed: Set<Digest> = []
+  var signedDigests: Set<Digest> = []
   /// The digest of the bundle that peers first applied at each lane position.
   var digests: [LanePosition: Digest] = [:]
   var roots: [Digest: Roots] = [:]
   var pending: [WriteID: Write] = [:]
-  var acknowledged: [Acknowledged] = []
+  var acknowledged: [AcknowledgedOperation] = []
   /// Wiped lane disks, with their node and the time of loss.
   var lostDisks: [(node: NodeID, disk: SimulatedDisk, at: Instant)] = []
   /// The last ID of a write with a callback, from a range that no other client uses.
-  var lastAwaited: UInt64 = 1 << 50
+  var lastCallbackID: UInt64 = 1 << 50
   var writes = Verdict.Writes()
   /// The writes to lanes that have ended.
   var attempts: [WriteAttempt] = []

@@ -34,7 +34,7 @@ struct Workload {
     (AnswerFormat(.boolean), [], ["yes", "YES!", "no", "✅", "maybe"]),
   ]
 
-  /// The same for questions with a policy.
+  /// Question types with sample answers, for questions with a policy.
   private static let lenientTypes: [(form: AnswerFormat?, choices: [String], words: [String])] =
     types.suffix(2) + [
       (AnswerFormat(.short).lenient, [], ["Paris", "It is Paris.", "Not Paris", "Lyon", "IDK"]),
@@ -50,7 +50,7 @@ struct Workload {
   private var random: Xoshiro256
   private var nextWrite: UInt64 = 1
   private var nextQuestion: UInt64 = 1
-  private var registered = 0
+  private var registeredCount = 0
   private var questions: [QuestionID] = []
 
   init(_ scenario: Scenario, seed: UInt64) {
@@ -95,9 +95,9 @@ struct Workload {
   }
 
   private mutating func makeOperation() -> [UInt8] {
-    if registered < clients.count {
-      registered += 1
-      return register(registered - 1)
+    if registeredCount < clients.count {
+      registeredCount += 1
+      return register(registeredCount - 1)
     }
     let agent = Workload.agent(random.next(below: clients.count))
     switch random.next(below: 20) {

@@ -27,7 +27,7 @@ struct QuestionTracker {
     var guaranteed: [(answer: Int, node: Int, life: UInt64)] = []
   }
 
-  var tracked = SortedMap<Int, Entry>()
+  var entries = SortedMap<Int, Entry>()
   var unsettled: [Int] = []
   /// The last instant at which finality had a reason to be slow.
   var lastStall: Instant?
@@ -78,12 +78,12 @@ extension World {
   }
 
   func perform(_ step: QuestionTracker.Step, ofQuestion number: Int) {
-    guard let planned = scenario.plannedQuestion(number) else { return }
+    guard let plan = scenario.plannedQuestion(number) else { return }
     switch step {
-    case .ask: ask(number, planned)
-    case .answer(let index): answer(number, index, planned.answers[index])
+    case .ask: ask(number, plan)
+    case .answer(let index): answer(number, index, plan.answers[index])
     case .observe: observe(number)
-    case .due: checkSettledOnTime(number, planned)
+    case .due: checkSettledOnTime(number, plan)
     }
   }
 
@@ -94,40 +94,40 @@ extension World {
   }
 
   private func scheduleQuestion(_ number: Int) {
-    guard let planned = scenario.plannedQuestion(number) else { return }
-    queue.add(.question(number, .ask), at: .origin + planned.at)
+    guard let plan = scenario.plannedQuestion(number) else { return }
+    queue.add(.question(number, .ask), at: .origin + plan.at)
   }
 
-  private func ask(_ number: Int, _ planned: PlannedQuestion) {
+  private func ask(_ number: Int, _ plan: PlannedQuestion) {
     scheduleQuestion(number + 1)
-    guard let index = planned.nodes.first(where: serves), let time = time(at: index) else { return }
-    let (deadline, end) = (time + planned.window.nanoseconds / 1_000_000, now + planned.window)
-    questions.tracked[number] = QuestionTracker.Entry(
-      record: QuestionRecord(deadline: end.nanoseconds, answerCount: planned.answers.count),
+    guard let index = plan.nodes.first(where: serves), let time = time(at: index) else { return }
+    let (deadline, end) = (time + plan.window.nanoseconds / 1_000_000, now + plan.window)
+    questions.entries[number] = QuestionTracker.Entry(
+      record: QuestionRecord(deadline: end.nanoseconds, answerCount: plan.answers.count),
       deadlineMilliseconds: deadline)
     questions.unsettled.append(number)
     submit(
       QuestionTracker.ask(QuestionTracker.id(number), under: terms, deadline: deadline), .local,
       within: scenario.clients.timeout, to: index
     ) { _ in }
-    for (index, answer) in planned.answers.enumerated() {
+    for (index, answer) in plan.answers.enumerated() {
       queue.add(.question(number, .answer(index)), at: now + answer.after)
     }
     queue.add(.question(number, .observe), at: end + PlannedQuestion.observationDelay)
-    queue.add(.question(number, .due), at: end + settlementBound(of: planned))
+    queue.add(.question(number, .due), at: end + settlementBound(of: plan))
   }
 
-  private func answer(_ number: Int, _ agent: Int, _ planned: PlannedQuestion.Answer) {
+  private func answer(_ number: Int, _ agent: Int, _ plan: PlannedQuestion.Answer) {
     let question = QuestionTracker.id(number)
-    guard let deadline = questions.tracked[number]?.deadlineMilliseconds,
-      let index = planned.nodes.first(where: { index in
+    guard let deadline = questions.entries[number]?.deadlineMilliseconds,
+      let index = plan.nodes.first(where: { index in
         serves(index) && time(at: index) ?? .max <= deadline
           && nodes[index].withSwarm { $0.tables.question(question) != nil } == true
       })
     else { return }
     let stake = hidesAnswers ? HiddenAnswers.stakeMillionths : 0
     let posting = QuestionTracker.answer(
-      question, in: form, planned.value, by: agent, stakeMillionths: stake)
+      question, in: form, plan.value, by: agent, stakeMillionths: stake)
     let salt = AnswerSalt(high: question.low, low: UInt64(agent))
     let operation: SwarmOperation =
       hidesAnswers ? .reveal(AnswerReveal(posting, salt: salt)) : .answer(posting)
@@ -139,7 +139,7 @@ extension World {
       case .reached(_, let operations):
         recordQuorum(of: operations[0], answer: agent, to: number, at: index)
       }
-      questions.tracked[number]?.record.answers[agent].isWritten = true
+      questions.entries[number]?.record.answers[agent].isWritten = true
     }
   }
 
@@ -156,13 +156,13 @@ extension World {
         let outcome = try? reading?.decide(reading: node.disk, into: &read).outcome,
         let lifecycle = live?.lifecycle(at: time, outcome: outcome), lifecycle.isOver
       else { continue }
-      questions.tracked[number]?.record.tentativeOutcomes.append(lifecycle.outcomeText)
+      questions.entries[number]?.record.tentativeOutcomes.append(lifecycle.outcomeText)
     }
   }
 
   private func serves(_ index: Int) -> Bool {
     nodes[index].isAlive && nodes[index].pausedUntil <= now && byzantine[index] == nil
-      && !removed.contains(index)
+      && !removedNodes.contains(index)
   }
 
   /// The answer format, if the initial protocol version supports one.

@@ -64,12 +64,12 @@ extension World {
         deliver(bundle, to: client)
       }
     case .bundles:
-      let seen = subscribers.clients[client].reader.cursor
-      let found = nodes[index].disk.bundles(after: seen, countMax: 5) ?? []
-      if found.isEmpty {
+      let cursor = subscribers.clients[client].reader.cursor
+      let bundles = nodes[index].disk.bundles(after: cursor, countMax: 5) ?? []
+      if bundles.isEmpty {
         report(.exactlyOnceEvents, index, "events that a subscriber missed are not on disk")
       }
-      for bundle in found {
+      for bundle in bundles {
         let (lane, number) = (bundle.header.lane, bundle.header.number)
         guard feed.contains(lane, number) else { break }
         let isNew = subscribers.clients[client].reader.read(

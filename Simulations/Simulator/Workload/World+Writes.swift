@@ -47,7 +47,7 @@ extension World {
 
   private func lateness(at index: Int) -> [[UInt8]] {
     guard scenario.hasLateOperations else { return [] }
-    return late.operations(at: nodes[index].wallMilliseconds(at: now))
+    return lateLoad.operations(at: nodes[index].wallMilliseconds(at: now))
   }
 
   /// Occasionally returns a session revocation, if the node's protocol version supports it.
@@ -79,8 +79,8 @@ extension World {
     _ operations: [SwarmOperation], _ level: WriteLevel, within timeout: TimeSpan, to index: Int,
     completion: @escaping (WriteOutcome) -> Void
   ) {
-    ledger.lastAwaited += 1
-    let write = WriteID(ledger.lastAwaited)
+    ledger.lastCallbackID += 1
+    let write = WriteID(ledger.lastCallbackID)
     submit(operations.map(\.encoded), as: write, level, within: timeout, to: index)
     ledger.pending[write]?.completion = completion
   }
@@ -100,9 +100,9 @@ extension World {
     }
     let due = max(record.deadline, nodes[index].pausedUntil) + World.lateness
     if now > due {
-      let late = now.since(record.deadline).nanoseconds / 1_000_000
+      let delay = now.since(record.deadline).nanoseconds / 1_000_000
       report(
-        .writesAreReportedOnce, index, "write \(write.value) is reported \(late) ms late")
+        .writesAreReportedOnce, index, "write \(write.value) is reported \(delay) ms late")
     }
     switch outcome {
     case .reached(let level, let operations):
@@ -131,9 +131,9 @@ extension World {
 
   /// Ends a crashed node's pending writes with an unknown outcome.
   func abortWrites(at index: Int) {
-    let lost = ledger.pending.filter { $0.value.node == index }.map(\.key).sorted()
-    if !lost.isEmpty { probes[.writeLostInCrash] += 1 }
-    for write in lost {
+    let writeIDs = ledger.pending.filter { $0.value.node == index }.map(\.key).sorted()
+    if !writeIDs.isEmpty { probes[.writeLostInCrash] += 1 }
+    for write in writeIDs {
       if let record = ledger.pending.removeValue(forKey: write) {
         ledger.record(record, .unknown, at: now)
       }
