@@ -41,9 +41,9 @@ struct AgentsBench: ClusterBenchmark {
     let target = LoadTarget(processes: cluster.processIDs) { Self.client($0, of: $1, pool) }
     let results = LoadRounds(
       rounds: try (1...rounds).map { number in
-        let figures = try target.measure(clients: min(clients, agents), seconds: seconds)
-        console.error("\(number)/\(rounds): \(Int(figures.operationsPerSecond))/s")
-        return figures
+        let result = try target.measure(clients: min(clients, agents), seconds: seconds)
+        console.error("\(number)/\(rounds): \(Int(result.operationsPerSecond))/s")
+        return result
       })
     console.error(results.summary)
     let settings: JSONValue = [

@@ -36,7 +36,7 @@ struct DetectionBench: ClusterBenchmark {
 
   /// The times at which the other nodes detected one crash.
   private struct Detection {
-    let informed: Int
+    let detectorCount: Int
     let first: Int?
     let median: Int?
     /// The time until all had detected it; `nil` if any node did not.
@@ -50,20 +50,20 @@ struct DetectionBench: ClusterBenchmark {
     console.error("dropping \(lossPercent) % of all packets for \(lossSeconds) s")
     let falseDowns = try countFalseDowns(nodes, cluster)
     func median(_ read: (Detection) -> Int?) -> JSONValue {
-      let known = detections.compactMap(read)
-      guard known.count == detections.count else { return .null }
-      return .number(Int(Statistics.median(known.map(Double.init))))
+      let samples = detections.compactMap(read)
+      guard samples.count == detections.count else { return .null }
+      return .number(Int(Statistics.median(samples.map(Double.init))))
     }
-    let figures: JSONValue = [
+    let report: JSONValue = [
       "nodes": .number(nodes.count), "rounds": .number(rounds),
-      "informed": .number(detections.map(\.informed).min()), "firstMilliseconds": median(\.first),
+      "informed": .number(detections.map(\.detectorCount).min()), "firstMilliseconds": median(\.first),
       "medianMilliseconds": median(\.median), "allMilliseconds": median(\.all),
       "allMillisecondsSpread": Spread(detections.compactMap(\.all).map(Double.init)).json,
       "lossPercent": .number(lossPercent),
       "lossSeconds": .number(lossSeconds), "falseDowns": .number(falseDowns),
       "residentBytes": .number(try ProcessUsage.residentBytes(of: cluster.processIDs)),
     ]
-    return figures.appending(sync)
+    return report.appending(sync)
   }
 
   /// Kills a node, waits until all others detect it, and restarts it.
@@ -75,15 +75,15 @@ struct DetectionBench: ClusterBenchmark {
     let start = SystemClock.nanoseconds
     try cluster.kill(victim + 1)
     let times = detectionTimes(of: victim, cluster.file.nodes[victim].id, nodes, from: start)
-    let known = times.compactMap { $0 }.sorted()
-    console.error("\(known.count) of \(nodes.count - 1) nodes detected it; restarting it")
+    let samples = times.compactMap { $0 }.sorted()
+    console.error("\(samples.count) of \(nodes.count - 1) nodes detected it; restarting it")
     try cluster.start([victim + 1])
     try cluster.waitUntilReady([victim + 1])
     try cluster.waitForView()
     return Detection(
-      informed: known.count, first: known.first,
-      median: known.isEmpty ? nil : known[known.count / 2],
-      all: known.count == nodes.count - 1 ? known.last : nil)
+      detectorCount: samples.count, first: samples.first,
+      median: samples.isEmpty ? nil : samples[samples.count / 2],
+      all: samples.count == nodes.count - 1 ? samples.last : nil)
   }
 
   /// Picks a node other than the leader, whose failure is detected sooner.

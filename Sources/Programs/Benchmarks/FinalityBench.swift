@@ -123,9 +123,9 @@ struct FinalityBench: Benchmark {
     try cluster.settle()
     for number in 1...settings.repeats {
       for (index, load) in loads.enumerated() {
-        let figures = try measure(load, &answers, cluster)
-        report.loads[index].runs.append(figures)
-        let result = figures.answers
+        let metrics = try measure(load, &answers, cluster)
+        report.loads[index].runs.append(metrics)
+        let result = metrics.answers
         console.error(
           "\(load.name) \(number)/\(settings.repeats): "
             + "\(Int(result.operationsPerSecond.rounded()))/s, "
@@ -139,28 +139,28 @@ struct FinalityBench: Benchmark {
 
   private func measure(
     _ load: Load, _ answers: inout AnswerLoad, _ cluster: LocalCluster
-  ) throws -> FinalityFigures {
+  ) throws -> FinalityResult {
     let endpoints = cluster.endpoints
     let inspection = NodeInspection(endpoints)
     let initialStates = try endpoints.indices.map(inspection.state)
     let before = try chain(endpoints[0])
     let outcome = try answers.run(load.pattern, seconds: settings.seconds, clients: load.clients)
     let after = try chain(endpoints[0])
-    let figures = try outcome.validated()
+    let metrics = try outcome.validated()
     // Everything acknowledged must be executed on every node, in identical blocks.
     let settled = try cluster.settle()
-    for (index, earlier) in initialStates.enumerated() {
-      let executed = try inspection.state(index).operations - earlier.operations
-      guard executed >= figures.operations else {
+    for (index, initialState) in initialStates.enumerated() {
+      let executed = try inspection.state(index).operations - initialState.operations
+      guard executed >= metrics.operations else {
         throw WorkFailure(
-          "\(figures.operations) answers were acknowledged, but node \(index + 1) executed "
+          "\(metrics.operations) answers were acknowledged, but node \(index + 1) executed "
             + "\(executed) new operations")
       }
     }
     let blocks = after.blocks - min(after.blocks, before.blocks)
     let bundles = after.bundles - min(after.bundles, before.bundles)
-    return FinalityFigures(
-      answers: figures, blocksPerSecond: Double(blocks) / outcome.seconds,
+    return FinalityResult(
+      answers: metrics, blocksPerSecond: Double(blocks) / outcome.seconds,
       bundlesPerBlock: Double(bundles) / Double(max(1, blocks)),
       snapshots: after.snapshots - min(after.snapshots, before.snapshots),
       settleMilliseconds: settled.milliseconds)

@@ -3,7 +3,7 @@ internal import LoadKit
 internal import ProgramKit
 
 /// The result of one measurement of `bench finality`.
-struct FinalityFigures: Sendable {
+struct FinalityResult: Sendable {
   let answers: LoadFigures
   /// Blocks finalized per second at the first node.
   let blocksPerSecond: Double
@@ -14,7 +14,7 @@ struct FinalityFigures: Sendable {
   let settleMilliseconds: Int
 }
 
-/// The figures of `bench finality`, as medians over the repetitions.
+/// The results of `bench finality`, as medians over the repetitions.
 struct FinalityReport: Sendable {
   /// The measurements of one load on one cluster.
   struct Load: Sendable {
@@ -22,14 +22,14 @@ struct FinalityReport: Sendable {
     let nodeCount: Int
     let name: String
     /// The repetitions, in order.
-    var runs: [FinalityFigures] = []
+    var runs: [FinalityResult] = []
   }
 
   /// The measurements on one cluster.
   struct Cluster: Sendable {
     /// Nodes, all of them validators.
     let nodeCount: Int
-    /// The figures by load.
+    /// The results by load.
     var loads: [Load]
     /// The state that every node has executed at the end.
     var end = FinalityView()
@@ -49,24 +49,24 @@ struct FinalityReport: Sendable {
   let sync: DiskSync
   let clusters: [Cluster]
   /// The results of the simulated regions.
-  let regions: RegionFigures
+  let regions: RegionResult
 
-  private static let medians = Measured<FinalityFigures>.medians([
-    Measured("operationsPerSecond", "ANSWERS/S", 0) { $0.answers.operationsPerSecond },
-    Measured("p50Milliseconds", "P50 MS", 1) { $0.answers.medianMilliseconds },
-    Measured("p99Milliseconds", "P99 MS", 1) { $0.answers.p99Milliseconds },
-    Measured("maxMilliseconds", "MAX MS", 1) { $0.answers.maxMilliseconds },
-    Measured("blocksPerSecond", "BLOCKS/S", 1) { $0.blocksPerSecond },
-    Measured("bundlesPerBlock", "BUNDLES/BLOCK", 1) { $0.bundlesPerBlock },
-    Measured("snapshots", "SNAPSHOTS", 0) { Double($0.snapshots) },
-    Measured("nodeMicrosecondsPerOperation", "NODES µS/ANSWER", 1) { $0.answers.nodeMicroseconds },
-    Measured("clientMicrosecondsPerOperation", "CLIENTS µS/ANSWER", 1) {
+  private static let medians = RoundMetric<FinalityResult>.medians([
+    RoundMetric("operationsPerSecond", "ANSWERS/S", 0) { $0.answers.operationsPerSecond },
+    RoundMetric("p50Milliseconds", "P50 MS", 1) { $0.answers.medianMilliseconds },
+    RoundMetric("p99Milliseconds", "P99 MS", 1) { $0.answers.p99Milliseconds },
+    RoundMetric("maxMilliseconds", "MAX MS", 1) { $0.answers.maxMilliseconds },
+    RoundMetric("blocksPerSecond", "BLOCKS/S", 1) { $0.blocksPerSecond },
+    RoundMetric("bundlesPerBlock", "BUNDLES/BLOCK", 1) { $0.bundlesPerBlock },
+    RoundMetric("snapshots", "SNAPSHOTS", 0) { Double($0.snapshots) },
+    RoundMetric("nodeMicrosecondsPerOperation", "NODES µS/ANSWER", 1) { $0.answers.nodeMicroseconds },
+    RoundMetric("clientMicrosecondsPerOperation", "CLIENTS µS/ANSWER", 1) {
       $0.answers.clientMicrosecondsPerOperation
     },
-    Measured("nodeMegabytes", "NODES MB", 0) { $0.answers.nodeMegabytes },
-    Measured("settleMilliseconds", "SETTLED MS", 0) { Double($0.settleMilliseconds) },
-    Measured("overloaded", "503", 0) { $0.answers.overloaded },
-    Measured("undecided", "504", 0) { $0.answers.undecided },
+    RoundMetric("nodeMegabytes", "NODES MB", 0) { $0.answers.nodeMegabytes },
+    RoundMetric("settleMilliseconds", "SETTLED MS", 0) { Double($0.settleMilliseconds) },
+    RoundMetric("overloaded", "503", 0) { $0.answers.overloadedCount },
+    RoundMetric("undecided", "504", 0) { $0.answers.undecidedCount },
   ])
 
   private static let loads: [ReportField<Load>] =
@@ -91,21 +91,21 @@ struct FinalityReport: Sendable {
     },
   ]
 
-  private static let figures: [ReportField<FinalityReport>] =
-    AnswerSettings.figures.map { $0.of(\.settings) } + DiskSync.figures.map { $0.of(\.sync) } + [
+  private static let fields: [ReportField<FinalityReport>] =
+    AnswerSettings.fields.map { $0.of(\.settings) } + DiskSync.fields.map { $0.of(\.sync) } + [
       ReportField("pacedPerSecond") { .number($0.pacedPerSecond) },
       ReportField("clusters") { .rows(clusters, $0.clusters) },
-      ReportField("regions") { ReportValue(RegionFigures.figures.json(of: $0.regions)) },
+      ReportField("regions") { ReportValue(RegionResult.fields.json(of: $0.regions)) },
     ]
 
   /// Returns the human-readable report.
   func text(_ console: Console) -> String {
     FinalityReport.loads.table(of: clusters.flatMap(\.loads)).text(console) + "\n"
       + clusters.map { FinalityReport.clusters.prose(of: $0) }.joined()
-      + DiskSync.figures.prose(of: sync)
-      + RegionFigures.figures.prose(of: regions)
+      + DiskSync.fields.prose(of: sync)
+      + RegionResult.fields.prose(of: regions)
   }
 
   /// The machine-readable report.
-  var json: JSONValue { FinalityReport.figures.json(of: self) }
+  var json: JSONValue { FinalityReport.fields.json(of: self) }
 }

@@ -36,85 +36,85 @@ struct GossipBench: ClusterBenchmark {
   func measure(_ cluster: LocalCluster, sync: JSONValue, _ console: Console) throws -> JSONValue {
     var members = [try GossipTarget.nodes(cluster)]
     if let peer { members.append(try .serf(PeerProcesses(peer, beside: cluster), count: nodes)) }
-    let figures = try measure(members)
-    for (members, figures) in zip(members, figures) {
-      console.error("\(members.name): \(figures.summary)")
+    let results = try measure(members)
+    for (members, results) in zip(members, results) {
+      console.error("\(members.name): \(results.summary)")
     }
     let settings: JSONValue = [
       "nodes": .number(nodes), "rounds": .number(rounds), "eventsPerSecond": .number(perSecond),
       "meaning": .string(members[0].guarantee),
     ]
-    let report = settings.appending(sync, figures[0].json)
+    let report = settings.appending(sync, results[0].json)
     guard members.count > 1 else { return report }
     let other: JSONValue = [
       "name": .string(members[1].name), "meaning": .string(members[1].guarantee),
     ]
-    let medians = figures.map { Statistics.median($0.medians) }
+    let medians = results.map { Statistics.median($0.medians) }
     return report.appending([
-      "peer": other.appending(figures[1].json),
+      "peer": other.appending(results[1].json),
       "ratio": ["p50": .rounded(medians[0] / max(medians[1], 1), 2)],
     ])
   }
 
   /// Measures the systems in alternating rounds.
-  private func measure(_ members: [GossipTarget]) throws -> [GossipFigures] {
-    let watches = try members.map(subscribe)
-    var figures = members.map { _ in GossipFigures() }
+  private func measure(_ members: [GossipTarget]) throws -> [GossipResult] {
+    let trackers = try members.map(subscribe)
+    var results = members.map { _ in GossipResult() }
     // The warm-up.
-    for (members, watch) in zip(members, watches) {
-      _ = try round(members, watch, "first", count: 5)
+    for (members, tracker) in zip(members, trackers) {
+      _ = try round(members, tracker, "first", count: 5)
     }
     for number in 1...rounds {
       for index in members.indices {
         let processes = members[index].processes
         let before = try processes.map(ProcessUsage.runningThreadsSeconds).reduce(0, +)
-        let times = try round(members[index], watches[index], "\(number)", count: events)
+        let times = try round(members[index], trackers[index], "\(number)", count: events)
         let after = try processes.map(ProcessUsage.runningThreadsSeconds).reduce(0, +)
-        let last = times.compactMap(\.last)
-        figures[index].last += last
-        figures[index].half += times.map { $0[$0.count / 2] }
-        figures[index].medians.append(Double(Statistics.percentile(500, of: last.sorted()) ?? 0))
-        figures[index].microsecondsPerEvent.append(max(0, after - before) * 1e6 / Double(events))
-        figures[index].residentBytes = try ProcessUsage.residentBytes(of: processes)
+        let fullLatencies = times.compactMap(\.last)
+        results[index].fullLatencies += fullLatencies
+        results[index].halfLatencies += times.map { $0[$0.count / 2] }
+        results[index].medians.append(Double(Statistics.percentile(500, of: fullLatencies.sorted()) ?? 0))
+        results[index].microsecondsPerEvent.append(max(0, after - before) * 1e6 / Double(events))
+        results[index].residentBytes = try ProcessUsage.residentBytes(of: processes)
       }
     }
-    return figures
+    return results
   }
 
-  private func subscribe(to members: GossipTarget) throws -> ArrivalWatch {
-    let watch = try ArrivalWatch(
-      peer: "it", failure: "a server's event stream ended", timeoutSeconds: 30)
-    try watch.connections.open(
-      members.subscriptions.map {
-        ($0.address, StreamDialect(preface: $0.greeting, log: watch.log))
+  private func subscribe(to target: GossipTarget) throws -> ArrivalTracker {
+    let tracker = try ArrivalTracker(
+      peer: "it", errorPrefix: "a server's event stream ended", timeoutSeconds: 30)
+    try tracker.connections.open(
+      target.subscriptions.map {
+        ($0.address, StreamDialect(preface: $0.greeting, log: tracker.log))
       })
     // Drains the initial responses.
-    try watch.connections.run(nanoseconds: 1_000_000_000)
-    return watch
+    try tracker.connections.run(nanoseconds: 1_000_000_000)
+    return tracker
   }
 
   /// Publishes events at rotating members, and returns the delivery latencies of each event.
   private func round(
-    _ members: GossipTarget, _ watch: ArrivalWatch, _ name: String, count: Int
+    _ target: GossipTarget, _ tracker: ArrivalTracker, _ name: String, count: Int
   ) throws -> [[UInt32]] {
     let start = SystemClock.nanoseconds
     return try (0..<count).map { number in
       SystemClock.wait(until: start + UInt64(1_000_000_000 / perSecond * number))
       let text = "What is round \(name) number \(number)?"
-      return try watch.latencies(
+      return try tracker.latencies(
         of: text, count: nodes,
-        timeout: "\(watch.log.arrivals.count) of \(nodes) servers reported the event within 30 s"
-      ) { [publish = members.publish] in try publish(text, number * 7 % nodes) }
+        timeout: "\(tracker.log.arrivals.count) of \(nodes) servers reported the event within 30 s"
+      ) { [publish = target.publish] in try publish(text, number * 7 % nodes) }
     }
   }
 }
 
 /// The results of all rounds for one system.
-private struct GossipFigures: Sendable {
+private struct GossipResult: Sendable {
   /// For each event, the time until the last member received it, in microseconds.
-  var last: [UInt32] = []
+  var fullLatencies: [UInt32] = []
   /// For each event, the time until half of the members received it, in microseconds.
-  var half: [UInt32] = []
+  var halfLatencies: [UInt32] = []
   /// The median of `last` in each round.
   var medians: [Double] = []
   /// The CPU time of all members per event, including idle overhead.
@@ -124,19 +124,19 @@ private struct GossipFigures: Sendable {
 
   /// A one-line summary.
   var summary: String {
-    let sorted = last.sorted()
+    let sorted = fullLatencies.sorted()
     let milliseconds = [500, 990].map { Int(Statistics.percentile($0, of: sorted) ?? 0) / 1_000 }
     return "reached the last node after \(milliseconds[0]) ms, p99 \(milliseconds[1]) ms"
   }
 
   var json: JSONValue {
-    let last = last.sorted()
+    let fullLatencies = fullLatencies.sorted()
     return [
-      "events": .number(last.count),
-      "halfP50Microseconds": .number(Statistics.percentile(500, of: half.sorted())),
-      "allP50Microseconds": .number(Statistics.percentile(500, of: last)),
-      "allP99Microseconds": .number(Statistics.percentile(990, of: last)),
-      "allMaxMicroseconds": .number(last.last),
+      "events": .number(fullLatencies.count),
+      "halfP50Microseconds": .number(Statistics.percentile(500, of: halfLatencies.sorted())),
+      "allP50Microseconds": .number(Statistics.percentile(500, of: fullLatencies)),
+      "allP99Microseconds": .number(Statistics.percentile(990, of: fullLatencies)),
+      "allMaxMicroseconds": .number(fullLatencies.last),
       "allP50Spread": Spread(medians).json,
       "cpuMicrosecondsPerEvent": .number(Int(Statistics.median(microsecondsPerEvent))),
       "residentBytes": .number(residentBytes),

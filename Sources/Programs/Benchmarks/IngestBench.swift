@@ -19,7 +19,7 @@ struct IngestBench: Benchmark {
     ])
 
   /// The result of one measurement.
-  private struct Figures: Sendable {
+  private struct RunResult: Sendable {
     let answers: LoadFigures
     /// Bundles per second across all nodes.
     let bundlesPerSecond: Double
@@ -32,22 +32,22 @@ struct IngestBench: Benchmark {
     var ratioToRaw: Double { answers.operationsPerSecond / max(rawOperationsPerSecond, 1) }
   }
 
-  private static let medians = Measured<Figures>.medians([
-    Measured("operationsPerSecond", "answers/s", 0) { $0.answers.operationsPerSecond },
-    Measured("requestsPerSecond", "requests/s", 0) { $0.answers.requestsPerSecond },
-    Measured("p50Milliseconds", "p50 ms", 2) { $0.answers.medianMilliseconds },
-    Measured("p99Milliseconds", "p99 ms", 2) { $0.answers.p99Milliseconds },
-    Measured("nodeMicrosecondsPerOperation", "nodes µs/answer", 1) { $0.answers.nodeMicroseconds },
-    Measured("clientMicrosecondsPerOperation", "clients µs/answer", 1) {
+  private static let medians = RoundMetric<RunResult>.medians([
+    RoundMetric("operationsPerSecond", "answers/s", 0) { $0.answers.operationsPerSecond },
+    RoundMetric("requestsPerSecond", "requests/s", 0) { $0.answers.requestsPerSecond },
+    RoundMetric("p50Milliseconds", "p50 ms", 2) { $0.answers.medianMilliseconds },
+    RoundMetric("p99Milliseconds", "p99 ms", 2) { $0.answers.p99Milliseconds },
+    RoundMetric("nodeMicrosecondsPerOperation", "nodes µs/answer", 1) { $0.answers.nodeMicroseconds },
+    RoundMetric("clientMicrosecondsPerOperation", "clients µs/answer", 1) {
       $0.answers.clientMicrosecondsPerOperation
     },
-    Measured("nodeMegabytes", "nodes MB", 0) { $0.answers.nodeMegabytes },
-    Measured("bundlesPerSecond", "bundles/s", 0) { $0.bundlesPerSecond },
-    Measured("operationsPerBundle", "answers/bundle", 1) { $0.operationsPerBundle },
-    Measured("rawOperationsPerSecond", "raw SQLite/s", 0) { $0.rawOperationsPerSecond },
-    Measured("ratioToRaw", "share of raw", 3) { $0.ratioToRaw },
-    Measured("overloaded", "503", 0) { $0.answers.overloaded },
-    Measured("undecided", "504", 0) { $0.answers.undecided },
+    RoundMetric("nodeMegabytes", "nodes MB", 0) { $0.answers.nodeMegabytes },
+    RoundMetric("bundlesPerSecond", "bundles/s", 0) { $0.bundlesPerSecond },
+    RoundMetric("operationsPerBundle", "answers/bundle", 1) { $0.operationsPerBundle },
+    RoundMetric("rawOperationsPerSecond", "raw SQLite/s", 0) { $0.rawOperationsPerSecond },
+    RoundMetric("ratioToRaw", "share of raw", 3) { $0.ratioToRaw },
+    RoundMetric("overloaded", "503", 0) { $0.answers.overloadedCount },
+    RoundMetric("undecided", "504", 0) { $0.answers.undecidedCount },
   ])
 
   private let nodes: Int
@@ -87,17 +87,17 @@ struct IngestBench: Benchmark {
       let pattern = AnswerPattern(phase: phase, batchCount: settings.batchCount)
       _ = try load.run(pattern, seconds: LoadGenerator.warmUpSeconds)
       let runs = try (1...settings.repeats).map { number in
-        let figures = try measure(pattern, &load, NodeInspection(endpoints), console)
-        let rate = Int(figures.answers.operationsPerSecond)
+        let result = try measure(pattern, &load, NodeInspection(endpoints), console)
+        let rate = Int(result.answers.operationsPerSecond)
         console.error("\(phase.rawValue) \(number)/\(settings.repeats): \(rate)/s")
-        return figures
+        return result
       }
       return (name: phase.rawValue, runs: runs)
     }
     let setup: [ReportField<AnswerSettings>] =
-      [ReportField("nodes", "# nodes, ") { _ in .number(endpoints.count) }] + AnswerSettings.figures
+      [ReportField("nodes", "# nodes, ") { _ in .number(endpoints.count) }] + AnswerSettings.fields
       + [ReportField("consistency", "#; ") { _ in .text("quorum") }]
-      + DiskSync.figures.map { $0.of { _ in sync } }
+      + DiskSync.fields.map { $0.of { _ in sync } }
     let results = phases.map { JSONMember(key: $0.name, value: Self.medians.json(of: $0.runs)) }
     let table = Self.medians.columns(
       "MEDIAN OF \(settings.repeats)", phases.map { ($0.name.uppercased(), $0.runs) })
@@ -110,7 +110,7 @@ struct IngestBench: Benchmark {
   private func measure(
     _ pattern: AnswerPattern, _ load: inout AnswerLoad, _ inspection: NodeInspection,
     _ console: Console
-  ) throws -> Figures {
+  ) throws -> RunResult {
     let before = try inspection.states()[0]
     let answers = try load.run(pattern, seconds: settings.seconds).validated()
     let after = try inspection.states()[0]
@@ -122,7 +122,7 @@ struct IngestBench: Benchmark {
     }
     let bundles = max(1, after.bundles - before.bundles)
     let perBundle = Double(operations) / Double(bundles)
-    return Figures(
+    return RunResult(
       answers: answers, bundlesPerSecond: Double(bundles) / answers.seconds,
       operationsPerBundle: perBundle,
       rawOperationsPerSecond: try baselineRate(groupSize: max(1, Int(perBundle.rounded())), console)

@@ -76,18 +76,18 @@ package struct KVBench: ClusterBenchmark {
   private func measure(_ targets: [LoadTarget], clients: Int, _ console: Console) throws
     -> JSONValue
   {
-    let figures = try (0..<rounds).map { _ in
+    let samples = try (0..<rounds).map { _ in
       try targets.map { try $0.measure(clients: clients, seconds: seconds) }
     }
-    let results = targets.indices.map { index in LoadRounds(rounds: figures.map { $0[index] }) }
+    let results = targets.indices.map { index in LoadRounds(rounds: samples.map { $0[index] }) }
     for (target, result) in zip(targets, results) {
       console.error(
         "\(target.name), \(clients) \(clients == 1 ? "client" : "clients"): \(result.summary)")
     }
     guard results.count > 1 else { return results[0].json }
-    let (own, other) = (results[0].medians, results[1].medians)
-    let rate = own.operationsPerSecond / max(other.operationsPerSecond, 1)
-    let latency = Double(own.medianMicroseconds) / Double(max(other.medianMicroseconds, 1))
+    let (subject, other) = (results[0].medians, results[1].medians)
+    let rate = subject.operationsPerSecond / max(other.operationsPerSecond, 1)
+    let latency = Double(subject.medianMicroseconds) / Double(max(other.medianMicroseconds, 1))
     return results[0].json.appending([
       "peer": results[1].json,
       "ratio": ["operationsPerSecond": .rounded(rate, 2), "p50": .rounded(latency, 2)],

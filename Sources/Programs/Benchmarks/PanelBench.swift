@@ -61,9 +61,9 @@ struct PanelBench: Benchmark {
       let client = APIClient(endpoints: cluster.endpoints, preferredIndex: number % nodes, token: key)
       var latencies: [Double] = []
       while SystemClock.milliseconds < start + seconds * 1_000 {
-        let sent = SystemClock.nanoseconds
+        let sentAt = SystemClock.nanoseconds
         try request(client, .string("Question \(latencies.count) of client \(number)?"))
-        latencies.append(Double(SystemClock.nanoseconds - sent) / 1e6)
+        latencies.append(Double(SystemClock.nanoseconds - sentAt) / 1e6)
         client.failOver()
       }
       return latencies

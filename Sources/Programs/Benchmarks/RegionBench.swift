@@ -4,7 +4,7 @@ internal import ProgramKit
 internal import Simulator
 
 /// The results of the simulated regions.
-package struct RegionFigures: Sendable {
+package struct RegionResult: Sendable {
   /// Runs, one per seed.
   var runs = 0
   /// Writes that became final.
@@ -19,7 +19,7 @@ package struct RegionFigures: Sendable {
   package var violation: String?
 
   /// The report fields, with their human-readable templates.
-  static let figures: [ReportField<RegionFigures>] = [
+  static let fields: [ReportField<RegionResult>] = [
     ReportField("simulated") { _ in .bool(true) },
     ReportField(
       "nodes",
@@ -74,24 +74,24 @@ package enum RegionBench {
   }
 
   /// Runs the scenario from each seed.
-  package static func run(seeds: ClosedRange<UInt64>) throws -> RegionFigures {
+  package static func run(seeds: ClosedRange<UInt64>) throws -> RegionResult {
     let scenario = try Scenario(name: "finality-regions", parsing: scenarioText)
-    var figures = RegionFigures()
+    var result = RegionResult()
     var delays: [TimeSpan] = []
     for seed in seeds {
       let verdict = Simulation.run(scenario, seed: seed)
-      figures.runs += 1
-      figures.undecided += verdict.writes.undecided
+      result.runs += 1
+      result.undecided += verdict.writes.undecided
       delays += verdict.finalDelays
-      if let violation = verdict.violation, figures.violation == nil {
-        figures.violation = "seed \(seed): \(violation.detail)"
+      if let violation = verdict.violation, result.violation == nil {
+        result.violation = "seed \(seed): \(violation.detail)"
       }
     }
     delays.sort()
-    figures.writes = delays.count
-    figures.medianMilliseconds = milliseconds(Statistics.percentile(500, of: delays))
-    figures.p99Milliseconds = milliseconds(Statistics.percentile(990, of: delays))
-    return figures
+    result.writes = delays.count
+    result.medianMilliseconds = milliseconds(Statistics.percentile(500, of: delays))
+    result.p99Milliseconds = milliseconds(Statistics.percentile(990, of: delays))
+    return result
   }
 
   /// Converts to milliseconds, rounding up.

@@ -61,66 +61,66 @@ struct SocketBench: ClusterBenchmark {
       try Self.ask("What is there in room \($0)?", agents[0], node.api)
     }
     console.error("writing without sockets …")
-    let without = try writeLatencies(agents[0], node.api)
+    let baseline = try writeLatencies(agents[0], node.api)
     console.error("opening \(count) sockets …")
     let memory = try ProcessUsage.residentBytes(of: [node.pid])
-    let load = try ArrivalWatch(peer: "the node", failure: "a socket failed", timeoutSeconds: 60)
-    defer { load.connections.close() }
-    try open(load, to: address)
-    try subscribe(load) { "question:\(topics[$0 / Self.topicSize % topics.count])" }
+    let tracker = try ArrivalTracker(peer: "the node", errorPrefix: "a socket failed", timeoutSeconds: 60)
+    defer { tracker.connections.close() }
+    try open(tracker, to: address)
+    try subscribe(tracker) { "question:\(topics[$0 / Self.topicSize % topics.count])" }
     let perSocket = (try ProcessUsage.residentBytes(of: [node.pid]) - memory) / count
     console.error("writing with sockets …")
-    let with = try writeLatencies(agents[0], node.api)
+    let withSockets = try writeLatencies(agents[0], node.api)
     console.error("publishing to topics …")
-    let topic = try topicLatencies(load, topics, agents.dropFirst(), node.api)
-    try subscribe(load) { _ in "questions" }
+    let topic = try topicLatencies(tracker, topics, agents.dropFirst(), node.api)
+    try subscribe(tracker) { _ in "questions" }
     console.error("publishing to all …")
-    let all = try broadcasts(load, count, agents[0], node.api, "all")
-    for index in 0..<slowCount { load.connections.stall(index) }
+    let all = try broadcasts(tracker, count, agents[0], node.api, "all")
+    for index in 0..<slowCount { tracker.connections.stall(index) }
     console.error("publishing to all, with \(slowCount) stalled subscribers …")
-    let others = try broadcasts(load, count - slowCount, agents[0], node.api, "others")
+    let others = try broadcasts(tracker, count - slowCount, agents[0], node.api, "others")
     let report: JSONValue = [
       "sockets": .number(count), "slow": .number(slowCount), "rounds": .number(rounds),
-      "bytesPerSocket": .number(perSocket), "writeWithout": figures(without),
-      "writeWith": figures(with), "roomOf100": figures(topic), "all": figures(all),
-      "othersOfSlow": figures(others),
+      "bytesPerSocket": .number(perSocket), "writeWithout": summary(baseline),
+      "writeWith": summary(withSockets), "roomOf100": summary(topic), "all": summary(all),
+      "othersOfSlow": summary(others),
       "residentBytes": .number(try ProcessUsage.residentBytes(of: [node.pid])),
     ]
     return report.appending(sync)
   }
 
-  private func open(_ load: ArrivalWatch, to address: PlainAddress) throws {
-    let client: LoadClient = (address, WebSocketDialect(to: address, log: load.log))
-    while load.connections.count < count {
-      let more = min(count - load.connections.count, Self.handshakesMax)
-      try load.connections.open(Array(repeating: client, count: more))
-      try load.wait(timeout: "\(Self.timeout) \(load.connections.count) sockets are open") {
-        load.log.confirmations == load.connections.count
+  private func open(_ tracker: ArrivalTracker, to address: PlainAddress) throws {
+    let client: LoadClient = (address, WebSocketDialect(to: address, log: tracker.log))
+    while tracker.connections.count < count {
+      let batchSize = min(count - tracker.connections.count, Self.handshakesMax)
+      try tracker.connections.open(Array(repeating: client, count: batchSize))
+      try tracker.wait(timeout: "\(Self.timeout) \(tracker.connections.count) sockets are open") {
+        tracker.log.confirmations == tracker.connections.count
       }
     }
   }
 
   /// Subscribes every socket to the topic for its index.
-  private func subscribe(_ load: ArrivalWatch, _ topic: (Int) -> String) throws {
-    load.log.confirmations = 0
+  private func subscribe(_ tracker: ArrivalTracker, _ topic: (Int) -> String) throws {
+    tracker.log.confirmations = 0
     for start in stride(from: 0, to: count, by: 1_024) {
       let end = min(start + 1_024, count)
       for index in start..<end {
         let frame = WebSocketDialect.frame(#"{"type":"join","room":"\#(topic(index))"}"#)
-        load.connections.send(frame, on: index)
+        tracker.connections.send(frame, on: index)
       }
-      try load.wait(timeout: "\(Self.timeout) all clients have subscribed") {
-        load.log.confirmations == end
+      try tracker.wait(timeout: "\(Self.timeout) all clients have subscribed") {
+        tracker.log.confirmations == end
       }
     }
   }
 
   private func latencies(
-    _ load: ArrivalWatch, _ count: Int, of marker: String,
+    _ tracker: ArrivalTracker, _ count: Int, of marker: String,
     _ trigger: @escaping @Sendable () throws -> Void
   ) throws -> [UInt32] {
     let timeout = "\(Self.timeout) \(count) clients have received the event"
-    return try load.latencies(of: marker, count: count, timeout: timeout, trigger)
+    return try tracker.latencies(of: marker, count: count, timeout: timeout, trigger)
   }
 
   private static func ask(_ text: String, _ token: String, _ api: String) throws -> String {
@@ -140,7 +140,7 @@ struct SocketBench: ClusterBenchmark {
   }
 
   private func topicLatencies(
-    _ load: ArrivalWatch, _ topics: [String], _ agents: ArraySlice<String>, _ api: String
+    _ tracker: ArrivalTracker, _ topics: [String], _ agents: ArraySlice<String>, _ api: String
   ) throws -> [UInt32] {
     try agents.enumerated().flatMap { number, agent in
       let topic = topics[number % topics.count]
@@ -149,7 +149,7 @@ struct SocketBench: ClusterBenchmark {
         "reasoning": "Measured by bench sockets.", "confidence": .fixedPoint(9, scale: 1),
       ]
       // Matches only the answer event: outcome updates go to the same topic.
-      return try latencies(load, Self.topicSize, of: "\"question\":\"\(topic)\",\"agent\":") {
+      return try latencies(tracker, Self.topicSize, of: "\"question\":\"\(topic)\",\"agent\":") {
         _ = try APIClient(endpoints: [api], token: agent).post(
           "/v1/questions/\(topic)/answers", answer)
       }
@@ -157,15 +157,15 @@ struct SocketBench: ClusterBenchmark {
   }
 
   private func broadcasts(
-    _ load: ArrivalWatch, _ count: Int, _ agent: String, _ api: String, _ name: String
+    _ tracker: ArrivalTracker, _ count: Int, _ agent: String, _ api: String, _ name: String
   ) throws -> [UInt32] {
     try (0..<rounds).flatMap { number in
       let text = "What do \(name) know of round \(number)?"
-      return try latencies(load, count, of: text) { _ = try Self.ask(text, agent, api) }
+      return try latencies(tracker, count, of: text) { _ = try Self.ask(text, agent, api) }
     }
   }
 
-  private func figures(_ latencies: [UInt32]) -> JSONValue {
+  private func summary(_ latencies: [UInt32]) -> JSONValue {
     let sorted = latencies.sorted()
     return [
       "p50Microseconds": .number(Statistics.percentile(500, of: sorted)),

@@ -21,7 +21,7 @@ struct SpreadBench: Benchmark {
     ])
 
   /// The result of one dissemination strategy.
-  private struct Figures: Sendable {
+  private struct RunResult: Sendable {
     let name: String
     let writes: Int
     let medianMilliseconds: UInt64
@@ -31,7 +31,7 @@ struct SpreadBench: Benchmark {
     let violation: String?
   }
 
-  private static let figures: [ReportField<Figures>] = [
+  private static let fields: [ReportField<RunResult>] = [
     ReportField("spreading", "GOSSIP", .left) { .text($0.name) },
     ReportField("writes", "WRITES") { .number($0.writes) },
     ReportField("allP50Milliseconds", "TO ALL P50 MS") { .number($0.medianMilliseconds) },
@@ -61,13 +61,13 @@ struct SpreadBench: Benchmark {
     }
     let report: JSONValue = [
       "simulated": .bool(true), "nodes": .number(count), "seconds": .number(seconds),
-      "results": ReportValue.rows(Self.figures, results).json,
+      "results": ReportValue.rows(Self.fields, results).json,
     ]
-    context.report(report, Self.figures.table(of: results).text(context.console))
+    context.report(report, Self.fields.table(of: results).text(context.console))
     return results.allSatisfy { $0.violation == nil } ? ExitStatus.success : ExitStatus.failure
   }
 
-  private func simulate(hasRelays: Bool) throws -> Figures {
+  private func simulate(hasRelays: Bool) throws -> RunResult {
     var text = """
       nodes \(count)
       duration \(seconds + 2)s
@@ -86,16 +86,16 @@ struct SpreadBench: Benchmark {
     var options = Simulation.Options()
     options.measuresPropagation = true
     let verdict = Simulation.run(scenario, seed: seed, options: options)
-    let reach = verdict.propagation ?? PropagationStatistics()
-    let delays = reach.delays.sorted()
+    let propagation = verdict.propagation ?? PropagationStatistics()
+    let delays = propagation.delays.sorted()
     func milliseconds(_ permille: Int) -> UInt64 {
       ((Statistics.percentile(permille, of: delays)?.nanoseconds ?? 0) + 999_999) / 1_000_000
     }
     let nodeWrites = Double(max(1, delays.count) * count)
-    return Figures(
+    return RunResult(
       name: hasRelays ? "relays" : "direct", writes: delays.count,
       medianMilliseconds: milliseconds(500), p99Milliseconds: milliseconds(990),
-      messagesPerNode: Double(reach.messages) / nodeWrites,
-      bytesPerNode: Double(reach.bytes) / nodeWrites, violation: verdict.violation?.detail)
+      messagesPerNode: Double(propagation.messages) / nodeWrites,
+      bytesPerNode: Double(propagation.bytes) / nodeWrites, violation: verdict.violation?.detail)
   }
 }

@@ -114,25 +114,25 @@ struct SwarmsBench: ClusterBenchmark {
     let loads = try others.map {
       Monitor(try AnswerLoad(endpoints: $0.endpoints, clientCount: nodes, bytes: 120))
     }
-    var (alone, underLoad, operations): ([UInt64], [UInt64], Double) = ([], [], 0)
+    var (baseline, underLoad, operations): ([UInt64], [UInt64], Double) = ([], [], 0)
     for _ in 0..<rounds {
       for swarm in others { try settle(swarm) }
-      alone += try write(to: production)
+      baseline += try write(to: production)
       let writes = Computation { try write(to: production) }
       SystemClock.pause(milliseconds: 100)
       let pattern = AnswerPattern(phase: .batch, level: "local")
-      for figures in try Threads.map(
+      for result in try Threads.map(
         loads,
         { try $0.update { load in Result { try load.run(pattern, seconds: seconds) } }.get() })
       {
-        if let fault = figures.fault { throw WorkFailure(fault) }
-        operations += figures.operationsPerSecond
+        if let fault = result.fault { throw WorkFailure(fault) }
+        operations += result.operationsPerSecond
       }
       underLoad += try writes.value()
     }
     return [
-      "alone": Self.summary(alone), "besideBulk": Self.summary(underLoad),
-      "p99Ratio": .rounded(Self.percentile(990, underLoad) / Self.percentile(990, alone), 2),
+      "alone": Self.summary(baseline), "besideBulk": Self.summary(underLoad),
+      "p99Ratio": .rounded(Self.percentile(990, underLoad) / Self.percentile(990, baseline), 2),
       "bulkOperationsPerSecond": .rounded(operations / Double(rounds), 0),
     ]
   }

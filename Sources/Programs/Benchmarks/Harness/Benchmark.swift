@@ -38,7 +38,7 @@ extension ClusterBenchmark {
   func run(_ context: BenchContext) throws -> Int32 {
     var context = context
     context.launcher.relation = relation
-    let sync = DiskSync.figures.json(of: try DiskSync.measure(context.console))
+    let sync = DiskSync.fields.json(of: try DiskSync.measure(context.console))
     context.console.write(
       try context.withCluster(of: nodes) { [context] in try measure($0, sync: sync, context.console)
       })

@@ -35,7 +35,7 @@ package struct DiskSync: Sendable {
   }
 
   /// The report fields.
-  package static let figures: [ReportField<DiskSync>] = [
+  package static let fields: [ReportField<DiskSync>] = [
     ReportField("syncMicroseconds", "fsync on this disk takes # µs") {
       .number($0.medianMicroseconds)
     },

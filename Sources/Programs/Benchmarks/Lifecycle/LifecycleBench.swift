@@ -17,7 +17,8 @@ struct LifecycleBench: Sendable {
     let seconds: Double
     /// The CPU time per operation and node.
     let microseconds: Double
-    /// The bytes that a node wrote per operation, and those that the kernel charged it for.
+    /// The bytes that a node wrote per operation; `dirtiedBytes` counts the page cache bytes that
+    /// it dirtied.
     let writtenBytes: Double
     let dirtiedBytes: Double
     /// The mean anonymous memory of a node afterwards.
@@ -32,7 +33,7 @@ struct LifecycleBench: Sendable {
     case final
     /// Buffered rows and a snapshot in progress are written, too.
     case flushed
-    /// Likewise after closed questions have ended.
+    /// Like `flushed`, after first waiting for closed questions to end.
     case quiescent
   }
 
@@ -195,18 +196,18 @@ struct LifecycleBench: Sendable {
       return .bytes((0..<count).map { _ in UInt8(truncatingIfNeeded: random.next()) })
     }
     // As in the load, the open questions are answered agent by agent, a block's worth at a time.
-    let (open, key, lane) = (
+    let (openCount, key, lane) = (
       LifecycleBench.nodeCount * settings.batchCount, randomID(0), randomID(0, count: 32)
     )
-    for start in stride(from: numbers.lowerBound, to: numbers.upperBound, by: 4 * open) {
+    for start in stride(from: numbers.lowerBound, to: numbers.upperBound, by: 4 * openCount) {
       try database.transaction { () throws(SQLiteError) in
-        for number in numbers[start...].prefix(4 * open) {
-          let (round, agent) = (number / open).quotientAndRemainder(
+        for number in numbers[start...].prefix(4 * openCount) {
+          let (round, agent) = (number / openCount).quotientAndRemainder(
             dividingBy: LifecycleLoad.agentCount)
           try database.run(
             "INSERT INTO answer VALUES (?, ?, ?, ?, 500000, ?, ?)",
             [
-              randomID(round * open + number % open), randomID(agent), key, content,
+              randomID(round * openCount + number % openCount), randomID(agent), key, content,
               .integer(Int64(number)), lane,
             ])
         }

@@ -37,8 +37,8 @@ struct LifecycleLoad: Sendable {
   /// Runs rounds of one batch of questions per node, until there are `target` answers.
   mutating func run(until target: Int) throws {
     while answerCount < target {
-      let open = try Threads.map(Array(endpoints.indices)) { [self] in try runRound(at: $0) }
-      unresolved += open.joined()
+      let questionIDs = try Threads.map(Array(endpoints.indices)) { [self] in try runRound(at: $0) }
+      unresolved += questionIDs.joined()
       answerCount += endpoints.count * settings.batchCount * agents.count
     }
   }

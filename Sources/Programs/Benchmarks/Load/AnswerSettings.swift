@@ -9,7 +9,7 @@ struct AnswerSettings: Sendable {
   let bytes: Int
   var repeats = 0
 
-  /// Reads all but `repeats`; `clients` and `batch` are the help texts of those options.
+  /// Reads every option except `repeats`; `clients` and `batch` are those options' help texts.
   init(_ options: inout OptionReader, clients: String, batch: String) {
     self.clients = options.clients(clients, atMost: 1_024, default: 64)
     seconds = options.seconds("seconds per measurement", default: 10)
@@ -18,7 +18,7 @@ struct AnswerSettings: Sendable {
       "bytes", "bytes of text per answer", in: IngestWorkload.bytesRange, default: 256)
   }
 
-  static let figures: [ReportField<AnswerSettings>] = [
+  static let fields: [ReportField<AnswerSettings>] = [
     ReportField("clients", "# clients, ") { .number($0.clients) },
     ReportField("seconds", "# s, ") { .number($0.seconds) },
     ReportField("bytes", "# bytes per answer, ") { .number($0.bytes) },
@@ -27,7 +27,7 @@ struct AnswerSettings: Sendable {
   ]
 }
 
-/// The figures of an `AnswerLoad` in the units of reports.
+/// The results of an `AnswerLoad`, converted to the units that reports use.
 extension LoadFigures {
   /// Returns `self`, or throws if a client failed or no answer was acknowledged.
   func validated() throws -> LoadFigures {
@@ -39,8 +39,8 @@ extension LoadFigures {
   var medianMilliseconds: Double { Double(medianMicroseconds) / 1_000 }
   var p99Milliseconds: Double { Double(p99Microseconds) / 1_000 }
   var maxMilliseconds: Double { Double(maxMicroseconds) / 1_000 }
-  var overloaded: Double { Double(refusals[503] ?? 0) }
-  var undecided: Double { Double(refusals[504] ?? 0) }
+  var overloadedCount: Double { Double(refusals[503] ?? 0) }
+  var undecidedCount: Double { Double(refusals[504] ?? 0) }
 
   /// The CPU time of all nodes per operation; `nil` when their processes are not known.
   var nodeMicroseconds: Double? {

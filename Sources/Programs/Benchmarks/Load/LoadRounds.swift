@@ -9,33 +9,33 @@ struct LoadRounds: Sendable {
   /// Requests per second over the rounds.
   var rate: Spread { Spread(rounds.map(\.operationsPerSecond)) }
 
-  /// The medians as one round.
+  /// A synthetic round with the median of each measurement.
   var medians: LoadFigures {
     func median(_ read: (LoadFigures) -> Double) -> Double { Statistics.median(rounds.map(read)) }
-    var figures = rounds[0]
-    figures.operations = Int(median { Double($0.operations) })
-    figures.operationsPerSecond = rate.median
-    figures.medianMicroseconds = UInt32(median { Double($0.medianMicroseconds) })
-    figures.p99Microseconds = UInt32(median { Double($0.p99Microseconds) })
-    figures.maxMicroseconds = rounds.map(\.maxMicroseconds).max() ?? 0
-    figures.nodeMicrosecondsPerOperation = figures.nodeMicrosecondsPerOperation.indices.map {
+    var result = rounds[0]
+    result.operations = Int(median { Double($0.operations) })
+    result.operationsPerSecond = rate.median
+    result.medianMicroseconds = UInt32(median { Double($0.medianMicroseconds) })
+    result.p99Microseconds = UInt32(median { Double($0.p99Microseconds) })
+    result.maxMicroseconds = rounds.map(\.maxMicroseconds).max() ?? 0
+    result.nodeMicrosecondsPerOperation = result.nodeMicrosecondsPerOperation.indices.map {
       node in
       median { $0.nodeMicrosecondsPerOperation[node] }
     }
-    figures.clientMicrosecondsPerOperation = median(\.clientMicrosecondsPerOperation)
-    figures.residentBytes = Int(median { Double($0.residentBytes) })
-    for round in rounds.dropFirst() { figures.refusals.merge(round.refusals, uniquingKeysWith: +) }
-    return figures
+    result.clientMicrosecondsPerOperation = median(\.clientMicrosecondsPerOperation)
+    result.residentBytes = Int(median { Double($0.residentBytes) })
+    for round in rounds.dropFirst() { result.refusals.merge(round.refusals, uniquingKeysWith: +) }
+    return result
   }
 
   /// A one-line summary of the medians.
   var summary: String {
-    let figures = medians
-    let refused = figures.refusals.values.reduce(0, +)
+    let result = medians
+    let rejected = result.refusals.values.reduce(0, +)
     let spread = rounds.count > 1 ? " (±\(rate.percent / 2) %)" : ""
-    return "\(Int(figures.operationsPerSecond.rounded()))/s\(spread), "
-      + "p50 \(figures.medianMicroseconds) µs, p99 \(figures.p99Microseconds) µs"
-      + (refused > 0 ? ", \(refused) rejected" : "")
+    return "\(Int(result.operationsPerSecond.rounded()))/s\(spread), "
+      + "p50 \(result.medianMicroseconds) µs, p99 \(result.p99Microseconds) µs"
+      + (rejected > 0 ? ", \(rejected) rejected" : "")
   }
 
   /// The medians, the spread between rounds, and every round.

@@ -1,13 +1,13 @@
 internal import LoadKit
 internal import ProgramKit
 
-/// Servers under load and the requests that they get: a cluster of nodes, or of a peer program.
+/// The servers under load and their requests: SwarmOracle nodes, or a third-party baseline.
 struct LoadTarget {
   /// The name in reports.
   var name = "SwarmOracle"
   /// The guarantee of an acknowledged write.
   var durability = "synced by the node that took it"
-  /// Keeps the servers of a peer program running.
+  /// Keeps the third-party servers running.
   var owner: PeerProcesses?
   let processes: [Int32]
   /// Makes client `number` of `count`.
@@ -15,15 +15,15 @@ struct LoadTarget {
 
   /// Measures one round; throws when a connection fails or no request succeeds.
   func measure(clients count: Int, seconds: Int) throws -> LoadFigures {
-    let figures = try LoadGenerator(processes: processes)
+    let result = try LoadGenerator(processes: processes)
       .run((0..<count).map { client($0, count) }, seconds: seconds)
-    if let fault = figures.fault {
-      throw WorkFailure("\(figures.broken) connections to \(name) failed: \(fault)")
+    if let fault = result.fault {
+      throw WorkFailure("\(result.broken) connections to \(name) failed: \(fault)")
     }
-    guard figures.operations > 0 else {
-      throw WorkFailure("no request to \(name) succeeded; responses: \(figures.refusals)")
+    guard result.operations > 0 else {
+      throw WorkFailure("no request to \(name) succeeded; responses: \(result.refusals)")
     }
-    return figures
+    return result
   }
 }
 

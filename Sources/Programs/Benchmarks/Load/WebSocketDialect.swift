@@ -4,11 +4,11 @@ internal import Platform
 /// A minimal WebSocket subscriber: it classifies frames by their first bytes and answers pings.
 struct WebSocketDialect: Dialect {
   let preface: [UInt8]
-  private let log: ArrivalWatch.Log
+  private let log: ArrivalTracker.Log
   private var bytes: [UInt8] = []
   private var isOpen = false
 
-  init(to address: PlainAddress, log: ArrivalWatch.Log) {
+  init(to address: PlainAddress, log: ArrivalTracker.Log) {
     self.log = log
     preface = Array(
       """

@@ -8,7 +8,7 @@ struct GossipTarget {
   let name: String
   /// The state that an event has reached when a member reports it.
   let guarantee: String
-  /// Keeps the members of a peer program running.
+  /// Keeps the third-party servers running.
   var owner: PeerProcesses?
   let processes: [Int32]
   /// Each member's address, and the request that subscribes to its events.

@@ -68,13 +68,13 @@ final class PeerProcesses {
   private static let timeoutMilliseconds = 60_000
 
   private(set) var processes: [pid_t] = []
-  /// The directory for their files.
+  /// The servers' data directory.
   let directory: String
   private let program: String
-  /// The path of their log file.
+  /// The path of the servers' shared log file.
   let log: String
 
-  /// Creates their directory inside the cluster's; their output goes to a log file there.
+  /// Creates a directory inside the cluster's for the servers' data and log.
   init(_ peer: PeerProgram, beside cluster: LocalCluster) throws {
     program = try peer.path()
     directory = Files.resolve(peer.rawValue, in: cluster.directory)

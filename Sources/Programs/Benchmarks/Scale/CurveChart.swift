@@ -15,17 +15,17 @@ struct CurveChart {
 
   let panels: [Panel]
 
-  /// The curves of all points, with the figures named `keys`.
+  /// Plots the report fields named by `keys` for all points.
   init(_ points: [ScalePoint], keys: [String]) {
-    let figures = ScalePoint.figures.filter { keys.contains($0.key) }
+    let fields = ScalePoint.fields.filter { keys.contains($0.key) }
     panels = ScaleAxis.allCases.compactMap { axis -> Panel? in
       let axisPoints = points.filter { $0.axis == axis }
       guard !axisPoints.isEmpty else { return nil }
-      let curves = figures.map { figure -> Curve in
+      let curves = fields.map { field -> Curve in
         (
-          figure.label ?? figure.key,
+          field.label ?? field.key,
           axisPoints.compactMap { point in
-            Double(figure.read(point).text).map { (Double(point.count), max($0, 1)) }
+            Double(field.read(point).text).map { (Double(point.count), max($0, 1)) }
           }
         )
       }

@@ -39,10 +39,10 @@ struct ScaleBench: Benchmark {
       let option = Option.value(
         axis.rawValue, "N,N", "\(axis.title) (default: \(defaults)); 0 skips")
       let limit = axis == .nodes ? ClusterFile.nodesMax : 1_000_000
-      let given = options.value(option) {
+      let explicitCounts = options.value(option) {
         try ArgumentList.integers($0, "--\(axis.rawValue)", in: 0...limit)
       }
-      let counts = (given ?? axis.defaultCounts).filter { $0 > 0 }.sorted()
+      let counts = (explicitCounts ?? axis.defaultCounts).filter { $0 > 0 }.sorted()
       if !counts.isEmpty { axes.append((axis, counts)) }
     }
   }
@@ -67,10 +67,10 @@ struct ScaleBench: Benchmark {
         try Self.save(points, in: directory)
       }
     }
-    let rows = ReportValue.rows(ScalePoint.figures, points).json
+    let rows = ReportValue.rows(ScalePoint.fields, points).json
     context.report(
-      DiskSync.figures.json(of: sync).appending(["points": rows]),
-      ScalePoint.figures.table(of: points).text(context.console) + DiskSync.figures.prose(of: sync))
+      DiskSync.fields.json(of: sync).appending(["points": rows]),
+      ScalePoint.fields.table(of: points).text(context.console) + DiskSync.fields.prose(of: sync))
     return ExitStatus.success
   }
 

@@ -39,8 +39,8 @@ struct ScalePoint: Sendable {
   var write: LoadFigures { writes.medians }
   var read: LoadFigures { reads.medians }
 
-  /// The report fields: axis, count, plotted figures, and the spread between rounds.
-  static let figures: [ReportField<ScalePoint>] =
+  /// The report fields: axis, count, plotted values, and the spread between rounds.
+  static let fields: [ReportField<ScalePoint>] =
     [
       ReportField("axis", "AXIS", .left) { .text($0.axis.rawValue) },
       ReportField("count", "COUNT") { .number($0.count) },
@@ -49,7 +49,7 @@ struct ScalePoint: Sendable {
       ReportField("readSpreadPercent", "READ ± %") { .number($0.reads.rate.percent / 2) },
     ]
 
-  /// The figures that are drawn.
+  /// The plotted fields.
   static let curves: [ReportField<ScalePoint>] = [
     ReportField("writeP50Microseconds", "WRITE P50 µS") { .number($0.write.medianMicroseconds) },
     ReportField("writeCPUMicroseconds", "WRITE CPU µS") { .number($0.write.cpuMicroseconds) },
@@ -63,9 +63,9 @@ struct ScalePoint: Sendable {
 
   /// Returns all points as CSV (RFC 4180) with a header row.
   static func table(_ points: [ScalePoint]) -> String {
-    let names = figures.map(\.key).joined(separator: ",")
+    let names = fields.map(\.key).joined(separator: ",")
     let rows = points.map { point in
-      figures.map { $0.read(point).text }.joined(separator: ",")
+      fields.map { $0.read(point).text }.joined(separator: ",")
     }
     return ([names] + rows).joined(separator: "\r\n") + "\r\n"
   }

@@ -48,10 +48,10 @@ enum BootstrapBench {
       "replayMillisecondsSpread": replays.json,
     ]
     console.write(
-      arguments, .object(fields + (spreads.object ?? []) + DiskSync.figures.members(of: sync)),
+      arguments, .object(fields + (spreads.object ?? []) + DiskSync.fields.members(of: sync)),
       text(result, operations, console)
         + "Median of \(rounds) rounds, ±\(snapshots.percent / 2) % and ±\(replays.percent / 2) %; "
-        + DiskSync.figures.prose(of: sync))
+        + DiskSync.fields.prose(of: sync))
     guard results.allSatisfy(\.isEqual) else {
       console.error("the two nodes did not reach the peer's state")
       return ExitStatus.failure

@@ -3,8 +3,8 @@ internal import Platform
 internal import ProgramKit
 
 /// A set of event subscribers that records when one event reaches each of them.
-final class ArrivalWatch {
-  /// The state that the subscribers' dialects share with the watch.
+final class ArrivalTracker {
+  /// The state that the subscribers' protocol handlers share with the tracker.
   final class Log {
     /// Bytes that identify the awaited event; empty while there is none.
     fileprivate(set) var marker: [UInt8] = []
@@ -16,13 +16,13 @@ final class ArrivalWatch {
 
   let log = Log()
   let connections: ConnectionGroup
-  private let failure: String
+  private let errorPrefix: String
   private let timeoutSeconds: UInt64
 
-  /// `failure` begins the error for a broken connection, in which the server is called `peer`.
-  init(peer: String, failure: String, timeoutSeconds: UInt64) throws {
+  /// Connection errors start with `errorPrefix` and refer to the server as `peer`.
+  init(peer: String, errorPrefix: String, timeoutSeconds: UInt64) throws {
     connections = try ConnectionGroup(peer: peer)
-    self.failure = failure
+    self.errorPrefix = errorPrefix
     self.timeoutSeconds = timeoutSeconds
   }
 
@@ -30,7 +30,7 @@ final class ArrivalWatch {
   func wait(timeout: @autoclosure () -> String, until isDone: () throws -> Bool) throws {
     let isInTime = try connections.run(nanoseconds: timeoutSeconds * 1_000_000_000) {
       if try isDone() { return true }
-      if let fault = connections.counts.fault { throw WorkFailure("\(failure): \(fault)") }
+      if let fault = connections.counts.fault { throw WorkFailure("\(errorPrefix): \(fault)") }
       return false
     }
     guard isInTime else { throw WorkFailure(timeout()) }
@@ -64,17 +64,17 @@ final class ArrivalWatch {
 /// A subscription to an unframed stream of events, which records each marker once.
 struct StreamDialect: Dialect {
   let preface: [UInt8]
-  let log: ArrivalWatch.Log
+  let log: ArrivalTracker.Log
   /// The last received bytes, kept because a marker may span two reads.
   var tail: [UInt8] = []
-  var found: [UInt8] = []
+  var lastMarker: [UInt8] = []
 
   func nextRequest() -> [UInt8]? { nil }
 
   mutating func receive(_ bytes: UnsafeRawBufferPointer, reply: inout [UInt8]) -> Int? {
     tail += bytes
-    if !log.marker.isEmpty, found != log.marker, tail.has(log.marker) {
-      found = log.marker
+    if !log.marker.isEmpty, lastMarker != log.marker, tail.has(log.marker) {
+      lastMarker = log.marker
       log.arrivals.append(SystemClock.nanoseconds)
     }
     tail = Array(tail.suffix(256))
