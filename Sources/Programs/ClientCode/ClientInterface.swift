@@ -40,7 +40,7 @@ struct ClientInterface: Sendable {
   let problems: [ClientProblem]
   let resources: [ClientResource]
 
-  /// The values of an error's `kind`: those of the nodes, and those that clients raise themselves.
+  /// The values of an error's `kind`, whether a node returns the error or a client raises it.
   var errorKinds: ClientType {
     let kinds = Set(problems.map(\.kind)).union(ClientNames.otherErrorKinds)
     return .enumeration(kinds.sorted())

@@ -33,13 +33,13 @@ enum ClientNames {
     "status": "Node",
   ]
 
-  /// Optional fields that may also be passed by position, after the required ones. Those of
+  /// Optional fields that may also be passed by position, after the required ones. The fields of
   /// `registerAgent` were released as required positional arguments.
   static let positional: [String: [String]] = [
     "registerAgent": ["description", "platform"], "remember": ["text"], "consult": ["text"],
   ]
 
-  /// Error kinds that no operation lists. The empty one is a response that is not a node's.
+  /// Error kinds that no operation lists. The empty string marks a response that no node sent.
   static let otherErrorKinds = [
     "", "about:blank", "closed", "compacted", "lock-lost", "method-not-allowed", "unreachable",
   ]
@@ -48,8 +48,9 @@ enum ClientNames {
   /// on another one. They are sent without a key.
   static let keyedPerNode: Set<String> = ["createTicket", "transferLeadership"]
 
-  /// Returns an operation's resource and method, from its `x-sdk-name`. Without one they are the
-  /// first word of its path and of its own name, or all of that name when the word is taken.
+  /// Returns an operation's resource and method names from its `x-sdk-name`. The defaults are the
+  /// first path segment and the first word of `operationId`, or the whole ID if that word is in
+  /// use.
   static func sdkName(
     of operation: JSONValue, at template: String, in resources: [ClientResource]
   ) -> (resource: String, name: String) {
@@ -61,8 +62,8 @@ enum ClientNames {
     let word = parts.first.map { $0.filter(\.isLetter) } ?? ""
     let resource = parts.count > 0 && template.hasPrefix("/v1/") ? word : "node"
     let verb = String(operation.prefix { !$0.isUppercase })
-    let taken = resources.first { $0.name == resource }?.operations.map(\.name) ?? []
-    return (resource, taken.contains(verb) ? operation : verb)
+    let usedNames = resources.first { $0.name == resource }?.operations.map(\.name) ?? []
+    return (resource, usedNames.contains(verb) ? operation : verb)
   }
 
   /// One sentence about a resource.

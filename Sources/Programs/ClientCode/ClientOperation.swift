@@ -40,7 +40,7 @@ struct ClientOperation: Sendable {
   let result: ClientType?
   let pages: Pagination?
   /// Query parameters that this variant of the operation fixes.
-  let fixed: [(name: String, value: String)]
+  let fixedQuery: [(name: String, value: String)]
 
   /// The required arguments: path parameters, then required query and body fields.
   var required: [ClientField] {
@@ -73,7 +73,7 @@ struct ClientOperation: Sendable {
       return ClientOperation(
         operation, method: method, template: template, name: index == 0 ? name : name + "Final",
         result: result, schemas: schemas,
-        fixed: index == 0 ? [] : [("consistency", "final")], hasVariants: shapes.count > 1)
+        fixedQuery: index == 0 ? [] : [("consistency", "final")], hasVariants: shapes.count > 1)
     }
   }
 
@@ -84,13 +84,13 @@ struct ClientOperation: Sendable {
 
   private init(
     _ operation: JSONValue, method: String, template: String, name: String, result: ClientType?,
-    schemas: [String: ClientSchema], fixed: [(name: String, value: String)], hasVariants: Bool
+    schemas: [String: ClientSchema], fixedQuery: [(name: String, value: String)], hasVariants: Bool
   ) {
     self.name = name
     self.method = method.uppercased()
     self.template = template
     self.result = result
-    self.fixed = fixed
+    self.fixedQuery = fixedQuery
     summary = operation["summary"]?.string ?? ""
     let parameters = operation["parameters"]?.array ?? []
     path = ClientOperation.parameters(parameters, in: "path")

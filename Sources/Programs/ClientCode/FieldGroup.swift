@@ -38,8 +38,8 @@ struct FieldGroup {
 
   var link: String { MarkdownPage.link(title, text: title.lowercased()) }
 
-  /// Defines each group by its most frequent form, if that occurs more than once. A list whose
-  /// fields differ from it, if only in a default, keeps its own.
+  /// Defines each group by the most frequent variant of its fields, if that occurs more than once.
+  /// Fields that differ from that variant, even only in a default, are listed separately.
   static func find(_ outlines: [Outline], in lists: [[ReferenceField]]) -> [FieldGroup] {
     var groups: [FieldGroup] = []
     for (title, names) in outlines {
@@ -59,12 +59,12 @@ struct FieldGroup {
   static func split(
     _ fields: [ReferenceField], by groups: [FieldGroup]
   ) -> (groups: [FieldGroup], rest: [ReferenceField]) {
-    var found: [FieldGroup] = []
+    var matches: [FieldGroup] = []
     var rest = fields
     for group in groups where group.fields.allSatisfy(rest.contains) {
-      found.append(group)
+      matches.append(group)
       rest.removeAll(where: group.fields.contains)
     }
-    return (found, rest)
+    return (matches, rest)
   }
 }

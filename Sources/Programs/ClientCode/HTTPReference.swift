@@ -24,8 +24,8 @@ package struct HTTPReference {
   private let parameterGroups: [FieldGroup]
   private let fieldGroups: [FieldGroup]
   /// The objects that are listed at the only endpoint that uses them.
-  private let inlined: Set<String>
-  /// The problem types that over a fifth of the endpoints return, and that none lists.
+  private let inlinedSchemas: Set<String>
+  /// The problem types that over a fifth of the endpoints return; not listed per endpoint.
   private let generalProblems: Set<String>
   private var page = MarkdownPage()
 
@@ -66,18 +66,18 @@ package struct HTTPReference {
     fieldGroups = FieldGroup.find(
       FieldGroup.ofResponses, in: schemas.map { ReferenceField.properties(of: $0.value) })
 
-    var users: [String: Int] = [:]
+    var useCounts: [String: Int] = [:]
     var problems: [String: Int] = [:]
     for endpoint in endpoints {
       let results = endpoint.results.compactMap { $0.content?.value["schema"] }
       let direct = (results + [endpoint.body ?? .null]).flatMap(ReferenceField.alternatives)
-      for name in Set(direct.compactMap(ReferenceField.schemaName)) { users[name, default: 0] += 1 }
+      for name in Set(direct.compactMap(ReferenceField.schemaName)) { useCounts[name, default: 0] += 1 }
       for problem in ClientProblem.all(of: endpoint.operation) {
         problems[problem.kind, default: 0] += 1
       }
     }
     let nested = schemas.flatMap { HTTPReference.references(in: $0.value) }
-    inlined = Set(users.filter { $0.value == 1 }.keys).subtracting(nested)
+    inlinedSchemas = Set(useCounts.filter { $0.value == 1 }.keys).subtracting(nested)
     generalProblems = Set(problems.filter { $0.value > max(1, endpoints.count / 5) }.keys)
   }
 
@@ -133,7 +133,7 @@ package struct HTTPReference {
 
   private mutating func writeObjects() {
     page.heading("Objects", level: 2)
-    for schema in schemas.sorted(by: { $0.key < $1.key }) where !inlined.contains(schema.key) {
+    for schema in schemas.sorted(by: { $0.key < $1.key }) where !inlinedSchemas.contains(schema.key) {
       page.heading("`\(schema.key)`", level: 3)
       page.list(items(of: schema.value))
     }
@@ -169,7 +169,7 @@ package struct HTTPReference {
   }
 
   private mutating func write(_ schema: JSONValue, as label: String) {
-    guard let name = ReferenceField.schemaName(schema), inlined.contains(name),
+    guard let name = ReferenceField.schemaName(schema), inlinedSchemas.contains(name),
       let object = schemas.first(where: { $0.key == name })
     else { return page.paragraph("\(label): \(ReferenceField.type(of: schema)).") }
     page.paragraph("\(label), `\(name)`:")
@@ -177,16 +177,16 @@ package struct HTTPReference {
   }
 
   private func items(of schema: JSONValue) -> [MarkdownPage.Item] {
-    let all = ReferenceField.properties(of: schema)
-    guard !all.isEmpty else { return [.init(text: ReferenceField.type(of: schema))] }
+    let allFields = ReferenceField.properties(of: schema)
+    guard !allFields.isEmpty else { return [.init(text: ReferenceField.type(of: schema))] }
     // An object that extends a large one lists only what it adds.
-    let base = schemas.filter { !inlined.contains($0.key) }
+    let base = schemas.filter { !inlinedSchemas.contains($0.key) }
       .map { (name: $0.key, fields: ReferenceField.properties(of: $0.value)) }
-      .filter { $0.fields.count >= 8 && $0.fields.count < all.count }
-      .filter { $0.fields.allSatisfy(all.contains) }
+      .filter { $0.fields.count >= 8 && $0.fields.count < allFields.count }
+      .filter { $0.fields.allSatisfy(allFields.contains) }
       .max { $0.fields.count < $1.fields.count }
-    let own = all.filter { base?.fields.contains($0) != true }
-    let (groups, fields) = FieldGroup.split(own, by: fieldGroups)
+    let ownFields = allFields.filter { base?.fields.contains($0) != true }
+    let (groups, fields) = FieldGroup.split(ownFields, by: fieldGroups)
     let baseLink = base.map { "fields of " + MarkdownPage.link("`\($0.name)`") }
     let links = ([baseLink] + groups.map(\.link)).compactMap(\.self)
     let shared = links.isEmpty ? [] : ["Also: " + links.joined(separator: ", ")]

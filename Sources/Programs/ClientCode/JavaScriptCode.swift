@@ -34,8 +34,8 @@ struct JavaScriptCode {
       })
     add("query", operation.query.map(\.name))
     add("body", operation.body?.map(\.name) ?? [])
-    if !operation.fixed.isEmpty {
-      let fixed = operation.fixed.map { "\($0.name): \"\($0.value)\"" }.joined(separator: ", ")
+    if !operation.fixedQuery.isEmpty {
+      let fixed = operation.fixedQuery.map { "\($0.name): \"\($0.value)\"" }.joined(separator: ", ")
       parts.append("fixed: { \(fixed) }")
     }
     if operation.usesIdempotencyKey { parts.append("key: true") }
@@ -110,13 +110,13 @@ struct TypeScriptCode {
     }
   }
 
-  private mutating func write(_ operation: ClientOperation, arguments given: [ClientField]) {
-    let required = given.map { field in
+  private mutating func write(_ operation: ClientOperation, arguments positionalFields: [ClientField]) {
+    let required = positionalFields.map { field in
       // The only reserved word among the field names.
       let name = field.name == "with" ? "with_" : field.name
       return "\(name): \(TypeScriptCode.type(field.type, isInput: true))"
     }
-    var options = operation.optional.filter { field in !given.contains { $0.name == field.name } }
+    var options = operation.optional.filter { field in !positionalFields.contains { $0.name == field.name } }
       .map { TypeScriptCode.field($0, isInput: true) }
     options.append(operation.usesIdempotencyKey ? "idempotencyKey?: string" : "")
     let extraOptions = options.filter { !$0.isEmpty }.joined(separator: "; ")

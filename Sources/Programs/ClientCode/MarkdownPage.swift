@@ -30,7 +30,7 @@ struct MarkdownPage {
   }
 
   mutating func paragraph(_ text: String) {
-    blocks.append(MarkdownPage.wrapped(text, first: "", rest: ""))
+    blocks.append(MarkdownPage.wrapped(text, prefix: "", indent: ""))
   }
 
   mutating func list(_ items: [Item]) {
@@ -47,13 +47,13 @@ struct MarkdownPage {
 
   private static func lines(of items: [Item], indent: String) -> String {
     items.map { item in
-      let own = wrapped(item.text, first: indent + "- ", rest: indent + "  ")
-      if item.children.isEmpty { return own }
-      return own + "\n" + lines(of: item.children, indent: indent + "  ")
+      let itemText = wrapped(item.text, prefix: indent + "- ", indent: indent + "  ")
+      if item.children.isEmpty { return itemText }
+      return itemText + "\n" + lines(of: item.children, indent: indent + "  ")
     }.joined(separator: "\n")
   }
 
-  private static func wrapped(_ text: String, first: String, rest: String) -> String {
+  private static func wrapped(_ text: String, prefix: String, indent: String) -> String {
     var words: [String] = []
     for word in text.split(whereSeparator: \.isWhitespace) {
       // At the start of a line, these would begin a list, a heading or a quotation.
@@ -64,12 +64,12 @@ struct MarkdownPage {
         words.append(String(word))
       }
     }
-    var lines = [first + (words.first ?? "")]
+    var lines = [prefix + (words.first ?? "")]
     for word in words.dropFirst() {
       if lines[lines.count - 1].count + 1 + word.count <= columns {
         lines[lines.count - 1] += " " + word
       } else {
-        lines.append(rest + word)
+        lines.append(indent + word)
       }
     }
     return lines.joined(separator: "\n")

@@ -59,7 +59,8 @@ struct PythonCode {
     line("    \"\"\"\(problem.title).\"\"\"")
   }
 
-  /// The keys of an input object. One with two spellings cannot be required in either.
+  /// Returns the keys of an input object. A key that has both a snake_case and a camelCase spelling
+  /// is optional in both.
   private static func keys(of schema: ClientSchema) -> [ClientField] {
     schema.fields.flatMap { field -> [ClientField] in
       guard field.name.contains(where: \.isUppercase) else { return [field] }
@@ -208,7 +209,7 @@ struct PythonCode {
       let cursorField = pages.cursorField.map { ", \"\($0)\"" } ?? ""
       line("            (\"\(pages.rows)\", \"\(pages.parameter)\", \(pages.size)\(cursorField)),")
     }
-    let fixed = operation.fixed.map { "\"\($0.name)\": \"\($0.value)\"" }
+    let fixed = operation.fixedQuery.map { "\"\($0.name)\": \"\($0.value)\"" }
     if let query = PythonCode.fields(operation.query, fixed) {
       line("            query=\(query),")
     }

@@ -77,7 +77,7 @@ struct ReferenceField: Equatable {
   static func type(of schema: JSONValue) -> String {
     if let name = schemaName(schema) { return MarkdownPage.link("`\(name)`") }
     let union = alternatives(schema)
-    // Beside a type, alternatives only narrow it.
+    // If the schema has a `type`, its alternatives only add constraints.
     if union != [schema], schema["type"] == nil {
       return union.map(type(of:)).joined(separator: " or ")
     }
