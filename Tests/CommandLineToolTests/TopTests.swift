@@ -53,7 +53,7 @@ import Testing
         status: try JSONValue.parse(Array(status("aa", conditions: conditions).utf8)),
         metrics: metrics ?? Self.metrics(rounds)))
     return ClusterSample(
-      view: node, nodes: [node],
+      observer: node, nodes: [node],
       members: try JSONValue.parse(Array(members.utf8))["members"]?.array ?? [],
       questions: ["questions": .strings(["a", "b", "c"]), "next": "more"])
   }
@@ -85,7 +85,7 @@ import Testing
     let sample = try #require(
       NodeSample(endpoint: "a", nanoseconds: 0, status: status, metrics: ""))
     let member: JSONValue = ["node": "aa", "name": "node-1", "role": "voter", "apiAddress": "a:1"]
-    let report = TopReport([ClusterSample(view: sample, nodes: [sample], members: [member])])
+    let report = TopReport([ClusterSample(observer: sample, nodes: [sample], members: [member])])
     #expect(report.lines(Transcript().console()).last?.hasPrefix("node-1 ") == true)
   }
 

@@ -33,7 +33,7 @@ enum Completion {
   typealias Entries = [(name: String, summary: String, options: [Option])]
 
   /// Returns the subcommands of `prefix`, or the top-level commands if it is empty.
-  private static func following(_ prefix: String, in entries: Entries) -> [String] {
+  private static func subcommands(_ prefix: String, in entries: Entries) -> [String] {
     var result: [String] = []
     for entry in entries {
       let parts = entry.name.split(separator: " ").map(String.init)
@@ -46,8 +46,8 @@ enum Completion {
 
   private static func cases(_ entries: Entries) -> String {
     var lines = ""
-    for first in following("", in: entries) {
-      let second = following(first, in: entries)
+    for first in subcommands("", in: entries) {
+      let second = subcommands(first, in: entries)
       if !second.isEmpty {
         lines += "    \"\(first)\") words=\"\(second.joined(separator: " "))\" ;;\n"
       }
@@ -64,7 +64,7 @@ enum Completion {
     """
     _swarmoracle() {
       local current="${COMP_WORDS[COMP_CWORD]}" first="${COMP_WORDS[1]}" second="${COMP_WORDS[2]}"
-      local words="\(following("", in: entries).joined(separator: " "))" key=""
+      local words="\(subcommands("", in: entries).joined(separator: " "))" key=""
       if (( COMP_CWORD == 2 )); then key="$first"; fi
       if (( COMP_CWORD > 2 )); then key="$first"; [[ "$second" != -* ]] && key="$first $second"; fi
       case "$key" in
@@ -90,7 +90,7 @@ enum Completion {
     let quote = { (text: String) in
       text.replacing("\\", with: "\\\\").replacing("'", with: "\\'")
     }
-    for first in following("", in: entries) {
+    for first in subcommands("", in: entries) {
       let summary = entries.first { $0.name == first }?.summary ?? "\(first) …"
       text +=
         "complete -c swarmoracle -n __fish_use_subcommand -a \(first) -d '\(quote(summary))'\n"
@@ -99,8 +99,8 @@ enum Completion {
       let parts = entry.name.split(separator: " ")
       let conditions = parts.map { "__fish_seen_subcommand_from \($0)" }.joined(separator: "; and ")
       if parts.count == 2 {
-        let only = "__fish_seen_subcommand_from \(parts[0])"
-        text += "complete -c swarmoracle -n '\(only)' -a \(parts[1]) -d '\(quote(entry.summary))'\n"
+        let condition = "__fish_seen_subcommand_from \(parts[0])"
+        text += "complete -c swarmoracle -n '\(condition)' -a \(parts[1]) -d '\(quote(entry.summary))'\n"
       }
       for option in entry.options {
         let letter = option.letter.map { " -s \($0)" } ?? ""

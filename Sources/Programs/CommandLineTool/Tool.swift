@@ -15,9 +15,9 @@ package struct Tool: Sendable {
 
   /// Adds `manual` and `completion`, which describe all commands, including themselves.
   package init(commands: [Subcommand]) {
-    let described = commands + [ManualPage.command(for: []), Completion.command(for: [])]
+    let allCommands = commands + [ManualPage.command(for: []), Completion.command(for: [])]
     self.commands =
-      commands + [ManualPage.command(for: described), Completion.command(for: described)]
+      commands + [ManualPage.command(for: allCommands), Completion.command(for: allCommands)]
   }
 
   /// Runs the program and returns its exit status.
@@ -38,7 +38,7 @@ package struct Tool: Sendable {
       return help(Array(arguments.dropFirst()), console)
     }
     if first == "--version" { return run(["version"], console: console) }
-    guard let (command, rest) = find(arguments) else { return unknown(arguments, console) }
+    guard let (command, rest) = find(arguments) else { return reportUnknown(arguments, console) }
     let options = rest.prefix { $0 != "--" && $0 != command.remainder.map { "--\($0)" } }
     if options.contains("--help") || options.contains("-h") {
       return show(HelpText.page(command), console)
@@ -83,7 +83,7 @@ package struct Tool: Sendable {
   private func help(_ words: [String], _ console: Console) -> Int32 {
     if words.isEmpty { return show(HelpText.overview(commands), console) }
     if let (command, _) = find(words) { return show(HelpText.page(command), console) }
-    return family(words[0], console) ?? unknown(words, console)
+    return showFamily(words[0], console) ?? reportUnknown(words, console)
   }
 
   private func show(_ text: String, _ console: Console) -> Int32 {
@@ -110,20 +110,20 @@ package struct Tool: Sendable {
 
   /// Shows the commands that start with `word`, such as all of `cluster`; `nil` when there are
   /// none.
-  private func family(_ word: String, _ console: Console) -> Int32? {
+  private func showFamily(_ word: String, _ console: Console) -> Int32? {
     let members = commands.filter { $0.name.hasPrefix("\(word) ") }
     return members.isEmpty ? nil : show(HelpText.overview(members), console)
   }
 
-  private func unknown(_ arguments: [String], _ console: Console) -> Int32 {
+  private func reportUnknown(_ arguments: [String], _ console: Console) -> Int32 {
     let word = arguments[0]
     let isAlone = arguments.count == 1 || arguments[1] == "--help" || arguments[1] == "-h"
-    if isAlone, let status = family(word, console) { return status }
+    if isAlone, let status = showFamily(word, console) { return status }
     let isFamily = commands.contains { $0.name.hasPrefix("\(word) ") }
-    let written = isFamily ? arguments.prefix(2).joined(separator: " ") : word
+    let input = isFamily ? arguments.prefix(2).joined(separator: " ") : word
     let suggestion = CommandSuggestion.text(
       for: isFamily ? arguments[1] : word, family: isFamily ? word : nil, among: commands)
-    console.error("\(ThisProgram.name): unknown command '\(written)'\(suggestion)")
+    console.error("\(ThisProgram.name): unknown command '\(input)'\(suggestion)")
     console.error("try: \(ThisProgram.name) \(isFamily ? "\(word) " : "")--help")
     return ExitStatus.usage
   }

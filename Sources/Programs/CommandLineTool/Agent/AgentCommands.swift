@@ -54,9 +54,9 @@ enum AgentCommands {
       arguments, token: try APIOptions.token(arguments),
       positions: APIOptions.positions(arguments, tokenFile: arguments.value("save")))
     // A token that cannot be saved or printed must not be registered.
-    let saved = arguments.value("save")
-    if let saved {
-      try Files.create(saved, Array("\(token)\n".utf8), mode: 0o600)
+    let tokenPath = arguments.value("save")
+    if let tokenPath {
+      try Files.create(tokenPath, Array("\(token)\n".utf8), mode: 0o600)
     } else {
       try console.checkWritable()
     }
@@ -64,16 +64,16 @@ enum AgentCommands {
     do {
       agent = try client.post(path("/v1/agents/register", arguments), body.body)
     } catch {
-      if let saved { try cleanUpToken(saved, after: error, client, console) }
+      if let tokenPath { try cleanUpToken(tokenPath, after: error, client, console) }
       throw error
     }
     let status = print(
       agent, ["id", "name", "capabilities"], arguments, console,
-      extra: [("token", saved.map { "in \($0)" } ?? token)])
+      extra: [("token", tokenPath.map { "in \($0)" } ?? token)])
     do throws(OutputError) {
       try console.checkWritten()
     } catch {
-      if saved == nil { console.error("the agent was registered; its token is: \(token)") }
+      if tokenPath == nil { console.error("the agent was registered; its token is: \(token)") }
       throw error
     }
     return status
@@ -261,13 +261,13 @@ enum AgentCommands {
   /// Removes the token file if the registration definitely failed; otherwise prints its path, since
   /// the agent may be registered.
   private static func cleanUpToken(
-    _ saved: String, after error: any Error, _ client: APIClient, _ console: Console
+    _ tokenPath: String, after error: any Error, _ client: APIClient, _ console: Console
   ) throws {
     let isRefused = (error as? APIRefusal).map { (400..<500).contains($0.status) } ?? false
     let isUnsent =
       (error as? HTTPClientError)?.reason == .cannotConnect && client.takeRetryCounts().unknown == 0
-    guard !isRefused, !isUnsent else { return try Files.remove(saved) }
-    console.error("the agent may have been registered anyway; if so, its token is in \(saved)")
+    guard !isRefused, !isUnsent else { return try Files.remove(tokenPath) }
+    console.error("the agent may have been registered anyway; if so, its token is in \(tokenPath)")
   }
 
   /// Parses a numeric option without rounding it.
@@ -292,14 +292,14 @@ enum AgentCommands {
   ) -> Int32 {
     if arguments.wantsJSON {
       let fields = (reply.object ?? []).filter { $0.key != "apiKey" }
-      let added = extra.map { JSONMember(key: $0.0, value: .string($0.1)) }
-      console.write(.object(fields + added))
+      let extraFields = extra.map { JSONMember(key: $0.0, value: .string($0.1)) }
+      console.write(.object(fields + extraFields))
       return ExitStatus.success
     }
-    let known = keys.compactMap { key in
+    let replyLines = keys.compactMap { key in
       AgentList.find(key, in: reply).map { (key, AgentList.cell($0)) }
     }
-    let lines = known + extra
+    let lines = replyLines + extra
     let width = lines.map(\.0.count).max() ?? 0
     console.write(lines.map { "\($0.0.padded(to: width))  \($0.1)\n" }.joined())
     return ExitStatus.success

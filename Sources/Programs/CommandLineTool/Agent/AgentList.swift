@@ -36,8 +36,8 @@ enum AgentList {
   static func run(_ arguments: ArgumentList, _ console: Console) throws -> Int32 {
     let name = arguments.positional.first ?? "questions"
     guard let kind = kinds.first(where: { $0.name == name }) else {
-      let known = kinds.map(\.name)
-      throw UsageError("unknown list '\(name)'" + Suggestion.text(for: name, among: known))
+      let names = kinds.map(\.name)
+      throw UsageError("unknown list '\(name)'" + Suggestion.text(for: name, among: names))
     }
     let filters = try ["phase", "status"].compactMap { option in
       try arguments.value(option).map { choice in

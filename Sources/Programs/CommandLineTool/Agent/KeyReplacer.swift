@@ -17,13 +17,13 @@ struct KeyReplacer {
 
   init(agent: String?, _ arguments: ArgumentList) throws {
     // A token that comes through a pipe has no file to update.
-    let own = arguments.value("token-file").flatMap {
+    let tokenFile = arguments.value("token-file").flatMap {
       agent == nil && !$0.hasPrefix("/dev/") ? $0 : nil
     }
-    guard let target = arguments.value("save") ?? own else {
+    guard let target = arguments.value("save") ?? tokenFile else {
       throw UsageError("--save is missing: name the file for the new key")
     }
-    guard !Files.exists(target) || own.map({ Files.areSame($0, target) }) == true else {
+    guard !Files.exists(target) || tokenFile.map({ Files.areSame($0, target) }) == true else {
       throw ConfigurationError(
         source: target, reason: "the file already exists; choose another --save")
     }
@@ -32,16 +32,16 @@ struct KeyReplacer {
     self.arguments = arguments
   }
 
-  private var pending: String { "\(target).new" }
+  private var stagedPath: String { "\(target).new" }
 
   /// Replaces the key, or completes an earlier attempt; returns a reply that has the agent's `id`.
   func run(_ console: Console) throws -> JSONValue {
     let client = try APIOptions.authorized(arguments)
-    let isResumed = Files.exists(pending)
+    let isResumed = Files.exists(stagedPath)
     if !isResumed {
-      try Files.create(pending, Array("\(AgentRegistration.freshToken())\n".utf8), mode: 0o600)
+      try Files.create(stagedPath, Array("\(AgentRegistration.freshToken())\n".utf8), mode: 0o600)
     }
-    let key = try APIOptions.validatedSecret(SecretFile.read(pending), from: pending)
+    let key = try APIOptions.validatedSecret(SecretFile.read(stagedPath), from: stagedPath)
     // Identical for every attempt with this key, without revealing it.
     let idempotencyKey = Blake2b.hash(Array("replace-key \(key)".utf8), .bearerToken).hexadecimal
     let reply: JSONValue
@@ -52,19 +52,20 @@ struct KeyReplacer {
     } catch {
       let status = (error as? APIRefusal)?.status ?? 0
       let isRefused = (400..<500).contains(status)
-      // An attempt whose reply was lost has revoked the key that this one was sent with.
-      guard isRefused, let confirmed = owner(of: key) else {
+      // An earlier attempt may have succeeded without a reply, revoking the key that this request
+      // used.
+      guard isRefused, let confirmation = owner(of: key) else {
         let isUnsent = (error as? HTTPClientError)?.reason == .cannotConnect
         if isRefused || isUnsent, !isResumed, client.takeRetryCounts().unknown == 0 {
-          try Files.remove(pending)
+          try Files.remove(stagedPath)
         } else {
-          console.error("the key in \(pending) may already be active: run this command again")
+          console.error("the key in \(stagedPath) may already be active: run this command again")
         }
         throw error
       }
-      reply = confirmed
+      reply = confirmation
     }
-    try Files.move(pending, to: target)
+    try Files.move(stagedPath, to: target)
     return reply
   }
 

@@ -104,12 +104,12 @@ struct ModelRun {
           + "\(PanelEntry.agentsMax) agents and \(requestsMax) requests in total")
     }
     var names = AgentNames()
-    var warned: Set<ChatAddress> = []
+    var warnedServers: Set<ChatAddress> = []
     return try file.entries.flatMap { entry in
       let model = try model(entry, arguments, isPanel: isPanel)
       let source = model.source
       if entry.key == .standard, source.key != nil, !source.address.isOpenAI,
-        warned.insert(source.address).inserted
+        warnedServers.insert(source.address).inserted
       {
         console.error(
           "warning: sending \(ModelKey.standardVariable) to \(source.address), which is not OpenAI;"
@@ -127,42 +127,42 @@ struct ModelRun {
   }
 
   static func file(_ arguments: ArgumentList, at path: String?) throws -> PanelFile {
-    var common = PanelEntry()
+    var defaults = PanelEntry()
     if let text = arguments.value("openai-url") {
-      common.address = ChatAddress(text)
-      if common.address == nil {
+      defaults.address = ChatAddress(text)
+      if defaults.address == nil {
         throw UsageError("--openai-url is '\(text)': \(ChatAddress.expectation)")
       }
     }
-    common.count = try arguments.integer("count", in: 1...PanelEntry.agentsMax, default: 1)
-    common.instructions = arguments.value("instructions")
+    defaults.count = try arguments.integer("count", in: 1...PanelEntry.agentsMax, default: 1)
+    defaults.instructions = arguments.value("instructions")
     if let text = arguments.value("temperature") {
       // Invalid JSON is reported below as not a number.
-      common.temperature = (try? JSONValue.parse(Array(text.utf8))).flatMap(PanelEntry.temperature)
-      if common.temperature == nil {
+      defaults.temperature = (try? JSONValue.parse(Array(text.utf8))).flatMap(PanelEntry.temperature)
+      if defaults.temperature == nil {
         throw UsageError("--temperature is '\(text)': expected a number, 0 or greater")
       }
     }
-    if let name = arguments.value("key-variable") { common.key = .variable(name) }
+    if let name = arguments.value("key-variable") { defaults.key = .variable(name) }
     if let path = arguments.value("key-file") {
       guard arguments.value("key-variable") == nil else {
         throw UsageError("--key-file and --key-variable are mutually exclusive")
       }
-      common.key = .file(path)
+      defaults.key = .file(path)
     }
-    common.keyHeader = arguments.value("key-header")
+    defaults.keyHeader = arguments.value("key-header")
     let limit = { (name: String) in
       try arguments.value(name).map {
         try ArgumentList.integer($0, "--\(name)", in: PanelEntry.budgetRange)
       }
     }
-    common.budget = try .init(requests: limit("requests-per-day"), tokens: limit("tokens-per-day"))
+    defaults.budget = try .init(requests: limit("requests-per-day"), tokens: limit("tokens-per-day"))
     let models = arguments.values("model")
     guard let path else {
       guard !models.isEmpty else { throw UsageError("--model NAME is missing") }
       return PanelFile(
         models.map { model in
-          var entry = common
+          var entry = defaults
           entry.model = model
           return entry
         })
@@ -171,8 +171,8 @@ struct ModelRun {
       throw UsageError(
         "with --panel, pass at most one --model: the default for entries without a model")
     }
-    common.model = models.first
-    return try PanelFile(contentsOf: path, defaults: common)
+    defaults.model = models.first
+    return try PanelFile(contentsOf: path, defaults: defaults)
   }
 
   private static func model(_ entry: PanelEntry, _ arguments: ArgumentList, isPanel: Bool) throws
@@ -219,12 +219,13 @@ struct ModelRun {
       clientSettings = try AgentRun.clientSettings(
         arguments, token: token, tokenFile: arguments.value("token-file"))
     } else {
-      // Commit-reveal questions wait for every agent that may answer, which a member never does.
-      let saved = try ProgramKit.AgentRegistration(member.name, summary, isPanel ? "ask" : "answer")
+      // Commit-reveal questions wait for every agent with the `answer` capability, so panel
+      // members, which never answer them, do not get it.
+      let identity = try ProgramKit.AgentRegistration(member.name, summary, isPanel ? "ask" : "answer")
         .keeping(tokenIn: stem + ".token").registration
       (clientSettings, registration) = (
-        try AgentRun.clientSettings(arguments, token: saved.token, tokenFile: stem + ".token"),
-        saved
+        try AgentRun.clientSettings(arguments, token: identity.token, tokenFile: stem + ".token"),
+        identity
       )
     }
     var settings = ModelAgent.Settings(

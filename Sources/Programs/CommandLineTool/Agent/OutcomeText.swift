@@ -73,10 +73,10 @@ struct OutcomeText {
 
   /// Formats a table; empty if there are no rows.
   func table(_ rows: [JSONValue], _ columns: [Column]) -> String {
-    let shown = columns.filter { column in rows.contains { column.read($0) != nil } }
-    guard !shown.isEmpty else { return "" }
-    var table = Table(shown.map { ($0.title, $0.alignment) })
-    for row in rows { table.append(shown.map { Table.Cell($0.read(row) ?? "-") }) }
+    let visibleColumns = columns.filter { column in rows.contains { column.read($0) != nil } }
+    guard !visibleColumns.isEmpty else { return "" }
+    var table = Table(visibleColumns.map { ($0.title, $0.alignment) })
+    for row in rows { table.append(visibleColumns.map { Table.Cell($0.read(row) ?? "-") }) }
     return table.text(console)
   }
 

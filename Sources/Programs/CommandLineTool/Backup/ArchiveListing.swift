@@ -17,7 +17,7 @@ struct ArchiveListing {
     }
   }
 
-  private static let figures: [ReportField<Entry>] = [
+  private static let fields: [ReportField<Entry>] = [
     ReportField("madeAt", "CREATED", .left) {
       .text(CalendarTime.text(milliseconds: $0.archive.createdMilliseconds))
     },
@@ -45,8 +45,8 @@ struct ArchiveListing {
   ]
 
   private let entries: [Entry]
-  private let unfinished: [String]
-  private let usable: ArchiveSet?
+  private let unfinishedPaths: [String]
+  private let usableSet: ArchiveSet?
   /// The spaces that the newest chain could not include, ascending.
   private let missingSpaces: [String]
   /// The reason that the archives are unusable or incomplete, if any.
@@ -56,43 +56,43 @@ struct ArchiveListing {
     entries = catalog.archives.indices.map {
       Entry(archive: catalog.archives[$0], previous: catalog.archive(before: $0))
     }
-    unfinished = catalog.partialFiles
+    unfinishedPaths = catalog.partialFiles
     do {
       let set = try ArchiveSet(paths)
       let spaces = try set.chain.last?.gaps().spaces.keys.sorted().map { "\($0)" } ?? []
-      usable = set
+      usableSet = set
       missingSpaces = spaces
       finding =
         spaces.isEmpty
         ? nil : "the latest backups could not include these spaces: \(MemoryFindings.list(spaces))"
     } catch {
       missingSpaces = []
-      usable = nil
+      usableSet = nil
       finding = "\(error)"
     }
   }
 
   func text(_ console: Console) -> String {
-    var lines = unfinished.map { "\($0) is still being written, or is incomplete" }
+    var lines = unfinishedPaths.map { "\($0) is still being written, or is incomplete" }
     if let finding { lines.append(console.colored(finding, .red)) }
-    if let usable {
-      let others = usable.chain.count - 1
-      let phrase = others == 0 ? "reaches" : "and \(others) after it reach"
-      lines.append("\(usable.chain[0].path) \(phrase) height \(usable.height)")
-      if usable.chain.allSatisfy({ $0.inventory == nil }) {
+    if let usableSet {
+      let increments = usableSet.chain.count - 1
+      let phrase = increments == 0 ? "reaches" : "and \(increments) after it reach"
+      lines.append("\(usableSet.chain[0].path) \(phrase) height \(usableSet.height)")
+      if usableSet.chain.allSatisfy({ $0.inventory == nil }) {
         lines.append(
           "no memory content or space keys: not encrypted, or created before version 0.8.0")
       }
     }
-    let table = entries.isEmpty ? "" : ArchiveListing.figures.table(of: entries).text(console)
+    let table = entries.isEmpty ? "" : ArchiveListing.fields.table(of: entries).text(console)
     return table + lines.map { $0 + "\n" }.joined()
   }
 
   var json: JSONValue {
     [
-      "archives": .array(entries.map { ArchiveListing.figures.json(of: $0) }),
-      "unfinished": .strings(unfinished),
-      "height": .number(usable?.height),
+      "archives": .array(entries.map { ArchiveListing.fields.json(of: $0) }),
+      "unfinished": .strings(unfinishedPaths),
+      "height": .number(usableSet?.height),
       "missingSpaces": .strings(missingSpaces),
       "finding": .text(finding),
     ]

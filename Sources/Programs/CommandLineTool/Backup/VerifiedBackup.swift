@@ -9,7 +9,7 @@ struct VerifiedBackup {
   let chain: ArchiveReport
   let memories: MemoryReport
 
-  private static let figures: [ReportField<VerifiedBackup>] = [
+  private static let fields: [ReportField<VerifiedBackup>] = [
     ReportField("name", "cluster", .left) { .text($0.chain.name) },
     ReportField("cluster", "cluster digest", .left) { .text($0.chain.cluster.digest.hexadecimal) },
     ReportField("snapshotHeight", "snapshot height") { .number($0.chain.snapshotHeight) },
@@ -35,22 +35,22 @@ struct VerifiedBackup {
 
   var json: JSONValue {
     let findings = MemoryFindings(memories)
-    let fields: [(String, JSONValue)] = [
+    let extras: [(String, JSONValue)] = [
       ("includesMemories", .bool(memories.isIncluded)), ("complete", .bool(!findings.isFailure)),
       ("missingSpaces", .strings(memories.missingSpaces.map { "\($0)" })),
       ("warnings", .strings(findings.lines)),
     ]
     return .object(
-      [JSONMember(key: "sound", value: .bool(true))] + VerifiedBackup.figures.members(of: self)
-        + fields.map { JSONMember(key: $0, value: $1) })
+      [JSONMember(key: "sound", value: .bool(true))] + VerifiedBackup.fields.members(of: self)
+        + extras.map { JSONMember(key: $0, value: $1) })
   }
 
   func text(isTrusted: Bool, _ console: Console) -> String {
-    let width = VerifiedBackup.figures.compactMap(\.label?.count).max() ?? 0
-    let lines = VerifiedBackup.figures.map { figure in
-      let label = figure.label ?? ""
+    let width = VerifiedBackup.fields.compactMap(\.label?.count).max() ?? 0
+    let lines = VerifiedBackup.fields.map { field in
+      let label = field.label ?? ""
       let spaces = String(repeating: " ", count: width - label.count)
-      return "\(label)\(spaces)  \(figure.read(self).text)"
+      return "\(label)\(spaces)  \(field.read(self).text)"
     }
     let findings = MemoryFindings(memories)
     let verdict =

@@ -40,7 +40,7 @@ enum BootstrapBench {
     }
     // Reports the median round as a whole, so that its phase times are consistent.
     let result = results.sorted { $0.snapshotNanoseconds < $1.snapshotNanoseconds }[rounds / 2]
-    let fields = (replayed(operations) + fetched + times + outcome).members(of: result)
+    let fields = (replayFields(operations) + snapshotFields + times + outcome).members(of: result)
     let snapshots = Benchmarks.Spread(results.map { Double($0.snapshotNanoseconds) / 1_000_000 })
     let replays = Benchmarks.Spread(results.map { Double($0.replayNanoseconds) / 1_000_000 })
     let spreads: JSONValue = [
@@ -59,24 +59,24 @@ enum BootstrapBench {
     return ExitStatus.success
   }
 
-  private typealias Figures = [ReportField<BootstrapBenchmark.Result>]
+  private typealias Fields = [ReportField<BootstrapBenchmark.Result>]
 
-  /// The figures of the data received by the replaying node.
-  private static func replayed(_ operations: Int) -> Figures {
+  /// The report fields for the data received by the replaying node.
+  private static func replayFields(_ operations: Int) -> Fields {
     [
       ReportField("operations", "# operations, ") { _ in .number(operations) },
       ReportField("bundleBytes", "# MB") { megabytes($0.bundleBytes) },
     ]
   }
 
-  /// The figures of the data received by the node that joins from a snapshot.
-  private static let fetched: Figures = [
+  /// The report fields for the data received by the node that joins from a snapshot.
+  private static let snapshotFields: Fields = [
     ReportField("parts", "# parts, ") { .number($0.parts) },
     ReportField("rows", "# rows, ") { .number($0.rows) },
     ReportField("snapshotBytes", "# MB") { megabytes($0.partBytes) },
   ]
 
-  private static let times: Figures = [
+  private static let times: Fields = [
     ReportField("snapshotMilliseconds", "from snapshot") { seconds($0.snapshotNanoseconds) },
     ReportField("fetchMilliseconds", "  fetch and verify") { seconds($0.fetchNanoseconds) },
     ReportField("installMilliseconds", "  build databases") { seconds($0.installNanoseconds) },
@@ -84,7 +84,7 @@ enum BootstrapBench {
     ReportField("replayMilliseconds", "by replay") { seconds($0.replayNanoseconds) },
   ]
 
-  private static let outcome: Figures = [
+  private static let outcome: Fields = [
     ReportField("exportMilliseconds", "The peer wrote its snapshot in # s. ") {
       seconds($0.exportNanoseconds)
     },
@@ -107,7 +107,7 @@ enum BootstrapBench {
     _ result: BootstrapBenchmark.Result, _ operations: Int, _ console: Console
   ) -> String {
     let sources = [
-      fetched.prose(of: result), "", "", "", replayed(operations).prose(of: result),
+      snapshotFields.prose(of: result), "", "", "", replayFields(operations).prose(of: result),
     ]
     var table = Table([("NEW NODE", .left), ("SECONDS", .right), ("FROM", .left)])
     for (time, source) in zip(times, sources) {

@@ -40,13 +40,13 @@ enum CheckPerfCommand {
         "checks": .array(results.map(\.json)),
         "commit": check.disk.commit.json, "vote": check.disk.vote.json,
         "processor": check.cpu.json, "peers": .array(check.peers.map(\.json)),
-        "forecast": .array(check.forecast.map { WriteForecast.figures.json(of: $0) }),
+        "forecast": .array(check.forecast.map { WriteForecast.fields.json(of: $0) }),
       ])
     } else {
       console.line(console.colored(check.dataDirectory, .bold))
       for result in results { result.show(console, withVerdict: true) }
       console.line("\nestimate for a cluster of such hosts:")
-      console.write(WriteForecast.figures.table(of: check.forecast).text(console))
+      console.write(WriteForecast.fields.table(of: check.forecast).text(console))
       console.line(CheckResult.summary(of: count, console))
     }
     return count == 0 ? ExitStatus.success : ExitStatus.failure

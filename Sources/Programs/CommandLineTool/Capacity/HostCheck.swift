@@ -156,8 +156,8 @@ struct HostTarget {
 
   /// Accepts a node directory, a cluster directory (for its first node), or any other. Explicit
   /// peers override those in the node's genesis.
-  init(_ directory: String, peers named: [String]) throws {
-    let peers = try named.flatMap { text in
+  init(_ directory: String, peers peerArguments: [String]) throws {
+    let peers = try peerArguments.flatMap { text in
       do throws(SeedAddress.ParseError) {
         return try SeedAddress.list(text)
       } catch {

@@ -37,32 +37,32 @@ enum SizeCommand {
       .sorted { $0.days ?? .max < $1.days ?? .max }
 
     let estimate = SizeEstimate(load, days: Double(days))
-    let growth = SizeEstimate(load, days: Double(days + 1)).permanent - estimate.permanent
+    let growth = SizeEstimate(load, days: Double(days + 1)).permanentBytes - estimate.permanentBytes
     let node = SizeColumn(estimate: estimate, growth: growth, count: load.replicas.perNode)
     let cluster = SizeColumn(estimate: estimate, growth: growth, count: load.replicas.all)
-    let figures = SizeColumn.figures(historyDays: load.historyDays)
+    let fields = SizeColumn.fields(historyDays: load.historyDays)
     if arguments.wantsJSON {
       console.write(
         .object(
-          Workload.figures.members(of: load) + [
+          Workload.fields.members(of: load) + [
             JSONMember(key: "days", value: .number(days)),
-            JSONMember(key: "node", value: figures.json(of: node)),
-            JSONMember(key: "cluster", value: figures.json(of: cluster)),
+            JSONMember(key: "node", value: fields.json(of: node)),
+            JSONMember(key: "cluster", value: fields.json(of: cluster)),
             JSONMember(
               key: "startSeconds", value: ReportValue.decimal(estimate.startSeconds, 1).json),
             JSONMember(key: "limits", value: .array(limits.map(\.json))),
           ]))
       return ExitStatus.success
     }
-    console.write(Workload.figures.prose(of: load) + "\n")
+    console.write(Workload.fields.prose(of: load) + "\n")
     let columns =
       [("PER NODE", node)] + (load.nodes > 1 ? [("ALL \(load.nodes) NODES", cluster)] : [])
     let title = days == 0 ? "INITIALLY" : "AFTER \(SizeText.duration(days: days).uppercased())"
-    console.write(figures.columns(title, columns).text(console))
+    console.write(fields.columns(title, columns).text(console))
     console.line("startup takes up to \(SizeText.time(seconds: estimate.startSeconds))\n")
-    let reached = limits.compactMap(\.text)
-    for line in reached { console.line(line) }
-    if reached.isEmpty { console.line("no limit is reached within 100 years") }
+    let limitLines = limits.compactMap(\.text)
+    for line in limitLines { console.line(line) }
+    if limitLines.isEmpty { console.line("no limit is reached within 100 years") }
     return ExitStatus.success
   }
 }

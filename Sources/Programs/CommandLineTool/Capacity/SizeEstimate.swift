@@ -23,8 +23,8 @@ struct SizeEstimate: Sendable {
   let startSeconds: Double
 
   /// Disk usage that does not expire with the history.
-  var permanent: Double { rows + ledger + tree + SizeModel.snapshots * snapshot }
-  var disk: Double { permanent + lanes + SizeModel.workingBytes }
+  var permanentBytes: Double { rows + ledger + tree + SizeModel.snapshots * snapshot }
+  var disk: Double { permanentBytes + lanes + SizeModel.workingBytes }
 
   init(_ load: Workload, days: Double) {
     let answer = RecordSize.answer(characters: Double(load.characters), batch: load.batch)
@@ -54,29 +54,29 @@ struct SizeEstimate: Sendable {
 
     let questions =
       retainedDays * load.questions + tombstones / SizeModel.tombstonesPerQuestionStart
-    let open = load.answers * min(days, Double(load.openHours) / 24)
+    let openAnswers = load.answers * min(days, Double(load.openHours) / 24)
     let data = lanes + rows + ledger
     memory =
       SizeModel.programMemory / load.replicas.perNode + min(SizeModel.busyMemoryMax, 2 * data)
       + agents * SizeModel.agentMemory + load.questions * min(days, Double(load.openHours) / 24)
       * SizeModel.questionMemory
-      + open * SizeModel.openAnswerMemory + leaves * SizeModel.leafMemory
+      + openAnswers * SizeModel.openAnswerMemory + leaves * SizeModel.leafMemory
     startSeconds =
       SizeModel.emptyStart + agents * SizeModel.agentStart + questions * SizeModel.questionStart
-      + open * SizeModel.openAnswerStart
+      + openAnswers * SizeModel.openAnswerStart
       + SizeModel.treeStartMax * min(1, leaves / SizeModel.treeChangesMax)
 
     // Each node accepts an equal share of the writes, and sends it to the others.
-    let others = Double(load.hosts - 1)
+    let peerCount = Double(load.hosts - 1)
     let writtenBytes =
       load.bundles * SizeModel.bundleSentBytes
       + (load.answers + 2 * load.questions) * SizeModel.recordSentBytes
       + load.answers * Double(load.characters) * SizeModel.characterSentBytes
     sentPerDay =
-      others
+      peerCount
       * (writtenBytes / Double(load.hosts)
         + load.blocks * SizeModel.blockSentBytes(quorum: load.quorum))
-    idlePerDay = others > 0 ? SizeModel.idleBytesPerSecond * Workload.secondsPerDay : 0
+    idlePerDay = peerCount > 0 ? SizeModel.idleBytesPerSecond * Workload.secondsPerDay : 0
   }
 
   /// Returns the first day on which a monotonic condition holds; `nil` if that is after `last`.
@@ -100,11 +100,11 @@ struct SizeColumn: Sendable {
     return ReportValue(.number(Int64(exactly: sum.rounded())), SizeText.bytes(sum))
   }
 
-  static func figures(historyDays: Int) -> [ReportField<SizeColumn>] {
+  static func fields(historyDays: Int) -> [ReportField<SizeColumn>] {
     [
       ReportField("memoryBytes", "memory") { $0.bytes($0.estimate.memory) },
       ReportField("diskBytes", "disk") { $0.bytes($0.estimate.disk) },
-      ReportField("foreverBytes", "  permanent") { $0.bytes($0.estimate.permanent) },
+      ReportField("foreverBytes", "  permanent") { $0.bytes($0.estimate.permanentBytes) },
       ReportField("historyBytes", "  operations of \(SizeText.duration(days: historyDays))") {
         $0.bytes($0.estimate.lanes)
       },

@@ -99,13 +99,13 @@ enum SizeModel {
   static let emptyStart = 0.15
   /// The maximum time to replay Merkle tree changes since its file was written.
   static let treeStartMax = 1.5
-  /// Rows that may have changed since then.
+  /// The maximum number of rows changed since the Merkle tree file was written.
   static let treeChangesMax = 262_144.0
   /// The time to load an agent.
   static let agentStart = 45e-6
   /// The time to load a question.
   static let questionStart = 40e-6
-  /// Tombstones loaded in the same time, since a question has that many rows.
+  /// The number of tombstones that load as fast as one question, which has that many rows.
   static let tombstonesPerQuestionStart = 7.0
   /// The time to load and weight an answer to an open question.
   static let openAnswerStart = 50e-6

@@ -62,10 +62,10 @@ struct Workload: Sendable {
     answersPerQuestion = min(answersPerQuestion, agents / shards)
   }
 
-  /// The agents of one shard. The figures below are those of one shard, too.
+  /// The number of agents per shard. The daily rates below are also per shard.
   var shardAgents: Double { Double(agents) / Double(shards) }
 
-  /// The replicas of all shards, and those on the fullest node.
+  /// The number of shard replicas in total, and on the most loaded node.
   var replicas: (all: Double, perNode: Double) {
     let all = Double(swarms * shards * hosts)
     return (all, (all / Double(nodes)).rounded(.up))
@@ -89,7 +89,7 @@ struct Workload: Sendable {
   /// Validators whose signatures make a block final.
   var quorum: Double { Double(hosts - (hosts - 1) / 3) }
 
-  static let figures: [ReportField<Workload>] = [
+  static let fields: [ReportField<Workload>] = [
     ReportField("agents", "agents: #, ") { .number($0.agents) },
     ReportField("answersPerDay", "answers per agent per day: #, ") { .number($0.answersPerDay) },
     ReportField("characters", "characters per answer: #\n") { .number($0.characters) },

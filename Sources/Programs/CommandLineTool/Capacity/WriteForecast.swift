@@ -55,11 +55,11 @@ struct WriteForecast: Sendable {
     guard !roundTrips.isEmpty else { return (nil, nil) }
     let sorted = roundTrips.sorted()
     let nodes = sorted.count + 1
-    let others = (majority: nodes / 2, quorum: nodes - (nodes - 1) / 3 - 1)
-    return (Double(sorted[others.majority - 1]), Double(sorted[others.quorum - 1]))
+    let peerCounts = (majority: nodes / 2, quorum: nodes - (nodes - 1) / 3 - 1)
+    return (Double(sorted[peerCounts.majority - 1]), Double(sorted[peerCounts.quorum - 1]))
   }
 
-  static let figures: [ReportField<WriteForecast>] = [
+  static let fields: [ReportField<WriteForecast>] = [
     ReportField("level", "LEVEL", .left) { .text($0.level) },
     ReportField("milliseconds", "LATENCY, MS") { .decimal($0.microseconds / 1_000, 1) },
     ReportField("writesPerSecondOfOneClient", "ONE CLIENT, WRITES/S") {

@@ -16,14 +16,14 @@ extension StoppedNode {
     let hadRaft = JournalMark.read(of: control) != nil
     let raft = Files.isDirectory(control) ? try ControlStorage.inspect(control) : nil
     let journal = try VoteJournal.inspect(votes)
-    let flaws = [
+    let badBlocks = [
       (lanes, try TailJournal.restorableBlocks(in: lanes)), (control, raft?.restorableBlocks ?? []),
       (votes, journal.flaws),
     ]
-    var parts = flaws.filter { !$0.1.isEmpty }.map { path, flaws in
-      Part(path: path, findings: flaws.map(\.description), repair: "restore the blocks from parity")
+    var parts = badBlocks.filter { !$0.1.isEmpty }.map { path, badBlocks in
+      Part(path: path, findings: badBlocks.map(\.description), repair: "restore the blocks from parity")
       {
-        for flaw in flaws { try flaw.repair(in: Directory(path)) }
+        for block in badBlocks { try block.repair(in: Directory(path)) }
         return ["restored"]
       }
     }
@@ -45,24 +45,24 @@ extension StoppedNode {
           repair:
             "set it aside; the node learns the consensus state from its peers before it votes again"
         ) {
-          let aside = try Quarantine.move(directory: votes)
+          let newPath = try Quarantine.move(directory: votes)
           try JournalMark.remove(of: votes)
-          return Files.exists(aside) ? ["set aside as \(aside)"] : []
+          return Files.exists(newPath) ? ["set aside as \(newPath)"] : []
         })
     }
-    return parts + progressParts(in: data) + markedParts(in: data)
+    return parts + progressParts(in: data) + lossParts(in: data)
       + ledgerFileParts(in: "\(data)/finality/ledger")
   }
 
-  /// Runs the same checks while the node may be running, and returns the findings of two reads in a
-  /// row: a write can race with one read, but not with both at the same offset.
+  /// Runs `journalParts` on a possibly running node, and returns the findings common to two reads:
+  /// a write can race with one read, but not with both at the same offset.
   static func journalFindings(in data: String) throws -> [String] {
     let read = {
       try journalParts(in: data).flatMap { part in part.findings.map { "\(part.path): \($0)" } }
     }
     // A file may have been removed meanwhile; a lasting error is thrown by the second read.
-    guard let first = try? read() else { return try read() }
-    return first.isEmpty ? [] : try read().filter(first.contains)
+    guard let firstFindings = try? read() else { return try read() }
+    return firstFindings.isEmpty ? [] : try read().filter(firstFindings.contains)
   }
 
   /// Returns the unreadable repair records. Removing them is safe: the corruption is detected
@@ -80,8 +80,9 @@ extension StoppedNode {
     }
   }
 
-  /// The losses that the ledger's mark exposes.
-  private static func markedParts(in data: String) -> [Part] {
+  /// Returns the data losses detected with the `LedgerMark`, a separate record of the ledger's
+  /// progress.
+  private static func lossParts(in data: String) -> [Part] {
     guard let mark = LedgerMark(root: data) else { return [] }
     let (ledger, memories) = ("\(data)/finality/ledger", "\(data)/main/\(MemoryFile.directoryName)")
     let missing = "the directory is missing"

@@ -45,7 +45,8 @@ struct StoppedNode {
     guard Files.isDirectory(databases) else {
       throw ConfigurationError(source: directory, reason: "the node has no data yet")
     }
-    // The Raft log first: a node that is repairing holds only that lock, and needs the other.
+    // Check the Raft log first: a node under repair holds only that lock, and probing the database
+    // lock could keep the node from acquiring it.
     for path in [control, databases] where Files.isDirectory(path) {
       try DirectoryRepair.checkIsUnlocked(path)
     }
@@ -159,10 +160,10 @@ struct StoppedNode {
     // Unreadable lanes, or an interrupted lane repair, take precedence: that repair also rebuilds
     // the rows.
     if let marker = try? RepairLog(directory: databases).marker() {
-      let found = marker.corruption.findings.map { "the node found: \($0)" }
+      let nodeFindings = marker.corruption.findings.map { "the node found: \($0)" }
       switch marker.corruption.file {
-      case .log: log.findings += found
-      case .state: state.findings += found
+      case .log: log.findings += nodeFindings
+      case .state: state.findings += nodeFindings
       }
     }
     return log.findings.isEmpty ? [log, state] : [log]
@@ -187,7 +188,8 @@ struct StoppedNode {
         StorageCorruption(file, ["found by recover"]), atMilliseconds: SystemClock.wallMilliseconds)
     }
     if needsSnapshot { return ["the node rejoins from a snapshot at the next start"] }
-    // An empty file is set aside for a missing one, to show that the loss was dealt with.
+    // Create an empty stand-in for a missing file, so that its quarantine records the loss as
+    // handled.
     let rows = DatabaseFile.state.file(in: databases)
     if rows.isLost, !rows.exists { try Files.create(rows.path, []) }
     let report = try DirectoryRepair(

@@ -65,9 +65,9 @@ enum VerifyCommand {
     let journalFindings = try paths.flatMap {
       try StoppedNode.journalFindings(in: Files.parent(of: $0))
     }
-    let others = ledgerFindings + keyFindings + journalFindings
-    isValid = isValid && others.isEmpty
-    for finding in others where !arguments.wantsJSON {
+    let otherFindings = ledgerFindings + keyFindings + journalFindings
+    isValid = isValid && otherFindings.isEmpty
+    for finding in otherFindings where !arguments.wantsJSON {
       console.line(console.colored(finding, .red))
     }
     if arguments.wantsJSON {
@@ -98,8 +98,8 @@ enum VerifyCommand {
       "  \(report.lanes) lanes, \(report.bundles) bundles, \(report.operations) operations, "
         + "\(report.rows) rows, \(report.proofs) proofs of equivocation")
     for finding in report.findings { console.line("  \(console.colored("\(finding)", .red))") }
-    let hidden = report.findingCount - report.findings.count
-    if hidden > 0 { console.line("  and \(hidden) more findings") }
+    let omitted = report.findingCount - report.findings.count
+    if omitted > 0 { console.line("  and \(omitted) more findings") }
     console.line(
       report.isIntact
         ? console.colored("  valid", .green)

@@ -116,9 +116,9 @@ extension ClusterFaultCommands {
     let ids = cluster.file.nodes.map(\.id)
     let running = cluster.running
     for index in running {
-      let own = links.links(of: index - 1)
-      if own.isEmpty { continue }
-      let line = AdminRequests.faults(own, ids: ids, seed: UInt64(index), isAddition: true)
+      let nodeLinks = links.links(of: index - 1)
+      if nodeLinks.isEmpty { continue }
+      let line = AdminRequests.faults(nodeLinks, ids: ids, seed: UInt64(index), isAddition: true)
       try AdminRequests.send(line, to: try cluster.node(index))
     }
     console.line("faults applied to \(running.count) nodes")
@@ -144,9 +144,9 @@ extension ClusterFaultCommands {
         )
         .map { (index: index, id: node.id, view: $0) }
       }
-      let waiting =
+      let pendingNodes =
         missing(views) + running.filter { index in !views.contains { $0.index == index } }
-      guard let first = waiting.first else { return ExitStatus.success }
+      guard let first = pendingNodes.first else { return ExitStatus.success }
       guard backoff.wait() else {
         console.error(
           "node-\(first) has not detected the change after "

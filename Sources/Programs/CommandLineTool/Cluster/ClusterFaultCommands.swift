@@ -129,17 +129,17 @@ package enum ClusterFaultCommands {
   private static func findLeader(
     _ cluster: LocalCluster
   ) throws -> (node: ClusterFile.Node, term: Int64)? {
-    var found: (node: ClusterFile.Node, term: Int64)?
+    var best: (node: ClusterFile.Node, term: Int64)?
     for index in cluster.running {
       let node = try cluster.node(index)
       guard
         let view = ControlView(
           querying: cluster.credentials.client(polling: node.api, milliseconds: 500)),
-        view.role == "leader", found.map({ view.term > $0.term }) ?? true
+        view.role == "leader", best.map({ view.term > $0.term }) ?? true
       else { continue }
-      found = (node, view.term)
+      best = (node, view.term)
     }
-    return found
+    return best
   }
 
   // MARK: Arguments

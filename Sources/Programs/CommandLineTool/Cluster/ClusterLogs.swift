@@ -26,10 +26,10 @@ enum ClusterLogs {
     ) { arguments, console in
       let count = try arguments.integer("lines", in: 0...1_000_000, default: 50)
       let cluster = try ClusterFaultCommands.open(arguments, launcher)
-      let chosen = try arguments.positional.first.map { try cluster.node(named: $0) }
-      let nodes = chosen.map { [$0] } ?? cluster.file.nodes
+      let selectedNode = try arguments.positional.first.map { try cluster.node(named: $0) }
+      let nodes = selectedNode.map { [$0] } ?? cluster.file.nodes
       let width = nodes.map(\.name.count).max() ?? 0
-      let labels = nodes.map { chosen == nil ? $0.name.padded(to: width) + "  " : "" }
+      let labels = nodes.map { selectedNode == nil ? $0.name.padded(to: width) + "  " : "" }
       var logs = nodes.map { LogTail(Files.resolve(LocalCluster.logName, in: $0.dir)) }
       guard arguments.has("follow") || logs.contains(where: { Files.exists($0.path) }) else {
         throw WorkFailure("\(logs[0].path) does not exist: the node has not run on this host")
@@ -47,15 +47,15 @@ enum ClusterLogs {
 
   /// Sorts by timestamp; a line without one, as in a backtrace, stays after its predecessor.
   private static func merged(_ logs: [[String]], _ labels: [String]) -> [String] {
-    var all: [(time: Substring, index: Int, text: String)] = []
+    var entries: [(time: Substring, index: Int, text: String)] = []
     for (label, lines) in zip(labels, logs) {
       var time: Substring = ""
       for line in lines {
         let start = line.prefix(40).drop { !$0.isNumber }.prefix(24)
         if start.count == 24, start.hasSuffix("Z") { time = max(time, start) }
-        all.append((time, all.count, label + ScreenText.sanitized(line)))
+        entries.append((time, entries.count, label + ScreenText.sanitized(line)))
       }
     }
-    return all.sorted { ($0.time, $0.index) < ($1.time, $1.index) }.map(\.text)
+    return entries.sorted { ($0.time, $0.index) < ($1.time, $1.index) }.map(\.text)
   }
 }

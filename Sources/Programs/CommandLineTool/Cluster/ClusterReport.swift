@@ -31,8 +31,8 @@ package struct ClusterReport: Sendable {
     package var role: String {
       guard let control else { return "-" }
       if control["role"]?.string == "leader" { return "leader" }
-      let own = control["members"]?.array?.first { $0["node"]?.string == node.id }
-      return own?["votes"]?.bool == true ? "voter" : "learner"
+      let member = control["members"]?.array?.first { $0["node"]?.string == node.id }
+      return member?["votes"]?.bool == true ? "voter" : "learner"
     }
 
     package var term: Int64? { control?["term"]?.integer }
@@ -74,34 +74,35 @@ package struct ClusterReport: Sendable {
 
   /// Queries every running node, on this host or another.
   init(querying cluster: LocalCluster) throws {
-    let stored = try ClusterFile(in: cluster.directory)
+    let storedFile = try ClusterFile(in: cluster.directory)
     let candidates = try cluster.file.nodes.map { node in
       let isAlive = try cluster.process(node.index).isAlive
       // In a copied directory the file still has a pid, though of the original's process.
-      let isRemote = stored.nodes[node.index - 1].pid == 0
+      let isRemote = storedFile.nodes[node.index - 1].pid == 0
       return (Node(node: node, isAlive: isAlive, status: nil), isAlive || isRemote)
     }
     try self.init(cluster: cluster.file.cluster, querying: candidates, cluster.credentials)
   }
 
-  /// Queries the members that one of `endpoints` lists, or else those of the previous report.
+  /// Queries the members that one of `endpoints` lists, falling back to the previous report's
+  /// members.
   init(querying endpoints: [String], _ credentials: APICredentials, after previous: Self?) throws {
     var credentials = credentials
     // A listed member's address must not cause the token to be sent without TLS.
     if endpoints.allSatisfy({ $0.hasPrefix("https://") }) {
       credentials.requiresPrivateChannel = true
     }
-    let known: (cluster: String, nodes: [Node])
+    let listing: (cluster: String, nodes: [Node])
     do {
-      known = try ClusterReport.discover(endpoints, credentials)
+      listing = try ClusterReport.discover(endpoints, credentials)
     } catch {
       guard let previous else { throw error }
-      known = (previous.cluster, previous.nodes)
+      listing = (previous.cluster, previous.nodes)
     }
-    let candidates = known.nodes.map {
+    let candidates = listing.nodes.map {
       (Node(node: $0.node, isAlive: false, status: nil, name: $0.name), !$0.node.api.isEmpty)
     }
-    try self.init(cluster: known.cluster, querying: candidates, credentials)
+    try self.init(cluster: listing.cluster, querying: candidates, credentials)
   }
 
   private static func discover(
@@ -109,19 +110,19 @@ package struct ClusterReport: Sendable {
   ) throws -> (cluster: String, nodes: [Node]) {
     let client = credentials.client(endpoints, retryPolicy: .probe(milliseconds: 2_000))
     let status = try client.get("/v1/status")
-    let queried = endpoints[client.preferredIndex]
+    let endpoint = endpoints[client.preferredIndex]
     let members = try client.get("/v1/members")["members"]?.array ?? []
     let names = NodeNames(members: members)
     let current = members.filter { $0["role"]?.string != nil }
       .map { (id: $0["node"]?.string ?? "", member: $0) }
       .sorted { NodeNames.precedes(names[$0.id], names[$1.id]) }
     let nodes = zip(1..., current).map { index, entry in
-      let listed = entry.member["apiAddress"]?.string.map {
-        APICredentials.url(ofMember: $0, listedBy: queried)
+      let memberURL = entry.member["apiAddress"]?.string.map {
+        APICredentials.url(ofMember: $0, listedBy: endpoint)
       }
       let node = ClusterFile.Node(
         index: index, id: entry.id, pid: 0, startTicks: 0,
-        api: entry.id == status["node"]?.string ? queried : listed ?? "",
+        api: entry.id == status["node"]?.string ? endpoint : memberURL ?? "",
         quic: entry.member["transportAddress"]?.string ?? "", dir: "")
       return Node(node: node, isAlive: false, status: nil, name: names[entry.id])
     }
@@ -133,20 +134,20 @@ package struct ClusterReport: Sendable {
     cluster: String, querying candidates: [(Node, Bool)], _ credentials: APICredentials
   ) throws {
     let replies = try Threads.map(candidates) { candidate -> (Node, (any Error)?) in
-      let (known, shouldQuery) = candidate
-      guard shouldQuery else { return (known, nil) }
-      let client = credentials.client(polling: known.node.api, milliseconds: 2_000)
+      let (listing, shouldQuery) = candidate
+      guard shouldQuery else { return (listing, nil) }
+      let client = credentials.client(polling: listing.node.api, milliseconds: 2_000)
       do {
         let status = try client.get("/v1/status")
         // Another node may respond at its address.
-        guard status["node"]?.string == known.node.id else { return (known, nil) }
-        // Without this its role is shown as unknown.
+        guard status["node"]?.string == listing.node.id else { return (listing, nil) }
+        // If this request fails, the node's role is shown as unknown.
         let control = try? client.get("/v1/control")
         let node = Node(
-          node: known.node, isAlive: true, status: status, control: control, name: known.name)
+          node: listing.node, isAlive: true, status: status, control: control, name: listing.name)
         return (node, nil)
       } catch {
-        return (known, APICredentials.areRejected(error) ? error : nil)
+        return (listing, APICredentials.areRejected(error) ? error : nil)
       }
     }
     let nodes = replies.map(\.0)
@@ -165,13 +166,13 @@ package struct ClusterReport: Sendable {
   /// Returns the number of bundles that other nodes have and this one lacks; for an unresponsive
   /// node, the last value known to its observer.
   package func lag(of node: Node) -> Int64? {
-    guard let own = node.status?["frontier"]?.object else {
+    guard let frontier = node.status?["frontier"]?.object else {
       let peers = observer(of: node)?.status?["peers"]?.array
       return peers?.first { $0["node"]?.string == node.node.id }?["behindBundles"]?.integer
     }
     let lanes = nodes.flatMap { $0.status?["frontier"]?.object ?? [] }
     let heads = Dictionary(lanes.map { ($0.key, $0.value.integer ?? 0) }, uniquingKeysWith: max)
-    return NodeState.missing(own, of: heads.map { JSONMember(key: $0, value: .integer($1)) })
+    return NodeState.missing(frontier, of: heads.map { JSONMember(key: $0, value: .integer($1)) })
   }
 
   /// Whether all responding nodes have the same roots; `nil` if none responded.

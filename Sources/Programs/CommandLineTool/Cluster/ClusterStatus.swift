@@ -24,8 +24,8 @@ struct ClusterStatus {
       || !arguments.has("dir") && Environment.value("SWARMORACLE_API") != nil
         && !LocalCluster.exists(in: directory)
     endpoints = isRemote ? try APIOptions.endpoints(arguments).map(APIClient.address) : nil
-    let given = try APIOptions.explicitCredentials(arguments)
-    credentials = isRemote ? given : given.completed(from: directory)
+    let explicitCredentials = try APIOptions.explicitCredentials(arguments)
+    credentials = isRemote ? explicitCredentials : explicitCredentials.completed(from: directory)
     self.launcher = launcher
     self.console = console
   }

@@ -57,9 +57,9 @@ struct ClusterUp {
     }
     guard !isDetached else { return areReady ? ExitStatus.success : ExitStatus.failure }
     console.error("press Ctrl-C to stop the nodes; their data is kept")
-    try watch(signals)
-    let last = try LocalCluster(opening: directory, launcher: launcher)
-    let killed = try last.stop(last.running)
+    try monitor(signals)
+    let finalCluster = try LocalCluster(opening: directory, launcher: launcher)
+    let killed = try finalCluster.stop(finalCluster.running)
     for index in killed { console.error("node-\(index) did not stop within 10 s and was killed") }
     console.error("all nodes stopped; cluster up restarts them")
     return ExitStatus.success
@@ -96,10 +96,10 @@ struct ClusterUp {
     _ started: [Int], _ startFailures: [NotReadyError], _ cluster: LocalCluster
   ) throws -> Bool {
     var backoff = Backoff(milliseconds: cluster.readyMilliseconds)
-    var waiting = started
+    var pendingNodes = started
     var (removed, failures): ([Int], [NotReadyError]) = ([], startFailures)
     while true {
-      waiting = try waiting.filter { index in
+      pendingNodes = try pendingNodes.filter { index in
         do {
           return try cluster.isReady(index, withQuorum: true) == false
         } catch let error as NotReadyError {
@@ -107,20 +107,20 @@ struct ClusterUp {
           return false
         }
       }
-      var isDecided = waiting.isEmpty
-      if waiting.count + failures.count < cluster.indices.count {
+      var isDecided = pendingNodes.isEmpty
+      if pendingNodes.count + failures.count < cluster.indices.count {
         // A node removed just before it stopped is unaware of that, and may still report ready.
         let report = try ClusterReport(querying: cluster)
         removed = started.filter { index in
           report.isRemoved(report.nodes[index - 1]) && !failures.contains { $0.index == index }
         }
-        waiting.removeAll { removed.contains($0) }
-        isDecided = waiting.isEmpty && report.hasLeader
+        pendingNodes.removeAll { removed.contains($0) }
+        isDecided = pendingNodes.isEmpty && report.hasLeader
       }
       guard !isDecided, backoff.wait() else { break }
     }
     let seconds = cluster.readyMilliseconds / 1_000
-    failures += try waiting.map { try cluster.notReady($0, "was not ready after \(seconds) s") }
+    failures += try pendingNodes.map { try cluster.notReady($0, "was not ready after \(seconds) s") }
     if let first = failures.first,
       failures.count + removed.count == started.count + startFailures.count
     {
@@ -211,7 +211,7 @@ struct ClusterUp {
   }
 
   /// Waits for Ctrl-C and reports nodes that exit meanwhile; also returns when none is left.
-  private func watch(_ signals: SignalWaiter) throws {
+  private func monitor(_ signals: SignalWaiter) throws {
     var emptyRounds = 0
     while emptyRounds < 3 {
       switch signals.wait(milliseconds: 1_000) {

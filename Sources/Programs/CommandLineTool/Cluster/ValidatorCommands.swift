@@ -203,7 +203,7 @@ struct ClusterChange {
     for index in cluster.running {
       let node = try cluster.node(index)
       // Once a quorum has approved, the others may already have applied the change.
-      guard view.voting.contains(node.id), approvals < view.quorum else { continue }
+      guard view.voterIDs.contains(node.id), approvals < view.quorum else { continue }
       do {
         _ = try AdminRequests.send(
           AdminRequests.consent(add: added, remove: removed), toNodeIn: node.dir, swarm: swarm)
@@ -215,12 +215,12 @@ struct ClusterChange {
     }
     guard approvals > 0 else { return refusal }
     guard approvals >= view.quorum else {
-      return "\(approvals) of \(view.voting.count) validators approved, but \(view.quorum) are "
+      return "\(approvals) of \(view.voterIDs.count) validators approved, but \(view.quorum) are "
         + "required: "
         + refusal
     }
     console.error(
-      "\(approvals) of \(view.voting.count) validators approved; waiting for the change")
+      "\(approvals) of \(view.voterIDs.count) validators approved; waiting for the change")
     return try wait(after: view.epoch)
   }
 

@@ -51,7 +51,7 @@ package struct ValidatorsView: Sendable {
   }
 
   /// The ids of the validators that vote in this epoch.
-  var voting: [String] { validators.filter { $0.status != "joining" }.map(\.node) }
+  var voterIDs: [String] { validators.filter { $0.status != "joining" }.map(\.node) }
 
   /// Formats a table of the validators, followed by pending changes.
   package func text(_ console: Console, names: NodeNames = NodeNames()) -> String {
@@ -64,7 +64,7 @@ package struct ValidatorsView: Sendable {
         .init(validator.node),
       ])
     }
-    var lines = ["epoch \(epoch), block \(height); quorum is \(quorum) of \(voting.count)"]
+    var lines = ["epoch \(epoch), block \(height); quorum is \(quorum) of \(voterIDs.count)"]
     if isEnding { lines.append("the validator set changes after block \(lastHeight)") }
     for change in changes {
       lines.append(

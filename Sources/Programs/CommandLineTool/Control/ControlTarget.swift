@@ -15,8 +15,8 @@ struct ControlTarget {
   let endpoints: [String]
   let credentials: APICredentials
   /// The nodes of the directory; none for URLs.
-  let local: [ClusterFile.Node]
-  /// That directory.
+  let localNodes: [ClusterFile.Node]
+  /// The local cluster's directory; `nil` for URLs.
   let directory: String?
 
   init(_ arguments: ArgumentList, swarm: String? = nil) throws {
@@ -24,19 +24,19 @@ struct ControlTarget {
     guard !arguments.has("dir") || !arguments.has("api") else {
       throw UsageError("use either --dir or --api")
     }
-    let given = try APIOptions.explicitCredentials(arguments)
+    let baseCredentials = try APIOptions.explicitCredentials(arguments)
     let hasAPI = arguments.has("api") || Environment.value("SWARMORACLE_API") != nil
     let directory = arguments.value("dir") ?? LocalCluster.defaultDirectory
     if arguments.has("dir") || !hasAPI && LocalCluster.exists(in: directory) {
-      local = try LocalCluster(opening: directory, launcher: .thisProgram()).file.nodes
+      localNodes = try LocalCluster(opening: directory, launcher: .thisProgram()).file.nodes
       (endpoints, credentials) = (
-        local.map { APIClient.address($0.api, swarm: swarm) },
-        given.completed(from: directory, swarm: swarm)
+        localNodes.map { APIClient.address($0.api, swarm: swarm) },
+        baseCredentials.completed(from: directory, swarm: swarm)
       )
       self.directory = directory
     } else {
       endpoints = try APIOptions.endpoints(arguments).map { APIClient.address($0, swarm: swarm) }
-      (credentials, local, self.directory) = (given, [], nil)
+      (credentials, localNodes, self.directory) = (baseCredentials, [], nil)
     }
   }
 

@@ -99,9 +99,9 @@ enum KeyValueCommands {
       if ttl != nil, let lease { _ = try? client.send("DELETE", "/v1/leases/\(lease)") }
       throw refusal
     }
-    let leased = lease.map { [JSONMember(key: "lease", value: .integer($0))] } ?? []
+    let leaseFields = lease.map { [JSONMember(key: "lease", value: .integer($0))] } ?? []
     return AgentCommands.print(
-      .object((reply.object ?? []) + leased), ["version", "lease"], arguments, console)
+      .object((reply.object ?? []) + leaseFields), ["version", "lease"], arguments, console)
   }
 
   private static let delete = Subcommand(
@@ -156,7 +156,7 @@ enum KeyValueCommands {
     if arguments.has("keys-only") {
       for key in names(in: listing) { console.line(ScreenText.sanitized(key)) }
     } else {
-      console.write(figures.table(of: listing["entries"]?.array ?? []).text(console))
+      console.write(columns.table(of: listing["entries"]?.array ?? []).text(console))
     }
     if listing["more"]?.bool == true, let last = names(in: listing).last {
       console.error("more keys follow: add --after \(ShellText.quoted(ScreenText.sanitized(last)))")
@@ -164,7 +164,7 @@ enum KeyValueCommands {
     return ExitStatus.success
   }
 
-  private static let figures: [ReportField<JSONValue>] = [
+  private static let columns: [ReportField<JSONValue>] = [
     ReportField("key", "KEY", .left) { .text(ScreenText.sanitized($0["key"]?.string ?? "")) },
     ReportField("version", "VERSION") { .number($0["version"]?.integer) },
     ReportField("lease", "LEASE") { .number($0["lease"]?.integer) },

@@ -54,25 +54,25 @@ enum LockCommand {
     var signals = SignalWaiter()
     signals.begin(hangUp: !ignoresHangUp)
     // A signal cancels the wait for the lock, but never the request that releases it.
-    let waiting = Monitor((isOver: false, signal: Int32(0)))
+    let waitState = Monitor((isOver: false, signal: Int32(0)))
     let client = target.client { [signals] in
-      guard !waiting.value.isOver, let signal = signals.wait(milliseconds: 0), signal != SIGCHLD
+      guard !waitState.value.isOver, let signal = signals.wait(milliseconds: 0), signal != SIGCHLD
       else { return false }
-      waiting.update { $0 = (true, signal) }
+      waitState.update { $0 = (true, signal) }
       return true
     }
     do {
       if let program = arguments.rest.first { try ProcessLaunch.check(program) }
       return try SwarmClient(client).withLock(name, ttlMilliseconds: ttl, waitMilliseconds: timeout)
       { lock in
-        waiting.update { $0.isOver = true }
-        guard waiting.value.signal == 0 else { throw Interruption() }
+        waitState.update { $0.isOver = true }
+        guard waitState.value.signal == 0 else { throw Interruption() }
         return arguments.rest.isEmpty
           ? try hold(lock, name, arguments, signals, console)
           : try supervise(arguments.rest, lock, name, signals)
       }
     } catch is Interruption {
-      return 128 + waiting.value.signal
+      return 128 + waitState.value.signal
     } catch is LockLost {
       throw WorkFailure("lost the lock '\(name)': its lease expired or was revoked")
     } catch let refusal as APIRefusal where refusal.kind == "lock-taken" {
@@ -138,7 +138,7 @@ enum LockCommand {
       }
       if let status, !processes.contains(where: \.isAlive) { return status }
       guard !lock.isLost else {
-        stop(processes + marked(runID))
+        stop(processes + runProcesses(runID))
         throw LockLost(name: name)
       }
       guard let next = signals.next(milliseconds: checkMilliseconds), next.signal != SIGCHLD,
@@ -149,36 +149,36 @@ enum LockCommand {
   }
 
   /// The processes of a run in our process group, which leaves out daemons that have detached.
-  private static func marked(_ runID: String) -> [ProcessIdentity] {
+  private static func runProcesses(_ runID: String) -> [ProcessIdentity] {
     let entry = Array("\(runVariable)=\(runID)".utf8)
     let names: [String] = (try? Files.names(in: "/proc")) ?? []
-    var found: [ProcessIdentity] = []
+    var matches: [ProcessIdentity] = []
     for name in names {
       guard let number = Int32(name), getpgid(number) == getpgrp(),
         let process = ProcessIdentity(current: number),
         let bytes = try? Files.read("/proc/\(name)/environ")
       else { continue }
       let variables: [ArraySlice<UInt8>] = bytes.split(separator: 0)
-      if variables.contains(where: { $0.elementsEqual(entry) }) { found.append(process) }
+      if variables.contains(where: { $0.elementsEqual(entry) }) { matches.append(process) }
     }
-    return found
+    return matches
   }
 
   /// Signals processes and their descendants; returns all of them.
   private static func send(_ signal: Int32, to roots: [ProcessIdentity]) -> [ProcessIdentity] {
-    var all: [ProcessIdentity] = []
-    for root in roots where !all.contains(root) {
-      for process in root.tree where !all.contains(process) { all.append(process) }
+    var targets: [ProcessIdentity] = []
+    for root in roots where !targets.contains(root) {
+      for process in root.tree where !targets.contains(process) { targets.append(process) }
     }
-    for process in all { process.send(signal) }
-    return all
+    for process in targets { process.send(signal) }
+    return targets
   }
 
   private static func stop(_ roots: [ProcessIdentity]) {
-    let all = send(SIGTERM, to: roots)
+    let targets = send(SIGTERM, to: roots)
     var backoff = Backoff(milliseconds: graceMilliseconds)
-    while all.contains(where: \.isAlive), backoff.wait() {}
-    for process in all + send(SIGKILL, to: all) {
+    while targets.contains(where: \.isAlive), backoff.wait() {}
+    for process in targets + send(SIGKILL, to: targets) {
       _ = process.waitForExit(milliseconds: graceMilliseconds)
     }
   }

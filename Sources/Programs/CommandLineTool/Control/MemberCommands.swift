@@ -26,14 +26,14 @@ enum MemberCommands {
       return ExitStatus.success
     }
     let members = reply["members"]?.array ?? []
-    let names = NodeNames(members: members, local: target.local)
+    let names = NodeNames(members: members, local: target.localNodes)
     let rows = members.map { (name: names[$0["node"]?.string ?? ""], member: $0) }
       .sorted { NodeNames.precedes($0.name, $1.name) }
-    console.write(figures.table(of: rows).text(console))
+    console.write(columns.table(of: rows).text(console))
     return ExitStatus.success
   }
 
-  private static let figures: [ReportField<(name: String, member: JSONValue)>] = [
+  private static let columns: [ReportField<(name: String, member: JSONValue)>] = [
     ReportField("name", "NODE", .left) { .text(ScreenText.sanitized($0.name)) },
     ReportField("node", "ID", .left) {
       .text($0.member["node"]?.string.map { String($0.prefix(8)) })
@@ -80,18 +80,18 @@ enum MemberCommands {
     let timeout = try arguments.milliseconds("timeout", in: 1_000...86_400_000) ?? 60_000
     let target = try ControlTarget(arguments)
     let client = target.client()
-    let isComplete = Digest(hexadecimal: text) != nil
+    let isFullID = Digest(hexadecimal: text) != nil
     let names =
-      isComplete
-      ? NodeNames(local: target.local) : try NodeNames(querying: client, local: target.local)
-    let id = isComplete ? text.lowercased() : try names.id(of: text)
+      isFullID
+      ? NodeNames(local: target.localNodes) : try NodeNames(querying: client, local: target.localNodes)
+    let id = isFullID ? text.lowercased() : try names.id(of: text)
     if !arguments.has("force"), isValidator(id, client) {
       throw WorkFailure(
         "\(ScreenText.sanitized(names[id])) is a BFT validator, so removing it may halt finality:"
           + " remove it from the validators first (see validators change), or pass --force")
     }
     // A node may not see the response to its own removal.
-    if target.local.count > 1, target.local[client.preferredIndex].id == id { client.failOver() }
+    if target.localNodes.count > 1, target.localNodes[client.preferredIndex].id == id { client.failOver() }
     let reply = try client.send(
       "DELETE", "/v1/members/\(id)", key: APIClient.freshKey(),
       retryPolicy: .standard(milliseconds: timeout))

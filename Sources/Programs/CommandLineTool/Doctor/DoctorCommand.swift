@@ -31,22 +31,22 @@ enum DoctorCommand {
   private static func run(_ arguments: ArgumentList, _ console: Console) throws -> Int32 {
     let directory = try Files.absolute(
       arguments.positional.first ?? LocalCluster.defaultDirectory)
-    let local = LocalCluster.exists(in: directory) ? try ClusterFile(in: directory).nodes : []
-    let paths = local.isEmpty ? [directory] : local.map(\.dir)
+    let localNodes = LocalCluster.exists(in: directory) ? try ClusterFile(in: directory).nodes : []
+    let paths = localNodes.isEmpty ? [directory] : localNodes.map(\.dir)
     let credentials = try APIOptions.explicitCredentials(arguments).completed(from: directory)
     var bundle = DiagnosticBundle()
     var reports: [JSONValue] = []
     var count = 0
-    var down: [String] = []
+    var downNodes: [String] = []
     for (index, path) in paths.enumerated() {
       guard Files.exists(Files.resolve(NodeSettings.fileName, in: path)) else {
         throw ConfigurationError(source: path, reason: "not a node directory")
       }
       let doctor = Result {
-        try NodeDoctor(path, credentials.completed(from: path), local: local)
+        try NodeDoctor(path, credentials.completed(from: path), local: localNodes)
       }
       let (results, node) = examine(doctor, arguments, &bundle, number: index + 1)
-      if let node, node.process == nil { down.append(node.settings.name) }
+      if let node, node.process == nil { downNodes.append(node.settings.name) }
       count += results.reduce(0) { $0 + $1.findings.count }
       if arguments.wantsJSON {
         reports.append([
@@ -66,15 +66,15 @@ enum DoctorCommand {
     if arguments.wantsJSON {
       console.write(["findings": .number(count), "nodes": .array(reports)])
     } else {
-      console.line(summary(findings: count, down: down, console))
+      console.line(summary(findings: count, downNodes: downNodes, console))
     }
     return count == 0 ? ExitStatus.success : ExitStatus.failure
   }
 
-  private static func summary(findings: Int, down: [String], _ console: Console) -> String {
+  private static func summary(findings: Int, downNodes: [String], _ console: Console) -> String {
     let summary = CheckResult.summary(of: findings, console)
-    guard !down.isEmpty else { return summary }
-    let state = "\(down.joined(separator: ", ")) \(down.count == 1 ? "is" : "are") down"
+    guard !downNodes.isEmpty else { return summary }
+    let state = "\(downNodes.joined(separator: ", ")) \(downNodes.count == 1 ? "is" : "are") down"
     return findings == 0
       ? console.colored("the files are valid, but \(state)", .yellow) : "\(summary); \(state)"
   }

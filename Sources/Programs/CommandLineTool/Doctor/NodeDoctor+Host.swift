@@ -40,9 +40,9 @@ extension NodeDoctor {
 
   var clock: CheckResult {
     let offsets = peerProbes.map { -$0.aheadMilliseconds }.sorted()
-    let own = status?["clockOffsetMilliseconds"]?.integer
+    let reportedOffset = status?["clockOffsetMilliseconds"]?.integer
     return .clock(
-      aheadMilliseconds: own ?? (offsets.isEmpty ? nil : offsets[offsets.count / 2]))
+      aheadMilliseconds: reportedOffset ?? (offsets.isEmpty ? nil : offsets[offsets.count / 2]))
   }
 
   var descriptors: CheckResult {
@@ -77,8 +77,8 @@ extension NodeDoctor {
       findings.append(
         "another process uses UDP \(address): stop it, or change transport.listen")
     }
-    let all = settings.transportListen.map { "UDP \($0)" }.joined(separator: ", ")
-    return CheckResult("ports", "TCP \(settings.apiListen), \(all)", findings)
+    let udpPorts = settings.transportListen.map { "UDP \($0)" }.joined(separator: ", ")
+    return CheckResult("ports", "TCP \(settings.apiListen), \(udpPorts)", findings)
   }
 
   /// The check of the API certificate; `nil` without TLS.
@@ -101,7 +101,7 @@ extension NodeDoctor {
       } else {
         nil
       }
-    // Likewise a missing key.
+    // A missing key is also reported by the configuration check.
     let key = (try? Files.readText(Files.resolve(files.privateKey, in: directory))) ?? []
     let isPair = HTTPServerCertificate(certificatePEM: pem, privateKeyPEM: key).isUsable
     return CheckResult(

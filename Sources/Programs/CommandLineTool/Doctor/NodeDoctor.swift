@@ -36,8 +36,8 @@ struct NodeDoctor {
     process = AdminClient.serverPID(
       path: Files.resolve(NodeConfiguration.adminSocketName, in: directory))
     // A load error is reported by the configuration check.
-    let own = try? loaded.get()
-    let node = own?.node.key.hexadecimal
+    let localConfiguration = try? loaded.get()
+    let node = localConfiguration?.node.key.hexadecimal
     let api = credentials.client(
       polling: settings.apiURL, milliseconds: NodeDoctor.timeoutMilliseconds)
     var response: JSONValue?
@@ -53,30 +53,30 @@ struct NodeDoctor {
     names = NodeNames(members: members ?? [], local: local)
     let addresses =
       members.map { $0.compactMap { $0["apiAddress"]?.string } }
-      ?? own?.genesis.voters.filter { !$0.isDiscoveredBySeed }.map { "\($0.api)" } ?? []
+      ?? localConfiguration?.genesis.voters.filter { !$0.isDiscoveredBySeed }.map { "\($0.api)" } ?? []
     let url = APIClient.address(settings.apiURL)
-    let others = addresses.map { APICredentials.url(ofMember: $0, listedBy: url) }
-    var shared = credentials
+    let memberURLs = addresses.map { APICredentials.url(ofMember: $0, listedBy: url) }
+    var peerCredentials = credentials
     // A listed member's address must not cause the token to be sent without TLS.
-    if settings.apiTLS != nil { shared.requiresPrivateChannel = true }
-    peerProbes = try PeerProbe.all(at: others.filter { $0 != url }, excluding: node ?? "", shared)
+    if settings.apiTLS != nil { peerCredentials.requiresPrivateChannel = true }
+    peerProbes = try PeerProbe.all(at: memberURLs.filter { $0 != url }, excluding: node ?? "", peerCredentials)
   }
 
   var data: String { Files.resolve(settings.dataDirectory, in: directory) }
 
-  /// Runs all checks; the one of stored data is slow.
+  /// Runs all checks; the stored data check is slow.
   func examine(storedData: Bool) -> [CheckResult] {
-    var all = [configured, running, permissions, disk, clock, descriptors]
-    if process == nil { all.append(ports) } else { all.append(peers) }
-    if let certificate { all.append(certificate) }
-    all.append(versions)
-    if storedData { all.append(stored) }
-    return all
+    var results = [configurationCheck, processCheck, permissions, disk, clock, descriptors]
+    if process == nil { results.append(ports) } else { results.append(peers) }
+    if let certificate { results.append(certificate) }
+    results.append(versions)
+    if storedData { results.append(dataCheck) }
+    return results
   }
 
   // MARK: The node
 
-  private var configured: CheckResult {
+  private var configurationCheck: CheckResult {
     switch configuration {
     case .success(let loaded):
       CheckResult(
@@ -87,7 +87,7 @@ struct NodeDoctor {
   }
 
   /// The check of the process and its reported health conditions.
-  private var running: CheckResult {
+  private var processCheck: CheckResult {
     let log = Files.resolve(LocalCluster.logName, in: directory)
     guard let process else {
       let last = NodeLog(log).lastError.map { "; last logged error: \($0)" } ?? ""
@@ -112,9 +112,9 @@ struct NodeDoctor {
 
   private var versions: CheckResult {
     var findings: [String] = []
-    if let running = status?["version"]?.string, running != ThisProgram.version {
+    if let processCheck = status?["version"]?.string, processCheck != ThisProgram.version {
       findings.append(
-        "the node runs version \(running), this binary is \(ThisProgram.version): restart the node"
+        "the node runs version \(processCheck), this binary is \(ThisProgram.version): restart the node"
       )
     }
     for other in peerProbes where other.version != ThisProgram.version {
@@ -137,7 +137,7 @@ struct NodeDoctor {
   }
 
   /// The check of stored data: as in `recover` for a stopped node, otherwise as in `verify`.
-  private var stored: CheckResult {
+  private var dataCheck: CheckResult {
     guard Files.isDirectory(Files.resolve("main", in: data)) else {
       return CheckResult("data", "none yet")
     }

@@ -167,23 +167,24 @@ enum EncryptionCommands {
     }
   }
 
-  /// Runs `check`, and keeps the node and other `keys` commands out while the result lives.
+  /// Runs `check`, and returns locks that exclude the node and other `keys` commands until they are
+  /// released.
   private static func lock(_ node: NodeEncryption, after check: () throws -> Void) throws
     -> [DirectoryLock]
   {
-    let owned = Files.exists("\(node.data)/control") ? "\(node.data)/control" : node.directory
-    let owner = try Files.status(of: owned).owner.user
+    let dataPath = Files.exists("\(node.data)/control") ? "\(node.data)/control" : node.directory
+    let owner = try Files.status(of: dataPath).owner.user
     guard owner == geteuid() else {
       throw ConfigurationError(
-        source: owned,
+        source: dataPath,
         reason:
           "run this command as the owner (user \(owner)), or the node cannot read the new files")
     }
     try check()
     return try ["control", Genesis.swarmName].map { "\(node.data)/\($0)" }.filter(Files.isDirectory)
       .map {
-        do { return try DirectoryLock(directory: $0) } catch let held as DirectoryLock.Held {
-          throw WorkFailure(DirectoryLock.advice(node.directory, holder: held.processIdentifier))
+        do { return try DirectoryLock(directory: $0) } catch let lockError as DirectoryLock.Held {
+          throw WorkFailure(DirectoryLock.advice(node.directory, holder: lockError.processIdentifier))
         }
       }
   }

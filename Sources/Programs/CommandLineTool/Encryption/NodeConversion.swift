@@ -14,7 +14,8 @@ internal import VoteStorage
 /// verify ─► marker ─► keys ─► each file: copy, sync, rename ─► secrets ─► marker removed
 /// ```
 ///
-/// Every step can be repeated, and nothing else opens a node with the marker.
+/// Every step is idempotent. The marker file shows that a conversion is in progress, and prevents
+/// anything else from opening the node.
 struct NodeConversion {
   /// The entries of a swarm's directory that hold data. Anything else is public, or not the node's.
   private static let entries = [

@@ -55,21 +55,21 @@ enum ExplainCommand {
     let client = try APIOptions.reader(arguments)
     let path = "/v1/questions/\(try client.questionID(id))/explanation?limit=100"
     for _ in 0..<attemptsMax {
-      let first = try client.get(path)
-      var page = first
-      var lists = pagedLists.map { first[$0]?.array ?? [] }
+      let firstPage = try client.get(path)
+      var page = firstPage
+      var lists = pagedLists.map { firstPage[$0]?.array ?? [] }
       while let next = page["next"]?.string {
         page = try client.get("\(path)&cursor=\(next)")
-        guard state(of: page) == state(of: first) else { break }
+        guard state(of: page) == state(of: firstPage) else { break }
         for (index, name) in pagedLists.enumerated() { lists[index] += page[name]?.array ?? [] }
       }
-      guard state(of: page) == state(of: first) else { continue }
-      let fields = (first.object ?? []).filter { field in
+      guard state(of: page) == state(of: firstPage) else { continue }
+      let fields = (firstPage.object ?? []).filter { field in
         field.key != "next" && !pagedLists.contains(field.key)
       }
-      let joined = zip(pagedLists, lists).filter { $0 == "answers" || !$1.isEmpty }
+      let listFields = zip(pagedLists, lists).filter { $0 == "answers" || !$1.isEmpty }
         .map { JSONMember(key: $0, value: .array($1)) }
-      return (.object(fields + joined), AgentDirectory(querying: client))
+      return (.object(fields + listFields), AgentDirectory(querying: client))
     }
     throw WorkFailure(
       "the node's state changes too fast to read all answers consistently: retry later, or read a"
@@ -91,11 +91,11 @@ enum ExplainCommand {
       directory: try StoredLedger.ledgerDirectory(
         in: arguments.value("dir") ?? ".", swarm: arguments.swarm),
       chain: try LedgerArguments.trust(arguments).chain, tables: Ledger.schemas)
-    let found = try reader.snapshot { (reads) throws(LedgerError) in
+    let explanation = try reader.snapshot { (reads) throws(LedgerError) in
       Result { try OfflineExplanation(of: OfflineExplanation.question(prefix, reads), reads) }
     }.get()
-    guard let found else { throw WorkFailure("the ledger has no question \(id)") }
-    return (found.json(), AgentDirectory(found.names))
+    guard let explanation else { throw WorkFailure("the ledger has no question \(id)") }
+    return (explanation.json(), AgentDirectory(explanation.names))
   }
 
   private static func text(_ explanation: JSONValue, _ report: OutcomeText) -> String {
@@ -113,7 +113,7 @@ enum ExplainCommand {
     return parts.filter { !$0.isEmpty }.joined(separator: "\n")
   }
 
-  /// Answers or final positions, the heaviest first; `values` are those of the groups.
+  /// Formats answers or final positions by descending weight; `values` holds each group's answer.
   private static func weights(
     _ list: JSONValue?, _ values: [String?], _ report: OutcomeText
   ) -> String {

@@ -23,7 +23,7 @@ enum LedgerArguments {
     return trust
   }
 
-  /// The genesis that `--genesis` names; that of the node in `--dir` without it.
+  /// Returns the genesis that `--genesis` names, or else the genesis of the node in `--dir`.
   static func genesis(_ arguments: ArgumentList) throws -> Genesis {
     if let path = arguments.value("genesis") { return try Genesis(contentsOf: path) }
     guard let directory = arguments.value("dir") else {

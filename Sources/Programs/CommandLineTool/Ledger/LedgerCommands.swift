@@ -8,7 +8,7 @@ internal import Records
 
 /// `ledger show`, `ledger verify` and `ledger export`: the chain of final blocks.
 enum LedgerCommands {
-  static let all = [show, verify, export]
+  static let all = [show, take, export]
 
   // MARK: Show
 
@@ -75,25 +75,25 @@ enum LedgerCommands {
     return table
   }
 
-  private static func json(_ final: (block: Block, certificate: Certificate?)) -> JSONValue {
-    let header = final.block.header
+  private static func json(_ entry: (block: Block, certificate: Certificate?)) -> JSONValue {
+    let header = entry.block.header
     return [
       "height": .number(header.height),
       "epoch": .number(header.epoch),
       "view": .number(header.view),
-      "hash": .string(final.block.hash.hexadecimal),
+      "hash": .string(entry.block.hash.hexadecimal),
       "at": .string(CalendarTime.text(milliseconds: header.timestamp)),
       "proposer": .number(header.proposer),
       "cut": .array(
-        final.block.body.advances.map { advance in
+        entry.block.body.advances.map { advance in
           [
             "lane": .string(advance.lane.digest.hexadecimal),
             "number": .number(advance.number),
             "digest": .string(advance.digest.hexadecimal),
           ]
         }),
-      "transactions": .number(final.block.body.transactions.count),
-      "signers": final.certificate.map { .array($0.signers.map { .number($0) }) } ?? .null,
+      "transactions": .number(entry.block.body.transactions.count),
+      "signers": entry.certificate.map { .array($0.signers.map { .number($0) }) } ?? .null,
       "executedHeight": .number(header.executedHeight),
       "executedRoot": .string(header.executedRoot.hexadecimal),
     ]
@@ -123,12 +123,12 @@ enum LedgerCommands {
       console.write(String(decoding: LedgerFile.bytes(line), as: UTF8.self))
     }
     write(.chain(source.chain))
-    let missing = try source.forEachLine { line in
+    let uncertifiedEpoch = try source.forEachLine { line in
       if case .block(let block, _) = line { height = block.header.height }
       write(line)
       try console.checkWritten()
     }
-    if let missing { console.error(LedgerCommands.handoverWarning(missing, height)) }
+    if let uncertifiedEpoch { console.error(LedgerCommands.handoverWarning(uncertifiedEpoch, height)) }
     return ExitStatus.success
   }
 
@@ -138,7 +138,7 @@ enum LedgerCommands {
 
   // MARK: Verify
 
-  private static let verify = Subcommand(
+  private static let take = Subcommand(
     "ledger verify", group: .check,
     summary: "Verify the chain of final blocks against the genesis", usage: "[FILE]",
     details: """
@@ -163,11 +163,11 @@ enum LedgerCommands {
     let trust = try LedgerArguments.trust(arguments)
     var audit = LedgerAudit(trust)
     var findings: [String] = []
-    var missing: UInt64?
+    var uncertifiedEpoch: UInt64?
     do {
       if arguments.positional.isEmpty {
         findings += try LedgerCommands.storedFindings(arguments, trust)
-        missing = try LedgerArguments.source(arguments).forEachLine { try audit.verify($0) }
+        uncertifiedEpoch = try LedgerArguments.source(arguments).forEachLine { try audit.verify($0) }
       } else {
         try LedgerCommands.audit(arguments.argument(0, "FILE"), trust, &audit)
       }
@@ -179,7 +179,7 @@ enum LedgerCommands {
       findings.append("the blocks above \(report.certifiedHeight) are not certified")
     }
     if report.height == 0 && findings.isEmpty { findings.append("there are no blocks") }
-    if let missing { console.error(LedgerCommands.handoverWarning(missing, report.height)) }
+    if let uncertifiedEpoch { console.error(LedgerCommands.handoverWarning(uncertifiedEpoch, report.height)) }
     if arguments.wantsJSON {
       console.write(LedgerCommands.json(report, findings))
     } else {

@@ -55,8 +55,8 @@ struct NodeLedger: LedgerSource {
   func handover(to epoch: UInt64) throws -> EpochHandover? {
     let page = try client.get("/v1/ledger/epochs?from=\(epoch)&limit=1")
     guard let value = page["epochs"]?.array?.first else { return nil }
-    let read = try LedgerFile.epoch(fromAPI: value, of: chain)
-    return read.epoch == epoch ? read.handover : nil
+    let record = try LedgerFile.epoch(fromAPI: value, of: chain)
+    return record.epoch == epoch ? record.handover : nil
   }
 }
 
@@ -108,10 +108,10 @@ struct StoredLedger: LedgerSource {
   }
 
   func handover(to epoch: UInt64) throws -> EpochHandover? {
-    let found = try reader.snapshot { (reads) throws(LedgerError) in try reads.epoch(epoch) }
-    guard let found, let certificate = found.handover else { return nil }
+    let record = try reader.snapshot { (reads) throws(LedgerError) in try reads.epoch(epoch) }
+    guard let record, let certificate = record.handover else { return nil }
     return EpochHandover(
-      boundary: found.parent.hash, validators: found.validators, certificate: certificate)
+      boundary: record.parent.hash, validators: record.validators, certificate: certificate)
   }
 }
 

@@ -22,14 +22,14 @@ struct LineReader {
 
   /// Returns the next non-empty line without its terminator; `nil` at the end of the file.
   mutating func next() throws -> [UInt8]? {
-    var searched = start
+    var searchStart = start
     while true {
-      if let end = buffer[searched...].firstIndex(of: 0x0A) {
+      if let end = buffer[searchStart...].firstIndex(of: 0x0A) {
         let line = Array(buffer[start..<end])
         start = end + 1
         number += 1
         if !line.isEmpty { return line }
-        searched = start
+        searchStart = start
         continue
       }
       if isAtEnd {
@@ -39,7 +39,7 @@ struct LineReader {
       }
       buffer.removeFirst(start)
       start = 0
-      searched = buffer.count
+      searchStart = buffer.count
       guard buffer.count <= ProofFile.limits.bytesMax else {
         throw LedgerProofError.format("a line is longer than \(ProofFile.limits.bytesMax) bytes")
       }

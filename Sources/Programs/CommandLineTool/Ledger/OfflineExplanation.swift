@@ -18,7 +18,7 @@ struct OfflineExplanation {
   private let terms: QuestionTerms?
   private let storedOutcome: RecordedOutcome?
   private let truth: ResolutionSummary?
-  private var figures = OutcomeSummary.empty
+  private var summary = OutcomeSummary.empty
   private var weights: [AgentWeight] = []
   private var isStored = false
   /// Each agent's first answer.
@@ -71,12 +71,12 @@ struct OfflineExplanation {
     let parts = try rows(Ledger.decisionPartSchema, [name]).map { try Ledger.decisionPart($0) }
     if let first = parts.first {
       let decision = try StoredDecision(first)
-      (figures, isStored) = (decision.summary, true)
+      (summary, isStored) = (decision.summary, true)
       weights = try decision.firstWeights + parts.dropFirst().flatMap(StoredDecision.weights)
-    } else if let explained = try LiveTables.explain(question, owner: owner, by: rows) {
-      (figures, weights) = (explained.summary(groupsMax: .max), explained.weights())
+    } else if let explanation = try LiveTables.explain(question, owner: owner, by: rows) {
+      (summary, weights) = (explanation.summary(groupsMax: .max), explanation.weights())
       if lifecycle.isOver, terms != nil || lifecycle.phase == .consensus {
-        figures.winner = storedOutcome?.answer ?? (terms == nil ? lifecycle.winner : nil)
+        summary.winner = storedOutcome?.answer ?? (terms == nil ? lifecycle.winner : nil)
       }
     }
     try readTexts { try rows($0, [name]) }
@@ -114,7 +114,7 @@ struct OfflineExplanation {
 
   /// The explanation as one object.
   func json() -> JSONValue {
-    let winner = figures.groups.first { $0.key == figures.winner }.flatMap(text)
+    let winner = summary.groups.first { $0.key == summary.winner }.flatMap(text)
     let finalPositions = weights.compactMap { weight in
       weight.finalVote.map { object([("agent", .string("\(weight.agent)"))] + reasons($0)) }
     }
@@ -123,9 +123,9 @@ struct OfflineExplanation {
       ("phase", .string(lifecycle.phase.name)), ("settled", .bool(lifecycle.isOver)),
       ("winner", .text(winner)), ("reestimated", lifecycle.isOver && !isStored ? .bool(true) : nil),
       ("resolution", truth.map(json) ?? .null),
-      ("capChangedWinner", figures.capChangedWinner.map { .bool($0) }),
-      ("numeric", figures.estimate.map(numeric)), ("groups", .array(figures.groups.map(json))),
-      ("groupsOmitted", .number(figures.groupCount - figures.groups.count)),
+      ("capChangedWinner", summary.capChangedWinner.map { .bool($0) }),
+      ("numeric", summary.estimate.map(numeric)), ("groups", .array(summary.groups.map(json))),
+      ("groupsOmitted", .number(summary.groupCount - summary.groups.count)),
       ("answers", .array(weights.compactMap(answer))),
       ("lastWords", finalPositions.isEmpty ? nil : .array(finalPositions)),
       ("decidedHeight", storedOutcome.map { .number($0.height) }),

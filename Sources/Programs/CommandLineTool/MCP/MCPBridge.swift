@@ -18,7 +18,7 @@ package final class MCPBridge: Sendable {
     /// The last position that a node returned, for read-your-writes.
     var position: String?
     /// The node that responded last.
-    var preferred = 0
+    var preferredNode = 0
   }
 
   /// The result of sending a request to one node.
@@ -119,15 +119,15 @@ package final class MCPBridge: Sendable {
   // MARK: Forwarding
 
   private func serve(_ request: MCPRequest, _ message: JSONValue, _ line: [UInt8]) {
-    let (version, position, preferred) = state.update {
-      ($0.version, $0.position, $0.preferred)
+    let (version, position, preferredNode) = state.update {
+      ($0.version, $0.position, $0.preferredNode)
     }
     let method = message["method"]?.string ?? ""
     let fields = headers(of: message, method, version)
-    var nodes = endpoints.indices.map { (preferred + $0) % endpoints.count }
+    var nodes = endpoints.indices.map { (preferredNode + $0) % endpoints.count }
     // The last attempt omits the position, so that a partitioned node serves possibly stale data.
-    if position != nil { nodes.append(preferred) }
-    var unavailable: [UInt8]?
+    if position != nil { nodes.append(preferredNode) }
+    var unavailableResponse: [UInt8]?
     var reason = ""
     for (index, node) in nodes.enumerated() {
       let sentPosition = index < endpoints.count ? position : nil
@@ -138,7 +138,7 @@ package final class MCPBridge: Sendable {
       switch attempt {
       case .response(let response, let text):
         if MCPBridge.isUnavailable(response) {
-          unavailable = text
+          unavailableResponse = text
           continue
         }
         updateState(
@@ -152,7 +152,7 @@ package final class MCPBridge: Sendable {
         }
       }
     }
-    if let unavailable { return write(unavailable) }
+    if let unavailableResponse { return write(unavailableResponse) }
     writeError(request.id, code: -32_603, "no node is reachable: \(reason)")
   }
 
@@ -168,7 +168,7 @@ package final class MCPBridge: Sendable {
     let position = response["result"]?["structuredContent"]?["position"]?.string
     let version = method == "initialize" ? response["result"]?["protocolVersion"]?.string : nil
     state.update { state in
-      state.preferred = node
+      state.preferredNode = node
       if let version { state.version = version }
       if droppedPosition || position != nil { state.position = position }
     }
@@ -233,11 +233,11 @@ package final class MCPBridge: Sendable {
       HTTPField("Idempotency-Key", APIClient.freshKey()),
     ]
     if let token { fields.append(HTTPField("Authorization", "Bearer \(token)")) }
-    let stated = parameters?["_meta"]?["io.modelcontextprotocol/protocolVersion"]?.string
-    if let version = stated ?? (method == "initialize" ? nil : version) {
+    let requestVersion = parameters?["_meta"]?["io.modelcontextprotocol/protocolVersion"]?.string
+    if let version = requestVersion ?? (method == "initialize" ? nil : version) {
       fields.append(HTTPField("MCP-Protocol-Version", MCPBridge.encoded(version)))
     }
-    guard stated != nil else { return fields }
+    guard requestVersion != nil else { return fields }
     fields.append(HTTPField("Mcp-Method", MCPBridge.encoded(method)))
     let name = method == "resources/read" ? parameters?["uri"] : parameters?["name"]
     if let name = name?.string {

@@ -17,11 +17,11 @@ enum MCPCommand {
         "the command to configure in an MCP client")
     ]
   ) { arguments, console in
-    let named = arguments.values("api").flatMap { $0.split { $0 == "," || $0.isWhitespace } }
+    let urls = arguments.values("api").flatMap { $0.split { $0 == "," || $0.isWhitespace } }
     let endpoints =
-      try named.isEmpty
+      try urls.isEmpty
       ? APIOptions.endpoints(arguments)
-      : named.map { APIClient.address(String($0), swarm: arguments.swarm) }
+      : urls.map { APIClient.address(String($0), swarm: arguments.swarm) }
     let bridge = MCPBridge(
       endpoints, token: try APIOptions.token(arguments),
       authorityFile: try APIOptions.trustedAuthority(arguments), console)

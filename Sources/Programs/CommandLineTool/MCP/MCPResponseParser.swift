@@ -3,22 +3,22 @@
 struct MCPResponseParser {
   private var buffer: [UInt8] = []
   /// The number of leading bytes of `buffer` known to contain no newline.
-  private var searched = 0
+  private var scannedCount = 0
 
   /// Consumes a chunk, and returns the messages that it completes.
   mutating func parse(_ chunk: some Collection<UInt8>) -> [[UInt8]] {
     buffer += chunk
     var messages: [[UInt8]] = []
     var start = 0
-    while let finish = buffer[max(start, searched)...].firstIndex(of: 0x0A) {
-      if let message = MCPResponseParser.message(buffer[start..<finish]) {
+    while let lineEnd = buffer[max(start, scannedCount)...].firstIndex(of: 0x0A) {
+      if let message = MCPResponseParser.message(buffer[start..<lineEnd]) {
         messages.append(message)
       }
-      start = finish + 1
-      searched = start
+      start = lineEnd + 1
+      scannedCount = start
     }
     buffer.removeFirst(start)
-    searched = buffer.count
+    scannedCount = buffer.count
     return messages
   }
 

@@ -14,13 +14,13 @@ struct ImportRecord {
   let value: JSONValue
 
   /// Derived fields of an exported memory, which apply only to its source and are not imported.
-  private static let derived = Set(
+  private static let derivedFields = Set(
     [
       "space", "agent", "score", "cut", "replacedBy", "formedAt", "historyContinues", "uses",
       "successes", "meanReward", "meanLatencyMs", "meanTokensUsed",
     ] + MemoryExport.lists)
 
-  /// Splits a line of an export into records, each after those that it refers to within the line.
+  /// Splits a line of an export into records, in dependency order.
   static func split(
     _ memory: JSONValue, line: Int, into emit: (ImportRecord) throws -> Void
   ) throws {
@@ -51,8 +51,8 @@ struct ImportRecord {
   private static func importable(_ memory: JSONValue) -> JSONValue {
     guard let fields = memory.object else { return memory }
     // An id from another system is dropped; the node then derives one from the content.
-    let kept = fields.filter { $0.key == "id" ? isID($0.value) : !derived.contains($0.key) }
-    return .object(kept)
+    let importedFields = fields.filter { $0.key == "id" ? isID($0.value) : !derivedFields.contains($0.key) }
+    return .object(importedFields)
   }
 
   private static func isID(_ value: JSONValue) -> Bool {

@@ -28,17 +28,17 @@ extension MemoryCommands {
       memories += page
       return memories.count <= limit
     }
-    let shown = Array(memories.prefix(limit))
+    let rows = Array(memories.prefix(limit))
     if arguments.wantsJSON {
-      console.write(["memories": .array(shown), "more": .bool(memories.count > limit)])
+      console.write(["memories": .array(rows), "more": .bool(memories.count > limit)])
     } else {
-      console.write(figures.table(of: shown).text(console))
+      console.write(columns.table(of: rows).text(console))
       if memories.count > limit { console.error("more memories follow: raise --limit") }
     }
     return ExitStatus.success
   }
 
-  private static let figures: [ReportField<JSONValue>] = [
+  private static let columns: [ReportField<JSONValue>] = [
     ReportField("id", "ID", .left) { .text($0["id"]?.string) },
     ReportField("kind", "KIND", .left) { .text($0["kind"]?.string) },
     ReportField("createdAt", "CREATED", .left) { .text($0["createdAt"]?.string) },

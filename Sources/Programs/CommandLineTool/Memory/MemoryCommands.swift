@@ -5,7 +5,7 @@ internal import Records
 
 /// The `memory` commands.
 enum MemoryCommands {
-  static let all = [remember, recall, list, forget, export, importing]
+  static let all = [remember, recall, list, forget, export, importCommand]
 
   static let space = Option.value(
     "space", "SPACE", "a space id, own (default) or common")
@@ -77,20 +77,20 @@ enum MemoryCommands {
     ]
     let client = try APIOptions.authorized(arguments)
     // Nodes before 0.8 do not know minimumScore, and report an unreachable space with 200.
-    let found = try client.post(
+    let response = try client.post(
       "/v1/memories/recall", body.withoutNulls)
-    if found["unreachable"]?.array?.isEmpty == false {
+    if response["unreachable"]?.array?.isEmpty == false {
       console.error("no replica of the space responds, so nothing was searched")
       return ExitStatus.failure
     }
-    if let missing = found["missing"]?.integer, missing > 0 {
+    if let missing = response["missing"]?.integer, missing > 0 {
       console.error("\(missing) memories were not searched: their content is in transit or lost")
     }
     if arguments.wantsJSON {
-      console.write(found)
+      console.write(response)
       return ExitStatus.success
     }
-    for memory in found["memories"]?.array ?? [] {
+    for memory in response["memories"]?.array ?? [] {
       let lines = subject(of: memory).split(
         omittingEmptySubsequences: false, whereSeparator: \.isNewline
       ).map { ScreenText.sanitized($0.replacing("\t", with: " ").description) }
@@ -124,7 +124,7 @@ enum MemoryCommands {
     return ExitStatus.success
   }
 
-  private static let importing = Subcommand(
+  private static let importCommand = Subcommand(
     "memory import", group: .memory, summary: "Import the output of memory export",
     usage: "FILE",
     details: """
@@ -146,8 +146,8 @@ enum MemoryCommands {
       client: try APIOptions.authorized(arguments), path: path + timeout
     )
     .run(file, console)
-    let shown = MemoryImport.counterNames.filter { $0 == "imported" || counts[$0]?.integer != 0 }
-    return AgentCommands.print(counts, shown, arguments, console)
+    let counters = MemoryImport.counterNames.filter { $0 == "imported" || counts[$0]?.integer != 0 }
+    return AgentCommands.print(counts, counters, arguments, console)
   }
 
   /// Returns the validated `--space` option, for use as a path segment.

@@ -48,8 +48,8 @@ struct MemoryExport {
   }
 
   private mutating func add(_ memory: JSONValue) {
-    let earlier = JSONValue.object(line)
-    guard earlier["id"] == memory["id"], lineByteCount < Self.lineBytesMax else {
+    let currentLine = JSONValue.object(line)
+    guard currentLine["id"] == memory["id"], lineByteCount < Self.lineBytesMax else {
       endLine()
       line = memory.object ?? []
       return
@@ -57,14 +57,14 @@ struct MemoryExport {
     lineByteCount += memory.compact.count
     line = (memory.object ?? []).filter { !Self.lists.contains($0.key) }
     for name in Self.lists {
-      let items = (earlier[name]?.array ?? []) + (memory[name]?.array ?? [])
+      let items = (currentLine[name]?.array ?? []) + (memory[name]?.array ?? [])
       if !items.isEmpty { line.append(JSONMember(key: name, value: .array(items))) }
     }
   }
 
   private mutating func endLine() {
-    // The totals can count uses that are on another line or newer than the export. An import
-    // synthesizes uses from the totals of a line without this list, and would count those twice.
+    // Always writes `useLog`: without it an import synthesizes uses from the totals. The totals can
+    // include uses that are on another line or newer than the export, which would then count twice.
     let names = line.map(\.key)
     if names.contains("uses"), !names.contains("useLog") {
       line.append(JSONMember(key: "useLog", value: .array([])))
@@ -93,8 +93,8 @@ extension APIRefusal {
   /// Whether the endpoint itself is unknown to the node, as opposed to the requested resource.
   var isUnknownRoute: Bool {
     // Older nodes use the second wording.
-    let wordings = ["is not an endpoint of this API", "is no path of this interface"]
-    return status == 404 && wordings.contains { detail.contains($0) }
+    let messages = ["is not an endpoint of this API", "is no path of this interface"]
+    return status == 404 && messages.contains { detail.contains($0) }
   }
 }
 

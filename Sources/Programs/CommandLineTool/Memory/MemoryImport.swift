@@ -5,8 +5,8 @@ internal import Records
 
 /// The import of a file of JSON Lines. It holds one line and one request at a time.
 ///
-/// When it fails, every memory before the line that it names is imported. Nodes add only what a
-/// space lacks, so running it again completes it.
+/// After a failure, every memory before the reported line is imported. Nodes add only what a space
+/// lacks, so a rerun completes the import.
 final class MemoryImport {
   /// The counts of a response, which are added up.
   static let counterNames = [
@@ -25,7 +25,7 @@ final class MemoryImport {
   private static let valuesMax = JSONLimits().membersMax / 2
 
   /// An error, with the first line that is not imported because of it.
-  private struct Stop: Error {
+  private struct Failure: Error {
     let line: Int
     let reason: String
   }
@@ -55,9 +55,9 @@ final class MemoryImport {
       if batch.isEmpty, totals.allSatisfy({ $0 == 0 }) { console.error("\(name) has no memories") }
       try deferred.forEach(add)
       try flush()
-    } catch let stop as Stop {
+    } catch let failure as Failure {
       throw WorkFailure(
-        "\(name): line \(stop.line): \(stop.reason); memories"
+        "\(name): line \(failure.line): \(failure.reason); memories"
           + " imported: \(totals[0]); running the import again adds only the rest")
     }
     return .object(zip(Self.counterNames, totals).map { JSONMember(key: $0, value: .integer($1)) })
@@ -84,9 +84,9 @@ final class MemoryImport {
           case .links, .observations: try deferred.append(record)
           }
         }
-      } catch  where !(error is Stop) {
+      } catch  where !(error is Failure) {
         try flush()
-        throw Stop(line: number, reason: "\(error)")
+        throw Failure(line: number, reason: "\(error)")
       }
     }
   }
@@ -146,7 +146,7 @@ final class MemoryImport {
       try send(records.dropFirst(records.count / 2))
     } catch {
       let first = records[records.startIndex]
-      throw Stop(line: first.line, reason: MemoryImport.reason(error, in: first.list))
+      throw Failure(line: first.line, reason: MemoryImport.reason(error, in: first.list))
     }
   }
 

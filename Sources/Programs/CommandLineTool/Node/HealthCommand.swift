@@ -51,15 +51,15 @@ private struct HealthEndpoint {
   private let url: String
   /// The certificate to trust; `nil` for the system's trust store.
   private let certificate: String?
-  /// Whether that is the node's own certificate, which need not name the loopback address.
-  private let isOwn: Bool
+  /// Whether `certificate` is the node's own, which need not name the loopback address.
+  private let isNodeCertificate: Bool
 
   init(_ arguments: ArgumentList) throws {
     switch (arguments.value("dir"), arguments.value("api")) {
     case (let directory?, nil):
       let path = Files.resolve(NodeSettings.fileName, in: try Files.absolute(directory))
       let settings = try NodeSettings(contentsOf: path)
-      isOwn = true
+      isNodeCertificate = true
       let listen = settings.apiListen
       let loopback = listen.isIPv6 ? "[::1]" : "127.0.0.1"
       let address = listen.isUnspecified ? "\(loopback):\(listen.port)" : "\(listen)"
@@ -71,7 +71,7 @@ private struct HealthEndpoint {
       self.url = APIClient.address(url)
       certificate =
         APICredentials(authorityFile: try APIOptions.authorityFile(arguments)).trustedFile
-      isOwn = false
+      isNodeCertificate = false
     case (nil, nil), (_?, _?): throw UsageError("pass either --dir or --api")
     }
   }
@@ -83,7 +83,7 @@ private struct HealthEndpoint {
   ) -> (isHealthy: Bool, text: String) {
     // A cancellable request does not block on an unresponsive DNS server.
     let connection = HTTPConnection(
-      certificateAuthorityPath: certificate, verifiesHostname: !isOwn, isCancelled: { false })
+      certificateAuthorityPath: certificate, verifiesHostname: !isNodeCertificate, isCancelled: { false })
     do {
       let response = try connection.send(
         method: "GET", url: url + (isLive ? "/health" : "/ready"),

@@ -38,11 +38,11 @@ enum SettingsCommand {
       return ExitStatus.success
     }
     // The response to a change contains only the changed setting.
-    let changed = reply["setting"]?.string.map {
+    let changedSettings = reply["setting"]?.string.map {
       [JSONMember(key: $0, value: reply["value"] ?? .null)]
     }
     var table = Table([("SETTING", .left), ("VALUE", .right)])
-    for setting in changed ?? reply["settings"]?.object ?? [] {
+    for setting in changedSettings ?? reply["settings"]?.object ?? [] {
       let values = (setting.value.array ?? [setting.value]).map {
         $0.string ?? "\($0.integer ?? 0)"
       }
@@ -51,8 +51,8 @@ enum SettingsCommand {
       }
     }
     console.write(table.text(console))
-    if let closed = reply["closedAtNode"]?.array?.compactMap(\.string) {
-      console.error("this node's node.json restricts \(closed.joined(separator: " and "))")
+    if let limits = reply["closedAtNode"]?.array?.compactMap(\.string) {
+      console.error("this node's node.json restricts \(limits.joined(separator: " and "))")
     }
     return ExitStatus.success
   }

@@ -4,7 +4,8 @@ internal import JSONText
 internal import Platform
 internal import ProgramKit
 
-/// `ask`: one question to a panel.
+/// The `ask` command, which sends one question to a panel: a group of agents that is queried like
+/// one LLM.
 enum AskCommand {
   private static let waitMilliseconds = 10_000
   private static let excerptLength = 160
@@ -29,8 +30,8 @@ enum AskCommand {
       .init("ask 'Is 91 prime?' --type boolean --rounds 2 --receipt receipt.json", "with a debate"),
     ]
   ) { arguments, console in
-    let given = try arguments.argument(0, "QUESTION")
-    let text = given == "-" ? String(decoding: try Files.readInputText(), as: UTF8.self) : given
+    let argument = try arguments.argument(0, "QUESTION")
+    let text = argument == "-" ? String(decoding: try Files.readInputText(), as: UTF8.self) : argument
     guard !text.allSatisfy(\.isWhitespace) else { throw UsageError("the question is empty") }
     let home = try PanelHome(arguments)
     let client = try home.client(arguments)
@@ -50,24 +51,24 @@ enum AskCommand {
       "text": .string(text), "panel": .text(isLocal ? home.name : arguments.value("name")),
       "choices": .strings(arguments.values("choice")), "type": .text(arguments.value("type")),
     ])
-    var view = try consult(request, client, console) {
+    var consultation = try consult(request, client, console) {
       try home.requireRunning(try home.endpoints(arguments))
     }
-    let path = "/v1/consultations/\(try view.id(of: "the consultation"))"
+    let path = "/v1/consultations/\(try consultation.id(of: "the consultation"))"
     let node = APIClient.address(try home.endpoints(arguments)[client.preferredIndex])
     // The answer is paid for, so it is printed even if a later step fails.
-    defer { console.write(arguments, view, view["answer"] == nil ? "" : Self.text(view, at: node)) }
-    if let truth = arguments.value("truth"), view["answer"] != nil {
-      view = try client.send("PUT", path + "/truth", ["value": .string(truth)])
+    defer { console.write(arguments, consultation, consultation["answer"] == nil ? "" : Self.text(consultation, at: node)) }
+    if let truth = arguments.value("truth"), consultation["answer"] != nil {
+      consultation = try client.send("PUT", path + "/truth", ["value": .string(truth)])
     }
     if let file = arguments.value("receipt") {
       try Files.save(file, JSONLayout.bytes(try client.get(path + "/receipt")))
     }
-    guard view["answer"] == nil else { return ExitStatus.success }
-    let reason = view["phase"] == "failed" ? view["summary"]?.string : nil
+    guard consultation["answer"] == nil else { return ExitStatus.success }
+    let reason = consultation["phase"] == "failed" ? consultation["summary"]?.string : nil
     throw WorkFailure(
       ScreenText.sanitized(
-        reason ?? "the answer is \(view["texts"]?.string ?? "missing"); see \(path)"))
+        reason ?? "the answer is \(consultation["texts"]?.string ?? "missing"); see \(path)"))
   }
 
   private static func consult(
@@ -76,24 +77,24 @@ enum AskCommand {
   ) throws
     -> JSONValue
   {
-    var view = try client.send(
+    var consultation = try client.send(
       "POST", "/v1/consultations", request, key: APIClient.freshKey(),
       retryPolicy: .standard(milliseconds: 10_000))
-    let id = try view.id(of: "the consultation")
+    let id = try consultation.id(of: "the consultation")
     let path = "/v1/consultations/\(id)?waitMilliseconds=\(waitMilliseconds)"
     var backoff: Backoff?
-    while view["receipt"] == nil {
+    while consultation["receipt"] == nil {
       do {
         let next = try client.send(
-          "GET", "\(path)&after=\(view["version"]?.integer ?? 0)",
+          "GET", "\(path)&after=\(consultation["version"]?.integer ?? 0)",
           retryPolicy: .probe(milliseconds: waitMilliseconds + 8_000))
         // A partitioned node reports no progress.
-        if next["version"] == view["version"] {
+        if next["version"] == consultation["version"] {
           client.failOver()
         } else if console.isTerminal, next["receipt"] == nil {
           console.error(ScreenText.sanitized(next["summary"]?.string ?? ""))
         }
-        (view, backoff) = (next, nil)
+        (consultation, backoff) = (next, nil)
       } catch {
         try check()
         backoff = backoff ?? Backoff(milliseconds: 30_000)
@@ -101,30 +102,30 @@ enum AskCommand {
         client.failOver()
       }
     }
-    return view
+    return consultation
   }
 
-  private static func text(_ view: JSONValue, at node: String) -> String {
+  private static func text(_ consultation: JSONValue, at node: String) -> String {
     let excerpt = { (value: JSONValue?) -> String in
       let line = (value?.string ?? "").split(whereSeparator: \.isWhitespace).joined(separator: " ")
       return line.prefix(excerptLength) + (line.count > excerptLength ? "…" : "")
     }
-    let dissent = (view["dissent"]?.array ?? []).map { group in
+    let dissent = (consultation["dissent"]?.array ?? []).map { group in
       (group["agents"]?.array ?? []).compactMap(\.string).joined(separator: ", ") + ": "
         + excerpt(group.nonNull("text") ?? group["value"])
     }
     let facts: [(String, String?)] =
       [
-        ("value", view["answer"]?["value"].map(excerpt)),
-        ("reasoning", view["answer"]?["reasoning"].map(excerpt)),
-        ("agreement", view["summary"]?.string),
+        ("value", consultation["answer"]?["value"].map(excerpt)),
+        ("reasoning", consultation["answer"]?["reasoning"].map(excerpt)),
+        ("agreement", consultation["summary"]?.string),
       ]
       + (dissent.isEmpty ? ["none"] : dissent).map { ("dissent", $0) }
       + [
-        ("correct", view["correct"]?.bool.map { $0 ? "yes" : "no" }), ("id", view["id"]?.string),
-        ("receipt", APIClient.url(of: view["receipt"]?.string ?? "", at: node)),
+        ("correct", consultation["correct"]?.bool.map { $0 ? "yes" : "no" }), ("id", consultation["id"]?.string),
+        ("receipt", APIClient.url(of: consultation["receipt"]?.string ?? "", at: node)),
       ]
-    let answer = (view["answer"]?["content"]?.string ?? "").split(
+    let answer = (consultation["answer"]?["content"]?.string ?? "").split(
       omittingEmptySubsequences: false, whereSeparator: \.isNewline
     )
     .map {

@@ -4,7 +4,7 @@ internal import Operations
 internal import Platform
 internal import ProgramKit
 
-/// The panel commands.
+/// The commands for panels: named groups of agents that clients query like one LLM.
 enum PanelCommands {
   static func all(_ launcher: NodeLauncher) -> [Subcommand] {
     [
@@ -21,7 +21,7 @@ enum PanelCommands {
     .value("seconds", "S", "time limit of each step (a panel's default: 120)"),
   ]
 
-  /// The fields of a request that those options set.
+  /// Returns the request fields that `procedureOptions` set.
   static func procedure(_ arguments: ArgumentList, defaults: JSONValue = [:]) throws -> JSONValue {
     func number(_ name: String, _ range: ClosedRange<UInt64>) throws -> JSONValue? {
       try arguments.value(name).map {
@@ -100,14 +100,14 @@ enum PanelCommands {
   static func stopIdleCluster(_ home: PanelHome, _ console: Console, _ launcher: NodeLauncher)
     throws
   {
-    guard let started = Files.contents(of: home.clusterMarker)?.split(separator: 0x0A),
+    guard let startedNodes = Files.contents(of: home.clusterMarker)?.split(separator: 0x0A),
       LocalCluster.exists(in: home.root),
       PanelHome.all(in: home.root).allSatisfy({ $0.process == nil })
     else { return }
     let lock = try ClusterLock(home.root)
     defer { extendLifetime(lock) }
     let cluster = try LocalCluster(opening: home.root, launcher: launcher)
-    if marker(of: cluster).split(separator: 0x0A).contains(where: started.contains),
+    if marker(of: cluster).split(separator: 0x0A).contains(where: startedNodes.contains),
       !cluster.running.isEmpty
     {
       try cluster.stop(cluster.running)
@@ -128,10 +128,10 @@ enum PanelCommands {
     examples: [.init("panel list", "the panels of ./swarm")]
   ) { arguments, console in
     let home = try PanelHome(arguments)
-    let local = PanelHome.all(in: home.root).filter { $0.swarm == home.swarm }
+    let localPanels = PanelHome.all(in: home.root).filter { $0.swarm == home.swarm }
     var panels: [JSONValue] = []
     do {
-      let client = try (home.state == nil ? local.first ?? home : home).client(
+      let client = try (home.state == nil ? localPanels.first ?? home : home).client(
         arguments, needsToken: false)
       try client.forEachPage(of: "panels", at: "/v1/panels", cursor: "after") {
         panels += $0
@@ -139,13 +139,13 @@ enum PanelCommands {
       }
     } catch {
       guard !PanelHome.hasExplicitNodes(arguments), !(error is APIRefusal),
-        local.allSatisfy({ $0.process == nil })
+        localPanels.allSatisfy({ $0.process == nil })
       else { throw error }
-      panels = local.map { ["name": .string($0.name), "members": []] }
+      panels = localPanels.map { ["name": .string($0.name), "members": []] }
     }
     var table = Table([("PANEL", .left), ("STATE", .left), ("DECIDE", .left), ("MEMBERS", .left)])
-    let shown = panels.map { panel in
-      let localHome = local.first { $0.name == panel["name"]?.string }
+    let rows = panels.map { panel in
+      let localHome = localPanels.first { $0.name == panel["name"]?.string }
       let state =
         panel["members"] == []
         ? "down" : localHome.map { $0.process == nil ? "stopped" : "up" } ?? "remote"
@@ -157,7 +157,7 @@ enum PanelCommands {
       return panel.merging(["state": .string(state)])
     }
     console.write(
-      arguments, ["panels": .array(shown)], panels.isEmpty ? "no panels\n" : table.text(console))
+      arguments, ["panels": .array(rows)], panels.isEmpty ? "no panels\n" : table.text(console))
     return ExitStatus.success
   }
 

@@ -45,17 +45,17 @@ struct PanelHome {
   init(_ arguments: ArgumentList) throws {
     let root = arguments.value("dir") ?? LocalCluster.defaultDirectory
     let all = Self.all(in: root).filter { $0.swarm == arguments.swarm }
-    let running = all.filter { $0.process != nil }
-    let only = [running, all].first { $0.count == 1 }?[0].name
+    let runningPanels = all.filter { $0.process != nil }
+    let defaultName = [runningPanels, all].first { $0.count == 1 }?[0].name
     try self.init(
-      arguments.value("name") ?? only ?? PanelDefinition.defaultName, in: root,
+      arguments.value("name") ?? defaultName ?? PanelDefinition.defaultName, in: root,
       swarm: arguments.swarm)
   }
 
   static func all(in root: String) -> [PanelHome] {
     Files.namesIfReadable(in: root + "/panels").sorted().compactMap { entry in
       let parts = entry.split(separator: "@", maxSplits: 1).map(String.init)
-      // Other entries are not ours.
+      // Skips entries that are not panel directories.
       return try? PanelHome(parts.first ?? "", in: root, swarm: parts.dropFirst().first)
     }
     .filter { $0.state != nil }
@@ -74,7 +74,8 @@ struct PanelHome {
     }
   }
 
-  /// The process of the members, if it runs for this directory and not for one it was copied from.
+  /// The process that runs the members; `nil` if it has exited, or belongs to the directory that
+  /// this one was copied from.
   var process: ProcessIdentity? {
     guard let state, let number = state["pid"]?.integer.flatMap(pid_t.init(exactly:)),
       let origin = state["path"]?.string, Files.areSame(origin, path) || !Files.exists(origin)
@@ -107,13 +108,13 @@ struct PanelHome {
   /// order.
   func endpoints(_ arguments: ArgumentList) throws -> [String] {
     if arguments.value("api") == nil,
-      let saved = state?["nodes"]?.array?.compactMap(\.string),
-      !saved.isEmpty
+      let savedNodes = state?["nodes"]?.array?.compactMap(\.string),
+      !savedNodes.isEmpty
     {
-      return saved
+      return savedNodes
     }
     if Self.hasExplicitNodes(arguments) { return try APIOptions.endpoints(arguments) }
-    guard LocalCluster.exists(in: root) else { throw missing }
+    guard LocalCluster.exists(in: root) else { throw notFoundError }
     return try ClusterFile(in: root).nodes.map { APIClient.address($0.api, swarm: swarm) }
   }
 
@@ -121,31 +122,31 @@ struct PanelHome {
     arguments.value("api") ?? Environment.value("SWARMORACLE_API") != nil
   }
 
-  /// Returns a client with the given token, or with one of the panel's own if it addresses the
-  /// panel's nodes.
+  /// Returns a client. Without `--token-file`, it uses the panel's saved token, but only for the
+  /// panel's own nodes.
   func client(_ arguments: ArgumentList, asOwner: Bool = false, needsToken: Bool = true) throws
     -> APIClient
   {
     let nodes = try endpoints(arguments).map(APIClient.address)
     try requireRunning(nodes)
-    let isOurs = nodes.allSatisfy { state?["nodes"]?.array?.contains(.string($0)) == true }
+    let usesPanelNodes = nodes.allSatisfy { state?["nodes"]?.array?.contains(.string($0)) == true }
     let file = asOwner ? ownerFile : keyFile
     let token =
-      try isOurs && arguments.value("token-file") == nil
+      try usesPanelNodes && arguments.value("token-file") == nil
       ? APIOptions.validatedSecret(SecretFile.read(file), from: file) : APIOptions.token(arguments)
-    guard token != nil || !needsToken else { throw missing }
+    guard token != nil || !needsToken else { throw notFoundError }
     let authority =
-      try APIOptions.authorityFile(arguments) ?? (isOurs ? state?["caFile"]?.string : nil)
+      try APIOptions.authorityFile(arguments) ?? (usesPanelNodes ? state?["caFile"]?.string : nil)
     return APICredentials(token: token, authorityFile: authority).client(nodes)
   }
 
   /// Fails with the remedy if the nodes are those of the local cluster, and all are stopped.
   func requireRunning(_ nodes: [String]) throws {
-    guard LocalCluster.exists(in: root), case let local = try ClusterFile(in: root).nodes,
+    guard LocalCluster.exists(in: root), case let localNodes = try ClusterFile(in: root).nodes,
       nodes.allSatisfy(
-        local.map { APIClient.address(APIClient.address($0.api), swarm: swarm) }.contains),
+        localNodes.map { APIClient.address(APIClient.address($0.api), swarm: swarm) }.contains),
       process == nil,
-      !local.contains(where: {
+      !localNodes.contains(where: {
         ProcessIdentity(pid: pid_t(clamping: $0.pid), startTicks: $0.startTicks).isAlive
       })
     else { return }
@@ -154,7 +155,7 @@ struct PanelHome {
         + " with \(ThisProgram.name) cluster up --detach --dir \(ShellText.quoted(root))")
   }
 
-  var missing: UsageError {
+  var notFoundError: UsageError {
     UsageError(
       "no panel \(name) in \(root): start one with \(ThisProgram.name) panel up, or pass --api and"
         + " --token-file; to post a question for all agents, use agent ask")

@@ -136,9 +136,9 @@ struct PanelUp {
 
   /// Fails on a wrong URL, key or model before anything is started.
   private func probe() throws {
-    var seen: Set<ChatModel.Source> = []
-    let distinct = members.filter { seen.insert($0.model.source).inserted }
-    let faults = try Threads.map(distinct.map(\.model)) { model -> ModelFault? in
+    var sources: Set<ChatModel.Source> = []
+    let distinctMembers = members.filter { sources.insert($0.model.source).inserted }
+    let faults = try Threads.map(distinctMembers.map(\.model)) { model -> ModelFault? in
       do throws(ModelFault) {
         try ModelSession(model, over: model.connection { false }, timeoutMilliseconds: 120_000)
           .probe()
@@ -148,7 +148,7 @@ struct PanelUp {
       }
     }
     var failures: [String] = []
-    for case (let member, let fault?) in zip(distinct, faults) {
+    for case (let member, let fault?) in zip(distinctMembers, faults) {
       let text = "\(member.model.source.model) at \(member.model.source.address): \(fault)"
       if fault.isMisconfiguration {
         failures.append(text)
@@ -185,10 +185,10 @@ struct PanelUp {
   }
 
   private func define(at nodes: [String], _ credentials: APICredentials) throws {
-    let short = home.name.prefix(40)
+    let prefix = home.name.prefix(40)
     let owner = try ensureAgent(
-      "\(short) owner", "Defines a panel.", home.ownerFile, nodes, credentials)
-    let asker = try ensureAgent("\(short) asker", "Asks a panel.", home.keyFile, nodes, credentials)
+      "\(prefix) owner", "Defines a panel.", home.ownerFile, nodes, credentials)
+    let asker = try ensureAgent("\(prefix) asker", "Asks a panel.", home.keyFile, nodes, credentials)
     let ids = try members.map {
       try ensureAgent(
         $0.name, ModelRun.summary, "\(home.path)/members/\($0.file).token", nodes, credentials
@@ -217,11 +217,12 @@ struct PanelUp {
         return (try client.get("/v1/agents/me").id(of: "the agent lookup"), client)
       }
     } catch let refusal as APIRefusal where refusal.status == 401 {
-      // Unless the nodes have never had the panel, registering could revive a revoked key.
+      // Registering could revive a revoked key, so it is safe only if the nodes do not know the
+      // panel.
       guard
-        case .failure(let absent as APIRefusal) = Result(catching: {
+        case .failure(let lookupError as APIRefusal) = Result(catching: {
           try registrar.get("/v1/panels/\(home.name)")
-        }), absent.status == 404
+        }), lookupError.status == 404
       else {
         throw WorkFailure(
           "the nodes reject the key in \(path); put its replacement there, or delete the file to"

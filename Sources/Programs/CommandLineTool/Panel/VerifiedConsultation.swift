@@ -6,16 +6,17 @@ internal import Primitives
 internal import ProofFiles
 internal import Records
 
-/// A consultation's receipt, checked offline: the row is final, a recount yields its result, and
-/// every text is one that the record refers to, with the answer that was counted.
+/// The receipt of a consultation (one question to a panel), verified offline: its row is final, a
+/// recount yields its result, every text matches a digest in the record, and every draft contains
+/// the answer that was counted.
 struct VerifiedConsultation {
   let state: ProvenState
   private let consultation: Consultation
   private var texts: [TextReference: JSONValue] = [:]
 
   init(_ receipt: JSONValue, _ trust: LedgerTrust) throws(LedgerProofError) {
-    // Any further field would seem to be verified too.
-    guard let json = receipt["proof"], let given = receipt["texts"]?.array,
+    // Rejects extra fields, which a reader would mistake for verified ones.
+    guard let json = receipt["proof"], let textItems = receipt["texts"]?.array,
       receipt.object?.count == 3
     else {
       throw .format("a consultation's receipt has exactly format, proof and texts")
@@ -26,21 +27,21 @@ struct VerifiedConsultation {
       values.count == table.columns.count
     else { throw .row("it is not the outcome of a consultation") }
     // The error would only name the column.
-    guard let replayed = try? PanelTables.consultation(Row(table, values)) else {
+    guard let recount = try? PanelTables.consultation(Row(table, values)) else {
       throw .row("a recount does not yield its result")
     }
-    consultation = replayed
+    consultation = recount
     var prompt: PrivateText?
-    for (index, item) in given.enumerated() {
+    for (index, item) in textItems.enumerated() {
       guard let salt = item["salt"]?.string.flatMap({ KeyedHash(text: $0) }),
         let content = item["text"]?.string,
         item.object?.count == 2, case let text = PrivateText(Array(content.utf8), salt: salt),
-        replayed.texts.contains(text.reference)
+        recount.texts.contains(text.reference)
       else { throw .receipt("texts[\(index)] matches no digest in the record") }
       texts[text.reference] = JSONValue(parsing: content) ?? .null
-      if text.reference == replayed.request.prompt { prompt = text }
+      if text.reference == recount.request.prompt { prompt = text }
     }
-    for draft in replayed.contributions where draft.kind.isDraft {
+    for draft in recount.contributions where draft.kind.isDraft {
       guard let prompt, let text = texts[draft.text] else { continue }
       guard (text["comparedAs"] ?? text["content"])?.string.map(prompt.value) == draft.value else {
         throw .receipt("the draft of \(draft.member) was counted as another answer")

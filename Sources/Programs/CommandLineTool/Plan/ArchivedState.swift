@@ -38,8 +38,8 @@ struct ArchivedState {
       console.error("replaying the backups of \(archives.name) up to height \(archives.height)")
       let restored = try ClusterRestore.prepare(
         archives, trust: trust, for: plan, in: directory, logger: .silent)
-      return ClusterBootstrap.State(genesis: restored.genesis, data: restored.data) { founders in
-        let report = try restored.restoreMemories(to: founders, at: SystemClock.wallMilliseconds)
+      return ClusterBootstrap.State(genesis: restored.genesis, data: restored.data) { members in
+        let report = try restored.restoreMemories(to: members, at: SystemClock.wallMilliseconds)
         if report.memories > 0 {
           console.error("memories restored: \(report.memories); spaces: \(report.spaces)")
         }

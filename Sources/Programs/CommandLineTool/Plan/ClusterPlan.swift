@@ -9,7 +9,7 @@ struct ClusterPlan {
   /// Whether the members discover each other by DNS name only.
   let isByName: Bool
   /// The settings and files to generate for the members.
-  let founders: ClusterBootstrap
+  let bootstrap: ClusterBootstrap
   /// The CA that has issued their certificates, if the plan has its own.
   let authority: PrivateAuthority?
   /// Whether the plan was made with `--secure`.
@@ -55,16 +55,16 @@ struct ClusterPlan {
     )
     let name = arguments.value("cluster") ?? "swarm"
     try Name.check(name, key: "", source: "--cluster")
-    founders = ClusterBootstrap(cluster: name, settings, usesHostNames: isByName, files: files)
+    bootstrap = ClusterBootstrap(cluster: name, settings, usesHostNames: isByName, files: files)
   }
 
-  /// Creates all node directories in `place`, and `cluster.json` last; with `archives`, packs each
-  /// into a tar file.
+  /// Creates all node directories in `location`, and `cluster.json` last; with `archives`, packs
+  /// each into a tar file.
   func write(
     in location: String, for directory: String, archives: Bool,
     with state: ClusterBootstrap.StateBuilder? = nil
   ) throws {
-    var file = try founders.write(in: location, with: state)
+    var file = try bootstrap.write(in: location, with: state)
     try authority?.write(in: location)
     if isSecure {
       // For nodes that join with a certificate of their own.
@@ -95,19 +95,19 @@ struct ClusterPlan {
   }
 
   /// Whether the members have master keys.
-  var isEncrypted: Bool { founders.settings[0].masterKeyFile != nil }
+  var isEncrypted: Bool { bootstrap.settings[0].masterKeyFile != nil }
 
   /// The warning for an unsecured cluster that other hosts can reach.
   var warning: String? {
-    guard !isSecure, !founders.settings.allSatisfy(\.apiListen.isLoopback) else { return nil }
-    let plain = founders.settings[0].apiTLS == nil ? ", tokens are sent in plain text," : ","
+    guard !isSecure, !bootstrap.settings.allSatisfy(\.apiListen.isLoopback) else { return nil }
+    let plain = bootstrap.settings[0].apiTLS == nil ? ", tokens are sent in plain text," : ","
     return "warning: anyone who can reach these nodes can register and read\(plain) and every host "
       + "has the operator token; plan with --secure unless the network is trusted"
   }
 
   /// The API and peer addresses of each member.
   private var endpoints: [(api: String, quic: String)] {
-    zip(hosts, founders.settings).map { host, settings in
+    zip(hosts, bootstrap.settings).map { host, settings in
       guard isByName else { return (settings.apiURL, settings.transportAdvertise.description) }
       let scheme = settings.apiTLS == nil ? "http" : "https"
       return ("\(scheme)://\(host.name):\(settings.apiListen.port)", host.seed.description)
@@ -132,13 +132,13 @@ struct ClusterPlan {
   private static func certify(
     _ hosts: [PlannedHost], _ endpoints: [NetworkAddress], _ arguments: ArgumentList
   ) throws -> (authority: PrivateAuthority?, files: [ClusterBootstrap.ExtraFiles]) {
-    let given = try readTLS(arguments)
+    let userFiles = try readTLS(arguments)
     let names = try arguments.values("tls-name").map(PrivateAuthority.host)
-    guard arguments.has("secure"), given.isEmpty else {
+    guard arguments.has("secure"), userFiles.isEmpty else {
       guard names.isEmpty else {
         throw UsageError("--tls-name requires --secure and cannot be used with --certificate")
       }
-      return (nil, given.isEmpty ? [] : hosts.map { _ in given })
+      return (nil, userFiles.isEmpty ? [] : hosts.map { _ in userFiles })
     }
     let authority = try PrivateAuthority()
     let files = try zip(hosts, endpoints).map {
@@ -172,10 +172,10 @@ struct ClusterPlan {
   private static func check(_ hosts: [PlannedHost], _ endpoints: [NetworkAddress]) throws {
     let keys = endpoints.isEmpty ? hosts.map { $0.name.lowercased() } : endpoints.map(\.host)
     for (index, key) in keys.enumerated() {
-      guard let earlier = keys[..<index].firstIndex(of: key) else { continue }
-      let both = Set([hosts[earlier].name, hosts[index].name, key]).sorted()
+      guard let duplicate = keys[..<index].firstIndex(of: key) else { continue }
+      let aliases = Set([hosts[duplicate].name, hosts[index].name, key]).sorted()
       throw UsageError(
-        "\(both.joined(separator: " and ")): this host is listed twice, but can run only one "
+        "\(aliases.joined(separator: " and ")): this host is listed twice, but can run only one "
           + "initial member; for several nodes on one host, use \(ThisProgram.name) cluster up")
     }
     guard let loopback = endpoints.firstIndex(where: \.isLoopback),
@@ -197,11 +197,11 @@ struct ClusterPlan {
       ("certificate", "CERTIFICATE", tlsFiles.certificate),
       ("private-key", "PRIVATE KEY", tlsFiles.privateKey),
     ]
-    let given = files.filter { arguments.value($0.0) != nil }
-    guard given.count != 1 else {
+    let userFiles = files.filter { arguments.value($0.0) != nil }
+    guard userFiles.count != 1 else {
       throw UsageError("--certificate and --private-key must be used together")
     }
-    return try given.map { option, kind, name in
+    return try userFiles.map { option, kind, name in
       let path = try arguments.required(option)
       let bytes = try Files.readText(path)
       guard String(decoding: bytes, as: UTF8.self).contains("\(kind)-----") else {

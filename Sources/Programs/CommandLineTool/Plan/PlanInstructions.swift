@@ -24,16 +24,16 @@ struct PlanInstructions {
     let path = ShellText.quoted(directory)
     return """
       \(table.text(console))
-      \(plan.isEncrypted ? masterKeys : "")\(plan.isByName ? byName : bySSH)
+      \(plan.isEncrypted ? keySteps : "")\(plan.isByName ? dnsSteps : sshSteps)
 
       Then delete the node keys from this host: rm -r \(path)/node-*
       From any host that can reach the nodes: \(ThisProgram.name) cluster status --dir \(path)
-      \(plan.isSecure ? secure : "")
+      \(plan.isSecure ? secureSteps : "")
       """
   }
 
   /// The instructions for copying the master keys separately from the data.
-  private var masterKeys: String {
+  private var keySteps: String {
     let lines = zip(plan.hosts, file.nodes).map { host, node in
       "  tar -C \(ShellText.quoted(directory)) -c master-keys/node-\(node.index).key | "
         + "ssh root@\(host.name) 'runuser -u swarmoracle -- tar -xkC \(PlanInstructions.service)'\n"
@@ -48,7 +48,7 @@ struct PlanInstructions {
   }
 
   /// The client setup for a secure cluster.
-  private var secure: String {
+  private var secureSteps: String {
     func path(_ name: String) -> String { ShellText.quoted(Files.resolve(name, in: directory)) }
     let urls = ShellText.quoted(file.nodes.map(\.api).joined(separator: ","))
     var lines = ["export SWARMORACLE_API=\(urls)"]
@@ -75,7 +75,7 @@ struct PlanInstructions {
   }
 
   /// The instructions for reachable hosts with the package installed.
-  private var bySSH: String {
+  private var sshSteps: String {
     let lines = zip(plan.hosts, file.nodes).map { host, node in
       let name = "node-\(node.index)"
       let archive = ShellText.quoted("\(node.dir).tar")
@@ -97,7 +97,7 @@ struct PlanInstructions {
   }
 
   /// The instructions for hosts that do not exist yet.
-  private var byName: String {
+  private var dnsSteps: String {
     """
     Copy each node to its host, and start it with that host's address:
     \(ThisProgram.name) node start --dir node-1 --advertise ADDRESS

@@ -135,7 +135,7 @@ enum SwarmCommands {
   ) throws -> JSONValue? {
     let waitMax = try arguments.milliseconds("timeout", in: 0...86_400_000) ?? 360_000
     var swarm: JSONValue? = try client.send(method, path + suffix, key: APIClient.freshKey())
-    var (backoff, reported, due) = (
+    var (backoff, printedReasons, nextReport) = (
       Backoff(milliseconds: waitMax), Set<String>(), SystemClock.milliseconds + 5_000
     )
     while waitMax > 0, !isDone(swarm) {
@@ -144,10 +144,10 @@ enum SwarmCommands {
       }
       do {
         swarm = try client.get(path)
-        guard SystemClock.milliseconds >= due else { continue }
-        due += 5_000
+        guard SystemClock.milliseconds >= nextReport else { continue }
+        nextReport += 5_000
         for reason in try client.get(path + "/health")["reasons"]?.array?.map({ cell("", $0) })
-          ?? [] where reported.insert(reason).inserted
+          ?? [] where printedReasons.insert(reason).inserted
         { console.error(reason) }
       } catch let refusal as APIRefusal where refusal.kind == "unknown-swarm" {
         swarm = nil
@@ -168,11 +168,11 @@ enum SwarmCommands {
   static func text(of object: JSONValue, _ console: Console) -> String {
     var table = Table([("", .left), ("", .left)])
     for field in object.object ?? [] {
-      let nested =
+      let nestedFields =
         ["usage", "limits"].contains(field.key)
         ? field.value.object?.map { ("\(field.key).\($0.key)", $0.value) } : nil
       let reasons = field.key == "reasons" ? field.value.array?.map { ("reason", $0) } : nil
-      for (key, value) in nested ?? reasons ?? [(field.key, field.value)] {
+      for (key, value) in nestedFields ?? reasons ?? [(field.key, field.value)] {
         table.append([.init(key), .init(cell(key, value))])
       }
     }

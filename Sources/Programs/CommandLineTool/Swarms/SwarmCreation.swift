@@ -77,8 +77,8 @@ enum SwarmCreation {
   static func createEnvironments(in cluster: LocalCluster, _ console: Console) throws {
     let client = cluster.credentials.client(
       cluster.endpoints, retryPolicy: .standard(milliseconds: 30_000))
-    let known = try client.get("/v1/swarms")["swarms"]?.array?.map { $0["name"]?.string } ?? []
-    for name in SwarmEnvironment.allCases.map({ "\($0)" }) where !known.contains(name) {
+    let existingNames = try client.get("/v1/swarms")["swarms"]?.array?.map { $0["name"]?.string } ?? []
+    for name in SwarmEnvironment.allCases.map({ "\($0)" }) where !existingNames.contains(name) {
       _ = try create(
         name, [JSONMember(key: "environment", value: .string(name))], client,
         file: APICredentials.adminTokenFile(of: name, in: cluster.directory), console)
@@ -88,7 +88,7 @@ enum SwarmCreation {
   private static func fields(_ arguments: ArgumentList, _ target: ControlTarget) throws
     -> [JSONMember]
   {
-    let own: JSONValue = try [
+    let settings: JSONValue = try [
       "environment": .text(arguments.value("environment")),
       "isolation": .text(arguments.value("isolation")),
       "validatorChanges": .text(arguments.value("validator-changes")),
@@ -96,7 +96,7 @@ enum SwarmCreation {
       "open": .bool(arguments.has("open")),
       "hosts": arguments.has("hosts") ? .strings(arguments.list("hosts").map(target.node)) : .null,
     ]
-    return try (own.object ?? []).filter { !$0.value.isNull } + SwarmLimits.fields(arguments)
+    return try (settings.object ?? []).filter { !$0.value.isNull } + SwarmLimits.fields(arguments)
   }
 
   private static func create(
@@ -114,8 +114,8 @@ enum SwarmCreation {
   ) throws -> JSONValue {
     let secret = "so_admin_" + Entropy.digest().hexadecimal
     let token = [JSONMember(key: "adminToken", value: .string(secret))]
-    let pending = file.map { "\($0).\(APIClient.freshKey().prefix(8))" }
-    if let pending { try Files.create(pending, Array("\(secret)\n".utf8), mode: 0o600) }
+    let newFile = file.map { "\($0).\(APIClient.freshKey().prefix(8))" }
+    if let newFile { try Files.create(newFile, Array("\(secret)\n".utf8), mode: 0o600) }
     let swarm: JSONValue
     do {
       swarm = try client.send(
@@ -124,15 +124,15 @@ enum SwarmCreation {
     } catch {
       if client.takeRetryCounts().unknown > 0 {
         console.error(
-          "if the request took effect, the admin token is \(pending.map { "in \($0)" } ?? secret)")
-      } else if let pending {
-        try Files.remove(pending)
+          "if the request took effect, the admin token is \(newFile.map { "in \($0)" } ?? secret)")
+      } else if let newFile {
+        try Files.remove(newFile)
       }
       throw error
     }
     if let warning = swarm["warning"]?.string { console.error("warning: \(warning)") }
-    guard let file, let pending else { return .object((swarm.object ?? []) + token) }
-    try Files.move(pending, to: file)
+    guard let file, let newFile else { return .object((swarm.object ?? []) + token) }
+    try Files.move(newFile, to: file)
     console.error("the admin token of \(swarm["name"]?.string ?? "") is in \(file)")
     return swarm
   }
@@ -146,7 +146,7 @@ extension ControlTarget {
   /// Returns the ID of a node, given its name, its number in a local cluster, or a prefix of the
   /// ID.
   func node(_ text: String) throws -> String {
-    try local.first { "\($0.index)" == text }?.id
-      ?? NodeNames(querying: client(), local: local).id(of: text)
+    try localNodes.first { "\($0.index)" == text }?.id
+      ?? NodeNames(querying: client(), local: localNodes).id(of: text)
   }
 }

@@ -39,18 +39,18 @@ package struct NodeSample: Sendable {
 /// The samples of a cluster's nodes from one round of requests.
 package struct ClusterSample: Sendable {
   /// The node whose view of the others is shown.
-  let view: NodeSample
+  let observer: NodeSample
   /// All nodes that responded.
   let nodes: [NodeSample]
-  /// The members, as listed by `view`.
+  /// The members, as listed by `observer`.
   let members: [JSONValue]
   /// A page of the open questions of the last hour.
   let questions: JSONValue?
 
   package init(
-    view: NodeSample, nodes: [NodeSample], members: [JSONValue], questions: JSONValue? = nil
+    observer: NodeSample, nodes: [NodeSample], members: [JSONValue], questions: JSONValue? = nil
   ) {
-    self.view = view
+    self.observer = observer
     self.nodes = nodes
     self.members = members
     self.questions = questions
@@ -67,10 +67,11 @@ package struct ClusterPoller {
   private let seeds: [String]
   private let credentials: APICredentials
   /// The advertised API addresses of the other members.
-  private var discovered: [String] = []
+  private var discoveredEndpoints: [String] = []
   private var lastEndpoint: String?
   private var questions: JSONValue?
-  /// Not in the first sample, or the second would count that request.
+  /// The time of the next question query. It skips the first sample, or the second would count that
+  /// request.
   private var questionsDue = SystemClock.milliseconds + 500
 
   /// Creates a poller with the user's endpoints as seeds.
@@ -82,11 +83,11 @@ package struct ClusterPoller {
     self.credentials = credentials
   }
 
-  /// Samples all known nodes, keeping the previous view node as long as it responds. Returns `nil`
+  /// Samples all known nodes, keeping the previous observer as long as it responds. Returns `nil`
   /// if none responds. Throws if the credentials are rejected from the start.
   package mutating func sample() throws -> ClusterSample? {
     var nodes: [NodeSample] = []
-    let results = try Threads.map(seeds + discovered) { [credentials] endpoint in
+    let results = try Threads.map(seeds + discoveredEndpoints) { [credentials] endpoint in
       Result { try NodeSample(at: endpoint, credentials) }
     }
     // An unresponsive node is retried in the next round.
@@ -99,29 +100,29 @@ package struct ClusterPoller {
         throw error
       }
     }
-    guard let view = nodes.first(where: { $0.endpoint == lastEndpoint }) ?? nodes.first else {
+    guard let observer = nodes.first(where: { $0.endpoint == lastEndpoint }) ?? nodes.first else {
       return nil
     }
-    lastEndpoint = view.endpoint
-    // If it has gone down since its last response, some fields are missing for one round.
+    lastEndpoint = observer.endpoint
+    // If the observer has gone down since its last response, some fields are missing for one round.
     let client = credentials.client(
-      polling: view.endpoint, milliseconds: NodeSample.timeoutMilliseconds)
+      polling: observer.endpoint, milliseconds: NodeSample.timeoutMilliseconds)
     let members = (try? client.get("/v1/members"))?["members"]?.array ?? []
     if questionsDue <= SystemClock.milliseconds {
       questionsDue = SystemClock.milliseconds + ClusterPoller.questionsInterval
-      let now = view.status["now"]?.string.flatMap { CalendarTime.milliseconds($0) } ?? 0
+      let now = observer.status["now"]?.string.flatMap { CalendarTime.milliseconds($0) } ?? 0
       let since = CalendarTime.text(milliseconds: now - min(now, 3_600_000))
       // Without a time bound the node would scan every question ever asked.
       questions = try? client.get("/v1/questions?phase=OPEN&limit=100&since=\(since)")
     }
-    let reached = nodes.filter { seeds.contains($0.endpoint) }.map(\.node)
+    let seedNodes = nodes.filter { seeds.contains($0.endpoint) }.map(\.node)
     if !members.isEmpty {
-      discovered = members.filter { member in
-        member["role"]?.string != nil && !reached.contains(member["node"]?.string ?? "")
+      discoveredEndpoints = members.filter { member in
+        member["role"]?.string != nil && !seedNodes.contains(member["node"]?.string ?? "")
       }.compactMap { $0["apiAddress"]?.string }
-        .map { APICredentials.url(ofMember: $0, listedBy: view.endpoint) }
+        .map { APICredentials.url(ofMember: $0, listedBy: observer.endpoint) }
         .filter { !seeds.contains($0) }.prefix(ClusterPoller.discoveredMax).map(\.self)
     }
-    return ClusterSample(view: view, nodes: nodes, members: members, questions: questions)
+    return ClusterSample(observer: observer, nodes: nodes, members: members, questions: questions)
   }
 }

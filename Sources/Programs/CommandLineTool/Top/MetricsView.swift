@@ -80,9 +80,9 @@ package struct LatencyBuckets: Sendable {
   }
 
   /// Returns the observations since an earlier sample.
-  package func since(_ earlier: LatencyBuckets) -> LatencyBuckets {
+  package func since(_ baseline: LatencyBuckets) -> LatencyBuckets {
     var difference = self
-    for bucket in earlier.buckets { difference.add(-bucket.count, upTo: bucket.bound) }
+    for bucket in baseline.buckets { difference.add(-bucket.count, upTo: bucket.bound) }
     return difference
   }
 
@@ -91,15 +91,15 @@ package struct LatencyBuckets: Sendable {
   package func quantile(_ fraction: Double) -> Double? {
     guard let total = buckets.last?.count, total > 0 else { return nil }
     let rank = fraction * total
-    var below = (bound: 0.0, count: 0.0)
+    var previous = (bound: 0.0, count: 0.0)
     for bucket in buckets {
-      if bucket.count >= rank, bucket.count > below.count {
+      if bucket.count >= rank, bucket.count > previous.count {
         // The +Inf bucket has only a lower bound.
-        guard bucket.bound.isFinite else { return below.bound }
-        let ratio = (rank - below.count) / (bucket.count - below.count)
-        return below.bound + (bucket.bound - below.bound) * max(0, ratio)
+        guard bucket.bound.isFinite else { return previous.bound }
+        let ratio = (rank - previous.count) / (bucket.count - previous.count)
+        return previous.bound + (bucket.bound - previous.bound) * max(0, ratio)
       }
-      below = bucket
+      previous = bucket
     }
     return nil
   }

@@ -70,16 +70,16 @@ enum ScreenText {
   /// Truncates a line to `columns`; color escapes have no width.
   static func truncated(_ line: String, to columns: Int) -> String {
     var result = ""
-    var used = 0
+    var width = 0
     var isColor = false
     for character in line {
       if character == "\u{1B}" { isColor = true }
       if isColor {
         result.append(character)
         isColor = !character.isLetter
-      } else if used < columns {
+      } else if width < columns {
         result.append(character)
-        used += 1
+        width += 1
       }
     }
     return result

@@ -8,18 +8,18 @@ struct NodeProgress {
     "getStatus", "getMetrics", "listMembers", "getHealth", "getReady",
   ]
 
-  let now: NodeSample
-  let before: NodeSample
+  let latest: NodeSample
+  let baseline: NodeSample
 
   /// Returns a counter's rate per second; `nil` if the node lacks the counter.
   func rate(
     _ name: String, by label: String = "", where isIncluded: (Substring) -> Bool = { _ in true }
   ) -> Double? {
-    guard now.nanoseconds > before.nanoseconds,
-      let last = now.metrics.sum(name, by: label, where: isIncluded),
-      let first = before.metrics.sum(name, by: label, where: isIncluded)
+    guard latest.nanoseconds > baseline.nanoseconds,
+      let last = latest.metrics.sum(name, by: label, where: isIncluded),
+      let first = baseline.metrics.sum(name, by: label, where: isIncluded)
     else { return nil }
-    return max(0, last - first) * 1e9 / Double(now.nanoseconds - before.nanoseconds)
+    return max(0, last - first) * 1e9 / Double(latest.nanoseconds - baseline.nanoseconds)
   }
 
   var requests: Double? {
@@ -37,12 +37,12 @@ struct NodeProgress {
         !NodeProgress.monitoringRoutes.contains($0)
       }
     }
-    return durations(now).since(durations(before))
+    return durations(latest).since(durations(baseline))
   }
 
   var finalityLatencies: LatencyBuckets {
-    now.metrics.histogram("swarmoracle_finality_delay_seconds")
-      .since(before.metrics.histogram("swarmoracle_finality_delay_seconds"))
+    latest.metrics.histogram("swarmoracle_finality_delay_seconds")
+      .since(baseline.metrics.histogram("swarmoracle_finality_delay_seconds"))
   }
 }
 
@@ -61,7 +61,7 @@ struct TopMember {
 
   var isAlive: Bool { state == "alive" }
 
-  static let figures: [ReportField<TopMember>] = [
+  static let columns: [ReportField<TopMember>] = [
     ReportField("id") { .text($0.node) },
     ReportField("node", "NODE", .left) { .text($0.name) },
     ReportField("apiAddress") { .text($0.address) },

@@ -3,26 +3,26 @@ package import ProgramKit
 
 /// The output of `top`: the latest sample of a cluster, and rates since the oldest.
 package struct TopReport {
-  private let now: ClusterSample
+  private let latest: ClusterSample
   private let members: [TopMember]
   private let progress: [NodeProgress]
 
   /// Compares one or more samples, oldest first.
   package init(_ samples: [ClusterSample]) {
-    guard let now = samples.last else { preconditionFailure("a report without a look") }
-    self.now = now
-    let progress = now.nodes.compactMap { sample in
+    guard let latest = samples.last else { preconditionFailure("a report without a look") }
+    self.latest = latest
+    let progress = latest.nodes.compactMap { sample in
       // A restart resets the counters, so only samples of the same process are compared.
-      samples.dropLast().lazy.compactMap { earlier in
-        earlier.nodes.first {
+      samples.dropLast().lazy.compactMap { olderSample in
+        olderSample.nodes.first {
           $0.node == sample.node && $0.status["startedAt"] == sample.status["startedAt"]
         }
-      }.first.map { NodeProgress(now: sample, before: $0) }
+      }.first.map { NodeProgress(latest: sample, baseline: $0) }
     }
     self.progress = progress
-    members = now.members.filter { $0["role"]?.string != nil }.map { member in
+    members = latest.members.filter { $0["role"]?.string != nil }.map { member in
       let node = member["node"]?.string ?? ""
-      let sample = now.nodes.first { $0.node == node }
+      let sample = latest.nodes.first { $0.node == node }
       let isReachable = member["reachable"]?.bool == true
       let state = ScreenText.sanitized(member["state"]?.string ?? "unknown")
       return TopMember(
@@ -30,8 +30,8 @@ package struct TopReport {
         state: state == "alive" && !isReachable ? "cut off" : state,
         role: member["leader"]?.bool == true
           ? "leader" : member["votes"]?.bool == true ? "voter" : "learner",
-        lag: TopReport.lag(node, now), sample: sample,
-        progress: progress.first { $0.now.node == node })
+        lag: TopReport.lag(node, latest), sample: sample,
+        progress: progress.first { $0.latest.node == node })
     }
     .sorted { NodeNames.precedes($0.name, $1.name) }
   }
@@ -43,16 +43,17 @@ package struct TopReport {
     return ScreenText.sanitized(name ?? String((member["node"]?.string ?? "?").prefix(8)))
   }
 
-  /// Returns a node's lag as reported by the view node, or by the others for the view node itself.
-  private static func lag(_ node: String, _ now: ClusterSample) -> Int64? {
+  /// Returns a node's lag as reported by the observer, or the observer's lag as reported by the
+  /// other nodes.
+  private static func lag(_ node: String, _ latest: ClusterSample) -> Int64? {
     let observers =
-      node == now.view.node ? now.nodes.filter { $0.node != node } : [now.view]
+      node == latest.observer.node ? latest.nodes.filter { $0.node != node } : [latest.observer]
     return observers.compactMap { sample in
       sample.status["peers"]?.array?.first { $0["node"]?.string == node }?["behindBundles"]?.integer
     }.min()
   }
 
-  // MARK: Figures
+  // MARK: Statistics
 
   private func sum(_ read: (NodeProgress) -> Double?) -> Double? {
     let values = progress.compactMap(read)
@@ -65,31 +66,31 @@ package struct TopReport {
   }
 
   private func maximum(_ name: String) -> Int64? {
-    now.nodes.compactMap { $0.metrics[name] }.max().flatMap { Int64(exactly: $0) }
+    latest.nodes.compactMap { $0.metrics[name] }.max().flatMap { Int64(exactly: $0) }
   }
 
   private func total(_ name: String) -> Int64? {
-    let values = now.nodes.compactMap { $0.metrics[name] }
+    let values = latest.nodes.compactMap { $0.metrics[name] }
     return values.isEmpty ? nil : Int64(exactly: values.reduce(0, +))
   }
 
   private var leader: String? {
-    guard let leader = now.view.status["control"]?["leader"]?.string else { return nil }
+    guard let leader = latest.observer.status["control"]?["leader"]?.string else { return nil }
     return members.first { $0.node == leader }?.name ?? String(leader.prefix(8))
   }
 
   /// The summary fields, one array per line.
-  private static let figures: [[ReportField<TopReport>]] = [
+  private static let summaryFields: [[ReportField<TopReport>]] = [
     [
       ReportField("leader", "leader #") { .text($0.leader, none: "unknown") },
       ReportField("term", " in term #") {
-        .number($0.now.view.status["control"]?["term"]?.integer)
+        .number($0.latest.observer.status["control"]?["term"]?.integer)
       },
       ReportField("votersReachable", ", #") {
-        .number($0.now.view.status["votersReachable"]?.integer)
+        .number($0.latest.observer.status["votersReachable"]?.integer)
       },
       ReportField("voters", " of # voters reachable") {
-        .number($0.now.view.status["voters"]?.integer)
+        .number($0.latest.observer.status["voters"]?.integer)
       },
     ],
     [
@@ -113,7 +114,7 @@ package struct TopReport {
     ],
     [
       ReportField("openQuestions", "# open questions from the last hour") { report in
-        let list = report.now.questions
+        let list = report.latest.questions
         guard let count = list?["questions"]?.array?.count else { return .text(nil) }
         return ReportValue(.number(count), list?["next"]?.string == nil ? "\(count)" : "\(count)+")
       },
@@ -125,7 +126,7 @@ package struct TopReport {
   /// The distinct health conditions, each with the affected nodes.
   private var conditions: [String] {
     var groups: [(text: String, nodes: [String])] = []
-    for sample in now.nodes {
+    for sample in latest.nodes {
       let name = members.first { $0.node == sample.node }?.name ?? String(sample.node.prefix(8))
       for condition in sample.status["troubles"]?.array ?? [] {
         let fields = ["name", "reason", "remedy"].map { condition[$0]?.string ?? "" }
@@ -143,7 +144,7 @@ package struct TopReport {
   /// A short summary of the cluster's health.
   private var verdict: (text: String, color: Console.Color) {
     let unreachable = members.filter { !$0.isAlive }
-    if now.view.status["ready"]?.bool == false { return ("a node is not ready", .red) }
+    if latest.observer.status["ready"]?.bool == false { return ("a node is not ready", .red) }
     if leader == nil { return ("no Raft leader", .red) }
     if let first = unreachable.first {
       let count = unreachable.count
@@ -159,33 +160,33 @@ package struct TopReport {
   package var json: JSONValue {
     .object(
       [JSONMember(key: "verdict", value: .string(verdict.text))]
-        + TopReport.figures.flatMap { $0.members(of: self) } + [
-          JSONMember(key: "nodes", value: .array(members.map { TopMember.figures.json(of: $0) })),
+        + TopReport.summaryFields.flatMap { $0.members(of: self) } + [
+          JSONMember(key: "nodes", value: .array(members.map { TopMember.columns.json(of: $0) })),
           JSONMember(key: "troubles", value: .strings(conditions)),
         ])
   }
 
   /// Renders the report for a screen size. If not all nodes fit, the unreachable ones come first.
   package func lines(_ console: Console, columns: Int = .max, rows: Int = .max) -> [String] {
-    let time = (now.view.status["now"]?.string ?? "").dropFirst(11).prefix(8)
-    let name = members.first { $0.node == now.view.node }?.name ?? now.view.endpoint
+    let time = (latest.observer.status["now"]?.string ?? "").dropFirst(11).prefix(8)
+    let name = members.first { $0.node == latest.observer.node }?.name ?? latest.observer.endpoint
     let verdict = verdict
     var lines = [
       console.colored(verdict.text, verdict.color)
         + "  (\(ScreenText.sanitized(String(time))) UTC, as seen by \(name))"
     ]
-    lines += TopReport.figures.map { $0.prose(of: self) } + [""]
+    lines += TopReport.summaryFields.map { $0.prose(of: self) } + [""]
     let conditions = conditions.flatMap { ScreenText.wrapped($0, to: columns) }
     // Reserves rows for the table header and the count of omitted nodes.
     let tableRows =
       rows == .max ? rows : max(1, rows - lines.count - 2 - min(conditions.count + 1, 8))
-    var shown = members
-    if shown.count > tableRows {
-      shown = shown.filter { !$0.isAlive } + shown.filter(\.isAlive)
+    var sortedMembers = members
+    if sortedMembers.count > tableRows {
+      sortedMembers = sortedMembers.filter { !$0.isAlive } + sortedMembers.filter(\.isAlive)
     }
-    let table = TopMember.figures.table(of: Array(shown.prefix(tableRows))).text(console)
+    let table = TopMember.columns.table(of: Array(sortedMembers.prefix(tableRows))).text(console)
     lines += table.split(separator: "\n").map(String.init)
-    if shown.count > tableRows { lines.append("and \(shown.count - tableRows) more nodes") }
+    if sortedMembers.count > tableRows { lines.append("and \(sortedMembers.count - tableRows) more nodes") }
     if !conditions.isEmpty { lines += [""] + conditions.map { console.colored($0, .yellow) } }
     return lines
   }
