@@ -20,8 +20,8 @@ struct MisspellingDictionaryTests {
     let dictionary = MisspellingDictionary(text: Array(Self.sample.utf8))
     #expect(
       dictionary.entries == [
-        Misspelling(wrong: "abandonned", right: "abandoned"),
-        Misspelling(wrong: "teh", right: "the"),
+        Misspelling(word: "abandonned", correction: "abandoned"),
+        Misspelling(word: "teh", correction: "the"),
       ])
   }
 

@@ -10,7 +10,7 @@ struct DemoAudit {
   func lostAnswers(
     questions: [String], agents: [DemoAgent], replies: [[DemoState.Reply?]]
   ) throws -> [String] {
-    var lost: [String] = []
+    var findings: [String] = []
     for node in 0..<nodeCount {
       for (index, question) in questions.enumerated() {
         let page = try inspection.get("/v1/questions/\(question)/answers?limit=100", at: node)
@@ -21,16 +21,16 @@ struct DemoAudit {
           guard case .answered(let value)? = replies[index][agent.index] else { continue }
           let stored = answers.first { $0["agent"]?.string == agent.id }
           guard stored?["value"]?.string != value else { continue }
-          lost.append("node-\(node + 1): \(agent.program.name), question \(index + 1)")
+          findings.append("node-\(node + 1): \(agent.program.name), question \(index + 1)")
         }
       }
     }
-    return lost
+    return findings
   }
 
   /// Describes each agent score on a node that differs from the demo's own count.
   func wrongScores(_ tallies: [DemoTally]) throws -> [String] {
-    var wrong: [String] = []
+    var findings: [String] = []
     for node in 0..<nodeCount {
       for tally in tallies {
         let score = try inspection.get("/v1/agents/\(tally.agent.id)", at: node)["score"]
@@ -38,11 +38,11 @@ struct DemoAudit {
           let correct = score?["correct"]?.integer
         else { throw WorkFailure("an agent", lacks: "its score") }
         guard resolved != tally.answered || correct != tally.correct else { continue }
-        wrong.append(
+        findings.append(
           "node-\(node + 1): \(tally.agent.program.name) \(correct) of \(resolved), expected "
             + "\(tally.correct) of \(tally.answered)")
       }
     }
-    return wrong
+    return findings
   }
 }

@@ -15,11 +15,11 @@ struct DemoInvocation {
   let console: Console
 
   func run() throws -> Int32 {
-    let found =
+    let availablePanel =
       settings.asksSpelling
       ? try SpellingPanel.find(settings, executable: launcher.program, console)
       : LanguagePanel.find(console)
-    guard let panel = found else { return DemoInvocation.missingStatus }
+    guard let panel = availablePanel else { return DemoInvocation.missingStatus }
     if let count = settings.replayCount {
       let replay = try DemoReplay(panel, settings, runs: count)
       console.write(replay.text(console))

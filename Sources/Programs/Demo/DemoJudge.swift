@@ -31,17 +31,17 @@ struct DemoJudge: Sendable {
   let questionIDs: [String]
   let endpoints: [String]
   let resolverToken: String
-  let shared: Monitor<DemoState>
+  let sharedState: Monitor<DemoState>
 
   /// Settles every question; returns fewer verdicts if the demo stops early.
   func run(progress: (Int) -> Void) throws -> [DemoVerdict] {
-    let shared = shared
+    let sharedState = sharedState
     let client = APIClient(
       endpoints: endpoints, token: resolverToken, retryPolicy: .faultTolerant,
-      isCancelled: { shared.value.shouldStop })
+      isCancelled: { sharedState.value.shouldStop })
     var verdicts: [DemoVerdict] = []
     for index in questions.indices {
-      let answers = shared.wait { state -> Int? in
+      let answers = sharedState.wait { state -> Int? in
         if state.shouldStop { return -1 }
         return state.isComplete(index) ? state.answers(to: index) : nil
       }
@@ -49,7 +49,7 @@ struct DemoJudge: Sendable {
       client.preferredIndex = index % endpoints.count
       verdicts.append(try verdict(index, answers, client))
       try resolve(index, client)
-      shared.update { $0.settled += 1 }
+      sharedState.update { $0.settledCount += 1 }
       progress(index + 1)
     }
     return verdicts

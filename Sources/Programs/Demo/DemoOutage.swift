@@ -24,31 +24,31 @@ struct DemoOutage: Sendable {
 struct DemoOutageDrill: Sendable {
   let settings: DemoSettings
   let nodes: DemoNodes
-  let shared: Monitor<DemoState>
+  let sharedState: Monitor<DemoState>
   let startMilliseconds: Int
   let report: @Sendable (String) -> Void
 
   /// Runs the drill; returns `nil` if the demo stops early.
   func run() throws -> DemoOutage? {
     let victim = DemoSettings.victim
-    let shared = shared
-    let inspection = NodeInspection(nodes.endpoints, isCancelled: { shared.value.shouldStop })
+    let sharedState = sharedState
+    let inspection = NodeInspection(nodes.endpoints, isCancelled: { sharedState.value.shouldStop })
     guard awaitSettled(settings.killIndex) else { return nil }
-    let last = try inspection.state(victim).frontier
+    let victimFrontier = try inspection.state(victim).frontier
     try nodes.kill(victim)
-    let killed = SystemClock.milliseconds
-    let before = shared.value.acknowledged
+    let killTime = SystemClock.milliseconds
+    let answersBefore = sharedState.value.acknowledged
     report("killed node-\(victim + 1) with SIGKILL; its agents fail over to the next node")
     guard awaitSettled(settings.restartIndex) else { return nil }
     let target = try inspection.state(0).frontier
-    let missed = NodeState.missing(last, of: target)
-    let duringOutage = shared.value.acknowledged - before
-    let started = SystemClock.milliseconds
+    let missed = NodeState.missing(victimFrontier, of: target)
+    let duringOutage = sharedState.value.acknowledged - answersBefore
+    let restart = SystemClock.milliseconds
     report(
-      "restarting node-\(victim + 1) after \(started - killed) ms; it missed \(missed) "
+      "restarting node-\(victim + 1) after \(restart - killTime) ms; it missed \(missed) "
         + "bundles")
     try nodes.start([victim])
-    let ready = SystemClock.milliseconds
+    let readyTime = SystemClock.milliseconds
     var backoff = Backoff(milliseconds: DemoSettings.timeoutMilliseconds)
     while NodeState.missing(try inspection.state(victim).frontier, of: target) > 0 {
       guard backoff.wait() else {
@@ -56,15 +56,15 @@ struct DemoOutageDrill: Sendable {
       }
     }
     let caughtUp = SystemClock.milliseconds
-    report("node-\(victim + 1) caught up \(caughtUp - started) ms after its restart")
+    report("node-\(victim + 1) caught up \(caughtUp - restart) ms after its restart")
     return DemoOutage(
       node: victim + 1, question: settings.killIndex + 1,
-      killedMilliseconds: killed - startMilliseconds, downMilliseconds: started - killed,
-      readyMilliseconds: ready - started, catchUpMilliseconds: caughtUp - started,
+      killedMilliseconds: killTime - startMilliseconds, downMilliseconds: restart - killTime,
+      readyMilliseconds: readyTime - restart, catchUpMilliseconds: caughtUp - restart,
       bundlesMissed: missed, answersDuringOutage: duringOutage)
   }
 
   private func awaitSettled(_ count: Int) -> Bool {
-    shared.wait { state in state.shouldStop ? false : state.settled >= count ? true : nil }
+    sharedState.wait { state in state.shouldStop ? false : state.settledCount >= count ? true : nil }
   }
 }

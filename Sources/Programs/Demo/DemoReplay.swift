@@ -37,31 +37,31 @@ package struct DemoReplay: Sendable {
       return (seed: seed, questions: try panel.questions(settings.questionCount, seed: seed))
     }
     var indices: [DemoQuestion: Int] = [:]
-    var distinct: [DemoQuestion] = []
+    var uniqueQuestions: [DemoQuestion] = []
     for question in samples.flatMap(\.questions) where indices[question] == nil {
-      indices[question] = distinct.count
-      distinct.append(question)
+      indices[question] = uniqueQuestions.count
+      uniqueQuestions.append(question)
     }
-    let answers = try Threads.map(panel.programs) { [distinct] program in
+    let answers = try Threads.map(panel.programs) { [uniqueQuestions] program in
       let answer = program.makeAnswerer()
       // A program that fails abstains, as in a run with nodes.
-      return distinct.map { try? answer($0.body).displayText }
+      return uniqueQuestions.map { try? answer($0.body).displayText }
     }
     records = zip(panel.programs, answers).map { program, list in
-      let correct = zip(list, distinct).count { answer, question in
+      let correct = zip(list, uniqueQuestions).count { answer, question in
         answer.map { DemoVerdict.agree($0, question.truth) } ?? false
       }
       return Record(
-        name: program.name, answered: Share(list.count { $0 != nil }, of: distinct.count),
-        correct: Share(correct, of: distinct.count))
+        name: program.name, answered: Share(list.count { $0 != nil }, of: uniqueQuestions.count),
+        correct: Share(correct, of: uniqueQuestions.count))
     }
     runs = samples.map { seed, questions in
       let answerRows = questions.map { question in
         answers.map { list in indices[question].flatMap { list[$0] } }
       }
-      let offered = questions.first?.choices.count ?? 0
+      let choiceCount = questions.first?.choices.count ?? 0
       return DemoReplay.decide(
-        answerRows, truths: questions.map(\.truth), offeredCount: offered > 0 ? offered : nil,
+        answerRows, truths: questions.map(\.truth), offeredCount: choiceCount > 0 ? choiceCount : nil,
         seed: seed
       )
     }
@@ -103,15 +103,15 @@ package struct DemoReplay: Sendable {
     _ answers: [String?], from agents: [Int], truth: String
   ) -> AnsweredQuestion {
     var groups: [String] = []
-    let chosen = agents.compactMap { agent in
+    let choices = agents.compactMap { agent in
       answers[agent].map { answer in
-        let known = groups.firstIndex { DemoVerdict.agree($0, answer) }
-        if known == nil { groups.append(answer) }
-        return ChosenAnswer(agent: agent, choice: known ?? groups.count - 1)
+        let groupIndex = groups.firstIndex { DemoVerdict.agree($0, answer) }
+        if groupIndex == nil { groups.append(answer) }
+        return ChosenAnswer(agent: agent, choice: groupIndex ?? groups.count - 1)
       }
     }
     let correct = groups.firstIndex { DemoVerdict.agree($0, truth) }
     return AnsweredQuestion(
-      choiceCount: groups.count, answers: chosen, truth: correct.map { .choice($0) } ?? .other)
+      choiceCount: groups.count, answers: choices, truth: correct.map { .choice($0) } ?? .other)
   }
 }

@@ -26,9 +26,9 @@ struct DemoCheck: Sendable {
   /// A description of the condition.
   let claim: String
   /// The violations found; empty if the condition holds.
-  let faults: [String]
+  let violations: [String]
 
-  var holds: Bool { faults.isEmpty }
+  var holds: Bool { violations.isEmpty }
 }
 
 /// The results of a demo run.

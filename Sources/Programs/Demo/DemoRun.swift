@@ -62,12 +62,12 @@ struct DemoRun: Sendable {
   ) throws -> ([DemoVerdict], DemoOutage) {
     let state = state
     let agentThreads = participants.agents.map { agent in
-      let work = DemoWorker(
+      let worker = DemoWorker(
         agent: agent, questions: questionIDs, endpoints: nodes.endpoints, shared: state)
-      return WorkerThread { work.run() }
+      return WorkerThread { worker.run() }
     }
     let drill = DemoOutageDrill(
-      settings: settings, nodes: nodes, shared: state, startMilliseconds: start,
+      settings: settings, nodes: nodes, sharedState: state, startMilliseconds: start,
       report: { [progress] in progress.report($0) })
     let outage = Monitor<DemoOutage?>(nil)
     let drillThread = WorkerThread {
@@ -83,7 +83,7 @@ struct DemoRun: Sendable {
     do {
       let judge = DemoJudge(
         questions: questions, questionIDs: questionIDs, endpoints: nodes.endpoints,
-        resolverToken: participants.resolverToken, shared: state)
+        resolverToken: participants.resolverToken, sharedState: state)
       verdicts = try judge.run { progress.settled($0, of: questions.count) }
     } catch {
       state.update { $0.fail("\(error)") }
@@ -111,24 +111,24 @@ struct DemoRun: Sendable {
     let tallies = participants.agents.map {
       DemoTally($0, verdicts: verdicts, replies: state.replies)
     }
-    let lost = try audit.lostAnswers(
+    let lostAnswers = try audit.lostAnswers(
       questions: questionIDs, agents: participants.agents, replies: state.replies)
-    let differing = states.indices.filter { !states[$0].agrees(with: states[0]) }
+    let divergentNodes = states.indices.filter { !states[$0].agrees(with: states[0]) }
     let checks = [
       DemoCheck(
         claim:
-          "final answers lost: \(lost.count); all \(state.acknowledged) were checked "
-          + "on each of \(states.count) nodes", faults: lost),
+          "final answers lost: \(lostAnswers.count); all \(state.acknowledged) were checked "
+          + "on each of \(states.count) nodes", violations: lostAnswers),
       DemoCheck(
         claim: "every node has the same bundles, lanes root and rows",
-        faults: differing.map { "node-\($0 + 1) differs from node-1" }),
+        violations: divergentNodes.map { "node-\($0 + 1) differs from node-1" }),
       DemoCheck(
         claim:
           "every node has finalized all bundles and reached the same state root",
-        faults: settlement == nil ? ["heights or roots differ, or bundles are not final"] : []),
+        violations: settlement == nil ? ["heights or roots differ, or bundles are not final"] : []),
       DemoCheck(
         claim: "every node's track records match an independent count",
-        faults: try audit.wrongScores(tallies)),
+        violations: try audit.wrongScores(tallies)),
     ]
     return DemoReport(
       settings: settings, panel: panel, tallies: tallies, verdicts: verdicts, states: states,

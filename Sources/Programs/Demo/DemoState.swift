@@ -11,7 +11,7 @@ struct DemoState: Sendable {
   /// The replies by question and agent; `nil` while there is none.
   var replies: [[Reply?]]
   /// The number of settled questions.
-  var settled = 0
+  var settledCount = 0
   /// The number of answers acknowledged as final.
   var acknowledged = 0
   /// The number of times that an agent failed over to another node.

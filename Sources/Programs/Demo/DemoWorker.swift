@@ -20,7 +20,7 @@ struct DemoWorker: Sendable {
     for index in questions.indices {
       let shouldContinue = shared.wait { state -> Bool? in
         if state.shouldStop { return false }
-        return index < state.settled + DemoSettings.leadMax ? true : nil
+        return index < state.settledCount + DemoSettings.leadMax ? true : nil
       }
       guard shouldContinue else { return }
       do {

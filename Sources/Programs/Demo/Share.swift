@@ -3,21 +3,21 @@ package struct Share: Hashable, Sendable {
   /// The numerator.
   package let part: Int
   /// The denominator.
-  package let whole: Int
+  package let total: Int
 
-  package init(_ part: Int, of whole: Int) {
-    precondition(part >= 0 && part <= whole, "\(part) of \(whole)")
+  package init(_ part: Int, of total: Int) {
+    precondition(part >= 0 && part <= total, "\(part) of \(total)")
     self.part = part
-    self.whole = whole
+    self.total = total
   }
 
   /// The share in tenths of a percent, rounded; 0 if the denominator is 0.
-  package var permille: Int { whole == 0 ? 0 : (part * 2_000 + whole) / (2 * whole) }
+  package var permille: Int { total == 0 ? 0 : (part * 2_000 + total) / (2 * total) }
 
   /// The 95 % Wilson score interval (Wilson 1927), in tenths of a percent.
   package var interval: ClosedRange<Int> {
-    guard whole > 0 else { return 0...1_000 }
-    let (share, count) = (Double(part) / Double(whole), Double(whole))
+    guard total > 0 else { return 0...1_000 }
+    let (share, count) = (Double(part) / Double(total), Double(total))
     let zSquared = 1.959_964 * 1.959_964
     let center = share + zSquared / (2 * count)
     let margin = (zSquared * (share * (1 - share) / count + zSquared / (4 * count * count)))

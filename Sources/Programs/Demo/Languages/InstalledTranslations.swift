@@ -21,8 +21,8 @@ enum InstalledTranslations {
     }
     let fragments = LanguageFragments(
       original: (Language.english.code, original), translations: translations)
-    let found = Set(fragments.pools.compactMap { $0.first?.language })
-    return (fragments, Language.all.filter { $0 != .english && !found.contains($0.code) })
+    let installedCodes = Set(fragments.pools.compactMap { $0.first?.language })
+    return (fragments, Language.all.filter { $0 != .english && !installedCodes.contains($0.code) })
   }
 
   private static func read(

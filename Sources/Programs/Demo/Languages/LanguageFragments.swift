@@ -34,9 +34,9 @@ package struct LanguageFragments: Sendable {
   ) {
     var random = Xoshiro256(seed: 0, purpose: "demo fragments")
     let originalRuns = original.messages.flatMap(PlainWords.runs)
-    let known = Set(originalRuns.joined())
+    let originalWords = Set(originalRuns.joined())
     var languageByText: [String: String] = [:]
-    var ambiguous: Set<String> = []
+    var ambiguousTexts: Set<String> = []
     var pools: [[LanguageFragment]] = []
     for (language, runs) in [(original.language, originalRuns)]
       + translations.map({ ($0.language, $0.messages.flatMap(PlainWords.runs)) })
@@ -46,17 +46,17 @@ package struct LanguageFragments: Sendable {
         let words = LanguageFragments.part(of: run, &random)
         let text = words.joined(separator: " ")
         guard text.count >= LanguageFragments.charactersMin,
-          language == original.language || LanguageFragments.isDistinct(words, from: known)
+          language == original.language || LanguageFragments.isDistinct(words, from: originalWords)
         else { continue }
         if let previous = languageByText.updateValue(language, forKey: text) {
-          if previous != language { ambiguous.insert(text) }
+          if previous != language { ambiguousTexts.insert(text) }
         } else {
           pool.append(LanguageFragment(words: text, language: language))
         }
       }
       pools.append(pool)
     }
-    self.pools = pools.map { $0.filter { !ambiguous.contains($0.words) } }.filter { !$0.isEmpty }
+    self.pools = pools.map { $0.filter { !ambiguousTexts.contains($0.words) } }.filter { !$0.isEmpty }
   }
 
   /// Returns two to four consecutive words.
@@ -66,23 +66,23 @@ package struct LanguageFragments: Sendable {
     return run[start..<(start + count)]
   }
 
-  private static func isDistinct(_ words: ArraySlice<String>, from known: Set<String>) -> Bool {
-    !words.allSatisfy(known.contains)
-      && !words.contains { $0.count >= distinctiveLengthMin && known.contains($0) }
+  private static func isDistinct(_ words: ArraySlice<String>, from originalWords: Set<String>) -> Bool {
+    !words.allSatisfy(originalWords.contains)
+      && !words.contains { $0.count >= distinctiveLengthMin && originalWords.contains($0) }
   }
 
   /// Samples up to `count` distinct fragments, deterministically from the seed. All languages are
   /// equally likely.
   package func choose(_ count: Int, seed: UInt64) -> [LanguageFragment] {
     var random = Xoshiro256(seed: seed, purpose: "demo questions")
-    var (pools, chosen) = (pools, [LanguageFragment]())
-    while chosen.count < count && !pools.isEmpty {
+    var (pools, sample) = (pools, [LanguageFragment]())
+    while sample.count < count && !pools.isEmpty {
       let language = random.next(below: pools.count)
       let index = random.next(below: pools[language].count)
       pools[language].swapAt(index, pools[language].count - 1)
-      chosen.append(pools[language].removeLast())
+      sample.append(pools[language].removeLast())
       if pools[language].isEmpty { pools.remove(at: language) }
     }
-    return chosen
+    return sample
   }
 }

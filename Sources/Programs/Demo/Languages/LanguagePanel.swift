@@ -68,20 +68,20 @@ private struct LanguageDemoProgram: DemoProgram {
   func makeAnswerer() -> (JSONValue) throws -> ProgramAnswer {
     var program: LineProgram?
     return { question in
-      guard let parsed = question["text"]?.string.flatMap(LanguageQuestion.init(text:)) else {
+      guard let query = question["text"]?.string.flatMap(LanguageQuestion.init(text:)) else {
         throw WorkFailure("not a question about a language")
       }
-      let running = try program ?? LineProgram(identifier.command)
+      let process = try program ?? LineProgram(identifier.command)
       // A process that fails is restarted for the next question.
       program = nil
-      let reply = try running.reply(to: parsed.words)
-      program = running
+      let reply = try process.reply(to: query.words)
+      program = process
       let choices = (question["choices"]?.array ?? []).compactMap(\.string)
       guard let language = LanguageIdentifier.language(in: reply, among: choices) else {
         throw WorkFailure("none of the choices is in the reply '\(reply)'")
       }
       return ProgramAnswer(
-        value: language, reasoning: "\(name) replied ‘\(reply)’ to ‘\(parsed.words)’.")
+        value: language, reasoning: "\(name) replied ‘\(reply)’ to ‘\(query.words)’.")
     }
   }
 }

@@ -56,9 +56,9 @@ package final class LineProgram {
     var reply: [UInt8] = []
     var chunk = [UInt8](repeating: 0, count: LineProgram.replyBytesMax)
     while reply.last != UInt8(ascii: "\n") {
-      var waiting = pollfd(fd: stream, events: Int16(POLLIN), revents: 0)
+      var pollEntry = pollfd(fd: stream, events: Int16(POLLIN), revents: 0)
       let remaining = max(0, deadline - SystemClock.milliseconds)
-      guard poll(&waiting, 1, Int32(remaining)) != 0 else {
+      guard poll(&pollEntry, 1, Int32(remaining)) != 0 else {
         throw .timedOut(milliseconds: LineProgram.timeoutMilliseconds)
       }
       let count = read(stream, &chunk, chunk.count)

@@ -70,14 +70,14 @@ private struct CatalogReader {
   private let bytes: [UInt8]
   private let isBigEndian: Bool
   /// The remaining byte budget for strings. They do not overlap, so their total fits in the file.
-  private var unread: Int
+  private var byteBudget: Int
 
   init(_ bytes: [UInt8]) throws(CatalogFault) {
     let magic: [UInt8] = [0xde, 0x12, 0x04, 0x95]
     isBigEndian = bytes.starts(with: magic.reversed())
     guard isBigEndian || bytes.starts(with: magic) else { throw .unknownFormat }
     self.bytes = bytes
-    unread = bytes.count
+    byteBudget = bytes.count
   }
 
   func number(at offset: Int) throws(CatalogFault) -> Int {
@@ -88,8 +88,8 @@ private struct CatalogReader {
 
   mutating func string(describedAt offset: Int) throws(CatalogFault) -> ArraySlice<UInt8> {
     let (length, start) = (try number(at: offset), try number(at: offset + 4))
-    guard length <= unread, start <= bytes.count - length else { throw .corrupt }
-    unread -= length
+    guard length <= byteBudget, start <= bytes.count - length else { throw .corrupt }
+    byteBudget -= length
     return bytes[start..<(start + length)]
   }
 }

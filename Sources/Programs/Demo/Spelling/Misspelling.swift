@@ -5,13 +5,12 @@ internal import Primitives
 /// A misspelling and its only correction.
 package struct Misspelling: Hashable, Sendable {
   /// The misspelt word.
-  package let wrong: String
-  /// The correction.
-  package let right: String
+  package let word: String
+  package let correction: String
 
-  package init(wrong: String, right: String) {
-    self.wrong = wrong
-    self.right = right
+  package init(word: String, correction: String) {
+    self.word = word
+    self.correction = correction
   }
 }
 
@@ -41,16 +40,16 @@ package struct MisspellingDictionary: Sendable {
     let text = TextDecoder.text(text)
     entries = text.split(separator: UInt8(ascii: "\n")).compactMap { line in
       guard let dash = line.firstIndex(of: UInt8(ascii: "-")) else { return nil }
-      let (wrong, rest) = (line[..<dash], line[line.index(after: dash)...])
+      let (word, rest) = (line[..<dash], line[line.index(after: dash)...])
       guard rest.first == UInt8(ascii: ">") else { return nil }
-      var right = rest.dropFirst()
-      while right.last == UInt8(ascii: " ") { right.removeLast() }
-      guard MisspellingDictionary.isPlain(wrong), MisspellingDictionary.isPlain(right) else {
+      var correction = rest.dropFirst()
+      while correction.last == UInt8(ascii: " ") { correction.removeLast() }
+      guard MisspellingDictionary.isPlain(word), MisspellingDictionary.isPlain(correction) else {
         return nil
       }
       return Misspelling(
-        wrong: String(decoding: wrong, as: UTF8.self),
-        right: String(decoding: right, as: UTF8.self))
+        word: String(decoding: word, as: UTF8.self),
+        correction: String(decoding: correction, as: UTF8.self))
     }
   }
 

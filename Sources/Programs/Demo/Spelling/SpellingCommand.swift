@@ -30,10 +30,10 @@ package enum SpellingCommand {
   private static func run(_ arguments: ArgumentList, _ console: Console) throws -> Int32 {
     let name = try arguments.argument(0, "CHECKER")
     guard let checker = SpellingProgram.Checker(rawValue: name) else {
-      let known = SpellingProgram.Checker.allCases.map(\.rawValue)
+      let names = SpellingProgram.Checker.allCases.map(\.rawValue)
       throw UsageError(
-        "CHECKER is '\(name)': expected \(known.joined(separator: ", "))"
-          + Suggestion.text(for: name, among: known))
+        "CHECKER is '\(name)': expected \(names.joined(separator: ", "))"
+          + Suggestion.text(for: name, among: names))
     }
     let mode = arguments.positional.count > 1 ? arguments.positional[1] : checker.modes[0]
     guard checker.modes.contains(mode) else {

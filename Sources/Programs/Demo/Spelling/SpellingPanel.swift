@@ -12,32 +12,32 @@ package enum SpellingPanel {
   static func find(
     _ settings: DemoSettings, executable: String, _ console: Console
   ) throws -> DemoPanel? {
-    let present = present()
-    let missing = SpellingProgram.panel.filter { !present.contains($0) }
+    let availableCheckers = availableCheckers()
+    let missing = SpellingProgram.panel.filter { !availableCheckers.contains($0) }
     let lacksDictionary = !Files.exists(settings.dictionaryPath)
-    let suffices = !lacksDictionary && present.count >= DemoSettings.programsMin
+    let hasEnough = !lacksDictionary && availableCheckers.count >= DemoSettings.programsMin
     for program in missing { console.error("not available: \(program.name)") }
     if lacksDictionary {
       console.error("no dictionary of misspellings: \(settings.dictionaryPath)")
     }
-    guard suffices && (missing.isEmpty || settings.allowsMissing) else {
+    guard hasEnough && (missing.isEmpty || settings.allowsMissing) else {
       DemoRequirements.printInstallCommand(
         packages(missing, lacksDictionary: lacksDictionary), console)
-      if suffices {
-        console.error("or continue with the \(present.count) installed ones: demo --allow-missing")
+      if hasEnough {
+        console.error("or continue with the \(availableCheckers.count) installed ones: demo --allow-missing")
       }
       return nil
     }
     let dictionary = try MisspellingDictionary(reading: settings.dictionaryPath)
     return DemoPanel(
-      programs: present.map { SpellingDemoProgram(program: $0, executable: executable) },
+      programs: availableCheckers.map { SpellingDemoProgram(program: $0, executable: executable) },
       kind: "spelling checkers", subject: "misspelling", judge: "codespell",
       source: settings.dictionaryPath
     ) { count, seed in dictionary.choose(count, seed: seed).map(question) }
   }
 
   /// Returns the checkers that respond to the probe.
-  private static func present() -> [SpellingProgram] {
+  private static func availableCheckers() -> [SpellingProgram] {
     SpellingProgram.panel.filter { program in
       switch Result(catching: { () throws(ProgramFault) in try program.ask(probe) }) {
       case .success(.suggestions): true
@@ -54,10 +54,10 @@ package enum SpellingPanel {
   }
 
   private static func question(_ entry: Misspelling) -> DemoQuestion {
-    guard let question = SpellingQuestion(misspelling: entry.wrong) else {
-      preconditionFailure("'\(entry.wrong)' was chosen and cannot be asked about")
+    guard let question = SpellingQuestion(misspelling: entry.word) else {
+      preconditionFailure("'\(entry.word)' was chosen and cannot be asked about")
     }
-    return DemoQuestion(subject: entry.wrong, text: question.text, truth: entry.right)
+    return DemoQuestion(subject: entry.word, text: question.text, truth: entry.correction)
   }
 }
 

@@ -39,11 +39,11 @@ package enum SpellingReply: Hashable, Sendable {
   /// `# Wrong: word. No suggestions.` or `* OK`.
   package init?(nuspell text: String, word: String) {
     let prompt = "Enter some text: "
-    let wrong = "& Wrong: \(word). How about: "
+    let missPrefix = "& Wrong: \(word). How about: "
     for line in text.split(whereSeparator: \.isNewline) {
       let line = line.hasPrefix(prompt) ? line.dropFirst(prompt.count) : line
-      if line.hasPrefix(wrong) {
-        self = SpellingReply(list: line.dropFirst(wrong.count))
+      if line.hasPrefix(missPrefix) {
+        self = SpellingReply(list: line.dropFirst(missPrefix.count))
         return
       }
       if line == "# Wrong: \(word). No suggestions." {

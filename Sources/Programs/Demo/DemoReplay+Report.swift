@@ -2,33 +2,33 @@ internal import JSONText
 internal import ProgramKit
 
 extension DemoReplay {
-  private static let runFigures: [ReportField<Run>] = [
+  private static let runFields: [ReportField<Run>] = [
     ReportField("seed", "SEED") { .number($0.seed) },
-    ReportField("best", "BEST AGENT") { $0.best.figure() },
-    ReportField("equalVotes", "EQUAL VOTES") { $0.equalVotes.figure() },
-    ReportField("swarm", "THE SWARM") { $0.swarm.figure() },
+    ReportField("best", "BEST AGENT") { $0.best.reportValue() },
+    ReportField("equalVotes", "EQUAL VOTES") { $0.equalVotes.reportValue() },
+    ReportField("swarm", "THE SWARM") { $0.swarm.reportValue() },
   ]
 
-  private static let recordFigures: [ReportField<Record>] = [
+  private static let recordFields: [ReportField<Record>] = [
     ReportField("name", "AGENT (ALL RUNS)", .left) { .text($0.name) },
-    ReportField("answered", "ANSWERED") { $0.answered.figure() },
-    ReportField("accuracy", "ACCURACY") { $0.correct.figure() },
+    ReportField("answered", "ANSWERED") { $0.answered.reportValue() },
+    ReportField("accuracy", "ACCURACY") { $0.correct.reportValue() },
   ]
 
-  private static let figures: [ReportField<DemoReplay>] = [
-    ReportField("agents") { .rows(recordFigures, $0.records) },
-    ReportField("runs") { .rows(runFigures, $0.runs) },
+  private static let reportFields: [ReportField<DemoReplay>] = [
+    ReportField("agents") { .rows(recordFields, $0.records) },
+    ReportField("runs") { .rows(runFields, $0.runs) },
     ReportField("aboveBest") { .number($0.wins(\.best).part) },
     ReportField("aboveEqualVotes") { .number($0.wins(\.equalVotes).part) },
   ]
 
   /// The results as JSON.
-  var json: [UInt8] { DemoReplay.figures.json(of: self).compact }
+  var json: [UInt8] { DemoReplay.reportFields.json(of: self).compact }
 
   /// Returns the results as text.
   func text(_ console: Console) -> String {
-    DemoReplay.recordFigures.table(of: records).text(console) + "\n"
-      + DemoReplay.runFigures.table(of: runs).text(console) + "\n"
+    DemoReplay.recordFields.table(of: records).text(console) + "\n"
+      + DemoReplay.runFields.table(of: runs).text(console) + "\n"
       + sentence("the run's best agent", \.best) + sentence("equal votes", \.equalVotes)
   }
 
@@ -39,7 +39,7 @@ extension DemoReplay {
   private func sentence(_ name: String, _ other: KeyPath<Run, Share>) -> String {
     let wins = wins(other)
     let ties = runs.count { $0.swarm.part == $0[keyPath: other].part }
-    return "The swarm beats \(name) in \(wins.part) of \(wins.whole) runs and ties in "
+    return "The swarm beats \(name) in \(wins.part) of \(wins.total) runs and ties in "
       + "\(ties); 95 % interval: \(wins.intervalText).\n"
   }
 }

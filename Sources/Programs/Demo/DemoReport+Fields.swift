@@ -10,9 +10,9 @@ private struct Accuracy: Sendable {
   let correct: Share
   var color: Console.Color?
 
-  static let accuracyFigures: [ReportField<Accuracy>] = [
+  static let accuracyFields: [ReportField<Accuracy>] = [
     ReportField("right", "CORRECT") { .number($0.correct.part, $0.color) },
-    ReportField("accuracy", "ACCURACY") { $0.correct.figure($0.color) },
+    ReportField("accuracy", "ACCURACY") { $0.correct.reportValue($0.color) },
     ReportField("interval", "95 % INTERVAL") {
       let bounds = [$0.correct.interval.lowerBound, $0.correct.interval.upperBound]
       return ReportValue(
@@ -20,7 +20,7 @@ private struct Accuracy: Sendable {
     },
   ]
 
-  static let figures: [ReportField<Accuracy>] =
+  static let reportFields: [ReportField<Accuracy>] =
     [
       ReportField("name", "AGENT", .left) { .text($0.name, $0.color) },
       ReportField("id") { .text($0.agent?.id) },
@@ -29,7 +29,7 @@ private struct Accuracy: Sendable {
         return ReportValue(.number(index), index.map { "node-\($0)" } ?? "-")
       },
       ReportField("answered", "ANSWERED") { .number($0.answered, $0.color) },
-    ] + accuracyFigures
+    ] + accuracyFields
 }
 
 /// One node's state at the end of the run.
@@ -39,7 +39,7 @@ private struct FinalNodeState: Sendable {
   let view: FinalityView?
   let isEqual: Bool
 
-  static let figures: [ReportField<FinalNodeState>] = [
+  static let reportFields: [ReportField<FinalNodeState>] = [
     ReportField("index", "NODE", .left) { ReportValue(.number($0.index), "node-\($0.index)") },
     ReportField("bundles", "BUNDLES") { .number($0.state.bundles) },
     ReportField("operations", "OPERATIONS") { .number($0.state.operations) },
@@ -58,7 +58,7 @@ private struct FinalNodeState: Sendable {
 }
 
 extension DemoReport {
-  private static let throughputFigures: [ReportField<DemoReport>] = [
+  private static let throughputFields: [ReportField<DemoReport>] = [
     ReportField("operations", "operations   # in ") { .number($0.operations) },
     ReportField("seconds", "# s, ") {
       ReportValue(
@@ -69,7 +69,7 @@ extension DemoReport {
     },
   ]
 
-  private static let outageFigures: [ReportField<DemoReport>] = [
+  private static let outageFields: [ReportField<DemoReport>] = [
     ReportField("node", "outage       node-# killed with SIGKILL ") { .number($0.outage.node) },
     ReportField("question", "at question #, ") { .number($0.outage.question) },
     ReportField("killedMilliseconds", "# s into the run; ") {
@@ -93,7 +93,7 @@ extension DemoReport {
     ReportField("answersAcknowledged") { .number($0.acknowledged) },
   ]
 
-  private var verdictFigures: [ReportField<DemoVerdict>] {
+  private var verdictFields: [ReportField<DemoVerdict>] {
     [
       ReportField(panel.subject) { .text($0.question.subject) },
       ReportField("truth") { .text($0.question.truth) }, ReportField("swarm") { .text($0.winner) },
@@ -102,9 +102,9 @@ extension DemoReport {
     ]
   }
 
-  private static let checkFigures: [ReportField<DemoCheck>] = [
+  private static let checkFields: [ReportField<DemoCheck>] = [
     ReportField("claim") { .text($0.claim) }, ReportField("holds") { .bool($0.holds) },
-    ReportField("faults") { ReportValue(.strings($0.faults)) },
+    ReportField("faults") { ReportValue(.strings($0.violations)) },
   ]
 
   private func accuracy(_ name: String, _ correct: Int, _ color: Console.Color? = nil) -> Accuracy {
@@ -132,41 +132,41 @@ extension DemoReport {
     }
   }
 
-  private static let figures: [ReportField<DemoReport>] =
+  private static let reportFields: [ReportField<DemoReport>] =
     [
       ReportField("succeeded") { .bool($0.succeeded) },
       ReportField("questions") { .number($0.verdicts.count) },
       ReportField("seed") { .number($0.settings.seed) },
-      ReportField("agents") { .rows(Accuracy.figures, $0.agents) },
-      ReportField("equalVotes") { ReportValue(Accuracy.accuracyFigures.json(of: $0.equalVotes)) },
-      ReportField("swarm") { ReportValue(Accuracy.accuracyFigures.json(of: $0.swarm)) },
+      ReportField("agents") { .rows(Accuracy.reportFields, $0.agents) },
+      ReportField("equalVotes") { ReportValue(Accuracy.accuracyFields.json(of: $0.equalVotes)) },
+      ReportField("swarm") { ReportValue(Accuracy.accuracyFields.json(of: $0.swarm)) },
       ReportField("gain") {
         .fixedPoint(
           Int64($0.share($0.swarmCorrect).permille - $0.share($0.pluralityCorrect).permille), 3)
       },
-      ReportField("nodes") { .rows(FinalNodeState.figures, $0.nodes) },
-    ] + throughputFigures + [
-      ReportField("outage") { ReportValue(outageFigures.json(of: $0)) },
-      ReportField("checks") { .rows(checkFigures, $0.checks) },
-      ReportField("verdicts") { .rows($0.verdictFigures, $0.verdicts) },
+      ReportField("nodes") { .rows(FinalNodeState.reportFields, $0.nodes) },
+    ] + throughputFields + [
+      ReportField("outage") { ReportValue(outageFields.json(of: $0)) },
+      ReportField("checks") { .rows(checkFields, $0.checks) },
+      ReportField("verdicts") { .rows($0.verdictFields, $0.verdicts) },
     ]
 
   /// The report as JSON.
-  var json: [UInt8] { DemoReport.figures.json(of: self).compact }
+  var json: [UInt8] { DemoReport.reportFields.json(of: self).compact }
 
   /// Returns the report as text.
   func text(_ console: Console) -> String {
     var text =
-      "\n" + Accuracy.figures.table(of: agents + [equalVotes, swarm]).text(console) + "\n"
+      "\n" + Accuracy.reportFields.table(of: agents + [equalVotes, swarm]).text(console) + "\n"
       + conclusion + "\n" + gainSentence + "\n"
-    text += "\n" + FinalNodeState.figures.table(of: nodes).text(console) + "\n"
+    text += "\n" + FinalNodeState.reportFields.table(of: nodes).text(console) + "\n"
     text +=
-      DemoReport.throughputFigures.prose(of: self) + DemoReport.outageFigures.prose(of: self) + "\n"
+      DemoReport.throughputFields.prose(of: self) + DemoReport.outageFields.prose(of: self) + "\n"
     for check in checks {
       let mark = check.holds ? console.colored("ok    ", .green) : console.colored("FAILED", .red)
       text += "\(mark) \(check.claim)\n"
-      for fault in check.faults.prefix(5) { text += "       \(fault)\n" }
-      if check.faults.count > 5 { text += "       and \(check.faults.count - 5) more\n" }
+      for fault in check.violations.prefix(5) { text += "       \(fault)\n" }
+      if check.violations.count > 5 { text += "       and \(check.violations.count - 5) more\n" }
     }
     return text
   }
@@ -174,7 +174,7 @@ extension DemoReport {
 
 extension Share {
   /// Formats the share as a report value.
-  func figure(_ color: Console.Color? = nil) -> ReportValue {
+  func reportValue(_ color: Console.Color? = nil) -> ReportValue {
     ReportValue(.fixedPoint(Int64(permille), scale: 3), "\(self)", color)
   }
 }
