@@ -85,13 +85,13 @@ package enum ExportCommand {
 
   /// Names every table, so that a newer node sends none that this release would drop.
   private static func selection(_ arguments: ArgumentList) throws -> String {
-    let all = FeedTable.all.map(\.name)
-    let requested =
-      arguments.value("tables")?.split { $0 == "," || $0 == " " }.map(String.init) ?? all
-    guard !requested.isEmpty, requested.allSatisfy(all.contains) else {
-      throw UsageError("--tables takes some of \(all.joined(separator: ","))")
+    let allTables = FeedTable.all.map(\.name)
+    let tables =
+      arguments.value("tables")?.split { $0 == "," || $0 == " " }.map(String.init) ?? allTables
+    guard !tables.isEmpty, tables.allSatisfy(allTables.contains) else {
+      throw UsageError("--tables takes some of \(allTables.joined(separator: ","))")
     }
-    return "tables=" + all.filter(requested.contains).joined(separator: ",")
+    return "tables=" + allTables.filter(tables.contains).joined(separator: ",")
       + (arguments.has("no-text") ? "&noText=true" : "")
   }
 

@@ -23,7 +23,7 @@ struct ExportHeartbeat: Sendable {
   /// Starts a thread that reports for the lifetime of the process.
   func start() {
     _ = Computation<Void> {
-      var (nodes, last) = (connect(), SystemClock.nanoseconds)
+      var (nodes, reportedAt) = (connect(), SystemClock.nanoseconds)
       while true {
         SystemClock.pause(milliseconds: 1_000)
         do {
@@ -32,9 +32,9 @@ struct ExportHeartbeat: Sendable {
             status.update { $0.head = max($0.head, UInt64(clamping: head)) }
             let period = try node.get("/v1/ledger/retention")["seconds"]?.integer ?? 0
             let seconds = period > 0 ? min(period / 8, 60) : 60
-            guard (SystemClock.nanoseconds - last) / 1_000_000_000 >= seconds else { return }
+            guard (SystemClock.nanoseconds - reportedAt) / 1_000_000_000 >= seconds else { return }
             try report(to: node)
-            last = SystemClock.nanoseconds
+            reportedAt = SystemClock.nanoseconds
           }
         } catch {
           warn(error)
@@ -51,7 +51,8 @@ struct ExportHeartbeat: Sendable {
       status.value.cursor.map { ["cursor": .string($0)] } ?? .object([]))
   }
 
-  /// A node that fails, such as a read-only one, moves to the end.
+  /// Runs `body` on each node until one succeeds. A node that fails, such as a read-only one, moves
+  /// to the end of the list.
   private func withAnyNode(of nodes: inout [APIClient], _ body: (APIClient) throws -> Void) throws {
     var errors: [any Error] = []
     for node in nodes {

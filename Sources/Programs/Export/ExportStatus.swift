@@ -11,7 +11,7 @@ internal import Glibc
 struct ExportStatus: Sendable, MetricSource {
   var rows: UInt64 = 0
   var failures: UInt64 = 0
-  /// The last height that a node has executed, and the first that the sink lacks.
+  /// The highest height that a node has executed.
   var head: UInt64 = 0
   var nextHeight: UInt64 { cursor.flatMap { ChangeCursor($0) }?.height ?? 0 }
   /// The sink's cursor, once it has been opened.
@@ -42,8 +42,8 @@ struct ExportStatus: Sendable, MetricSource {
       }
       isListening.update { $0 = true }
       while true {
-        var watched = pollfd(fd: server.pollDescriptor, events: Int16(POLLIN), revents: 0)
-        poll(&watched, 1, Int32(clamping: server.timeoutMilliseconds ?? -1))
+        var pollEntry = pollfd(fd: server.pollDescriptor, events: Int16(POLLIN), revents: 0)
+        poll(&pollEntry, 1, Int32(clamping: server.timeoutMilliseconds ?? -1))
         server.run()
       }
     }

@@ -30,7 +30,7 @@ struct Exporter {
         == true
   }
 
-  /// Returns only with `isOnce`.
+  /// Exports continuously, retrying after failures; returns only if `isOnce` is set.
   mutating func run() throws {
     try heartbeat.report()
     heartbeat.start()
@@ -42,8 +42,8 @@ struct Exporter {
       do {
         try copy()
         return try heartbeat.report()
-      } catch is Fenced {
-        if !exchange(&isStandby, with: true) { console.error("\(Fenced()); standing by") }
+      } catch is FencedError {
+        if !exchange(&isStandby, with: true) { console.error("\(FencedError()); standing by") }
         failures = 0
         SystemClock.pause(milliseconds: isOnce ? 200 : 3_000)
       } catch {
@@ -65,9 +65,9 @@ struct Exporter {
     let checkpoint = start == nil ? try sink.checkpoint : try? sink.checkpoint
     try checkpoint.map(checkSelection)
     var cursor = start ?? checkpoint?.cursor ?? "0"
-    let (began, before) = (SystemClock.nanoseconds, status.value.rows)
+    let (startedAt, baseline) = (SystemClock.nanoseconds, status.value.rows)
     let target = try source.choose(for: cursor)
-    var due = (members: began, progress: began + 2_000_000_000)
+    var deadlines = (members: startedAt, progress: startedAt + 2_000_000_000)
     status.update { ($0.head, $0.cursor) = (target, cursor) }
     while true {
       let page = try source.page(after: cursor, waitSeconds: isOnce ? 0 : 2)
@@ -87,17 +87,17 @@ struct Exporter {
         ($0.head, $0.cursor) = (max($0.head, page.head), cursor)
       }
       let (now, isDone) = (SystemClock.nanoseconds, isOnce && page.next.height > target)
-      if now >= due.members {
+      if now >= deadlines.members {
         try sink.write(members: source.node.get("/v1/members")["members"]?.array ?? [])
-        due.members = now + 60_000_000_000
+        deadlines.members = now + 60_000_000_000
       }
-      if isDone || (page.isLast ? !exchange(&hasCaughtUp, with: true) : now >= due.progress) {
+      if isDone || (page.isLast ? !exchange(&hasCaughtUp, with: true) : now >= deadlines.progress) {
         let rows = status.value.rows
         console.error(
           "exported \(rows) rows"
-            + " (\((rows - before) * 1_000 / max((now - began) / 1_000_000, 1))/s), "
+            + " (\((rows - baseline) * 1_000 / max((now - startedAt) / 1_000_000, 1))/s), "
             + "up to height \(max(page.next.height, 1) - 1) of \(page.head)")
-        due.progress = now + 2_000_000_000
+        deadlines.progress = now + 2_000_000_000
       }
       if isDone { return }
       // Every read makes the node commit its buffered rows.

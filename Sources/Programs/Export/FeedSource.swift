@@ -27,7 +27,7 @@ struct FeedSource {
   private let nodes: [APIClient]
   /// The query that selects tables and columns.
   let selection: String
-  private var chosen = (index: 0, floor: UInt64(0))
+  private var currentNode = (index: 0, floor: UInt64(0))
   private var prefetch: (cursor: String, page: Computation<Page>)?
 
   init(_ connect: @Sendable () -> [APIClient], selection: String) {
@@ -36,7 +36,7 @@ struct FeedSource {
   }
 
   /// The node in use.
-  var node: APIClient { nodes[chosen.index] }
+  var node: APIClient { nodes[currentNode.index] }
 
   /// Chooses a node that has new changes, then one that repeats the fewest rows, then the most
   /// advanced. Returns the highest head.
@@ -61,7 +61,7 @@ struct FeedSource {
     guard let best = pages.min(by: { rank($0.page) < rank($1.page) }) else {
       throw errors.first(where: Exporter.isPermanent) ?? errors[0]
     }
-    chosen = (best.index, best.page.floor)
+    currentNode = (best.index, best.page.floor)
     return pages.map(\.page.head).max() ?? 0
   }
 
@@ -75,12 +75,12 @@ struct FeedSource {
         try Self.read(node, after: cursor, "\(query)&waitSeconds=\(waitSeconds)")
       }
     // The node may be partitioned from the others, or have been replaced.
-    if nodes.count > 1, page.next.description == cursor || page.floor != chosen.floor {
+    if nodes.count > 1, page.next.description == cursor || page.floor != currentNode.floor {
       try choose(for: cursor)
       page = try Self.read(node, after: cursor, query)
     }
     if !page.isLast {
-      let (clients, index, next) = (prefetchClients, chosen.index, page.next.description)
+      let (clients, index, next) = (prefetchClients, currentNode.index, page.next.description)
       let read = Computation {
         try clients.nodes.withLock { try Self.read($0[index], after: next, query) }
       }

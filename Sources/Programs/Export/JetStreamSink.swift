@@ -44,7 +44,7 @@ struct JetStreamSink: Sink {
     do {
       try connection.publish(messages, after: sequence)
     } catch let error as JetStreamError where error.description.contains("wrong last") {
-      throw Fenced()
+      throw FencedError()
     }
     sequence += UInt64(messages.count)
   }

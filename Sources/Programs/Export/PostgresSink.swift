@@ -52,14 +52,14 @@ final class PostgresSink: Sink {
 
   func write(_ page: ExportPage) throws {
     try connection.execute("BEGIN")
-    let moved = try connection.query(
+    let updatedRows = try connection.query(
       "UPDATE export_cursor SET cursor = $2, selection = $3, updated_at = now()"
         + " WHERE cursor = $1 AND selection = $4 RETURNING 1",
       [
         checkpoint?.cursor ?? "", page.next.cursor, page.next.selection,
         checkpoint?.selection ?? "",
       ])
-    guard !moved.isEmpty else { throw Fenced() }
+    guard !updatedRows.isEmpty else { throw FencedError() }
     let groups = Dictionary(grouping: page.changes) { $0["table"]?.string }
     for table in FeedTable.all {
       guard let changes = groups[table.name] else { continue }

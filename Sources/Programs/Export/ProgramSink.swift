@@ -12,7 +12,7 @@ struct ProgramSink: Sink {
   private let command: String
   private let path: String
   private let console: Console
-  private var stored: [UInt8]?
+  private var fileContents: [UInt8]?
 
   init(_ command: String, cursorFile path: String, _ console: Console) throws {
     (self.command, self.path, self.console) = (command, path, console)
@@ -20,13 +20,13 @@ struct ProgramSink: Sink {
       throw ConfigurationError(source: path, reason: "no such directory")
     }
     try Files.checkWritable(Files.parent(of: path))
-    stored = Files.exists(path) ? try Files.read(path) : nil
+    fileContents = Files.exists(path) ? try Files.read(path) : nil
   }
 
   var checkpoint: Checkpoint? {
     get throws {
-      guard let stored, !stored.isEmpty else { return nil }
-      let fields = String(decoding: stored, as: UTF8.self).trimmingPrefix("\u{feff}").split(
+      guard let fileContents, !fileContents.isEmpty else { return nil }
+      let fields = String(decoding: fileContents, as: UTF8.self).trimmingPrefix("\u{feff}").split(
         whereSeparator: \.isWhitespace
       ).map(String.init)
       guard fields.count == 2, ChangeCursor(fields[0]) != nil else {
@@ -37,7 +37,7 @@ struct ProgramSink: Sink {
   }
 
   mutating func write(_ page: ExportPage) throws {
-    guard Files.contents(of: path) == stored else { throw Fenced() }
+    guard Files.contents(of: path) == fileContents else { throw FencedError() }
     if !page.changes.isEmpty {
       var limits = ProgramLimits()
       (limits.timeoutMilliseconds, limits.outputBytesMax) = (300_000, 64 << 20)
@@ -52,6 +52,6 @@ struct ProgramSink: Sink {
     }
     let bytes = Array("\(page.next.cursor) \(page.next.selection)\n".utf8)
     try Files.replace(path, with: bytes)
-    stored = bytes
+    fileContents = bytes
   }
 }

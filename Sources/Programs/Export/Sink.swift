@@ -29,6 +29,6 @@ extension Sink {
 }
 
 /// The error thrown when another exporter writes to the same sink.
-struct Fenced: Error, CustomStringConvertible {
+struct FencedError: Error, CustomStringConvertible {
   var description: String { "another exporter is writing to this sink" }
 }
