@@ -7,7 +7,7 @@ import Testing
   /// Feeds bytes in chunks of `step`. Returns each request's status and the bytes that the client
   /// sent back.
   private func feed(
-    _ bytes: [UInt8], by step: Int, to dialect: inout some Dialect
+    _ bytes: [UInt8], by step: Int, to dialect: inout some ClientCodec
   ) throws -> (statuses: [Int], replies: [UInt8]) {
     var statuses: [Int] = []
     var replies: [UInt8] = []
@@ -72,7 +72,7 @@ import Testing
   }
 
   @Test func `a finite HTTP workload ends after its last request`() throws {
-    var dialect = HTTPDialect([[1], [2]], repeats: false)
+    var dialect = HTTPCodec([[1], [2]], repeats: false)
     #expect(dialect.nextRequest() == [1])
     #expect(dialect.nextRequest() == [2])
     #expect(dialect.nextRequest() == nil)

@@ -36,7 +36,7 @@ import Testing
     defer { server.stop() }
     let address = try #require(PlainAddress(server.url))
     let clients = ["/200", "/201", "/503", "/close"].map { path -> LoadClient in
-      (address, HTTPDialect([PlainRequest("GET", path).bytes(to: address.host)], repeats: false))
+      (address, HTTPCodec([PlainRequest("GET", path).bytes(to: address.host)], repeats: false))
     }
     let counts = try LoadGenerator.sendAll(clients, timeoutSeconds: 60)
     #expect(counts.operations == 2 && counts.refusals == [503: 1])

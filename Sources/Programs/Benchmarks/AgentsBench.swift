@@ -66,6 +66,6 @@ struct AgentsBench: ClusterBenchmark {
           .bytes(to: address.host)
       }
     }
-    return (address, HTTPDialect(requests))
+    return (address, HTTPCodec(requests))
   }
 }

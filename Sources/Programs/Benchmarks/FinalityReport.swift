@@ -4,7 +4,7 @@ internal import ProgramKit
 
 /// The result of one measurement of `bench finality`.
 struct FinalityResult: Sendable {
-  let answers: LoadFigures
+  let answers: LoadStatistics
   /// Blocks finalized per second at the first node.
   let blocksPerSecond: Double
   let bundlesPerBlock: Double

@@ -20,7 +20,7 @@ struct IngestBench: Benchmark {
 
   /// The result of one measurement.
   private struct RunResult: Sendable {
-    let answers: LoadFigures
+    let answers: LoadStatistics
     /// Bundles per second across all nodes.
     let bundlesPerSecond: Double
     /// Answers per bundle.

@@ -105,7 +105,7 @@ package struct KVBench: ClusterBenchmark {
       let requests = workload.keys(of: $0, among: $1).map { key in
         PlainRequest("PUT", "/v1/kv/\(key)", token: token, body: body).bytes(to: address.host)
       }
-      return (address, HTTPDialect(requests))
+      return (address, HTTPCodec(requests))
     }
   }
 

@@ -44,7 +44,7 @@ package struct AnswerLoad {
   /// Runs the first `count` clients, or all; a client's failure is in the result.
   package mutating func run(
     _ pattern: AnswerPattern, seconds: Int, clients count: Int = .max
-  ) throws -> LoadFigures {
+  ) throws -> LoadStatistics {
     try generator.run(&clients, first: min(count, clients.count), pattern, seconds: seconds)
   }
 

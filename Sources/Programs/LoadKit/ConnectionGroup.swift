@@ -2,7 +2,7 @@ internal import Platform
 internal import Reactor
 
 /// A server's address and the protocol that one connection speaks with it.
-package typealias LoadClient = (address: PlainAddress, dialect: any Dialect)
+package typealias LoadClient = (address: PlainAddress, dialect: any ClientCodec)
 
 /// Many connections on one thread, each of which sends its next request when the previous response
 /// arrives.
@@ -66,7 +66,7 @@ package final class ConnectionGroup {
 private final class Connection {
   private let loop: EventLoop
   private unowned let group: ConnectionGroup
-  private var dialect: any Dialect
+  private var dialect: any ClientCodec
   private var socket: PlainSocket?
   private var registration: Registration?
   /// The send buffer, of which `sentBytes` have been written.

@@ -43,14 +43,14 @@ package struct IngestClient: Sendable {
   private var agent = ""
   private var headers: [HTTPField] = []
   /// The first question that the agent has not answered.
-  private var next: Int
+  private var nextQuestion: Int
 
   /// Creates a client of one node. Its agent is registered lazily.
   init(endpoint: String, workload: IngestWorkload) {
     self.endpoint = endpoint
     base = APIClient.url(of: "/v1", at: endpoint)
     self.workload = workload
-    next = workload.questions.count
+    nextQuestion = workload.questions.count
   }
 
   /// Connects in advance, so that a measurement excludes connection setup.
@@ -60,16 +60,16 @@ package struct IngestClient: Sendable {
     return connection
   }
 
-  /// Sends requests until `end`. At a fixed rate, the first one is due at `first`.
+  /// Sends requests until `end`. At a fixed rate, the first one is due at `firstDue`.
   mutating func run(
-    _ pattern: AnswerPattern, on connection: HTTPConnection, from first: UInt64, until end: UInt64,
+    _ pattern: AnswerPattern, on connection: HTTPConnection, from firstDue: UInt64, until end: UInt64,
     _ counts: inout LoadCounts
   ) throws {
     counts.latencies.reserveCapacity(16_384)
     let size = pattern.phase == .single ? 1 : pattern.batchCount
-    var due = first
+    var due = firstDue
     while SystemClock.nanoseconds < end {
-      if next + size > workload.questions.count { try register() }
+      if nextQuestion + size > workload.questions.count { try register() }
       var start = SystemClock.nanoseconds
       if let interval = pattern.intervalNanoseconds {
         if due >= end { break }
@@ -78,8 +78,8 @@ package struct IngestClient: Sendable {
         start = due
         due += interval
       }
-      try send(pattern, next..<next + size, on: connection, since: start, &counts)
-      next += size
+      try send(pattern, nextQuestion..<nextQuestion + size, on: connection, since: start, &counts)
+      nextQuestion += size
     }
   }
 
@@ -131,6 +131,6 @@ package struct IngestClient: Sendable {
       HTTPField("Content-Type", "application/json"),
       HTTPField("Authorization", "Bearer \(registration.token)"),
     ]
-    next = 0
+    nextQuestion = 0
   }
 }

@@ -4,10 +4,10 @@ internal import ProgramKit
 /// The closed-loop load generator of benchmarks and drills, and LoadKit's main type: it runs
 /// clients for a time, and measures throughput, latency, CPU time and memory.
 ///
-/// Clients with prebuilt requests share one thread and raw sockets (`ConnectionGroup`). Those of an
-/// `AnswerLoad` have a thread and a libcurl connection each, because they block to hold a fixed
-/// rate or to register an agent, and may be given host names and TLS. All share the CPUs with the
-/// servers, so their own CPU time is reported separately.
+/// Clients with prebuilt requests share one thread and raw sockets (`ConnectionGroup`). The clients
+/// of an `AnswerLoad` have a thread and a libcurl connection each, because they block to hold a
+/// fixed rate or to register an agent, and may be given host names and TLS. All clients share the
+/// CPUs with the servers, so their own CPU time is reported separately.
 package struct LoadGenerator: Sendable {
   /// The time that a load runs before measurement starts.
   package static let warmUpSeconds = 1
@@ -19,7 +19,7 @@ package struct LoadGenerator: Sendable {
   package init(processes: [Int32]) { self.processes = processes }
 
   /// Warms up, and then measures for `seconds`.
-  package func run(_ clients: [LoadClient], seconds: Int) throws -> LoadFigures {
+  package func run(_ clients: [LoadClient], seconds: Int) throws -> LoadStatistics {
     let group = try ConnectionGroup()
     try group.open(clients)
     try group.run(nanoseconds: UInt64(Self.warmUpSeconds) * 1_000_000_000)
@@ -37,7 +37,7 @@ package struct LoadGenerator: Sendable {
     try group.open(clients)
     group.isCounting = true
     let isDone = try group.run(nanoseconds: UInt64(timeoutSeconds) * 1_000_000_000) {
-      group.finishedCount + group.counts.broken >= clients.count
+      group.finishedCount + group.counts.failedConnections >= clients.count
     }
     guard isDone else {
       throw WorkFailure("\(group.counts.operations) requests took \(timeoutSeconds) s")
@@ -48,7 +48,7 @@ package struct LoadGenerator: Sendable {
   /// Connects the clients, and then measures for `seconds` and until the last response.
   func run(
     _ clients: inout [IngestClient], first count: Int, _ pattern: AnswerPattern, seconds: Int
-  ) throws -> LoadFigures {
+  ) throws -> LoadStatistics {
     let barrier = Monitor<(connected: Int, start: UInt64?)>((0, nil))
     let threads = clients.prefix(count).enumerated().map { index, client in
       Computation {
@@ -80,7 +80,7 @@ package struct LoadGenerator: Sendable {
   private func measure(
     _ clients: Int, cpu: (Int32) throws -> Double,
     _ load: (_ start: UInt64) throws -> (counts: LoadCounts, end: UInt64)
-  ) throws -> LoadFigures {
+  ) throws -> LoadStatistics {
     let serversBefore = try processes.map(cpu)
     let clientBefore = SystemClock.processCPUNanoseconds
     let start = SystemClock.nanoseconds
@@ -91,7 +91,7 @@ package struct LoadGenerator: Sendable {
     let latencies = counts.latencies.sorted()
     let seconds = Double(max(1, end - start)) / 1_000_000_000
     let perOperation = 1_000_000 / Double(max(1, counts.operations))
-    return LoadFigures(
+    return LoadStatistics(
       clients: clients, seconds: seconds, operations: counts.operations,
       operationsPerSecond: Double(counts.operations) / seconds,
       requestsPerSecond: Double(latencies.count) / seconds,
@@ -101,6 +101,6 @@ package struct LoadGenerator: Sendable {
       nodeMicrosecondsPerOperation: servers.map { $0 * perOperation },
       clientMicrosecondsPerOperation: clientSeconds * perOperation,
       residentBytes: try ProcessUsage.residentBytes(of: processes), refusals: counts.refusals,
-      broken: counts.broken, fault: counts.fault)
+      failedConnections: counts.failedConnections, fault: counts.fault)
   }
 }

@@ -79,11 +79,11 @@ package final class PlainConnection {
     if let socket, socket.isIdle { return socket }
     (socket, reader) = (nil, ResponseReader())
     // Whatever the cause, nothing was sent.
-    guard let new = try? PlainSocket(address), (try? wait(new, POLLOUT, until: deadline)) != nil,
-      !new.hasFailed
+    guard let newSocket = try? PlainSocket(address), (try? wait(newSocket, POLLOUT, until: deadline)) != nil,
+      !newSocket.hasFailed
     else { throw .unreachable }
-    socket = new
-    return new
+    socket = newSocket
+    return newSocket
   }
 
   private func wait(_ socket: PlainSocket, _ events: Int32, until deadline: Int) throws(Failure) {

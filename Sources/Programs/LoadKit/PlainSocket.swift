@@ -29,18 +29,18 @@ final class PlainSocket {
   /// Begins to connect; the socket is writable once that has succeeded or failed.
   init(_ address: PlainAddress) throws(SystemCallError) {
     let type = Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue)
-    let opened = socket(AF_INET, type, 0)
-    guard opened >= 0 else { throw SystemCallError(number: errno, call: "connect") }
-    descriptor = opened
+    let handle = socket(AF_INET, type, 0)
+    guard handle >= 0 else { throw SystemCallError(number: errno, call: "connect") }
+    descriptor = handle
     var yes: Int32 = 1
-    setsockopt(opened, Int32(IPPROTO_TCP), TCP_NODELAY, &yes, socklen_t(MemoryLayout<Int32>.size))
+    setsockopt(handle, Int32(IPPROTO_TCP), TCP_NODELAY, &yes, socklen_t(MemoryLayout<Int32>.size))
     var target = sockaddr_in()
     target.sin_family = sa_family_t(AF_INET)
     target.sin_port = address.port.bigEndian
     target.sin_addr.s_addr = address.address
     let result = withUnsafePointer(to: &target) { pointer in
       pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { generic in
-        connect(opened, generic, socklen_t(MemoryLayout<sockaddr_in>.size))
+        connect(handle, generic, socklen_t(MemoryLayout<sockaddr_in>.size))
       }
     }
     guard result == 0 || errno == EINPROGRESS else {

@@ -38,7 +38,7 @@ struct AgentPool: Sendable {
       let share = stride(from: number, to: requests.count, by: connections).map {
         requests[$0].bytes(to: address.host)
       }
-      return (address, HTTPDialect(share, repeats: false))
+      return (address, HTTPCodec(share, repeats: false))
     }
     let counts = try LoadGenerator.sendAll(clients, timeoutSeconds: 600)
     guard counts.operations == requests.count else {

@@ -28,9 +28,9 @@ struct AnswerSettings: Sendable {
 }
 
 /// The results of an `AnswerLoad`, converted to the units that reports use.
-extension LoadFigures {
+extension LoadStatistics {
   /// Returns `self`, or throws if a client failed or no answer was acknowledged.
-  func validated() throws -> LoadFigures {
+  func validated() throws -> LoadStatistics {
     if let fault { throw WorkFailure(fault) }
     guard operations > 0 else { throw WorkFailure("no answer was acknowledged") }
     return self

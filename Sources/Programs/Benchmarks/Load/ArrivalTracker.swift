@@ -62,7 +62,7 @@ final class ArrivalTracker {
 }
 
 /// A subscription to an unframed stream of events, which records each marker once.
-struct StreamDialect: Dialect {
+struct StreamDialect: ClientCodec {
   let preface: [UInt8]
   let log: ArrivalTracker.Log
   /// The last received bytes, kept because a marker may span two reads.

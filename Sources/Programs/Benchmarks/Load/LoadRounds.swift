@@ -4,14 +4,14 @@ internal import ProgramKit
 
 /// One or more measurement rounds with the same client count and target.
 struct LoadRounds: Sendable {
-  let rounds: [LoadFigures]
+  let rounds: [LoadStatistics]
 
   /// Requests per second over the rounds.
   var rate: Spread { Spread(rounds.map(\.operationsPerSecond)) }
 
   /// A synthetic round with the median of each measurement.
-  var medians: LoadFigures {
-    func median(_ read: (LoadFigures) -> Double) -> Double { Statistics.median(rounds.map(read)) }
+  var medians: LoadStatistics {
+    func median(_ read: (LoadStatistics) -> Double) -> Double { Statistics.median(rounds.map(read)) }
     var result = rounds[0]
     result.operations = Int(median { Double($0.operations) })
     result.operationsPerSecond = rate.median
@@ -46,7 +46,7 @@ struct LoadRounds: Sendable {
   }
 }
 
-extension LoadFigures {
+extension LoadStatistics {
   fileprivate var json: JSONValue {
     [
       "clients": .number(clients),

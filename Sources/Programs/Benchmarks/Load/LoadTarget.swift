@@ -14,11 +14,11 @@ struct LoadTarget {
   let client: (_ number: Int, _ count: Int) -> LoadClient
 
   /// Measures one round; throws when a connection fails or no request succeeds.
-  func measure(clients count: Int, seconds: Int) throws -> LoadFigures {
+  func measure(clients count: Int, seconds: Int) throws -> LoadStatistics {
     let result = try LoadGenerator(processes: processes)
       .run((0..<count).map { client($0, count) }, seconds: seconds)
     if let fault = result.fault {
-      throw WorkFailure("\(result.broken) connections to \(name) failed: \(fault)")
+      throw WorkFailure("\(result.failedConnections) connections to \(name) failed: \(fault)")
     }
     guard result.operations > 0 else {
       throw WorkFailure("no request to \(name) succeeded; responses: \(result.refusals)")

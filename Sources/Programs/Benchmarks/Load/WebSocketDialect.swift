@@ -2,7 +2,7 @@ internal import LoadKit
 internal import Platform
 
 /// A minimal WebSocket subscriber: it classifies frames by their first bytes and answers pings.
-struct WebSocketDialect: Dialect {
+struct WebSocketDialect: ClientCodec {
   let preface: [UInt8]
   private let log: ArrivalTracker.Log
   private var bytes: [UInt8] = []

@@ -40,7 +40,7 @@ extension LoadTarget {
 
 /// A gRPC client for sequential puts. It implements only the required subset of HTTP/2 (RFC 9113),
 /// so that it is as cheap as the client that loads SwarmOracle nodes.
-package struct EtcdDialect: Dialect {
+package struct EtcdDialect: ClientCodec {
   private enum Frame {
     static let data: UInt8 = 0
     static let headers: UInt8 = 1

@@ -62,7 +62,7 @@ extension LoadTarget {
 }
 
 /// A client that publishes to a stream sequentially and awaits each acknowledgement on an inbox.
-package struct NATSDialect: Dialect {
+package struct NATSDialect: ClientCodec {
   private var requests: RequestCycle
   private let inbox: String
   private var buffer: [UInt8] = []

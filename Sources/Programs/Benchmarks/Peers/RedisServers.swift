@@ -47,7 +47,7 @@ extension LoadTarget {
 }
 
 /// A client that sets keys sequentially and waits for replicas after each.
-package struct RedisDialect: Dialect {
+package struct RedisDialect: ClientCodec {
   private var requests: RequestCycle
   private let replicas: Int
   private var buffer: [UInt8] = []

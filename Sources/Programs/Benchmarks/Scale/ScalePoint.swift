@@ -36,8 +36,8 @@ struct ScalePoint: Sendable {
   let reads: LoadRounds
 
   /// The medians over the rounds.
-  var write: LoadFigures { writes.medians }
-  var read: LoadFigures { reads.medians }
+  var write: LoadStatistics { writes.medians }
+  var read: LoadStatistics { reads.medians }
 
   /// The report fields: axis, count, plotted values, and the spread between rounds.
   static let fields: [ReportField<ScalePoint>] =
@@ -71,7 +71,7 @@ struct ScalePoint: Sendable {
   }
 }
 
-extension LoadFigures {
+extension LoadStatistics {
   /// The CPU time of all nodes per request.
   var cpuMicroseconds: Int { Int(nodeMicroseconds ?? 0) }
 }

@@ -89,7 +89,7 @@ struct ScaleState: Sendable {
       ? PlainRequest("POST", "/v1/questions", token: asker.token, body: body)
       : PlainRequest("GET", "/v1/questions/\(question)/consensus")
     return LoadTarget(processes: cluster.processIDs) { _, _ in
-      (address, HTTPDialect([request.bytes(to: address.host)]))
+      (address, HTTPCodec([request.bytes(to: address.host)]))
     }
   }
 }

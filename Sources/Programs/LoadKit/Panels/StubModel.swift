@@ -4,7 +4,8 @@ internal import JSONText
 package import Platform
 internal import ProgramKit
 
-/// A model server that replies at once, counts its requests, and can hold those of one phase.
+/// A stub LLM server that replies immediately and counts requests. It can delay the replies of one
+/// consultation phase.
 package final class StubModel: Sendable {
   /// One kind of request of one model.
   package struct Call: Hashable, Sendable {
@@ -32,7 +33,8 @@ package final class StubModel: Sendable {
   package let url: String
   private let server: Computation<Void>
 
-  /// Starts the server on a free port. Unless they agree, all models insist on different answers.
+  /// Starts the server on a free port. If `agrees` is false, each model insists on a different
+  /// answer.
   package init(agrees: Bool) throws {
     server = Computation { [state] in
       defer { state.update { $0.port = 0 } }
@@ -46,26 +48,26 @@ package final class StubModel: Sendable {
   deinit { state.update { $0.isStopped = true } }
 
   private static func serve(_ state: Monitor<State>, agrees: Bool) throws {
-    var waiting: [(call: Call, reply: JSONValue, responder: HTTPResponder)] = []
+    var pendingReplies: [(call: Call, reply: JSONValue, responder: HTTPResponder)] = []
     let server = try HTTPServer(configuration: HTTPServerConfiguration()) { request, responder in
       let (call, content) = reply(to: String(decoding: request.body, as: UTF8.self), agrees: agrees)
       state.update { $0.calls[call, default: 0] += 1 }
       let reply: JSONValue = [
         "choices": [["message": ["content": .string(content)], "finish_reason": "stop"]]
       ]
-      if responder.park() { waiting.append((call, reply, responder)) }
+      if responder.park() { pendingReplies.append((call, reply, responder)) }
     }
     defer { server.stop() }
     state.update { [port = server.boundPort] in $0.port = port }
     while !state.value.isStopped {
-      var watched = pollfd(fd: server.pollDescriptor, events: Int16(POLLIN), revents: 0)
-      poll(&watched, 1, Int32(min(server.timeoutMilliseconds ?? 20, 20)))
+      var entry = pollfd(fd: server.pollDescriptor, events: Int16(POLLIN), revents: 0)
+      poll(&entry, 1, Int32(min(server.timeoutMilliseconds ?? 20, 20)))
       server.run()
-      let held = state.value.heldPhase
-      for item in waiting where item.call.phase != held {
+      let heldPhase = state.value.heldPhase
+      for item in pendingReplies where item.call.phase != heldPhase {
         item.responder.respond(.json(item.reply.compact))
       }
-      waiting.removeAll { $0.call.phase != held }
+      pendingReplies.removeAll { $0.call.phase != heldPhase }
     }
   }
 

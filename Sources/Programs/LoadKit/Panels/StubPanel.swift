@@ -45,11 +45,11 @@ package final class StubPanel {
 
   /// Starts a member. Each member prefers a different node.
   package func start(_ member: String) throws {
-    let first = (members.firstIndex(of: member) ?? 0) % endpoints.count
+    let offset = (members.firstIndex(of: member) ?? 0) % endpoints.count
     let arguments = [
       "agent", "run", "--join", Self.name, "--openai-url", model.url, "--model", member, "--tokens",
       directory,
-      "--api", (endpoints[first...] + endpoints[..<first]).joined(separator: ","),
+      "--api", (endpoints[offset...] + endpoints[..<offset]).joined(separator: ","),
     ]
     let launch = ProcessLaunch(
       program: program, arguments: arguments, input: .nothing, output: .nothing,

@@ -7,7 +7,7 @@ package struct LoadCounts: Sendable {
   /// The first connection error.
   package var fault: String?
   /// Connections that failed.
-  var broken = 0
+  var failedConnections = 0
   /// The latency of each successful request, in microseconds.
   var latencies: [UInt32] = []
 
@@ -16,7 +16,7 @@ package struct LoadCounts: Sendable {
       operations += part.operations
       refusals.merge(part.refusals, uniquingKeysWith: +)
       fault = fault ?? part.fault
-      broken += part.broken
+      failedConnections += part.failedConnections
       latencies += part.latencies
     }
   }
@@ -28,13 +28,13 @@ package struct LoadCounts: Sendable {
   }
 
   mutating func record(fault: String) {
-    broken += 1
+    failedConnections += 1
     self.fault = self.fault ?? fault
   }
 }
 
 /// The result of one measurement.
-package struct LoadFigures: Sendable {
+package struct LoadStatistics: Sendable {
   /// Concurrent connections.
   package var clients: Int
   /// The length of the measurement.
@@ -60,7 +60,7 @@ package struct LoadFigures: Sendable {
   /// Responses other than a success, by status.
   package var refusals: [Int: Int]
   /// Connections that failed.
-  package var broken: Int
+  package var failedConnections: Int
   /// The first connection error.
   package var fault: String?
 }

@@ -1,5 +1,5 @@
 /// The wire protocol of one connection, which generates requests and delimits responses.
-package protocol Dialect {
+package protocol ClientCodec {
   /// The bytes sent before the first request.
   var preface: [UInt8] { get }
 
@@ -13,16 +13,16 @@ package protocol Dialect {
   ) throws(ResponseReader.Malformed) -> Int?
 }
 
-extension Dialect {
+extension ClientCodec {
   /// Empty by default.
   package var preface: [UInt8] { [] }
 }
 
 /// HTTP/1.1 with prebuilt requests that are sent in order.
-package struct HTTPDialect: Dialect {
+package struct HTTPCodec: ClientCodec {
   private let requests: [[UInt8]]
   private let repeats: Bool
-  private var next = 0
+  private var nextIndex = 0
   private var reader = ResponseReader()
 
   /// If `repeats` is true, wraps around after the last request.
@@ -34,9 +34,9 @@ package struct HTTPDialect: Dialect {
 
   /// Returns the next request, or `nil` after the last one.
   package mutating func nextRequest() -> [UInt8]? {
-    guard next < requests.count else { return nil }
-    defer { next = repeats ? (next + 1) % requests.count : next + 1 }
-    return requests[next]
+    guard nextIndex < requests.count else { return nil }
+    defer { nextIndex = repeats ? (nextIndex + 1) % requests.count : nextIndex + 1 }
+    return requests[nextIndex]
   }
 
   /// Consumes received bytes, and returns the status once a response is complete.
