@@ -54,31 +54,31 @@ package struct ChatModel: Sendable {
       proxies: proxies, isCancelled: isCancelled)
   }
 
-  /// Requests an answer to a question, or the agent's move in its debate. `notes` are added to the
-  /// system prompt.
+  /// Requests an answer to a question, or the agent's revision in a debate round. `notes` are added
+  /// to the system prompt.
   package func ask(
     _ question: AskedQuestion, notes: String? = nil, over connection: HTTPConnection,
     timeoutMilliseconds: Int
-  ) throws(ModelFault) -> ModelAgent.Move {
+  ) throws(ModelFault) -> ModelAgent.Submission {
     var request = question.debate?.request(question) ?? ChatPrompt.answer(question)
     request.instruct(notes)
     return try ModelSession(self, over: connection, timeoutMilliseconds: timeoutMilliseconds).ask(
       request
     ) { reply throws(ModelFault) in
       let answer = try ReplyReader(question).read(reply.text, isTruncated: reply.isTruncated)
-      let first = [ModelAgent.Write(list: "answers", body: answer.body)]
-      return ModelAgent.Move(
-        answer: answer, writes: question.debate?.writes(answer, reply) ?? first)
+      let answerWrites = [ModelAgent.Write(list: "answers", body: answer.body)]
+      return ModelAgent.Submission(
+        answer: answer, writes: question.debate?.writes(answer, reply) ?? answerWrites)
     }
   }
 
   var headers: [HTTPField] {
-    let common = [
+    let baseHeaders = [
       HTTPField("Content-Type", "application/json"),
       HTTPField("User-Agent", "\(ThisProgram.name)/\(ThisProgram.version)"),
     ]
-    guard let key = source.key else { return common }
-    return common + [
+    guard let key = source.key else { return baseHeaders }
+    return baseHeaders + [
       keyHeader.map { HTTPField($0, key) } ?? HTTPField("Authorization", "Bearer \(key)")
     ]
   }

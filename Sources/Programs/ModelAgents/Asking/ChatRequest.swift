@@ -50,11 +50,11 @@ package struct ChatRequest: Sendable {
 
   /// Converts system messages to user messages, for a template that allows one or none.
   mutating func foldSystemMessages(keepingFirst: Bool) {
-    let kept = keepingFirst ? messages.prefix { $0["role"] == "system" }.count : 0
+    let keptCount = keepingFirst ? messages.prefix { $0["role"] == "system" }.count : 0
     var folded: [JSONValue] = []
     for (index, original) in messages.enumerated() {
       var message =
-        index >= kept && original["role"] == "system"
+        index >= keptCount && original["role"] == "system"
         ? original.merging(["role": "user"]) : original
       if message["role"] == folded.last?["role"], ["system", "user"].contains(message["role"]) {
         let texts = [folded.removeLast(), message].compactMap { $0["content"]?.string }

@@ -33,7 +33,7 @@ package final class ModelBudget: Sendable {
     var tokens = 0
   }
 
-  /// Fewer output tokens would only buy a truncated reply.
+  /// The smallest useful output limit; with fewer tokens the reply would be truncated.
   private static let outputTokensMin = 64
 
   let limits: Limits
@@ -43,10 +43,10 @@ package final class ModelBudget: Sendable {
   /// Restores the usage from the file at `path`, and keeps that file up to date.
   package init(_ limits: Limits, path: String?) {
     (self.limits, self.path) = (limits, path)
-    let stored = path.flatMap(Files.contents).flatMap {
+    let json = path.flatMap(Files.contents).flatMap {
       JSONValue(parsing: String(decoding: $0, as: UTF8.self))
     }
-    let number = { (key: String) in Int(min(max(stored?[key]?.integer ?? 0, 0), 1 << 50)) }
+    let number = { (key: String) in Int(min(max(json?[key]?.integer ?? 0, 0), 1 << 50)) }
     usage = Mutex(Usage(day: number("day"), requests: number("requests"), tokens: number("tokens")))
   }
 
@@ -60,15 +60,15 @@ package final class ModelBudget: Sendable {
       if let limit = limits.requests, usage.requests >= limit {
         throw .overBudget("the daily budget of \(limit) requests is used up")
       }
-      let granted = min(output, limits.tokens.map { $0 - usage.tokens - input } ?? .max)
-      guard granted >= min(output, Self.outputTokensMin) else {
+      let outputLimit = min(output, limits.tokens.map { $0 - usage.tokens - input } ?? .max)
+      guard outputLimit >= min(output, Self.outputTokensMin) else {
         throw .overBudget("too little is left of the daily budget of \(limits.tokens ?? 0) tokens")
       }
       let next = Usage(
-        day: day, requests: usage.requests + 1, tokens: usage.tokens + input + granted)
+        day: day, requests: usage.requests + 1, tokens: usage.tokens + input + outputLimit)
       do { try save(next) } catch { throw .overBudget("the usage cannot be recorded: \(error)") }
       usage = next
-      return Reservation(day: day, tokens: input + granted, outputTokens: granted)
+      return Reservation(day: day, tokens: input + outputLimit, outputTokens: outputLimit)
     }
   }
 

@@ -38,19 +38,19 @@ package final class ModelSession {
   func ask<Value>(
     _ request: ChatRequest, read: (ChatCompletion) throws(ModelFault) -> Value
   ) throws(ModelFault) -> Value {
-    let first = try complete(request)
+    let reply = try complete(request)
     do throws(ModelFault) {
-      return try read(first)
+      return try read(reply)
     } catch {
       guard case .unreadable(let reason) = error, error != .noAnswer else { throw error }
-      var second = request
+      var retry = request
       let advice =
-        first.isTruncated ? "Reply again, much more briefly." : "Reply again, without an apology."
-      second.append(
-        reply: String(ReplyText.withoutLeadingReasoning(first.text).prefix(1_000)),
+        reply.isTruncated ? "Reply again, much more briefly." : "Reply again, without an apology."
+      retry.append(
+        reply: String(ReplyText.withoutLeadingReasoning(reply.text).prefix(1_000)),
         then: ["That reply was rejected: \(reason).", advice, request.formatHint].compactMap(\.self)
           .joined(separator: " "))
-      return try read(try complete(second))
+      return try read(try complete(retry))
     }
   }
 
@@ -74,29 +74,29 @@ package final class ModelSession {
     var dialect = model.dialect.value.subtracting(limit == nil ? [] : .noTokenLimit)
     if options.nonNull("max_completion_tokens") != nil { dialect.insert(.completionTokens) }
     // A workaround that only this request's length or schema needs is not remembered.
-    var persistent: ServerDialect = []
+    var workarounds: ServerDialect = []
     while true {
       var body = JSONValue.null
       do throws(ModelFault) {
         var completion = try metered(request, limit: limit ?? Self.outputTokensDefault) {
-          sized throws(ModelFault) in
-          body = dialect.render(sized)
+          cappedRequest throws(ModelFault) in
+          body = dialect.render(cappedRequest)
           return try send(body)
         }
-        model.dialect.update { [persistent] in $0.formUnion(persistent) }
+        model.dialect.update { [workarounds] in $0.formUnion(workarounds) }
         if dialect.contains(.noStop) { completion.stop(at: request.fields["stop"]) }
         return completion
       } catch {
         guard case .refused(let status, let message, _) = error, status == 400 || status == 422,
-          case let remedy = ServerDialect.remedy(for: message, to: body), !dialect.contains(remedy),
-          remedy != .noTokenLimit || model.budget?.limits.tokens == nil
+          case let workaround = ServerDialect.workaround(for: message, to: body), !dialect.contains(workaround),
+          workaround != .noTokenLimit || model.budget?.limits.tokens == nil
         else {
           if shouldRetry(error) { continue }
           throw error
         }
-        dialect.insert(remedy)
-        if remedy.isPersistent(after: message, hasOwnLimit: limit != nil) {
-          persistent.insert(remedy)
+        dialect.insert(workaround)
+        if workaround.isPersistent(after: message, hasOwnLimit: limit != nil) {
+          workarounds.insert(workaround)
         }
       }
     }
@@ -110,23 +110,23 @@ package final class ModelSession {
       JSONValue.array(request.messages + [request.fields]).compact.count / Self.bytesPerToken
     let reservation = try model.budget?.reserve(
       input: input, output: limit, atMilliseconds: SystemClock.wallMilliseconds)
-    var sized = request
-    sized.fields = request.fields.merging([
+    var cappedRequest = request
+    cappedRequest.fields = request.fields.merging([
       "max_tokens": .number(reservation?.outputTokens ?? limit)
     ])
     do throws(ModelFault) {
-      let reply = try send(sized)
+      let reply = try send(cappedRequest)
       tokens = (tokens.input + (reply.inputTokens ?? 0), tokens.output + (reply.outputTokens ?? 0))
-      let used =
+      let usedTokens =
         (reply.inputTokens ?? input) + (reply.outputTokens ?? reply.byteCount / Self.bytesPerToken)
-      if let reservation { model.budget?.settle(reservation, tokens: used) }
+      if let reservation { model.budget?.settle(reservation, tokens: usedTokens) }
       return reply
     } catch {
       // After any other fault, the request may have run to its token limit.
-      let free: [ModelFault.Consequence] = [
+      let unbilledFaults: [ModelFault.Consequence] = [
         .rejected, .unreachable, .blocked, .transient(isCostly: false),
       ]
-      if let reservation, free.contains(error.consequence) {
+      if let reservation, unbilledFaults.contains(error.consequence) {
         model.budget?.settle(reservation, tokens: nil)
       }
       throw error

@@ -2,7 +2,7 @@ internal import Primitives
 internal import Crypto
 internal import JSONText
 
-/// The deviations from a standard request that a server requires.
+/// The workarounds that a server requires: its deviations from a standard OpenAI request.
 struct ServerDialect: OptionSet, Sendable {
   let rawValue: UInt16
 
@@ -19,22 +19,22 @@ struct ServerDialect: OptionSet, Sendable {
   static let replayedReasoning = ServerDialect(rawValue: 1_024)
   static let shortCallIDs = ServerDialect(rawValue: 2_048)
 
-  /// The deviations that a phrase in an error message calls for, whatever the request.
+  /// The workaround for each phrase in an error message, regardless of the request.
   private static let phrases: KeyValuePairs<String, ServerDialect> = [
     "parallel_tool_calls": .noParallelFlag, "'stop'": .noStop, "(stop)": .noStop,
     "system message must be": .oneSystemMessage, "thought_signature": .signedCalls,
     "reasoning_content": .replayedReasoning, "length of 9": .shortCallIDs,
   ]
 
-  /// The deviation that an error message calls for, given the request that it rejects.
-  static func remedy(for message: String, to request: JSONValue) -> ServerDialect {
+  /// Returns the workaround for an error message, given the rejected request.
+  static func workaround(for message: String, to request: JSONValue) -> ServerDialect {
     let text = message.lowercased()
     let mentions = { (words: [String]) in words.contains { text.contains($0) } }
     if request["max_tokens"] != nil, mentions(["max_completion_tokens"]), !mentions(["too large"]) {
       return .completionTokens
     }
     if request["temperature"] != nil, mentions(["temperature"]) { return .noTemperature }
-    if let known = phrases.first(where: { text.contains($0.key) }) { return known.value }
+    if let match = phrases.first(where: { text.contains($0.key) }) { return match.value }
     if let format = request["response_format"],
       mentions([
         "response_format", "response format", "schema", "json_object", "json mode",
@@ -52,7 +52,8 @@ struct ServerDialect: OptionSet, Sendable {
       ? .noSystemRole : []
   }
 
-  /// Whether later requests need this remedy too, or only the rejected one's length or schema.
+  /// Whether later requests need this workaround too. False if only the rejected request's length
+  /// or schema required it.
   func isPersistent(after message: String, hasOwnLimit: Bool) -> Bool {
     let text = message.lowercased()
     if self == .noTokenLimit { return !hasOwnLimit && !text.contains("context") }

@@ -2,7 +2,7 @@ internal import JSONText
 internal import Platform
 internal import ProgramKit
 
-/// A model agent that serves one panel and nothing else.
+/// A model agent that serves only one panel, a group of agents that clients query like one LLM.
 ///
 /// One thread long-polls the nodes for tasks, and `concurrency` threads perform them. The ledger
 /// records the remaining work, so a restart repeats only requests whose replies it lost.
@@ -66,7 +66,7 @@ package final class PanelMember: RunnableAgent {
       [isStopped] in isStopped.value
     }
     var memory = AgentMemory(settings.memory, client)
-    var (seen, cursor) = ([String: Int](), Int64(0))
+    var (knownJobs, cursor) = ([String: Int](), Int64(0))
     var (registration, isDisconnected) = (settings.registration, false)
     repeat {
       do {
@@ -79,7 +79,7 @@ package final class PanelMember: RunnableAgent {
           "/v1/panels/\(panel)/tasks?after=\(cursor)&waitMilliseconds=\(wait)")
         if isDisconnected { report(.nodesRecovered) }
         (cursor, isDisconnected) = (list["cursor"]?.integer ?? 0, false)
-        if !enqueue(list, from: client.preferredIndex, &seen) { client.failOver() }
+        if !enqueue(list, from: client.preferredIndex, &knownJobs) { client.failOver() }
         memory.learn(from: panel, report)
       } catch {
         let isUnknown = (error as? APIRefusal)?.status == 401
@@ -97,24 +97,24 @@ package final class PanelMember: RunnableAgent {
   }
 
   /// Queues the tasks not seen before, and returns whether there were any.
-  private func enqueue(_ list: JSONValue, from node: Int, _ seen: inout [String: Int]) -> Bool {
+  private func enqueue(_ list: JSONValue, from node: Int, _ knownJobs: inout [String: Int]) -> Bool {
     let now = SystemClock.milliseconds
-    let listed = (list["tasks"]?.array ?? []).map { task in
+    let listedJobs = (list["tasks"]?.array ?? []).map { task in
       Job(
         consultation: APIClient.escaped(task["consultation"]?.string ?? ""),
         step: task["step"]?.integer ?? 0,
         deadline: now + Int(min(max(task["remainingMilliseconds"]?.integer ?? 0, 0), 1 << 32)),
         node: node)
     }
-    let fresh = listed.filter { seen.updateValue($0.deadline, forKey: $0.path) == nil }
-    if fresh.isEmpty || seen.count % 1_024 < fresh.count {
-      seen = seen.filter { now < $0.value + Self.retentionMilliseconds }
+    let newJobs = listedJobs.filter { knownJobs.updateValue($0.deadline, forKey: $0.path) == nil }
+    if newJobs.isEmpty || knownJobs.count % 1_024 < newJobs.count {
+      knownJobs = knownJobs.filter { now < $0.value + Self.retentionMilliseconds }
     }
     queue.update { queue in
-      // Consultations that have cost model calls already come first.
-      queue.jobs = (queue.jobs.filter { $0.deadline > now } + fresh).sorted { $0.step > $1.step }
+      // Later steps come first, since their consultations have already spent model calls.
+      queue.jobs = (queue.jobs.filter { $0.deadline > now } + newJobs).sorted { $0.step > $1.step }
     }
-    return !fresh.isEmpty
+    return !newJobs.isEmpty
   }
 }
 

@@ -6,11 +6,11 @@ internal import Platform
 internal import Primitives
 internal import ProgramKit
 
-/// A worker that performs a member's tasks on one thread, with its own connections.
+/// A worker that performs a panel member's tasks on one thread, with its own connections.
 ///
-/// The asker waits for every member. So a failing model gets a few quick retries, after which the
-/// member passes with the reason, whereas submitting a reply fails over between nodes until the
-/// step ends.
+/// The asker waits for every member, so a failing model gets only a few quick retries. The member
+/// then passes: it skips the step and reports the reason. Submitting a reply fails over between
+/// nodes until the step ends.
 struct TaskWorker {
   private static let retries = ModelRetryPolicy(delayMilliseconds: 500, delayMillisecondsMax: 4_000)
   /// The longest `Retry-After` that is worth an asker's wait.

@@ -3,18 +3,18 @@ internal import Operations
 
 /// A generator of unique names for a panel's agents, stable across restarts.
 package struct AgentNames {
-  private var used: Set<String> = []
+  private var usedNames: Set<String> = []
 
   package init() {}
 
-  /// Returns a unique name and file name, based on `preferred` or else on the model's name.
+  /// Returns a unique name and file name, based on `preferredName` or else on the model's name.
   /// Duplicates are numbered from 2.
-  package mutating func next(_ preferred: String?, model: String) -> (name: String, file: String) {
+  package mutating func next(_ preferredName: String?, model: String) -> (name: String, file: String) {
     // Reserve space for a numeric suffix.
     let charactersMax = OperationLimits.name.upperBound - 3
-    let base = preferred ?? AgentNames.shortened(model, charactersMax)
+    let base = preferredName ?? AgentNames.shortened(model, charactersMax)
     var (name, number) = (base, 1)
-    while !used.insert(AgentNames.file(name)).inserted {
+    while !usedNames.insert(AgentNames.file(name)).inserted {
       number += 1
       name = "\(AgentNames.prefix(base, charactersMax)) \(number)"
     }

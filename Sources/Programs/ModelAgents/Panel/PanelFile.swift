@@ -17,11 +17,11 @@ package struct PanelFile: Sendable {
   /// Reads a panel file. Settings that it omits come from `defaults`.
   package init(contentsOf path: String, defaults: PanelEntry) throws {
     var fields = try JSONFields(parsing: Files.readText(path), source: path)
-    var common = defaults
-    try common.parse(&fields)
+    var baseEntry = defaults
+    try baseEntry.parse(&fields)
     // A default key without a URL applies to the file's top-level URL.
-    if defaults.address == nil, common.key == .standard { common.key = defaults.key }
-    if defaults.address == nil, common.keyHeader == nil { common.keyHeader = defaults.keyHeader }
+    if defaults.address == nil, baseEntry.key == .standard { baseEntry.key = defaults.key }
+    if defaults.address == nil, baseEntry.keyHeader == nil { baseEntry.keyHeader = defaults.keyHeader }
     name = try fields.optionalText("panel")
     let rule = try fields.optionalText("decide")
     if let rule, !PanelRule.allCases.map(\.name).contains(rule) {
@@ -39,7 +39,7 @@ package struct PanelFile: Sendable {
     let agents = try fields.objects("agents", count: 1...PanelEntry.agentsMax)
     try fields.expectNoMore()
     entries = try agents.map { agent in
-      var (fields, entry) = (agent, common)
+      var (fields, entry) = (agent, baseEntry)
       try entry.parse(&fields)
       try fields.expectNoMore()
       return entry

@@ -37,16 +37,16 @@ struct ChoiceReader {
     let head = rest.prefix { $0.isLetter || $0.isNumber }
     // `2`, `b)`, `(b) sydney`
     let tail = rest[head.endIndex...]
-    if let listed = listed(head), tail.first.map({ ".):-".contains($0) }) ?? true {
+    if let listIndex = listIndex(head), tail.first.map({ ".):-".contains($0) }) ?? true {
       let words = String(tail.drop { ".):- ".contains($0) })
       // The index and the text must denote the same choice.
-      if words.isEmpty || forms[listed] == ReplyText.bare(words) { return listed }
+      if words.isEmpty || forms[listIndex] == ReplyText.bare(words) { return listIndex }
     }
-    return first(in: form)
+    return leadingChoice(in: form)
   }
 
   /// Returns the index that a number or a letter denotes.
-  private func listed(_ word: Substring) -> Int? {
+  private func listIndex(_ word: Substring) -> Int? {
     if acceptsNumbers, word.count <= 2, let number = Int(word), choices.indices.contains(number - 1)
     {
       return number - 1
@@ -57,11 +57,11 @@ struct ChoiceReader {
   }
 
   /// Returns the choice that a text starts with, as in `yes, it is`, if it mentions no other.
-  private func first(in form: String) -> Int? {
-    let named = forms.indices.filter { mentions(forms[$0], in: form) }
-    guard named.count == 1, form.hasPrefix(forms[named[0]]) else { return nil }
-    let next = form.dropFirst(forms[named[0]].count).drop { $0 == " " }.first
-    return next.map { ",.;:(–—-".contains($0) } ?? true ? named[0] : nil
+  private func leadingChoice(in form: String) -> Int? {
+    let matches = forms.indices.filter { mentions(forms[$0], in: form) }
+    guard matches.count == 1, form.hasPrefix(forms[matches[0]]) else { return nil }
+    let next = form.dropFirst(forms[matches[0]].count).drop { $0 == " " }.first
+    return next.map { ",.;:(–—-".contains($0) } ?? true ? matches[0] : nil
   }
 
   /// Whether `text` contains `word` at word boundaries.

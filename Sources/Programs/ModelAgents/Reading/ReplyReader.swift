@@ -29,12 +29,12 @@ package struct ReplyReader {
       throw .unreadable(
         reply.isEmpty ? "the reply is empty" : "the reply contains reasoning but no answer")
     }
-    let found = try answers(in: content)
+    let candidates = try answers(in: content)
     // Choices are compared verbatim: `Co` and `CO` differ.
     let form = AnswerFormat(choices == nil ? .short : .choice)
-    guard let last = found.last, Set(found.map { form.key(of: $0.displayText) }).count == 1 else {
-      let shown = found.map { "'\(ServerMessage.line($0.displayText))'" }
-      throw .unreadable("the reply contains several answers: \(shown.joined(separator: ", "))")
+    guard let last = candidates.last, Set(candidates.map { form.key(of: $0.displayText) }).count == 1 else {
+      let texts = candidates.map { "'\(ServerMessage.line($0.displayText))'" }
+      throw .unreadable("the reply contains several answers: \(texts.joined(separator: ", "))")
     }
     guard type.fault(in: last.displayText) == nil else {
       throw .unreadable(

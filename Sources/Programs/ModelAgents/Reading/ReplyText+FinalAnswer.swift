@@ -33,10 +33,10 @@ extension ReplyText {
     let label =
       /final answer(?:[*_]*[:：\r\n]| is\b:?)(?:\*\*|__)?\s*([^\n]+)(?:\n\r?\n[^\n]+[!?])?$/
       .ignoresCase().matchingSemantics(.unicodeScalar)
-    guard let found = tail.firstMatch(of: label).map({ value(of: $0.1) }), isShort(found),
-      !found.hasSuffix(":"), !isPlaceholder(found)
+    guard let candidate = tail.firstMatch(of: label).map({ value(of: $0.1) }), isShort(candidate),
+      !candidate.hasSuffix(":"), !isPlaceholder(candidate)
     else { return nil }
-    return found
+    return candidate
   }
 
   /// The rest of a line without bold markup. Brackets and quotes may belong to the answer.

@@ -24,7 +24,7 @@ struct AgentMemory {
   private let settings: MemorySettings?
   private let client: APIClient
   /// The questions on the latest page that are already processed.
-  private var learned: Set<String> = []
+  private var processedIDs: Set<String> = []
   private var nextPoll = Int.min
   private var isFailing = false
 
@@ -40,14 +40,14 @@ struct AgentMemory {
       "limit": .number(settings.limit),
     ]
     do {
-      let found = try client.send("POST", "/v1/memories/recall", query)["memories"]?.array ?? []
-      let notes = found.map { memory in
+      let memories = try client.send("POST", "/v1/memories/recall", query)["memories"]?.array ?? []
+      let notes = memories.map { memory in
         let parts = ["text", "name", "description", "task", "output", "critique"].compactMap {
           key in
           memory[key]?.string.map { "\(key): \($0)" }
         }
-        let share = Self.notesLengthMax / found.count / max(parts.count, 1)
-        return parts.map { ReplyText.prefix($0, share) }.joined(separator: "\n")
+        let lengthMax = Self.notesLengthMax / memories.count / max(parts.count, 1)
+        return parts.map { ReplyText.prefix($0, lengthMax) }.joined(separator: "\n")
       }
       guard !notes.isEmpty else { return nil }
       return
@@ -59,7 +59,8 @@ struct AgentMemory {
     }
   }
 
-  /// Stores episodes for the last 100 resolved consultations of a panel, or else questions.
+  /// Stores episodes for the last 100 resolved consultations of `panel`, or for the last 100
+  /// resolved questions if it is `nil`.
   mutating func learn(from panel: String?, _ report: (ModelAgent.Event) -> Void) {
     guard let settings, settings.learns, SystemClock.milliseconds >= nextPoll else { return }
     nextPoll = SystemClock.milliseconds + Self.learningIntervalMilliseconds
@@ -68,12 +69,12 @@ struct AgentMemory {
         panel.map { "/v1/panels/\($0)/consultations?resolved=true&limit=100" }
           ?? "/v1/questions?phase=VERIFIED&limit=100")
       let items = (page["consultations"] ?? page["questions"])?.array ?? []
-      learned.formIntersection(items.compactMap { $0["id"]?.string })
+      processedIDs.formIntersection(items.compactMap { $0["id"]?.string })
       for item in items {
-        guard let id = item["id"]?.string, !learned.contains(id) else { continue }
-        let me = try client.get("/v1/agents/me")["id"]
+        guard let id = item["id"]?.string, !processedIDs.contains(id) else { continue }
+        let agentID = try client.get("/v1/agents/me")["id"]
         if let episode = try panel == nil
-          ? episode(ofQuestion: item, me) : episode(ofConsultation: id, me)
+          ? episode(ofQuestion: item, agentID) : episode(ofConsultation: id, agentID)
         {
           // The idempotency key is stable across restarts, so an episode is stored once, and a
           // deleted one stays deleted.
@@ -82,7 +83,7 @@ struct AgentMemory {
           ])
           _ = try client.post("/v1/memories", body, key: "episode-\(settings.spaces[0])-\(id)")
         }
-        learned.insert(id)
+        processedIDs.insert(id)
       }
       isFailing = false
     } catch {
@@ -91,26 +92,26 @@ struct AgentMemory {
     }
   }
 
-  private func episode(ofConsultation id: String, _ me: JSONValue?) throws -> JSONValue? {
+  private func episode(ofConsultation id: String, _ agentID: JSONValue?) throws -> JSONValue? {
     let view = try client.get("/v1/consultations/\(id)?transcript=true")
-    let mine = { (list: JSONValue?) in list?.array?.first { $0["agent"] == me } }
-    let draft = mine(view["steps"]?.array?.first?["contributions"])
+    let ownEntry = { (list: JSONValue?) in list?.array?.first { $0["agent"] == agentID } }
+    let draft = ownEntry(view["steps"]?.array?.first?["contributions"])
     return Self.episode(
       view["question"], draft?["value"] ?? draft?["content"], view["truth"],
-      mine(view["members"])?["correct"])
+      ownEntry(view["members"])?["correct"])
   }
 
-  private func episode(ofQuestion json: JSONValue, _ me: JSONValue?) throws -> JSONValue? {
+  private func episode(ofQuestion json: JSONValue, _ agentID: JSONValue?) throws -> JSONValue? {
     guard let question = AskedQuestion(json),
-      let own = try client.answers(to: question).first(where: { $0["agent"] == me }).map(
+      let ownAnswer = try client.answers(to: question).first(where: { $0["agent"] == agentID }).map(
         DebateRound.Position.init),
       let truth = json["resolution"]?["value"]
     else { return nil }
-    let accepted = [truth] + (json["resolution"]?["aliases"]?.array ?? [])
-    let isCorrect = accepted.contains {
-      question.key(of: $0.string ?? "") == question.key(of: own.answer)
+    let correctAnswers = [truth] + (json["resolution"]?["aliases"]?.array ?? [])
+    let isCorrect = correctAnswers.contains {
+      question.key(of: $0.string ?? "") == question.key(of: ownAnswer.answer)
     }
-    return Self.episode(json["text"], .string(own.answer), truth, .bool(isCorrect))
+    return Self.episode(json["text"], .string(ownAnswer.answer), truth, .bool(isCorrect))
   }
 
   private static func episode(

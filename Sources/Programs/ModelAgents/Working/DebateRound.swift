@@ -26,40 +26,40 @@ struct DebateRound: Hashable, Sendable {
   private static let labels = "ABCDEFGH".map(String.init)
 
   let number: Int64
-  private let own: Position
+  private let ownAnswer: Position
   private let rivals: [Position]
 
   /// Reads a round from a node; `nil` if the agent has no answer or no rival, or has taken part.
   init?(_ number: Int64, of question: AskedQuestion, for agent: String, _ client: APIClient) throws
   {
     var positions = try client.answers(to: question).map(Position.init)
-    guard var own = positions.first(where: { $0.agent == agent }) else { return nil }
+    guard var ownAnswer = positions.first(where: { $0.agent == agent }) else { return nil }
     for round in try client.list("rounds", of: question, cursor: "after") {
       let revisions = (round["revisions"]?.array ?? []).map(Position.init)
-      let revised = revisions.first { $0.agent == agent }
+      let ownRevision = revisions.first { $0.agent == agent }
       let vote = round["votes"]?.array?.first { $0["agent"]?.string == agent }
       guard round["round"]?.integer ?? number < number else {
-        if revised != nil || vote != nil { return nil }
+        if ownRevision != nil || vote != nil { return nil }
         continue
       }
       positions = positions.map { old in revisions.first { $0.agent == old.agent } ?? old }
-      own = positions.first { $0.agent == vote?["answerOf"]?.string } ?? revised ?? own
+      ownAnswer = positions.first { $0.agent == vote?["answerOf"]?.string } ?? ownRevision ?? ownAnswer
     }
-    var seen: Set = [question.key(of: own.answer)]
+    var answerKeys: Set = [question.key(of: ownAnswer.answer)]
     rivals = Array(
-      positions.filter { seen.insert(question.key(of: $0.answer)).inserted }.prefix(
+      positions.filter { answerKeys.insert(question.key(of: $0.answer)).inserted }.prefix(
         Self.labels.count))
     guard !rivals.isEmpty else { return nil }
-    (self.number, self.own) = (number, own)
+    (self.number, self.ownAnswer) = (number, ownAnswer)
   }
 
   func request(_ question: AskedQuestion) -> ChatRequest {
-    let shown = zip(rivals, Self.labels).map { $0.json.merging(["label": .string($1)]) }
-    return ChatPrompt.debate(question, on: .string(question.text), own: own.json, rivals: shown)
+    let candidates = zip(rivals, Self.labels).map { $0.json.merging(["label": .string($1)]) }
+    return ChatPrompt.debate(question, on: .string(question.text), ownAnswer: ownAnswer.json, rivals: candidates)
   }
 
-  /// The writes that a reply leads to: its critique, if any, and its answer as a revision. A vote
-  /// would follow its target, who may revise in the same round.
+  /// Returns the writes for a reply: its critique, if any, and its answer as a revision. A vote is
+  /// not used, because it tracks another agent's answer, which may be revised in the same round.
   func writes(_ answer: ProgramAnswer, _ reply: ChatCompletion) -> [ModelAgent.Write] {
     let revision = ModelAgent.Write(
       list: "revisions", body: answer.body.merging(["round": .integer(number)]))

@@ -86,7 +86,7 @@ package final class ModelAgent: RunnableAgent {
   }
 
   /// A model's answer, and the writes that submit it.
-  package struct Move: Sendable {
+  package struct Submission: Sendable {
     package let answer: ProgramAnswer
     let writes: [Write]
   }
@@ -101,7 +101,7 @@ package final class ModelAgent: RunnableAgent {
   /// The result of one model request.
   struct Reply: Sendable {
     let item: QuestionQueue.Item
-    let result: Result<Move, ModelFault>
+    let result: Result<Submission, ModelFault>
   }
 
   private let settings: Settings

@@ -19,11 +19,11 @@ package final class ModelBreaker: Sendable {
   private struct State {
     var breaker: CircuitBreaker
     /// The last reported fault, while the model is unavailable.
-    var reported: ModelFault?
+    var reportedFault: ModelFault?
 
     mutating func recover() -> Change? {
-      defer { reported = nil }
-      return reported == nil ? nil : .recovered
+      defer { reportedFault = nil }
+      return reportedFault == nil ? nil : .recovered
     }
   }
 
@@ -56,8 +56,8 @@ package final class ModelBreaker: Sendable {
           ?? (delay >= ModelBreaker.throttleMillisecondsMin ? .throttled(delay) : nil)
       }
       // Do not report repeated or stale faults.
-      guard state.breaker.openings > openings, !fault.isSimilar(state.reported) else { return nil }
-      state.reported = fault
+      guard state.breaker.openings > openings, !fault.isSimilar(state.reportedFault) else { return nil }
+      state.reportedFault = fault
       return .unavailable
     }
   }

@@ -18,7 +18,7 @@ struct ModelDispatcher {
   private let nodes: QuestionClient
   private var queue: QuestionQueue
   /// Answers that no node has accepted yet.
-  private var answers: [(item: QuestionQueue.Item, move: ModelAgent.Move)] = []
+  private var answers: [(item: QuestionQueue.Item, submission: ModelAgent.Submission)] = []
   private var memory: AgentMemory
   /// The debate rounds that were read and wait for the model.
   private var debates: [AskedQuestion] = []
@@ -103,18 +103,18 @@ struct ModelDispatcher {
   }
 
   private mutating func poll() throws {
-    var found: [JSONValue] = []
+    var questions: [JSONValue] = []
     try nodes.forEachPage { page in
-      found += page
-      return found.count < ModelDispatcher.questionsPerPoll
+      questions += page
+      return questions.count < ModelDispatcher.questionsPerPoll
     }
     try pollDebates()
-    updateQueue(found)
+    updateQueue(questions)
     memory.learn(from: nil, report)
   }
 
   private mutating func pollDebates() throws {
-    var found: [AskedQuestion] = []
+    var openDebates: [AskedQuestion] = []
     for json in try nodes.debates() {
       guard var question = AskedQuestion(json), let round = json["round"]?.integer else { continue }
       let task = AskedQuestion.task(question.id, round: round)
@@ -125,9 +125,9 @@ struct ModelDispatcher {
           round, of: question,
           for: try nodes.client.get("/v1/agents/me").id(of: "the agent lookup"),
           nodes.client)
-      if question.debate == nil { nodes.markHandled(task) } else { found.append(question) }
+      if question.debate == nil { nodes.markHandled(task) } else { openDebates.append(question) }
     }
-    debates = found
+    debates = openDebates
   }
 
   private mutating func updateQueue(_ questions: [JSONValue]) {
@@ -139,13 +139,13 @@ struct ModelDispatcher {
 
   /// Submits the pending answers.
   private mutating func send() throws {
-    while let (item, move) = answers.first {
+    while let (item, submission) = answers.first {
       let question = item.question.id
-      let refusals = try move.writes.map { try nodes.submit($0.body, to: question, list: $0.list) }
+      let refusals = try submission.writes.map { try nodes.submit($0.body, to: question, list: $0.list) }
       if case let reason?? = refusals.last {
         report(.refused(question: question, reason: reason))
       } else {
-        report(.answered(question: question, move.answer))
+        report(.answered(question: question, submission.answer))
       }
       answers.removeFirst()
       queue.finish(item)
@@ -190,8 +190,8 @@ struct ModelDispatcher {
     case .failure(let fault):
       // A request that hit its question's deadline does not count against the model.
       let isLate = reply.item.deadline.map { $0 <= now } ?? false
-      let recorded = isLate ? .transport(.cancelled, message: "") : fault
-      switch settings.breaker.record(recorded, at: now) {
+      let breakerFault = isLate ? .transport(.cancelled, message: "") : fault
+      switch settings.breaker.record(breakerFault, at: now) {
       case .unavailable?: report(.modelUnavailable(fault))
       case .throttled(let milliseconds)?: report(.modelThrottled(milliseconds: milliseconds, fault))
       case .recovered?: report(.modelRecovered)

@@ -21,7 +21,7 @@ package struct QuestionQueue: Sendable {
 
   private let policy: ModelRetryPolicy
   private var generator: Xoshiro256
-  private var waiting: [Item] = []
+  private var queuedItems: [Item] = []
   private var inFlight: [Item] = []
 
   package init(_ policy: ModelRetryPolicy, seed: UInt64) {
@@ -39,9 +39,9 @@ package struct QuestionQueue: Sendable {
   ///   - now: The current time.
   ///   - wall: The same moment in milliseconds since 1970.
   package mutating func update(_ questions: [AskedQuestion], at now: Int, wall: Int) {
-    waiting = questions.compactMap { question in
+    queuedItems = questions.compactMap { question in
       if inFlight.contains(where: { $0.question.task == question.task }) { return nil }
-      if let known = waiting.first(where: { $0.question.task == question.task }) { return known }
+      if let item = queuedItems.first(where: { $0.question.task == question.task }) { return item }
       // If a listed question has expired by the local clock, the clocks differ: trust the node.
       let deadline = question.deadlineMilliseconds.flatMap { $0 > wall ? now + $0 - wall : nil }
       return Item(question: question, deadline: deadline, due: now)
@@ -50,20 +50,20 @@ package struct QuestionQueue: Sendable {
 
   /// Returns the time at which the next question is due, at least `now`; `nil` if none is waiting.
   package func nextDue(at now: Int) -> Int? {
-    waiting.filter { $0.deadline.map { $0 > now } ?? true }.map { max($0.due, now) }.min()
+    queuedItems.filter { $0.deadline.map { $0 > now } ?? true }.map { max($0.due, now) }.min()
   }
 
   /// Dequeues the next due question. The caller must finish or requeue it.
   package mutating func next(at now: Int) -> Item? {
-    let eligible = waiting.indices.filter { index in
-      waiting[index].due <= now && waiting[index].deadline.map { $0 > now } ?? true
+    let eligible = queuedItems.indices.filter { index in
+      queuedItems[index].due <= now && queuedItems[index].deadline.map { $0 > now } ?? true
     }
     let next = eligible.min { left, right in
-      (waiting[left].failures, waiting[left].deadline ?? .max, left)
-        < (waiting[right].failures, waiting[right].deadline ?? .max, right)
+      (queuedItems[left].failures, queuedItems[left].deadline ?? .max, left)
+        < (queuedItems[right].failures, queuedItems[right].deadline ?? .max, right)
     }
     guard let next else { return nil }
-    let item = waiting.remove(at: next)
+    let item = queuedItems.remove(at: next)
     inFlight.append(item)
     return item
   }
@@ -90,7 +90,7 @@ package struct QuestionQueue: Sendable {
     guard item.attempts < policy.attemptsMax, item.deadline.map({ $0 > item.due }) ?? true else {
       return false
     }
-    waiting.append(item)
+    queuedItems.append(item)
     return true
   }
 }
