@@ -55,10 +55,10 @@ struct CrowdColumns {
 
   private let indices: [Role: [Int]]
   /// The columns with multiple answers to one question, which share a name with a numeric suffix.
-  let numbered: [Int]
+  let sampleColumns: [Int]
   /// The named columns without a role. In a wide table (one agent per column), these are the
   /// agents.
-  let others: [Int]
+  let otherColumns: [Int]
 
   /// Matches a header row against the known names.
   init(_ row: TableReader.Row) {
@@ -76,7 +76,7 @@ struct CrowdColumns {
       if isWide { indices[.answer] = nil }
     }
     self.indices = indices
-    others = names.indices.filter { index in
+    otherColumns = names.indices.filter { index in
       !names[index].isEmpty && !CrowdColumns.descriptions.contains(names[index])
         && !Role.allCases.contains { role in
           role.suffixes.contains { suffix in role.names.contains { $0 + suffix == names[index] } }
@@ -88,7 +88,7 @@ struct CrowdColumns {
     let groups = stems.indices.map { index in
       stems[index] == nil ? [] : stems.indices.filter { stems[$0] == stems[index] }
     }
-    numbered = groups.first { $0.count > 1 && $0.count == groups.map(\.count).max() } ?? []
+    sampleColumns = groups.first { $0.count > 1 && $0.count == groups.map(\.count).max() } ?? []
   }
 
   /// Reduces a name to lowercase letters and digits, so that `Worker-ID`, `worker_id` and

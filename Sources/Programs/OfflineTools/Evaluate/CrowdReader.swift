@@ -27,7 +27,7 @@ struct CrowdReader {
   /// The shortest spelling of each label.
   private var labelTexts: [String] = []
   /// The count and first example of skipped answers, by reason.
-  private var skipped: [String: (count: Int, example: String)] = [:]
+  private var skipCounts: [String: (count: Int, example: String)] = [:]
 
   /// `form` determines which answers are equivalent.
   init(_ form: AnswerFormat) { self.form = form }
@@ -72,19 +72,19 @@ struct CrowdReader {
     var unmatched: [String] = []
     while let row = try table.next() {
       let name = try table.question(in: row)
-      if let question = questions.known(name) {
+      if let question = questions.lookUp(name) {
         try recordTruth(of: question, row, table)
       } else {
         unmatched.append(name)
       }
     }
     guard let example = unmatched.first else { return }
-    if truths.isEmpty, let known = questions.names.first {
+    if truths.isEmpty, let knownID = questions.names.first {
       throw ConfigurationError(
         source: path,
         reason:
           "none of its questions has an answer: it has ids such as '\(example)', the answers "
-          + "such as '\(known)'")
+          + "such as '\(knownID)'")
     }
     notices.append("\(path): questions without answers: \(unmatched.count)")
   }
@@ -96,7 +96,7 @@ struct CrowdReader {
     // An empty cell is an abstention.
     guard !CrowdReader.isEmpty(answer) else { return }
     if let reason = reasonToSkip(answer) {
-      skipped[reason, default: (0, answer)].count += 1
+      skipCounts[reason, default: (0, answer)].count += 1
       return
     }
     let agent = agents.number(of: agent)
@@ -112,13 +112,13 @@ struct CrowdReader {
   }
 
   /// The spellings of a missing value in R, pandas, spreadsheets and databases. `Na` is sodium.
-  private static let missing: Set<String> = [
+  private static let missingValues: Set<String> = [
     "NA", "NaN", "nan", "NAN", "N/A", "n/a", "#N/A", "<NA>", "NULL", "null", "\\N",
   ]
 
   /// Returns the reason to skip a non-empty cell, or `nil` if it is a valid answer.
   private func reasonToSkip(_ cell: String) -> String? {
-    if form.kind != .exact, CrowdReader.missing.contains(cell) { return "missing values" }
+    if form.kind != .exact, CrowdReader.missingValues.contains(cell) { return "missing values" }
     if form.fault(in: cell) != nil { return "answers that are not of the type \(form.kind.name)" }
     return form.isLenient && form.key(of: cell) == .abstention ? "abstentions" : nil
   }
@@ -136,7 +136,7 @@ struct CrowdReader {
     of question: Int, _ row: TableReader.Row, _ table: CrowdTable
   ) throws {
     let cell = try table.text(.truth, in: row)
-    if CrowdReader.isEmpty(cell) || CrowdReader.missing.contains(cell) { return }
+    if CrowdReader.isEmpty(cell) || CrowdReader.missingValues.contains(cell) { return }
     if let fault = form.fault(in: cell) {
       throw table.refusal(row, "the ground truth \(fault.text)")
     }
@@ -154,8 +154,8 @@ struct CrowdReader {
   mutating func crowd(answersFrom file: String, truthsFrom source: String, needsTruths: Bool) throws
     -> Crowd
   {
-    for (reason, found) in skipped.sorted(by: { $0.key < $1.key }) {
-      notices.append("skipped \(reason): \(found.count), such as '\(found.example.prefix(40))'")
+    for (reason, tally) in skipCounts.sorted(by: { $0.key < $1.key }) {
+      notices.append("skipped \(reason): \(tally.count), such as '\(tally.example.prefix(40))'")
     }
     guard let answer = entries.first else {
       throw ConfigurationError(
@@ -174,24 +174,24 @@ struct CrowdReader {
       notices.append(
         "answers superseded by a later answer from the same agent: \(entries.count - count)")
     }
-    var known = [Int?](repeating: nil, count: answers.count)
-    for (question, label) in truths { known[questionRanks[question]] = labelRanks[label] }
+    var truthLabels = [Int?](repeating: nil, count: answers.count)
+    for (question, label) in truths { truthLabels[questionRanks[question]] = labelRanks[label] }
     let names = zip(questionRanks, questions.names).sorted { $0.0 < $1.0 }.map(\.1)
-    let all = answers.indices.map { index in
+    let allQuestions = answers.indices.map { index in
       Crowd.Question(
         name: names[index],
         answers: answers[index].sorted { $0.key < $1.key }.map {
           Crowd.Label(agent: $0, label: $1)
         },
-        truth: known[index])
+        truth: truthLabels[index])
     }
-    let unanswered = all.filter(\.answers.isEmpty)
+    let unanswered = allQuestions.filter(\.answers.isEmpty)
     if let first = unanswered.first {
       notices.append(
         "skipped questions without answers: \(unanswered.count), such as '\(first.name)'")
     }
     return Crowd(
-      questions: all.filter { !$0.answers.isEmpty }, agentCount: agents.names.count,
+      questions: allQuestions.filter { !$0.answers.isEmpty }, agentCount: agents.names.count,
       labelTexts: zip(labelRanks, labelTexts).sorted { $0.0 < $1.0 }.map(\.1))
   }
 

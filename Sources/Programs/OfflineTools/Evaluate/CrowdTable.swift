@@ -26,22 +26,22 @@ struct CrowdTable {
   /// Opens a file and finds its columns.
   init(_ path: String, _ content: Content) throws {
     table = try TableReader(path, limit: CrowdTable.bytesMax)
-    var closest: (line: Int, known: Int, missing: String)?
-    let found = table.header { row in
+    var bestMatch: (line: Int, known: Int, missing: String)?
+    let headerRow = table.header { row in
       let columns = CrowdColumns(row)
       guard let missing = CrowdTable.missing(content, in: columns) else { return true }
-      if columns.count > closest?.known ?? 0 { closest = (row.line, columns.count, missing) }
+      if columns.count > bestMatch?.known ?? 0 { bestMatch = (row.line, columns.count, missing) }
       return false
     }
-    guard let header = found else {
-      if let closest { throw table.refusal(line: closest.line, closest.missing) }
+    guard let header = headerRow else {
+      if let bestMatch { throw table.refusal(line: bestMatch.line, bestMatch.missing) }
       throw ConfigurationError(
         source: path,
         reason: "no header row; expected one such as \(CrowdTable.example(content))")
     }
     let columns = CrowdColumns(header)
-    let isNumbered = content == .samples && !columns.numbered.isEmpty
-    samples = (isNumbered ? columns.numbered : columns.others).map { ($0, header.fields[$0]) }
+    let isNumbered = content == .samples && !columns.sampleColumns.isEmpty
+    samples = (isNumbered ? columns.sampleColumns : columns.otherColumns).map { ($0, header.fields[$0]) }
     let agents = samples.map(\.name).joined(separator: ", ")
     notice = isNumbered ? nil : "\(path): treating each of these columns as an agent: \(agents)"
     for role in CrowdColumns.Role.allCases {
@@ -68,7 +68,7 @@ struct CrowdTable {
 
   /// Returns a message that names the missing column, or `nil` if none is missing.
   private static func missing(_ content: Content, in columns: CrowdColumns) -> String? {
-    let isWide = columns[.agent].isEmpty && columns[.answer].isEmpty && columns.others.count > 1
+    let isWide = columns[.agent].isEmpty && columns[.answer].isEmpty && columns.otherColumns.count > 1
     let roles: [CrowdColumns.Role] =
       switch content {
       case .answers: isWide ? [.question] : [.question, .agent, .answer]
@@ -78,7 +78,7 @@ struct CrowdTable {
     if let role = roles.first(where: { columns[$0].isEmpty }) {
       return "no column is named \(role.names.prefix(4).joined(separator: ", ")) or similar"
     }
-    if case .samples = content, columns.numbered.isEmpty, !isWide {
+    if case .samples = content, columns.sampleColumns.isEmpty, !isWide {
       return "no numbered columns found, such as answer1 and answer2"
     }
     return nil

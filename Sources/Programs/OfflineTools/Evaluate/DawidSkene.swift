@@ -36,9 +36,9 @@ struct DawidSkene {
   }
 
   /// Replaces the distribution with the ground truth, if that is known.
-  private static func clamped(_ question: AnsweredQuestion, _ outcome: [Double]) -> [Double] {
-    guard case .choice(let truth) = question.truth else { return outcome }
-    return outcome.indices.map { $0 == truth ? 1 : 0 }
+  private static func clamped(_ question: AnsweredQuestion, _ distribution: [Double]) -> [Double] {
+    guard case .choice(let truth) = question.truth else { return distribution }
+    return distribution.indices.map { $0 == truth ? 1 : 0 }
   }
 
   /// Runs one iteration, and returns the largest change in a probability.
@@ -50,7 +50,7 @@ struct DawidSkene {
     }
     var change = 0.0
     for (index, question) in questions.enumerated() {
-      let posterior = DawidSkene.clamped(question, outcome(question, priors))
+      let posterior = DawidSkene.clamped(question, distribution(question, priors))
       for choice in 0..<count {
         change = max(change, abs(posterior[choice] - posteriors[index][choice]))
       }
@@ -79,7 +79,7 @@ struct DawidSkene {
     }
   }
 
-  private func outcome(_ question: AnsweredQuestion, _ priors: [Double]) -> [Double] {
+  private func distribution(_ question: AnsweredQuestion, _ priors: [Double]) -> [Double] {
     var result = priors
     for answer in question.answers {
       for truth in 0..<count {

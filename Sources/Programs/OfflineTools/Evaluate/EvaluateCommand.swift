@@ -63,7 +63,7 @@ package enum EvaluateCommand {
   private static func crowd(_ arguments: ArgumentList, _ console: Console) throws -> Crowd {
     let (labels, samples) = (arguments.value("labels"), arguments.value("samples"))
     let truth = arguments.value("truth")
-    guard let first = labels ?? samples else {
+    guard let answersPath = labels ?? samples else {
       throw UsageError("--labels or --samples is required")
     }
     let outcomes = arguments.value("outcomes")
@@ -78,7 +78,7 @@ package enum EvaluateCommand {
     if let samples { try reader.readSamples(samples, includesTruths: truth == nil) }
     if let truth { try reader.readTruths(truth) }
     let crowd = try reader.crowd(
-      answersFrom: first, truthsFrom: truth ?? first, needsTruths: outcomes == nil)
+      answersFrom: answersPath, truthsFrom: truth ?? answersPath, needsTruths: outcomes == nil)
     for notice in reader.notices { console.error(notice) }
     return crowd
   }

@@ -45,56 +45,56 @@ struct Evaluation {
   private(set) var outcomes: (nodes: [[Double]], estimate: [[Double]]) = ([], [])
 
   private let questions: [AnsweredQuestion]
-  private let heldOut: [Int]
-  private let attacked: [Int]
+  private let heldOutIndices: [Int]
+  private let attackedIndices: [Int]
 
   /// Runs and scores every rule.
-  init(_ honest: Crowd, _ settings: Settings) {
-    var crowd = honest
+  init(_ honestCrowd: Crowd, _ settings: Settings) {
+    var crowd = honestCrowd
     let isAttacked = Colluders.join(&crowd, percent: settings.colludersPercent, seed: settings.seed)
     let questions = crowd.answered()
     var random = Xoshiro256(seed: settings.seed, purpose: "golden questions")
-    var known = questions.indices.filter { questions[$0].truth != .unknown }
-    random.shuffle(&known)
-    revealedCount = min((known.count * settings.goldenPercent + 50) / 100, max(known.count - 1, 0))
-    heldOut = known.dropFirst(revealedCount).sorted()
-    attacked = heldOut.filter { isAttacked[$0] }
-    heldOutCount = heldOut.count
-    var masked = questions
-    for index in heldOut { masked[index].truth = .unknown }
+    var labeledIndices = questions.indices.filter { questions[$0].truth != .unknown }
+    random.shuffle(&labeledIndices)
+    revealedCount = min((labeledIndices.count * settings.goldenPercent + 50) / 100, max(labeledIndices.count - 1, 0))
+    heldOutIndices = labeledIndices.dropFirst(revealedCount).sorted()
+    attackedIndices = heldOutIndices.filter { isAttacked[$0] }
+    heldOutCount = heldOutIndices.count
+    var maskedQuestions = questions
+    for index in heldOutIndices { maskedQuestions[index].truth = .unknown }
     (self.settings, self.crowd, self.questions) = (settings, crowd, questions)
-    decide(masked)
+    decide(maskedQuestions)
   }
 
-  private mutating func decide(_ masked: [AnsweredQuestion]) {
+  private mutating func decide(_ maskedQuestions: [AnsweredQuestion]) {
     let (agentCount, choiceCount) = (crowd.agentCount, crowd.choiceCount)
-    score("equal votes", VotingRules.equalVotes(masked))
-    score("weighted votes", VotingRules.weightedVotes(masked, agentCount: agentCount))
+    score("equal votes", VotingRules.equalVotes(maskedQuestions))
+    score("weighted votes", VotingRules.weightedVotes(maskedQuestions, agentCount: agentCount))
     score(
       "Dawid-Skene",
-      choiceCount.map { DawidSkene.decide(masked, agentCount: agentCount, choiceCount: $0) })
+      choiceCount.map { DawidSkene.decide(maskedQuestions, agentCount: agentCount, choiceCount: $0) })
     var roll = VoterRoll(agentCount: agentCount, optionCount: choiceCount)
-    for (number, question) in masked.enumerated() {
+    for (number, question) in maskedQuestions.enumerated() {
       outcomes.nodes.append(roll.decide(question).map { Double($0) / 1_000_000 })
       roll.learn(from: question, number: UInt64(number))
     }
     score("fused, one by one", outcomes.nodes, .nodes)
     outcomes.estimate = JointDecision.decide(
-      masked, agentCount: agentCount, choiceCount: choiceCount
+      maskedQuestions, agentCount: agentCount, choiceCount: choiceCount
     )
     .map { $0.map { Double($0) / 65_536 } }
     score("fused, all at once", outcomes.estimate, .estimate)
   }
 
   private mutating func score(_ rule: String, _ outcomes: [[Double]]?, _ use: Use = .offline) {
-    guard let outcomes, !heldOut.isEmpty else {
+    guard let outcomes, !heldOutIndices.isEmpty else {
       entries.append(Entry(rule: rule, use: use, quality: nil, attackedAccuracy: nil))
       return
     }
-    let underAttack = attacked.isEmpty ? nil : quality(of: outcomes, in: attacked)
+    let underAttack = attackedIndices.isEmpty ? nil : quality(of: outcomes, in: attackedIndices)
     entries.append(
       Entry(
-        rule: rule, use: use, quality: quality(of: outcomes, in: heldOut),
+        rule: rule, use: use, quality: quality(of: outcomes, in: heldOutIndices),
         attackedAccuracy: underAttack?.accuracy))
   }
 

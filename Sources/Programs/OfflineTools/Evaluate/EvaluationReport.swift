@@ -2,7 +2,7 @@ internal import JSONText
 internal import ProgramKit
 
 extension Evaluation {
-  private static let crowdFigures: [ReportField<Evaluation>] = [
+  private static let crowdFields: [ReportField<Evaluation>] = [
     ReportField("questions", "# questions, ") { .number($0.crowd.questions.count) },
     ReportField("agents", "# agents, ") { .number($0.crowd.agentCount) },
     ReportField("answers", "# answers, ") { .number($0.crowd.answerCount) },
@@ -17,7 +17,7 @@ extension Evaluation {
   ]
 
   /// The result columns for each rule. The text table shows attacks only if there were any.
-  private var rules: [ReportField<Entry>] {
+  private var ruleColumns: [ReportField<Entry>] {
     func ratio(
       _ key: String, _ label: String?, _ read: @escaping @Sendable (Entry) -> Double?
     ) -> ReportField<Entry> {
@@ -46,12 +46,12 @@ extension Evaluation {
   /// Returns the human-readable report.
   func text(_ console: Console) -> String {
     guard heldOutCount > 0 else {
-      return Evaluation.crowdFigures.prefix(4).map(\.self).prose(of: self)
+      return Evaluation.crowdFields.prefix(4).map(\.self).prose(of: self)
         + "No ground truth, so the rules are not scored.\n"
     }
     let hint =
       "\nWithout ground truth, colluding agents look like experts; reveal some with --golden 10%.\n"
-    return Evaluation.crowdFigures.prose(of: self) + rules.table(of: entries).text(console)
+    return Evaluation.crowdFields.prose(of: self) + ruleColumns.table(of: entries).text(console)
       + (revealedCount == 0 ? hint : "")
   }
 
@@ -82,16 +82,16 @@ extension Evaluation {
   /// with an apostrophe.
   private static func field(_ text: String) -> String {
     let isFormula = text.first.map("=+-@".contains) == true && Double(text) == nil
-    let safe = isFormula ? "'" + text : text
-    guard safe.utf8.contains(where: ",\"\r\n".utf8.contains) else { return safe }
-    return "\"" + safe.replacing("\"", with: "\"\"") + "\""
+    let cell = isFormula ? "'" + text : text
+    guard cell.utf8.contains(where: ",\"\r\n".utf8.contains) else { return cell }
+    return "\"" + cell.replacing("\"", with: "\"\"") + "\""
   }
 
   /// The machine-readable report.
   var json: JSONValue {
     .object(
-      Evaluation.crowdFigures.members(of: self) + [
-        JSONMember(key: "rules", value: .array(entries.map { rules.json(of: $0) }))
+      Evaluation.crowdFields.members(of: self) + [
+        JSONMember(key: "rules", value: .array(entries.map { ruleColumns.json(of: $0) }))
       ])
   }
 }

@@ -14,14 +14,14 @@ struct NameTable {
   }
 
   /// Returns the number of a name, or `nil` if it is unknown.
-  func known(_ name: String) -> Int? { numbers[name] }
+  func lookUp(_ name: String) -> Int? { numbers[name] }
 
   /// Two names that differ only in case or punctuation, if any. They may be meant as the same name.
   var lookalikes: (String, String)? {
-    var seen: [String: String] = [:]
+    var namesByForm: [String: String] = [:]
     for name in names {
       let canonical = AnswerFormat(.free).text(of: name)
-      if let other = seen.updateValue(name, forKey: canonical) { return (other, name) }
+      if let other = namesByForm.updateValue(name, forKey: canonical) { return (other, name) }
     }
     return nil
   }

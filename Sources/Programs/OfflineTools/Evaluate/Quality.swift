@@ -14,21 +14,21 @@ struct Quality: Sendable {
   init(_ outcomes: [[Double]], of questions: [AnsweredQuestion], precisionPercent: Int) {
     precondition(!questions.isEmpty, "no question to judge")
     let count = Double(questions.count)
-    let scored = zip(outcomes, questions).map { outcome, question in
+    let scores = zip(outcomes, questions).map { outcome, question in
       (right: Quality.credit(outcome, question.truth), certainty: outcome.max() ?? 0)
     }
-    accuracy = scored.reduce(0) { $0 + $1.right } / count
+    accuracy = scores.reduce(0) { $0 + $1.right } / count
     brier =
       zip(outcomes, questions).reduce(0) { $0 + Quality.squaredError($1.0, $1.1.truth) } / count
-    let order = scored.sorted { $0.certainty > $1.certainty }
-    var (credit, covered) = (0.0, 0)
+    let order = scores.sorted { $0.certainty > $1.certainty }
+    var (credit, coveredCount) = (0.0, 0)
     for (index, outcome) in order.enumerated() {
       credit += outcome.right
       // Equally certain outcomes are decided together.
       if index + 1 < order.count, order[index + 1].certainty == outcome.certainty { continue }
-      if credit * 100 >= Double(precisionPercent * (index + 1)) { covered = index + 1 }
+      if credit * 100 >= Double(precisionPercent * (index + 1)) { coveredCount = index + 1 }
     }
-    coverage = Double(covered) / count
+    coverage = Double(coveredCount) / count
   }
 
   private static func credit(_ outcome: [Double], _ truth: GroundTruth) -> Double {

@@ -12,22 +12,22 @@ enum VotingRules {
   /// Weights each answer by how often its agent agrees with the plurality, or with the ground truth
   /// where it is known.
   static func weightedVotes(_ questions: [AnsweredQuestion], agentCount: Int) -> [[Double]] {
-    var agreed = [Double](repeating: 0, count: agentCount)
-    var answered = agreed
+    var agreements = [Double](repeating: 0, count: agentCount)
+    var answerCounts = agreements
     for question in questions {
-      let expected = credits(of: question)
+      let choiceCredits = credits(of: question)
       for answer in question.answers {
-        agreed[answer.agent] += expected[answer.choice]
-        answered[answer.agent] += 1
+        agreements[answer.agent] += choiceCredits[answer.choice]
+        answerCounts[answer.agent] += 1
       }
     }
     return questions.map { question in
-      var sums = [Double](repeating: 0, count: question.choiceCount)
+      var weights = [Double](repeating: 0, count: question.choiceCount)
       for answer in question.answers {
-        sums[answer.choice] += agreed[answer.agent] / answered[answer.agent]
+        weights[answer.choice] += agreements[answer.agent] / answerCounts[answer.agent]
       }
-      let total = sums.reduce(0, +)
-      return total > 0 ? sums.map { $0 / total } : equalVotes([question])[0]
+      let total = weights.reduce(0, +)
+      return total > 0 ? weights.map { $0 / total } : equalVotes([question])[0]
     }
   }
 

@@ -18,7 +18,7 @@ extension NightlyCampaign {
         ).failures
       }
     }
-    return [hunts(files, threads: threads)] + clusters + finality(seeds, threads: threads)
+    return [mutants(files, threads: threads)] + clusters + finality(seeds, threads: threads)
   }
 
   private static func text(_ seeds: ClosedRange<UInt64>) -> String {
@@ -26,14 +26,14 @@ extension NightlyCampaign {
   }
 
   /// Returns the campaign that searches for planted cluster-level bugs.
-  private static func hunts(
+  private static func mutants(
     _ files: [ScenarioFile], threads: Int
   ) -> NightlyCampaign {
-    let hunts = MutantCase.all
-    return NightlyCampaign(name: "\(hunts.count) planted cluster-level bugs") {
+    let mutants = MutantCase.all
+    return NightlyCampaign(name: "\(mutants.count) planted cluster-level bugs") {
       let failures = Mutex<[Failure]>([])
-      Threads.forEach(hunts.count, threads: threads) { index in
-        guard let failure = failure(of: hunts[index], files) else { return }
+      Threads.forEach(mutants.count, threads: threads) { index in
+        guard let failure = failure(of: mutants[index], files) else { return }
         failures.withLock { $0.append(failure) }
       }
       return failures.withLock { $0 }
@@ -41,18 +41,18 @@ extension NightlyCampaign {
   }
 
   private static func failure(
-    of hunt: MutantCase, _ files: [ScenarioFile]
+    of mutant: MutantCase, _ files: [ScenarioFile]
   ) -> Failure? {
-    let file = files.first { $0.scenario.name == hunt.scenario }
+    let file = files.first { $0.scenario.name == mutant.scenario }
     // A missing scenario is reported as an undetected bug.
-    let verdict = try? hunt.run { try (file ?? ScenarioFile($0)).scenario }
+    let verdict = try? mutant.run { try (file ?? ScenarioFile($0)).scenario }
     let checker = verdict?.violation?.checker
-    if let checker, hunt.checkers.contains(checker) { return nil }
+    if let checker, mutant.checkers.contains(checker) { return nil }
     return Failure(
-      finding: "\(hunt) is "
+      finding: "\(mutant) is "
         + (checker.map { "found by \($0.rawValue) instead of its own checker" } ?? "not found"),
-      command: "\(ThisProgram.name) simulate \(file?.path ?? hunt.scenario) --plant \(hunt) "
-        + "--\(text(hunt.seeds))")
+      command: "\(ThisProgram.name) simulate \(file?.path ?? mutant.scenario) --plant \(mutant) "
+        + "--\(text(mutant.seeds))")
   }
 
   private static func finality(

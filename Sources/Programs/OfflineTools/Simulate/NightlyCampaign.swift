@@ -48,8 +48,8 @@ struct NightlyCampaign {
       console.line("     \(failure.finding)")
       for line in failure.details { console.line(line) }
     }
-    let hidden = failures.count - failuresShownMax
-    if hidden > 0 { console.line("     and \(hidden) more") }
+    let omittedCount = failures.count - failuresShownMax
+    if omittedCount > 0 { console.line("     and \(omittedCount) more") }
   }
 
   private static func seconds(since begin: UInt64) -> UInt64 {

@@ -31,9 +31,9 @@ struct SimulationReport: Sendable {
     verdicts.reduce(0) { $0 + $1.simulated.nanoseconds }
   }
 
-  // MARK: Figures
+  // MARK: Report fields
 
-  private static let figures: [ReportField<SimulationReport>] = [
+  private static let summaryFields: [ReportField<SimulationReport>] = [
     ReportField("scenario", " #: ") { .text($0.subject.name) },
     ReportField("passed") { .bool($0.isPassed) },
     ReportField("seeds", "#, ") {
@@ -103,7 +103,7 @@ struct SimulationReport: Sendable {
   func show(on console: Console) {
     for line in verdicts.flatMap(\.trace) { console.line(line) }
     let verdict = isPassed ? console.colored("PASS", .green) : console.colored("FAIL", .red)
-    console.write(verdict + SimulationReport.figures.prose(of: self))
+    console.write(verdict + SimulationReport.summaryFields.prose(of: self))
     console.write(SimulationReport.writes.prose(of: verdicts))
     if verdicts.contains(where: { $0.commands.hasAttempts }) {
       console.write(SimulationReport.commands.prose(of: verdicts))
@@ -117,14 +117,14 @@ struct SimulationReport: Sendable {
           + "\(SimulationReport.seconds(worst)) s (max)")
     }
     showProbes(on: console)
-    if verdicts.count == 1, let only = verdicts.first { console.line("     audit \(only.audit)") }
+    if verdicts.count == 1, let run = verdicts.first { console.line("     audit \(run.audit)") }
     for failure in failures.prefix(SimulationReport.failuresShownMax) {
       let parts = failure.finding.split(separator: ":", maxSplits: 1)
       console.line(console.colored("     \(parts[0])", .red) + ":\(parts[1])")
       for line in failure.details { console.line(line) }
     }
-    let hidden = failures.count - SimulationReport.failuresShownMax
-    if hidden > 0 { console.line("     and \(hidden) more") }
+    let omittedCount = failures.count - SimulationReport.failuresShownMax
+    if omittedCount > 0 { console.line("     and \(omittedCount) more") }
   }
 
   private func showProbes(on console: Console) {
@@ -164,7 +164,7 @@ struct SimulationReport: Sendable {
   static func json(_ reports: [SimulationReport]) -> JSONValue {
     [
       "passed": .bool(reports.allSatisfy(\.isPassed)),
-      "scenarios": .array(reports.map { figures.json(of: $0) }),
+      "scenarios": .array(reports.map { summaryFields.json(of: $0) }),
     ]
   }
 
@@ -187,13 +187,13 @@ struct SimulationReport: Sendable {
       fields.append(JSONMember(key: "episodes", value: .array(lines)))
     }
     if let violation = verdict.violation {
-      let found: JSONValue = [
+      let details: JSONValue = [
         "checker": .string(violation.checker.rawValue),
         "atMilliseconds": .number(violation.at.nanoseconds / 1_000_000),
         "node": .number(violation.node.map { $0 + 1 }), "detail": .string(violation.detail),
         "replay": .string(command(verdict)),
       ]
-      fields.append(JSONMember(key: "violation", value: found))
+      fields.append(JSONMember(key: "violation", value: details))
     }
     return .object(fields)
   }
