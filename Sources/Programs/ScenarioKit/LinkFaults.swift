@@ -31,7 +31,7 @@ package struct LinkFaults: Sendable {
   private let nodeCount: Int
   /// The delay and loss of every link, for the whole drill.
   private let network: Scenario.Network?
-  private var blocked: Set<DirectedLink> = []
+  private var blockedLinks: Set<DirectedLink> = []
   private var delays: [DirectedLink: TimeSpan] = [:]
   private var lossRates: [Int: UInt64] = [:]
   /// The sides of the current partition, for display.
@@ -59,7 +59,7 @@ package struct LinkFaults: Sendable {
   }
 
   /// Whether any link is blocked or delayed.
-  package var isDisrupted: Bool { !blocked.isEmpty || !delays.isEmpty }
+  package var isDisrupted: Bool { !blockedLinks.isEmpty || !delays.isEmpty }
 
   /// Partitions the groups from each other; nodes in no group are not affected.
   package mutating func partition(_ groups: [[Int]]) {
@@ -67,7 +67,7 @@ package struct LinkFaults: Sendable {
     for (index, group) in groups.enumerated() {
       for (other, peers) in groups.enumerated() where other != index {
         for node in group {
-          for peer in peers { blocked.insert(DirectedLink(from: node, to: peer)) }
+          for peer in peers { blockedLinks.insert(DirectedLink(from: node, to: peer)) }
         }
       }
     }
@@ -80,7 +80,7 @@ package struct LinkFaults: Sendable {
 
   /// Drops all packets in one direction.
   package mutating func block(from: Int, to: Int) {
-    blocked.insert(DirectedLink(from: from, to: to))
+    blockedLinks.insert(DirectedLink(from: from, to: to))
   }
 
   /// Delays packets in one direction.
@@ -104,7 +104,7 @@ package struct LinkFaults: Sendable {
 
   /// Removes all faults, except the scenario's baseline delay and loss.
   package mutating func heal() {
-    blocked = []
+    blockedLinks = []
     delays = [:]
     lossRates = [:]
     groups = []
@@ -114,8 +114,8 @@ package struct LinkFaults: Sendable {
   package func links(of node: Int) -> [Link] {
     (0..<nodeCount).filter { $0 != node }.compactMap { peer in
       var link = Link(peer: peer)
-      link.blocksIn = blocked.contains(DirectedLink(from: peer, to: node))
-      link.blocksOut = blocked.contains(DirectedLink(from: node, to: peer))
+      link.blocksIn = blockedLinks.contains(DirectedLink(from: peer, to: node))
+      link.blocksOut = blockedLinks.contains(DirectedLink(from: node, to: peer))
       link.delay = delays[DirectedLink(from: node, to: peer)] ?? .zero
       link.lossMillionths = lossRates[node] ?? 0
       if let network {
@@ -137,8 +137,8 @@ package struct LinkFaults: Sendable {
     between node: Int, and peer: Int, in network: Scenario.Network
   ) -> TimeRange {
     let pair = (min(node, peer), max(node, peer))
-    let stated = network.distances.last { ($0.low, $0.high) == pair }?.delay
-    return stated.map {
+    let pairDelay = network.distances.last { ($0.low, $0.high) == pair }?.delay
+    return pairDelay.map {
       TimeRange($0, TimeSpan(nanoseconds: $0.nanoseconds + $0.nanoseconds / 10))
     } ?? network.delay
   }

@@ -20,12 +20,12 @@ package struct ScenarioFile: Sendable {
     let files = [name, "\(folder)/\(name).txt"]
     if let path = files.first(where: { Files.exists($0) && !Files.isDirectory($0) }) {
       try self.init(path: path, text: String(decoding: try Files.readText(path), as: UTF8.self))
-    } else if let known = ScenarioText.all.first(where: { $0.name == name }) {
-      try self.init(path: name, text: known.text)
+    } else if let builtIn = ScenarioText.all.first(where: { $0.name == name }) {
+      try self.init(path: name, text: builtIn.text)
     } else {
-      let known = Set(ScenarioText.all.map(\.name) + ScenarioFile.names(in: folder)).sorted()
+      let builtIn = Set(ScenarioText.all.map(\.name) + ScenarioFile.names(in: folder)).sorted()
       throw ConfigurationError(
-        source: name, reason: "not a file or a built-in scenario: \(known.joined(separator: ", "))")
+        source: name, reason: "not a file or a built-in scenario: \(builtIn.joined(separator: ", "))")
     }
   }
 
