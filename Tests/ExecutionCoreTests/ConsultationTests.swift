@@ -79,7 +79,8 @@ struct ConsultationTests {
   @Test func `a majority of the drafts wins with the text of its first member`() {
     let decided = Consultation([7, 8, 0, 8, 9, 8])
     #expect(decided.result == "8 by vote" && decided.winner?.member == Make.agent(2))
-    #expect(decided.agreeingCount == 3 && decided.dissent.map { $0.map(\.member.low) } == [[1], [5]])
+    #expect(
+      decided.agreeingCount == 3 && decided.dissent.map { $0.map(\.member.low) } == [[1], [5]])
     #expect(Consultation([7, 7, 8, 8]).step.phase == .ranking)
     #expect(Consultation([7, 7, 7], .rank).step.phase == .ranking)
   }

@@ -148,7 +148,8 @@ import Testing
     #expect(stored.summary.winner == Self.form.key(of: "Paris"))
     #expect(stored.summary.groups.map(\.shareMillionths) == [666_666, 333_333])
     _ = try history.run(at: 11_000, (2...5).map { Make.resolve($0, by: 9, "c", form: Self.form) })
-    let currentWinner = history.ledger.tables.outcomeInput(of: Self.question)?.decide().outcome.winner
+    let currentWinner = history.ledger.tables.outcomeInput(of: Self.question)?.decide().outcome
+      .winner
     #expect(currentWinner == Self.form.key(of: "Lyon"))
     _ = try history.run(at: 12_000, [Make.resolve(1, by: 9, "Lyon", form: Self.form)])
     #expect(try decision().summary == stored.summary)

@@ -180,7 +180,8 @@ import Testing
     #expect(harness.recent.firstHeight > 0)
     for _ in 0..<50 {
       try harness.check(
-        height: harness.recent.firstHeight + harness.random.next() % (last - harness.recent.firstHeight + 1))
+        height: harness.recent.firstHeight + harness.random.next()
+          % (last - harness.recent.firstHeight + 1))
     }
   }
 

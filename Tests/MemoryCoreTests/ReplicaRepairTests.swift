@@ -50,7 +50,8 @@ struct ReplicaRepairTests {
     (cluster.nodes[2].isUp, cluster.nodes[2].isSilent) = (isSilent, isSilent)
     try cluster.wait(for: 0, \.isChecked)
     let status = cluster.status(0)
-    #expect(!status.isReady && status.lostCount == 0 && status.absentMembers == [cluster.nodes[2].id])
+    #expect(
+      !status.isReady && status.lostCount == 0 && status.absentMembers == [cluster.nodes[2].id])
     var returned = cluster
     (returned.nodes[2].isUp, returned.nodes[2].isSilent) = (true, false)
     try returned.wait(for: 0)

@@ -76,7 +76,8 @@ import Testing
     #expect(other.stored == first.stored && other.storedHash == other.tables.rowsHash)
     for id in Self.mixed.indices.map(Self.question) {
       #expect(
-        other.tables.outcomeInput(of: id)?.explain() == first.tables.outcomeInput(of: id)?.explain())
+        other.tables.outcomeInput(of: id)?.explain() == first.tables.outcomeInput(of: id)?.explain()
+      )
     }
   }
 

@@ -27,7 +27,9 @@ extension FinalityObserver {
       if certificates.isNullified {
         report(.exclusiveCertificates, "view \(statement.view) is nullified and finalized")
       }
-      if let other = certificates.finalizedHash ?? certificates.notarizedHash, other != statement.hash {
+      if let other = certificates.finalizedHash ?? certificates.notarizedHash,
+        other != statement.hash
+      {
         report(.exclusiveCertificates, "view \(statement.view) is finalized with a different block")
       }
       certificates.finalizedHash = statement.hash

@@ -103,7 +103,8 @@ package struct FinalityObserver: Sendable {
     else { return }
     let signer = set.members[Int(vote.signer)]
     record(statement, by: signer)
-    if signer == sender, honestNodes.contains(signer), FinalityObserver.quorum(of: set.count) < set.count
+    if signer == sender, honestNodes.contains(signer),
+      FinalityObserver.quorum(of: set.count) < set.count
     {
       checkAbstention(from: statement, of: signer)
     }
@@ -180,10 +181,14 @@ package struct FinalityObserver: Sendable {
     var conflict: String?
     switch statement.kind {
     case .notarize:
-      if let other = votes.notarizedHash, other != statement.hash { conflict = "notarizes two blocks" }
+      if let other = votes.notarizedHash, other != statement.hash {
+        conflict = "notarizes two blocks"
+      }
       votes.notarizedHash = statement.hash
     case .finalize:
-      if let other = votes.finalizedHash, other != statement.hash { conflict = "finalizes two blocks" }
+      if let other = votes.finalizedHash, other != statement.hash {
+        conflict = "finalizes two blocks"
+      }
       if votes.isNullified { conflict = "finalizes what it nullified" }
       votes.finalizedHash = statement.hash
     case .nullify:
@@ -192,7 +197,9 @@ package struct FinalityObserver: Sendable {
     case .handover, .reconfigure, .rules: return
     }
     votesBySigner[key] = votes
-    if statement.kind == .notarize, honestNodes.contains(signer), let header = headers[statement.hash] {
+    if statement.kind == .notarize, honestNodes.contains(signer),
+      let header = headers[statement.hash]
+    {
       checkLeadership(of: header)
     }
     guard let conflict else { return }

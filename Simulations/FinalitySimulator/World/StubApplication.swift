@@ -122,7 +122,8 @@ package struct StubApplication: Sendable {
     let baseHeight = (recovery.epoch - 1) * epochLength
     if baseHeight > 0 {
       recovery.genesis = BlockReference(
-        epoch: recovery.epoch, view: 0, height: baseHeight, hash: ledger[Int(baseHeight) - 1].block.hash)
+        epoch: recovery.epoch, view: 0, height: baseHeight,
+        hash: ledger[Int(baseHeight) - 1].block.hash)
     }
     if !isLast {
       recovery.tip = last.block

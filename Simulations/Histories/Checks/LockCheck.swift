@@ -69,7 +69,8 @@ package enum LockCheck {
           .tokenOrder, lock.name,
           "\(records[latest.grant].summary), after \(records[hold.grant].summary)")
       }
-      if let longest, longest.token < hold.token, let end = longest.heldUntil, end > hold.grantedAt {
+      if let longest, longest.token < hold.token, let end = longest.heldUntil, end > hold.grantedAt
+      {
         let until = Milliseconds.text(end, decimals: 3)
         violations.add(
           .lockOverlap, lock.name,

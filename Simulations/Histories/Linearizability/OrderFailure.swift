@@ -66,7 +66,9 @@ private struct RegisterFormatter {
     number >= 0 ? "\"\(history.values[Int(number)])\"" : "a value that no client read"
   }
 
-  func reason(_ operation: KeyHistory.DefiniteOperation, at deadEnd: PlacementSearch.DeadEnd) -> String {
+  func reason(_ operation: KeyHistory.DefiniteOperation, at deadEnd: PlacementSearch.DeadEnd)
+    -> String
+  {
     let (step, register) = (operation.step, deadEnd.register)
     if operation.rank >= 0, Int(operation.rank) != deadEnd.placedWrites,
       let nextWrite = write(rank: deadEnd.placedWrites), nextWrite.step.version != step.version

@@ -98,9 +98,11 @@ enum TimelinePage {
       page.element("h2", "Why it is not linearizable")
       page.element("pre", lines.joined(separator: "\n"))
     }
-    list("Skipped statements", verdict.skippedStatements, of: verdict.skippedStatements.count, &page)
+    list(
+      "Skipped statements", verdict.skippedStatements, of: verdict.skippedStatements.count, &page)
     list("Lost writes", verdict.lostWrites, of: verdict.lostCount, &page)
-    list("Faults found", verdict.violations.entries.map(\.line), of: verdict.violations.count, &page)
+    list(
+      "Faults found", verdict.violations.entries.map(\.line), of: verdict.violations.count, &page)
     if !verdict.conflicts.isEmpty {
       page.element("h2", "Conflicts (\(verdict.conflictCount))")
       page.group("table") { page in

@@ -30,7 +30,8 @@ extension ControlVerdict {
   /// The verdict as one JSON object; times are in nanoseconds.
   package var json: [UInt8] {
     let extra =
-      workload.map { $0.json + [JSONMember(key: "skipped", value: .strings(skippedStatements))] } ?? []
+      workload.map { $0.json + [JSONMember(key: "skipped", value: .strings(skippedStatements))] }
+      ?? []
     return Self.object(all + extra.map { Statistic($0.key, $0.value) }).compact
   }
 

@@ -46,7 +46,9 @@ package struct Availability: Equatable, Sendable {
   /// Counts each attempt on the side that its node was on when it began.
   package init(_ attempts: [WriteAttempt], _ partitions: [PartitionInterval], nodeCount: Int) {
     if let healedAt = partitions.map(\.end).max() {
-      let successes = attempts.filter { $0.outcome == .acknowledged && $0.returned ?? 0 >= healedAt }
+      let successes = attempts.filter {
+        $0.outcome == .acknowledged && $0.returned ?? 0 >= healedAt
+      }
       let firstSuccesses = Set(attempts.map(\.tier)).map { tier in
         successes.filter { $0.tier == tier }.compactMap(\.returned).min()
       }

@@ -103,7 +103,9 @@ extension World {
       guard let previousTerm = previous else { continue }
       let offset = control.offset(of: entry)
       while control.loggedEntries.count <= offset { control.loggedEntries.append([]) }
-      guard let existing = control.loggedEntries[offset].first(where: { $0.entry.term == entry.term }) else {
+      guard
+        let existing = control.loggedEntries[offset].first(where: { $0.entry.term == entry.term })
+      else {
         control.loggedEntries[offset].append(.init(entry: entry, previousTerm: previousTerm))
         continue
       }

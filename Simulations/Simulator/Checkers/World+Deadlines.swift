@@ -82,7 +82,8 @@ extension World {
           "\(counted) answers to question \(number + 1) count, but \(required.count) were timely")
       }
       for answer
-        in (acceptedAnswers.filter(required.contains) + acceptedAnswers.filter { !required.contains($0) })
+        in (acceptedAnswers.filter(required.contains)
+        + acceptedAnswers.filter { !required.contains($0) })
         .prefix(counted)
       {
         tracked.record.answers[answer].isCounted = true

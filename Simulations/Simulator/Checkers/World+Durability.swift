@@ -23,7 +23,8 @@ extension World {
       let storedBundle = nodes[index].disk.bundle(operation.bundle)
       let storedBytes = storedBundle?.operations.dropFirst(operation.index).first
       ledger.acknowledged.append(
-        RunLedger.AcknowledgedOperation(operation: operation, bytes: storedBytes ?? bytes, level: level))
+        RunLedger.AcknowledgedOperation(
+          operation: operation, bytes: storedBytes ?? bytes, level: level))
       guard let bundle = storedBundle, storedBytes.map(HiddenAnswers.withoutEscrow) == bytes
       else {
         report(
@@ -34,7 +35,9 @@ extension World {
       if level == .final { checkFinal(operation, at: index) }
       guard level != .local else { continue }
       // A disk that was wiped in the meantime still counts: the home node could not know.
-      let lostDisks = ledger.lostDisks.filter { $0.at >= record.submittedAt }.map { ($0.node, $0.disk) }
+      let lostDisks = ledger.lostDisks.filter { $0.at >= record.submittedAt }.map {
+        ($0.node, $0.disk)
+      }
       let replicas = (nodes.map { ($0.id, $0.disk) } + lostDisks).filter {
         $0.1.bundle(operation.bundle)?.digest == bundle.digest
       }

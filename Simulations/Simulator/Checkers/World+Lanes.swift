@@ -41,7 +41,8 @@ extension World {
   private func checkNoFork(_ position: LanePosition, _ digest: Digest, at index: Int) {
     let firstDigest = ledger.digests[position, default: digest]
     ledger.digests[position] = firstDigest
-    guard firstDigest != digest, let author = ledger.authors[position.lane], byzantine[author] == nil
+    guard firstDigest != digest, let author = ledger.authors[position.lane],
+      byzantine[author] == nil
     else {
       return
     }

@@ -18,9 +18,11 @@ extension World {
         guard case .bytes(let name) = row.values[0], let question = QuestionID(name),
           let finalState = try? Ledger.lifecycle(row), finalState.isOver
         else { continue }
-        let read = readByDefault(question, at: node, chain, isResolved: finalState.phase == .verified)
+        let read = readByDefault(
+          question, at: node, chain, isResolved: finalState.phase == .verified)
         guard
-          read?.phase != finalState.phase || finalState.phase == .consensus && read?.winner != finalState.winner
+          read?.phase != finalState.phase
+            || finalState.phase == .consensus && read?.winner != finalState.winner
         else { continue }
         return (
           node.index,

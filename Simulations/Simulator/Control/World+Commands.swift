@@ -84,7 +84,9 @@ extension World {
   /// Handles a node's response to a request.
   func receive(_ reply: ControlReply, of request: ControlRequestID, at index: Int) {
     audit.mix(0xe5, request.value, UInt64(index))
-    if let adminRequest = adminRequests.removeValue(forKey: request) { return adminRequest.done(reply) }
+    if let adminRequest = adminRequests.removeValue(forKey: request) {
+      return adminRequest.done(reply)
+    }
     if let pending = commands.abandonedRequests[request] {
       commands.abandonedRequests[request] = nil
       checkResponse(to: pending, from: index)
@@ -112,7 +114,9 @@ extension World {
     }
   }
 
-  private func finish(_ pending: CommandClients.PendingRequest, of client: Int, _ result: HistoryResult) {
+  private func finish(
+    _ pending: CommandClients.PendingRequest, of client: Int, _ result: HistoryResult
+  ) {
     let succeeded = result != .unknown && result != .refused
     commands.clients[client].preferredNode = succeeded ? pending.node : nil
     updateClient(result, client, pending.key)

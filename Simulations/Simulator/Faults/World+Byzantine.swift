@@ -148,7 +148,8 @@ extension World {
     let progress = [
       // Claims that the target's own lane is longer than it is.
       LaneProgress(
-        lane: targetLane, applied: nodes[target].disk.durable(targetLane) + 7, synced: 0, fingerprint: 1)
+        lane: targetLane, applied: nodes[target].disk.durable(targetLane) + 7, synced: 0,
+        fingerprint: 1)
     ]
     let unknownLanes = (0..<8).map { _ in
       LaneProgress(

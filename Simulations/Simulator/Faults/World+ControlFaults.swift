@@ -123,7 +123,8 @@ extension World {
 
   /// Submits an operator command through any running node, ignoring the response.
   private func submitAsOperator(_ operation: ControlOperation) {
-    guard let node = nodes.firstIndex(where: { $0.isAlive && !removedNodes.contains($0.index) }) else {
+    guard let node = nodes.firstIndex(where: { $0.isAlive && !removedNodes.contains($0.index) })
+    else {
       return
     }
     submitCommand(operation, within: .seconds(10), at: node) { _ in }

@@ -120,7 +120,8 @@ extension World {
       report(.coreInvariants, index, "memory replication fails on a valid store: \(error)")
     }
     memories.pendingViews += repeatElement(
-      memories.core.view, count: memories.pendingEffects.outcomes.count - memories.pendingViews.count)
+      memories.core.view,
+      count: memories.pendingEffects.outcomes.count - memories.pendingViews.count)
     if !memories.isSyncing {
       memories.isSyncing = true
       schedule(.synced, for: index, at: now + pickCommitLatency(index, &memoryRandom))

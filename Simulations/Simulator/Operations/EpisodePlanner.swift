@@ -81,7 +81,9 @@ struct EpisodePlanner {
       return nil
     }
     return [.loseHost(lostNode), .join(newNode, asVoter: roster.voters.contains(lostNode))]
-      + (isValidator ? [.changeValidators(added: [newNode], removed: [lostNode])] : []) + [.remove(lostNode)]
+      + (isValidator ? [.changeValidators(added: [newNode], removed: [lostNode])] : []) + [
+        .remove(lostNode)
+      ]
   }
 
   private mutating func validatorChange() -> [Step]? {

@@ -43,7 +43,9 @@ extension SimulatedOperator {
       if isTarget, killsMember {
         deadMember = state.step.members[random.next(below: state.step.members.count)]
       }
-      let replies = state.step.members.filter { $0 != deadMember }.map { Self.reply(of: $0, to: state) }
+      let replies = state.step.members.filter { $0 != deadMember }.map {
+        Self.reply(of: $0, to: state)
+      }
       if isTarget, !killsMember {
         // The replies may or may not survive in the node's lane; all clients retry elsewhere.
         let node = roster.members[random.next(below: roster.members.count)]

@@ -79,7 +79,9 @@ extension SimulatedOperator {
   func waitUntilReady(_ node: Int) throws(Stopped) {
     // An operator cannot observe a node at the instant it starts.
     try advance(.milliseconds(1))
-    try wait(for: "'ready'") { world.readinessBlocker(of: node, lostMembers: lostMembers).map { (node, $0) } }
+    try wait(for: "'ready'") {
+      world.readinessBlocker(of: node, lostMembers: lostMembers).map { (node, $0) }
+    }
     world.addToTrace { "node \(node + 1) is ready" }
   }
 

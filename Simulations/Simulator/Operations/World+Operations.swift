@@ -84,7 +84,9 @@ extension World {
     }
     if let lag = memories.lag { return "it has not caught up: \(lag)" }
     let status = memories.core.status
-    let isExempt = status.isChecked && !lostMembers.isEmpty && status.absentMembers.allSatisfy(lostMembers.contains)
+    let isExempt =
+      status.isChecked && !lostMembers.isEmpty
+      && status.absentMembers.allSatisfy(lostMembers.contains)
     return status.isReady || isExempt ? nil : "\(status)"
   }
 

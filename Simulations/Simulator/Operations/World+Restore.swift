@@ -59,7 +59,8 @@ extension World {
   }
 
   private func bootstrap(with backup: SimulatedBackup) throws {
-    let initialChain = try SimulatedChain(chain: chain, founders: foundingValidators, after: backup.chain)
+    let initialChain = try SimulatedChain(
+      chain: chain, founders: foundingValidators, after: backup.chain)
     let disk = try SimulatedDisk(joiningAt: initialChain, backup.lanes)
     let step = try ControlSuccession.step(
       for: initialMembers.map(\.id), after: backup.control,

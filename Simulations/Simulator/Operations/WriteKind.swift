@@ -162,7 +162,8 @@ extension WriteKind {
   private static let records = WriteKind(name: "keyed change of records") { write in
     let names = collections.map { RecordName(collection: $0.name, key: "key \(write.number)") }
     let actions: [RecordAction] = [
-      .put(value: "1", priority: 0, observed: []), .add(delta: 7), .insert(element: "red", observed: []),
+      .put(value: "1", priority: 0, observed: []), .add(delta: 7),
+      .insert(element: "red", observed: []),
     ]
     let changes = zip(names, actions).map {
       SwarmOperation.change(RecordChange(name: $0, agent: writer, request: nil, action: $1))

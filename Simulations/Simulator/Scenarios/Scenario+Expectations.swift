@@ -20,7 +20,8 @@ extension Scenario {
       let count = attempts.count { $0.tier == .final && $0.outcome == .acknowledged }
       results.append(
         .init(
-          "final writes are acknowledged", actual: count > 0 ? "\(count)" : "none", isMet: count > 0)
+          "final writes are acknowledged", actual: count > 0 ? "\(count)" : "none", isMet: count > 0
+        )
       )
     }
     guard questions != nil || settleBound != nil else { return results }
@@ -54,7 +55,8 @@ extension Scenario {
       let gaps = WriteGaps(of: bound.tier, in: matching, from: run.lowerBound, to: run.upperBound)
       let location = node.map { " on node \($0 + 1)" } ?? ""
       guard gaps.acknowledged > 0 else {
-        return .init(text, actual: "never exercised: none was acknowledged" + location, isMet: false)
+        return .init(
+          text, actual: "never exercised: none was acknowledged" + location, isMet: false)
       }
       if gaps.pauseMax > worst.pause { worst = (gaps.pauseMax, location) }
     }

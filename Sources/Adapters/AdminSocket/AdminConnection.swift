@@ -142,7 +142,7 @@ final class AdminConnection {
   /// Queues the owner's response; returns false if the connection is closed.
   func respond(_ line: String) -> Bool {
     guard isOpen else { return false }
-    precondition(isAwaitingResponse, "an answer nobody asked for")
+    precondition(isAwaitingResponse, "an unsolicited response")
     do throws(AdminSocketError) {
       outgoing = try AdminLine.encode(line)
     } catch {

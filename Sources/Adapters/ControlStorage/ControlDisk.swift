@@ -163,7 +163,8 @@ struct ControlDisk: GroupLog {
     guard snapshot.metadata.index > snapshotIndex else { return }
     do throws(IOError) {
       // A file prepared before an install records too few superseded frames.
-      if let prepared, prepared.index == snapshot.metadata.index, prepared.supersededFrames == supersededFrames
+      if let prepared, prepared.index == snapshot.metadata.index,
+        prepared.supersededFrames == supersededFrames
       {
         try publish(prepared.index, byteCount: prepared.byteCount)
       } else {

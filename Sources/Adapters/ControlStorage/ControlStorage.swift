@@ -57,7 +57,8 @@ package final class ControlStorage: Sendable {
     do throws(IOError) {
       if let previous { try files.remove(SnapshotFile.temporaryFile(previous.index)) }
       let prepared = PreparedSnapshot(
-        index: file.index, supersededFrames: supersededFrames, byteCount: try file.prepare(in: files))
+        index: file.index, supersededFrames: supersededFrames,
+        byteCount: try file.prepare(in: files))
       writer.update { $0.prepared = prepared }
     } catch {
       // The step then writes the file itself, and detects any disk failure.

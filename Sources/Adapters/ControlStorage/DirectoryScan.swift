@@ -38,7 +38,8 @@ struct DirectoryScan: Sendable {
       let file = try StoredFile(reading: "\(directory.path)/\(SnapshotFile.file(index))")
       readSnapshot(index, try file.read(at: 0, count: file.byteCount()) ?? [], slot.raftIncarnation)
     }
-    var log = LogScan(raftIncarnation: slot.raftIncarnation, supersededFrames: snapshot?.supersededFrames ?? 0)
+    var log = LogScan(
+      raftIncarnation: slot.raftIncarnation, supersededFrames: snapshot?.supersededFrames ?? 0)
     for number in segments {
       log.add(number, try JournalFile.read(SegmentHeader.file(number), in: directory))
     }
@@ -97,8 +98,9 @@ struct DirectoryScan: Sendable {
     let end = log.activeIndex.map { log.segments[$0] }
     let file = end?.file ?? SegmentHeader.file(1)
     let offset = end?.end ?? 0
-    func require(_ condition: Bool, _ file: String, _ offset: Int, _ finding: @autoclosure () -> String)
-    {
+    func require(
+      _ condition: Bool, _ file: String, _ offset: Int, _ finding: @autoclosure () -> String
+    ) {
       if !condition { corruptions.append(JournalCorruption(file, at: offset, finding())) }
     }
     require(

@@ -22,7 +22,8 @@ struct SnapshotFile: Sendable {
 
   private var encodedHeader: [UInt8] {
     let metadata = snapshot.metadata.encoded
-    return SnapshotFile.format.encode(byteCount: SnapshotFile.fixedBytes + metadata.count) { writer in
+    return SnapshotFile.format.encode(byteCount: SnapshotFile.fixedBytes + metadata.count) {
+      writer in
       writer.write(raftIncarnation)
       writer.write(supersededFrames)
       writer.write(UInt32(metadata.count))
@@ -73,10 +74,14 @@ struct SnapshotFile: Sendable {
   /// Decodes and verifies a file; `nil` if it is corrupt.
   static func decode(in bytes: [UInt8]) -> SnapshotFile? {
     guard bytes.count >= fixedBytes else { return nil }
-    let metadataBytes = bytes[fixedBytes - 4..<fixedBytes].reversed().reduce(0) { $0 << 8 | Int($1) }
+    let metadataBytes = bytes[fixedBytes - 4..<fixedBytes].reversed().reduce(0) {
+      $0 << 8 | Int($1)
+    }
     guard metadataBytes <= metadataBytesMax else { return nil }
     return format.decode(bytes, byteCount: fixedBytes + metadataBytes) { span, cursor in
-      let (raftIncarnation, supersededFrames) = try (cursor.readUInt64(span), cursor.readUInt64(span))
+      let (raftIncarnation, supersededFrames) = try (
+        cursor.readUInt64(span), cursor.readUInt64(span)
+      )
       _ = try cursor.readUInt32(span)
       let metadata = try RaftSnapshotMetadata(from: span, at: &cursor)
       guard cursor.offset == fixedBytes + metadataBytes else { return nil }

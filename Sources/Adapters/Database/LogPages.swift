@@ -45,7 +45,9 @@ final class LogPages {
         continue
       }
       let isValid =
-        checksum.map { LogPages.checksum(of: frame, at: starts, after: $0) == LogPages.pair(frame, 16) }
+        checksum.map {
+          LogPages.checksum(of: frame, at: starts, after: $0) == LogPages.pair(frame, 16)
+        }
         ?? false
       if !isValid || !isCurrent || frame[8..<16] != salt { hasInvalidFrame = true }
       if !hasInvalidFrame {
@@ -68,7 +70,9 @@ final class LogPages {
   func read(at offset: Int) -> [UInt8]? { file.read(at: offset, count: pageBytes) }
 
   /// Continues the checksum, modulo 2^32, as SQLite does on little-endian machines.
-  private static func checksum(of bytes: [UInt8], at starts: [Int], after previous: (UInt32, UInt32))
+  private static func checksum(
+    of bytes: [UInt8], at starts: [Int], after previous: (UInt32, UInt32)
+  )
     -> (UInt32, UInt32)
   {
     starts.reduce(into: previous) { checksum, start in

@@ -28,7 +28,8 @@ extension SQLiteConnection {
     guard fileVersion <= latestVersion else {
       var error = SQLiteError(
         code: SQLITE_CANTOPEN,
-        message: "the file has version \(fileVersion), but this binary supports up to \(latestVersion)",
+        message:
+          "the file has version \(fileVersion), but this binary supports up to \(latestVersion)",
         context: path, path: path)
       error.newerVersion = SQLiteError.Versions(found: fileVersion, supported: latestVersion)
       throw error

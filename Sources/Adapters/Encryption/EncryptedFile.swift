@@ -101,7 +101,8 @@ package final class EncryptedFile: Sendable {
   /// Reads a unit that may be half rewritten, right now or by a rotation that crashed. Either the
   /// rekey journal still has it, or the rewrite is complete and the bytes have changed.
   private func recover(
-    _ unit: Int, _ initialBytes: [UInt8], _ coder: inout UnitCoder, into plaintext: UnsafeMutableRawPointer
+    _ unit: Int, _ initialBytes: [UInt8], _ coder: inout UnitCoder,
+    into plaintext: UnsafeMutableRawPointer
   ) throws(IOError) -> Unit {
     let offset = layout.offset(of: unit)
     var bytes = initialBytes

@@ -77,7 +77,8 @@ package struct KeyRotation {
     while let file = files.popLast() {
       var coder = UnitCoder(path: file.file.path, keyring)
       let size = try file.exclusively { () throws(IOError) in try file.file.byteCount() }
-      for firstUnit in stride(from: 0, through: size / file.layout.unitBytes, by: KeyRotation.stepUnits)
+      for firstUnit in stride(
+        from: 0, through: size / file.layout.unitBytes, by: KeyRotation.stepUnits)
       {
         total += try step(file, from: firstUnit, &coder, journal)
         guard proceed() else { throw Cancelled() }

@@ -135,8 +135,11 @@ package final class Keyring: Sendable {
     }
     // A running node may have rotated since this process read the file. The newer key is not
     // adopted for writes, because it may not be durable yet.
-    guard cachedKey == nil, number > keys.number, let storedKeys = storedFile?.keys else { return cachedKey }
-    return number == storedKeys.number ? storedKeys.key : number == storedKeys.number - 1 ? storedKeys.previous : nil
+    guard cachedKey == nil, number > keys.number, let storedKeys = storedFile?.keys else {
+      return cachedKey
+    }
+    return number == storedKeys.number
+      ? storedKeys.key : number == storedKeys.number - 1 ? storedKeys.previous : nil
   }
 
   private var storedFile: (keys: KeyFile, master: MasterKey, isIntact: Bool)? {

@@ -76,7 +76,8 @@ package final class HTTPPoster: Sendable {
     let inbox = PostInbox()
     self.inbox = inbox
     thread = WorkerThread {
-      PostLoop(inbox, policy, timeoutMilliseconds: timeoutMilliseconds, onComplete: onComplete).run()
+      PostLoop(inbox, policy, timeoutMilliseconds: timeoutMilliseconds, onComplete: onComplete)
+        .run()
     }
   }
 

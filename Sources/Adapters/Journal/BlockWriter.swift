@@ -50,7 +50,11 @@ package final class BlockWriter: @unchecked Sendable {
       let write = { [zeros] () throws(IOError) in
         try file.file.write(zeros, count: min(zeros.byteCount, end - offset), at: offset)
       }
-      if let encrypted = file.encryptedFile { try encrypted.exclusively(write) } else { try write() }
+      if let encrypted = file.encryptedFile {
+        try encrypted.exclusively(write)
+      } else {
+        try write()
+      }
     }
   }
 

@@ -170,7 +170,8 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
       let usedBytes = Int(try cursor.readUInt32(span) & ~Parity.flag)
       let itemCount = Int(try cursor.readUInt32(span))
       let byteCount = DiskBlock.roundUp(usedBytes)
-      guard number > 0, itemCount > 0, usedBytes > FrameLimits.headerBytes, usedBytes <= FrameLimits.bytesMax,
+      guard number > 0, itemCount > 0, usedBytes > FrameLimits.headerBytes,
+        usedBytes <= FrameLimits.bytesMax,
         checksum.covers(file, at: offset, byteCount: byteCount, Payload.tag, salt: salt)
       else { return nil }
       let payload = try Payload(itemCount: itemCount, from: span, at: &cursor)

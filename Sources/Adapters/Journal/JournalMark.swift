@@ -66,7 +66,8 @@ package final class JournalMark: Sendable {
       return
     }
     let now = SystemClock.nanoseconds
-    let dirtyTime = dirtySince.compareExchange(expected: 0, desired: now, ordering: .relaxed).original
+    let dirtyTime = dirtySince.compareExchange(expected: 0, desired: now, ordering: .relaxed)
+      .original
     // A saturated store is never idle.
     if dirtyTime > 0, now - dirtyTime > 5 * Self.syncDelay { try sync() }
   }
@@ -78,7 +79,9 @@ package final class JournalMark: Sendable {
   package func syncIfDue() throws(IOError) -> UInt64? {
     let dirtyTime = dirtySince.load(ordering: .relaxed)
     guard dirtyTime > 0 else { return nil }
-    guard SystemClock.nanoseconds - dirtyTime >= Self.syncDelay else { return dirtyTime + Self.syncDelay }
+    guard SystemClock.nanoseconds - dirtyTime >= Self.syncDelay else {
+      return dirtyTime + Self.syncDelay
+    }
     try sync()
     return nil
   }

@@ -28,7 +28,8 @@ package struct OpenJournalError: Error, Hashable, Sendable, CustomStringConverti
       case let reason as Reason: reason
       case let failure as IOError: .system(failure)
       case let corruption as JournalCorruption: .corrupt([corruption])
-      case let lockError as DirectoryLock.Held: .locked(processIdentifier: lockError.processIdentifier)
+      case let lockError as DirectoryLock.Held:
+        .locked(processIdentifier: lockError.processIdentifier)
       default: preconditionFailure("opening a journal threw \(error)")
       }
   }

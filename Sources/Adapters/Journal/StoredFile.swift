@@ -43,7 +43,8 @@ package final class StoredFile: Sendable {
     while bytes.count < count {
       let (unit, unitOffset) = (offset + bytes.count).quotientAndRemainder(dividingBy: block.count)
       // Callers treat unreadable bytes as missing ones.
-      guard case .content(let size)? = try? encryptedFile.read(unit: unit, into: &block), unitOffset < size
+      guard case .content(let size)? = try? encryptedFile.read(unit: unit, into: &block),
+        unitOffset < size
       else { return nil }
       bytes += block[unitOffset..<size].prefix(count - bytes.count)
     }
@@ -80,7 +81,9 @@ package final class StoredFile: Sendable {
     let storedFile = try StoredFile(reading: path)
     let count = try storedFile.byteCount()
     guard count <= limit else { throw IOError("read", path, code: EFBIG) }
-    guard storedFile.encryptedFile != nil else { return try storedFile.file.read(at: 0, upTo: count) }
+    guard storedFile.encryptedFile != nil else {
+      return try storedFile.file.read(at: 0, upTo: count)
+    }
     guard let bytes = storedFile.read(at: 0, count: count) else {
       throw IOError("decrypt", path, code: EBADMSG)
     }

@@ -26,7 +26,10 @@ package struct LaneMark: Sendable {
 
   var counters: [UInt64] {
     let lane = localHead.lane.words
-    return [bundleCount, lastFingerprint, lane.0, lane.1, lane.2, lane.3, localHead.number, localHead.time]
+    return [
+      bundleCount, lastFingerprint, lane.0, lane.1, lane.2, lane.3, localHead.number,
+      localHead.time,
+    ]
   }
 
   mutating func add(_ batch: StorageBatch, owner: NodeID?) {

@@ -54,13 +54,15 @@ struct LogSalvage {
   init(
     corrupt: String, target: String, rescueDatabase: SQLiteFile, withdrawal: LanePosition? = nil
   ) throws(SQLiteError) {
-    try self.init(corrupt: corrupt, rescueDatabase: rescueDatabase, withdrawal: withdrawal, storedFrontier: nil)
+    try self.init(
+      corrupt: corrupt, rescueDatabase: rescueDatabase, withdrawal: withdrawal, storedFrontier: nil)
     self.target = try LogWriter(connection: DatabaseFile.log.file(at: target).open(.writer))
   }
 
   /// Opens the corrupt file and creates `rescued.db` for all valid bundles beyond `storedFrontier`.
   init(
-    corrupt: String, rescueDatabase: SQLiteFile, withdrawal: LanePosition? = nil, storedFrontier: Frontier?
+    corrupt: String, rescueDatabase: SQLiteFile, withdrawal: LanePosition? = nil,
+    storedFrontier: Frontier?
   ) throws(SQLiteError) {
     path = corrupt
     self.withdrawal = withdrawal

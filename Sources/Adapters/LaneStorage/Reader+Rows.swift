@@ -52,7 +52,9 @@ extension Reader {
   package func complete(_ row: Row, of table: TableSchema, archive: TableSchema) throws -> Row? {
     guard row.isAbridged else { return row }
     // Rows are identified by their digest, so one that is found needs no flush.
-    if let fullRow = try stored(row, of: table, in: committedState) ?? stored(row, of: table, in: state) {
+    if let fullRow = try stored(row, of: table, in: committedState)
+      ?? stored(row, of: table, in: state)
+    {
       return fullRow
     }
     let archivedBytes = try state.first(

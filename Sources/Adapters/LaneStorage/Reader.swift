@@ -26,7 +26,8 @@ package final class Reader {
   init(directory: String, cacheBytes: Int, rowBuffer: RowStore? = nil) throws(SQLiteError) {
     self.rowBuffer = rowBuffer
     log = try DatabaseFile.log.file(in: directory).open(.reader, cacheBytes: cacheBytes)
-    committedState = try DatabaseFile.state.file(in: directory).open(.reader, cacheBytes: cacheBytes)
+    committedState = try DatabaseFile.state.file(in: directory).open(
+      .reader, cacheBytes: cacheBytes)
   }
 
   /// Runs `body` on a snapshot of the rows, taken at its first read.

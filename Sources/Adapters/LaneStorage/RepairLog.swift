@@ -117,7 +117,8 @@ package struct RepairLog: Sendable {
       findings = findings.dropFirst()
     }
     return Marker(
-      corruption: StorageCorruption(file, Array(findings)), suffix: lines[1], withdrawal: withdrawal)
+      corruption: StorageCorruption(file, Array(findings)), suffix: lines[1], withdrawal: withdrawal
+    )
   }
 
   /// Reads the started repairs, oldest first.

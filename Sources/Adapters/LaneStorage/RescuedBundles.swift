@@ -57,7 +57,8 @@ package final class RescuedBundles {
       localFrontier[lane] = entry.number
     }
     do {
-      var salvage = try LogSalvage(corrupt: corrupt, rescueDatabase: database(in: directory), storedFrontier: localFrontier)
+      var salvage = try LogSalvage(
+        corrupt: corrupt, rescueDatabase: database(in: directory), storedFrontier: localFrontier)
       _ = try salvage.run(droppingMeta: [])
     }
     guard let rescued = try RescuedBundles(directory: directory) else { return 0 }

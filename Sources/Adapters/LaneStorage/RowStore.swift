@@ -129,7 +129,8 @@ final class RowStore: Sendable {
 
   /// Commits every step that was added before the call, on any thread.
   func commitRows() throws(StorageFailure) {
-    guard let target = buffer.withLock({ $0.steps.isEmpty ? nil : $0.committedCount + $0.steps.count })
+    guard
+      let target = buffer.withLock({ $0.steps.isEmpty ? nil : $0.committedCount + $0.steps.count })
     else { return }
     do throws(StorageFailure) {
       try options.reserve.retryWhileFull({ $0.underlying?.isDiskFull == true }) {

@@ -161,7 +161,8 @@ package final class SwarmStorage: Sendable {
     checkMeta(key, value)
     return writer.request { shared in
       guard shared.requests.metaUpdates.count < MetaRequest.pendingMax else { return false }
-      shared.requests.metaUpdates.append(MetaRequest(key: key, value: value, completion: completion))
+      shared.requests.metaUpdates.append(
+        MetaRequest(key: key, value: value, completion: completion))
       return true
     }
   }
@@ -210,7 +211,8 @@ package final class SwarmStorage: Sendable {
         return try reader.inSnapshot { try work(reader) }
       } catch {
         writer.fail(
-          StorageFailure(.state, error as? SQLiteError ?? slot?.committedState.corruption("\(error)")))
+          StorageFailure(
+            .state, error as? SQLiteError ?? slot?.committedState.corruption("\(error)")))
         return nil
       }
     }

@@ -48,9 +48,10 @@ struct BlockSalvage {
       transaction.blocks.removeLast()
     }
     guard let last = transaction.blocks.last, let next = blocks[last.height + 1] else { return }
-    transaction.epochs = stride(from: lastEpoch, through: next.block.header.epoch, by: 1).compactMap(
-      epoch
-    ).filter { $0.epoch > lastEpoch || $0.handover != nil }
+    transaction.epochs = stride(from: lastEpoch, through: next.block.header.epoch, by: 1)
+      .compactMap(
+        epoch
+      ).filter { $0.epoch > lastEpoch || $0.handover != nil }
     try database.commit(transaction, durable: true)
   }
 

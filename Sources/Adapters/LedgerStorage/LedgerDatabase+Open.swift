@@ -147,7 +147,9 @@ extension LedgerDatabase {
   /// Records the file's chain and clears the clean-shutdown flag.
   private static func markInUse(_ reads: LedgerReads, _ directory: String) throws(LedgerError) {
     let chain = reads.chain.digest.bytes
-    if let storedChain = try reads.value(LedgerMeta.chain), storedChain != chain, let other = Digest(storedChain) {
+    if let storedChain = try reads.value(LedgerMeta.chain), storedChain != chain,
+      let other = Digest(storedChain)
+    {
       throw LedgerError(.otherChain(found: ChainID(digest: other)), directory: directory)
     }
     try checkTables(reads, directory)

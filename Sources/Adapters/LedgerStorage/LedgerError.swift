@@ -83,7 +83,8 @@ extension LedgerError {
   /// Classifies a SQLite error.
   init(_ error: SQLiteError, directory: String) {
     if let versions = error.newerVersion {
-      self.init(.newerVersion(found: versions.found, known: versions.supported), directory: directory)
+      self.init(
+        .newerVersion(found: versions.found, known: versions.supported), directory: directory)
       return
     }
     let finding = LedgerFinding("database", error.context, error.message)
@@ -102,7 +103,8 @@ extension LedgerError {
     } catch let error as IOError {
       throw LedgerError(.system(code: error.code, operation: error.operation), directory: directory)
     } catch let lockError as DirectoryLock.Held {
-      throw LedgerError(.locked(processIdentifier: lockError.processIdentifier), directory: directory)
+      throw LedgerError(
+        .locked(processIdentifier: lockError.processIdentifier), directory: directory)
     } catch {
       preconditionFailure("\(error) is not a failure of storage")
     }

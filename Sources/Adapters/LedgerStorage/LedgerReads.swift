@@ -92,7 +92,9 @@ package struct LedgerReads {
       let isBefore = header.epoch < epoch || header.epoch == epoch && header.view < view
       if isBefore { low = middle + 1 } else { high = middle }
     }
-    guard let candidate = try block(at: low), candidate.block.header.epoch == epoch else { return nil }
+    guard let candidate = try block(at: low), candidate.block.header.epoch == epoch else {
+      return nil
+    }
     return candidate
   }
 

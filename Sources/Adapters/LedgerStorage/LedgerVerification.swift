@@ -231,7 +231,9 @@ package struct LedgerVerification {
       return problems
     }
     if header.parentHash != lastHash { problems.append("it does not follow its predecessor") }
-    if header.timestamp <= lastHeader.timestamp { problems.append("it is not later than its parent") }
+    if header.timestamp <= lastHeader.timestamp {
+      problems.append("it is not later than its parent")
+    }
     if header.executedHeight < lastHeader.executedHeight {
       problems.append("it certifies a lower executed height than its parent")
     }

@@ -4,7 +4,7 @@ internal import Records
 internal import Wire
 
 /// Stores transactions and tracks the state that the next one must extend.
-finalBlock class LedgerWriter {
+final class LedgerWriter {
   private let connection: SQLiteConnection
   private let chain: ChainID
   private let keyColumnCounts: [UInt16: Int]

@@ -58,7 +58,9 @@ package final class CatalogWriter {
     }
     guard addedCount > 0 else { return }
     let existing = try catalog.summary(of: space)
-    try record(count: existing.count + addedCount, of: space, owner: existing.count == 0 ? owner : existing.owner)
+    try record(
+      count: existing.count + addedCount, of: space,
+      owner: existing.count == 0 ? owner : existing.owner)
   }
 
   /// Marks an entry as stale.

@@ -27,7 +27,8 @@ extension MemoryDatabase {
   /// Copies one batch, or replaces the file after the last; false when the disk lacks the space.
   func continueRewrite() throws -> Bool {
     if rewrite == nil {
-      let usedPages = try (integer("PRAGMA page_count") ?? 0) - (integer("PRAGMA freelist_count") ?? 0)
+      let usedPages =
+        try (integer("PRAGMA page_count") ?? 0) - (integer("PRAGMA freelist_count") ?? 0)
       let requiredBytes = UInt64(clamping: usedPages) * 4_096 + MemoryDatabase.spareBytes
       guard DiskSpace(of: directory).bytes >= requiredBytes else { return false }
     }

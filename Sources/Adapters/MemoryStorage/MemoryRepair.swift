@@ -143,7 +143,9 @@ package struct MemoryRepair: Sendable {
       }
     }
     // Markers and unfinished rewrites.
-    for name in Files.namesIfReadable(in: oldDirectory) { try Files.removeIfPresent("\(oldDirectory)/\(name)") }
+    for name in Files.namesIfReadable(in: oldDirectory) {
+      try Files.removeIfPresent("\(oldDirectory)/\(name)")
+    }
     try Files.removeDirectory(oldDirectory)
   }
 

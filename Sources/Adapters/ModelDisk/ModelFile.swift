@@ -64,7 +64,9 @@ final class ModelFile: OpenFile {
     // Wakes the threads waiting for a released lock.
     defer { files.locks.update { _ in } }
     return files.locks.wait { locks -> Bool? in
-      let others = locks.filter { $0.inode == inode && $0.byte == byte && $0.holder != request.holder }
+      let others = locks.filter {
+        $0.inode == inode && $0.byte == byte && $0.holder != request.holder
+      }
       if kind != .unlocked, others.contains(where: { $0.isExclusive || request.isExclusive }) {
         return waiting ? nil : false
       }

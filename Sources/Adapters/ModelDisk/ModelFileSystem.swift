@@ -107,11 +107,17 @@ final class ModelFileSystem: FileSystem {
     var components: [DiskImage.Entry] = []
     for name in path.dropFirst(root.count).split(separator: "/").map(String.init) where name != "."
     {
-      guard let directory = components.isEmpty ? 0 : components.last?.inode else { throw Errno(ENOENT) }
+      guard let directory = components.isEmpty ? 0 : components.last?.inode else {
+        throw Errno(ENOENT)
+      }
       guard image.inodes[directory].kind == .directory else { throw Errno(ENOTDIR) }
       let inode =
         name.hasPrefix("#") ? Int(name.dropFirst()) : image.inodes[directory].entries.cached[name]
-      if name == ".." { _ = components.popLast() } else { components.append((directory, name, inode)) }
+      if name == ".." {
+        _ = components.popLast()
+      } else {
+        components.append((directory, name, inode))
+      }
     }
     return components.last ?? (0, "", 0)
   }

@@ -41,7 +41,8 @@ extension OpenFile {
   func writeAll(_ bytes: UnsafeRawBufferPointer, at offset: Int?) throws(Errno) {
     var writtenCount = 0
     while writtenCount < bytes.count {
-      let count = try write(.init(rebasing: bytes[writtenCount...]), at: offset.map { $0 + writtenCount })
+      let count = try write(
+        .init(rebasing: bytes[writtenCount...]), at: offset.map { $0 + writtenCount })
       guard count > 0 else { throw Errno(EIO) }
       writtenCount += count
     }

@@ -23,7 +23,8 @@ extension Files {
   /// pipes and devices.
   package static func save(_ path: String, _ bytes: [UInt8]) throws(IOError) {
     // A file that the process's own output is redirected to must continue at its position.
-    for descriptor in [STDOUT_FILENO, STDERR_FILENO] where areSame("/proc/self/fd/\(descriptor)", path) {
+    for descriptor in [STDOUT_FILENO, STDERR_FILENO]
+    where areSame("/proc/self/fd/\(descriptor)", path) {
       return try ByteStream(descriptor, name: path).write(bytes)
     }
     let file = try DiskFile(path, name: path, flags: O_WRONLY | O_CREAT | O_TRUNC, mode: 0o644)

@@ -116,7 +116,9 @@ extension Connection {
     var segment = 0
     var packets = 0
     var remoteLength: UInt32 = 0
-    while burstLength == 0 || (burstLength + segment <= quantum && packets < Connection.packetsPerBurst) {
+    while burstLength == 0
+      || (burstLength + segment <= quantum && packets < Connection.packetsPerBurst)
+    {
       let destination = scratch.burst + burstLength
       let length = nextPacket(into: destination, at: now)
       if length < 0 { return .failed(length) }
@@ -179,7 +181,8 @@ extension Connection {
       }
       let result = cquic_connection_write(
         library, destination, packetSize.bytes, stream?.id ?? -1, finish, stream != nil,
-        scratch.vectors, input.vectors, scratch.consumedBytes, scratch.remote, scratch.remoteLength, now)
+        scratch.vectors, input.vectors, scratch.consumedBytes, scratch.remote, scratch.remoteLength,
+        now)
       let consumedBytes = Int(scratch.consumedBytes.pointee)
       if let stream, consumedBytes >= 0 {
         stream.markSent(consumedBytes, at: now)

@@ -33,7 +33,9 @@ extension QUICTransport {
   /// Relays a silent peer's packets through the first usable candidate. The current relay has
   /// evidently failed, so it is chosen only if there is no alternative.
   package func relay(_ peer: PeerKey, through candidates: [PeerKey]) {
-    let (usable, current) = (candidates.filter { directLink(to: $0) != nil }, route(to: peer)?.relay)
+    let (usable, current) = (
+      candidates.filter { directLink(to: $0) != nil }, route(to: peer)?.relay
+    )
     guard targets[peer] != nil, let relay = usable.first(where: { $0 != current }) ?? usable.first
     else { return }
     setRoute(to: peer, through: relay)
@@ -44,7 +46,8 @@ extension QUICTransport {
   /// Forwards or delivers a frame that begins with `RelayFrame.tag`; false if it is malformed.
   package func receive(relayFrame bytes: [UInt8], from id: PeerConnectionID) -> Bool {
     guard var frame = RelayFrame(bytes) else { return false }
-    guard let sender = connections[id]?.key, frame.peer != sender, directLink(to: sender) != nil else {
+    guard let sender = connections[id]?.key, frame.peer != sender, directLink(to: sender) != nil
+    else {
       return true
     }
     if frame.flags.contains(.forwarded) {

@@ -20,7 +20,8 @@ package enum HostLookup {
     var next = head
     while let entry = next?.pointee, results.count < addressesMax {
       let bytes = UnsafeRawBufferPointer(start: entry.ai_addr, count: Int(entry.ai_addrlen))
-      if let address = SocketAddress(kernelBytes: bytes)?.withPort(port), !results.contains(address) {
+      if let address = SocketAddress(kernelBytes: bytes)?.withPort(port), !results.contains(address)
+      {
         results.append(address)
       }
       next = entry.ai_next

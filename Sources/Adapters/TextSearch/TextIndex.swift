@@ -110,12 +110,14 @@ package struct TextIndex: Sendable {
     let matches = Workspace.borrow { workspace in
       words.score(query.terms, asPartOf: query.corpusStatistics, into: &workspace.scores)
       let scores = workspace.scores
-      var candidates = lexicalMatches(scores.scoredSlots, scores.scores, count: count, among: allowed)
+      var candidates = lexicalMatches(
+        scores.scoredSlots, scores.scores, count: count, among: allowed)
       candidates += nearest(to: query, count: count, among: allowed, workspace)
       candidates += candidates.flatMap { related(Int($0)) }.compactMap { slots[$0] }
         .filter { allowed?.contains(Int($0)) ?? true }
       candidates.sort()
-      return candidates.indices.filter { $0 == 0 || candidates[$0 - 1] != candidates[$0] }.map { index in
+      return candidates.indices.filter { $0 == 0 || candidates[$0 - 1] != candidates[$0] }.map {
+        index in
         let slot = Int(candidates[index])
         return TextMatch(
           name: names[slot], lexicalScore: scores.coverage(of: slot),

@@ -28,7 +28,8 @@ struct VoteScan: Sendable {
     let durableFrames = max(markedFrame, UInt64(header.checkpointFrames))
     guard chain.lastFrame >= durableFrames else {
       throw JournalCorruption(
-        name, at: chain.end, "frame \(chain.lastFrame + 1) of \(durableFrames) is missing or modified")
+        name, at: chain.end,
+        "frame \(chain.lastFrame + 1) of \(durableFrames) is missing or modified")
     }
     // Frames of earlier generations may remain, so bytes past the end do not prove a torn write.
     _ = try chain.checkTail(of: file, named: name)

@@ -238,7 +238,9 @@ final class SocketConnection {
   private func arm() {
     guard let timer else { return }
     var deadline = lastReadAt + (isPingPending ? 2 : 1) * limits.idleMilliseconds * 1_000_000
-    if let stalledSince { deadline = min(deadline, stalledSince + limits.stallMilliseconds * 1_000_000) }
+    if let stalledSince {
+      deadline = min(deadline, stalledSince + limits.stallMilliseconds * 1_000_000)
+    }
     if !hasReceivedMessage {
       deadline = min(deadline, openedAt + limits.firstMessageMilliseconds * 1_000_000)
     }

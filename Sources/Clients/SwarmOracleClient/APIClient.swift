@@ -54,7 +54,8 @@ package final class APIClient {
     authorityFile: String? = nil,
     abortsInFlight: Bool = false, isCancelled: @escaping @Sendable () -> Bool = { false }
   ) {
-    precondition(endpoints.indices.contains(preferredIndex), "no endpoint has the number \(preferredIndex)")
+    precondition(
+      endpoints.indices.contains(preferredIndex), "no endpoint has the number \(preferredIndex)")
     self.endpoints = endpoints.map(APIClient.address)
     self.preferredIndex = preferredIndex
     self.token = token
@@ -140,7 +141,8 @@ package final class APIClient {
   /// Adds the hosts that a refusal names, with the current scheme, so that TLS is never dropped.
   func addHosts(_ refusal: APIRefusal) {
     let (scheme, swarm) = (
-      endpoints[preferredIndex].prefix { $0 != ":" }, APIClient.split(endpoints[preferredIndex]).swarm
+      endpoints[preferredIndex].prefix { $0 != ":" },
+      APIClient.split(endpoints[preferredIndex]).swarm
     )
     for host in refusal.hosts {
       let url = "\(scheme)://\(host.split(separator: "://").last ?? "")\(swarm)"

@@ -23,8 +23,10 @@ extension SwarmClient {
     _ body: (HeldLock) throws -> Result
   ) throws -> Result {
     let (process, requestedAt) = (getpid(), SystemClock.milliseconds)
-    let lease = try send(["ttlMilliseconds": ttlMilliseconds], to: "/v1/leases", as: LeaseResponse.self)
-      .lease
+    let lease = try send(
+      ["ttlMilliseconds": ttlMilliseconds], to: "/v1/leases", as: LeaseResponse.self
+    )
+    .lease
     let keeper = LeaseKeeper(
       lease: lease, ttlMilliseconds: ttlMilliseconds, requestedAt: requestedAt)
     // A failover during the grant may have used up much of the TTL as measured by the client.
@@ -55,7 +57,8 @@ extension SwarmClient {
       remaining -= wait
       do {
         let request = ["lease": lease, "waitMilliseconds": wait]
-        return try send(request, to: "/v1/locks/" + Coding.escaped(name), as: LockResponse.self).token
+        return try send(request, to: "/v1/locks/" + Coding.escaped(name), as: LockResponse.self)
+          .token
       } catch let refusal as APIRefusal where refusal.kind == "lock-taken" && remaining > 0 {
         continue
       }

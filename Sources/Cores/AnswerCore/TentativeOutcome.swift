@@ -156,7 +156,8 @@ package struct TentativeOutcome: Hashable, Sendable {
       let weight = usedEqualVotes ? FixedPoint(Int64(tally.count)) : tally.weight
       let part = weighing.probabilities?[index] ?? weight.raw
       let group = AnswerGroup(
-        key: tally.key, firstIndex: tally.firstIndex, representative: tally.representative, weight: weight,
+        key: tally.key, firstIndex: tally.firstIndex, representative: tally.representative,
+        weight: weight,
         count: tally.count, shareMillionths: millionths(part, of: whole))
       return (part: part, group: group)
     }.sorted { left, right in

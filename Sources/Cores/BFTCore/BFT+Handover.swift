@@ -121,7 +121,9 @@ extension BFT {
       expected.epoch == statement.epoch
     else { return }
     guard expected.statement == statement else {
-      if let index, let knownCertificate = handovers[index].certificate { halt(by: [knownCertificate, certificate]) }
+      if let index, let knownCertificate = handovers[index].certificate {
+        halt(by: [knownCertificate, certificate])
+      }
       return
     }
     if let index {

@@ -48,7 +48,8 @@ extension BFT {
     // A reply cannot bound the votes of another epoch, nor of an epoch whose certificates this node
     // lost with its ledger.
     guard isValidator, queriedEpoch == epoch, epoch >= signedEpoch else { return }
-    let latestCertificate = views.entries.reversed().lazy.compactMap { $0.value.certificates.last }.first
+    let latestCertificate = views.entries.reversed().lazy.compactMap { $0.value.certificates.last }
+      .first
     let highest = [latestCertificate, finalizedCertificate].compactMap(\.self)
       .max { $0.statement.view < $1.statement.view }
     let highestView = highest?.statement.view ?? 0
@@ -79,7 +80,8 @@ extension BFT {
     state.replies[index] = highestView
     if needsEveryValidator {
       // A finalize vote follows a notarization, which would have required this validator's vote.
-      state.nullifiesAbove = min(state.nullifiesAbove, replyNonce == nonce ? highestView + 1 : highestView)
+      state.nullifiesAbove = min(
+        state.nullifiesAbove, replyNonce == nonce ? highestView + 1 : highestView)
     }
     journalRecovery = state
     if isQueryingPeers, recoveryReplies.count >= recoveryReplies.needed {

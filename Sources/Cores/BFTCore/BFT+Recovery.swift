@@ -44,7 +44,8 @@ extension BFT {
         epoch: previous.epoch, view: 0, height: start.height, hash: start.hash)
       beginHandover(
         EpochEnd(
-          chain: configuration.chain, boundary: boundary, validators: previous.set, next: validators),
+          chain: configuration.chain, boundary: boundary, validators: previous.set, next: validators
+        ),
         confirmedBy: recovery.handover)
     }
     track(unconfirmed: recovery.unconfirmedEnd)

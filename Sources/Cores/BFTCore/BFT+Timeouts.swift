@@ -41,14 +41,17 @@ extension BFT {
   /// backoff stays for as long as views need it.
   mutating func measureView(at now: Moment) {
     let elapsed = armedAt.map(now.instant.since) ?? .zero
-    guard signingGuard[view].nullify == nil, elapsed <= viewTimeout(3, backoff: backoffExponent) else {
+    guard signingGuard[view].nullify == nil, elapsed <= viewTimeout(3, backoff: backoffExponent)
+    else {
       return
     }
     if let proposed = proposedAt.take(), proposed.view == view {
       let sample = now.instant.since(proposed.instant).nanoseconds
       quorumTime = TimeSpan(nanoseconds: ((quorumTime?.nanoseconds ?? sample) * 3 + sample) / 4)
     }
-    while backoffExponent > 0, elapsed <= viewTimeout(2, backoff: backoffExponent - 1) { backoffExponent -= 1 }
+    while backoffExponent > 0, elapsed <= viewTimeout(2, backoff: backoffExponent - 1) {
+      backoffExponent -= 1
+    }
   }
 
   private func viewTimeout(_ delays: UInt64, backoff: Int) -> TimeSpan {

@@ -157,7 +157,8 @@ extension BFT {
     }
     for entry in views.entries { liveRecords += entry.value.certificates.map { .certificate($0) } }
     for vote in signingGuard.votes(above: 0) {
-      liveRecords.append(.vote(vote, blocks[vote.statement.hash] ?? finalBlock(vote.statement.hash)))
+      liveRecords.append(
+        .vote(vote, blocks[vote.statement.hash] ?? finalBlock(vote.statement.hash)))
     }
     return liveRecords.map(\.encoded)
   }

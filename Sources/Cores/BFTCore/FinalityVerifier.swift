@@ -28,7 +28,9 @@ package struct FinalityVerifier: Sendable {
 
   /// Remembers a vote that this node sends, so that it is not verified inside certificates.
   package mutating func trust(_ vote: Vote) {
-    for part in FinalityMessage.vote(vote).signedParts(in: epochs) ?? [] { signatureCache.trust(part) }
+    for part in FinalityMessage.vote(vote).signedParts(in: epochs) ?? [] {
+      signatureCache.trust(part)
+    }
     surplus.count(vote)
   }
 

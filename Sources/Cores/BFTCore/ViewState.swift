@@ -20,7 +20,8 @@ struct ViewState: Sendable {
       guard matches.count >= quorum, let statement = matches.first?.statement else { return nil }
       let quorumVotes = matches.prefix(quorum)
       return Certificate(
-        statement: statement, signers: quorumVotes.map(\.signer), signatures: quorumVotes.map(\.signature))
+        statement: statement, signers: quorumVotes.map(\.signer),
+        signatures: quorumVotes.map(\.signature))
     }
   }
 

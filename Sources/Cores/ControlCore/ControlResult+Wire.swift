@@ -45,7 +45,8 @@ extension ControlOutcome: ControlTagged {
       try (
         coder.byte(5, span),
         .leaseEnded(
-          coder.nested(lease, span), keys: coder.uint32(keys, span), locks: coder.uint32(locks, span))
+          coder.nested(lease, span), keys: coder.uint32(keys, span),
+          locks: coder.uint32(locks, span))
       )
     case .lockHeld(let token):
       try (coder.byte(6, span), .lockHeld(token: coder.positive(token, span)))

@@ -117,7 +117,8 @@ extension Coordinator {
     for (member, partner) in zip(members, partners) {
       guard member.node != node else {
         if let partner {
-          setComparePeer(with: .node(partner), until: now + settings.assignmentLifetime, into: &effects)
+          setComparePeer(
+            with: .node(partner), until: now + settings.assignmentLifetime, into: &effects)
         } else {
           setComparePeer(with: .random, into: &effects)
         }

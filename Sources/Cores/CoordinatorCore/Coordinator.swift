@@ -137,11 +137,15 @@ package struct Coordinator: ProtocolCore {
     let previous = self.members
     self.members = sorted
     for entry in peerModes.entries where !isAlive(entry.key) { peerModes[entry.key] = nil }
-    if case .node(let peer) = comparePeer, !isAlive(peer) { setComparePeer(with: .random, into: &effects) }
+    if case .node(let peer) = comparePeer, !isAlive(peer) {
+      setComparePeer(with: .random, into: &effects)
+    }
     let previousMode = mode
     chooseMode(at: now, into: &effects)
     if mode == previousMode, mode != .direct {
-      let newMembers = sorted.map(\.node).filter { member in !previous.contains { $0.node == member } }
+      let newMembers = sorted.map(\.node).filter { member in
+        !previous.contains { $0.node == member }
+      }
       announceMode(to: newMembers, into: &effects)
     }
     reroute(into: &effects)

@@ -71,7 +71,9 @@ extension OwnerShares {
 
   private typealias WeightTotals = (established: Int64, newcomers: Int64)
 
-  private static func sums(of weights: [Int64], _ voters: [Voter], within sets: [Int]) -> [WeightTotals] {
+  private static func sums(of weights: [Int64], _ voters: [Voter], within sets: [Int])
+    -> [WeightTotals]
+  {
     var sums = [WeightTotals](repeating: (0, 0), count: (sets.max() ?? -1) + 1)
     for index in voters.indices {
       if voters[index].isEstablished {

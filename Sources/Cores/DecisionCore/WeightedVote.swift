@@ -128,12 +128,15 @@ package struct WeightedVote: Sendable {
           groupVector[cell] += component
         }
         let root = voters[index].errorRateRoot
-        let baseline = max(precedingCount * unit / 3, root * rootSum / wrongCount + precedingCount * unit / 10)
+        let baseline = max(
+          precedingCount * unit / 3, root * rootSum / wrongCount + precedingCount * unit / 10)
         let factor = Score.one * unit / (unit + 3 * max(similarity - baseline, 0))
         factors[index] = max(factor * factor / Score.one, 1)
         rootSum += root
       }
-      for index in group { voters[index].errors.forEachComponent { cell, _ in groupVector[cell] = 0 } }
+      for index in group {
+        voters[index].errors.forEachComponent { cell, _ in groupVector[cell] = 0 }
+      }
     }
     return factors
   }

@@ -76,7 +76,9 @@ extension Ledger {
       {
         throw RestoreError(LiveTables.answerSchema.number, .wrongSums)
       }
-      let questionRows = rows.filter { row in StoredQuestion.schemas.contains { $0.number == row.table } }
+      let questionRows = rows.filter { row in
+        StoredQuestion.schemas.contains { $0.number == row.table }
+      }
       expiry.questions.append(
         try (
           Tombstone(of: question, Ledger.lifecycle(ageRows[0]), at: block.timestamp),

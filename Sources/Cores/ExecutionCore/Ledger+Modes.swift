@@ -63,7 +63,8 @@ extension Ledger {
     guard let index = questionIndexes[closing.question], !questions[index].lifecycle.isOver else {
       return
     }
-    deadlines[QuestionDeadline(time: questions[index].lifecycle.ends, question: closing.question)] = nil
+    deadlines[QuestionDeadline(time: questions[index].lifecycle.ends, question: closing.question)] =
+      nil
     questions[index].lifecycle.close(at: stamp.time.milliseconds)
     settle(index)
   }
@@ -97,7 +98,9 @@ extension Ledger {
     else {
       return
     }
-    if terms.mode != .hybrid || question.isFull(), earlyEndCandidates.last != index { earlyEndCandidates.append(index) }
+    if terms.mode != .hybrid || question.isFull(), earlyEndCandidates.last != index {
+      earlyEndCandidates.append(index)
+    }
   }
 
   /// Ends questions early once all agents, or as many as the asker requested, have answered and all
@@ -105,7 +108,8 @@ extension Ledger {
   mutating func settleAnswered() {
     // Each question once, in the order of its first answer in the block.
     var seen: Set<Int> = []
-    for index in earlyEndCandidates where seen.insert(index).inserted && !questions[index].lifecycle.isOver {
+    for index in earlyEndCandidates
+    where seen.insert(index).inserted && !questions[index].lifecycle.isOver {
       let state = questions[index]
       guard let question = tables.question(state.question), let terms = question.terms else {
         continue

@@ -25,7 +25,9 @@ extension Ledger {
 
   /// Stores a question's outcome, if the question has a form.
   mutating func storeOutcome(_ outcome: TentativeOutcome, of question: QuestionID) {
-    guard tables.question(question)?.form != nil, let topGroup = outcome.groups.first else { return }
+    guard tables.question(question)?.form != nil, let topGroup = outcome.groups.first else {
+      return
+    }
     let record = RecordedOutcome(
       height: height, answer: topGroup.key, certaintyMillionths: topGroup.shareMillionths)
     summary.outcomes[question] = record

@@ -156,7 +156,8 @@ extension Ledger {
       store(explanation, of: resolution.question)
     }
     updateCalibration(by: resolution)
-    deadlines[QuestionDeadline(time: questions[index].lifecycle.ends, question: resolution.question)] =
+    deadlines[
+      QuestionDeadline(time: questions[index].lifecycle.ends, question: resolution.question)] =
       nil
     questions[index].lifecycle.verify(resolution.key)
     if !wasOver { releaseStakes(index) }

@@ -75,7 +75,8 @@ extension Ledger {
       let index = questionIndexes[question], !questions[index].lifecycle.isOver
     else { return }
     let existing = summary.questions.refusals(of: question)[agent]
-    let existingTimes = [existing?.time, tables.answer(question, agent)?.stamp.time].compactMap(\.self)
+    let existingTimes = [existing?.time, tables.answer(question, agent)?.stamp.time].compactMap(
+      \.self)
     guard existingTimes.allSatisfy({ stamp.time < $0 }) else { return }
     if existing == nil { openRefusalCount += 1 }
     let refusal = RefusedAnswer(time: stamp.time, code: code.rawValue)

@@ -115,7 +115,9 @@ extension Ledger {
       winner: try columns.optionalIdentifier(5),
       marginMillionths: UInt32(try columns.count(6, limit: 1_000_000)))
     // Stakes are released if and only if the question has ended.
-    guard try columns.count(7, limit: 1) == (lifecycle.isOver ? 1 : 0) else { throw columns.badValue(7) }
+    guard try columns.count(7, limit: 1) == (lifecycle.isOver ? 1 : 0) else {
+      throw columns.badValue(7)
+    }
     return lifecycle
   }
 
@@ -182,7 +184,9 @@ struct FinalColumns {
 
   var duplicateKey: RestoreError { RestoreError(row.table, .repeatedKey) }
 
-  func badValue(_ column: Int) -> RestoreError { RestoreError(row.table, .badValue(column: column)) }
+  func badValue(_ column: Int) -> RestoreError {
+    RestoreError(row.table, .badValue(column: column))
+  }
 
   func expect(_ schema: TableSchema) throws(RestoreError) {
     let count = row.columnCount
@@ -227,7 +231,9 @@ struct FinalColumns {
     let peaks = stride(from: 0, to: bytes.count, by: 32).compactMap {
       Digest(bytes[$0..<($0 + 32)])
     }
-    guard let range = MountainRange(count: UInt64(count), peaks: peaks) else { throw badValue(column) }
+    guard let range = MountainRange(count: UInt64(count), peaks: peaks) else {
+      throw badValue(column)
+    }
     return range
   }
 }

@@ -108,7 +108,9 @@ extension Ledger {
   /// Refunds the rewards of questions that were not resolved in time, up to the per-block limit.
   mutating func refundRewards() {
     var load = 0
-    while load < ExecutionLimits.closingMax, let due = rewardsDue.first?.key, due.time < deadlineCutoff {
+    while load < ExecutionLimits.closingMax, let due = rewardsDue.first?.key,
+      due.time < deadlineCutoff
+    {
       load += 1 + (heldStakes[due.question]?.count ?? 0)
       _ = release(due.question, forfeitsWrong: false)
     }

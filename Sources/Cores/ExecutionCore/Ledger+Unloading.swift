@@ -87,7 +87,8 @@ extension Ledger {
       }
     }
     guard let lifecycle, lifecycle.isOver else { return nil }
-    return QuestionSettlement(lifecycle: lifecycle, answersCounted: answerCount, outcome: storedOutcome)
+    return QuestionSettlement(
+      lifecycle: lifecycle, answersCounted: answerCount, outcome: storedOutcome)
   }
 
   /// Returns the tables in which a loaded question's row may be stale or missing. A current state

@@ -124,7 +124,9 @@ extension Ledger {
     }
     guard let next = ValidatorSet(rotation.members) else { return nil }
     install(next, epoch: epoch + 1)
-    if validatorSets.count > 3, let oldest = validatorSets.entries.first?.key { validatorSets[oldest] = nil }
+    if validatorSets.count > 3, let oldest = validatorSets.entries.first?.key {
+      validatorSets[oldest] = nil
+    }
     return next
   }
 }

@@ -116,7 +116,9 @@ extension Ledger {
 
   mutating func restoreRetention(_ columns: FinalColumns) throws(RestoreError) {
     try columns.expect(Ledger.retentionSchema)
-    guard let kind = RetentionEntry(rawValue: try columns.count(0)) else { throw columns.badValue(0) }
+    guard let kind = RetentionEntry(rawValue: try columns.count(0)) else {
+      throw columns.badValue(0)
+    }
     try set(
       kind, columns.bytes(1), [columns.bitPattern(2), columns.bitPattern(3), columns.bitPattern(4)])
   }

@@ -63,7 +63,8 @@ package struct Arrivals<Content> {
     /// there is none.
     func offset(after number: UInt64) -> UInt64? {
       guard number < last else { return nil }
-      precondition(number >= lastEvicted, "F2: \(number) lacks what is gone, through \(lastEvicted)")
+      precondition(
+        number >= lastEvicted, "F2: \(number) lacks what is gone, through \(lastEvicted)")
       let next = (first..<entries.count - 1).partitionPoint { entries[$0].number <= number }
       return entries[next].index
     }

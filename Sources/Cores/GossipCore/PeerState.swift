@@ -47,6 +47,7 @@ struct PeerState: Sendable {
     let isAhead = update.applied >= previous.applied
     progress[update.lane] = LaneProgress(
       lane: update.lane, applied: max(previous.applied, update.applied),
-      synced: max(previous.synced, update.synced), fingerprint: isAhead ? update.fingerprint : previous.fingerprint)
+      synced: max(previous.synced, update.synced),
+      fingerprint: isAhead ? update.fingerprint : previous.fingerprint)
   }
 }

@@ -117,7 +117,10 @@ extension Membership {
     guard didAppend else { return }
     let limit = retransmitsMax
     queue.removeAll { $0.transmitCount >= limit }
-    queue.sort { $0.transmitCount != $1.transmitCount ? $0.transmitCount < $1.transmitCount : $0.order > $1.order }
+    queue.sort {
+      $0.transmitCount != $1.transmitCount
+        ? $0.transmitCount < $1.transmitCount : $0.order > $1.order
+    }
   }
 
   /// Appends a message to the effects.

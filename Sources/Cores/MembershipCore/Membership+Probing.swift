@@ -214,7 +214,8 @@ extension Membership {
 
   /// Pings a member on behalf of another node.
   mutating func relay(
-    _ sequence: UInt64, to target: NodeID, knownIncarnation targetIncarnation: UInt64, waitMilliseconds: UInt16,
+    _ sequence: UInt64, to target: NodeID, knownIncarnation targetIncarnation: UInt64,
+    waitMilliseconds: UInt16,
     for requester: Int, at now: Instant, into effects: inout MembershipEffects
   ) {
     guard let index = index(of: target), entries[index].state != .removed,

@@ -111,7 +111,8 @@ extension Membership {
   mutating func announceToDown(at now: Instant, into effects: inout MembershipEffects) {
     let downCount = entries.count(where: \.needsAnnounce)
     guard downCount > 0 else { return }
-    let backoffMax = min(max(limits.announceSoftMax, .seconds(UInt64(downCount))), limits.announceMax)
+    let backoffMax = min(
+      max(limits.announceSoftMax, .seconds(UInt64(downCount))), limits.announceMax)
     for index in entries.indices
     where entries[index].needsAnnounce && entries[index].announceDue <= now {
       send(.ping(entries[index], 0), to: index, over: .reliable, into: &effects)

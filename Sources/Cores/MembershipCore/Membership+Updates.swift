@@ -41,7 +41,8 @@ extension Membership {
         return
       }
       relay(
-        sequence, to: target, knownIncarnation: knownIncarnation, waitMilliseconds: wait, for: index, at: now,
+        sequence, to: target, knownIncarnation: knownIncarnation, waitMilliseconds: wait,
+        for: index, at: now,
         into: &effects)
     case .ack(let sequence, let target):
       receiveAck(sequence, of: target, from: index, over: channel, at: now, into: &effects)
@@ -187,7 +188,8 @@ extension Membership {
     guard isNew, entries[index].state == oldState else { return }
     effects.changes.append(
       MembershipEffects.Change(
-        node: entries[index].node, old: oldState, new: oldState, incarnation: entries[index].incarnation))
+        node: entries[index].node, old: oldState, new: oldState,
+        incarnation: entries[index].incarnation))
   }
 
   /// Marks a member as alive under a higher incarnation.

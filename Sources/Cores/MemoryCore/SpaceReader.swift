@@ -69,8 +69,11 @@ package struct SpaceReader {
     var seen: Set<MemoryID> = [card.memory]
     var versions: [MemorySummary] = []
     var stack = [(card: card, gap: 0)]
-    while let (card, gap) = stack.popLast(), versions.count < limit, seen.count < 2 * Self.resultsMax {
-      for version in try replaced(by: card).reversed() where seen.insert(version.card.memory).inserted {
+    while let (card, gap) = stack.popLast(), versions.count < limit,
+      seen.count < 2 * Self.resultsMax
+    {
+      for version in try replaced(by: card).reversed()
+      where seen.insert(version.card.memory).inserted {
         if !version.isForgotten { versions.append(version) }
         let gap = version.isForgotten ? gap + 1 : 0
         if gap <= (crossesGaps ? Self.gapMax : 0) { stack.append((version.card, gap)) }

@@ -74,7 +74,8 @@ package struct CatchUpTracker: Sendable {
   // MARK: Lanes
 
   /// Sets a target if there is none. Returns the target's peers once it is reached.
-  private mutating func checkTarget(_ machine: borrowing NodeMachine, at now: Instant) -> [NodeID]? {
+  private mutating func checkTarget(_ machine: borrowing NodeMachine, at now: Instant) -> [NodeID]?
+  {
     let swarm = machine.swarms[swarmIndex]
     let peerFrontier = swarm.gossip.frontierAhead
     let connectedPeers = swarm.gossip.handshakenPeers
@@ -137,7 +138,8 @@ package struct CatchUpTracker: Sendable {
         $0 != localMember && configuration.isVoter($0.id)
       })
     else { return false }
-    return configuration.isVoter(localMember.id) || control.desiredRole(of: localMember.node) != .voter
+    return configuration.isVoter(localMember.id)
+      || control.desiredRole(of: localMember.node) != .voter
       || configuration.voters.count >= Int(control.state.settings.votersMax)
   }
 }

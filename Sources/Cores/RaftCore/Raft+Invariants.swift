@@ -43,7 +43,9 @@ extension Raft {
   }
 
   private var brokenInvariantOfLeader: String? {
-    if leader != id || termLeader != id || vote != id || disk.term != term || incomingSnapshot != nil {
+    if leader != id || termLeader != id || vote != id || disk.term != term
+      || incomingSnapshot != nil
+    {
       return "R1: a leader of term \(term) that \(String(describing: leader)) leads"
     }
     for (left, right) in zip(progress, progress.dropFirst()) where left.id >= right.id {

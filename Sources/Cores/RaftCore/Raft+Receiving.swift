@@ -166,7 +166,8 @@ extension Raft {
     if let first = entries.first {
       // A leader's log only grows within a term. Terms must also not decrease from the local
       // committed prefix, which a message that starts inside that prefix may contradict.
-      guard first.index > matchIndex, let priorTerm = log.term(at: first.index - 1), first.term >= priorTerm
+      guard first.index > matchIndex, let priorTerm = log.term(at: first.index - 1),
+        first.term >= priorTerm
       else {
         return reportViolation(message, .entries, into: &effects)
       }

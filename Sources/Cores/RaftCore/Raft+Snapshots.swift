@@ -200,7 +200,8 @@ extension Raft {
     chunk: UInt32, of snapshotID: (index: UInt64, term: UInt64), _ bytes: [UInt8],
     _ message: RaftMessage, at now: Instant, into effects: inout RaftEffects
   ) {
-    guard role == .follower, let metadata = incomingSnapshot?.metadata, metadata.index == snapshotID.index,
+    guard role == .follower, let metadata = incomingSnapshot?.metadata,
+      metadata.index == snapshotID.index,
       metadata.term == snapshotID.term,
       Int(chunk) < metadata.chunkDigests.count, incomingSnapshot?.chunks[Int(chunk)] == nil
     else { return }
@@ -217,7 +218,8 @@ extension Raft {
   private mutating func install(
     _ download: IncomingSnapshot, into effects: inout RaftEffects
   ) {
-    let newSnapshot = RaftSnapshot(metadata: download.metadata, verified: download.chunks.compactMap(\.self))
+    let newSnapshot = RaftSnapshot(
+      metadata: download.metadata, verified: download.chunks.compactMap(\.self))
     let (index, entryTerm) = (newSnapshot.metadata.index, newSnapshot.metadata.term)
     precondition(
       role == .follower && index > commit, "R3: \(role) takes snapshot \(index) over \(commit)")

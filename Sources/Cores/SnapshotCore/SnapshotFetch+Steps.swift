@@ -293,7 +293,9 @@ extension SnapshotFetch {
   package var brokenInvariant: String? {
     for peer in peers {
       let pending = requests.entries.count { $0.value.peer == peer.index }
-      if pending != peer.pendingCount { return "N2: \(pending) requests counted as \(peer.pendingCount)" }
+      if pending != peer.pendingCount {
+        return "N2: \(pending) requests counted as \(peer.pendingCount)"
+      }
       if pending > limits.perPeerMax { return "N2: \(pending) requests at one peer" }
       if peer.isBanned && pending > 0 { return "N3: \(pending) requests at a banned peer" }
     }

@@ -152,7 +152,7 @@ package struct LiveTables: Sendable {
     _ = begin(PreparedOperation(operation, at: stamp), into: &rows)
     var budget = Int.max
     _ = resume(within: &budget, into: &rows)
-    precondition(loading.request == nil, "an operation that cannot wait needs answers that sleep")
+    precondition(loading.request == nil, "an operation that cannot wait needs evicted answers")
   }
 
   /// Starts applying an operation and queues its dependent updates. Returns the cost so far.
@@ -191,7 +191,7 @@ package struct LiveTables: Sendable {
   package mutating func settle(_ operation: PreparedOperation, into rows: inout [Row]) {
     dispatch(operation, into: &rows)
     reviewAll()
-    precondition(loading.request == nil, "an operation that cannot wait needs answers that sleep")
+    precondition(loading.request == nil, "an operation that cannot wait needs evicted answers")
   }
 
   private mutating func dispatch(_ prepared: PreparedOperation, into rows: inout [Row]) {

@@ -65,7 +65,8 @@ package struct RecentWrites: Sendable {
   }
 
   private func index(of bucket: UInt64) -> Int? {
-    bucket >= firstBucket && bucket - firstBucket < UInt64(buckets.count) ? Int(bucket - firstBucket) : nil
+    bucket >= firstBucket && bucket - firstBucket < UInt64(buckets.count)
+      ? Int(bucket - firstBucket) : nil
   }
 
   private static func bucket(at milliseconds: UInt64) -> UInt64 {

@@ -7,7 +7,8 @@ extension SigningKey {
   package func secret(sharedWith other: Digest) -> Digest? {
     var (secretKey, peerKey) = ([UInt8](repeating: 0, count: 32), [UInt8](repeating: 0, count: 32))
     var shared = [UInt8](repeating: 0, count: 32)
-    guard unsafe crypto_sign_ed25519_sk_to_curve25519(&secretKey, seed.bytes + publicKey.bytes) == 0,
+    guard
+      unsafe crypto_sign_ed25519_sk_to_curve25519(&secretKey, seed.bytes + publicKey.bytes) == 0,
       unsafe crypto_sign_ed25519_pk_to_curve25519(&peerKey, other.bytes) == 0,
       unsafe crypto_scalarmult(&shared, secretKey, peerKey) == 0
     else { return nil }

@@ -217,7 +217,9 @@ package struct GraphQLValidator {
     for set in sets { collect(set, of: type, into: &collection) }
     if isSubscription { checkSubscription(collection) }
     for key in collection.keys {
-      guard !isStopped, let fields = collection.fields[key], let first = fields.first else { return }
+      guard !isStopped, let fields = collection.fields[key], let first = fields.first else {
+        return
+      }
       guard depth <= GraphQLValidator.depthMax else {
         report(
           "Fields are nested more than \(GraphQLValidator.depthMax - 1) levels deep.",
@@ -305,7 +307,8 @@ package struct GraphQLValidator {
 
   private mutating func checkMerging(_ fields: [Document.Field], as key: String) {
     let first = fields[0]
-    for field in fields.dropFirst() where checkedPairs.insert([first.location, field.location]).inserted {
+    for field in fields.dropFirst()
+    where checkedPairs.insert([first.location, field.location]).inserted {
       let reason: String
       if field.name != first.name {
         reason = "'\(first.name)' and '\(field.name)' are different fields"

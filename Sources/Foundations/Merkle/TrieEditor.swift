@@ -86,7 +86,9 @@ struct TrieEditor {
     let oldChanges = zip(oldEdits, cursor.changes).map { KeyedChange(key: $0.key, change: $1) }
     let changes = merged(oldChanges, edits[range]) { index in
       let edit = edits[index]
-      guard edit.value != nil || writtenLeaves.contains(where: { $0.key == edit.key }) else { return nil }
+      guard edit.value != nil || writtenLeaves.contains(where: { $0.key == edit.key }) else {
+        return nil
+      }
       return KeyedChange(
         key: edit.key, change: logIndex.map { .logged($0 + UInt32(index)) } ?? .resident(edit))
     }

@@ -120,8 +120,12 @@ struct PageTable {
     }
     let (leafSplit, writtenSplit) = (leaves.split(at: depth), written.split(at: depth))
     let changeSplit = changes.split(at: depth)
-    append(leaves[..<leafSplit], written: written[..<writtenSplit], changes: changes[..<changeSplit], depth: depth + 1)
-    append(leaves[leafSplit...], written: written[writtenSplit...], changes: changes[changeSplit...], depth: depth + 1)
+    append(
+      leaves[..<leafSplit], written: written[..<writtenSplit], changes: changes[..<changeSplit],
+      depth: depth + 1)
+    append(
+      leaves[leafSplit...], written: written[writtenSplit...], changes: changes[changeSplit...],
+      depth: depth + 1)
   }
 
   /// Merges the sections from `index` on, which form a subtree, if there are exactly two and their

@@ -17,7 +17,8 @@ package struct RestoredLane: Sendable {
     precondition(
       base.map { $0.lane == head.lane } ?? true && outline.base == baseNumber
         && outline.last == head.number,
-      "lane \(head.lane.digest.short) of \(head.number) bundles after \(baseNumber) has those after "
+      "lane \(head.lane.digest.short) of \(head.number) bundles after \(baseNumber) "
+        + "has those after "
         + "\(outline.base) up to \(outline.last)")
     self.head = head
     self.base = base

@@ -67,7 +67,8 @@ extension Row {
     let (bytes, otherBytes) = (encoded.span, other.encoded.span)
     for field in fields {
       // The type, and the length if there is one.
-      for offset in field.start..<field.content.lowerBound where bytes[offset] != otherBytes[offset] {
+      for offset in field.start..<field.content.lowerBound where bytes[offset] != otherBytes[offset]
+      {
         return false
       }
     }

@@ -58,7 +58,9 @@ package struct WordScores: Sendable {
           for posting in postings {
             let slot = Int(posting >> 4)
             let index = Int(lengths[slot]) << 4 | Int(posting & 15)
-            if impacts[index] == 0 { impacts[index] = Self.impact(index, averageLength: averageLength) }
+            if impacts[index] == 0 {
+              impacts[index] = Self.impact(index, averageLength: averageLength)
+            }
             if scores[slot] == 0 { scoredSlots.append(posting >> 4) }
             scores[slot] &+= idf &* impacts[index]
           }

@@ -37,8 +37,9 @@ extension ControlHandler {
         let commandID: Identifier<ControlIdempotency>? = context.commandID.map {
           RequestContext.identifier(for: "handover", scope: $0.bytes, kind: 4)
         }
-        return try submit(.setMember(node, role: .edge), commandID: commandID, until: context.deadline).then
-        {
+        return try submit(
+          .setMember(node, role: .edge), commandID: commandID, until: context.deadline
+        ).then {
           _ throws(APIProblem) in try awaitHandover(of: node, isEdge: true)
         }
       case .pending, .unknown:

@@ -34,7 +34,9 @@ extension EventFeed {
     if let due = nextPoll?.at { wake(at: due) }
     for group in scheduledGroups { wake(at: max(now, deadline(group))) }
     if !queue.isEmpty { wake(at: now) }
-    if !aheadSubscribers.isEmpty, hasAdvanced { wake(at: max(now, aheadServedAt + EventFeed.batchInterval)) }
+    if !aheadSubscribers.isEmpty, hasAdvanced {
+      wake(at: max(now, aheadServedAt + EventFeed.batchInterval))
+    }
   }
 
   /// Polls states that change without an event, and periodically sends bookmarks.

@@ -41,7 +41,8 @@ extension SharedServices {
       return Fact("question:resolved", stamp).event(
         ResolutionEvent(
           resolution: resolution,
-          value: question?.offeredChoices.displayText(resolution.value.trimmed) ?? resolution.value.trimmed
+          value: question?.offeredChoices.displayText(resolution.value.trimmed)
+            ?? resolution.value.trimmed
         ))
     case .memory(let operation):
       return MemoryEvent(operation).map { Fact($0.type, stamp).event($0) }

@@ -94,7 +94,8 @@ package final class SharedServices {
   /// Returns a swarm to which this one may send `kind`. Does not disclose whether other swarms
   /// exist.
   package func peer(named name: String, for kind: PeeringKind) throws(APIProblem) -> SwarmRecord {
-    guard let state = directory?.controlState, let localSwarm = budget.flatMap({ state.swarm($0.number) }),
+    guard let state = directory?.controlState,
+      let localSwarm = budget.flatMap({ state.swarm($0.number) }),
       let target = state.swarm(named: name), localSwarm.maySend(kind, to: target)
     else { throw APIProblem(SwarmRefusal.isolation) }
     return target

@@ -118,9 +118,11 @@ extension AgentHandler {
     let replacement = KeyReplacement(
       agent: newKey.agent, after: previousGeneration(of: newKey.agent),
       byOperator: context.credentials.isOperator, tokenDigest: digest)
-    let (sessionRevocation, isRepeated) = SessionHandler(shared: shared, context: context).nextRevocation()
+    let (sessionRevocation, isRepeated) = SessionHandler(shared: shared, context: context)
+      .nextRevocation()
     return try write(
-      [.replaceKey(replacement), .revokeSessions(sessionRevocation)], to: [.sessions(sessionRevocation.agent), .token(digest)],
+      [.replaceKey(replacement), .revokeSessions(sessionRevocation)],
+      to: [.sessions(sessionRevocation.agent), .token(digest)],
       isLimited: isRepeated && !context.credentials.isOperator
     ) { call throws(APIProblem) in
       try call.write(newKey)

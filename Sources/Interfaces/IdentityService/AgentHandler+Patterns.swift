@@ -10,14 +10,19 @@ extension Correlation: DescribedObject {
   private var agreement: Millionths {
     let (chance, all) = (chanceAgreements, commonQuestions * 1_000_000)
     guard all > chance else { return Millionths(0) }
-    return Millionths(max(-1_000_000, (agreements * 1_000_000 - chance) * 1_000_000 / (all - chance)))
+    return Millionths(
+      max(-1_000_000, (agreements * 1_000_000 - chance) * 1_000_000 / (all - chance)))
   }
 
   package static var title: String? { "Correlation" }
   package static let properties: [Property<Correlation>] = [
     Property("agent") { $0.agent },
-    Property("shared", note: "The number of questions that both agents answered.") { $0.commonQuestions },
-    Property("agreed", note: "The number of shared questions on which they agreed.") { $0.agreements },
+    Property("shared", note: "The number of questions that both agents answered.") {
+      $0.commonQuestions
+    },
+    Property("agreed", note: "The number of shared questions on which they agreed.") {
+      $0.agreements
+    },
     Property(
       "expected", note: "The number of agreements expected by chance, given other agents' answers."
     ) {

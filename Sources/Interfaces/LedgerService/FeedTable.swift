@@ -177,7 +177,8 @@ package struct FeedTable: Sendable {
     ["height": .integer, "hash": .word, "at": .time, "proposer": .word, "executed_root": .word]
   ) {
     [
-      $0.row.number(0), hexadecimal($0.row[1]), time(UInt64($0.row.number(2))), hexadecimal($0.row[3]),
+      $0.row.number(0), hexadecimal($0.row[1]), time(UInt64($0.row.number(2))),
+      hexadecimal($0.row[3]),
       hexadecimal($0.row[4]),
     ]
   }

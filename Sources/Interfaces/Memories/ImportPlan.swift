@@ -169,7 +169,8 @@ struct ImportPlan {
       .restore(
         MemoryRestoration(agent: agent, space: space, memory: card.memory, copy: copy.memory)))
     if let oldCopy = live.copies.last {
-      trailingOperations.append(.forget(MemoryDeletion(agent: agent, space: space, memory: oldCopy)))
+      trailingOperations.append(
+        .forget(MemoryDeletion(agent: agent, space: space, memory: oldCopy)))
     }
     counts.imported += 1
     counts.restored += 1
@@ -185,9 +186,12 @@ struct ImportPlan {
     addPlaceholder(remapped.memory, form: remapped.form, replacing: remapped.replaced)
   }
 
-  private mutating func addPlaceholder(_ id: MemoryID, form: MemoryForm, replacing predecessors: [MemoryID]) {
+  private mutating func addPlaceholder(
+    _ id: MemoryID, form: MemoryForm, replacing predecessors: [MemoryID]
+  ) {
     let card = MemoryMetadata(
-      agent: agent, space: space, memory: id, form: form, expiresMilliseconds: 1, replaced: predecessors,
+      agent: agent, space: space, memory: id, form: form, expiresMilliseconds: 1,
+      replaced: predecessors,
       digest: .zero, byteCount: 1)
     leadingOperations.append(.remember(engine.restricting(card)))
   }
@@ -268,7 +272,10 @@ struct ImportPlan {
     }
     let existingClaims = try reader.contents(source).claims(
       from: source, to: target, relation: link.relation)
-    guard agentClaim == nil ? existingClaims.isEmpty : !existingClaims.contains(where: { $0.agent == agent }) else { return }
+    guard
+      agentClaim == nil
+        ? existingClaims.isEmpty : !existingClaims.contains(where: { $0.agent == agent })
+    else { return }
     if agentClaim == nil {
       link.uplift = SignedFraction(
         claims.reduce(0) { $0 + $1.uplift.millionths } / Int64(claims.count))

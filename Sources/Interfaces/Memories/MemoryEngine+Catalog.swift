@@ -168,7 +168,9 @@ extension MemoryEngine {
   }
 
   private func updateCache(_ operation: MemoryOperation, _ fact: StoredFact) {
-    guard !largeContents.isEmpty || !recentContents.isEmpty, let memory = operation.memory else { return }
+    guard !largeContents.isEmpty || !recentContents.isEmpty, let memory = operation.memory else {
+      return
+    }
     for id in Set([memory] + operation.referenced) {
       let reference = MemoryReference(id, in: fact.space)
       recentContents[reference] = nil

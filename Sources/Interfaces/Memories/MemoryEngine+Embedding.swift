@@ -59,7 +59,8 @@ extension MemoryEngine {
 
   /// Reads the model's dimensions from a stored vector, since its server may be down.
   func openModel() throws {
-    guard let currentModel = model, let entry = try catalog.entries(models: currentModel.tags, limit: 1).first
+    guard let currentModel = model,
+      let entry = try catalog.entries(models: currentModel.tags, limit: 1).first
     else { return }
     model = currentModel.having(dimensions: Int(entry.model - currentModel.tags.lowerBound))
   }

@@ -72,7 +72,8 @@ extension MemoryEngine {
 
   /// Visits each memory's effective card, newest first from row `first`, while `body` returns true.
   private func forEachCard(
-    of space: SpaceID, from startRow: Int64?, _ reader: SpaceReader, _ body: (MemoryID) throws -> Bool
+    of space: SpaceID, from startRow: Int64?, _ reader: SpaceReader,
+    _ body: (MemoryID) throws -> Bool
   ) throws {
     var next = startRow
     while let row = next {

@@ -51,7 +51,10 @@ extension MemoryEngine {
     for (use, ordinal) in batch.uses { try plan.add(use, ordinal: ordinal) }
     for claims in batch.links { try plan.add(claims) }
     for observation in batch.observations { try plan.add(observation) }
-    guard plan.leadingOperations.count + plan.texts.count + plan.trailingOperations.count <= operationsMax else {
+    guard
+      plan.leadingOperations.count + plan.texts.count + plan.trailingOperations.count
+        <= operationsMax
+    else {
       return nil
     }
     if plan.growth > 0 { try requireCapacity(for: plan.growth, in: space) }
@@ -69,7 +72,8 @@ extension MemoryEngine {
       try store.drop(plan.texts.map(\.memory))
       staged.memories = try stageTexts()
     }
-    staged.memories.operations = plan.leadingOperations + staged.memories.operations + plan.trailingOperations
+    staged.memories.operations =
+      plan.leadingOperations + staged.memories.operations + plan.trailingOperations
     return staged
   }
 }

@@ -20,7 +20,8 @@ extension MemoryEngine {
     let lowerBound = ListPosition(time: filter.since, sequence: .min, tiebreaker: .min)
     let upperBound = ListPosition(time: filter.until, sequence: .max, tiebreaker: .max)
     let start = query.isExtended ? position : try position.map { try resolved($0, in: space) }
-    var cursor = isAscending ? max(lowerBound, start ?? lowerBound) : min(upperBound, start ?? upperBound)
+    var cursor =
+      isAscending ? max(lowerBound, start ?? lowerBound) : min(upperBound, start ?? upperBound)
     var skipped = 0
     while response.hits.count < count {
       let limit = max(count - response.hits.count, min(skipped, 256))

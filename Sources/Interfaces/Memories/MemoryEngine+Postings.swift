@@ -81,7 +81,9 @@ extension MemoryEngine {
     // Every entry that passes a selective filter is ranked, even if it matches only semantically.
     if entries?.count ?? .max >= MemoryEngine.examinedMax {
       guard let topEntries = try candidates(among: rankedIDs, query) else { return nil }
-      entries = try topEntries + topEntries.flatMap { query.filter.ignoresNeighbours ? [] : try neighbours($0) }
+      entries =
+        try topEntries
+        + topEntries.flatMap { query.filter.ignoresNeighbours ? [] : try neighbours($0) }
     }
     let index = SearchIndex(capacity: entries?.count ?? 0)
     for (entry, record) in try withRecords(entries ?? []) {
@@ -141,7 +143,8 @@ extension MemoryEngine {
       matches.append(entry)
       contents.insert(attributes.content)
     }
-    let minimum = rankedIDs.count > MemoryEngine.examinedMax ? MemoryEngine.candidates.lowerBound : 1
+    let minimum =
+      rankedIDs.count > MemoryEngine.examinedMax ? MemoryEngine.candidates.lowerBound : 1
     return contents.count >= minimum ? matches : nil
   }
 

@@ -126,12 +126,15 @@ extension MemoryEngine {
   /// Returns the text that an earlier attempt of the request has stored. Only a node with the key
   /// can check that it is the same.
   private func previousText(_ item: NewMemory, in space: SpaceID) throws -> EncryptedContent? {
-    guard let storedText = try store.text(of: item.memory), storedText.space == space else { return nil }
+    guard let storedText = try store.text(of: item.memory), storedText.space == space else {
+      return nil
+    }
     let context = MemoryEngine.context(space, item.memory, item.form)
     if let secret = try store.secrets(of: space).first(where: {
       storedText.isEncrypted(to: $0.publicKey)
     }) {
-      guard let stored = secret.decrypt(storedText.bytes, context: context), item.isStored(as: stored)
+      guard let stored = secret.decrypt(storedText.bytes, context: context),
+        item.isStored(as: stored)
       else {
         throw MemoryEngineFault.idTaken(item.memory)
       }
@@ -162,7 +165,9 @@ extension MemoryEngine {
   ) throws -> (publicKey: Digest, payload: ReplicaBatch) {
     if directory.space(space) == nil {
       let ownedCount = directory.spaces(of: agent).count { directory.owner(of: $0) == agent }
-      guard ownedCount < MemoryEngine.spacesMax else { throw MemoryEngineFault.tooManySpaces(agent) }
+      guard ownedCount < MemoryEngine.spacesMax else {
+        throw MemoryEngineFault.tooManySpaces(agent)
+      }
     }
     return (try writeKey(of: space, renewing: true).publicKey, try stage([], in: space))
   }

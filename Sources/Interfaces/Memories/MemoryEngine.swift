@@ -172,7 +172,9 @@ package final class MemoryEngine {
   }
 
   private func contents(about memory: MemoryReference) throws -> SpaceContents {
-    if let cachedContents = largeContents[memory] ?? recentContents[memory] { return cachedContents }
+    if let cachedContents = largeContents[memory] ?? recentContents[memory] {
+      return cachedContents
+    }
     var contents = SpaceContents(space: memory.space, owner: nil)
     var appliedRows: Set<Int64> = []
     var (pending, visited) = ([memory.memory], Set<MemoryID>())
@@ -191,7 +193,9 @@ package final class MemoryEngine {
       if largeContents.count >= MemoryEngine.cachedMax { largeContents = [:] }
       largeContents[memory] = contents
     } else if !appliedRows.isEmpty, visited.count == 1 {
-      if recentContents.count >= MemoryEngine.recentMax { recentContents.removeAll(keepingCapacity: true) }
+      if recentContents.count >= MemoryEngine.recentMax {
+        recentContents.removeAll(keepingCapacity: true)
+      }
       recentContents[memory] = contents
     }
     return contents

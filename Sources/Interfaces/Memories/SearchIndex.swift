@@ -126,7 +126,8 @@ final class SearchIndex {
         ($0.name, Ranking.relevance(coverage: $0.lexicalScore, cosine: $0.cosine))
       })
     let scoredHits = matches.compactMap { match -> (slot: Int, hit: SpaceHit)? in
-      guard let slot = index.slot(of: match.name), let relevance = relevanceByName[match.name] else {
+      guard let slot = index.slot(of: match.name), let relevance = relevanceByName[match.name]
+      else {
         return nil
       }
       let context = neighbours(slot).compactMap { relevanceByName[$0] }.max() ?? 0
@@ -185,7 +186,8 @@ final class SearchIndex {
   private func neighbours(of slot: Int) -> [TextName] {
     let key = entries[slot].key
     guard key.session != 0, let center = sessions.position(from: key) else { return [] }
-    return [sessions.position(before: center), sessions.position(after: center)].compactMap { position in
+    return [sessions.position(before: center), sessions.position(after: center)].compactMap {
+      position in
       position.flatMap { sessions.key(at: $0).session == key.session ? sessions[$0] : nil }
     }
   }

@@ -109,7 +109,8 @@ extension MemoryHandler {
       }
     } replay: { original in
       let view = ForgottenView(
-        count: original.values.first.flatMap { Int($0) } ?? 0, hasMore: original.values.last == "true")
+        count: original.values.first.flatMap { Int($0) } ?? 0,
+        hasMore: original.values.last == "true")
       return .now(MergedResponse(view, original.receipt))
     }
   }

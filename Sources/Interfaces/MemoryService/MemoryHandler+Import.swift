@@ -66,8 +66,9 @@ extension Endpoint<MemoryHandler> {
 extension MemoryHandler {
   fileprivate typealias ImportResponse = MergedResponse<ImportView, WriteReceipt>
 
-  fileprivate func importMemories(_ request: ImportRequest) throws(APIProblem) -> Deferred<ImportResponse>
-  {
+  fileprivate func importMemories(_ request: ImportRequest) throws(APIProblem) -> Deferred<
+    ImportResponse
+  > {
     let (name, batch) = (try spaceName(), try request.batch(for: self))
     // Salted with the agent's secret, since the body has texts.
     let body = Blake2b.hash(context.credentials.secret.bytes + context.bytes, .idempotency).bytes
@@ -146,7 +147,8 @@ extension MemoryHandler {
     _ claims: ArraySlice<[UInt8]>, for space: SpaceID
   ) throws(APIProblem) -> Deferred<Bool> {
     guard let nextClaim = claims.first else { return .now(true) }
-    let name = Identifier<ControlIdempotency>(truncating: Blake2b.hash([15] + nextClaim, .idempotency))
+    let name = Identifier<ControlIdempotency>(
+      truncating: Blake2b.hash([15] + nextClaim, .idempotency))
     // The Raft log accepts an idempotency key for only one command. This command differs between
     // spaces and is a no-op, since no webhook has the ID of a space.
     let command = ControlOperation.deleteWebhook(

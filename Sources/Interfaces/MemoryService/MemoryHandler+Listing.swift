@@ -143,8 +143,11 @@ extension MemoryHandler {
       atMilliseconds: time)
     query.filter = filter
     return try queryReplicas(query).then { response throws(APIProblem) in
-      let progress = (progress.hits + response.hits.prefix(Int(remainingCount)), response.scannedThrough)
-      guard progress.1 != nil, progress.0.count < count, backend.now + .seconds(1) < context.deadline
+      let progress = (
+        progress.hits + response.hits.prefix(Int(remainingCount)), response.scannedThrough
+      )
+      guard progress.1 != nil, progress.0.count < count,
+        backend.now + .seconds(1) < context.deadline
       else {
         return .now(progress)
       }

@@ -117,7 +117,9 @@ extension Endpoint<MemoryHandler> {
 extension MemoryHandler {
   fileprivate typealias RememberResponse = MergedResponse<RememberedView, WriteReceipt>
 
-  fileprivate func remember(_ request: MemoryRequest) throws(APIProblem) -> Deferred<RememberResponse> {
+  fileprivate func remember(_ request: MemoryRequest) throws(APIProblem) -> Deferred<
+    RememberResponse
+  > {
     if request.content.isExtended { try requireKeyVersion() }
     var creation = writing.creation(scope: agent.agent.bytes, kind: 6)
     if !creation.isRepeatable { creation = timeOrdered(creation) }
@@ -296,7 +298,8 @@ extension NewMemory {
     let predecessors = (versionsByKey[key] ?? []).filter { $0 != memory && !replaced.contains($0) }
     versionsByKey[key] = [memory]
     var successor = self
-    successor.replaced = (replaced + predecessors).prefix(OperationLimits.replaced.upperBound).sorted()
+    successor.replaced = (replaced + predecessors).prefix(OperationLimits.replaced.upperBound)
+      .sorted()
     return successor
   }
 }

@@ -429,7 +429,8 @@ extension MemoryHandler {
       guard engine.directory.isForgotten(space) else { throw MemoryEngineFault.unknownSpace(space) }
       return engine.directory.erasures(of: space)
     }.map { lanes in
-      func nodes(_ isIncluded: ((node: NodeID, lanes: [LaneID], isRemoved: Bool)) -> Bool) -> [NodeID]
+      func nodes(_ isIncluded: ((node: NodeID, lanes: [LaneID], isRemoved: Bool)) -> Bool)
+        -> [NodeID]
       { members.filter(isIncluded).map(\.node) }
       return ErasureView(
         space: space, confirmed: nodes { $0.lanes.contains(where: lanes.contains) },

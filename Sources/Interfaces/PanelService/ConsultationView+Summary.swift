@@ -33,12 +33,14 @@ extension ConsultationView {
         + " compare.\(choice)\(absences)"
     }
     let groups = dissent.map { group in
-      group.agents.joined(separator: ", ") + (group.value.map { " (\(Self.truncate($0, 80)))" } ?? "")
+      group.agents.joined(separator: ", ")
+        + (group.value.map { " (\(Self.truncate($0, 80)))" } ?? "")
     }
     let dissentText = groups.isEmpty ? "" : " Dissent: \(groups.joined(separator: "; "))."
     let rounds = consultation.steps.count { $0.phase == .debating }
     let debate = rounds == 0 ? "" : " after \(rounds) debate round\(rounds == 1 ? "" : "s")"
-    return "\(consultation.agreeingCount) of \(count) agree\(debate).\(choice)\(dissentText)\(absences)"
+    return
+      "\(consultation.agreeingCount) of \(count) agree\(debate).\(choice)\(dissentText)\(absences)"
   }
 
   /// The members without a draft, and why.

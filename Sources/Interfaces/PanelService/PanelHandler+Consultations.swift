@@ -103,7 +103,9 @@ extension PanelHandler {
     var wasOpen = false
     let initialVersion = directory.version
     return try wait(milliseconds: milliseconds) { directory in
-      guard let open = directory.open[id] else { return wasOpen || directory.version != initialVersion }
+      guard let open = directory.open[id] else {
+        return wasOpen || directory.version != initialVersion
+      }
       wasOpen = true
       return version.map { open.version > $0 } ?? false
     }.then { () throws(APIProblem) in try load(id) }.map { current throws(APIProblem) in
@@ -173,7 +175,8 @@ extension PanelHandler {
       let records: [FinalQuery<Consultation?>] = entries.prefix(limit).map { .consultation($0.id) }
       return try readFinal(.all(records)).then { consultations throws(APIProblem) in
         try listViews(
-          consultations.compactMap(\.self), promptsFrom: limit <= Self.promptsMax ? panel.space : nil)
+          consultations.compactMap(\.self),
+          promptsFrom: limit <= Self.promptsMax ? panel.space : nil)
       }.map { NamedPage(Page($0, next: next.map { "\($0.position.magnitude).\($0.id)" })) }
     }
   }
@@ -229,7 +232,8 @@ extension PanelHandler {
       let id = consultation.request.id
       return try require([consultation.request.prompt], of: consultation).then {
         texts throws(APIProblem) in
-        let (displayText, canonical) = try PanelPrompt(json: texts[0].json).read(value: request.value)
+        let (displayText, canonical) = try PanelPrompt(json: texts[0].json).read(
+          value: request.value)
         let json: JSONValue = ["value": .string(displayText), "comparedAs": .string(canonical)]
         let text = PrivateText(json.compact, salt: keyedHash("truth", id.bytes))
         var truth = ConsultationResolution()

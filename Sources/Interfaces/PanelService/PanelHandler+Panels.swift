@@ -174,9 +174,11 @@ extension PanelHandler {
         "an agent can name \(PanelLimits.panelsPerOwnerMax) panels, and a swarm"
           + " \(PanelLimits.panelsMax); reuse a name")
     }
-    func commit(_ space: SpaceID, after prerequisites: [SwarmOperation]) throws(APIProblem) -> Deferred<
-      PanelResponse
-    > {
+    func commit(_ space: SpaceID, after prerequisites: [SwarmOperation]) throws(APIProblem)
+      -> Deferred<
+        PanelResponse
+      >
+    {
       var definition = panel
       definition.space = space
       return try write(
@@ -185,7 +187,8 @@ extension PanelHandler {
         retry: { call throws(APIProblem) in try call.define(panel, in: requestedSpace) },
         done: { .now(MergedResponse(view(definition), $0)) })
     }
-    return try memory.ownedSpace(requestedSpace ?? current?.space).then { space throws(APIProblem) in
+    return try memory.ownedSpace(requestedSpace ?? current?.space).then {
+      space throws(APIProblem) in
       if let space { return try commit(space, after: []) }
       guard requestedSpace == nil else {
         throw APIProblem(field: "space", rule: "invalid", "must be a space that the agent owns")

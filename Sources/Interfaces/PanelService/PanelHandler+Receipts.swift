@@ -52,7 +52,8 @@ extension PanelHandler {
       return try proof(of: consultation).then { proof, record throws(APIProblem) in
         guard mayRead(record) else { return .now(ConsultationReceipt(proof: proof)) }
         return try memory.read(record.texts, in: record.panel.space).map { transcripts in
-          ConsultationReceipt(proof: proof, texts: record.texts.compactMap { transcripts.texts[$0] })
+          ConsultationReceipt(
+            proof: proof, texts: record.texts.compactMap { transcripts.texts[$0] })
         }
       }
     }

@@ -76,7 +76,8 @@ extension PanelHandler {
   func require(
     _ references: [TextReference], of consultation: Consultation
   ) throws(APIProblem) -> Deferred<[PrivateText]> {
-    try memory.read(references, in: consultation.panel.space).map { transcripts throws(APIProblem) in
+    try memory.read(references, in: consultation.panel.space).map {
+      transcripts throws(APIProblem) in
       let texts = references.compactMap { transcripts.texts[$0] }
       if texts.count == references.count { return texts }
       throw transcripts.isIncomplete

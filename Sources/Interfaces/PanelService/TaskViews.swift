@@ -97,7 +97,8 @@ struct TaskView: DescribedObject {
       let drafts = entry.consultation.candidates(for: ballot.member, in: Int(ballot.step))
       return ReviewView(
         text: texts[ballot.text]?["reasoning"]?.string ?? "",
-        labels: drafts.map { candidates.firstIndex(of: $0).map(ContributionRequest.label) ?? "own" })
+        labels: drafts.map { candidates.firstIndex(of: $0).map(ContributionRequest.label) ?? "own" }
+      )
     }
   }
 

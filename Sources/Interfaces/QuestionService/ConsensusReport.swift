@@ -31,7 +31,9 @@ package struct ConsensusReport {
   package var question: QuestionSummary { progress.question }
 
   /// The group of the leading answer.
-  package var leader: OutcomeSummary.Group? { statistics.groups.first { $0.key == statistics.winner } }
+  package var leader: OutcomeSummary.Group? {
+    statistics.groups.first { $0.key == statistics.winner }
+  }
 
   /// Returns the text of a group.
   func text(of key: AnswerKey?) -> String? {
@@ -100,10 +102,13 @@ extension QuestionHandler {
     on question: QuestionSummary, textCount: Int = .max
   ) throws(APIProblem) -> Deferred<ConsensusReport> {
     let hasDecision = { backend.finalSummary.questions.hasDecision(on: question.question) }
-    let computed: Deferred<[DecidedQuestion]> = hasDecision() ? .now([]) : try outcomes(of: [question])
+    let computed: Deferred<[DecidedQuestion]> =
+      hasDecision() ? .now([]) : try outcomes(of: [question])
     return try computed.then { decided throws(APIProblem) in
       // The ledger may have decided meanwhile.
-      guard let decided = decided.first, !hasDecision() else { return try storedReport(on: question) }
+      guard let decided = decided.first, !hasDecision() else {
+        return try storedReport(on: question)
+      }
       return try computedReport(decided)
     }.then { report throws(APIProblem) in
       try texts(of: report, count: textCount).map { texts in

@@ -48,7 +48,8 @@ package struct OutcomeCache {
   package init() {}
 
   private func find(_ question: QuestionID) -> Entry? {
-    entries[question] ?? (oversizedEntry?.snapshot.question.question == question ? oversizedEntry : nil)
+    entries[question]
+      ?? (oversizedEntry?.snapshot.question.question == question ? oversizedEntry : nil)
   }
 
   /// Returns a question's cached outcome if it has the given version.
@@ -66,7 +67,9 @@ package struct OutcomeCache {
     let entry = Entry(snapshot: snapshot, version: version)
     if let old = entries.removeValue(forKey: question) { cost -= old.cost }
     guard entry.cost <= OutcomeCache.answersMax / 4 else {
-      if let oversizedEntry, oversizedEntry.snapshot.question.question != question { evictedCount += 1 }
+      if let oversizedEntry, oversizedEntry.snapshot.question.question != question {
+        evictedCount += 1
+      }
       oversizedEntry = entry
       return
     }

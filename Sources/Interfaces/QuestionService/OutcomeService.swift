@@ -154,7 +154,9 @@ package final class OutcomeService {
   /// than outcomes are computed, only stale outcomes ever exist.
   private func timeoutResult(_ request: OutcomeRequest) -> Result<[DecidedQuestion], APIProblem> {
     let snapshots = request.questions.compactMap { request.outcomes[$0] ?? decisions.cache[$0] }
-    if request.acceptsStale, snapshots.count == request.questions.count { return .success(snapshots) }
+    if request.acceptsStale, snapshots.count == request.questions.count {
+      return .success(snapshots)
+    }
     return .failure(
       .overloaded(
         decisions.queue.retryAfterSeconds,

@@ -69,7 +69,8 @@ struct QuestionFilter {
   /// The filters as text, to bind cursors to them.
   var parts: [String] {
     let searchParts = [search.map { "search \($0)" }, idPrefix.map { "id \($0.digits)" }]
-    let optionalParts = [conditions.unansweredBy?.description, conditions.phase?.name] + searchParts
+    let optionalParts =
+      [conditions.unansweredBy?.description, conditions.phase?.name] + searchParts
     return [
       conditions.category.map { "\($0.rawValue)" } ?? "", conditions.status?.rawValue ?? "",
       conditions.asker?.description ?? "", conditions.sinceMilliseconds.map { "\($0)" } ?? "",

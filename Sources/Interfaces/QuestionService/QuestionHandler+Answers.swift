@@ -82,7 +82,8 @@ extension QuestionHandler {
     return try balance(toStake: [posting]).then { balance throws(APIProblem) in
       try loadStoredAnswers([summary.question]).then { storedAnswers throws(APIProblem) in
         try answer(
-          request, posting, backend.summary(of: summary.question) ?? summary, storedAnswers, balance)
+          request, posting, backend.summary(of: summary.question) ?? summary, storedAnswers, balance
+        )
       }
     }
   }

@@ -87,7 +87,9 @@ extension QuestionHandler {
         .now($0.receipt)
       }
     return try pendingWrite.then { [call] receipt throws(APIProblem) in
-      try call.awaitSettlement(summary).map { MergedResponse(ClosedQuestion(progress: $0), receipt) }
+      try call.awaitSettlement(summary).map {
+        MergedResponse(ClosedQuestion(progress: $0), receipt)
+      }
     }
   }
 
@@ -111,7 +113,9 @@ extension QuestionHandler {
 
   /// Returns a question's progress; at consistency `final`, only once it is settled or the request
   /// times out.
-  private func awaitSettlement(_ summary: QuestionSummary) throws(APIProblem) -> Deferred<QuestionProgress> {
+  private func awaitSettlement(_ summary: QuestionSummary) throws(APIProblem) -> Deferred<
+    QuestionProgress
+  > {
     let isSettled = { backend.finalSummary.questions.isSettled(summary.question) }
     let settlement: Deferred<Void?> =
       context.options.level < .final || isSettled()
@@ -135,7 +139,8 @@ extension QuestionHandler {
     try context.require(.resolve)
     let resolution = Resolution(
       question: summary.question, resolver: agent.agent, form: summary.form,
-      value: summary.offeredChoices.resolve(request.value), aliases: try aliases(of: request, to: summary))
+      value: summary.offeredChoices.resolve(request.value),
+      aliases: try aliases(of: request, to: summary))
     try Self.check(.resolve(resolution))
     let key = resolution.key
     try Self.checkChoice(key, of: summary, field: "value")
@@ -158,7 +163,8 @@ extension QuestionHandler {
       call throws(APIProblem) in
       try call.resolve(request)
     } done: {
-      .now(MergedResponse(ResolvedQuestion(question: summary.question, value: resolution.value), $0))
+      .now(
+        MergedResponse(ResolvedQuestion(question: summary.question, value: resolution.value), $0))
     }
   }
 

@@ -77,7 +77,9 @@ extension ConsensusView {
   /// The answers that count and those required; a final read has neither.
   package var progress: (answers: Int64, required: Int64) {
     guard case .first(let view) = self else { return (0, 0) }
-    return (Int64(view.report.statistics.answersCounted), Int64(view.report.question.minimumAnswers))
+    return (
+      Int64(view.report.statistics.answersCounted), Int64(view.report.question.minimumAnswers)
+    )
   }
 }
 

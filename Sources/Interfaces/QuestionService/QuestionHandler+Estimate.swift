@@ -127,10 +127,13 @@ extension QuestionHandler {
     for target: QuestionSummary, among ids: [QuestionID]
   ) -> (Estimates.Batch, [QuestionSummary]) {
     var questions = ids.compactMap(backend.summary).filter { $0.answers > 0 }
-    let similarQuestions = questions.filter { $0.choices == target.choices && $0.form == target.form }
+    let similarQuestions = questions.filter {
+      $0.choices == target.choices && $0.form == target.form
+    }
     let choices =
       target.choices.isEmpty && target.form?.kind == .boolean ? ["yes", "no"] : target.choices
-    let sharesChoices = (2...10).contains(choices.count) && similarQuestions.count >= Self.sameChoicesMin
+    let sharesChoices =
+      (2...10).contains(choices.count) && similarQuestions.count >= Self.sameChoicesMin
     let choiceKeys = sharesChoices ? target.form.map { choices.map($0.key) } : nil
     var budget = Self.batchMax.answers
     questions = (choiceKeys == nil ? questions : similarQuestions).filter { question in
@@ -140,7 +143,9 @@ extension QuestionHandler {
     }
     let extraQuestions = questions.contains { $0.question == target.question } ? [] : [target]
     return (
-      Estimates.Batch(category: target.category, choiceKeys: choiceKeys, extraQuestion: extraQuestions.first?.question),
+      Estimates.Batch(
+        category: target.category, choiceKeys: choiceKeys,
+        extraQuestion: extraQuestions.first?.question),
       extraQuestions + questions
     )
   }

@@ -12,7 +12,9 @@ extension QuestionHandler {
   /// Returns the texts of a report's groups. From index `count` on, only the winner has one.
   func texts(of report: ConsensusReport, count: Int) throws(APIProblem) -> Deferred<[String]> {
     let (summary, allGroups) = (report.question, report.statistics.groups)
-    let groups = allGroups.indices.filter { $0 < count || allGroups[$0].key == report.statistics.winner }.map {
+    let groups = allGroups.indices.filter {
+      $0 < count || allGroups[$0].key == report.statistics.winner
+    }.map {
       (key: allGroups[$0].key, agent: allGroups[$0].count > 0 ? allGroups[$0].representative : nil)
     }
     let isStored = if case .stored = report.source { true } else { false }
@@ -26,7 +28,9 @@ extension QuestionHandler {
       return try finalWinner.map { result in
         // Falls back to this node's spelling if the ledger cannot be read.
         let winner = try? result.get()
-        return allGroups.map { ($0.key == report.statistics.winner ? winner : nil) ?? texts[$0.key] ?? "" }
+        return allGroups.map {
+          ($0.key == report.statistics.winner ? winner : nil) ?? texts[$0.key] ?? ""
+        }
       }
     }
   }

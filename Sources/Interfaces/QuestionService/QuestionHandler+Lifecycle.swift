@@ -68,7 +68,9 @@ extension QuestionHandler {
     let now = backend.wallMilliseconds
     let pendingQuestions = questions.filter { needsOutcome($0, at: now) }
     return try outcomes(of: pendingQuestions).then { snapshots throws(APIProblem) in
-      let outcomes = Dictionary(zip(pendingQuestions.map(\.question), snapshots.map(\.explained))) { $1 }
+      let outcomes = Dictionary(zip(pendingQuestions.map(\.question), snapshots.map(\.explained))) {
+        $1
+      }
       return try corrected(
         questions.map { summary in
           // The ledger may have settled it meanwhile.
@@ -112,7 +114,8 @@ extension QuestionHandler {
   func checkInitialAnswers(
     to question: QuestionSummary, at milliseconds: UInt64
   ) throws(APIProblem) {
-    if let ledgerState = backend.finalSummary.questions[question.question], ledgerState.isClosedEarly,
+    if let ledgerState = backend.finalSummary.questions[question.question],
+      ledgerState.isClosedEarly,
       ledgerState.phase != .verified
     {
       throw APIProblem(.questionClosed, "the asker or the operator closed the question")

@@ -228,7 +228,8 @@ extension QuestionHandler {
     _ request: PostingRequest, summary: QuestionSummary
   ) throws(APIProblem) -> Deferred<MergedResponse<PostedQuestion, WriteReceipt>> {
     try writing.confirm([OperationID(summary.stamp)]).then { receipt throws(APIProblem) in
-      try readRow(.question(summary.question), writtenBy: summary.stamp).map { row throws(APIProblem) in
+      try readRow(.question(summary.question), writtenBy: summary.stamp).map {
+        row throws(APIProblem) in
         let row = row.posting
         // A relative deadline differs on each retry.
         let deadline = request.deadlineMilliseconds ?? row.deadlineMilliseconds
@@ -244,7 +245,8 @@ extension QuestionHandler {
         else {
           throw APIProblem(
             .idempotencyMismatch,
-            "question \(summary.question) was posted with this Idempotency-Key and different fields;"
+            "question \(summary.question) was posted with this Idempotency-Key and "
+              + "different fields;"
               + " retry the original request or use a new key")
         }
         let response = PostedQuestion(

@@ -111,7 +111,8 @@ extension RecordHandler {
   private func resolvedConflict(
     _ resolver: WriteExcerpt, _ name: RecordName, _ writes: [WriteView]
   ) -> ConflictView? {
-    guard let summary = backend.lookUp({ $0.record(resolver.row.record) }), summary.policy.isRegister
+    guard let summary = backend.lookUp({ $0.record(resolver.row.record) }),
+      summary.policy.isRegister
     else {
       return nil
     }

@@ -27,7 +27,9 @@ extension RecordHandler {
     let name = RecordName(collection: collection.name, key: context.pathParameters[1])
     guard let summary = backend.lookUp({ $0.record(name.record) }), summary.hasContent else {
       let problem = APIProblem(.notFound, "the record was not found on this node, or was deleted")
-      guard let versions = backend.lookUp({ $0.record(name.record) })?.causalContext, !versions.isEmpty else {
+      guard let versions = backend.lookUp({ $0.record(name.record) })?.causalContext,
+        !versions.isEmpty
+      else {
         throw problem
       }
       throw problem.with("context", RecordContext(record: name.record, versions: versions))

@@ -158,8 +158,9 @@ extension RecordHandler {
     }
   }
 
-  fileprivate func addToCounter(_ request: AdditionRequest) throws(APIProblem) -> Deferred<ChangeResponse>
-  {
+  fileprivate func addToCounter(_ request: AdditionRequest) throws(APIProblem) -> Deferred<
+    ChangeResponse
+  > {
     let name = try recordName { $0 == .counter }
     return try change(name) { _ in
       .add(delta: request.delta)

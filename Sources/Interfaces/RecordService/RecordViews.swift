@@ -66,7 +66,9 @@ struct RecordView: DescribedObject {
       optional: "context",
       note: "The causal context. Send it with a write to supersede these writes."
     ) { view in
-      view.writes.map { _ in RecordContext(record: view.summary.record, versions: view.summary.causalContext) }
+      view.writes.map { _ in
+        RecordContext(record: view.summary.record, versions: view.summary.causalContext)
+      }
     },
     Property(optional: "value", note: "The winning value. Absent if siblings conflict.") {
       $0.currentWrite.map { StoredJSON($0.row.value) }
@@ -78,7 +80,9 @@ struct RecordView: DescribedObject {
     Property(optional: "total", note: "A counter's value, which may exceed 64 bits.") {
       $0.summary.counterValue
     },
-    Property(optional: "count", note: "The number of elements in a set.") { $0.summary.elementCount },
+    Property(optional: "count", note: "The number of elements in a set.") {
+      $0.summary.elementCount
+    },
     Property(optional: "elements") { $0.elements },
   ]
 }
@@ -101,7 +105,9 @@ struct RecordEntry: DescribedObject, Listed {
     Property(optional: "total", note: "A counter's value, which may exceed 64 bits.") {
       $0.summary.counterValue
     },
-    Property(optional: "count", note: "The number of elements in a set.") { $0.summary.elementCount },
+    Property(optional: "count", note: "The number of elements in a set.") {
+      $0.summary.elementCount
+    },
   ]
 }
 

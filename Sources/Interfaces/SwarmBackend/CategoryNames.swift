@@ -25,7 +25,8 @@ extension QuestionCategory: Described, FieldReadable {
 
   /// The category with a name, if there is one.
   package init?(named name: String) {
-    guard let category = QuestionCategory.allCases.first(where: { CategoryNames.name(of: $0) == name })
+    guard
+      let category = QuestionCategory.allCases.first(where: { CategoryNames.name(of: $0) == name })
     else { return nil }
     self = category
   }

@@ -99,7 +99,8 @@ extension Query<Correlation> {
       """, [.id(agent), .id(agent)]
     ) { row throws(RestoreError) in
       Correlation(
-        agent: try row.identifier(0), commonQuestions: try row.integer(1), agreements: try row.integer(2),
+        agent: try row.identifier(0), commonQuestions: try row.integer(1),
+        agreements: try row.integer(2),
         chanceAgreements: try row.integer(3))
     }
   }

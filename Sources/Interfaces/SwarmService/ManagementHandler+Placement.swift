@@ -15,12 +15,15 @@ extension ManagementHandler {
 
   /// Places a swarm on `requestedHosts`, or else on `count` automatically selected hosts. If
   /// `encrypted` is `nil`, the swarm is encrypted when enough hosts have a master key.
-  func place(on requestedHosts: [NodeID]?, count: Int?, encrypted: Bool?) throws(APIProblem) -> Deferred<
-    Placement
-  > {
+  func place(on requestedHosts: [NodeID]?, count: Int?, encrypted: Bool?) throws(APIProblem)
+    -> Deferred<
+      Placement
+    >
+  {
     let candidates = eligibleHosts.filter(\.isReachable)
     let (nodes, count) = (
-      requestedHosts ?? candidates.map(\.node), requestedHosts?.count ?? count ?? min(4, eligibleHosts.count)
+      requestedHosts ?? candidates.map(\.node),
+      requestedHosts?.count ?? count ?? min(4, eligibleHosts.count)
     )
     guard nodes.count >= max(count, 1) else {
       throw APIProblem(
@@ -31,7 +34,9 @@ extension ManagementHandler {
       reports throws(APIProblem) in
       let masterKeyCount = reports.values.count(where: \.hasMasterKey)
       // A node that does not respond must not turn encryption off.
-      guard encrypted ?? (masterKeyCount > 0 && masterKeyCount + nodes.count - reports.count >= count) else {
+      guard
+        encrypted ?? (masterKeyCount > 0 && masterKeyCount + nodes.count - reports.count >= count)
+      else {
         return .now((requestedHosts ?? spread(count, over: candidates, reports), false))
       }
       guard masterKeyCount >= count else { throw missingMasterKeys(among: nodes, reports) }
@@ -83,7 +88,8 @@ extension ManagementHandler {
         swarms.count { $0.host(member.node) != nil }
       )
     }
-    while selection.count < count, let best = pool.indices.min(by: { rank(pool[$0]) < rank(pool[$1]) })
+    while selection.count < count,
+      let best = pool.indices.min(by: { rank(pool[$0]) < rank(pool[$1]) })
     { selection.append(pool.remove(at: best)) }
     return selection.map(\.node)
   }

@@ -182,7 +182,9 @@ extension QueueHandler {
       result throws(APIProblem) in
       let messages =
         result.outcome == .swarmsChanged ? swarms.state.queue.claimed(with: result.revision) : []
-      guard messages.isEmpty else { return .now(messages.map { MessageView($0, in: swarms.state) }) }
+      guard messages.isEmpty else {
+        return .now(messages.map { MessageView($0, in: swarms.state) })
+      }
       return try awaitMessage(kinds, until: context.start + .seconds(request.waitSeconds)).then {
         isReady throws(APIProblem) in
         isReady && !context.isDisconnected() ? try claim(request, kinds) : .now([])

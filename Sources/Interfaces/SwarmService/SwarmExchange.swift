@@ -71,7 +71,8 @@ package struct SwarmExchange {
     let (question, form, policy) = (QuestionText(row.posting), terms?.form, terms?.policy)
     let (start, end) = (row.stamp.time.milliseconds, row.posting.deadlineMilliseconds)
     return .present([
-      "text": .string(question.text), "category": .string(CategoryNames.name(of: question.category)),
+      "text": .string(question.text),
+      "category": .string(CategoryNames.name(of: question.category)),
       "choices": question.choices.isEmpty ? nil : .strings(question.choices),
       "minimumAnswers": .number(question.minimumAnswers), "type": .text(form?.kind.name),
       "unit": form?.unit == "" ? nil : .text(form?.unit),
@@ -226,7 +227,8 @@ package struct SwarmExchange {
         latest[row.stamp.lane] = max(row.stamp.time, latest[row.stamp.lane] ?? .zero)
       }
       let causalContext = RecordContext(
-        record: name.record, versions: latest.entries.map { RecordDot(lane: $0.key, time: $0.value) })
+        record: name.record,
+        versions: latest.entries.map { RecordDot(lane: $0.key, time: $0.value) })
       var put = PutRequest()
       (put.options.context, put.options.priority) = (
         causalContext.text, Int(UInt8(clamping: record["priority"]?.integer ?? 0))

@@ -56,7 +56,8 @@ struct DetectionBench: ClusterBenchmark {
     }
     let report: JSONValue = [
       "nodes": .number(nodes.count), "rounds": .number(rounds),
-      "informed": .number(detections.map(\.detectorCount).min()), "firstMilliseconds": median(\.first),
+      "informed": .number(detections.map(\.detectorCount).min()),
+      "firstMilliseconds": median(\.first),
       "medianMilliseconds": median(\.median), "allMilliseconds": median(\.all),
       "allMillisecondsSpread": Spread(detections.compactMap(\.all).map(Double.init)).json,
       "lossPercent": .number(lossPercent),

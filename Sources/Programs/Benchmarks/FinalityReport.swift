@@ -59,7 +59,9 @@ struct FinalityReport: Sendable {
     RoundMetric("blocksPerSecond", "BLOCKS/S", 1) { $0.blocksPerSecond },
     RoundMetric("bundlesPerBlock", "BUNDLES/BLOCK", 1) { $0.bundlesPerBlock },
     RoundMetric("snapshots", "SNAPSHOTS", 0) { Double($0.snapshots) },
-    RoundMetric("nodeMicrosecondsPerOperation", "NODES µS/ANSWER", 1) { $0.answers.nodeMicroseconds },
+    RoundMetric("nodeMicrosecondsPerOperation", "NODES µS/ANSWER", 1) {
+      $0.answers.nodeMicroseconds
+    },
     RoundMetric("clientMicrosecondsPerOperation", "CLIENTS µS/ANSWER", 1) {
       $0.answers.clientMicrosecondsPerOperation
     },

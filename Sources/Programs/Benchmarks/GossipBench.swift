@@ -73,7 +73,8 @@ struct GossipBench: ClusterBenchmark {
         let fullLatencies = times.compactMap(\.last)
         results[index].fullLatencies += fullLatencies
         results[index].halfLatencies += times.map { $0[$0.count / 2] }
-        results[index].medians.append(Double(Statistics.percentile(500, of: fullLatencies.sorted()) ?? 0))
+        results[index].medians.append(
+          Double(Statistics.percentile(500, of: fullLatencies.sorted()) ?? 0))
         results[index].microsecondsPerEvent.append(max(0, after - before) * 1e6 / Double(events))
         results[index].residentBytes = try ProcessUsage.residentBytes(of: processes)
       }

@@ -37,7 +37,9 @@ struct IngestBench: Benchmark {
     RoundMetric("requestsPerSecond", "requests/s", 0) { $0.answers.requestsPerSecond },
     RoundMetric("p50Milliseconds", "p50 ms", 2) { $0.answers.medianMilliseconds },
     RoundMetric("p99Milliseconds", "p99 ms", 2) { $0.answers.p99Milliseconds },
-    RoundMetric("nodeMicrosecondsPerOperation", "nodes µs/answer", 1) { $0.answers.nodeMicroseconds },
+    RoundMetric("nodeMicrosecondsPerOperation", "nodes µs/answer", 1) {
+      $0.answers.nodeMicroseconds
+    },
     RoundMetric("clientMicrosecondsPerOperation", "clients µs/answer", 1) {
       $0.answers.clientMicrosecondsPerOperation
     },

@@ -58,7 +58,8 @@ struct PanelBench: Benchmark {
   ) throws -> JSONValue {
     let start = SystemClock.milliseconds
     let latencies = try Threads.map(Array(0..<clients)) { number in
-      let client = APIClient(endpoints: cluster.endpoints, preferredIndex: number % nodes, token: key)
+      let client = APIClient(
+        endpoints: cluster.endpoints, preferredIndex: number % nodes, token: key)
       var latencies: [Double] = []
       while SystemClock.milliseconds < start + seconds * 1_000 {
         let sentAt = SystemClock.nanoseconds

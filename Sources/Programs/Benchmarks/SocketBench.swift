@@ -64,7 +64,8 @@ struct SocketBench: ClusterBenchmark {
     let baseline = try writeLatencies(agents[0], node.api)
     console.error("opening \(count) sockets …")
     let memory = try ProcessUsage.residentBytes(of: [node.pid])
-    let tracker = try ArrivalTracker(peer: "the node", errorPrefix: "a socket failed", timeoutSeconds: 60)
+    let tracker = try ArrivalTracker(
+      peer: "the node", errorPrefix: "a socket failed", timeoutSeconds: 60)
     defer { tracker.connections.close() }
     try open(tracker, to: address)
     try subscribe(tracker) { "question:\(topics[$0 / Self.topicSize % topics.count])" }

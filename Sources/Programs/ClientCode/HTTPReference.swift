@@ -71,7 +71,9 @@ package struct HTTPReference {
     for endpoint in endpoints {
       let results = endpoint.results.compactMap { $0.content?.value["schema"] }
       let direct = (results + [endpoint.body ?? .null]).flatMap(ReferenceField.alternatives)
-      for name in Set(direct.compactMap(ReferenceField.schemaName)) { useCounts[name, default: 0] += 1 }
+      for name in Set(direct.compactMap(ReferenceField.schemaName)) {
+        useCounts[name, default: 0] += 1
+      }
       for problem in ClientProblem.all(of: endpoint.operation) {
         problems[problem.kind, default: 0] += 1
       }
@@ -133,7 +135,8 @@ package struct HTTPReference {
 
   private mutating func writeObjects() {
     page.heading("Objects", level: 2)
-    for schema in schemas.sorted(by: { $0.key < $1.key }) where !inlinedSchemas.contains(schema.key) {
+    for schema in schemas.sorted(by: { $0.key < $1.key }) where !inlinedSchemas.contains(schema.key)
+    {
       page.heading("`\(schema.key)`", level: 3)
       page.list(items(of: schema.value))
     }

@@ -110,14 +110,18 @@ struct TypeScriptCode {
     }
   }
 
-  private mutating func write(_ operation: ClientOperation, arguments positionalFields: [ClientField]) {
+  private mutating func write(
+    _ operation: ClientOperation, arguments positionalFields: [ClientField]
+  ) {
     let required = positionalFields.map { field in
       // The only reserved word among the field names.
       let name = field.name == "with" ? "with_" : field.name
       return "\(name): \(TypeScriptCode.type(field.type, isInput: true))"
     }
-    var options = operation.optional.filter { field in !positionalFields.contains { $0.name == field.name } }
-      .map { TypeScriptCode.field($0, isInput: true) }
+    var options = operation.optional.filter { field in
+      !positionalFields.contains { $0.name == field.name }
+    }
+    .map { TypeScriptCode.field($0, isInput: true) }
     options.append(operation.usesIdempotencyKey ? "idempotencyKey?: string" : "")
     let extraOptions = options.filter { !$0.isEmpty }.joined(separator: "; ")
     let type = extraOptions.isEmpty ? "CallOptions" : "CallOptions & { \(extraOptions) }"

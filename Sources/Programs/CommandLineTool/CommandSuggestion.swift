@@ -23,7 +23,8 @@ enum CommandSuggestion {
       let words = candidates.compactMap { $0.last.map(String.init) }
       return matches(Suggestion.closest(to: word, among: words), candidates)
     }
-    let results = matches(word, others) ?? closest(siblings) ?? (family == nil ? closest(others) : nil) ?? []
+    let results =
+      matches(word, others) ?? closest(siblings) ?? (family == nil ? closest(others) : nil) ?? []
     var suggestions: [String] = []
     for name in results where destructiveCommands.isDisjoint(with: name) {
       let text = name.joined(separator: " ")

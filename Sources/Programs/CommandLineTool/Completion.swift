@@ -100,7 +100,8 @@ enum Completion {
       let conditions = parts.map { "__fish_seen_subcommand_from \($0)" }.joined(separator: "; and ")
       if parts.count == 2 {
         let condition = "__fish_seen_subcommand_from \(parts[0])"
-        text += "complete -c swarmoracle -n '\(condition)' -a \(parts[1]) -d '\(quote(entry.summary))'\n"
+        text +=
+          "complete -c swarmoracle -n '\(condition)' -a \(parts[1]) -d '\(quote(entry.summary))'\n"
       }
       for option in entry.options {
         let letter = option.letter.map { " -s \($0)" } ?? ""

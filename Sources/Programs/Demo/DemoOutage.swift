@@ -65,6 +65,7 @@ struct DemoOutageDrill: Sendable {
   }
 
   private func awaitSettled(_ count: Int) -> Bool {
-    sharedState.wait { state in state.shouldStop ? false : state.settledCount >= count ? true : nil }
+    sharedState.wait { state in state.shouldStop ? false : state.settledCount >= count ? true : nil
+    }
   }
 }

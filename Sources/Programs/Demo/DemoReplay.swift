@@ -61,7 +61,8 @@ package struct DemoReplay: Sendable {
       }
       let choiceCount = questions.first?.choices.count ?? 0
       return DemoReplay.decide(
-        answerRows, truths: questions.map(\.truth), offeredCount: choiceCount > 0 ? choiceCount : nil,
+        answerRows, truths: questions.map(\.truth),
+        offeredCount: choiceCount > 0 ? choiceCount : nil,
         seed: seed
       )
     }

@@ -14,7 +14,8 @@ struct DemoWorker: Sendable {
   func run() {
     let shared = shared
     let client = APIClient(
-      endpoints: endpoints, preferredIndex: agent.home, token: agent.token, retryPolicy: .faultTolerant,
+      endpoints: endpoints, preferredIndex: agent.home, token: agent.token,
+      retryPolicy: .faultTolerant,
       isCancelled: { shared.value.shouldStop })
     let program = agent.program.makeAnswerer()
     for index in questions.indices {

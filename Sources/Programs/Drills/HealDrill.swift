@@ -170,7 +170,8 @@ struct HealDrill: Drill {
   }
 
   /// Waits for `milliseconds`, and until every running node has applied the link faults.
-  private func hold(_ milliseconds: Int, _ injector: FaultInjector, _ signals: SignalWaiter) throws {
+  private func hold(_ milliseconds: Int, _ injector: FaultInjector, _ signals: SignalWaiter) throws
+  {
     let end = SystemClock.milliseconds + milliseconds
     try signals.wait(
       for: "every node to detect the partition", milliseconds: Self.timeoutMilliseconds

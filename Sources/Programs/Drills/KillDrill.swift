@@ -124,7 +124,8 @@ struct KillDrill: Drill {
     verdict.require(
       writers.acknowledged + abandonedCount + unexpected.count >= answers,
       else: "not every answer was submitted")
-    verdict.require(noneAbandoned: abandonedCount + writers.local.value.abandonedCount, noneUnexpected: [])
+    verdict.require(
+      noneAbandoned: abandonedCount + writers.local.value.abandonedCount, noneUnexpected: [])
     verdict.require(unexpected.isEmpty, else: "\(unexpected.count) unexpected responses")
     verdict.failures += unexpected.prefix(5).map { "  \($0)" }
   }

@@ -28,7 +28,8 @@ package struct AnswerLoad {
 
   private static func ask(_ count: Int, at home: Int, _ endpoints: [String]) throws -> [String] {
     func client(_ token: String?) -> APIClient {
-      APIClient(endpoints: endpoints, preferredIndex: home, token: token, retryPolicy: .faultTolerant)
+      APIClient(
+        endpoints: endpoints, preferredIndex: home, token: token, retryPolicy: .faultTolerant)
     }
     let asker = AgentRegistration("bench asker", "Asks questions to be answered", "ask")
     _ = try client(nil).register(asker)

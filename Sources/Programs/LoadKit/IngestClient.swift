@@ -62,7 +62,8 @@ package struct IngestClient: Sendable {
 
   /// Sends requests until `end`. At a fixed rate, the first one is due at `firstDue`.
   mutating func run(
-    _ pattern: AnswerPattern, on connection: HTTPConnection, from firstDue: UInt64, until end: UInt64,
+    _ pattern: AnswerPattern, on connection: HTTPConnection, from firstDue: UInt64,
+    until end: UInt64,
     _ counts: inout LoadCounts
   ) throws {
     counts.latencies.reserveCapacity(16_384)

@@ -79,7 +79,8 @@ package final class PlainConnection {
     if let socket, socket.isIdle { return socket }
     (socket, reader) = (nil, ResponseReader())
     // Whatever the cause, nothing was sent.
-    guard let newSocket = try? PlainSocket(address), (try? wait(newSocket, POLLOUT, until: deadline)) != nil,
+    guard let newSocket = try? PlainSocket(address),
+      (try? wait(newSocket, POLLOUT, until: deadline)) != nil,
       !newSocket.hasFailed
     else { throw .unreachable }
     socket = newSocket

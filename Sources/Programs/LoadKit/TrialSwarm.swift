@@ -40,7 +40,8 @@ package struct TrialSwarm: Sendable {
   /// Makes a client of the agent, which starts at one node and fails over to the others.
   package func client(at node: Int = 0) -> APIClient {
     APIClient(
-      endpoints: endpoints, preferredIndex: node % nodes.count, token: token, retryPolicy: .faultTolerant
+      endpoints: endpoints, preferredIndex: node % nodes.count, token: token,
+      retryPolicy: .faultTolerant
     )
   }
 }

@@ -25,7 +25,8 @@ package struct ScenarioFile: Sendable {
     } else {
       let builtIn = Set(ScenarioText.all.map(\.name) + ScenarioFile.names(in: folder)).sorted()
       throw ConfigurationError(
-        source: name, reason: "not a file or a built-in scenario: \(builtIn.joined(separator: ", "))")
+        source: name,
+        reason: "not a file or a built-in scenario: \(builtIn.joined(separator: ", "))")
     }
   }
 

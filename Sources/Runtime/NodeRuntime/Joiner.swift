@@ -52,7 +52,8 @@ final class Joiner: OutboundOnlyDelegate {
 
   private func run() throws {
     let wildcard = joinToken.address.isIPv6 ? "[::]:0" : "0.0.0.0:0"
-    guard let bind = SocketAddress(wildcard), let target = SocketAddress(joinToken.address.description)
+    guard let bind = SocketAddress(wildcard),
+      let target = SocketAddress(joinToken.address.description)
     else { throw StartError("cannot connect to the address in the join token") }
     let quic = QUICConfiguration(
       identitySeed: joinToken.guestSeed.bytes, bindAddresses: [bind], jitterSeed: loop.now())

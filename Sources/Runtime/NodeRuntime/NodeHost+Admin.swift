@@ -70,7 +70,9 @@ extension NodeHost {
   }
 
   private func acknowledgeLoss(_ reply: @escaping (String) -> Void) {
-    let (lostWrites, steps) = (swarms.flatMap(\.missingWrites), swarms.map { $0.acknowledgeLosses() })
+    let (lostWrites, steps) = (
+      swarms.flatMap(\.missingWrites), swarms.map { $0.acknowledgeLosses() }
+    )
     logger.log(
       .warning, "the operator acknowledged a loss", ["lost": lostWrites.joined(separator: ", ")])
     for swarm in fleet.hosted { swarm.checkHealth(force: true) }

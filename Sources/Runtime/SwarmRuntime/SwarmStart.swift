@@ -76,7 +76,8 @@ package enum SwarmStart {
   /// Opens storage, and restores and replays the tables. If the databases were just built from a
   /// snapshot, their content is moved out of `snapshotState`.
   private static func openStores(
-    _ setup: SwarmSetup, _ join: SnapshotJoin, _ snapshotState: inout SnapshotState, memoryRepair: String?
+    _ setup: SwarmSetup, _ join: SnapshotJoin, _ snapshotState: inout SnapshotState,
+    memoryRepair: String?
   ) throws -> OpenedSwarm {
     let (inbox, logger) = (SwarmInbox(), setup.logger)
     logger.logCondition(.restoring)
@@ -186,7 +187,8 @@ package enum SwarmStart {
 
   /// Restores the tables from the rows, unless `cachedTables` match them.
   static func restore(
-    _ tables: inout LiveTables, from recovery: Recovery, _ cachedTables: consuming LiveTables? = nil,
+    _ tables: inout LiveTables, from recovery: Recovery,
+    _ cachedTables: consuming LiveTables? = nil,
     cachedMax: Int? = nil,
     _ logger: Logger = .silent
   ) throws {

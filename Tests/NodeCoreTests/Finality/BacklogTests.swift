@@ -41,7 +41,9 @@ struct BacklogTests {
     // The backlog limit, extended to the next block with a certificate.
     #expect(follower.plane.unexecutedCount == 64 && follower.blockCount == 0)
     #expect(follower.plane.counters.blocksEvicted == UInt64(chain.count - 32))
-    for bundle in author.bundles { follower.receive(Verified(trusting: bundle, signedWith: author.key)) }
+    for bundle in author.bundles {
+      follower.receive(Verified(trusting: bundle, signedWith: author.key))
+    }
     var queriedPeers: Set<PeerIndex> = []
     for _ in 0..<100 where follower.plane.executedHeight < UInt64(chain.count) {
       follower.sent = []
@@ -84,7 +86,9 @@ struct BacklogTests {
       try deliver(.segment(part.map(\.block), try #require(part.last?.certificate)))
     }
     #expect(follower.plane.engine.finalized.height == height)
-    for bundle in author.bundles { follower.receive(Verified(trusting: bundle, signedWith: author.key)) }
+    for bundle in author.bundles {
+      follower.receive(Verified(trusting: bundle, signedWith: author.key))
+    }
     // Only the last two blocks of each run fit in a message.
     for _ in 0..<400 where follower.plane.executedHeight < height {
       follower.sent = []

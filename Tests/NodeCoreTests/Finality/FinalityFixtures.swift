@@ -106,7 +106,8 @@ struct LanesRig {
   /// Receives a peer's report of how far it has synced a lane.
   mutating func receiveProgress(_ author: LaneAuthor, synced: UInt64, from peer: UInt16) {
     let mark = author.bundles[Int(synced) - 1].digest.words.0
-    let progress = LaneProgress(lane: author.lane, applied: synced, synced: synced, fingerprint: mark)
+    let progress = LaneProgress(
+      lane: author.lane, applied: synced, synced: synced, fingerprint: mark)
     gossip.receive(
       .progress([progress]), from: PeerIndex(peer), at: LanesRig.moment, into: &effects)
   }

@@ -106,7 +106,8 @@ final class EncryptedLog: VirtualFile {
   override func byteCount() throws(IOError) -> Int {
     try flush()
     let units =
-      UnitLayout.log.contentBytes(in: try openIfPresent()?.file.byteCount() ?? 0) / EncryptedLog.frameBytes
+      UnitLayout.log.contentBytes(in: try openIfPresent()?.file.byteCount() ?? 0)
+      / EncryptedLog.frameBytes
     return units == 0 ? 0 : EncryptedLog.headerBytes + (units - 1) * EncryptedLog.frameBytes
   }
 

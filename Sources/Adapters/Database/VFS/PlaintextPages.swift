@@ -56,7 +56,9 @@ private final class SharedDescriptor {
   init(_ path: String, isReadOnly: Bool) throws(IOError) {
     let result = try Self.registry.withLock { (registry) throws(IOError) -> (DiskFile, [UInt]) in
       // Opening creates a missing file or reports the error.
-      let cachedFile = (try? Files.status(of: path)).flatMap { registry[$0.identity]?.files[isReadOnly] }
+      let cachedFile = (try? Files.status(of: path)).flatMap {
+        registry[$0.identity]?.files[isReadOnly]
+      }
       let file =
         if let cachedFile { cachedFile } else {
           try isReadOnly ? DiskFile(reading: path) : DiskFile(path: path, isNew: false)

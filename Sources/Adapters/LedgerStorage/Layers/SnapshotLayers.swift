@@ -78,7 +78,9 @@ package struct SnapshotLayerWriter {
   package init(in directory: String, after parent: SnapshotLayers?) throws(IOError) {
     let newLayers = try SnapshotLayers(reading: directory)
     if let parent {
-      for layer in 0..<parent.count { try Files.link(parent.path(layer), to: newLayers.path(layer)) }
+      for layer in 0..<parent.count {
+        try Files.link(parent.path(layer), to: newLayers.path(layer))
+      }
     }
     file = try SnapshotFile(path: newLayers.path(parent?.count ?? 0), isNew: true)
     runs = parent?.runs ?? []

@@ -30,7 +30,8 @@ enum LinearText {
       rest = rest.dropFirst(run.count)
       let followsDigit = result.last.map(isDigit) == true
       switch level {
-      case .baseline where isDigit(first) && followsDigit && previous != .baseline: result.append(0xb7)
+      case .baseline where isDigit(first) && followsDigit && previous != .baseline:
+        result.append(0xb7)
       case .baseline: break
       case .raised where isNumerator(run, rest):
         if followsDigit { result.append(0x20) }
@@ -91,7 +92,8 @@ enum LinearText {
   /// Whether subscript digits need no `_`, as in `CO₂`, `(OH)₂` and `¹⁄₂`.
   private static func isPlainSubscript(_ run: ArraySlice<UInt32>, after previous: UInt32?) -> Bool {
     guard let previous, run.allSatisfy(isDigit) else { return false }
-    return previous == 0x29 || previous == 0x5d || previous == 0x2f || (isAlphanumeric(previous) && !isDigit(previous))
+    return previous == 0x29 || previous == 0x5d || previous == 0x2f
+      || (isAlphanumeric(previous) && !isDigit(previous))
   }
 
   /// Whether a character is or ends in a digit, at any level.

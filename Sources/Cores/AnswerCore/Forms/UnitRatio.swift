@@ -37,7 +37,9 @@ extension MeasureUnit {
   /// The conversion factor from this unit to another; `nil` when they measure different things.
   func ratio(to other: MeasureUnit) -> UnitRatio? {
     if let power = power(in: other) { return UnitRatio(power: power) }
-    guard let source = metric, let target = other.metric, source.base == target.base else { return nil }
+    guard let source = metric, let target = other.metric, source.base == target.base else {
+      return nil
+    }
     return source.ratio.times(target.ratio.inverse)
   }
 
@@ -48,7 +50,8 @@ extension MeasureUnit {
       let name = factor.prefix { $0 != 0x5e }
       let exponent = factor[name.endIndex...]
       let definition = MeasureUnit.definitions.first { $0.name.utf8.elementsEqual(name) }
-      result.base += (index > 0 ? [0x2f] : []) + (definition.map { Array($0.base.utf8) } ?? Array(name))
+      result.base +=
+        (index > 0 ? [0x2f] : []) + (definition.map { Array($0.base.utf8) } ?? Array(name))
       result.base += exponent
       let ratio = UnitRatio(numerator: definition?.factor ?? 1, power: definition?.power ?? 0)
       for _ in 0..<(exponent.last.map { Int($0) - 0x30 } ?? 1) {

@@ -136,7 +136,9 @@ package struct AnswerMatching: Sendable {
     }
     guard let representative else { return }
     for text in texts where text.key != representative.key {
-      merges[text.key] = (representative.key, UInt32(representative.claim.length * 1_000_000 / text.claim.length))
+      merges[text.key] = (
+        representative.key, UInt32(representative.claim.length * 1_000_000 / text.claim.length)
+      )
     }
   }
 }

@@ -25,7 +25,8 @@ struct Claim: Sendable {
 
     /// The amount of detail.
     var count: Int {
-      [unit, noun, direction, wordBefore, wordAfter].count { $0 != nil } + names.count + numbers.count
+      [unit, noun, direction, wordBefore, wordAfter].count { $0 != nil } + names.count
+        + numbers.count
         + tail.count
     }
 
@@ -34,12 +35,14 @@ struct Claim: Sendable {
       let equal = [(unit, other.unit), (noun, other.noun), (direction, other.direction)]
       let nested = [(names, other.names), (numbers, other.numbers)]
       let isSwapped =
-        wordBefore != nil && wordAfter != nil && wordBefore != wordAfter && wordBefore == other.wordAfter
+        wordBefore != nil && wordAfter != nil && wordBefore != wordAfter
+        && wordBefore == other.wordAfter
         && wordAfter == other.wordBefore
       return equal.allSatisfy { $0 == nil || $1 == nil || $0 == $1 }
         && nested.allSatisfy { $0.allSatisfy($1.contains) || $1.allSatisfy($0.contains) }
         && (tail.starts(with: other.tail) || other.tail.starts(with: tail)) && !isSwapped
-        && [(wordBefore, other.wordBefore), (wordAfter, other.wordAfter)].allSatisfy { ours, theirs in
+        && [(wordBefore, other.wordBefore), (wordAfter, other.wordAfter)].allSatisfy {
+          ours, theirs in
           guard let ours, let theirs else { return true }
           return other.questionWords.contains(ours) || questionWords.contains(theirs)
         }

@@ -262,7 +262,9 @@ struct ClaimReader {
         !words[item].flags.contains(.inParentheses)
       else { break }
       let hasConjunction = connector.contains { words[$0].role == .conjunction }
-      guard hasConjunction || connector.isEmpty && words[item].isSeparate && isNew[item] else { break }
+      guard hasConjunction || connector.isEmpty && words[item].isSeparate && isNew[item] else {
+        break
+      }
       if words[item].flags.contains(.pastTense), !words[item].isName, isNamed { break }
       next = max(phrase(around: item).upperBound, item + 1)
       // `Paris, France` is not a list unless an `and` follows.
@@ -282,7 +284,8 @@ struct ClaimReader {
     }
     // The order of a date's parts is insignificant.
     if words[focus].contains(where: { $0.role == .month }), indices.count <= 3 {
-      indices = indices.filter { words[$0].role == .month } + indices.filter { words[$0].role != .month }
+      indices =
+        indices.filter { words[$0].role == .month } + indices.filter { words[$0].role != .month }
     }
     var claim = Claim(focus: indices.map(hash), details: neighbours(of: focus, isEntity: isEntity))
     let nounEnd = focus.upperBound + (claim.details.noun == nil ? 0 : 1)
@@ -360,7 +363,9 @@ struct ClaimReader {
     let before = clause[..<focus.lowerBound].filter(isRepeated).map { words[$0] }
     if !isEntity {
       details.wordBefore = before.last?.stem
-      details.wordAfter = clause[focus.upperBound...].first(where: isRepeated).map { words[$0].stem }
+      details.wordAfter = clause[focus.upperBound...].first(where: isRepeated).map {
+        words[$0].stem
+      }
     } else if words[focus.lowerBound].role == .number {
       details.wordBefore = before.last { $0.isName }?.stem
     }

@@ -189,7 +189,8 @@ struct WordScanner {
     guard let amount = WrittenAmount(body) else { return false }
     if amount.isSpelledOut {
       // `One Direction`, `one of them`, `four-legged`.
-      let isName = body.first.map(ASCII.isUppercase) == true && !pendingFlags.contains(.startsSentence)
+      let isName =
+        body.first.map(ASCII.isUppercase) == true && !pendingFlags.contains(.startsSentence)
       let next = isOpenEnded ? chunks.first : nil
       guard amount.rest.isEmpty, !isName, next?.elementsEqual("of".utf8) != true else {
         return false

@@ -11,7 +11,8 @@ package struct TextGroups: Sendable {
   package static let centresMax = 64
 
   /// The centre assigned to each non-centre text. Lookup only.
-  private var assignments: [AnswerKey: (representative: AnswerKey, similarityMillionths: UInt32)] = [:]
+  private var assignments: [AnswerKey: (representative: AnswerKey, similarityMillionths: UInt32)] =
+    [:]
 
   /// Clusters `keys`, which has one entry per answer. A key without features stays a singleton. O(n
   /// log n) for n texts, plus a comparison with each centre.

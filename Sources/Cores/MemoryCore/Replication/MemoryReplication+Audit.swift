@@ -38,7 +38,9 @@ struct Audit: Sendable {
 
   /// Returns whether the set changed.
   mutating func setReplicated(_ isReplicated: Bool, _ space: SpaceID) -> Bool {
-    guard isReplicated ? replicatedSpaces.insert(space).inserted : replicatedSpaces.remove(space) != nil else {
+    guard
+      isReplicated ? replicatedSpaces.insert(space).inserted : replicatedSpaces.remove(space) != nil
+    else {
       return false
     }
     // The sum is a checksum and is meant to wrap.
@@ -125,7 +127,9 @@ extension MemoryReplication {
   /// Returns the checkpoint to record, if it has changed. While skipped cards or stray copies
   /// remain, its fingerprint is empty, which forces a full scan after a restart.
   private mutating func nextCheckpoint() -> ScanCheckpoint? {
-    guard let cursor = audit.cursor, cursor.row > 0 || audit.lastCheckpoint != nil else { return nil }
+    guard let cursor = audit.cursor, cursor.row > 0 || audit.lastCheckpoint != nil else {
+      return nil
+    }
     let coversAllCards =
       audit.acquiredSpaces.isEmpty && audit.backlog.isEmpty && audit.undescribedSpaces.isEmpty
       && cleanup.strayCopies.isEmpty
@@ -148,7 +152,9 @@ extension MemoryReplication {
       switch operation {
       case .remember(let card):
         cleanup.orphans[card.memory] = nil
-        if !audit.replicatedSpaces.contains(space), !isKnown(space) { audit.undescribedSpaces.insert(space) }
+        if !audit.replicatedSpaces.contains(space), !isKnown(space) {
+          audit.undescribedSpaces.insert(space)
+        }
         if try tryFastPath(card, store, &findings) { continue }
       case .forget: cleanup.strayCopies[memory.memory] = nil
       case .restore: break

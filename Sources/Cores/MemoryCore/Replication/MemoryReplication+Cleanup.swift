@@ -124,10 +124,13 @@ extension MemoryReplication {
     guard due <= now.instant else { return }
     if cleanup.sweepCursor == nil {
       // Expiry deletes texts without reporting their ids.
-      repair.undecryptableTexts = try repair.undecryptableTexts.filter { try store.text(of: $0.key) != nil }
+      repair.undecryptableTexts = try repair.undecryptableTexts.filter {
+        try store.text(of: $0.key) != nil
+      }
     }
     var findings = Findings()
-    let texts = try store.references(after: cleanup.sweepCursor, limit: MemoryReplication.sweepBatch)
+    let texts = try store.references(
+      after: cleanup.sweepCursor, limit: MemoryReplication.sweepBatch)
     for text in texts {
       if let lookup = try lookUp(text, store) {
         if isObsolete(lookup.summary) { try examine(text, store, &findings) }

@@ -67,7 +67,9 @@ extension MemoryReplication {
       texts += repair.unavailableTexts.sorted { $0.key < $1.key }
         .map { MemoryReference($0.key, in: $0.value) }
     }
-    (repair.recentTexts, repair.recentKeys, repair.recentDue, repair.unresponsiveNodes) = ([], [], nil, [])
+    (repair.recentTexts, repair.recentKeys, repair.recentDue, repair.unresponsiveNodes) = (
+      [], [], nil, []
+    )
     repair.round = Repair.Round(
       isFull: isFull, keysLeft: keys.sorted(), textsLeft: texts, hasMoreRows: isFull)
   }
@@ -112,11 +114,14 @@ extension MemoryReplication {
       }
     }
     round.texts += try stillMissing(stale, &store, &effects)
-    round.spaces = round.keysLeft.suffix(MemoryReplication.keyPageSize).filter(repair.keylessSpaces.contains)
+    round.spaces = round.keysLeft.suffix(MemoryReplication.keyPageSize).filter(
+      repair.keylessSpaces.contains)
     round.keysLeft = round.keysLeft.dropLast(MemoryReplication.keyPageSize)
     let members = otherMembers
-    let responsive = members.filter { $0.isReachable && !repair.unresponsiveNodes.contains($0.node) }
-      .map(\.node)
+    let responsive = members.filter {
+      $0.isReachable && !repair.unresponsiveNodes.contains($0.node)
+    }
+    .map(\.node)
     let replicas = (round.texts.first?.space ?? round.spaces.first).map(replicaSet) ?? []
     round.sources =
       replicas.filter(responsive.contains) + responsive.filter { !replicas.contains($0) }
@@ -140,7 +145,9 @@ extension MemoryReplication {
       else { continue }
       // Storing a text again clears its entry, and so does deleting one that is not there.
       findings.changes.insertions[memory.memory] = try store.text(of: memory.memory)
-      if findings.changes.insertions[memory.memory] == nil { findings.changes.deletions.append(memory) }
+      if findings.changes.insertions[memory.memory] == nil {
+        findings.changes.deletions.append(memory)
+      }
     }
     try commit(findings, &store, &effects)
     return findings.missing
@@ -193,7 +200,9 @@ extension MemoryReplication {
       repair.unavailableKeys.remove(space)
       if missing.isEmpty || missing == repair.lostKeys[space] { continue }
       // A key added after the page was loaded has not been requested from every member.
-      if round.isConclusive, !repair.recentKeys.contains(space), !audit.uncheckedSpaces.contains(space) {
+      if round.isConclusive, !repair.recentKeys.contains(space),
+        !audit.uncheckedSpaces.contains(space)
+      {
         try recordLost(missing, of: space, store)
       } else {
         repair.unavailableKeys.insert(space)

@@ -180,11 +180,14 @@ extension MemoryReplication {
       member == node || !delivery.hasFailed || isReachable(member)
     }
     let isAlone = viableDeliveries.allSatisfy { $0.0 == node }
-    if write.batch.secrets.isEmpty, confirmedCount == 0, isAlone || pending.keyDeadline <= now.instant {
+    if write.batch.secrets.isEmpty, confirmedCount == 0,
+      isAlone || pending.keyDeadline <= now.instant
+    {
       let storedCount = deliveries.count { $0.1.isStored || pending.keylessReplicas.contains($0.0) }
       if storedCount >= majority { return .needsKey }
       if !write.isQuorum, view.protocolVersion >= SpaceKey.protocolVersion { return .needsKey }
     }
-    return isAlone || viableDeliveries.count < requiredCount || write.deadline <= now.instant ? .unavailable : nil
+    return isAlone || viableDeliveries.count < requiredCount || write.deadline <= now.instant
+      ? .unavailable : nil
   }
 }

@@ -62,8 +62,12 @@ struct VoterChoice: Sendable {
   /// leader.
   private func removeSurplus(from selection: inout [Candidate]) {
     while selection.count(where: \.shouldVote) > max(1, votersMax) {
-      let surplus = selection.indices.filter { selection[$0].shouldVote && selection[$0].id != leader }
-      guard let index = surplus.last(where: { !selection[$0].isReady }) ?? surplus.last else { return }
+      let surplus = selection.indices.filter {
+        selection[$0].shouldVote && selection[$0].id != leader
+      }
+      guard let index = surplus.last(where: { !selection[$0].isReady }) ?? surplus.last else {
+        return
+      }
       selection.remove(at: index)
     }
   }

@@ -33,7 +33,9 @@ extension FinalityPlane {
   mutating func beginBatch(
     _ request: BodyRequest, _ advances: [CutAdvance], _ gossip: borrowing Gossip, at now: Moment
   ) -> Bool {
-    guard request.parentChain.count <= 1, request.parent.view + 1 == request.view else { return false }
+    guard request.parentChain.count <= 1, request.parent.view + 1 == request.view else {
+      return false
+    }
     let load = CutBuilder.load(of: advances, over: CutBase(after: request.parentChain), windows)
     let isParentFinal = request.parent.height <= engine.finalized.height
     var wait = isParentFinal ? demand.writerWait : waitForWriters(at: now)

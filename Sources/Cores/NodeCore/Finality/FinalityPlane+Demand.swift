@@ -32,7 +32,9 @@ extension FinalityPlane {
   package var changedHeight: UInt64 { min(lastChange, executedHeight) }
 
   /// Whether a vote, an execution or a demanded block may be waiting for this node's disk.
-  var awaitsSync: Bool { !awaitedCuts.isEmpty || !missingBundles.isEmpty || !demand.bundles.isEmpty }
+  var awaitsSync: Bool {
+    !awaitedCuts.isEmpty || !missingBundles.isEmpty || !demand.bundles.isEmpty
+  }
 
   /// Records demand, and queues it for the validators if it is new and `isAnnounced`.
   mutating func recordDemand(_ request: BlockDemand, isAnnounced: Bool) {

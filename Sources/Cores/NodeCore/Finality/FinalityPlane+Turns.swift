@@ -85,7 +85,8 @@ extension FinalityPlane {
       updateLazyTimer(at: now)
     }
     for request in checks {
-      validate(AwaitedCut(request.block, over: CutBase(after: request.parentChain)), gossip, at: now)
+      validate(
+        AwaitedCut(request.block, over: CutBase(after: request.parentChain)), gossip, at: now)
     }
     for request in bodies { propose(request, gossip, at: now) }
     return !(checks.isEmpty && bodies.isEmpty && finalized.isEmpty)
@@ -164,7 +165,8 @@ extension FinalityPlane {
     let advances = advances(request, gossip)
     let isWanted = !advances.isEmpty && isAdvanceDue(after: request.parentChain)
     if isWanted, beginBatch(request, advances, gossip, at: now) { return }
-    guard !isWanted, isExecutionLagging(request) || !isDue(at: now, after: request.parentChain) else {
+    guard !isWanted, isExecutionLagging(request) || !isDue(at: now, after: request.parentChain)
+    else {
       return offer(request, advances, at: now)
     }
     // Empty blocks only add consensus and execution work: wait for execution or for bundles, but

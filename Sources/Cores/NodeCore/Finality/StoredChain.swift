@@ -75,7 +75,8 @@ package struct StoredChain: Sendable {
     engine.handover = epoch.handover
     engine.unconfirmedEnd = unconfirmed
     if epoch.parent.height > 0 { engine.genesis = epoch.parent }
-    for pastEpoch in epochs where pastEpoch.epoch < epoch.epoch && epoch.epoch - pastEpoch.epoch <= 3 {
+    for pastEpoch in epochs
+    where pastEpoch.epoch < epoch.epoch && epoch.epoch - pastEpoch.epoch <= 3 {
       engine.earlierSets.append((pastEpoch.epoch, pastEpoch.validators))
     }
     engine.recent = recent

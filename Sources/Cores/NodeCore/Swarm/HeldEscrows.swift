@@ -111,7 +111,8 @@ struct HeldEscrows: Sendable {
       entry.escrow.index(of: entry.escrow.pad(by: secret)) != nil,
       questions[questionID]?.answers[agent]?.contains(where: { $0.home == entry.home }) != true
     else { return false }
-    guard byteCounts[entry.home, default: 0] + entry.stored.bytes.count <= Self.bytesPerNodeMax else {
+    guard byteCounts[entry.home, default: 0] + entry.stored.bytes.count <= Self.bytesPerNodeMax
+    else {
       refusedCount += 1
       return false
     }

@@ -11,7 +11,9 @@ extension SwarmMachine {
   mutating func escrow(of answer: [UInt8]) -> AnswerEscrow? {
     guard let validators = finality?.engine.validators else { return nil }
     let localNode = node
-    let holders = validators.members.filter { $0 != localNode }.compactMap { escrows.secret(with: $0) }
+    let holders = validators.members.filter { $0 != localNode }.compactMap {
+      escrows.secret(with: $0)
+    }
     let threshold = AnswerEscrow.threshold(among: validators)
     guard holders.count >= threshold else { return nil }
     return AnswerEscrow(answer, by: configuration.key, holders: holders, threshold: threshold)

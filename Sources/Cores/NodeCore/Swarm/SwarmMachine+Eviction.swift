@@ -49,7 +49,7 @@ extension SwarmMachine {
 
   /// Resumes applying with the loaded answers.
   mutating func receiveAnswers(_ results: [LoadResult]) {
-    precondition(isReadingAnswers, "S6: answers were read that nobody asked for")
+    precondition(isReadingAnswers, "S6: an unsolicited load of answers")
     tables.load(results)
     isReadingAnswers = false
   }

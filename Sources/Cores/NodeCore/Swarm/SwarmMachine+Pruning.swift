@@ -98,7 +98,7 @@ struct Pruner: Sendable {
 
   /// Records storage's result. If it pruned anything, more may remain, so the next check is soon.
   mutating func complete(_ heads: [LaneHead], _ gossip: inout Gossip, at now: Moment) {
-    precondition(isInFlight, "\(heads.count) lanes begin later, and nobody asked for it")
+    precondition(isInFlight, "\(heads.count) lanes begin later, without a request")
     isInFlight = false
     for head in heads {
       count += head.number - gossip.base(of: head.lane)

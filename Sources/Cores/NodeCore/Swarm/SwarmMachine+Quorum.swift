@@ -58,7 +58,9 @@ extension SwarmMachine {
     var pendingCount = 0
     for index in waiters.indices {
       let position = waiters[index].position
-      if levelsByLane[position.lane] == nil { levelsByLane[position.lane] = levels(of: position.lane) }
+      if levelsByLane[position.lane] == nil {
+        levelsByLane[position.lane] = levels(of: position.lane)
+      }
       if levelsByLane[position.lane]?.has(waiters[index].level, position.number) == true {
         effects.notices.append(
           .write(

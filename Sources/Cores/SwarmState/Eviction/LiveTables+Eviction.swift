@@ -64,7 +64,8 @@ extension LiveTables {
     endedBefore milliseconds: UInt64, stored operations: Int, within budget: inout Int
   ) -> Bool {
     precondition(
-      work.readSnapshot == nil && loading.request == nil, "answers are let go of within an operation")
+      work.readSnapshot == nil && loading.request == nil,
+      "answers are let go of within an operation")
     eviction.cutoff = milliseconds
     expiry.recentRequests.removeAll { $0.operation <= operations }
     guard resumeEviction(within: &budget) else { return false }
@@ -86,7 +87,8 @@ extension LiveTables {
   /// questions.
   package mutating func sweepSettled(_ phases: FinalPhases, at milliseconds: UInt64) {
     let next = eviction.schedule.entries(after: eviction.sweepCursor).prefix(512).map(\.key)
-    eviction.sweepCursor = next.count < 512 ? EvictionDue(time: 0, question: 0) : next[next.count - 1]
+    eviction.sweepCursor =
+      next.count < 512 ? EvictionDue(time: 0, question: 0) : next[next.count - 1]
     for due in next
     where due.time > milliseconds && questions[Int(due.question)].settledAt == .max
       && phases.isSettled(questions[Int(due.question)].question)

@@ -259,7 +259,7 @@ extension LiveTables {
   /// Requests a question's answers for a review, unless the current operation already reviewed
   /// them.
   mutating func loadForReview(_ question: UInt32) {
-    precondition(work.readSnapshot != nil, "an operation that cannot wait needs answers that sleep")
+    precondition(work.readSnapshot != nil, "an operation that cannot wait needs evicted answers")
     if questions[Int(question)].version == totals.appliedOperations { return }
     work.updates.append(.answersToQuestion(question, from: 0))
     loading.request = .answersTo(questions[Int(question)].question)

@@ -12,7 +12,8 @@ extension LiveTables {
   /// The totals of an evicted question's answers; zeros for an answered question that is not
   /// evicted.
   package static let questionTotalsSchema = TableSchema(
-    of: QuestionTotalsRow.self, number: 25, name: "rest_question", keyColumnCount: 1, isSealed: true)
+    of: QuestionTotalsRow.self, number: 25, name: "rest_question", keyColumnCount: 1, isSealed: true
+  )
 
   /// The totals of an agent's answers to evicted questions, apart from its score.
   package static let agentTotalsSchema = TableSchema(

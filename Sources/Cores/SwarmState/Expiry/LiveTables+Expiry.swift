@@ -58,7 +58,8 @@ extension LiveTables {
   package mutating func beginExpiry(_ page: ExpiryPage) -> Bool {
     guard eviction.current == nil else { return false }
     precondition(
-      work.readSnapshot == nil && loading.request == nil, "I9: questions expire within an operation")
+      work.readSnapshot == nil && loading.request == nil, "I9: questions expire within an operation"
+    )
     expiry.page = page
     work.readSnapshot = ReadSnapshot(.expiry, statistics, revisions)
     loading.request = .requests(about: page.tombstones.map(\.question))

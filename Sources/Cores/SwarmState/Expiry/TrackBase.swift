@@ -107,7 +107,9 @@ extension LiveTables {
     for (tombstone, stored, answers) in expired {
       if indexes.questions[stored.question] == nil { load(stored) }
       let index = index(of: stored.question)
-      if let judgement = judgement(of: index) { fold(answers, under: judgement, into: &changedBases) }
+      if let judgement = judgement(of: index) {
+        fold(answers, under: judgement, into: &changedBases)
+      }
       discard(answersTo: stored.question)
       unload(stored.question)
       totals.postedQuestions -= 1

@@ -63,7 +63,8 @@ extension LiveTables {
     let committedAt = min(commitment.stamp.time, compact.time) >> 16
     let revealedAfter = max((compact.time >> 16) - committedAt, 1)
     let row = AnswerRow(
-      posting: posting, key: key, stamp: lanes.expand(commitment.stamp), revealedAfter: revealedAfter
+      posting: posting, key: key, stamp: lanes.expand(commitment.stamp),
+      revealedAfter: revealedAfter
     ).row
     indexText(posting.comparedText, key, to: question)
     install(

@@ -71,7 +71,9 @@ extension LiveTables {
   ) {
     let question = index(of: resolution.question)
     let resolver = index(of: resolution.resolver)
-    let old = indexes.resolutions[LiveTables.resolutionKey(question, resolver)].map { resolutions[Int($0)] }
+    let old = indexes.resolutions[LiveTables.resolutionKey(question, resolver)].map {
+      resolutions[Int($0)]
+    }
     if let old, !lanes.precedes(compact, old.stamp) { return }
     replace(
       AliasRow(old?.aliases ?? [], of: resolution),

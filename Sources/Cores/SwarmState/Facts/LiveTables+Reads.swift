@@ -36,7 +36,8 @@ extension LiveTables {
       category: posted.category, deadlineMilliseconds: posted.deadlineMilliseconds,
       minimumAnswers: posted.minimumAnswers, choices: posted.choices, terms: posted.terms,
       answers: questions[Int(index)].answerCount,
-      answersUnrevealed: questions[Int(index)].unrevealedCount, answersCounted: questionTotals.answersCounted,
+      answersUnrevealed: questions[Int(index)].unrevealedCount,
+      answersCounted: questionTotals.answersCounted,
       resolution: resolution(at: questionTotals.effective), stamp: lanes.expand(posted.stamp))
   }
 

@@ -90,7 +90,9 @@ struct QuestionEntry {
 
   mutating func evict(to totals: QuestionTotalsRow) {
     (isEvicted, isResident) = (true, false)
-    (answerCount, answersCounted, checksum) = (totals.answers, totals.answersCounted, totals.checksum)
+    (answerCount, answersCounted, checksum) = (
+      totals.answers, totals.answersCounted, totals.checksum
+    )
   }
 
   var totals: ReadSnapshot.Question {

@@ -45,6 +45,7 @@ extension QuestionSummary {
   /// Abstentions count only while they are unrevealed.
   package func isFull(excludingCommitments refusedCount: Int = 0) -> Bool {
     let answerLimit = Int(terms?.policy?.closeAfterAnswers ?? 0)
-    return answerLimit > 0 && Int(answersCounted) + max(Int(answersUnrevealed) - refusedCount, 0) >= answerLimit
+    return answerLimit > 0
+      && Int(answersCounted) + max(Int(answersUnrevealed) - refusedCount, 0) >= answerLimit
   }
 }

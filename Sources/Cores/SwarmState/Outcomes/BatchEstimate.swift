@@ -62,7 +62,8 @@ package struct BatchEstimate: Sendable {
       answerCount += answers.count
       truthCount += truth == nil ? 0 : 1
     }
-    let probabilities = JointDecision.decide(answeredQuestions, agentCount: agents.count, choiceCount: list?.count)
+    let probabilities = JointDecision.decide(
+      answeredQuestions, agentCount: agents.count, choiceCount: list?.count)
     for index in questions.indices {
       for choice in probabilities[index].indices {
         candidates[index][choice].probability = probabilities[index][choice]

@@ -35,7 +35,8 @@ extension OutcomeInput {
     guard let firstRound else { preconditionFailure("an outcome without a decision") }
     let decisions =
       firstRound.decision.weights.indices.map { (firstRound, $0) }
-      + (finalRound.map { finalRound in finalRound.decision.weights.indices.map { (finalRound, $0) } } ?? [])
+      + (finalRound.map { finalRound in finalRound.decision.weights.indices.map { (finalRound, $0) }
+      } ?? [])
     let reasons = zip(castVotes, decisions).map { vote, entry in
       let record = record(of: vote, in: counted)
       return AnswerReasons(
@@ -45,7 +46,8 @@ extension OutcomeInput {
     }
     return explained(
       outcome, castVotes, reasons, answers: count,
-      blend: finalRound == nil ? blend(firstRound.decision, of: outcome) : nil, similarity: Array(similarity))
+      blend: finalRound == nil ? blend(firstRound.decision, of: outcome) : nil,
+      similarity: Array(similarity))
   }
 
   /// Merges equivalent texts. Returns each one's similarity to its group's representative, in
@@ -99,7 +101,9 @@ extension OutcomeInput {
     let probabilities =
       capped.map { capped in
         var choiceWeights = [Int64](repeating: 0, count: question.choiceCount)
-        for (answer, weight) in zip(question.answers, capped) { choiceWeights[answer.choice] += weight }
+        for (answer, weight) in zip(question.answers, capped) {
+          choiceWeights[answer.choice] += weight
+        }
         return OutcomeInput.shares(of: choiceWeights)
       } ?? decision.probabilities
     return RoundTally(
@@ -224,7 +228,9 @@ extension OutcomeInput {
     else { return false }
     let missing = missingDelegates
     if missing.isEmpty { return true }
-    if posted.terms?.policy != nil { return isSettledByVote(explanation, counted, missing: missing) }
+    if posted.terms?.policy != nil {
+      return isSettledByVote(explanation, counted, missing: missing)
+    }
     let weights = explanation.reasons.map { $0.weight.raw >> 6 }
     let isByEqualVotes = !weights.contains { $0 > 0 }
     // order: an array parallel to the answers, not a hash table.

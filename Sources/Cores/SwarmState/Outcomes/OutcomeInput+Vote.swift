@@ -59,7 +59,8 @@ extension OutcomeInput {
     if terms.form.isEstimated, outcome.state == .decided {
       result.estimate = NumericEstimate(
         originalKeys.suffix(finalBallot.voters.count), in: terms.form,
-        weights: finalBallot.vote.numericWeights(of: finalBallot.voters, capsOwners: terms.requiresQuorum))
+        weights: finalBallot.vote.numericWeights(
+          of: finalBallot.voters, capsOwners: terms.requiresQuorum))
     }
     return result
   }
@@ -78,7 +79,8 @@ extension OutcomeInput {
       in: form, to: posted.words)
     let similarity = votes.indices.map { index in
       min(
-        matching.similarityMillionths(of: votes[index].key), textSimilarity.isEmpty ? .max : textSimilarity[index]
+        matching.similarityMillionths(of: votes[index].key),
+        textSimilarity.isEmpty ? .max : textSimilarity[index]
       )
     }
     for index in votes.indices { votes[index].key = matching.representative(of: votes[index].key) }

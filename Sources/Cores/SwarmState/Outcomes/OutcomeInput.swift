@@ -75,7 +75,7 @@ package struct OutcomeInput: Sendable {
     switch location {
     case .memory: explain(countedInMemory)
     case .cached(let answers): explain(withoutRefused(answers))
-    case .storage: preconditionFailure("answers that sleep are to be decided on")
+    case .storage: preconditionFailure("a decision needs evicted answers")
     }
   }
 
@@ -160,7 +160,7 @@ package struct OutcomeInput: Sendable {
 
   private var countedInMemory: CountedAnswers {
     guard case .memory(let answers, let messages, let texts, let lanes) = location else {
-      preconditionFailure("answers that sleep are to be decided on")
+      preconditionFailure("a decision needs evicted answers")
     }
     var counted: [(agent: UInt32, answer: AnswerEntry)] = []
     for (agent, answer) in answers
@@ -204,8 +204,10 @@ package struct OutcomeInput: Sendable {
       lastMessages[key.agent] = message
     }
     // Indices of agents differ from node to node.
-    return lastMessages.map { CastVote(agent: $0.key, key: $0.value.key, spelling: $0.value.spelling) }
-      .sorted { agents[Int($0.agent)].agent < agents[Int($1.agent)].agent }
+    return lastMessages.map {
+      CastVote(agent: $0.key, key: $0.value.key, spelling: $0.value.spelling)
+    }
+    .sorted { agents[Int($0.agent)].agent < agents[Int($1.agent)].agent }
   }
 
   /// Returns the stored answers that count; `nil` if one is from an unknown agent.

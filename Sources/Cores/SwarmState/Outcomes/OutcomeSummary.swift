@@ -113,7 +113,8 @@ extension ExplainedOutcome {
       let vote = AgentWeight.Vote(
         group: ranks[keys[index]] ?? 0, reasons: reasons[index],
         similarityMillionths: similarityMillionths.dropFirst(index).first)
-      weightsByAgent[outcome.agents[index]] = AgentWeight(agent: outcome.agents[index], answer: vote)
+      weightsByAgent[outcome.agents[index]] = AgentWeight(
+        agent: outcome.agents[index], answer: vote)
     }
     for position in positions {
       var weight = weightsByAgent[position.agent] ?? AgentWeight(agent: position.agent)

@@ -57,7 +57,8 @@ package struct StoredDecision: Sendable {
   package func parts(after first: AgentID? = nil, through last: AgentID? = nil) -> ClosedRange<Int>
   {
     let lower = first.map { first in partStarts.count { $0 <= first } } ?? 0
-    return lower...max(lower, last.map { last in partStarts.count { $0 <= last } } ?? partStarts.count)
+    return
+      lower...max(lower, last.map { last in partStarts.count { $0 <= last } } ?? partStarts.count)
   }
 }
 

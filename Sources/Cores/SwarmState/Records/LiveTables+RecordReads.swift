@@ -12,14 +12,16 @@ extension LiveTables {
       return nil
     }
     return CollectionSummary(
-      name: name, policy: definition.policy, agent: definition.agent, stamp: lanes.expand(definition.stamp))
+      name: name, policy: definition.policy, agent: definition.agent,
+      stamp: lanes.expand(definition.stamp))
   }
 
   /// Returns a record under its collection's policy; `nil` if it was never changed or the
   /// collection is not defined.
   package func record(_ record: RecordID) -> RecordSummary? {
     guard let index = recordStore.recordIndexes[record],
-      let definition = recordStore.collections[Int(recordStore.records[Int(index)].collection)].definition
+      let definition = recordStore.collections[Int(recordStore.records[Int(index)].collection)]
+        .definition
     else { return nil }
     let entry = recordStore.records[Int(index)]
     return RecordSummary(

@@ -47,7 +47,9 @@ struct RecordClock {
   private(set) var liveWrites: [LiveWrite] = []
 
   /// The time of the latest live write if there are several; otherwise 0.
-  var conflictTime: UInt64 { liveWrites.count > 1 ? liveWrites.reduce(0) { max($0, $1.stamp.time) } : 0 }
+  var conflictTime: UInt64 {
+    liveWrites.count > 1 ? liveWrites.reduce(0) { max($0, $1.stamp.time) } : 0
+  }
 
   /// Supersedes the writes of a lane up to a time (R2).
   mutating func observe(lane: UInt32, time: UInt64) {
@@ -66,11 +68,15 @@ struct RecordClock {
   mutating func add(_ write: LiveWrite, siblings: Int) {
     let stamp = write.stamp
     guard stamp.time > floor else { return }
-    if let entry = context.first(where: { $0.lane == stamp.lane }), stamp.time <= entry.time { return }
+    if let entry = context.first(where: { $0.lane == stamp.lane }), stamp.time <= entry.time {
+      return
+    }
     liveWrites.append(write)
     let laneWrites = liveWrites.indices.filter { liveWrites[$0].stamp.lane == stamp.lane }
     if laneWrites.count > siblings,
-      let oldest = laneWrites.min(by: { RecordClock.isOlder(liveWrites[$0].stamp, liveWrites[$1].stamp) })
+      let oldest = laneWrites.min(by: {
+        RecordClock.isOlder(liveWrites[$0].stamp, liveWrites[$1].stamp)
+      })
     {
       liveWrites.remove(at: oldest)
     }

@@ -64,7 +64,8 @@ extension LiveTables {
   /// Reviews an agent's answers within `budget`: first those in memory, then those in storage.
   /// `resident` counts the in-memory answers to evicted questions.
   private mutating func review(
-    answersOfAgent agent: UInt32, from first: UInt32, _ residentCount: UInt32, within budget: inout Int
+    answersOfAgent agent: UInt32, from first: UInt32, _ residentCount: UInt32,
+    within budget: inout Int
   ) {
     var residentCount = residentCount
     for question in first..<UInt32(questions.count) {

@@ -124,7 +124,7 @@ extension LiveTables {
   }
 
   private func add(_ times: Int64, to sum: inout UInt32) {
-    precondition(times > 0 || sum > 0, "I10: more is taken back than was taught")
+    precondition(times > 0 || sum > 0, "I10: more is subtracted than was added")
     sum = UInt32(Int64(sum) + times)
   }
 

@@ -90,7 +90,7 @@ extension LiveTables {
     else { return false }
     precondition(
       work.readSnapshot == nil && loading.request == nil && postponed.replayStack == nil,
-      "operations that have waited are taken up within another one")
+      "deferred operations resume within another one")
     postponed.replayStack = []
     loading.request = .postponed(part: postponed.firstBatch)
     return true

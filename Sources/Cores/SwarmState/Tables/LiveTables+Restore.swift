@@ -17,8 +17,9 @@ struct Restoration {
   /// Used only for lookup.
   var policies: [UInt32: PolicyRow] = [:]
   var aliases: [AliasRow] = []
-  var choiceTables: [(list: ChoiceListID, agent: UInt32, table: AccuracyStatistics.ConfusionMatrix)] =
-    []
+  var choiceTables:
+    [(list: ChoiceListID, agent: UInt32, table: AccuracyStatistics.ConfusionMatrix)] =
+      []
   /// The stored scores, to be compared with the totals over the answers.
   var scores: [ScoreRow] = []
   /// The answer totals of the questions that stay unloaded.
@@ -136,7 +137,8 @@ extension LiveTables {
     var newest: [QuestionID] = []
     if hasSums, let cachedMax {
       newest = try restoreAnswered(from: source, newest: cachedMax)
-      skippedTables += StoredQuestion.schemas.map(\.number) + [LiveTables.questionTotalsSchema.number]
+      skippedTables +=
+        StoredQuestion.schemas.map(\.number) + [LiveTables.questionTotalsSchema.number]
     }
     for schema in LiveTables.storedSchemas where schema.number != LiveTables.checksumSchema.number {
       if hasSums && skippedTables.contains(schema.number) { continue }
@@ -203,7 +205,9 @@ extension LiveTables {
       agentTotals.answers += UInt64(agents[index].evicted.answers)
       agentTotals.counted += UInt64(agents[index].evicted.answersCounted)
     }
-    guard questionTotals == agentTotals else { throw RestoreError(LiveTables.agentTotalsSchema.number, .wrongSums) }
+    guard questionTotals == agentTotals else {
+      throw RestoreError(LiveTables.agentTotalsSchema.number, .wrongSums)
+    }
     guard rowHash.restoredChecksum ?? rowHash.startupChecksum == rowHash.startupChecksum else {
       throw RestoreError(LiveTables.checksumSchema.number, .wrongHash)
     }

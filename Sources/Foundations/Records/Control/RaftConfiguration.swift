@@ -69,7 +69,9 @@ package struct RaftConfiguration: Hashable, Sendable, WireCodable {
       }
     }
     let memberIDs = Set(members.map(\.id))
-    for id in voters + outgoing + learners where !memberIDs.contains(id) { return "\(id) is unknown" }
+    for id in voters + outgoing + learners where !memberIDs.contains(id) {
+      return "\(id) is unknown"
+    }
     for id in learners where voters.contains(id) { return "\(id) votes and learns" }
     let assignedIDs = Set(voters + outgoing + learners)
     if assignedIDs.count != memberIDs.count { return "a member that is neither voter nor learner" }

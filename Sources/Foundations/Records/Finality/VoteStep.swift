@@ -19,7 +19,8 @@ package struct VoteStep: Hashable, Sendable {
   package init(
     sequence: UInt64, records: [[UInt8]], isCheckpoint: Bool = false, endsRecovery: Bool = false
   ) {
-    precondition(isCheckpoint || !endsRecovery, "step \(sequence) ends amnesia without a checkpoint")
+    precondition(
+      isCheckpoint || !endsRecovery, "step \(sequence) ends amnesia without a checkpoint")
     precondition(
       records.count <= VoteStep.recordsMax, "step \(sequence) has \(records.count) records")
     precondition(

@@ -119,7 +119,8 @@ struct GraphQLSocketHandler: ProtocolHandler {
     }
     // Clients may also offer older subprotocols, in any order.
     let subprotocols = headers.values("Sec-WebSocket-Protocol").flatMap { $0.split(separator: ",") }
-    guard subprotocols.contains(where: { $0.filter { $0 != " " } == GraphQLSession.subprotocol }) else {
+    guard subprotocols.contains(where: { $0.filter { $0 != " " } == GraphQLSession.subprotocol })
+    else {
       throw APIProblem(
         field: "Sec-WebSocket-Protocol", rule: "choice",
         "must offer \(GraphQLSession.subprotocol)")

@@ -269,7 +269,8 @@ extension GraphQLResolver {
     _ field: GraphQLCall, for caller: GraphQLCaller
   ) throws(APIProblem) -> OperationCall? {
     var call = OperationCall(
-      operation: operation, parameters: fixedParameters, token: caller.token, position: caller.position,
+      operation: operation, parameters: fixedParameters, token: caller.token,
+      position: caller.position,
       isDisconnected: caller.isDisconnected, entry: caller.entry)
     if let binding {
       guard let value = field.parent[binding.member], !value.isNull else { return nil }

@@ -103,7 +103,8 @@ enum MCPText {
   // MARK: Fields
 
   private static func write(_ fields: [JSONMember], _ indent: String, into text: inout String) {
-    let hiddenFields = fields.contains { $0.key == "phase" } ? omittedFields.union(deprecatedFields) : omittedFields
+    let hiddenFields =
+      fields.contains { $0.key == "phase" } ? omittedFields.union(deprecatedFields) : omittedFields
     for field in fields where !hiddenFields.contains(field.key) {
       text += "\(indent)\(field.key):"
       switch field.value {

@@ -88,7 +88,8 @@ struct MCPTool: Sendable {
     for route in routes {
       let endpoint = route.endpoint
       for field in endpoint.query.fields + (endpoint.body?.fields ?? [])
-      where !MCPTool.omittedFields.contains(field.name) && exposedFields?.contains(field.name) ?? true
+      where !MCPTool.omittedFields.contains(field.name)
+        && exposedFields?.contains(field.name) ?? true
         && !fields.contains(where: { $0.name == field.name })
       {
         // A field that one of several endpoints requires is absent in calls to the others.

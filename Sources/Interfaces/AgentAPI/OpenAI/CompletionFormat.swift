@@ -56,7 +56,8 @@ extension ConsultationView {
     return .present([
       "question": .string(id), "decidedBy": .text(consultation.basis?.rawValue),
       "asked": .number(names.count),
-      "answered": .number(consultation.drafts.count), "agreeing": .number(consultation.agreeingCount),
+      "answered": .number(consultation.drafts.count),
+      "agreeing": .number(consultation.agreeingCount),
       "author": .text(author),
       "final": .bool(true), "value": answer?["value"], "summary": .string(summary),
       "reasoning": answer?["reasoning"],

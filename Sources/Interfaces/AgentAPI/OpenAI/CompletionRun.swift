@@ -80,7 +80,9 @@ final class CompletionRun {
     Deferred.run(receive) { () throws(APIProblem) in try poll(after: lastView) }
   }
 
-  private func poll(after lastView: ConsultationView) throws(APIProblem) -> Deferred<ConsultationView> {
+  private func poll(after lastView: ConsultationView) throws(APIProblem) -> Deferred<
+    ConsultationView
+  > {
     let service = api.service
     if let refusal = service.access.refusal(of: caller) { throw refusal }
     var query = ConsultationQuery()

@@ -52,7 +52,8 @@ struct ResponsesFormat: CompletionFormat {
       case "message":
         // Nothing may come between calls and their results.
         let calls = item["role"] == "assistant" ? turns.last?.calls ?? [] : []
-        if !calls.isEmpty, case let previous = turns.removeLast().message, previous["content"] != nil
+        if !calls.isEmpty, case let previous = turns.removeLast().message,
+          previous["content"] != nil
         {
           turns.append((previous, []))
         }

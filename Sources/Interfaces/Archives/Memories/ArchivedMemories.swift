@@ -90,7 +90,8 @@ package final class ArchivedMemories {
     for archive in archives.chain + archives.otherArchives
     where report.missing > 0 && archive.inventory?.contents ?? 0 > 0 {
       try archives.read(archive) { record in
-        guard case .text(let content) = record, try accept(content, by: keys[content.space] ?? []) else {
+        guard case .text(let content) = record, try accept(content, by: keys[content.space] ?? [])
+        else {
           return
         }
         report.memories += 1
@@ -133,7 +134,9 @@ package final class ArchivedMemories {
 
   /// Marks content as found if it is still missing, matches its card, and decrypts.
   private func accept(_ content: EncryptedContent, by keys: [SpaceSecret]) throws -> Bool {
-    guard let form = try index.form(ofMissing: content.memory, in: content.space, digest: content.digest)
+    guard
+      let form = try index.form(
+        ofMissing: content.memory, in: content.space, digest: content.digest)
     else { return false }
     let context = content.space.bytes + content.memory.bytes + [form.rawValue]
     guard keys.contains(where: { $0.decrypt(content.bytes, context: context) != nil }) else {

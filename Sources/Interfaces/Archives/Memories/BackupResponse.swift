@@ -50,7 +50,9 @@ package struct BackupResponse: Hashable, Sendable {
       byteCount += ArchivedKey.bytesMax
     }
     for entry in request.contents.entries where byteCount < BackupResponse.bytesMax {
-      guard let content = try store.text(of: entry.key), content.digest == entry.value else { continue }
+      guard let content = try store.text(of: entry.key), content.digest == entry.value else {
+        continue
+      }
       contents.append(content)
       byteCount += ArchivedContent.headBytes + content.bytes.count
     }

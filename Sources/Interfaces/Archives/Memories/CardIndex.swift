@@ -41,7 +41,9 @@ final class CardIndex {
 
   /// Marks as missing the content of each card that `retainedCard` returns for the facts about a
   /// memory; returns the number marked.
-  func markMissing(_ retainedCard: (MemoryID, SpaceID, [MemoryFact]) -> MemoryMetadata?) throws -> Int {
+  func markMissing(_ retainedCard: (MemoryID, SpaceID, [MemoryFact]) -> MemoryMetadata?) throws
+    -> Int
+  {
     var group: [MemoryFact] = []
     var count = 0
     func closeGroup() throws {

@@ -96,7 +96,9 @@ package final class WebhookDispatcher {
         }
         subscription.stop()
       }
-      if lastAssignment?.isStable == true { subscriptions[id] = WebhookSubscription(webhook, at: self) }
+      if lastAssignment?.isStable == true {
+        subscriptions[id] = WebhookSubscription(webhook, at: self)
+      }
     }
     for subscription in previous.values { release(subscription) }
   }

@@ -56,7 +56,9 @@ package final class AccessControl {
       // Without a token, or with one of another scheme, the request is anonymous.
       let digest = (try? token()).map { Blake2b.hash($0, .bearerToken) }
       let credentials = Credentials(isOperator: digest.map(isOperator) ?? false)
-      guard credentials.isOperator || !(isOn(.registration) || entry.forcedSettings.contains(.registration))
+      guard
+        credentials.isOperator
+          || !(isOn(.registration) || entry.forcedSettings.contains(.registration))
       else {
         let isKnown =
           digest.map { swarmID == nil || backend.agent(forTokenDigest: $0) != nil } ?? false

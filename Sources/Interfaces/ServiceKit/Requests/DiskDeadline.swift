@@ -52,8 +52,11 @@ package struct DiskDeadline {
   }
 
   private func armTimeout<Value>(_ race: Race<Value>, at instant: Instant) {
-    race.wait = backend.requestWaits.begin(.response, until: instant, onTimeout: true) { hasTimedOut in
-      guard hasTimedOut, let stall = backend.diskStall, isWrite || stall >= Self.grace else { return }
+    race.wait = backend.requestWaits.begin(.response, until: instant, onTimeout: true) {
+      hasTimedOut in
+      guard hasTimedOut, let stall = backend.diskStall, isWrite || stall >= Self.grace else {
+        return
+      }
       guard stall >= stallMin else {
         return armTimeout(race, at: backend.now + (stall >= Self.grace ? Self.grace : stallMin))
       }

@@ -66,7 +66,7 @@ package struct RequestContext {
 
   /// The calling agent. Valid only on endpoints that require an agent.
   package var agent: AgentSummary {
-    guard let agent = credentials.agent else { preconditionFailure("nobody knows who asks") }
+    guard let agent = credentials.agent else { preconditionFailure("the caller is not an agent") }
     return agent
   }
 

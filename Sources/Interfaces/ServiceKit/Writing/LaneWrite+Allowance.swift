@@ -67,7 +67,9 @@ extension LaneWrite {
 extension WriteAllowance: DescribedObject {
   package static let properties: [Property<WriteAllowance>] = [
     Property("limit", note: "The agent's maximum writes per minute.") { $0.limit },
-    Property("counted", note: "The writes that currently count toward the limit.") { $0.writeCount },
+    Property("counted", note: "The writes that currently count toward the limit.") {
+      $0.writeCount
+    },
     Property("writesPerMinute", note: "The cluster's base rate limit.") { $0.perMinute },
     Property("accuracyBound") { Millionths(Int64($0.accuracyBound)) },
     Property("roomAt", note: "The earliest time for another write.") {

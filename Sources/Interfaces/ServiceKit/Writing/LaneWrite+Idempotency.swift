@@ -94,7 +94,9 @@ extension LaneWrite {
     }
   }
 
-  private func recordedResult(of request: KeyedRequest) throws(APIProblem) -> Deferred<RecordedResult?> {
+  private func recordedResult(of request: KeyedRequest) throws(APIProblem) -> Deferred<
+    RecordedResult?
+  > {
     try writer.history.storedRequest(request.id, about: request.question).then {
       stored throws(APIProblem) in
       guard let stored else { return .now(nil) }

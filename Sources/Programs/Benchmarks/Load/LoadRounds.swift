@@ -11,7 +11,9 @@ struct LoadRounds: Sendable {
 
   /// A synthetic round with the median of each measurement.
   var medians: LoadStatistics {
-    func median(_ read: (LoadStatistics) -> Double) -> Double { Statistics.median(rounds.map(read)) }
+    func median(_ read: (LoadStatistics) -> Double) -> Double {
+      Statistics.median(rounds.map(read))
+    }
     var result = rounds[0]
     result.operations = Int(median { Double($0.operations) })
     result.operationsPerSecond = rate.median

@@ -138,7 +138,8 @@ struct ModelRun {
     defaults.instructions = arguments.value("instructions")
     if let text = arguments.value("temperature") {
       // Invalid JSON is reported below as not a number.
-      defaults.temperature = (try? JSONValue.parse(Array(text.utf8))).flatMap(PanelEntry.temperature)
+      defaults.temperature = (try? JSONValue.parse(Array(text.utf8))).flatMap(
+        PanelEntry.temperature)
       if defaults.temperature == nil {
         throw UsageError("--temperature is '\(text)': expected a number, 0 or greater")
       }
@@ -156,7 +157,8 @@ struct ModelRun {
         try ArgumentList.integer($0, "--\(name)", in: PanelEntry.budgetRange)
       }
     }
-    defaults.budget = try .init(requests: limit("requests-per-day"), tokens: limit("tokens-per-day"))
+    defaults.budget = try .init(
+      requests: limit("requests-per-day"), tokens: limit("tokens-per-day"))
     let models = arguments.values("model")
     guard let path else {
       guard !models.isEmpty else { throw UsageError("--model NAME is missing") }
@@ -221,8 +223,10 @@ struct ModelRun {
     } else {
       // Commit-reveal questions wait for every agent with the `answer` capability, so panel
       // members, which never answer them, do not get it.
-      let identity = try ProgramKit.AgentRegistration(member.name, summary, isPanel ? "ask" : "answer")
-        .keeping(tokenIn: stem + ".token").registration
+      let identity = try ProgramKit.AgentRegistration(
+        member.name, summary, isPanel ? "ask" : "answer"
+      )
+      .keeping(tokenIn: stem + ".token").registration
       (clientSettings, registration) = (
         try AgentRun.clientSettings(arguments, token: identity.token, tokenFile: stem + ".token"),
         identity

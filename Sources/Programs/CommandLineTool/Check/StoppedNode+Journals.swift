@@ -21,8 +21,9 @@ extension StoppedNode {
       (votes, journal.flaws),
     ]
     var parts = badBlocks.filter { !$0.1.isEmpty }.map { path, badBlocks in
-      Part(path: path, findings: badBlocks.map(\.description), repair: "restore the blocks from parity")
-      {
+      Part(
+        path: path, findings: badBlocks.map(\.description), repair: "restore the blocks from parity"
+      ) {
         for block in badBlocks { try block.repair(in: Directory(path)) }
         return ["restored"]
       }

@@ -120,7 +120,9 @@ struct ClusterUp {
       guard !isDecided, backoff.wait() else { break }
     }
     let seconds = cluster.readyMilliseconds / 1_000
-    failures += try pendingNodes.map { try cluster.notReady($0, "was not ready after \(seconds) s") }
+    failures += try pendingNodes.map {
+      try cluster.notReady($0, "was not ready after \(seconds) s")
+    }
     if let first = failures.first,
       failures.count + removed.count == started.count + startFailures.count
     {

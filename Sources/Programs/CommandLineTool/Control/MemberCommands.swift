@@ -83,7 +83,8 @@ enum MemberCommands {
     let isFullID = Digest(hexadecimal: text) != nil
     let names =
       isFullID
-      ? NodeNames(local: target.localNodes) : try NodeNames(querying: client, local: target.localNodes)
+      ? NodeNames(local: target.localNodes)
+      : try NodeNames(querying: client, local: target.localNodes)
     let id = isFullID ? text.lowercased() : try names.id(of: text)
     if !arguments.has("force"), isValidator(id, client) {
       throw WorkFailure(
@@ -91,7 +92,9 @@ enum MemberCommands {
           + " remove it from the validators first (see validators change), or pass --force")
     }
     // A node may not see the response to its own removal.
-    if target.localNodes.count > 1, target.localNodes[client.preferredIndex].id == id { client.failOver() }
+    if target.localNodes.count > 1, target.localNodes[client.preferredIndex].id == id {
+      client.failOver()
+    }
     let reply = try client.send(
       "DELETE", "/v1/members/\(id)", key: APIClient.freshKey(),
       retryPolicy: .standard(milliseconds: timeout))

@@ -53,13 +53,15 @@ struct NodeDoctor {
     names = NodeNames(members: members ?? [], local: local)
     let addresses =
       members.map { $0.compactMap { $0["apiAddress"]?.string } }
-      ?? localConfiguration?.genesis.voters.filter { !$0.isDiscoveredBySeed }.map { "\($0.api)" } ?? []
+      ?? localConfiguration?.genesis.voters.filter { !$0.isDiscoveredBySeed }.map { "\($0.api)" }
+      ?? []
     let url = APIClient.address(settings.apiURL)
     let memberURLs = addresses.map { APICredentials.url(ofMember: $0, listedBy: url) }
     var peerCredentials = credentials
     // A listed member's address must not cause the token to be sent without TLS.
     if settings.apiTLS != nil { peerCredentials.requiresPrivateChannel = true }
-    peerProbes = try PeerProbe.all(at: memberURLs.filter { $0 != url }, excluding: node ?? "", peerCredentials)
+    peerProbes = try PeerProbe.all(
+      at: memberURLs.filter { $0 != url }, excluding: node ?? "", peerCredentials)
   }
 
   var data: String { Files.resolve(settings.dataDirectory, in: directory) }
@@ -114,7 +116,8 @@ struct NodeDoctor {
     var findings: [String] = []
     if let processCheck = status?["version"]?.string, processCheck != ThisProgram.version {
       findings.append(
-        "the node runs version \(processCheck), this binary is \(ThisProgram.version): restart the node"
+        "the node runs version \(processCheck), this binary is \(ThisProgram.version): "
+          + "restart the node"
       )
     }
     for other in peerProbes where other.version != ThisProgram.version {

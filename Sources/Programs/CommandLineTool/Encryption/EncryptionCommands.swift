@@ -184,7 +184,8 @@ enum EncryptionCommands {
     return try ["control", Genesis.swarmName].map { "\(node.data)/\($0)" }.filter(Files.isDirectory)
       .map {
         do { return try DirectoryLock(directory: $0) } catch let lockError as DirectoryLock.Held {
-          throw WorkFailure(DirectoryLock.advice(node.directory, holder: lockError.processIdentifier))
+          throw WorkFailure(
+            DirectoryLock.advice(node.directory, holder: lockError.processIdentifier))
         }
       }
   }

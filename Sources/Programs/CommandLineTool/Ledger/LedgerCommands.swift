@@ -128,7 +128,9 @@ enum LedgerCommands {
       write(line)
       try console.checkWritten()
     }
-    if let uncertifiedEpoch { console.error(LedgerCommands.handoverWarning(uncertifiedEpoch, height)) }
+    if let uncertifiedEpoch {
+      console.error(LedgerCommands.handoverWarning(uncertifiedEpoch, height))
+    }
     return ExitStatus.success
   }
 
@@ -167,7 +169,9 @@ enum LedgerCommands {
     do {
       if arguments.positional.isEmpty {
         findings += try LedgerCommands.storedFindings(arguments, trust)
-        uncertifiedEpoch = try LedgerArguments.source(arguments).forEachLine { try audit.verify($0) }
+        uncertifiedEpoch = try LedgerArguments.source(arguments).forEachLine {
+          try audit.verify($0)
+        }
       } else {
         try LedgerCommands.audit(arguments.argument(0, "FILE"), trust, &audit)
       }
@@ -179,7 +183,9 @@ enum LedgerCommands {
       findings.append("the blocks above \(report.certifiedHeight) are not certified")
     }
     if report.height == 0 && findings.isEmpty { findings.append("there are no blocks") }
-    if let uncertifiedEpoch { console.error(LedgerCommands.handoverWarning(uncertifiedEpoch, report.height)) }
+    if let uncertifiedEpoch {
+      console.error(LedgerCommands.handoverWarning(uncertifiedEpoch, report.height))
+    }
     if arguments.wantsJSON {
       console.write(LedgerCommands.json(report, findings))
     } else {

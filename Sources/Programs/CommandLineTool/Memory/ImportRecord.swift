@@ -51,7 +51,9 @@ struct ImportRecord {
   private static func importable(_ memory: JSONValue) -> JSONValue {
     guard let fields = memory.object else { return memory }
     // An id from another system is dropped; the node then derives one from the content.
-    let importedFields = fields.filter { $0.key == "id" ? isID($0.value) : !derivedFields.contains($0.key) }
+    let importedFields = fields.filter {
+      $0.key == "id" ? isID($0.value) : !derivedFields.contains($0.key)
+    }
     return .object(importedFields)
   }
 

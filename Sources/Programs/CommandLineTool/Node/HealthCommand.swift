@@ -83,7 +83,8 @@ private struct HealthEndpoint {
   ) -> (isHealthy: Bool, text: String) {
     // A cancellable request does not block on an unresponsive DNS server.
     let connection = HTTPConnection(
-      certificateAuthorityPath: certificate, verifiesHostname: !isNodeCertificate, isCancelled: { false })
+      certificateAuthorityPath: certificate, verifiesHostname: !isNodeCertificate,
+      isCancelled: { false })
     do {
       let response = try connection.send(
         method: "GET", url: url + (isLive ? "/health" : "/ready"),

@@ -31,7 +31,8 @@ enum AskCommand {
     ]
   ) { arguments, console in
     let argument = try arguments.argument(0, "QUESTION")
-    let text = argument == "-" ? String(decoding: try Files.readInputText(), as: UTF8.self) : argument
+    let text =
+      argument == "-" ? String(decoding: try Files.readInputText(), as: UTF8.self) : argument
     guard !text.allSatisfy(\.isWhitespace) else { throw UsageError("the question is empty") }
     let home = try PanelHome(arguments)
     let client = try home.client(arguments)
@@ -57,7 +58,11 @@ enum AskCommand {
     let path = "/v1/consultations/\(try consultation.id(of: "the consultation"))"
     let node = APIClient.address(try home.endpoints(arguments)[client.preferredIndex])
     // The answer is paid for, so it is printed even if a later step fails.
-    defer { console.write(arguments, consultation, consultation["answer"] == nil ? "" : Self.text(consultation, at: node)) }
+    defer {
+      console.write(
+        arguments, consultation,
+        consultation["answer"] == nil ? "" : Self.text(consultation, at: node))
+    }
     if let truth = arguments.value("truth"), consultation["answer"] != nil {
       consultation = try client.send("PUT", path + "/truth", ["value": .string(truth)])
     }
@@ -122,7 +127,8 @@ enum AskCommand {
       ]
       + (dissent.isEmpty ? ["none"] : dissent).map { ("dissent", $0) }
       + [
-        ("correct", consultation["correct"]?.bool.map { $0 ? "yes" : "no" }), ("id", consultation["id"]?.string),
+        ("correct", consultation["correct"]?.bool.map { $0 ? "yes" : "no" }),
+        ("id", consultation["id"]?.string),
         ("receipt", APIClient.url(of: consultation["receipt"]?.string ?? "", at: node)),
       ]
     let answer = (consultation["answer"]?["content"]?.string ?? "").split(

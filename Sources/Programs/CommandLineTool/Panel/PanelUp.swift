@@ -188,7 +188,8 @@ struct PanelUp {
     let prefix = home.name.prefix(40)
     let owner = try ensureAgent(
       "\(prefix) owner", "Defines a panel.", home.ownerFile, nodes, credentials)
-    let asker = try ensureAgent("\(prefix) asker", "Asks a panel.", home.keyFile, nodes, credentials)
+    let asker = try ensureAgent(
+      "\(prefix) asker", "Asks a panel.", home.keyFile, nodes, credentials)
     let ids = try members.map {
       try ensureAgent(
         $0.name, ModelRun.summary, "\(home.path)/members/\($0.file).token", nodes, credentials

@@ -77,7 +77,8 @@ enum SwarmCreation {
   static func createEnvironments(in cluster: LocalCluster, _ console: Console) throws {
     let client = cluster.credentials.client(
       cluster.endpoints, retryPolicy: .standard(milliseconds: 30_000))
-    let existingNames = try client.get("/v1/swarms")["swarms"]?.array?.map { $0["name"]?.string } ?? []
+    let existingNames =
+      try client.get("/v1/swarms")["swarms"]?.array?.map { $0["name"]?.string } ?? []
     for name in SwarmEnvironment.allCases.map({ "\($0)" }) where !existingNames.contains(name) {
       _ = try create(
         name, [JSONMember(key: "environment", value: .string(name))], client,

@@ -186,7 +186,9 @@ package struct TopReport {
     }
     let table = TopMember.columns.table(of: Array(sortedMembers.prefix(tableRows))).text(console)
     lines += table.split(separator: "\n").map(String.init)
-    if sortedMembers.count > tableRows { lines.append("and \(sortedMembers.count - tableRows) more nodes") }
+    if sortedMembers.count > tableRows {
+      lines.append("and \(sortedMembers.count - tableRows) more nodes")
+    }
     if !conditions.isEmpty { lines += [""] + conditions.map { console.colored($0, .yellow) } }
     return lines
   }

@@ -56,7 +56,9 @@ package struct LanguageFragments: Sendable {
       }
       pools.append(pool)
     }
-    self.pools = pools.map { $0.filter { !ambiguousTexts.contains($0.words) } }.filter { !$0.isEmpty }
+    self.pools = pools.map { $0.filter { !ambiguousTexts.contains($0.words) } }.filter {
+      !$0.isEmpty
+    }
   }
 
   /// Returns two to four consecutive words.
@@ -66,7 +68,9 @@ package struct LanguageFragments: Sendable {
     return run[start..<(start + count)]
   }
 
-  private static func isDistinct(_ words: ArraySlice<String>, from originalWords: Set<String>) -> Bool {
+  private static func isDistinct(_ words: ArraySlice<String>, from originalWords: Set<String>)
+    -> Bool
+  {
     !words.allSatisfy(originalWords.contains)
       && !words.contains { $0.count >= distinctiveLengthMin && originalWords.contains($0) }
   }

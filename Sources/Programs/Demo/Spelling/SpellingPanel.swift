@@ -24,7 +24,8 @@ package enum SpellingPanel {
       DemoRequirements.printInstallCommand(
         packages(missing, lacksDictionary: lacksDictionary), console)
       if hasEnough {
-        console.error("or continue with the \(availableCheckers.count) installed ones: demo --allow-missing")
+        console.error(
+          "or continue with the \(availableCheckers.count) installed ones: demo --allow-missing")
       }
       return nil
     }

@@ -172,7 +172,8 @@ struct RestoreDrill: Drill {
       "incrementMilliseconds", .number(archives.last?.milliseconds),
       "incremental backup under load, ms")
     return Loss(
-      atMilliseconds: lostAt, questions: questions, answers: answers, agent: agent, memories: memories
+      atMilliseconds: lostAt, questions: questions, answers: answers, agent: agent,
+      memories: memories
     )
   }
 
@@ -252,14 +253,16 @@ struct RestoreDrill: Drill {
       backedUpCount == memories.count,
       else: "a backup of the restored cluster has \(backedUpCount) of \(memories.count) memories")
     verdict.require(
-      settlement != nil, else: "the restored nodes did not execute the same blocks to the same root")
+      settlement != nil, else: "the restored nodes did not execute the same blocks to the same root"
+    )
     verdict.add("questions", .number(loss.questions.count), "final questions before the loss")
     verdict.add("answers", .number(loss.answers), "final answers before the loss")
     verdict.add("memories", .number(loss.memories.count), "final memories before the loss")
     verdict.add("memoryFaults", .faults(faults.count), "memories read or recalled incorrectly")
     verdict.add("lost", .faults(missing.reduce(0, +)), "lost")
     verdict.add(
-      "executedRoot", .text(settlement?.views.first?.rootText, none: "differs"), "root on every node")
+      "executedRoot", .text(settlement?.views.first?.rootText, none: "differs"),
+      "root on every node")
   }
 
   /// Returns the number of memories in a backup of the restored cluster.

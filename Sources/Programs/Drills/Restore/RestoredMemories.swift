@@ -32,7 +32,9 @@ struct RestoredMemories {
   mutating func write(at endpoints: [String]) throws {
     let client = client(endpoints)
     for space in spaces.keys.sorted() {
-      let texts = (1...RestoredMemories.batchCount).map { "The password is code\(writeCount + $0)x." }
+      let texts = (1...RestoredMemories.batchCount).map {
+        "The password is code\(writeCount + $0)x."
+      }
       writeCount += texts.count
       let batch = texts.map { text -> JSONValue in ["text": .string(text), "space": .string(space)]
       }

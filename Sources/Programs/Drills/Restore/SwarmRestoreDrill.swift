@@ -27,7 +27,9 @@ struct SwarmRestoreDrill {
     var answers = try AnswerLoad(endpoints: swarm.endpoints, clientCount: clients, bytes: 1_000)
     let configuration = try NodeConfiguration(loading: node.dir).hosting(named: name)
     try writes.during {
-      while Files.byteCount(of: "\(configuration.swarmDirectory)/main/log.db") < megabytes * 1_000_000 {
+      while Files.byteCount(of: "\(configuration.swarmDirectory)/main/log.db") < megabytes
+        * 1_000_000
+      {
         try answers.submitFinal(seconds: 2, inBatches: true)
         try context.signals.pause(milliseconds: 10)
       }

@@ -29,8 +29,7 @@ struct DeployedCluster {
           + "'nodes \(members.count)'"
       )
     }
-    if let nonMember = seedIDs.firstIndex(where: { id in !members.contains { $0["node"] == id } })
-    {
+    if let nonMember = seedIDs.firstIndex(where: { id in !members.contains { $0["node"] == id } }) {
       throw UsageError("\(seeds[nonMember]) is not a member of the cluster of \(seeds[0])")
     }
     let urls = members.map { member in

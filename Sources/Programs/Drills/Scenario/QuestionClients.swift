@@ -153,7 +153,9 @@ final class QuestionClients: Sendable {
       let (snapshot, now) = (questions.value, SystemClock.nanoseconds)
       for index in snapshot.indices
       where snapshot[index].record.settlement == nil && snapshot[index].record.deadline < now {
-        if read(index, by: reader, recordsTentative: false) == false || threads.isCancelled { break }
+        if read(index, by: reader, recordsTentative: false) == false || threads.isCancelled {
+          break
+        }
       }
     }
   }
@@ -178,7 +180,8 @@ final class QuestionClients: Sendable {
       return false
     }
     let settlement = questions.update {
-      let settlement = $0[index].record.settlement ?? (outcome: outcome, at: SystemClock.nanoseconds)
+      let settlement =
+        $0[index].record.settlement ?? (outcome: outcome, at: SystemClock.nanoseconds)
       $0[index].record.settlement = settlement
       return settlement.outcome
     }

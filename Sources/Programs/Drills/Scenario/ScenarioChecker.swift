@@ -62,7 +62,8 @@ struct ScenarioChecker {
     verdict.expectations.append(
       .init(
         "one leader, all nodes alive, no partition within \(text(limit.nanoseconds)) of healing",
-        actual: agreementDelay.map(text) ?? "never", isMet: agreementDelay.map { $0 <= limit.nanoseconds } ?? false))
+        actual: agreementDelay.map(text) ?? "never",
+        isMet: agreementDelay.map { $0 <= limit.nanoseconds } ?? false))
   }
 
   /// Waits until all nodes have the same lanes, rows, control plane state and view. Returns that

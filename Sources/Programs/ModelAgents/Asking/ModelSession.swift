@@ -88,7 +88,8 @@ package final class ModelSession {
         return completion
       } catch {
         guard case .refused(let status, let message, _) = error, status == 400 || status == 422,
-          case let workaround = ServerDialect.workaround(for: message, to: body), !dialect.contains(workaround),
+          case let workaround = ServerDialect.workaround(for: message, to: body),
+          !dialect.contains(workaround),
           workaround != .noTokenLimit || model.budget?.limits.tokens == nil
         else {
           if shouldRetry(error) { continue }

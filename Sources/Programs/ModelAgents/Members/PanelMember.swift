@@ -97,7 +97,8 @@ package final class PanelMember: RunnableAgent {
   }
 
   /// Queues the tasks not seen before, and returns whether there were any.
-  private func enqueue(_ list: JSONValue, from node: Int, _ knownJobs: inout [String: Int]) -> Bool {
+  private func enqueue(_ list: JSONValue, from node: Int, _ knownJobs: inout [String: Int]) -> Bool
+  {
     let now = SystemClock.milliseconds
     let listedJobs = (list["tasks"]?.array ?? []).map { task in
       Job(

@@ -118,7 +118,9 @@ struct PanelTask {
   // MARK: Debates
 
   private var debateRequest: ChatRequest {
-    if let typedQuestion { return ChatPrompt.debate(typedQuestion, on: subject, ownAnswer: ownDraft, rivals: candidates) }
+    if let typedQuestion {
+      return ChatPrompt.debate(typedQuestion, on: subject, ownAnswer: ownDraft, rivals: candidates)
+    }
     let (instruction, fields): (String, JSONValue) =
       isStructured
       ? (
@@ -134,7 +136,8 @@ struct PanelTask {
           + " (its short answer, or null if there is none)",
         ["reply": ChatPrompt.text, "answer": ChatPrompt.nullable(ChatPrompt.text)]
       )
-    return ChatPrompt.debate(on: subject, ownAnswer: ownDraft, rivals: candidates, answer: instruction, fields)
+    return ChatPrompt.debate(
+      on: subject, ownAnswer: ownDraft, rivals: candidates, answer: instruction, fields)
   }
 
   private func revision(_ reply: ChatCompletion) throws(ModelFault) -> JSONValue {

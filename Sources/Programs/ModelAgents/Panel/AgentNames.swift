@@ -9,7 +9,9 @@ package struct AgentNames {
 
   /// Returns a unique name and file name, based on `preferredName` or else on the model's name.
   /// Duplicates are numbered from 2.
-  package mutating func next(_ preferredName: String?, model: String) -> (name: String, file: String) {
+  package mutating func next(_ preferredName: String?, model: String) -> (
+    name: String, file: String
+  ) {
     // Reserve space for a numeric suffix.
     let charactersMax = OperationLimits.name.upperBound - 3
     let base = preferredName ?? AgentNames.shortened(model, charactersMax)

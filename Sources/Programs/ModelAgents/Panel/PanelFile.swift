@@ -21,7 +21,9 @@ package struct PanelFile: Sendable {
     try baseEntry.parse(&fields)
     // A default key without a URL applies to the file's top-level URL.
     if defaults.address == nil, baseEntry.key == .standard { baseEntry.key = defaults.key }
-    if defaults.address == nil, baseEntry.keyHeader == nil { baseEntry.keyHeader = defaults.keyHeader }
+    if defaults.address == nil, baseEntry.keyHeader == nil {
+      baseEntry.keyHeader = defaults.keyHeader
+    }
     name = try fields.optionalText("panel")
     let rule = try fields.optionalText("decide")
     if let rule, !PanelRule.allCases.map(\.name).contains(rule) {

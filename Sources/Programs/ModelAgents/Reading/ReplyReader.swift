@@ -32,7 +32,9 @@ package struct ReplyReader {
     let candidates = try answers(in: content)
     // Choices are compared verbatim: `Co` and `CO` differ.
     let form = AnswerFormat(choices == nil ? .short : .choice)
-    guard let last = candidates.last, Set(candidates.map { form.key(of: $0.displayText) }).count == 1 else {
+    guard let last = candidates.last,
+      Set(candidates.map { form.key(of: $0.displayText) }).count == 1
+    else {
       let texts = candidates.map { "'\(ServerMessage.line($0.displayText))'" }
       throw .unreadable("the reply contains several answers: \(texts.joined(separator: ", "))")
     }

@@ -43,7 +43,8 @@ struct DebateRound: Hashable, Sendable {
         continue
       }
       positions = positions.map { old in revisions.first { $0.agent == old.agent } ?? old }
-      ownAnswer = positions.first { $0.agent == vote?["answerOf"]?.string } ?? ownRevision ?? ownAnswer
+      ownAnswer =
+        positions.first { $0.agent == vote?["answerOf"]?.string } ?? ownRevision ?? ownAnswer
     }
     var answerKeys: Set = [question.key(of: ownAnswer.answer)]
     rivals = Array(
@@ -55,7 +56,8 @@ struct DebateRound: Hashable, Sendable {
 
   func request(_ question: AskedQuestion) -> ChatRequest {
     let candidates = zip(rivals, Self.labels).map { $0.json.merging(["label": .string($1)]) }
-    return ChatPrompt.debate(question, on: .string(question.text), ownAnswer: ownAnswer.json, rivals: candidates)
+    return ChatPrompt.debate(
+      question, on: .string(question.text), ownAnswer: ownAnswer.json, rivals: candidates)
   }
 
   /// Returns the writes for a reply: its critique, if any, and its answer as a revision. A vote is

@@ -56,7 +56,9 @@ package final class ModelBreaker: Sendable {
           ?? (delay >= ModelBreaker.throttleMillisecondsMin ? .throttled(delay) : nil)
       }
       // Do not report repeated or stale faults.
-      guard state.breaker.openings > openings, !fault.isSimilar(state.reportedFault) else { return nil }
+      guard state.breaker.openings > openings, !fault.isSimilar(state.reportedFault) else {
+        return nil
+      }
       state.reportedFault = fault
       return .unavailable
     }

@@ -141,7 +141,9 @@ struct ModelDispatcher {
   private mutating func send() throws {
     while let (item, submission) = answers.first {
       let question = item.question.id
-      let refusals = try submission.writes.map { try nodes.submit($0.body, to: question, list: $0.list) }
+      let refusals = try submission.writes.map {
+        try nodes.submit($0.body, to: question, list: $0.list)
+      }
       if case let reason?? = refusals.last {
         report(.refused(question: question, reason: reason))
       } else {

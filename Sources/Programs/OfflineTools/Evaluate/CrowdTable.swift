@@ -41,7 +41,9 @@ struct CrowdTable {
     }
     let columns = CrowdColumns(header)
     let isNumbered = content == .samples && !columns.sampleColumns.isEmpty
-    samples = (isNumbered ? columns.sampleColumns : columns.otherColumns).map { ($0, header.fields[$0]) }
+    samples = (isNumbered ? columns.sampleColumns : columns.otherColumns).map {
+      ($0, header.fields[$0])
+    }
     let agents = samples.map(\.name).joined(separator: ", ")
     notice = isNumbered ? nil : "\(path): treating each of these columns as an agent: \(agents)"
     for role in CrowdColumns.Role.allCases {
@@ -68,7 +70,8 @@ struct CrowdTable {
 
   /// Returns a message that names the missing column, or `nil` if none is missing.
   private static func missing(_ content: Content, in columns: CrowdColumns) -> String? {
-    let isWide = columns[.agent].isEmpty && columns[.answer].isEmpty && columns.otherColumns.count > 1
+    let isWide =
+      columns[.agent].isEmpty && columns[.answer].isEmpty && columns.otherColumns.count > 1
     let roles: [CrowdColumns.Role] =
       switch content {
       case .answers: isWide ? [.question] : [.question, .agent, .answer]

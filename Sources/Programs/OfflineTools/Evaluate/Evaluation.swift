@@ -56,7 +56,8 @@ struct Evaluation {
     var random = Xoshiro256(seed: settings.seed, purpose: "golden questions")
     var labeledIndices = questions.indices.filter { questions[$0].truth != .unknown }
     random.shuffle(&labeledIndices)
-    revealedCount = min((labeledIndices.count * settings.goldenPercent + 50) / 100, max(labeledIndices.count - 1, 0))
+    revealedCount = min(
+      (labeledIndices.count * settings.goldenPercent + 50) / 100, max(labeledIndices.count - 1, 0))
     heldOutIndices = labeledIndices.dropFirst(revealedCount).sorted()
     attackedIndices = heldOutIndices.filter { isAttacked[$0] }
     heldOutCount = heldOutIndices.count
@@ -72,7 +73,9 @@ struct Evaluation {
     score("weighted votes", VotingRules.weightedVotes(maskedQuestions, agentCount: agentCount))
     score(
       "Dawid-Skene",
-      choiceCount.map { DawidSkene.decide(maskedQuestions, agentCount: agentCount, choiceCount: $0) })
+      choiceCount.map {
+        DawidSkene.decide(maskedQuestions, agentCount: agentCount, choiceCount: $0)
+      })
     var roll = VoterRoll(agentCount: agentCount, optionCount: choiceCount)
     for (number, question) in maskedQuestions.enumerated() {
       outcomes.nodes.append(roll.decide(question).map { Double($0) / 1_000_000 })

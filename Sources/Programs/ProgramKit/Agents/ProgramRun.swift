@@ -246,7 +246,9 @@ package struct ProgramPool: Sendable {
     var deadline = Int.max
     for run in runs {
       deadline = min(deadline, run.deadlineMilliseconds)
-      if run.input >= 0 { descriptors.append(pollfd(fd: run.input, events: Int16(POLLOUT), revents: 0)) }
+      if run.input >= 0 {
+        descriptors.append(pollfd(fd: run.input, events: Int16(POLLOUT), revents: 0))
+      }
       if run.output >= 0 {
         descriptors.append(pollfd(fd: run.output, events: Int16(POLLIN), revents: 0))
       }

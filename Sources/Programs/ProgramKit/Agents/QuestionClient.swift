@@ -79,7 +79,8 @@ package final class QuestionClient {
       of: "questions", at: "/v1/questions?phase=OPEN&unansweredBy=me" + category
     ) { page in
       try body(
-        page.filter { question in question["id"]?.string.map { !handledIDs.contains($0) } ?? false })
+        page.filter { question in question["id"]?.string.map { !handledIDs.contains($0) } ?? false }
+      )
     }
   }
 

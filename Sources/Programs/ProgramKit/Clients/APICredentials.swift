@@ -42,7 +42,9 @@ package struct APICredentials: Sendable {
     let path = Files.resolve(OperatorToken.fileName, in: directory)
     // Open nodes need no token, and the others report that it is missing.
     if token == nil,
-      let storedToken = try? swarm.map({ try SecretFile.read(Self.adminTokenFile(of: $0, in: directory)) }
+      let storedToken = try? swarm.map({
+        try SecretFile.read(Self.adminTokenFile(of: $0, in: directory))
+      }
       ) ?? OperatorToken(contentsOf: path).text
     {
       result.token = storedToken

@@ -38,9 +38,12 @@ package struct IDPrefix: Sendable {
   /// The only id that matches.
   package func unique(among ids: [String]) throws -> String {
     let candidates = Set(ids.filter(matches)).sorted()
-    guard let first = candidates.first else { throw WorkFailure("no \(noun) id starts with '\(text)'") }
+    guard let first = candidates.first else {
+      throw WorkFailure("no \(noun) id starts with '\(text)'")
+    }
     guard candidates.count == 1 else {
-      let examples = candidates.prefix(IDPrefix.shownMax) + (candidates.count > IDPrefix.shownMax ? ["…"] : [])
+      let examples =
+        candidates.prefix(IDPrefix.shownMax) + (candidates.count > IDPrefix.shownMax ? ["…"] : [])
       throw WorkFailure(
         "\(noun) id '\(text)' is ambiguous; it matches \(examples.joined(separator: ", "))")
     }

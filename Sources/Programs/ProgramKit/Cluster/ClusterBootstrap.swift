@@ -136,7 +136,9 @@ package struct ClusterBootstrap: Sendable {
     }
     let initialState = try state(plan, work)
     let dataDirectories = zip(directories, settings).map { Files.resolve($1.dataDirectory, in: $0) }
-    for directory in dataDirectories.dropLast() { try Files.copyTree(initialState.data, to: directory) }
+    for directory in dataDirectories.dropLast() {
+      try Files.copyTree(initialState.data, to: directory)
+    }
     if let last = dataDirectories.last { try Files.move(initialState.data, to: last) }
     for case (let index, let master?) in masterKeys.enumerated() {
       // The copies share their data keys until here.

@@ -62,7 +62,8 @@ extension ClusterFile.Node {
     let owner = PortOwner.describe(at: api, expecting: id)
     throw NotReadyError(
       self,
-      notStarted: "\(owner) is using its port \(busyPort); stop it, or choose other ports in \(path)")
+      notStarted:
+        "\(owner) is using its port \(busyPort); stop it, or choose other ports in \(path)")
   }
 }
 

@@ -63,7 +63,9 @@ extension LocalCluster {
         }
       }
       let isPending = views.contains { $0.map { !$0.isCurrent } ?? false }
-      let isBlocked = views.contains { $0.map { $0.outdatedMembers.contains { $0.value > 0 } } ?? false }
+      let isBlocked = views.contains {
+        $0.map { $0.outdatedMembers.contains { $0.value > 0 } } ?? false
+      }
       guard isPending, !isBlocked else { return }
     } while backoff.wait()
   }

@@ -84,7 +84,8 @@ package final class PortReservation {
     var length = socklen_t(MemoryLayout<sockaddr_in>.size)
     let status = withUnsafeMutablePointer(to: &address) { pointer in
       pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { socketAddress in
-        bind(descriptor, socketAddress, length) == 0 ? getsockname(descriptor, socketAddress, &length) : -1
+        bind(descriptor, socketAddress, length) == 0
+          ? getsockname(descriptor, socketAddress, &length) : -1
       }
     }
     guard status == 0 else { throw failure("bind", kind, port) }

@@ -38,7 +38,8 @@ package struct ConditionDebouncer: Sendable {
   /// Records the conditions found at `now`, each at most once, and returns the transitions to
   /// report.
   package mutating func update(
-    _ findings: [(condition: HealthCondition, reason: String?)], at now: Instant, milliseconds: UInt64
+    _ findings: [(condition: HealthCondition, reason: String?)], at now: Instant,
+    milliseconds: UInt64
   ) -> [Change] {
     for (condition, reason) in findings {
       guard let index = entries.firstIndex(where: { $0.report.condition == condition }) else {

@@ -10,7 +10,9 @@ extension HostedSwarm {
   /// Conditions that are logged where they begin.
   private static let loggedElsewhere: [HealthCondition] = [.diskFull, .stopping, .repairing]
   /// Conditions that every start goes through.
-  private static let startupConditions: [HealthCondition] = [.catchingUp, .memoriesBehind, .swarmsBehind]
+  private static let startupConditions: [HealthCondition] = [
+    .catchingUp, .memoriesBehind, .swarmsBehind,
+  ]
 
   var conditions: [ConditionReport] {
     checkHealth()
@@ -40,7 +42,8 @@ extension HostedSwarm {
       switch change {
       case .began(let report) where !Self.loggedElsewhere.contains(report.condition):
         logger.logCondition(
-          report.condition, report.reason, at: Self.startupConditions.contains(report.condition) ? .info : nil
+          report.condition, report.reason,
+          at: Self.startupConditions.contains(report.condition) ? .info : nil
         )
       case .ended(let condition) where !Self.loggedElsewhere.contains(condition):
         logger.logEnd(of: condition)

@@ -27,7 +27,9 @@ extension PeerLinks {
     let dialledMax = transport.configuration.connectionsMax / 2
     for (member, address) in addresses.entries where dialTargets[member] != address {
       let isVoter = configuration.genesis.voter(member) != nil
-      guard isVoter || dialTargets[member] != nil || dialTargets.count < dialledMax else { continue }
+      guard isVoter || dialTargets[member] != nil || dialTargets.count < dialledMax else {
+        continue
+      }
       // A member without a usable address may still be found through seeds.
       dialTargets[member] = address
       guard address != NetworkAddress.placeholder.description else { continue }

@@ -18,7 +18,8 @@ struct InjectedFaults {
 extension PeerLinks {
   /// The faults in force.
   var faults: [PeerFault] {
-    PeerFault.merged(injectedFaults.local, injectedFaults.remote?.lease.faults.map(PeerFault.init) ?? [])
+    PeerFault.merged(
+      injectedFaults.local, injectedFaults.remote?.lease.faults.map(PeerFault.init) ?? [])
   }
 
   /// Replaces the admin socket's faults. An empty list also ends a remote drill's faults.

@@ -36,7 +36,9 @@ extension PeerLinks {
   /// Returns the members' display names. An unknown name is replaced with the short node ID, and a
   /// name shared with another current member gets that ID appended.
   func displayNames(of members: [NodeID]) -> [String] {
-    let memberNames = members.map { $0 == configuration.node ? configuration.settings.name : names[$0] }
+    let memberNames = members.map {
+      $0 == configuration.node ? configuration.settings.name : names[$0]
+    }
     let isPresent = members.map { !node.core.control.isRemoved($0) }
     let counts = Dictionary(zip(memberNames, isPresent.map { $0 ? 1 : 0 }), uniquingKeysWith: +)
     return members.indices.map { index in

@@ -50,7 +50,8 @@ final class HostDuties {
     guard let budget = service.shared.budget else { return }
     measure(budget)
     wait = nil
-    if let event = swarm.withMachine({ [record] in HostChangeTracker.consent(for: record, in: $0) }) {
+    if let event = swarm.withMachine({ [record] in HostChangeTracker.consent(for: record, in: $0) })
+    {
       swarm.step(.finality(event))
     }
     if tenant.replica?.hasConfirmed == false, !runningTasks.contains(.confirming) {

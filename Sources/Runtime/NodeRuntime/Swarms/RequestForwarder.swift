@@ -111,7 +111,8 @@ final class RequestForwarder {
           let status = Int(head.methodOrStatus), (200...599).contains(status)
         else { return }
         response = HTTPResponse(
-          status: status, contentType: head.targetOrType.isEmpty ? nil : head.targetOrType, headers: head.fields
+          status: status, contentType: head.targetOrType.isEmpty ? nil : head.targetOrType,
+          headers: head.fields
         )
         if part == .streamHead { sink = responder.stream(head.targetOrType, head.fields) }
       }
@@ -136,7 +137,8 @@ final class RequestForwarder {
   func serve(_ bytes: [UInt8], _ id: RequestID, at api: AgentAPI?) throws(WireError) {
     var cursor = WireCursor()
     let head = try HTTPHead(from: bytes.span.bytes, at: &cursor)
-    guard let method = head.methodOrStatus == "HEAD" ? .get : HTTPMethod(rawValue: head.methodOrStatus),
+    guard
+      let method = head.methodOrStatus == "HEAD" ? .get : HTTPMethod(rawValue: head.methodOrStatus),
       let request = HTTPRequest(
         method, head.targetOrType, headers: head.fields, body: Array(bytes[cursor.offset...]),
         isHead: head.methodOrStatus == "HEAD")
@@ -149,7 +151,9 @@ final class RequestForwarder {
     {
       return fleet.node.links.respond(id, [Part.readOnly.rawValue])
     }
-    let response = ForwardedResponse(id, fleet.node.links) { [unowned self] in openResponses[id] = nil }
+    let response = ForwardedResponse(id, fleet.node.links) { [unowned self] in
+      openResponses[id] = nil
+    }
     if openResponses.isEmpty { arm(timer, after: RequestForwarder.keepAlive) }
     openResponses[id] = response
     api.handle(
@@ -244,7 +248,9 @@ private struct HTTPHead: WireCodable {
 
   func encode(into writer: inout WireWriter) {
     writer.writeVariable(UInt64(fields.count))
-    for text in [methodOrStatus, targetOrType] + fields.flatMap({ [$0.name, $0.value] }) { writer.writeText(text) }
+    for text in [methodOrStatus, targetOrType] + fields.flatMap({ [$0.name, $0.value] }) {
+      writer.writeText(text)
+    }
   }
 
   init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {

@@ -151,7 +151,9 @@ final class SwarmFleet {
     for record in assignedSwarms where swarm(record.number) == nil {
       let name = record.genesis.directoryName
       // A node that replays its log passes through swarms that are long gone.
-      if !busyDirectories.contains(name), storedRevisions[name].map({ $0 <= state.revision }) ?? version.isCurrent {
+      if !busyDirectories.contains(name),
+        storedRevisions[name].map({ $0 <= state.revision }) ?? version.isCurrent
+      {
         open(record)
       }
     }
@@ -230,7 +232,8 @@ final class SwarmFleet {
         || $0.hosted.lastConditions.contains { $0.condition == .catchingUp }
     }
     let next =
-      tenants.isEmpty && retiredSwarms.isEmpty ? trashDue : now + .milliseconds(isSettling ? 100 : 1_000)
+      tenants.isEmpty && retiredSwarms.isEmpty
+      ? trashDue : now + .milliseconds(isSettling ? 100 : 1_000)
     node.loop.arm(timer, at: next.nanoseconds)
   }
 

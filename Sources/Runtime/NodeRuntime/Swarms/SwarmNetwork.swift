@@ -97,10 +97,12 @@ final class SwarmNetwork: SwarmLinks {
   /// Processes the content of an envelope.
   func receive(_ frame: [UInt8], on channel: Channel, from peer: PeerIndex) throws(WireError) {
     if channel == .control, frame.first == SwarmNetwork.tag {
-      return handleHandshake(try SwarmLink.Handshake(decoding: Array(frame.dropFirst())), from: peer)
+      return handleHandshake(
+        try SwarmLink.Handshake(decoding: Array(frame.dropFirst())), from: peer)
     }
     guard isUp(peer) else {
-      if channel == .consensus, sessions[peer]?.earlyFrames.count ?? 0 < SwarmNetwork.earlyFramesMax {
+      if channel == .consensus, sessions[peer]?.earlyFrames.count ?? 0 < SwarmNetwork.earlyFramesMax
+      {
         sessions[peer]?.earlyFrames.append(frame)
       }
       return

@@ -60,8 +60,10 @@ package struct BackupPlan: Sendable {
       archivesToKeep += chain.archives
     }
     let fullArchives = chains.map(\.full)
-    archivesToKeep += BackupPlan.last(ofEach: BackupPlan.day, of: fullArchives, count: keepDays, at: now)
-    archivesToKeep += BackupPlan.last(ofEach: 7 * BackupPlan.day, of: fullArchives, count: keepWeeks, at: now)
+    archivesToKeep += BackupPlan.last(
+      ofEach: BackupPlan.day, of: fullArchives, count: keepDays, at: now)
+    archivesToKeep += BackupPlan.last(
+      ofEach: 7 * BackupPlan.day, of: fullArchives, count: keepWeeks, at: now)
     let paths = Set(archivesToKeep.map(\.path))
     // Orphaned incremental archives are also kept for a day: their base may be copied back.
     return archives.filter { !isRecent($0) && !paths.contains($0.path) }
@@ -76,7 +78,9 @@ package struct BackupPlan: Sendable {
     }
     var archivesToKeep: [ArchiveSummary] = []
     for full in fullArchives where now / period - number(full) < count {
-      if let last = archivesToKeep.last, number(last) == number(full) { archivesToKeep.removeLast() }
+      if let last = archivesToKeep.last, number(last) == number(full) {
+        archivesToKeep.removeLast()
+      }
       archivesToKeep.append(full)
     }
     return archivesToKeep

@@ -101,7 +101,8 @@ package struct BackupRun: Sendable {
     // An archive that cannot be read does not have the state.
     let archivedRevision = try? chain?.last.controlRevision()
     let state = ArchiveBuilder.Control(
-      bytes: try control(), revision: cluster.revision, isNew: cluster.revision > archivedRevision ?? 0)
+      bytes: try control(), revision: cluster.revision,
+      isNew: cluster.revision > archivedRevision ?? 0)
     let created = try builder.make(
       after: wantsFull ? nil : plan.previous(in: listing.archives, at: now),
       beyond: wantsFull || !isComplete ? 0 : plan.height(of: listing.archives), control: state)

@@ -152,7 +152,8 @@ final class BackupScheduler {
   ) {
     let start = swarm.loop.now()
     let waitStart = swarm.machine.finality?.waitingSince
-    let waitMilliseconds = waitStart.map { swarm.moment.instant.since($0).nanoseconds / 1_000_000 } ?? 0
+    let waitMilliseconds =
+      waitStart.map { swarm.moment.instant.since($0).nanoseconds / 1_000_000 } ?? 0
     // The thread releases this copy early: until then, each change to the control state triggers
     // copy-on-write.
     let state = Monitor(
@@ -169,7 +170,9 @@ final class BackupScheduler {
         }
       }
       _ = handle.post { _ in
-        host.value?.finish(result, isManual: options != nil, started: (now, start), waitMilliseconds: waitMilliseconds)
+        host.value?.finish(
+          result, isManual: options != nil, started: (now, start),
+          waitMilliseconds: waitMilliseconds)
       }
     }
   }

@@ -72,7 +72,8 @@ final class StoredMemories: MemorySource {
   func query(_ member: NodeID, for request: BackupRequest) throws -> BackupResponse? {
     var request = request
     request.revision = cluster.revision
-    let response = member == configuration.node ? localResponse(request) : cluster.fetch(member, request)
+    let response =
+      member == configuration.node ? localResponse(request) : cluster.fetch(member, request)
     if isCancelled() { throw ArchiveBuilder.Cancelled() }
     return response
   }

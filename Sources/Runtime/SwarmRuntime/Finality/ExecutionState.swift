@@ -108,7 +108,8 @@ struct ExecutionState {
     let checkpointHeight = (ledger.trie.file as? TreeFile)?.height ?? ledger.height
     tree = TreeCheckpointer(
       directory: database.directory,
-      changeCount: try database.reads.treeChangeCount(after: checkpointHeight), options: .fromEnvironment,
+      changeCount: try database.reads.treeChangeCount(after: checkpointHeight),
+      options: .fromEnvironment,
       logger: snapshots?.logger ?? .silent)
     committedTree = CommittedTree(ledger)
     self.snapshots = snapshots
@@ -125,8 +126,6 @@ struct ExecutionState {
     reportedSummaryVersion = ledger.summary.version
     return ledger.summary
   }
-
-  // MARK: Executing
 
   /// Executes blocks and makes them durable with their results. Stops early at the transaction's
   /// size limit, and permanently once a block contradicts the log.
@@ -313,8 +312,6 @@ struct ExecutionState {
     }
   }
 
-  // MARK: History
-
   /// Restores in-memory history after a restart: the handovers, and the recent heights at which
   /// only the timestamp changed.
   mutating func resume() throws {
@@ -439,10 +436,10 @@ struct ExecutionState {
     // Every block writes a row, so this weight also bounds the number of heights.
     let weight = garbage.byteCount + garbage.rowCount * ExecutionState.rowOverheadBytes
     trimmedHistory = consume garbage
-    if weight >= ExecutionState.freeBatchBytesMin { deallocator.take(&trimmedHistory, weight: weight) }
+    if weight >= ExecutionState.freeBatchBytesMin {
+      deallocator.take(&trimmedHistory, weight: weight)
+    }
   }
-
-  // MARK: Epoch handovers
 
   /// Stores an epoch's handover certificate.
   mutating func store(handover certificate: Certificate) throws {

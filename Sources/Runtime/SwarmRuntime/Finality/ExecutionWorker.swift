@@ -85,7 +85,8 @@ final class ExecutionWorker: Sendable {
   /// caller bounds these waits.
   func whenFlushed(_ body: @escaping @Sendable () -> Void) {
     let waiterCount = flushState.withLock { flushState in
-      flushState.writeThroughUntil = SystemClock.nanoseconds + ExecutionWorker.writeThroughNanoseconds
+      flushState.writeThroughUntil =
+        SystemClock.nanoseconds + ExecutionWorker.writeThroughNanoseconds
       if flushState.isPending { flushState.waiters.append(body) }
       return flushState.waiters.count
     }

@@ -110,7 +110,8 @@ enum FinalityStart {
   ) {
     if Files.exists(setup.paths.votes), let loss = try VoteJournal.inspect(setup.paths.votes).loss {
       let quarantinePath = try Quarantine.move(directory: setup.paths.votes)
-      setup.logger.log(.error, "the vote journal was corrupt", ["found": loss, "setAside": quarantinePath])
+      setup.logger.log(
+        .error, "the vote journal was corrupt", ["found": loss, "setAside": quarantinePath])
     }
     var options = VoteJournalOptions()
     options.reserve = setup.reserve

@@ -53,7 +53,9 @@ extension LedgerReads {
       guard let block = try events(after: page.through) else {
         // Blocks executed by an older release, or covered by a snapshot, have no stored events.
         let executedHeight = try executedTip()?.height ?? 0
-        if executedHeight > page.through { (page.through, page.isComplete) = (executedHeight, false) }
+        if executedHeight > page.through {
+          (page.through, page.isComplete) = (executedHeight, false)
+        }
         break
       }
       // A newer release may have stored unknown kinds of events; treat them as pruned.

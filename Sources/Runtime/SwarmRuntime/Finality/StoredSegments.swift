@@ -53,7 +53,9 @@ enum StoredSegments {
       }
       if page.count < LedgerReads.blocksMax { break }
     }
-    if !isCertified, byteCount > FinalityMessage.bytesMax, let header = finalBlocks.first?.block.header {
+    if !isCertified, byteCount > FinalityMessage.bytesMax,
+      let header = finalBlocks.first?.block.header
+    {
       finalBlocks = try certifiedSuffix(from: header, reads)
     }
     if let last = finalBlocks.last, last.certificate == nil,

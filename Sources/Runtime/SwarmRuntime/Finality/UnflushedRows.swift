@@ -75,7 +75,9 @@ struct UnflushedRows {
     return { [indexes] table, question in
       let keyPrefix = ColumnValue.bytes(question.bytes)
       let storedRows = try reads.rows(table: table, beginningWith: keyPrefix)
-      guard let newerRows = rowsByPrefix[Row.encoded(table: table, [keyPrefix])[...]] else { return storedRows }
+      guard let newerRows = rowsByPrefix[Row.encoded(table: table, [keyPrefix])[...]] else {
+        return storedRows
+      }
       return storedRows.filter { indexes[Ledger.trieKey(of: $0)] == nil }
         + newerRows.filter { !$0.isRemoval }
     }

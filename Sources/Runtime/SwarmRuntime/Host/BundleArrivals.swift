@@ -130,9 +130,10 @@ extension SwarmHost {
 
   private func hop(of bundle: LanePosition) -> Hop? {
     let lane = bundle.lane.digest.words.0
-    let firstArrival = arrivals.ring.lazy.filter { $0.number == bundle.number && $0.lane == lane }.min {
-      $0.milliseconds < $1.milliseconds
-    }
+    let firstArrival = arrivals.ring.lazy.filter { $0.number == bundle.number && $0.lane == lane }
+      .min {
+        $0.milliseconds < $1.milliseconds
+      }
     return firstArrival.map {
       Hop(
         node: configuration.node, from: $0.sender.flatMap { arrivals.senders[$0] },

@@ -12,7 +12,9 @@ struct PackedAnswers: Sendable {
   private static let countMin = 16
 
   /// The live tables in which any row for the question rules out the fast path.
-  private static let disqualifyingTables = [LiveTables.displacedAnswerSchema, LiveTables.debateSchema]
+  private static let disqualifyingTables = [
+    LiveTables.displacedAnswerSchema, LiveTables.debateSchema,
+  ]
   /// The live tables that the fast path or its fallback reads.
   static let liveTables = disqualifyingTables + [LiveTables.answerSchema]
 

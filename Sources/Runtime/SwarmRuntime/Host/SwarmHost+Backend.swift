@@ -138,7 +138,8 @@ extension SwarmHost: AgentBackend {
       // A commit-reveal answer is written as its commitment, which the escrow makes longer.
       let isCommitReveal = SwarmOperation.escrowOperation(operation, includingReveals: true) != nil
       let size =
-        SignedBundle.bodyByteCount(of: [operation]) + (isCommitReveal ? AnswerEscrow.extraByteCount : 0)
+        SignedBundle.bodyByteCount(of: [operation])
+        + (isCommitReveal ? AnswerEscrow.extraByteCount : 0)
       let last = groups.count - 1
       if groups[last].count == BundleLimits.operationsMax
         || byteCount + size > BundleLimits.bodyBytesMax
@@ -335,7 +336,11 @@ final class WriteCollector {
       case .undecided(let level, let operations):
         operationIDs += operations
         isUndecided = true
-        if let level, let lowestLevel = reached { reached = min(level, lowestLevel) } else { reached = nil }
+        if let level, let lowestLevel = reached {
+          reached = min(level, lowestLevel)
+        } else {
+          reached = nil
+        }
       case .overloaded:
         overloadedCount += 1
       }

@@ -29,14 +29,14 @@ extension SwarmHost {
       case .permanent(let text): return text
       case .blocks(let end):
         // While finality advances, the blocks are arriving from peers.
-        guard isOpen, let localEnd = machine.finality?.engine.finalized.height, localEnd < end,
+        guard isOpen, let last = machine.finality?.engine.finalized.height, last < end,
           finalityBlocker != nil
         else { return nil }
-        return "blocks \(localEnd + 1) to \(end) of \(setup.name)"
+        return "blocks \(last + 1) to \(end) of \(setup.name)"
       case .bundles(let end):
-        let localEnd = durableHeads[end.lane]?.number ?? 0
-        return localEnd < end.number
-          ? "bundles \(localEnd + 1) to \(end.number) of lane \(end.lane.digest.short) in \(setup.name)"
+        let last = durableHeads[end.lane]?.number ?? 0
+        return last < end.number
+          ? "bundles \(last + 1) to \(end.number) of lane \(end.lane.digest.short) in \(setup.name)"
           : nil
       }
     }

@@ -281,8 +281,12 @@ extension SwarmHost: LedgerBackend {
     completion: @escaping (Result<LedgerProofResult, ReadFault>) -> Void
   ) {
     // Another node may have confirmed a write that this one holds and has yet to execute.
-    let durableEnds = durableHeads.entries.map { LanePosition(lane: $0.key, number: $0.value.number) }
-    whenCertified(durableEnds.filter { end in withMachine { $0.gossip.fault(of: end.lane) == nil } }) {
+    let durableEnds = durableHeads.entries.map {
+      LanePosition(lane: $0.key, number: $0.value.number)
+    }
+    whenCertified(
+      durableEnds.filter { end in withMachine { $0.gossip.fault(of: end.lane) == nil } }
+    ) {
       [unowned self] height in
       inspectLedger { state -> LedgerProofResult in
         switch try state.certifiedState(atLeast: 1, links) {
@@ -391,5 +395,10 @@ extension FinalityPlane {
       haltReason: String?, isBreached: Bool, hasLostVotes: Bool, waitingSince: Instant?,
       validators: ValidatorSet
     )
-  { (engine.haltReason, engine.breach != nil, engine.isQueryingPeers, waitingSince, engine.validators) }
+  {
+    (
+      engine.haltReason, engine.breach != nil, engine.isQueryingPeers, waitingSince,
+      engine.validators
+    )
+  }
 }

@@ -165,7 +165,8 @@ struct Rescue {
   /// Returns the delay until the next poll, which doubles while there is no progress.
   mutating func nextDelay(holding frontier: Frontier) -> UInt64 {
     nanoseconds =
-      frontier == durableFrontier ? min(nanoseconds * 2, Rescue.nanosecondsMax) : Rescue.nanosecondsMin
+      frontier == durableFrontier
+      ? min(nanoseconds * 2, Rescue.nanosecondsMax) : Rescue.nanosecondsMin
     durableFrontier = frontier
     return nanoseconds
   }

@@ -76,7 +76,8 @@ final class UnloadedSettlements: SettlementStore {
     for question in questions { _ = settlement(of: question, from: reader) }
   }
 
-  private func settlement(of question: QuestionID, from preferredReader: LedgerReader?) -> QuestionSettlement?
+  private func settlement(of question: QuestionID, from preferredReader: LedgerReader?)
+    -> QuestionSettlement?
   {
     guard let (reader, worker, inbox) = source.withLock({ $0 }) else { return nil }
     do {

@@ -54,7 +54,8 @@ extension MemoryReplicator {
       else { return completion(responses) }
       loop.schedule(at: loop.now() + delay.nanoseconds) {
         // A strong capture: the request must complete even if the swarm is reopened meanwhile.
-        self.queryWithRetries(queries, attempt: attempt + 1, until: deadline, completion: completion)
+        self.queryWithRetries(
+          queries, attempt: attempt + 1, until: deadline, completion: completion)
       }
     }
   }

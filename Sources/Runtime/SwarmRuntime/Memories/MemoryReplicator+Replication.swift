@@ -59,7 +59,9 @@ extension MemoryReplicator {
   var status: ReplicaStatus {
     refreshView()
     var status = driver.status
-    if driver.reportedStep < driver.firstCurrentStep || driver.failure != nil { status.isChecked = false }
+    if driver.reportedStep < driver.firstCurrentStep || driver.failure != nil {
+      status.isChecked = false
+    }
     return status
   }
 
@@ -181,7 +183,8 @@ extension MemoryReplicator {
     completion: @escaping (ReplicaOutcome) -> Void
   ) {
     if !batch.needsConfirmation(isQuorum: isQuorum), moment.instant < driver.batchDue,
-      driver.bufferedBatches.count < Self.bufferedMax.count, batch.byteCount <= Self.bufferedMax.bytes
+      driver.bufferedBatches.count < Self.bufferedMax.count,
+      batch.byteCount <= Self.bufferedMax.bytes
     {
       driver.bufferedBatches.append(batch)
       scheduleTick(after: driver.batchDue.since(moment.instant))

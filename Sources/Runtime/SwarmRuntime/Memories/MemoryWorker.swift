@@ -86,7 +86,9 @@ final class MemoryWorker: Sendable {
     var (due, pauseEnd): (UInt64, UInt64) = (0, 0)
     var (deferredJobs, reportedCount): ([Work], UInt64?) = ([], nil)
     var rowsMax: Int64 = 0
-    defer { _ = perform(deferredJobs, .failure(MemoryEngineClosed(reason: "the node is stopping"))) }
+    defer {
+      _ = perform(deferredJobs, .failure(MemoryEngineClosed(reason: "the node is stopping")))
+    }
     while let jobs = queue.nextBatch(limit: Self.groupMax, timeoutNanoseconds: due - min(now, due))
     {
       engine.beginRound()

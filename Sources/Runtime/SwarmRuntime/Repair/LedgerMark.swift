@@ -18,7 +18,8 @@ package struct LedgerMark {
 
   /// A description of the durable blocks that a readable ledger lacks.
   package var loss: String? {
-    guard let storedHeight = LedgerDatabase.storedHeight(in: paths.ledger.installed), storedHeight < height
+    guard let storedHeight = LedgerDatabase.storedHeight(in: paths.ledger.installed),
+      storedHeight < height
     else {
       return nil
     }

@@ -18,7 +18,7 @@ struct ArchiveUnusable: Error, CustomStringConvertible {
 }
 
 /// The bundles of archived blocks, held until the blocks are executed.
-private finalBlock class ArchivedBundles: BundleSource {
+private final class ArchivedBundles: BundleSource {
   var bundles: [LanePosition: SignedBundle] = [:]
 
   func bundle(at position: LanePosition) -> SignedBundle? { bundles[position] }
@@ -35,7 +35,7 @@ private finalBlock class ArchivedBundles: BundleSource {
 /// after the last certificate are ignored. Later headers certify the results of execution.
 ///
 /// A class, because the code to copy a whole state is large.
-finalBlock class ArchivedChain {
+final class ArchivedChain {
   /// The limit on blocks awaiting a certificate: more than consensus ever leaves uncertified.
   private static let uncertifiedMax = 4 * BFT.blocksMax
   /// The size of buffered bundles that triggers execution.
@@ -114,7 +114,9 @@ finalBlock class ArchivedChain {
     } else if hasBase {
       throw ArchiveUnusable("its chain started from another chain's state, and it has no snapshot")
     }
-    let (database, ledger) = try LedgerOpening(chain, paths.ledger.staged, cachedLedger: importedLedger).finish()
+    let (database, ledger) = try LedgerOpening(
+      chain, paths.ledger.staged, cachedLedger: importedLedger
+    ).finish()
     state = try ExecutionState(
       ledger: ledger
         ?? FinalityStart.createGenesisLedger(
@@ -154,7 +156,8 @@ finalBlock class ArchivedChain {
     while index < count {
       let epoch = pendingBlocks[index].block.header.epoch
       let end = pendingBlocks[index..<count].firstIndex { $0.block.header.epoch != epoch } ?? count
-      try execute(pendingBlocks[index..<end], before: end < pendingBlocks.count ? pendingBlocks[end] : nil)
+      try execute(
+        pendingBlocks[index..<end], before: end < pendingBlocks.count ? pendingBlocks[end] : nil)
       index = end
     }
     pendingBlocks.removeFirst(count)
@@ -170,7 +173,8 @@ finalBlock class ArchivedChain {
       let successor = finalBlock.height == blocks.last?.height ? next : nil
       return FinalizedBlock(
         block: finalBlock.block, certificate: finalBlock.certificate,
-        endsEpoch: successor.map { $0.block.header.epoch != finalBlock.block.header.epoch } ?? false)
+        endsEpoch: successor.map { $0.block.header.epoch != finalBlock.block.header.epoch } ?? false
+      )
     }
     var rest = finalized[...]
     while let first = rest.first {

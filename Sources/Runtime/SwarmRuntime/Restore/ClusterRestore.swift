@@ -65,7 +65,9 @@ package enum ClusterRestore {
       switch record {
       case .genesis(let bytes):
         let genesis = try Genesis(json: bytes)
-        if let reason = genesis.mismatch(with: trustedGenesis ?? genesis) { throw ArchiveUnusable(reason) }
+        if let reason = genesis.mismatch(with: trustedGenesis ?? genesis) {
+          throw ArchiveUnusable(reason)
+        }
         guard (genesis.swarm == nil) == (plan.swarm == nil) else {
           throw ArchiveUnusable(
             genesis.swarm == nil

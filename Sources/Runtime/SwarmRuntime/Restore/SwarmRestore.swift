@@ -65,7 +65,9 @@ package struct SwarmRestore: Sendable {
     guard let oldSwarm = state.swarms.first,
       let genesis = try Genesis(contentsOf: "\(data)/\(Genesis.fileName)").swarm
     else { throw ArchiveUnusable("it has no settings of a swarm") }
-    (plan, original) = (SwarmPlan(genesis, oldSwarm.settings, adminDigest: oldSwarm.adminDigest), oldSwarm.genesis)
+    (plan, original) = (
+      SwarmPlan(genesis, oldSwarm.settings, adminDigest: oldSwarm.adminDigest), oldSwarm.genesis
+    )
     operations = state.scope(oldSwarm.number).restoreOperations(
       webhookCursor: SwarmPosition().description)
   }

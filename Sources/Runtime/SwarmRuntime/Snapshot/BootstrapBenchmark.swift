@@ -129,7 +129,8 @@ package struct BootstrapBenchmark {
     try SnapshotInstall.finish(paths)
     result.installNanoseconds = clock - start
     start = clock
-    var node = try OpenedNode(source, paths, snapshotState.ledger.take(), snapshotState.tables.take())
+    var node = try OpenedNode(
+      source, paths, snapshotState.ledger.take(), snapshotState.tables.take())
     result.openNanoseconds = clock - start
     let outcome = node.outcome
     try node.close()

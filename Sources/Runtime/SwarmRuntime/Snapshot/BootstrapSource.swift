@@ -97,7 +97,8 @@ struct BootstrapSource {
         index = end
       }
       try node.receive(bundles)
-      let block = makeCertifiedBlock(after: parent, cut: bundles.map(\.value), executed: node.executed)
+      let block = makeCertifiedBlock(
+        after: parent, cut: bundles.map(\.value), executed: node.executed)
       parent = block.block.header
       blocks.append(block)
       try node.execute([block])
