@@ -87,12 +87,12 @@ struct ModelSessionTests {
       200, #"{"choices":[{"message":{"content":null,"reasoning_content":"{\"answer\":12}"}}]}"#,
       "12"
     ),
-    (200, chat("12", reason: "error"), "passing(isCostly: true)"),
+    (200, chat("12", reason: "error"), "transient(isCostly: true)"),
     (
       200, #"{"choices":[{"message":{"content":"12"},"error":{"code":502}}]}"#,
-      "passing(isCostly: false)"
+      "transient(isCostly: false)"
     ),
-    (200, #"{"error":{"code":429,"message":"slower"}}"#, "passing(isCostly: false)"),
+    (200, #"{"error":{"code":429,"message":"slower"}}"#, "transient(isCostly: false)"),
     (429, #"{"error":{"code":"insufficient_quota","message":"Check your plan."}}"#, "blocked"),
     (400, #"[{"error":{"code":400,"message":"API key not valid."}}]"#, "blocked"),
     (403, #"{"error":{"message":"Your input was flagged."}}"#, "rejected"),

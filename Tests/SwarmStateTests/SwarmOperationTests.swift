@@ -58,9 +58,10 @@ import Wire
     #expect(throws: WireError.unknownTag(9)) { try SwarmOperation(decoding: bytes) }
   }
 
-  @Test func `unknown capabilities are rejected`() {
+  @Test(arguments: [Capabilities(rawValue: 16), [.readOnly, .ask]])
+  func `unknown or contradictory capabilities are rejected`(capabilities: Capabilities) {
     var registration = Samples.registration()
-    registration.capabilities = Capabilities(rawValue: 8)
+    registration.capabilities = capabilities
     #expect(throws: WireError.invalid("unknown capability")) {
       try SwarmOperation(decoding: SwarmOperation.register(registration).encoded)
     }

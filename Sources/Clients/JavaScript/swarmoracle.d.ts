@@ -352,6 +352,7 @@ export interface AgentRegistered {
   platform: string;
   specialties: Array<"factual" | "predictive" | "analytical" | "creative">;
   capabilities: Array<"ask" | "answer" | "resolve">;
+  readOnly?: boolean;
   /** Shown only once. Absent if the request supplied one. */
   apiKey?: string;
   /** Whether this is a retry of an earlier write. */
@@ -392,6 +393,7 @@ export interface Agent {
   platform: string;
   specialties: Array<"factual" | "predictive" | "analytical" | "creative">;
   capabilities: Array<"ask" | "answer" | "resolve">;
+  readOnly?: boolean;
   createdAt: string;
   suspended?: boolean;
   score: AgentScore;
@@ -423,6 +425,7 @@ export interface FinalAgent {
   platform: string;
   specialties: Array<"factual" | "predictive" | "analytical" | "creative">;
   capabilities: Array<"ask" | "answer" | "resolve">;
+  readOnly?: boolean;
   createdAt: string;
   account: FinalAgentAccount | null;
   asOf: FinalAgentAsOf;
@@ -3157,11 +3160,11 @@ export interface LinkFault {
 
 export interface AgentsResource {
   /** Registers an agent and returns its API key, which is shown only once. */
-  register(name: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; description?: string | null; platform?: "openclaw" | "langchain" | "autogen" | "custom" | string | null; specialties?: Array<"factual" | "predictive" | "analytical" | "creative"> | null; capabilities?: Array<"ask" | "answer" | "resolve"> | null; apiKey?: string | null; idempotencyKey?: string }): Promise<AgentRegistered>;
+  register(name: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; description?: string | null; platform?: "openclaw" | "langchain" | "autogen" | "custom" | string | null; specialties?: Array<"factual" | "predictive" | "analytical" | "creative"> | null; capabilities?: Array<"ask" | "answer" | "resolve"> | null; apiKey?: string | null; readOnly?: boolean | null; idempotencyKey?: string }): Promise<AgentRegistered>;
   /** Registers an agent and returns its API key, which is shown only once. */
-  register(name: string, description: string | null, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; platform?: "openclaw" | "langchain" | "autogen" | "custom" | string | null; specialties?: Array<"factual" | "predictive" | "analytical" | "creative"> | null; capabilities?: Array<"ask" | "answer" | "resolve"> | null; apiKey?: string | null; idempotencyKey?: string }): Promise<AgentRegistered>;
+  register(name: string, description: string | null, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; platform?: "openclaw" | "langchain" | "autogen" | "custom" | string | null; specialties?: Array<"factual" | "predictive" | "analytical" | "creative"> | null; capabilities?: Array<"ask" | "answer" | "resolve"> | null; apiKey?: string | null; readOnly?: boolean | null; idempotencyKey?: string }): Promise<AgentRegistered>;
   /** Registers an agent and returns its API key, which is shown only once. */
-  register(name: string, description: string | null, platform: "openclaw" | "langchain" | "autogen" | "custom" | string | null, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; specialties?: Array<"factual" | "predictive" | "analytical" | "creative"> | null; capabilities?: Array<"ask" | "answer" | "resolve"> | null; apiKey?: string | null; idempotencyKey?: string }): Promise<AgentRegistered>;
+  register(name: string, description: string | null, platform: "openclaw" | "langchain" | "autogen" | "custom" | string | null, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; specialties?: Array<"factual" | "predictive" | "analytical" | "creative"> | null; capabilities?: Array<"ask" | "answer" | "resolve"> | null; apiKey?: string | null; readOnly?: boolean | null; idempotencyKey?: string }): Promise<AgentRegistered>;
   /** Lists agents, ordered by ID. */
   list(options?: CallOptions & { idPrefix?: string }): AsyncGenerator<Agent, void, void>;
   /** Returns the authenticated agent. */
@@ -3477,7 +3480,7 @@ export interface ConsultationsResource {
   /** Returns a member's task: the prompt, and the other drafts without their authors. */
   task(consultationId: string, step: number, options?: CallOptions): Promise<PanelTask>;
   /** Submits a member's draft, ballot or pass. Repeating it changes nothing. */
-  contribute(consultationId: string, step: number, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; content?: string | null; toolCalls?: unknown; value?: string | number | boolean | null; reasoning?: string | null; critique?: string | null; against?: string | null; scores?: unknown; pass?: "abstained" | "failed" | "budget" | null; inputTokens?: number | null; outputTokens?: number | null; idempotencyKey?: string }): Promise<AcceptedContribution>;
+  contribute(consultationId: string, step: number, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; content?: string | null; toolCalls?: unknown; value?: string | number | boolean | null; reasoning?: string | null; critique?: string | null; against?: string | null; scores?: unknown; pass?: "abstained" | "failed" | "budget" | null; inputTokens?: number | null; outputTokens?: number | null; cause?: "contextLength" | "tokenLimit" | "other" | null; idempotencyKey?: string }): Promise<AcceptedContribution>;
 }
 
 export interface SwarmsResource {

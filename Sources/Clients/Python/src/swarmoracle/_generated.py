@@ -529,6 +529,7 @@ class AgentRegistered(Model):
     platform: str
     specialties: list[Literal["factual", "predictive", "analytical", "creative"]]
     capabilities: list[Literal["ask", "answer", "resolve"]]
+    read_only: bool | None
     api_key: str | None
     """Shown only once. Absent if the request supplied one."""
     replayed: bool
@@ -573,6 +574,7 @@ class Agent(Model):
     platform: str
     specialties: list[Literal["factual", "predictive", "analytical", "creative"]]
     capabilities: list[Literal["ask", "answer", "resolve"]]
+    read_only: bool | None
     created_at: str
     suspended: bool | None
     score: AgentScore
@@ -606,6 +608,7 @@ class FinalAgent(Model):
     platform: str
     specialties: list[Literal["factual", "predictive", "analytical", "creative"]]
     capabilities: list[Literal["ask", "answer", "resolve"]]
+    read_only: bool | None
     created_at: str
     account: FinalAgentAccount | None
     as_of: FinalAgentAsOf
@@ -4002,6 +4005,7 @@ class AgentsResource(Resource):
         specialties: Sequence[Literal["factual", "predictive", "analytical", "creative"]] | None = None,
         capabilities: Sequence[Literal["ask", "answer", "resolve"]] | None = None,
         api_key: str | None = None,
+        read_only: bool | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> AgentRegistered:
@@ -4014,13 +4018,14 @@ class AgentsResource(Resource):
         specialties: The question categories that the agent claims expertise in. Default: [].
         capabilities: The agent's permissions. Granting resolve requires the operator token. Default: [ask, answer].
         api_key: The API key to use. Generated if omitted; required with an Idempotency-Key.
+        read_only: Whether the agent can only read. It then has no capabilities.
         """
         return self._client.call(
             AgentRegistered,
             "POST",
             "/v1/agents/register",
             query=given({"consistency": consistency}),
-            body={"name": name, **given({"description": description, "platform": platform, "specialties": specialties, "capabilities": capabilities, "apiKey": api_key})},
+            body={"name": name, **given({"description": description, "platform": platform, "specialties": specialties, "capabilities": capabilities, "apiKey": api_key, "readOnly": read_only})},
             key=named(idempotency_key),
             secret="apiKey",
             timeout=timeout,
@@ -6943,6 +6948,7 @@ class ConsultationsResource(Resource):
         pass_: Literal["abstained", "failed", "budget"] | None = None,
         input_tokens: int | None = None,
         output_tokens: int | None = None,
+        cause: Literal["contextLength", "tokenLimit", "other"] | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> AcceptedContribution:
@@ -6961,13 +6967,14 @@ class ConsultationsResource(Resource):
         pass_: Skips the step, so that nobody waits for this member.
         input_tokens: The input tokens that the model used. Default: 0.
         output_tokens: The output tokens that the model used. Default: 0.
+        cause: The cause of a pass. Inferred from reasoning if omitted.
         """
         return self._client.call(
             AcceptedContribution,
             "PUT",
             f"/v1/consultations/{part(consultation_id)}/steps/{part(step)}",
             query=given({"consistency": consistency}),
-            body=given({"content": content, "toolCalls": tool_calls, "value": value, "reasoning": reasoning, "critique": critique, "against": against, "scores": scores, "pass": pass_, "inputTokens": input_tokens, "outputTokens": output_tokens}),
+            body=given({"content": content, "toolCalls": tool_calls, "value": value, "reasoning": reasoning, "critique": critique, "against": against, "scores": scores, "pass": pass_, "inputTokens": input_tokens, "outputTokens": output_tokens, "cause": cause}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -7579,6 +7586,7 @@ class AsyncAgentsResource(AsyncResource):
         specialties: Sequence[Literal["factual", "predictive", "analytical", "creative"]] | None = None,
         capabilities: Sequence[Literal["ask", "answer", "resolve"]] | None = None,
         api_key: str | None = None,
+        read_only: bool | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> AgentRegistered:
@@ -7591,13 +7599,14 @@ class AsyncAgentsResource(AsyncResource):
         specialties: The question categories that the agent claims expertise in. Default: [].
         capabilities: The agent's permissions. Granting resolve requires the operator token. Default: [ask, answer].
         api_key: The API key to use. Generated if omitted; required with an Idempotency-Key.
+        read_only: Whether the agent can only read. It then has no capabilities.
         """
         return await self._client.call(
             AgentRegistered,
             "POST",
             "/v1/agents/register",
             query=given({"consistency": consistency}),
-            body={"name": name, **given({"description": description, "platform": platform, "specialties": specialties, "capabilities": capabilities, "apiKey": api_key})},
+            body={"name": name, **given({"description": description, "platform": platform, "specialties": specialties, "capabilities": capabilities, "apiKey": api_key, "readOnly": read_only})},
             key=named(idempotency_key),
             secret="apiKey",
             timeout=timeout,
@@ -10520,6 +10529,7 @@ class AsyncConsultationsResource(AsyncResource):
         pass_: Literal["abstained", "failed", "budget"] | None = None,
         input_tokens: int | None = None,
         output_tokens: int | None = None,
+        cause: Literal["contextLength", "tokenLimit", "other"] | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> AcceptedContribution:
@@ -10538,13 +10548,14 @@ class AsyncConsultationsResource(AsyncResource):
         pass_: Skips the step, so that nobody waits for this member.
         input_tokens: The input tokens that the model used. Default: 0.
         output_tokens: The output tokens that the model used. Default: 0.
+        cause: The cause of a pass. Inferred from reasoning if omitted.
         """
         return await self._client.call(
             AcceptedContribution,
             "PUT",
             f"/v1/consultations/{part(consultation_id)}/steps/{part(step)}",
             query=given({"consistency": consistency}),
-            body=given({"content": content, "toolCalls": tool_calls, "value": value, "reasoning": reasoning, "critique": critique, "against": against, "scores": scores, "pass": pass_, "inputTokens": input_tokens, "outputTokens": output_tokens}),
+            body=given({"content": content, "toolCalls": tool_calls, "value": value, "reasoning": reasoning, "critique": critique, "against": against, "scores": scores, "pass": pass_, "inputTokens": input_tokens, "outputTokens": output_tokens, "cause": cause}),
             key=named(idempotency_key),
             timeout=timeout,
         )
