@@ -26,6 +26,7 @@ extension Gossip {
   ///   - cut: the upper bound for each lane: the frontier that this node's snapshot covers.
   ///   - settled: bundles after this time are always kept.
   ///   - abandoned: bundles up to this time and frontier are pruned even if a member lacks them.
+  /// - Returns: the prefixes of lanes that may be pruned.
   package func prunable(
     below cut: Frontier, settled: HybridTime, abandoned: (time: HybridTime, below: Frontier)
   ) -> [LanePosition] {
