@@ -179,7 +179,7 @@ import Wire
     #expect(restored.settings.writesPerMinute == 60)
     var early = bytes
     early[12] = 3
-    #expect(throws: WireError.invalid("a setting before its rules")) {
+    #expect(throws: WireError.invalid("a setting that the protocol version lacks")) {
       try ControlState(snapshot: early, through: .max)
     }
     harness.apply(.setSetting(.writesPerMinute, value: 0))
@@ -203,7 +203,7 @@ import Wire
     // The protocol version, then the tag and the count of the recipients.
     #expect(Array(bytes[11...14]) == [3, 7, 5, 2])
     bytes[12] = 6
-    #expect(throws: WireError.invalid("a setting before its rules")) {
+    #expect(throws: WireError.invalid("a setting that the protocol version lacks")) {
       try ControlState(snapshot: bytes, through: .max)
     }
     harness.apply(.setBackupRecipients([]))

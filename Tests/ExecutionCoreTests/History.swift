@@ -49,7 +49,7 @@ struct History {
 
   static var validators: ValidatorSet {
     guard let set = ValidatorSet(keys.map { NodeID(key: $0.publicKey) }) else {
-      preconditionFailure("four keys make a set")
+      preconditionFailure("an invalid validator set")
     }
     return set
   }

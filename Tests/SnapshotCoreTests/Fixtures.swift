@@ -23,7 +23,7 @@ enum TestChain {
 
   static func set(_ keys: [SigningKey]) -> ValidatorSet {
     guard let set = ValidatorSet(keys.map { NodeID(key: $0.publicKey) }) else {
-      preconditionFailure("four keys make a set")
+      preconditionFailure("an invalid validator set")
     }
     return set
   }

@@ -37,7 +37,7 @@ package struct History: Equatable, Sendable {
 
   /// Records the response to a call. Without one, the result stays unknown.
   package mutating func complete(_ handle: Handle, _ result: HistoryResult, at instant: UInt64) {
-    precondition(handle.index < records.count, "a ticket of another history")
+    precondition(handle.index < records.count, "a handle from another history")
     records[handle.index].complete(result, at: instant)
   }
 

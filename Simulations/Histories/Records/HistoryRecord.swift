@@ -26,7 +26,7 @@ package struct HistoryRecord: Equatable, Sendable {
     if let returned {
       complete(result, at: returned)
     } else {
-      precondition(result == .unknown, "\(result) without the instant it was told")
+      precondition(result == .unknown, "\(result) has no notification time")
     }
   }
 

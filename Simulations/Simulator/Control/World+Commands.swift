@@ -53,7 +53,7 @@ extension World {
       guard handle != nil else { return }
       ledger.commandNodes.append(step.timeout < RunLedger.shortTimeout ? nil : node)
     }
-    guard let key = ControlName(name) else { preconditionFailure("'\(name)' is no name") }
+    guard let key = ControlName(name) else { preconditionFailure("'\(name)' is not a name") }
     var event = step.action.event(request, key, deadline: deadline)
     if options.mutant == .leaseReads, nodes[node].withMachine({ $0.control.raft.isLeader }) == true,
       case .read(_, let query, _, _) = event

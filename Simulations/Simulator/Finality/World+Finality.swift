@@ -33,7 +33,7 @@ extension World {
   /// The validators of the first epoch.
   var foundingValidators: ValidatorSet {
     guard let set = ValidatorSet(initialMembers.prefix(scenario.validatorsMax).map(\.id)) else {
-      preconditionFailure("\(initialMembers.count) nodes are no set of validators")
+      preconditionFailure("\(initialMembers.count) nodes are not a valid validator set")
     }
     return set
   }

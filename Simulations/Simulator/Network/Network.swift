@@ -6,7 +6,7 @@ struct PairIndex: Hashable {
   let high: Int
 
   init(_ one: Int, _ other: Int) {
-    precondition(one != other, "node \(one) is no pair")
+    precondition(one != other, "node \(one) has no twin")
     low = min(one, other)
     high = max(one, other)
   }

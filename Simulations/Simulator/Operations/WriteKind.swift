@@ -288,7 +288,7 @@ extension WriteKind {
 
   private static func controlName(_ prefix: String, _ write: CheckedWrite) -> ControlName {
     guard let name = ControlName("\(prefix)/\(write.number)") else {
-      preconditionFailure("'\(prefix)' begins no name")
+      preconditionFailure("'\(prefix)' is not a valid name prefix")
     }
     return name
   }

@@ -84,7 +84,7 @@ final class AdminConnection {
     do {
       try loop.modify(registration, interest: interest)
     } catch {
-      preconditionFailure("epoll refuses a socket it knows: \(error)")
+      preconditionFailure("epoll rejected a registered socket: \(error)")
     }
   }
 

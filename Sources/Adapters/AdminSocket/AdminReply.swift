@@ -16,7 +16,7 @@ package final class AdminReply {
   /// A line that exceeds 64 KiB or contains a line break is not sent, and closes the connection.
   @discardableResult
   package func send(_ line: String) -> Bool {
-    precondition(!isUsed, "a line is answered once")
+    precondition(!isUsed, "a request was answered twice")
     isUsed = true
     return connection?.respond(line) ?? false
   }

@@ -165,7 +165,7 @@ package final class AdminServer {
     do {
       try loop.modify(registration, interest: interest)
     } catch {
-      preconditionFailure("epoll refuses a socket it knows: \(error)")
+      preconditionFailure("epoll rejected a registered socket: \(error)")
     }
   }
 

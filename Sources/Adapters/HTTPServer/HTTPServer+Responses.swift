@@ -110,13 +110,14 @@ extension HTTPServer {
       precondition(isValid, "invalid response header \(field.name): \(field.value)")
     }
     precondition(
-      isUpgrade ? status == 101 : (200...599).contains(status), "status \(status) is no answer")
+      isUpgrade ? status == 101 : (200...599).contains(status),
+      "status \(status) is not a final status")
     let wasParked = exchange.stage == .parked
     exchange.stage = .responded
     releaseParkingSlot(of: exchange)
     countResponse(status)
     let isQueued = cmhd_queue(exchange.connection, UInt32(status), response)
-    precondition(isQueued, "request \(exchange.id) cannot take an answer now")
+    precondition(isQueued, "request \(exchange.id) is not ready for a response")
     guard wasParked else { return }
     MHD_resume_connection(exchange.connection)
     hasResumed = true

@@ -82,7 +82,7 @@ extension HTTPServer {
     let text = Array((key + webSocketSuffix).utf8)
     var hash = [UInt8](repeating: 0, count: 20)
     let succeeded = cmhd_sha1(text, text.count, &hash)
-    precondition(succeeded, "GnuTLS makes no SHA-1, which WebSockets need")
+    precondition(succeeded, "GnuTLS lacks SHA-1, which WebSockets need")
     return Base64.text(hash)
   }
 

@@ -23,7 +23,7 @@ struct Readers: Sendable {
 
   /// Opens the connections and starts the threads.
   init(directory: String, options: StorageOptions, rows: RowStore) throws(SQLiteError) {
-    precondition(options.readerCount > 0 && options.longReaderCount > 0, "no readers of some kind")
+    precondition(options.readerCount > 0 && options.longReaderCount > 0, "a reader pool is empty")
     short = Worker(jobsMax: options.queuedReadsMax)
     long = Worker(jobsMax: options.queuedReadsMax)
     urgent = Worker(jobsMax: options.queuedReadsMax)

@@ -57,7 +57,7 @@ package enum RowCoding {
     try cursor.expectEnd(span)
     // The encoding is canonical, so re-encoding the row would yield these bytes.
     guard let row = Row(checking: values, of: schema, encoded: bytes, digest: digest) else {
-      throw .invalid("a value that its column does not take")
+      throw .invalid("a value of the wrong type for its column")
     }
     return row
   }

@@ -72,7 +72,7 @@ package struct ProcessLaunch: Sendable {
     connect(errorOutput, to: STDERR_FILENO, &actions)
     if let directory {
       let status = cplatform_spawn_in(&actions, directory)
-      precondition(status == 0, "no room to spawn a process: \(status)")
+      precondition(status == 0, "no memory to spawn a process: \(status)")
     }
     if relation == .session {
       let descriptors = try Directory("/proc/self/fd").names().compactMap { Int32($0) }

@@ -128,6 +128,7 @@ package struct QUICConfiguration: Sendable {
       "reconnect delays \(reconnectDelayMin)...\(reconnectDelayMax)")
     precondition(
       keepAliveInterval < idleTimeout,
-      "a keep-alive of \(keepAliveInterval) ns cannot hold \(idleTimeout) ns of idle time off")
+      "a keep-alive of \(keepAliveInterval) ns is too long for an idle timeout of \(idleTimeout) ns"
+    )
   }
 }

@@ -151,7 +151,7 @@ extension QUICTransport {
     do {
       try loop.modify(registration, interest: interest)
     } catch {
-      preconditionFailure("epoll refuses a socket it knows: \(error)")
+      preconditionFailure("epoll rejected a registered socket: \(error)")
     }
   }
 

@@ -47,7 +47,7 @@ package struct TextVector: Hashable, Sendable {
 enum Cosine {
   /// Returns 2^40 divided by a vector's norm.
   static func inverseNorm(_ squaredNorm: Int32) -> UInt64 {
-    precondition(squaredNorm > 0, "a vector without direction")
+    precondition(squaredNorm > 0, "a zero vector")
     // The norm has 16 fractional bits, and at most 28 bits in total.
     return (1 << 56) / squareRoot(UInt64(squaredNorm) << 32)
   }

@@ -50,7 +50,8 @@ final class VectorChunk: @unchecked Sendable {
   /// Copies a chunk with a new capacity.
   convenience init(_ other: VectorChunk, capacity: Int) {
     self.init(dimensions: other.dimensions, capacity: capacity)
-    precondition(other.count <= capacity, "\(other.count) vectors in the room of \(capacity)")
+    precondition(
+      other.count <= capacity, "\(other.count) vectors exceed the capacity of \(capacity)")
     for column in 0..<Int(CVECTORS_SKETCH_BYTES) {
       (columns + column * stride).update(
         from: other.columns + column * other.stride, count: other.count)
@@ -69,7 +70,7 @@ final class VectorChunk: @unchecked Sendable {
   }
 
   func append(_ vector: [Int8], owner: UInt32) {
-    precondition(count < capacity && vector.count >= dimensions, "no room for a vector")
+    precondition(count < capacity && vector.count >= dimensions, "no capacity for a vector")
     vector.withUnsafeBufferPointer { source in
       guard let start = source.baseAddress else { return }
       (components + count * dimensions).update(from: start, count: dimensions)

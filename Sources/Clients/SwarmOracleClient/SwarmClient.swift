@@ -39,7 +39,7 @@ public final class SwarmClient {
     nodes: [String], token: String? = nil, timeoutMilliseconds: Int = 30_000, swarm: String? = nil
   ) {
     precondition(!nodes.isEmpty, "a client needs the URL of a node")
-    precondition(timeoutMilliseconds > 0, "\(timeoutMilliseconds) ms leave no time to ask")
+    precondition(timeoutMilliseconds > 0, "a timeout of \(timeoutMilliseconds) ms is too short")
     self.timeoutMilliseconds = timeoutMilliseconds
     client = APIClient(
       endpoints: nodes.map { APIClient.address($0, swarm: swarm ?? ClientEnvironment().swarm) },

@@ -26,7 +26,7 @@ extension BFT {
     guard header.validatorSetHash == validators.hash else { return .invalid("other validators") }
     guard header.parentView >= finalized.view else { return .invalid("below the final block") }
     if header.parentView == finalized.view && header.parentHash != finalized.hash {
-      return .invalid("beside the final block")
+      return .invalid("conflicts with the final block")
     }
     let carriedCount = UInt64(proposal.nullifications.count)
     if header.view - header.parentView > carriedCount + 1,
@@ -48,7 +48,7 @@ extension BFT {
       return .invalid("another height")
     }
     let previous = parent?.timestamp ?? finalizedTimestamp
-    guard header.timestamp > previous else { return .invalid("a time that goes back") }
+    guard header.timestamp > previous else { return .invalid("a decreasing timestamp") }
     // Timestamps must increase even after a parent that is dated in the future.
     let latest = max(now.wallMilliseconds + BFTConfiguration.aheadMillisecondsMax, previous + 1)
     guard header.timestamp <= latest else {

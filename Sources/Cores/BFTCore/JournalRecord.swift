@@ -87,7 +87,7 @@ extension JournalRecord: WireCodable {
           from: span, at: &cursor),
         vote.statement.kind == .reconfigure,
         vote.statement.hash == Reconfiguration.hash(added: added, removed: removed)
-      else { throw .invalid("a consent to something else") }
+      else { throw .invalid("a consent with a mismatched statement") }
       self = .consent(vote, added: added, removed: removed)
     case 7:
       let count = Int(try cursor.readUInt8(span))
@@ -105,7 +105,7 @@ extension JournalRecord: WireCodable {
     let vote = try Vote(from: span, at: &cursor)
     let isViewScoped = vote.statement.kind.isViewScoped && vote.statement.view > 0
     guard isViewScoped || vote.statement.kind == .handover && vote.statement.view == 0 else {
-      throw .invalid("an own vote on no view")
+      throw .invalid("a local vote without a view")
     }
     return vote
   }

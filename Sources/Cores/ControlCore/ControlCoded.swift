@@ -65,7 +65,7 @@ extension ControlCoder {
   /// A number that is not 0, such as a revision at which something happened.
   mutating func positive(_ value: UInt64, _ span: borrowing RawSpan) throws(Failure) -> UInt64 {
     let value = try number(value, span)
-    try require(value > 0, .invalid("0 where something is counted from 1"))
+    try require(value > 0, .invalid("zero in a positive field"))
     return value
   }
 

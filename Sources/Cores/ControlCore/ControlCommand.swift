@@ -58,7 +58,7 @@ package struct ControlCommand: Hashable, Sendable, WireCodable {
       return isPlain ? nil : .invalid("a numbered command without a session")
     }
     if sequence == 0 { return .invalid("a command 0") }
-    if acknowledgedBelow > sequence { return .invalid("a command that is acknowledged itself") }
+    if acknowledgedBelow > sequence { return .invalid("a command that acknowledges itself") }
     return nil
   }
 

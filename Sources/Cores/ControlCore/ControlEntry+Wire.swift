@@ -81,7 +81,7 @@ extension ControlSettings: WireCodable {
     let count = Int(try cursor.readUInt8(span))
     guard (ControlSettings.mandatory.count...ControlSetting.allCases.count + 1).contains(count)
     else {
-      throw .invalid("settings of another number")
+      throw .invalid("a wrong number of settings")
     }
     var last: UInt8 = 0
     for index in 0..<count {
@@ -89,7 +89,7 @@ extension ControlSettings: WireCodable {
       let isMandatory = index < ControlSettings.mandatory.count
       if tag == RecipientSetting.tag {
         guard UInt64(RecipientSetting.protocolVersion) <= protocolVersion else {
-          throw .invalid("a setting before its rules")
+          throw .invalid("a setting that the protocol version lacks")
         }
         backupRecipients = try cursor.recipients([], span)
         guard index == count - 1, !backupRecipients.isEmpty else { throw .notCanonical }
@@ -100,7 +100,7 @@ extension ControlSettings: WireCodable {
       guard setting.range.contains(value) else { throw .invalid("a setting out of its range") }
       // The protocol version precedes all settings that later versions introduced.
       guard UInt64(setting.requiredVersion) <= protocolVersion else {
-        throw .invalid("a setting before its rules")
+        throw .invalid("a setting that the protocol version lacks")
       }
       guard
         isMandatory ? setting == ControlSettings.mandatory[index] : value != setting.defaultValue,

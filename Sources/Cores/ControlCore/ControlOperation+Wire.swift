@@ -197,7 +197,7 @@ extension ControlCoder {
       try reject(.notCanonical)
     }
     let operation = try nested(operation, span)
-    try require(operation.subjects != nil, .invalid("an operation that no agent has"))
+    try require(operation.subjects != nil, .invalid("an operation that agents cannot submit"))
     return operation
   }
 }

@@ -111,7 +111,7 @@ extension ControlCoder {
   fileprivate mutating func limit(_ value: Int, _ span: borrowing RawSpan) throws(Failure) -> Int {
     let maximum = ControlLimits.responseEntriesMax
     let limit = try number(UInt64(min(max(value, 1), maximum)), limit: UInt64(maximum), span)
-    try require(limit > 0, .invalid("an answer of no entries"))
+    try require(limit > 0, .invalid("a query limit of zero"))
     return Int(limit)
   }
 

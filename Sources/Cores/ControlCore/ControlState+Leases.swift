@@ -9,7 +9,7 @@ extension ControlState {
       return .refused(.leaseOutOfRange)
     }
     guard leaseTable.count < bounds.leases else { return .refused(.tooManyLeases) }
-    guard let lease = LeaseID(advance()) else { preconditionFailure("a revision 0 was made") }
+    guard let lease = LeaseID(advance()) else { preconditionFailure("a result with revision 0") }
     leaseTable.append(lease, LeaseRecord(ttlMilliseconds: ttlMilliseconds, owner: agent))
     notices.append(.leaseArmed(lease, ttlMilliseconds: ttlMilliseconds, renewals: 0))
     return .leaseGranted(lease, ttlMilliseconds: ttlMilliseconds)
@@ -73,7 +73,7 @@ extension ControlState {
       detach(attachment.lease, attachment.kind, attachment.name)
     }
     let record = leaseTable.removeValue(forKey: lease)
-    precondition(record?.attachmentCount == 0, "lease \(lease) goes with attachments")
+    precondition(record?.attachmentCount == 0, "lease \(lease) ended with attachments")
     history.append(.leaseGone(lease, expired: expired), revision: revision)
     notices.append(.leaseGone(lease))
     return .leaseEnded(lease, keys: keyCount, locks: lockCount)

@@ -191,7 +191,7 @@ extension ControlState {
 
   private func checked(owner: AgentID?) throws(WireError) -> AgentID? {
     guard owner == nil || settings.protocolVersion >= UInt64(ControlOperation.accessVersion) else {
-      throw .invalid("an owner before its rules")
+      throw .invalid("an owner that the protocol version lacks")
     }
     return owner
   }

@@ -102,7 +102,7 @@ extension ControlState {
     writer.writeVariable(UInt64(idempotencyTable.order.count))
     for (_, name) in idempotencyTable.order {
       guard let entry = idempotencyTable[name] else {
-        preconditionFailure("the name \(name) is in the order and not remembered")
+        preconditionFailure("the idempotency key \(name) is ordered but not stored")
       }
       writer.write(name)
       writer.write(entry.operation)

@@ -76,7 +76,7 @@ package struct ControlState: Sendable {
     precondition(
       bounds.sessions > 0 && 0 < bounds.resultsPerSession
         && bounds.resultsPerSession <= bounds.results && bounds.legacyIdempotencyKeys > 0,
-      "bounds that leave no room: \(bounds)")
+      "bounds are too small: \(bounds)")
     self.bounds = bounds
     self.founders = founders
     voterCount = founders.count
@@ -91,7 +91,8 @@ package struct ControlState: Sendable {
   ) -> ControlResult {
     precondition(index > appliedIndex, "command \(index) after \(appliedIndex)")
     precondition(
-      allows(command.operation), "rules \(settings.protocolVersion) do not know a command")
+      allows(command.operation),
+      "protocol version \(settings.protocolVersion) does not support a command")
     appliedIndex = index
     switch sessionTable.admit(command, index: index, bounds, into: &notices) {
     case .duplicate(let result):

@@ -96,7 +96,7 @@ struct SessionTable: Sendable {
       if session.lastUsed < oldest?.lastUsed ?? .max { oldest = (number, session.lastUsed) }
     }
     guard let oldest, let session = sessions.removeValue(forKey: oldest.number) else {
-      preconditionFailure("no session but \(current) to forget, with \(resultCount) results")
+      preconditionFailure("only session \(current) is left to evict, with \(resultCount) results")
     }
     resultCount -= session.results.count
     evictedThrough = max(evictedThrough, session.lastUsed)

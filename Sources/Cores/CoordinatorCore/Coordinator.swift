@@ -131,7 +131,7 @@ package struct Coordinator: ProtocolCore {
     precondition(
       zip(sorted, sorted.dropFirst()).allSatisfy { $0.node < $1.node }
         && sorted.contains { $0.node == node },
-      "of \(members.count) members alive one is named twice, or this node is none of them")
+      "\(members.count) live members have a duplicate or lack this node")
     self.stableSince = stableSince
     guard sorted != self.members else { return }
     let previous = self.members

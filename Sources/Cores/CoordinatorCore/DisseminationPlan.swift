@@ -136,7 +136,7 @@ private struct Planner {
     var downstream = relays.map { _ in [RelayBranch]() }
     for child in children {
       let free = relays.indices.filter { downstream[$0].count < capacity }
-      guard var best = free.first else { preconditionFailure("no relay has room for a child") }
+      guard var best = free.first else { preconditionFailure("no relay has capacity for a child") }
       for index in free where score(relays[index], child) > score(relays[best], child) {
         best = index
       }

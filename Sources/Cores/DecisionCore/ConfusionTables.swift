@@ -58,7 +58,7 @@ package struct ConfusionTables: Sendable {
 
   /// Adds a question's answers, weighted by `belief`: the probability that each choice is true.
   mutating func count(_ answers: [ChosenAnswer], believing belief: [Int64]) {
-    precondition(storedTable == nil, "tables that were kept are counted in")
+    precondition(storedTable == nil, "stored tables cannot be updated")
     guard belief.contains(where: { $0 > 0 }) else { return }
     for answer in answers { answerCounts[answer.agent] += 1 }
     for (truth, probability) in belief.enumerated() where probability > 0 {

@@ -28,7 +28,7 @@ enum Score {
 
   /// Returns the logarithm of a positive number, using its 13 most significant bits.
   static func log2(_ number: Int64) -> Int64 {
-    precondition(number > 0, "the logarithm of \(number) was asked for")
+    precondition(number > 0, "the logarithm of \(number) is undefined")
     let exponent = Int64(63 - number.leadingZeroBitCount)
     let mantissa = exponent >= 12 ? number >> (exponent - 12) : number << (12 - exponent)
     return (exponent << 10) + logarithms[Int(mantissa - 4_096)]
@@ -43,7 +43,7 @@ enum Score {
 
   /// Returns the integer square root of `square`, which must be below 2^62.
   static func root(_ square: Int64) -> Int64 {
-    precondition(square >= 0 && square < 1 << 62, "the root of \(square) was asked for")
+    precondition(square >= 0 && square < 1 << 62, "the square root of \(square) is undefined")
     var (root, bit): (Int64, Int64) = (0, 1 << 30)
     while bit > 0 {
       if (root + bit) * (root + bit) <= square { root += bit }

@@ -93,7 +93,7 @@ extension FinalEvent {
     case 4:
       let question: QuestionID = try cursor.readIdentifier(span)
       guard let phase = QuestionPhase(rawValue: try cursor.readUInt8(span)) else {
-        throw .invalid("a question stands nowhere")
+        throw .invalid("a question has no phase")
       }
       let hasTruth = try flag(span, &cursor)
       return .closed(

@@ -38,7 +38,7 @@ package struct FinalEvent: Hashable, Sendable {
   /// Fills in the winning answer's text after it was read from a row; see `TextLookup`.
   package mutating func setWinnerText(_ text: String) {
     guard case .reached(let question, var outcome) = kind else {
-      preconditionFailure("event \(height)-\(index) says nobody's words")
+      preconditionFailure("event \(height)-\(index) has no author")
     }
     outcome.winner = text
     kind = .reached(question, outcome)

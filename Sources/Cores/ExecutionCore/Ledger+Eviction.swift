@@ -80,7 +80,7 @@ extension Ledger {
   /// - Throws: `RestoreError` if the rows do not match the ledger, which is then unusable.
   package mutating func loadAnswers(_ question: QuestionID, with rows: [Row]) throws(RestoreError) {
     guard let index = questionIndexes[question], questions[index].isEvicted else {
-      preconditionFailure("\(question) is woken and not at rest")
+      preconditionFailure("\(question) is reloaded but was not evicted")
     }
     var stakes: [RestoredStake] = []
     var answers = StoredAnswers(capacity: rows.count)

@@ -148,7 +148,7 @@ extension Ledger {
 
   mutating func verify(_ resolution: Resolution) {
     guard let index = questionIndexes[resolution.question] else { return }
-    precondition(!questions[index].isEvicted, "the answers to \(resolution.question) are at rest")
+    precondition(!questions[index].isEvicted, "the answers to \(resolution.question) are evicted")
     let wasOver = questions[index].lifecycle.isOver
     if !wasOver, let explanation = tables.outcomeInput(of: resolution.question)?.explain() {
       let outcome = explanation.outcome.outcome

@@ -16,7 +16,7 @@ extension Ledger {
 
   /// Unloads all evicted questions except the latest `count`. Call it right after `evictAnswers`.
   package mutating func unload(keeping count: Int) {
-    precondition(endedIndexes.isEmpty, "questions are unloaded before they rest")
+    precondition(endedIndexes.isEmpty, "questions are unloaded before their answers are evicted")
     let victims = Array(evictedIDs.dropLast(count))
     evictedIDs.removeFirst(victims.count)
     for question in victims {

@@ -125,7 +125,7 @@ extension LedgerHistory {
     precondition(
       changes.rows.count == changes.edits.count
         && changes.rows.count == changes.areReplacing.count,
-      "the changes of a block are not whole")
+      "the changes of a block are incomplete")
     var step = Step(before: current, trie: trie)
     for (lane, head) in changes.replacedHeads { step.oldHeads[lane] = .some(head) }
     step.rows.reserveCapacity(changes.rows.count)

@@ -147,7 +147,7 @@ package struct StateRestorer {
   package consuming func finish(
     into changes: inout [Row]
   ) throws(RestoreError) -> (ledger: Ledger, tables: LiveTables) {
-    precondition(hasLiveTables, "live tables were not asked for")
+    precondition(hasLiveTables, "live tables were not requested")
     var unapplied = refusedOperations
     let tombstones = tombstones
     var ledger = try buildLedger()

@@ -64,7 +64,7 @@ package struct Arrivals<Content> {
     func offset(after number: UInt64) -> UInt64? {
       guard number < last else { return nil }
       precondition(
-        number >= lastEvicted, "F2: \(number) lacks what is gone, through \(lastEvicted)")
+        number >= lastEvicted, "F2: \(number) lacks pruned entries, through \(lastEvicted)")
       let next = (first..<entries.count - 1).partitionPoint { entries[$0].number <= number }
       return entries[next].index
     }
@@ -153,7 +153,7 @@ package struct Arrivals<Content> {
   /// The buffered arrival at an offset.
   subscript(offset: UInt64) -> (part: PositionPart, number: UInt64, content: Content) {
     guard (first..<end).contains(offset), let arrival = slots[slot(offset)] else {
-      preconditionFailure("place \(offset) is not in \(first)..<\(end)")
+      preconditionFailure("position \(offset) is not in \(first)..<\(end)")
     }
     return (arrival.part, arrival.number, arrival.content)
   }
@@ -211,7 +211,9 @@ package struct Arrivals<Content> {
   }
 
   private mutating func removeFirst() {
-    guard let arrival = slots[slot(first)] else { preconditionFailure("counted what is not there") }
+    guard let arrival = slots[slot(first)] else {
+      preconditionFailure("a counted entry is missing")
+    }
     slots[slot(first)] = nil
     first += 1
     operationCount -= arrival.operationCount

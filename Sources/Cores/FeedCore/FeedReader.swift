@@ -91,7 +91,7 @@ package struct FeedReader: Sendable {
 
   /// Advances past the next arrival, and returns it if it is new to the subscriber.
   package mutating func read<Content>(from arrivals: Arrivals<Content>) -> Content? {
-    guard let offset else { preconditionFailure("nobody asked what comes next") }
+    guard let offset else { preconditionFailure("no next entry was requested") }
     let (part, number, content) = arrivals[offset]
     self.offset = offset + 1
     guard parts.contains(part.kind), arrivals.isNew(part, number, after: cursor) else { return nil }

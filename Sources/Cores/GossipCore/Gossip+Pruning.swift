@@ -70,7 +70,7 @@ extension Gossip {
   /// Records that storage has pruned a lane's bundles up to `head`.
   package mutating func moveBase(to head: LaneHead) {
     guard let index = laneIndexes[head.lane] else {
-      preconditionFailure("an unknown lane \(head.lane.digest.short) is to begin later")
+      preconditionFailure("an unknown lane \(head.lane.digest.short) is rebased")
     }
     lanes[index].moveBase(to: head)
   }

@@ -107,7 +107,7 @@ extension GossipMessage: WireCodable {
     case 3:
       let bytes = try cursor.readBytes(span, limit: 2 * BundleLimits.headerBytesMax + 256)
       guard let proof = try EquivocationProof.decode(bytes) else {
-        throw .invalid("an equivocation proof proves nothing")
+        throw .invalid("an invalid equivocation proof")
       }
       self = .proof(proof)
     case 4:
@@ -217,7 +217,7 @@ package struct PullRefusal: Hashable, Sendable, WireCodable {
   package static let encodedBytesMax = 11
 
   package init(base: UInt64) {
-    precondition(base > 0, "a pull is refused by who holds the lane from its beginning")
+    precondition(base > 0, "a pull is refused by a node that holds the whole lane")
     self.base = base
   }
 
@@ -233,7 +233,7 @@ package struct PullRefusal: Hashable, Sendable, WireCodable {
     let tag = try cursor.readUInt8(span)
     guard tag == 0 else { throw .unknownTag(tag) }
     let base = try cursor.readVariable(span)
-    guard base > 0 else { throw .invalid("a refusal of what is held") }
+    guard base > 0 else { throw .invalid("a refusal of stored bundles") }
     self.init(base: base)
   }
 }

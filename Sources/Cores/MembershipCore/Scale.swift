@@ -7,7 +7,7 @@ enum Scale {
   /// Division yields the integer part. Each fractional bit comes from squaring the mantissa and
   /// comparing it with ten. Eight decimals are kept, so that squares fit 64 bits.
   static func decimalLogarithm(_ number: UInt64) -> UInt64 {
-    precondition((1...10_000).contains(number), "the logarithm of \(number) was asked for")
+    precondition((1...10_000).contains(number), "the logarithm of \(number) is undefined")
     let one: UInt64 = 100_000_000
     var mantissa = number * one
     var result: UInt64 = 0

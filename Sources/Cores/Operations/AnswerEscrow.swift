@@ -51,7 +51,8 @@ package struct AnswerEscrow: Hashable, Sendable {
   ///   - threshold: the number of holders needed to decrypt it.
   package init(_ answer: [UInt8], by key: SigningKey, holders: [Digest], threshold: Int) {
     precondition(
-      (2...holders.count).contains(threshold), "\(threshold) of \(holders.count) shares open it")
+      (2...holders.count).contains(threshold),
+      "a threshold of \(threshold) with \(holders.count) shares")
     // The seed includes the holders, so that no node gets two shares of one key when the validators
     // change.
     let seed = Blake2b.hash(

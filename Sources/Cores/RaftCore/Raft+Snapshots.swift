@@ -117,7 +117,7 @@ extension Raft {
   /// Sends the requested chunks, and repeats the offer if the peer seems to have missed it.
   mutating func sendChunks(_ slot: Int, at now: Instant, into effects: inout RaftEffects) {
     guard let offer = progress[slot].snapshot else {
-      preconditionFailure("R3: \(progress[slot].id) is to fetch nothing")
+      preconditionFailure("R3: \(progress[slot].id) has nothing to fetch")
     }
     let peer = progress[slot].id
     let isIdle =

@@ -7,7 +7,7 @@ extension Raft {
   mutating func endTurn(at now: Instant, into effects: inout RaftEffects) {
     precondition(
       effects.write == nil && effects.committed.isEmpty && effects.restored == nil,
-      "R5: the effects of the last turn are not yet carried out")
+      "R5: the effects of the last turn are still pending")
     if role == .leader {
       advanceCommit()
       leaveJoint(at: now, into: &effects)

@@ -7,7 +7,7 @@ package struct RaftChange: Hashable, Sendable {
   package let target: RaftConfiguration
 
   package init(members: [RaftMember], voters: [RaftID], learners: [RaftID] = []) {
-    precondition(!voters.isEmpty, "a change after which nobody votes")
+    precondition(!voters.isEmpty, "a change that leaves no voter")
     target = RaftConfiguration(members: members, voters: voters, learners: learners)
   }
 }

@@ -195,7 +195,7 @@ extension RaftMessage.Append: WireCodable {
       }
       guard entry.term >= term, entry.term <= RaftLimits.numberMax,
         entry.index <= RaftLimits.numberMax
-      else { throw .invalid("appended entries whose terms fall") }
+      else { throw .invalid("appended entries with decreasing terms") }
       term = entry.term
       decoded.append(entry)
     }

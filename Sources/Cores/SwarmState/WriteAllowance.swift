@@ -29,7 +29,7 @@ package struct WriteAllowance: Hashable, Sendable {
 
   /// Computes the allowance from the per-bucket counts that `RecentWrites.counts` returns.
   init(perMinute: UInt64, accuracyBound: UInt32, counts: [UInt64], at milliseconds: UInt64) {
-    precondition(perMinute > 0, "an allowance of nothing")
+    precondition(perMinute > 0, "an allowance of zero")
     self.perMinute = perMinute
     self.accuracyBound = accuracyBound
     writeCount = counts.reduce(0, +)

@@ -131,7 +131,7 @@ package struct WebhookDeliveryQueue: Sendable {
   /// Records the outcome of the delivery in flight.
   package mutating func complete(_ outcome: Outcome, at milliseconds: UInt64) {
     guard let (payload, isDead) = inFlight else {
-      preconditionFailure("W2: a delivery of \(spec.id) ends that was not under way")
+      preconditionFailure("W2: a delivery of \(spec.id) ended that was not in flight")
     }
     inFlight = nil
     switch outcome {

@@ -230,7 +230,7 @@ package struct GraphQLExecution {
       guard remainingBytes >= 0 else { break }
       if case .load(let load) = step.field.source {
         guard let path = path.map({ $0 + [.string(step.key)] }) else {
-          preconditionFailure("nobody knows where \(step.key) is")
+          preconditionFailure("the location of \(step.key) is unknown")
         }
         begin(
           load, of: json,

@@ -69,7 +69,7 @@ extension GraphQLValidator {
       case .input(let inputs)?: checkObject(value, inputs, name)
       case .enumeration(let cases)?: checkEnum(value, cases, name)
       case .scalar?: checkScalar(value, name)
-      case .object?, nil: preconditionFailure("\(name) is no type of inputs (G1)")
+      case .object?, nil: preconditionFailure("\(name) is not an input type (G1)")
       }
     }
   }

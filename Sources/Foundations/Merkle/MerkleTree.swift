@@ -70,7 +70,7 @@ package struct MerkleTree<Hasher: NodeHasher>: Sendable {
 
   /// The hash over the leaves of `range`, read from complete subtrees.
   package func hash(of range: Range<UInt64>, from source: Source) throws -> Digest {
-    precondition(!range.isEmpty, "a hash over no leaves was asked for at \(range.lowerBound)")
+    precondition(!range.isEmpty, "a hash of an empty range at \(range.lowerBound)")
     let count = range.upperBound - range.lowerBound
     let level = count.trailingZeroBitCount
     if count == 1 << level && range.lowerBound.isMultiple(of: count) {

@@ -17,7 +17,7 @@ enum PageChange: Sendable {
     switch self {
     case .resident(let edit): return edit
     case .logged(let index):
-      guard let log = file.editLog else { preconditionFailure("edit \(index) of no log") }
+      guard let log = file.editLog else { preconditionFailure("edit \(index) is not in the log") }
       return try log.edit(at: index)
     }
   }

@@ -63,7 +63,7 @@ package enum TrieSummary: Hashable, Sendable {
   /// Returns the root over all subtrees of one depth, in prefix order. Their count is a power of
   /// two.
   package static func joined(_ subtrees: [TrieSummary]) -> TrieSummary {
-    precondition(subtrees.count.nonzeroBitCount == 1, "\(subtrees.count) parts make no tree")
+    precondition(subtrees.count.nonzeroBitCount == 1, "\(subtrees.count) parts do not form a tree")
     var level = subtrees
     while level.count > 1 {
       level = stride(from: 0, to: level.count, by: 2).map { joined(level[$0], level[$0 + 1]) }

@@ -128,7 +128,7 @@ extension ChunkedMap {
 
   /// Inserts an entry at the insertion point that `search` returned for its key.
   @inlinable public mutating func insert(_ key: Key, _ value: Value, at position: Position) {
-    precondition(!position.isFound, "an entry is there")
+    precondition(!position.isFound, "the entry already exists")
     storedCount += 1
     if chunks.isEmpty {
       chunks.append([Slot(key, value)])

@@ -9,7 +9,7 @@
 package enum Logarithm {
   /// log2 of a positive number; between the exact value and 2^-16 + 2^-46 below it.
   package static func base2(_ number: UInt64) -> FixedPoint {
-    precondition(number > 0, "the logarithm of zero was asked for")
+    precondition(number > 0, "the logarithm of zero is undefined")
     let exponent = 63 - number.leadingZeroBitCount
     var mantissa = number << UInt64(63 - exponent)
     var result = Int64(exponent)

@@ -58,7 +58,7 @@ package struct Xoshiro256: Hashable, Sendable {
 
   /// A number in `0..<bound` without bias (Lemire 2019).
   package mutating func next(below bound: UInt64) -> UInt64 {
-    precondition(bound > 0, "a random number below zero was asked for")
+    precondition(bound > 0, "an empty range of random numbers")
     var product = next().multipliedFullWidth(by: bound)
     if product.low < bound {
       let threshold = (0 &- bound) % bound
@@ -71,7 +71,7 @@ package struct Xoshiro256: Hashable, Sendable {
 
   /// A number in `0..<bound` without bias.
   package mutating func next(below bound: Int) -> Int {
-    precondition(bound > 0, "a random number below \(bound) was asked for")
+    precondition(bound > 0, "an invalid upper bound of \(bound)")
     return Int(next(below: UInt64(bound)))
   }
 

@@ -65,7 +65,7 @@ package struct WireCursor: Sendable {
   package mutating func readCount(
     _ span: borrowing RawSpan, limit: Int, bytesEach: Int = 1
   ) throws(WireError) -> Int {
-    precondition(bytesEach > 0, "things of \(bytesEach) bytes each")
+    precondition(bytesEach > 0, "elements of \(bytesEach) bytes each")
     let count = Int(try readVariable(span, limit: UInt64(limit)))
     if count > (span.byteCount - offset) / bytesEach { throw .truncated }
     return count

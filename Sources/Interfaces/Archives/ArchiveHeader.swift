@@ -33,7 +33,8 @@ package struct ArchiveHeader: Hashable, Sendable {
 
   package init(genesis: Genesis, createdMilliseconds: UInt64, previous: ArchiveLink? = nil) {
     precondition(
-      createdMilliseconds <= BlockLimits.numberMax, "made \(createdMilliseconds) ms after 1970")
+      createdMilliseconds <= BlockLimits.numberMax,
+      "an invalid creation time of \(createdMilliseconds) ms")
     name = genesis.swarm?.name ?? genesis.name
     cluster = genesis.cluster
     chain = genesis.chain

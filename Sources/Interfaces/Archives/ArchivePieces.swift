@@ -58,7 +58,7 @@ enum ArchiveFormat {
       guard count <= recordBytes else { throw .overLimit }
       let rest = try cursor.readRaw(span, count: content.count - cursor.offset)
       guard let records = Zstandard.decompressed(rest, count: count) else {
-        throw .invalid("compressed records that are none")
+        throw .invalid("invalid compressed records")
       }
       return records
     case let tag: throw .unknownTag(tag)

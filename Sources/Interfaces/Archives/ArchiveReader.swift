@@ -107,7 +107,7 @@ final class ArchiveReader {
   ) throws(WireError) -> [UInt8] {
     guard isEncrypted else { return content }
     guard let result = decryptor?.decrypt(content, authenticating: context) else {
-      throw .invalid("they are not what was sealed")
+      throw .invalid("authentication failed")
     }
     sawLast = result.isLast
     return result.message

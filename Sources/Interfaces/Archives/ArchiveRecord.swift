@@ -112,7 +112,7 @@ struct ArchiveRecordAssembler {
   mutating func add(_ number: UInt8, _ bytes: [UInt8]) throws(WireError) -> ArchiveRecord? {
     let kind = ArchiveItem(rawValue: number)
     guard (kind == .bundle) == (pending != nil) else {
-      throw .invalid("bundles that are not those of a block")
+      throw .invalid("bundles outside a block")
     }
     guard let kind else { return .other(kind: number, bytes) }
     let span = bytes.span.bytes

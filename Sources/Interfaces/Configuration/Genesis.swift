@@ -168,7 +168,7 @@ extension Genesis: WireCodable {
     do {
       try self.init(name: name, createdMilliseconds: created, voters: voters, base: base)
     } catch {
-      throw .invalid("the genesis breaks a rule")
+      throw .invalid("an invalid genesis")
     }
     guard version == canonicalVersion else { throw .notCanonical }
   }

@@ -45,7 +45,7 @@ package struct JoinToken: Hashable, SignedValue {
     checkpoint: EpochCheckpoint? = nil, signedWith key: SigningKey
   ) {
     precondition(
-      address.port != 0 && !address.isUnspecified, "nobody can connect to \(address)")
+      address.port != 0 && !address.isUnspecified, "\(address) is not a dialable address")
     self.genesis = genesis
     introducer = NodeID(key: key.publicKey)
     self.address = address

@@ -39,7 +39,7 @@ package struct SeedAddress: Hashable, Sendable, CustomStringConvertible {
 
   /// Creates a seed from an address that peers can connect to.
   package init(_ address: NetworkAddress) {
-    precondition(address.port > 0 && !address.isUnspecified, "nobody can connect to \(address)")
+    precondition(address.port > 0 && !address.isUnspecified, "\(address) is not a dialable address")
     host = address.host
     port = address.port
   }

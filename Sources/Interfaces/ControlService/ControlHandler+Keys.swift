@@ -159,7 +159,7 @@ extension ControlHandler {
       key: key, value: try request.valueBytes(), condition: condition, lease: request.lease)
     return try order(operation) { result in
       guard case .put(let created, let former) = result.outcome else {
-        preconditionFailure("a put came to \(result.outcome)")
+        preconditionFailure("a put returned \(result.outcome)")
       }
       return PutKey(key: key, version: result.revision, created: created, formerVersion: former)
     }
@@ -188,7 +188,7 @@ extension ControlHandler {
     }
     let level = request.after.map { ControlReadLevel.after(revision: $0) }
     let response = try query(.get(key: key), level, orElse: "key not found") { content in
-      guard case .entry(let entry) = content else { preconditionFailure("a key was asked for") }
+      guard case .entry(let entry) = content else { preconditionFailure("expected a key") }
       return entry.map { KeyView($0, to: context.credentials, under: plane.access) }
     }
     return try response.map { response throws(APIProblem) in
@@ -203,7 +203,7 @@ extension ControlHandler {
     let after = try request.afterName()
     return try query(.list(prefix: request.prefixBytes, after: after, limit: request.limit)) {
       guard case .entries(let entries, let more) = $0 else {
-        preconditionFailure("keys were asked for")
+        preconditionFailure("expected keys")
       }
       return ControlList(
         elements: entries.map { KeyView($0, to: context.credentials, under: plane.access) },

@@ -110,7 +110,7 @@ extension ControlHandler {
   ) throws(APIProblem) -> Deferred<Ordered<GrantedLease>> {
     try order(.grantLease(ttlMilliseconds: request.milliseconds)) { result in
       guard case .leaseGranted(let lease, let milliseconds) = result.outcome else {
-        preconditionFailure("a grant came to \(result.outcome)")
+        preconditionFailure("a grant returned \(result.outcome)")
       }
       return GrantedLease(lease: lease, milliseconds: milliseconds)
     }
@@ -119,7 +119,7 @@ extension ControlHandler {
   fileprivate func renewLease() throws(APIProblem) -> Deferred<Ordered<RenewedLease>> {
     try order(.renewLease(try context.leaseID())) { result in
       guard case .leaseRenewed(let lease, let milliseconds, let renewals) = result.outcome else {
-        preconditionFailure("a renewal came to \(result.outcome)")
+        preconditionFailure("a renewal returned \(result.outcome)")
       }
       return RenewedLease(lease: lease, milliseconds: milliseconds, renewals: renewals)
     }
@@ -128,7 +128,7 @@ extension ControlHandler {
   fileprivate func revokeLease() throws(APIProblem) -> Deferred<Ordered<RevokedLease>> {
     try order(.revokeLease(try context.leaseID())) { result in
       guard case .leaseEnded(let lease, let keys, let locks) = result.outcome else {
-        preconditionFailure("a revocation came to \(result.outcome)")
+        preconditionFailure("a revocation returned \(result.outcome)")
       }
       return RevokedLease(lease: lease, keys: keys, locks: locks)
     }
@@ -137,7 +137,7 @@ extension ControlHandler {
   fileprivate func getLease() throws(APIProblem) -> Deferred<Fresh<ControlLease>> {
     let id = try context.leaseID()
     return try query(.lease(id), orElse: "lease \(id) does not exist or has ended") { content in
-      guard case .lease(let lease) = content else { preconditionFailure("a lease was asked for") }
+      guard case .lease(let lease) = content else { preconditionFailure("expected a lease") }
       return lease
     }
   }
@@ -147,7 +147,7 @@ extension ControlHandler {
   ) throws(APIProblem) -> Deferred<Fresh<ControlList<ControlLease>>> {
     try query(.leases(after: request.after, limit: request.limit)) { content in
       guard case .leases(let leases, let more) = content else {
-        preconditionFailure("leases were asked for")
+        preconditionFailure("expected leases")
       }
       return ControlList(elements: leases, more: more)
     }

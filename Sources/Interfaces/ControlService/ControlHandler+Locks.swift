@@ -106,7 +106,7 @@ extension ControlHandler {
 
   fileprivate func getLock() throws(APIProblem) -> Deferred<Fresh<ControlLock>> {
     try query(.lock(name: try context.controlName()), orElse: "the lock is not held") { content in
-      guard case .lock(let lock) = content else { preconditionFailure("a lock was asked for") }
+      guard case .lock(let lock) = content else { preconditionFailure("expected a lock") }
       return lock
     }
   }
@@ -117,7 +117,7 @@ extension ControlHandler {
     let after = try request.afterName()
     return try query(.locks(prefix: request.prefixBytes, after: after, limit: request.limit)) {
       guard case .locks(let locks, let more) = $0 else {
-        preconditionFailure("locks were asked for")
+        preconditionFailure("expected locks")
       }
       return ControlList(elements: locks, more: more)
     }
@@ -203,7 +203,7 @@ extension ControlHandler {
     case .put, .deleted, .leaseGranted, .leaseRenewed, .leaseEnded, .lockReleased,
       .waitCancelled, .memberChanged, .settingChanged, .unchanged, .webhooksChanged, .swarmsChanged,
       .refused:
-      preconditionFailure("a lock's request came to \(result.outcome)")
+      preconditionFailure("a lock request returned \(result.outcome)")
     }
   }
 

@@ -110,7 +110,7 @@ extension ControlHandler {
   fileprivate func listSettings() throws(APIProblem) -> Deferred<Fresh<SettingsView>> {
     try query(.settings) { content in
       guard case .settings(let settings) = content else {
-        preconditionFailure("settings were asked for")
+        preconditionFailure("expected settings")
       }
       return SettingsView(settings: settings, forcedSettings: plane.access.forcedSettings)
     }

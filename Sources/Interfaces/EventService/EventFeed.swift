@@ -193,7 +193,7 @@ package final class EventFeed: FeedObserver {
 
   /// Accepts subscriptions again after `close`, starting from what the disk holds now.
   package func reopen() {
-    precondition(subscriberCount == 0, "a feed with \(subscriberCount) followers was reopened")
+    precondition(subscriberCount == 0, "a feed with \(subscriberCount) subscribers was reopened")
     revisions = (backend.controlPlane.controlRevision, backend.controlPlane.controlRevision)
     arrivals = EventFeed.initialArrivals(at: shared)
     (emptyBlockCount, nextPoll, isClosed) = (0, nil, false)

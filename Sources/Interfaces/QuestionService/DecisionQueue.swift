@@ -143,7 +143,7 @@ package struct DecisionQueue {
 
   /// Records the end of a job.
   package mutating func end(_ job: Job) {
-    precondition(jobCount > 0, "a work ended that did not begin")
+    precondition(jobCount > 0, "a job ended that did not start")
     jobCount -= 1
     if job.isLong { isLongJobRunning = false }
     running.subtract(job.questions)

@@ -198,7 +198,7 @@ struct JoinDrill: Drill {
     let (api, quic) = (try reservation.reserve(.tcp), try reservation.reserve(.udp))
     guard let apiAddress = NetworkAddress("127.0.0.1:\(api)"),
       let quicAddress = NetworkAddress("127.0.0.1:\(quic)")
-    else { preconditionFailure("ports \(api) and \(quic) make no address") }
+    else { preconditionFailure("ports \(api) and \(quic) are invalid") }
     var settings = NodeSettings(
       name: "fresh-\(method.rawValue)", transport: quicAddress, api: apiAddress)
     settings.bootstrap = method

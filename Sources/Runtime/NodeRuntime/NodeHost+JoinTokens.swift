@@ -48,7 +48,7 @@ extension NodeHost {
       var role = MemberRole.learner
       if hasRoles {
         guard let stored = MemberRole(rawValue: try cursor.readUInt8(span)) else {
-          throw WireError.invalid("a ticket for an unknown role")
+          throw WireError.invalid("a join token for an unknown role")
         }
         role = stored
       }

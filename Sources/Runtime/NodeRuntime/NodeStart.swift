@@ -103,7 +103,7 @@ enum NodeStart {
         apiAddress: settings.apiURL,
         region: settings.region, zone: settings.zone,
         role: settings.isEdge ? .edge : role, protocolVersion: advertisedVersion)
-    else { preconditionFailure("an address or place exceeds its limit") }
+    else { preconditionFailure("an address or location exceeds its limit") }
     return attributes
   }
 

@@ -261,7 +261,7 @@ extension ControlCoder {
       try reject(.notCanonical)
     }
     let operation = try nested(operation, span)
-    try require(operation.isScopable, .invalid("an operation that no swarm has"))
+    try require(operation.isScopable, .invalid("an operation that is not allowed in a swarm"))
     return operation
   }
 }

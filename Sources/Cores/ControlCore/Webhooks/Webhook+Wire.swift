@@ -16,7 +16,7 @@ extension WebhookSpec: ControlCoded {
       topics: coder.asciiStrings(topics, limit: ControlLimits.webhookTopicsMax, span),
       types: coder.asciiStrings(types, limit: ControlLimits.webhookTypesMax, span),
       secret: coder.digest(secret, span))
-    try coder.require(!spec.topics.isEmpty, .invalid("a webhook without rooms"))
+    try coder.require(!spec.topics.isEmpty, .invalid("a webhook without topics"))
     return spec
   }
 }
@@ -101,7 +101,7 @@ extension ControlCoder {
     let bytes = try bytes(Array(value.utf8), limit: limit, span)
     try require(
       !bytes.isEmpty && bytes.allSatisfy { (0x21...0x7e).contains($0) },
-      .invalid("a word of other characters, or of none"))
+      .invalid("an empty word, or one with invalid characters"))
     return String(decoding: bytes, as: UTF8.self)
   }
 

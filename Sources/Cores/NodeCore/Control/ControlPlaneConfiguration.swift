@@ -39,7 +39,7 @@ package struct ControlPlaneConfiguration: Sendable {
     node: NodeID, cluster: ClusterID, founders: [NodeID], attributes: MemberAttributes,
     seed: UInt64
   ) {
-    precondition(!founders.isEmpty, "a cluster without founders")
+    precondition(!founders.isEmpty, "a cluster without initial members")
     self.node = node
     self.cluster = cluster
     self.founders = founders.sorted()

@@ -255,7 +255,7 @@ package struct FinalityPlane: Sendable {
   private mutating func markExecuted(_ report: ExecutionReport, at now: Moment) {
     guard let first = unexecuted.first, first.block.header.height == report.height,
       dispatchedCount > 0
-    else { preconditionFailure("F2: height \(report.height) was executed unasked") }
+    else { preconditionFailure("F2: height \(report.height) was executed without a request") }
     removeExecuted()
     dispatchedCount -= 1
     executedHeight = report.height

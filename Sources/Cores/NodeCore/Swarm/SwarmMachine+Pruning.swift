@@ -15,7 +15,7 @@ package struct PruningConfiguration: Hashable, Sendable {
   package var stepDelay = TimeSpan.milliseconds(100)
 
   package init(retentionMilliseconds: UInt64, absenceMilliseconds: UInt64, interval: TimeSpan) {
-    precondition(interval > .zero, "a node that looks all the time what it can let go of")
+    precondition(interval > .zero, "the pruning interval is zero")
     self.retentionMilliseconds = retentionMilliseconds
     self.absenceMilliseconds = absenceMilliseconds
     self.interval = interval
@@ -98,7 +98,7 @@ struct Pruner: Sendable {
 
   /// Records storage's result. If it pruned anything, more may remain, so the next check is soon.
   mutating func complete(_ heads: [LaneHead], _ gossip: inout Gossip, at now: Moment) {
-    precondition(isInFlight, "\(heads.count) lanes begin later, without a request")
+    precondition(isInFlight, "\(heads.count) lanes were rebased without a request")
     isInFlight = false
     for head in heads {
       count += head.number - gossip.base(of: head.lane)

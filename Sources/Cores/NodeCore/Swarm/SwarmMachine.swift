@@ -166,7 +166,7 @@ package struct SwarmMachine: ProtocolCore {
       return
     }
     guard let stored = recovery.finality else {
-      preconditionFailure("a swarm with finality starts without what was stored of it")
+      preconditionFailure("a swarm with finality starts without its recovered state")
     }
     let plane = try FinalityPlane(settings, recovery: stored, at: now)
     adopt(plane.protocolVersion)

@@ -65,7 +65,7 @@ extension LiveTables {
   ) -> Bool {
     precondition(
       work.readSnapshot == nil && loading.request == nil,
-      "answers are let go of within an operation")
+      "answers are evicted during an operation")
     eviction.cutoff = milliseconds
     expiry.recentRequests.removeAll { $0.operation <= operations }
     guard resumeEviction(within: &budget) else { return false }
@@ -99,7 +99,7 @@ extension LiveTables {
   }
 
   private mutating func beginEviction(of index: UInt32) {
-    precondition(eviction.current == nil, "two questions are laid to rest at once")
+    precondition(eviction.current == nil, "two questions are evicted at once")
     // Prefetched answers may be stale if they were loaded and changed since.
     loading.prefetched = [:]
     scheduleEviction(of: index, after: nil)
@@ -113,10 +113,10 @@ extension LiveTables {
 
   /// Starts making an evicted question resident again. Its answers must be loaded.
   mutating func beginReopening(of index: UInt32) {
-    precondition(eviction.current == nil, "a question rises while another one is laid to rest")
+    precondition(eviction.current == nil, "a question is reloaded during an eviction")
     // It may have been reopened twice.
     guard questions[Int(index)].isEvicted else { return }
-    precondition(questions[Int(index)].isResident, "an open question sleeps")
+    precondition(questions[Int(index)].isResident, "an open question is evicted")
     scheduleEviction(of: index)
     eviction.current = (index, 0)
   }
@@ -283,7 +283,7 @@ extension LiveTables {
   /// Completes a batch with the metadata that startup needs: the evicted totals, the checksum of
   /// the rows that it reads, and the hash of all rows.
   package mutating func complete(_ batch: inout StorageBatch) {
-    precondition(eviction.current == nil, "a step is completed while a question is laid to rest")
+    precondition(eviction.current == nil, "a batch is completed during an eviction")
     loading.prefetched = [:]
     writeScores(into: &batch.rows)
     var budget = Int.max
@@ -303,7 +303,7 @@ extension LiveTables {
 extension LiveTables {
   /// Discards the answers to a question. O(answers).
   package mutating func discard(answersTo question: QuestionID) {
-    precondition(!rowHash.isEnabled, "the hash over all rows is over answers that are forgotten")
+    precondition(!rowHash.isEnabled, "the row hash covers discarded answers")
     guard let index = indexes.questions[question] else { return }
     let slot = Int(index)
     for (agent, answer) in questions[slot].answers {
@@ -327,7 +327,7 @@ extension LiveTables {
   /// Reloads the answers to an unresolved question, keeping those already present. Of debate
   /// messages, only the texts are reloaded, because the ground truth is also compared with them.
   package mutating func reload(_ stored: StoredAnswers, to question: QuestionID) {
-    precondition(!rowHash.isEnabled, "the hash over all rows is over answers that come back")
+    precondition(!rowHash.isEnabled, "the row hash covers answers that are being reloaded")
     let question = index(of: question)
     for message in stored.messages { storeFeatures(message.text, message.key, to: question) }
     for answer in stored.list where answer.text != nil {

@@ -103,7 +103,7 @@ extension LiveTables {
 
   /// Accepts the results of a read, so that the paused operation can resume.
   package mutating func load(_ results: [LoadResult]) {
-    precondition(loading.request != nil, "answers were read that nothing waits for")
+    precondition(loading.request != nil, "answers were loaded without a request")
     loading.isCorrupt = false
     for answers in results { loading.prefetched[answers.request] = answers }
   }
@@ -112,7 +112,7 @@ extension LiveTables {
   /// those evicted. O(n log n) in the answers.
   package mutating func loadAnswers(_ question: QuestionID, with stored: StoredAnswers) -> Bool {
     guard let index = indexes.questions[question], !questions[Int(index)].isResident else {
-      preconditionFailure("answers to \(question) are woken that do not sleep")
+      preconditionFailure("answers to \(question) are reloaded but were not evicted")
     }
     // These tables may be a copy made during another load.
     loading.progress = LoadProgress()

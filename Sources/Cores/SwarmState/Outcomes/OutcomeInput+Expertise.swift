@@ -142,7 +142,7 @@ extension OutcomeInput {
 
   func choice(of key: AnswerKey) -> Int {
     guard let choice = posted.choiceKeys.firstIndex(of: key) else {
-      preconditionFailure("I3: an answer counts that is none of the choices")
+      preconditionFailure("I3: a counted answer is not one of the choices")
     }
     return choice
   }

@@ -99,7 +99,7 @@ struct RecordClock {
     guard lastTimes.count > OperationLimits.recordLanes else { return }
     let times = lastTimes.entries.map(\.value).sorted(by: >)
     let newFloor = times[OperationLimits.recordLanes]
-    precondition(newFloor > floor, "R4: the floor would sink from \(floor) to \(newFloor)")
+    precondition(newFloor > floor, "R4: the floor would decrease from \(floor) to \(newFloor)")
     floor = newFloor
     context.removeAll { $0.time <= newFloor }
     liveWrites.removeAll { $0.stamp.time <= newFloor }
@@ -164,7 +164,7 @@ extension RecordClock {
       let flags = try cursor.readUInt8(span)
       guard UInt64(flags & 127) <= OperationLimits.priority.upperBound else { throw .overLimit }
       let supersededTime = context.first { $0.lane == lane }?.time ?? floor
-      guard time > supersededTime else { throw .invalid("a superseded write stands") }
+      guard time > supersededTime else { throw .invalid("a superseded write is still live") }
       liveWrites.append(
         LiveWrite(
           stamp: CompactStamp(

@@ -96,7 +96,7 @@ extension LiveTables {
   ) {
     let keys = statistics.lists[Int(list)].choices
     guard let choice = keys.firstIndex(of: sample.key) else {
-      preconditionFailure("I3: an answer counts that is none of the choices")
+      preconditionFailure("I3: a counted answer is not one of the choices")
     }
     count(cell: Int(sample.update.truth) * keys.count + choice, by: agent, in: list, times: times)
   }
@@ -138,7 +138,7 @@ extension LiveTables {
   private mutating func index(of list: ChoiceListID, of question: UInt32) -> UInt32 {
     if let index = indexes.choiceLists[list] { return index }
     guard let posted = questions[Int(question)].posted, posted.list == list else {
-      preconditionFailure("I10: a list is taken back that was never taught")
+      preconditionFailure("I10: a list is subtracted that was never added")
     }
     return add(AccuracyStatistics.ChoiceList(list, of: posted.category, keys: posted.choiceKeys))
   }

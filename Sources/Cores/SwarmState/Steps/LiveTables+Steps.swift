@@ -45,7 +45,9 @@ extension LiveTables {
     var next = 0
     var budget = Int.max
     while !apply(bundle, from: &next, within: &budget, into: &rows) {
-      guard let pendingLoad else { preconditionFailure("applying a bundle stops for nothing") }
+      guard let pendingLoad else {
+        preconditionFailure("applying a bundle stopped without a cause")
+      }
       guard !loading.isCorrupt else {
         throw RestoreError(LiveTables.answerSchema.number, .wrongHash)
       }

@@ -10,7 +10,7 @@ package struct RelayBranch: Hashable, Sendable {
   package let children: [RelayBranch]
 
   package init(node: NodeID, backup: NodeID? = nil, children: [RelayBranch] = []) {
-    precondition(backup != node, "a node stands in for itself")
+    precondition(backup != node, "a node replaces itself")
     self.node = node
     self.backup = backup
     self.children = children

@@ -168,7 +168,7 @@ extension BlockHeader: WireCodable {
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
     let version = try cursor.readUInt16(span)
-    guard version == BlockHeader.version else { throw .invalid("another version of header") }
+    guard version == BlockHeader.version else { throw .invalid("an unknown header version") }
     self.init(
       chain: ChainID(digest: try cursor.readDigest(span)), epoch: try cursor.readUInt64(span),
       height: try cursor.readUInt64(span), view: try cursor.readUInt64(span),
@@ -245,6 +245,6 @@ extension Block: WireCodable {
     let body = try BlockBody(from: span, at: &cursor)
     guard cursor.offset - start <= BlockLimits.bodyBytesMax else { throw .overLimit }
     self.init(header: header, body: body)
-    guard isConsistent else { throw .invalid("a header over another body") }
+    guard isConsistent else { throw .invalid("a header that does not match its body") }
   }
 }

@@ -5,7 +5,8 @@ extension Row {
   /// Returns the row's trie key: the hash of its table number and key columns, encoded as for
   /// `digest`.
   package func trieKey(_ schema: TableSchema) -> Digest {
-    precondition(table == schema.number, "a row of table \(table) is none of \(schema.name)")
+    precondition(
+      table == schema.number, "a row of table \(table) does not belong to \(schema.name)")
     return trieKey(columnCount: schema.keyColumnCount)
   }
 

@@ -87,7 +87,7 @@ package struct Reconfiguration: Hashable, Sendable {
     added = try cursor.readNodes(span, limit: Reconfiguration.nodesMax)
     removed = try cursor.readNodes(span, limit: Reconfiguration.nodesMax)
     consent = try Certificate(from: span, at: &cursor)
-    guard !(added.isEmpty && removed.isEmpty) else { throw .invalid("a change of nothing") }
+    guard !(added.isEmpty && removed.isEmpty) else { throw .invalid("an empty change") }
   }
 
 }
@@ -161,7 +161,7 @@ extension ValidatorTransaction: WireCodable {
       let second = try Vote(from: span, at: &cursor)
       guard let evidence = VoteEvidence(first, second), evidence.first == first,
         first.statement.epoch == epoch
-      else { throw .invalid("evidence that proves nothing") }
+      else { throw .invalid("invalid evidence") }
       self = .evidence(evidence, epoch: epoch)
     case 2:
       self = .reconfigure(try Reconfiguration(from: span, at: &cursor))
@@ -170,12 +170,12 @@ extension ValidatorTransaction: WireCodable {
       let first = try SignedHeader(from: span, at: &cursor)
       let second = try SignedHeader(from: span, at: &cursor)
       guard let proof = EquivocationProof(checking: first, against: second), proof.first == first
-      else { throw .invalid("a fork that is none") }
+      else { throw .invalid("a fork without a conflict") }
       self = .fork(proof, of: cluster)
     case 4:
       let consent = try Certificate(from: span, at: &cursor)
       guard consent.statement.protocolVersion != nil else {
-        throw .invalid("consent to something else")
+        throw .invalid("a consent with a mismatched statement")
       }
       self = .upgrade(consent)
     default: throw .unknownTag(tag)

@@ -288,7 +288,7 @@ struct OpenAPIDocument {
     case "setting": ("The setting name.", .rule(.choice(ControlSetting.clientNames)))
     case "height": ("The block height.", .rule(.integer(0...Int64(BlockLimits.numberMax))))
     case "table": ("The table name.", .rule(.choice(FinalTables.names)))
-    default: preconditionFailure("nobody says what \(name) in a path is")
+    default: preconditionFailure("the path parameter \(name) has no description")
     }
   }
 

@@ -121,7 +121,7 @@ struct MCPTool: Sendable {
       FieldRule("consultation", .identifier, isRequired: true, "The consultation ID.")
     case "memoryId":
       FieldRule("memory", .identifier, isRequired: true, "The memory ID.")
-    default: preconditionFailure("nobody says what \(name) is to a model")
+    default: preconditionFailure("\(name) has no description for models")
     }
   }
 

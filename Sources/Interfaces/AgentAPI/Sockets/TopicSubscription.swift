@@ -96,7 +96,7 @@ final class TopicSubscription: EventSubscriber {
   func fallBehind(_ lastCursor: String) {
     guard case .live = state else { return }
     guard let cursor = SwarmPosition(lastCursor) else {
-      preconditionFailure("\(lastCursor) is no position, and this node wrote it")
+      preconditionFailure("this node wrote the invalid position \(lastCursor)")
     }
     registry.lagCount += 1
     state = .behind(cursor)

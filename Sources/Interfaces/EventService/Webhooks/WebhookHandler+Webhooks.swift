@@ -267,7 +267,7 @@ extension WebhookHandler {
   ) throws(APIProblem) -> Deferred<Fresh<ControlList<Webhook>>> {
     try control.query(.webhooks(of: owner, after: request.after, limit: request.limit)) { content in
       guard case .webhooks(let webhooks, let more) = content else {
-        preconditionFailure("webhooks were asked for")
+        preconditionFailure("expected webhooks")
       }
       return ControlList(elements: webhooks, more: more)
     }
@@ -278,7 +278,7 @@ extension WebhookHandler {
     return try control.query(.webhook(try context.webhookID()), orElse: Self.notFoundDetail) {
       content in
       guard case .webhook(let webhook) = content else {
-        preconditionFailure("a webhook was asked for")
+        preconditionFailure("expected a webhook")
       }
       return owner == nil || webhook?.spec.owner == owner ? webhook : nil
     }

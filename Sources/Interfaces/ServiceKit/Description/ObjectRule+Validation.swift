@@ -270,7 +270,7 @@ extension FieldRule {
       }
       return .success(.milliseconds(value))
     case .choices, .lines, .integer, .decimal, .signed, .json, .flag, .objects:
-      preconditionFailure("field \(name) is no text")
+      preconditionFailure("field \(name) is not a string")
     }
   }
 
@@ -318,7 +318,7 @@ extension FieldRule {
       }
     case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .choice, .integer, .decimal,
       .signed, .json, .flag, .identifier, .timestamp, .date, .objects, .openChoice, .scalar:
-      preconditionFailure("field \(name) is no list of texts")
+      preconditionFailure("field \(name) is not a list of strings")
     }
     return .success(.texts(texts))
   }

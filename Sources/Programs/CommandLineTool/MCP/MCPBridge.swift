@@ -40,7 +40,7 @@ package final class MCPBridge: Sendable {
   package init(
     _ endpoints: [String], token: String?, authorityFile: String? = nil, _ console: Console
   ) {
-    precondition(!endpoints.isEmpty, "a bridge to nowhere")
+    precondition(!endpoints.isEmpty, "a bridge without endpoints")
     self.endpoints = endpoints.map(APIClient.address)
     self.token = token
     self.authorityFile = authorityFile

@@ -9,7 +9,7 @@ package struct TopReport {
 
   /// Compares one or more samples, oldest first.
   package init(_ samples: [ClusterSample]) {
-    guard let latest = samples.last else { preconditionFailure("a report without a look") }
+    guard let latest = samples.last else { preconditionFailure("a report without a sample") }
     self.latest = latest
     let progress = latest.nodes.compactMap { sample in
       // A restart resets the counters, so only samples of the same process are compared.

@@ -18,7 +18,7 @@ package final class LineProgram {
 
   /// Starts a program.
   package init(_ command: [String]) throws(ProgramFault) {
-    precondition(!command.isEmpty, "a run of no program")
+    precondition(!command.isEmpty, "an empty command")
     var ends: [Int32] = [-1, -1]
     let kind = SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue
     guard socketpair(AF_UNIX, Int32(kind), 0, &ends) == 0 else {

@@ -75,7 +75,7 @@ package struct SpellingProgram: Hashable, Sendable {
 
   /// Starts the program, asks it about one word of ASCII letters and waits for its reply.
   package func ask(_ word: String) throws(ProgramFault) -> SpellingReply {
-    precondition(SpellingQuestion.isWord(word.utf8), "'\(word)' is no word")
+    precondition(SpellingQuestion.isWord(word.utf8), "'\(word)' is not a word")
     var limits = ProgramLimits()
     limits.timeoutMilliseconds = SpellingProgram.timeoutMilliseconds
     limits.showsErrors = false

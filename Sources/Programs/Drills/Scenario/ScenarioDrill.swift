@@ -236,7 +236,7 @@ final class ScenarioDrill {
     case .partition, .isolate, .wipe, .corrupt, .failSync, .setRole, .remove, .cut, .clog, .heal,
       .crash, .crashFor, .start, .pause, .slowDisk, .clockJump, .equivocate, .forge,
       .changeValidators, .rejoin, .upgrade, .slowNetwork:
-      preconditionFailure("\(fault) does not depend on who leads")
+      preconditionFailure("\(fault) does not target the leader")
     }
   }
 

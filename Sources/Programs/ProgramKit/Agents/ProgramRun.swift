@@ -49,7 +49,7 @@ final class ProgramRun {
 
   /// Starts a program.
   init(_ program: [String], input bytes: [UInt8], limits: ProgramLimits) {
-    precondition(!program.isEmpty, "a run of no program")
+    precondition(!program.isEmpty, "an empty command")
     pendingInput = bytes[...]
     self.limits = limits
     deadlineMilliseconds = SystemClock.milliseconds + limits.timeoutMilliseconds

@@ -36,7 +36,7 @@ package struct ClusterBootstrap: Sendable {
   ) {
     precondition(
       files.isEmpty || files.count == settings.count,
-      "files for \(files.count) of \(settings.count) founders")
+      "files for \(files.count) of \(settings.count) initial members")
     self.cluster = cluster
     self.settings = settings
     self.usesHostNames = usesHostNames

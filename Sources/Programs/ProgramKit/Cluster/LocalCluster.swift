@@ -163,7 +163,7 @@ package struct LocalCluster: Sendable {
       let quic = try reservation.reserve(.udp, port: port)
       guard let quic = NetworkAddress("127.0.0.1:\(quic)"),
         let api = NetworkAddress("127.0.0.1:\(api)")
-      else { preconditionFailure("ports \(quic) and \(api) make no address") }
+      else { preconditionFailure("ports \(quic) and \(api) are invalid") }
       return (quic, api)
     }
   }

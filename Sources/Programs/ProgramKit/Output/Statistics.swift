@@ -2,7 +2,7 @@
 package enum Statistics {
   /// Returns the nearest-rank percentile of sorted values; `permille` is 990 for p99.
   package static func percentile<Value>(_ permille: Int, of sorted: [Value]) -> Value? {
-    precondition((1...1_000).contains(permille), "the percentile \(permille) of a thousand")
+    precondition((1...1_000).contains(permille), "an invalid quantile of \(permille) per mille")
     return sorted.isEmpty ? nil : sorted[(sorted.count * permille + 999) / 1_000 - 1]
   }
 

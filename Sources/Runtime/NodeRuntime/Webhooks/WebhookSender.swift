@@ -56,7 +56,7 @@ final class WebhookSender: WebhookBackend {
       + settings.transportListen
     let addresses = localAddresses.compactMap { InternetAddress($0.host) }
     guard let policy = EgressPolicy(allowing: settings.webhookHosts, ownAddresses: addresses) else {
-      preconditionFailure("hosts that the settings have taken: \(settings.webhookHosts)")
+      preconditionFailure("invalid hosts in validated settings: \(settings.webhookHosts)")
     }
     return policy
   }

@@ -33,7 +33,7 @@ struct BootstrapSource {
     keys = (1...4).map { SigningKey(seed: Digest(words: 0xB0, 0, 0, UInt64($0))) }
       .sorted { $0.publicKey < $1.publicKey }
     guard let set = ValidatorSet(keys.map { NodeID(key: $0.publicKey) }) else {
-      preconditionFailure("four keys make a set")
+      preconditionFailure("an invalid validator set")
     }
     validators = set
     swarm = SwarmID(named: Genesis.swarmName, in: cluster)
