@@ -64,6 +64,13 @@ for host in 1 2 3 4; do start "$host"; done
 last=$!
 await 'the cluster starts' all_serve
 
+# A CA file replaces the system's CAs. The mount is private to this script.
+"$program" cluster plan --secure --dir "$work/other" 192.0.2.1 >/dev/null
+mount -t tmpfs tmpfs /etc/ssl/certs
+cp "$plan/ca.crt" /etc/ssl/certs/cluster.pem
+refuses --ca-file agent list "${remote[@]}" --ca-file "$work/other/ca.crt"
+umount /etc/ssl/certs
+
 refuses remoteFaults drill "$work/split.txt" "${remote[@]}"
 kill "$last"
 await 'the fourth node stops' test ! -e "/proc/$last"

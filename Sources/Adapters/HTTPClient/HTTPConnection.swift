@@ -23,7 +23,7 @@ package final class HTTPConnection {
   ///
   /// - Parameters:
   ///   - responseBytesMax: A longer body fails with `HTTPClientError`.
-  ///   - certificateAuthorityPath: The PEM file.
+  ///   - certificateAuthorityPath: The PEM file. For an external server it adds to the system's.
   ///   - verifiesHostname: Whether the certificate must match the host name. Unnecessary if the PEM
   ///     file pins the server's own certificate.
   ///   - proxies: The proxies for an external server. Also enables compressed responses and limits
@@ -53,6 +53,8 @@ package final class HTTPConnection {
     set(CURLOPT_SSLVERSION, Int(CURL_SSLVERSION_TLSv1_2))
     set(CURLOPT_HTTP_VERSION, Int(CURL_HTTP_VERSION_1_1))
     if let certificateAuthorityPath { set(CURLOPT_CAINFO, certificateAuthorityPath) }
+    // Otherwise libcurl also trusts the system's directory, and parses it for every connection.
+    if certificateAuthorityPath != nil, proxies == nil { set(CURLOPT_CAPATH, nil) }
     if !verifiesHostname { set(CURLOPT_SSL_VERIFYHOST, 0) }
     check(ccurl_set_error_buffer(handle, errorText))
     check(ccurl_set_socket_maker(handle, Self.makeSocket, nil))
