@@ -90,6 +90,16 @@ struct ConsultationTests {
     #expect(Consultation([0, 8, 7]).result == "8 by order")
   }
 
+  @Test(arguments: [[7, 8, 8, 9, 8], [7, 8, 9], [7, 7, 8, 8]] as [[UInt64]])
+  func `the arrival order of drafts does not matter`(values: [UInt64]) {
+    let expected = Consultation(values)
+    var reversed = Consultation(
+      Make.request(), to: Make.panel(members: UInt64(values.count)), at: 1)
+    reversed.finish(zip(reversed.step.members, values).reversed().map { Make.draft($1, by: $0) })
+    #expect(reversed.winner == expected.winner && reversed.step == expected.step)
+    #expect(reversed.dissent == expected.dissent)
+  }
+
   @Test func `ballots are counted pairwise`() {
     var ranked = Consultation([1, 2, 3, 4])
     ranked.vote([[2: 8, 3: 5, 4: 5], [1: 6, 3: 9, 4: 2], [1: 7, 2: 7, 4: 3], [:]])

@@ -56,6 +56,10 @@ struct MemoryEngineTests {
       let query = SpaceQuery(space, .recall(words, nil), atMilliseconds: 2_000)
       #expect(try first.engine.response(query) == second.engine.response(query))
     }
+    let orders = try [first, second].map {
+      try $0.engine.export(space, continuing: nil)?.entries.map(\.memory.card.memory)
+    }
+    #expect(orders[0]?.count == 40 && orders[0] == orders[1])
   }
 
   @Test func `an agent's memories are private until it grants access`() throws {

@@ -18,6 +18,7 @@ extension BFT {
       let vote = signingGuard.sign(
         statement, as: ownIndex, with: configuration.key, isProven: isProven)
     else { return }
+    precondition(epoch >= signedEpoch, "B7: a vote in epoch \(epoch) after \(signedEpoch)")
     hold(vote, into: &effects)
   }
 

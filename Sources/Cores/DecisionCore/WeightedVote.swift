@@ -15,7 +15,7 @@
 /// 4. An answer never changes the weight of an earlier one, so dissent never raises a share. A cap
 ///    on owners, which scales weights, keeps this only among agents without records.
 ///
-/// `WeightedVoteTests` checks 2 and 4.
+/// `TidyTests` checks 1, and `WeightedVoteTests` checks 2 and 4.
 package struct WeightedVote: Sendable {
   /// The number of options that is assumed for a question without choices.
   private static let openOptionCount = 4

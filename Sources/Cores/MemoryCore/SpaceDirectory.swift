@@ -16,7 +16,7 @@ package import Records
 /// - **D4** The common space has no owner, is readable and writable by all agents, and cannot be
 ///   forgotten.
 ///
-/// `SpaceDirectoryTests` checks D1, D3 and D4.
+/// `SpaceDirectoryTests` checks all four.
 package struct SpaceDirectory: Sendable {
   /// One agent's latest description of a space.
   private struct AgentDescription {

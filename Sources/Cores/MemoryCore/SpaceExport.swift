@@ -10,7 +10,7 @@ package import Records
 /// - **E2** A replaced memory comes before those that replace it, and every memory before its uses.
 /// - **E3** Nodes that hold the same operations have the same order, so a cursor works at any node.
 ///
-/// `ExportImportTests` checks E1.
+/// `ExportImportTests` checks E1, and `MemoryEngineTests` checks E3.
 package struct SpaceExport: Sendable {
   /// The start of a page: a current memory and an offset into its items.
   package struct Cursor: Hashable, Sendable {
@@ -66,6 +66,7 @@ package struct SpaceExport: Sendable {
     guard let head = contents.head(memory, asOf: asOf, now: now) else { return nil }
     (self.head, asOfMilliseconds, self.now) = (head, asOf, now)
     let lineage = try lineage(reader)
+    precondition(lineage.last?.card.memory == memory, "E2: \(memory) precedes its history")
     items = lineage.map { .memory($0) }
     for version in lineage where !version.isForgotten {
       let id = version.card.memory

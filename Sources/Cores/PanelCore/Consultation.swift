@@ -17,6 +17,8 @@ package import Records
 /// - **P1** A member contributes at most once to a step, and only if the step asks it.
 /// - **P2** The outcome depends on each step's set of contributions, not on their order.
 /// - **P3** There are at most `rounds + 4` steps, each with a deadline.
+///
+/// `ConsultationTests` checks P2.
 package struct Consultation: Hashable, Sendable {
   /// The task of the members in a step.
   package enum Phase: String, CaseIterable, Sendable {

@@ -65,6 +65,8 @@ struct HeldEscrow: Sendable {
 /// Invariants:
 /// - K3: a share is released only when the final state says that its question is `OPENING`.
 /// - K4: no node has more than `bytesPerNodeMax` held here.
+///
+/// The simulator's `answersStayHidden` checks K3.
 struct HeldEscrows: Sendable {
   /// The grace period in which the home node reveals an answer by itself.
   private static let grace = TimeSpan.seconds(2)
