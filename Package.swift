@@ -242,8 +242,8 @@ let interfaces: [Target] = [
   module(
     "SwarmBackend", in: "Interfaces",
     [
-      "ControlCore", "ControlService", "Crypto", "ExecutionCore", "JSONText", "MemoryService",
-      "Merkle", "Operations", "Primitives", "Records", "ServiceKit", "SwarmQueries", "SwarmState",
+      "ControlCore", "Crypto", "ExecutionCore", "JSONText", "Memories", "MemoryCore", "Merkle",
+      "NodeCore", "Operations", "Primitives", "Records", "ServiceKit", "SwarmQueries", "SwarmState",
       "Wire",
     ]),
   module(
@@ -320,15 +320,15 @@ let interfaces: [Target] = [
   module(
     "ControlService", in: "Interfaces",
     [
-      "Configuration", "ControlCore", "JSONText",
-      "NodeCore", "Operations", "Primitives", "Records", "ServiceKit", "SwarmState",
+      "Configuration", "ControlCore", "JSONText", "NodeCore", "Operations", "Primitives", "Records",
+      "ServiceKit", "SwarmBackend", "SwarmState",
     ]),
   module(
     "MemoryService", in: "Interfaces",
     [
-      "ControlCore", "ControlService", "Crypto", "FeedCore",
-      "JSONText", "Memories", "MemoryCore", "Operations", "Primitives", "Records", "ServiceKit",
-      "SwarmState", "PanelCore",
+      "ControlCore", "ControlService", "Crypto", "FeedCore", "JSONText", "Memories", "MemoryCore",
+      "Operations", "PanelCore", "Primitives", "Records", "ServiceKit", "SwarmBackend",
+      "SwarmState",
     ]),
   module(
     "ServiceKit", in: "Interfaces",

@@ -1,3 +1,4 @@
+import SwarmBackend
 import Configuration
 import ControlCore
 import ControlService

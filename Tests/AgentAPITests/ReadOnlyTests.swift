@@ -1,3 +1,4 @@
+import SwarmBackend
 import HandlerKit
 import AgentAPI
 import AgentService

@@ -1,3 +1,4 @@
+package import SwarmBackend
 package import JSONText
 internal import NodeCore
 internal import Primitives

@@ -1,33 +1,8 @@
+internal import SwarmBackend
 internal import JSONText
 internal import Primitives
-package import Records
+internal import Records
 internal import ServiceKit
-
-/// Network faults that a remote drill injects at one node. They expire unless the drill renews
-/// them.
-package struct FaultLease: Hashable, Sendable {
-  /// A fault on the link between this node and one peer.
-  package struct Fault: Hashable, Sendable {
-    package fileprivate(set) var peer = NodeID(key: .zero)
-    package fileprivate(set) var blocksIn = false
-    package fileprivate(set) var blocksOut = false
-    package fileprivate(set) var delayMicroseconds: UInt64 = 0
-    package fileprivate(set) var jitterMicroseconds: UInt64 = 0
-    package fileprivate(set) var lossMillionths: UInt32 = 0
-  }
-
-  /// The reason for rejecting a lease.
-  package enum Refusal: Sendable {
-    case disabled
-    /// Another drill has the lease.
-    case held(by: String)
-  }
-
-  package fileprivate(set) var holder = ""
-  package fileprivate(set) var seconds: UInt64 = 0
-  package fileprivate(set) var seed: UInt64 = 0
-  package fileprivate(set) var faults: [Fault] = []
-}
 
 extension Endpoint<ControlHandler> {
   static let faults: [Endpoint] = [

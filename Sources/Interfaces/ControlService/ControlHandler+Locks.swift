@@ -1,3 +1,4 @@
+internal import SwarmBackend
 package import ControlCore
 internal import NodeCore
 internal import Primitives

@@ -1,3 +1,4 @@
+package import SwarmBackend
 internal import ControlCore
 internal import Records
 package import ServiceKit

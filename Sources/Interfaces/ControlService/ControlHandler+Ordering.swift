@@ -1,3 +1,4 @@
+internal import SwarmBackend
 package import ControlCore
 package import NodeCore
 package import Primitives

@@ -1,3 +1,4 @@
+package import SwarmBackend
 package import ServiceKit
 
 /// The handler of one request to the control plane.

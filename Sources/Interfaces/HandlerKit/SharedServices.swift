@@ -2,7 +2,7 @@ package import ControlCore
 package import SwarmBackend
 package import Records
 package import Primitives
-package import MemoryService
+internal import MemoryService
 package import ControlService
 package import ServiceKit
 

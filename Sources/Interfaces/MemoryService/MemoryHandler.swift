@@ -1,3 +1,4 @@
+package import SwarmBackend
 package import ControlService
 package import ServiceKit
 internal import SwarmState

@@ -1,3 +1,4 @@
+internal import SwarmBackend
 internal import Memories
 internal import MemoryCore
 internal import Operations

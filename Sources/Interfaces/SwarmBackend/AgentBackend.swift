@@ -1,6 +1,4 @@
-package import ControlService
 package import ExecutionCore
-package import MemoryService
 package import Operations
 package import Primitives
 package import Records

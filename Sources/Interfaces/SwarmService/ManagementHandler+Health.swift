@@ -1,5 +1,5 @@
 package import SwarmBackend
-package import ControlService
+internal import ControlService
 package import Records
 package import ServiceKit
 package import ControlCore

@@ -1,3 +1,4 @@
+internal import SwarmBackend
 internal import ServiceKit
 internal import Platform
 internal import AdminSocket

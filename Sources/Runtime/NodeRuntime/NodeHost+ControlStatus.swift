@@ -1,3 +1,4 @@
+internal import SwarmBackend
 internal import ControlCore
 internal import ControlService
 internal import CoordinatorCore

@@ -1,3 +1,4 @@
+internal import SwarmBackend
 internal import ControlCore
 internal import BFTCore
 internal import Configuration

@@ -1,6 +1,5 @@
 package import ControlCore
 package import SwarmBackend
-package import ControlService
 package import CoreKit
 package import NodeCore
 package import Primitives

@@ -1,3 +1,4 @@
+import SwarmBackend
 import CoreKit
 import Crypto
 import Foundation

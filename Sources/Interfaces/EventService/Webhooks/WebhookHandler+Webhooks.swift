@@ -1,3 +1,4 @@
+internal import SwarmBackend
 package import ControlCore
 internal import ControlService
 internal import Crypto

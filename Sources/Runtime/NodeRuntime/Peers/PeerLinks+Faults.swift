@@ -1,3 +1,4 @@
+internal import SwarmBackend
 internal import Configuration
 internal import ControlService
 internal import Primitives

@@ -1,7 +1,7 @@
+internal import SwarmBackend
 internal import Archives
 internal import Configuration
 internal import ControlCore
-internal import ControlService
 internal import CoreKit
 internal import Memories
 internal import NodeCore

@@ -1,6 +1,5 @@
 package import SwarmBackend
 package import ControlCore
-package import ControlService
 internal import NodeCore
 internal import Platform
 internal import Primitives

@@ -1,4 +1,4 @@
-internal import ControlService
+internal import SwarmBackend
 internal import LaneStorage
 internal import NodeCore
 internal import Platform

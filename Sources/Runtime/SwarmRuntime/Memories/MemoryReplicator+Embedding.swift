@@ -1,6 +1,6 @@
+internal import SwarmBackend
 internal import CoreKit
 internal import Memories
-internal import MemoryService
 internal import MemoryStorage
 internal import Primitives
 internal import Reactor

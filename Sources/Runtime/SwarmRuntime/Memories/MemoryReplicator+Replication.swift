@@ -1,3 +1,4 @@
+internal import SwarmBackend
 internal import Configuration
 internal import ControlCore
 internal import CoreKit
@@ -5,7 +6,6 @@ internal import GossipCore
 internal import MembershipCore
 internal import Memories
 internal import MemoryCore
-internal import MemoryService
 internal import NodeCore
 internal import Operations
 internal import Primitives

@@ -1,3 +1,4 @@
+package import SwarmBackend
 internal import ControlCore
 internal import Configuration
 internal import CoreKit
@@ -6,7 +7,6 @@ internal import GossipCore
 internal import LaneStorage
 internal import Memories
 internal import MemoryCore
-package import MemoryService
 internal import MemoryStorage
 internal import NodeCore
 internal import Platform

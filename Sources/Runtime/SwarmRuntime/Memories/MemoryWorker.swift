@@ -1,6 +1,6 @@
+internal import SwarmBackend
 internal import Synchronization
 internal import Memories
-internal import MemoryService
 internal import MemoryStorage
 internal import Platform
 
