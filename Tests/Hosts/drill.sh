@@ -68,7 +68,7 @@ await 'the cluster starts' all_serve
 "$program" cluster plan --secure --dir "$work/other" 192.0.2.1 >/dev/null
 mount -t tmpfs tmpfs /etc/ssl/certs
 cp "$plan/ca.crt" /etc/ssl/certs/cluster.pem
-refuses --ca-file agent list "${remote[@]}" --ca-file "$work/other/ca.crt"
+refuses 'verification failed' agent list "${remote[@]}" --ca-file "$work/other/ca.crt"
 umount /etc/ssl/certs
 
 refuses remoteFaults drill "$work/split.txt" "${remote[@]}"
