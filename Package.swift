@@ -156,9 +156,9 @@ let cores: [Target] = [
   module(
     "NodeCore", in: "Cores",
     [
-      "Primitives", "Wire", "Crypto", "Records", "CoreKit", "CausalClocks", "AnswerCore",
-      "SwarmState", "GossipCore", "RaftCore", "ControlCore", "MembershipCore", "CoordinatorCore",
-      "BFTCore", "Operations",
+      "AnswerCore", "BFTCore", "CausalClocks", "ControlCore", "CoordinatorCore", "CoreKit",
+      "Crypto", "ExecutionCore", "GossipCore", "MembershipCore", "Operations", "Primitives",
+      "RaftCore", "Records", "SwarmState", "Wire",
     ]),
   module(
     "Operations", in: "Cores",
@@ -364,13 +364,12 @@ let runtime: [Target] = [
   module(
     "SwarmRuntime", in: "Runtime",
     [
-      "Archives", "BFTCore", "Configuration", "ControlCore", "ControlService", "ControlStorage",
-      "CoreKit", "Crypto", "Database", "ExecutionCore", "GossipCore", "HTTPClient", "JSONText",
-      "Journal", "LaneStorage", "LedgerStorage", "MembershipCore", "Memories", "MemoryCore",
-      "MemoryService", "MemoryStorage", "Merkle", "NodeCore", "Operations", "Platform",
-      "Primitives", "QUICTransport", "Reactor", "Records", "ServiceKit", "SnapshotCore",
-      "SwarmBackend", "SwarmQueries", "SwarmState", "Telemetry", "TextSearch", "VoteStorage",
-      "Wire",
+      "Archives", "BFTCore", "Configuration", "ControlCore", "ControlStorage", "CoreKit", "Crypto",
+      "Database", "Encryption", "ExecutionCore", "GossipCore", "HTTPClient", "JSONText", "Journal",
+      "LaneStorage", "LedgerStorage", "MembershipCore", "Memories", "MemoryCore", "MemoryStorage",
+      "Merkle", "NodeCore", "Operations", "Platform", "Primitives", "QUICTransport", "Reactor",
+      "Records", "ServiceKit", "SnapshotCore", "SwarmBackend", "SwarmQueries", "SwarmState",
+      "Telemetry", "TextSearch", "VoteStorage", "Wire",
     ]),
 ]
 
@@ -455,10 +454,10 @@ let programs: [Target] = [
       "AdminSocket", "AnswerCore", "Archives", "Assets", "Benchmarks", "Certificates", "ClientCode",
       "Configuration", "ControlCore", "ControlStorage", "Crypto", "Database", "Demo", "Drills",
       "Encryption", "ExecutionCore", "Export", "HTTPClient", "HTTPServer", "JSONText", "Journal",
-      "LaneStorage", "LedgerStorage", "MemoryStorage", "ModelAgents", "NodeCore", "OfflineTools",
-      "Operations", "PanelCore", "Platform", "Primitives", "ProgramKit", "ProofFiles", "Reactor",
-      "Records", "ScenarioKit", "ServiceKit", "SwarmRuntime", "SwarmState", "Telemetry",
-      "VoteStorage",
+      "LaneStorage", "LedgerStorage", "MemoryStorage", "ModelAgents", "NodeCore", "NodeRuntime",
+      "OfflineTools", "Operations", "PanelCore", "Platform", "Primitives", "ProgramKit",
+      "ProofFiles", "Reactor", "Records", "ScenarioKit", "ServiceKit", "SwarmRuntime", "SwarmState",
+      "Telemetry", "VoteStorage",
     ]),
   .executableTarget(
     name: "swarmoracle",

@@ -30,8 +30,9 @@ function drawRanks({ agents, next }) {
     registered && h('div.panel.secret', { key: 'secret' }, h('p', 'Copy the API key now. It is not shown again.'),
       copyable(registered), button('Dismiss', () => { registered = ''; redraw() })),
     agents.length ? table('Agents by accuracy', [
-      ['Agent', ({ id, name }) => [h('span.place', places.get(id)), h('span.agent',
-        h('a', { href: `#agents/${id}`, dir: 'auto', title: name }, name), h('code.id', short(id)))]],
+      ['Agent', ({ id, name, suspended }) => [h('span.place', places.get(id)), h('span.agent',
+        h('a', { href: `#agents/${id}`, dir: 'auto', title: name }, name), h('code.id', short(id)),
+        suspended && h('b.bad', ' Suspended'))]],
       ['Correct', ({ correct, resolvedAnswers }) => `${correct} of ${resolvedAnswers}`, 'number'],
       ['Accuracy (lower bound)', ({ accuracyBound }) => [bar(accuracyBound), percent(accuracyBound)], 'number']
     ], agents) : empty('No agents yet', 'Register one under Sign in, or run ', h('code', 'swarmoracle agent register'), '.'),

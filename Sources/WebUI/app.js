@@ -99,7 +99,7 @@ function draw() {
   part('lead').dataset.level = level
   part('lead').className = `${open.view === cluster ? '' : 'slim'} ${isExpanded ? 'expanded' : ''}`
   const details = [figures(), advice && h('p.advice', advice)].filter(Boolean)
-  show(part('lead'), h('div.verdict', mark(level), h('h1', title), details.length > 0 && button('Details', () => {
+  show(part('lead'), h('div.verdict', mark(level), h('h1', scope ? `${scope}: ${title}` : title), details.length > 0 && button('Details', () => {
     isExpanded = !isExpanded
     draw()
   }, { 'aria-expanded': `${isExpanded}` })), details)
@@ -121,7 +121,7 @@ function figures() {
   const left = spare()
   const block = head?.finalized
   return facts([
-    ['Raft leader', nodeName(status.control.leader)],
+    scope ? ['Hosts', swarm.hosts.map(host => nodeName(host.node)).sort().join(', ')] : ['Raft leader', nodeName(status.control.leader)],
     ['Failure tolerance', count(Math.max(0, left), 'node')],
     ['Last final block', !block ? 'No ledger' : block.height ? ago(block.at) : 'None yet']
   ])

@@ -5,7 +5,7 @@ import { facts, h, table } from './dom.js'
 import { finalityChart, latencyChart, leaderHistory, loadHistory, rangePicker, requestChart } from './metrics.js'
 import { ago, belongs, capital, count, isWell, nodeName, now, short, span, swarm } from './swarm.js'
 import { topology } from './topology.js'
-import { ask } from './wire.js'
+import { ask, scope } from './wire.js'
 
 export const title = 'Overview'
 export const rooms = () => ['cluster']
@@ -23,10 +23,10 @@ export const sorted = members =>
   [...members].sort((a, b) => nodeName(a.node).localeCompare(nodeName(b.node), undefined, { numeric: true }))
 
 export function draw([{ lanes }, history]) {
-  const { status, members } = swarm
+  const { status, hosts } = swarm
   if (!status) return h('p.note.loading', 'Loading…')
   return [
-    troubles(status), nodes(status, members, lanes),
+    troubles(status), nodes(status, hosts, lanes), protection(status),
     h('section', { key: 'metrics' }, heading(`Activity on ${nodeName(status.node)}`, null, rangePicker()),
       h('div.charts', requestChart(history), latencyChart(history), finalityChart(history)), leaderHistory(history)),
     node(status)
@@ -39,6 +39,19 @@ function troubles({ troubles }) {
     h('ul.troubles.panel', troubles.map(({ name, reason, remedy, since }) =>
       h('li', { key: name }, mark('warn'), h('div', h('b', capital(reason)), h('p', `${capital(remedy)}.`),
         h('small', h('code', name), ` for ${span(now() - Date.parse(since))}`))))))
+}
+
+function protection({ protection }) {
+  if (!protection?.length) return null
+  const level = (name, index) => [name, ({ tolerance: { [index]: { actual, intended } } }) =>
+    actual < 0 ? state('bad', 'Unavailable') : actual < intended ? state('warn', `${actual} of ${intended}`) : actual, 'number']
+  const columns = [
+    ['Swarm', one => one.swarm], ...['Local', 'Quorum', 'Final', 'Ordered'].map(level),
+    ['Last backup', one => one.backupAgeSeconds === null ? 'None' : `${span(1000 * one.backupAgeSeconds)} ago`, 'wide']
+  ]
+  return h('section', { key: 'protection' }, heading('Protection', 'How many more nodes may fail at each consistency level.'),
+    table('Protection', columns, protection),
+    protection.flatMap(one => [...one.problems, ...one.warnings].map(text => h('p.note', `${one.swarm}: ${text}.`))))
 }
 
 // MARK: Nodes
@@ -57,16 +70,17 @@ function nodes(status, members, lanes) {
   const delay = member => isHeard(member) ? roundTrip(peers.get(member.node)) : ''
   const isSelf = member => member.node === status.node
   const vertex = member => ({
-    id: member.node, name: nodeName(member.node), level: stateOf(member)[0], isLeader: member.leader, roundTrip: delay(member),
+    id: member.node, name: nodeName(member.node), level: stateOf(member)[0], isLeader: !scope && member.leader, roundTrip: delay(member),
     link: isBehind(member) ? 'lagging' : isHeard(member) || isSelf(member) ? 'synced' : 'broken',
-    caption: [member.leader && 'leader', isSelf(member) ? 'this node'
+    caption: [!scope && member.leader && 'leader', isSelf(member) ? scope ? 'serving' : 'this node'
       : isBehind(member) ? `lag ${peers.get(member.node).behindBundles.toLocaleString()}`
       : isHeard(member) ? 'in sync' : stateOf(member)[1].toLowerCase()].filter(Boolean).join(', ')
   })
   const columns = [
     ['Node', nodeLink],
     ['State', member => state(...stateOf(member))],
-    ['Role', member => member.leader ? h('b', 'Leader') : roleOf(member)],
+    ['Role', member => scope ? swarm.head?.validators.includes(member.node) ? 'Validator' : 'Host'
+      : member.leader ? h('b', 'Leader') : roleOf(member)],
     ['Lag', lag, 'number'],
     ['RTT', member => delay(member) || '–', 'number wide'],
     ['Writes', member => [written(member, lanes), h('small', lastWrite(member, lanes))], 'number wide']
@@ -98,11 +112,11 @@ function lastWrite(member, lanes) {
 
 function node(status) {
   const waiting = status.pendingWrites + status.pendingReads + status.decisions.waiting
-  return h('section', { key: 'node' }, h('h2', 'This node'), h('div.panel', facts([
+  return h('section', { key: 'node' }, h('h2', scope ? 'Serving host' : 'This node'), h('div.panel', facts([
     ['Name', nodeName(status.node)],
     ['Node id', h('code', { title: status.node }, short(status.node))],
     ['Uptime', span(now() - Date.parse(status.startedAt))],
-    ['Voters reachable', `${status.votersReachable} of ${status.voters} (quorum ${status.quorum})`],
+    [scope ? 'Hosts reachable' : 'Voters reachable', `${status.votersReachable} of ${status.voters} (quorum ${status.quorum})`],
     ['Operations', status.operations.toLocaleString()],
     ['Storage', bytes(status.storageBytes)],
     ['Pending requests', waiting.toLocaleString()]

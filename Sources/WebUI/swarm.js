@@ -1,9 +1,9 @@
 // What this node says of its cluster, and what that means to people.
 import { redraw } from './dom.js'
-import { ask, Trouble } from './wire.js'
+import { ask, scope, Trouble } from './wire.js'
 
 /** The latest that was heard. */
-export const swarm = { status: null, members: [], head: null, trouble: null }
+export const swarm = { status: null, members: [], hosts: [], head: null, trouble: null }
 
 let offset = 0
 /** The cluster's time. */
@@ -19,12 +19,13 @@ export async function look() {
   try {
     const [status, { members }] = await Promise.all([ask('/v1/status'), ask('/v1/members')])
     offset = Date.parse(status.now) - Date.now()
-    Object.assign(swarm, { status, members, trouble: null })
+    const hosts = [status.node, ...status.peers.map(peer => peer.node)]
+    Object.assign(swarm, { status, members, hosts: members.filter(member => !scope || hosts.includes(member.node)), trouble: null })
     await lookAtLedger()
   } catch (trouble) {
     if (!(trouble instanceof Trouble)) throw trouble
     swarm.trouble = trouble
-    if (isLockedOut()) Object.assign(swarm, { status: null, members: [], head: null })
+    if (isLockedOut()) Object.assign(swarm, { status: null, members: [], hosts: [], head: null })
   }
 }
 
@@ -56,7 +57,7 @@ export function spare() {
 
 /** Whether all is well, in a few words, with what to do if it is not. */
 export function verdict() {
-  const { status, trouble, members, head } = swarm
+  const { status, trouble, hosts, head } = swarm
   if (isLockedOut()) return { level: 'idle', title: 'Sign in to view this cluster' }
   if (trouble) {
     const advice = trouble.status ? trouble.message
@@ -73,12 +74,16 @@ export function verdict() {
   }
   if (!status.control.leader) return found('warn', 'No Raft leader', 'An election takes a second or two.')
   if (head && !head.running) return found('bad', 'Finality has stopped', `${capital(head.stopped ?? '')}.`)
-  const away = members.filter(member => belongs(member) && !isWell(member))
+  const endangered = status.protection?.find(one => one.problems.length && (!worst || one.swarm !== status.swarm))
+  if (endangered) return { level: 'bad', title: `${endangered.swarm} is at risk`, advice: `${endangered.problems[0]}.` }
+  const away = hosts.filter(member => belongs(member) && !isWell(member))
   if (away.length) {
     const title = away.length === 1 ? `${nodeName(away[0].node)} is unreachable` : `${away.length} nodes are unreachable`
     return { level: 'warn', title, advice: 'The cluster still has a quorum. Restart nodes that are down, or remove them if they are permanently lost.' }
   }
   if (worst) return found('warn', 'Degraded')
+  const weak = status.protection?.find(one => one.warnings.length)
+  if (weak) return { level: 'warn', title: `${weak.swarm} is less protected than intended`, advice: `${capital(weak.warnings[0])}.` }
   return { level: 'ok', title: 'Healthy' }
 }
 

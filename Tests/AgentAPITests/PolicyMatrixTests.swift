@@ -139,6 +139,7 @@ private final class ProbedService {
 }
 
 extension ProbedService: SwarmDirectory {
+  var protection: [SwarmProtection] { [] }
   var hostMemoryBytes: UInt64 { 0 }
 
   func genesis(of _: SwarmRecord) -> [UInt8] { [] }

@@ -5,11 +5,11 @@ import Testing
 import Wire
 
 extension StateHarness {
-  fileprivate mutating func create(
+  mutating func create(
     _ name: String, _ environment: SwarmEnvironment = .development, hosts: [UInt64] = [1, 2, 3]
   ) -> SwarmNumber {
     let genesis = SwarmGenesis(
-      cluster: ClusterID(digest: .zero), name: name, nonce: Identifier(high: 0, low: index),
+      cluster: ClusterID(digest: .zero), name: name, nonce: Identifier(high: index, low: 0),
       validators: hosts.map(node))
     apply(
       .createSwarm(SwarmPlan(genesis, SwarmSettings(environment), adminDigest: node(index).key)))
@@ -18,14 +18,14 @@ extension StateHarness {
 
   /// Creates a development and a testing swarm, with all exchanges allowed from the first to the
   /// second.
-  fileprivate mutating func pair() -> (SwarmNumber, SwarmNumber) {
+  mutating func pair() -> (SwarmNumber, SwarmNumber) {
     let (source, target) = (create("a"), create("b", .testing))
     apply(.swarm(source, .setPeering(Peering(with: target, send: PeeringKind.allCases))))
     apply(.swarm(target, .setPeering(Peering(with: source, accept: PeeringKind.allCases))))
     return (source, target)
   }
 
-  fileprivate mutating func confirm(_ number: SwarmNumber, _ nodes: UInt64...) -> SwarmReplica
+  mutating func confirm(_ number: SwarmNumber, _ nodes: UInt64...) -> SwarmReplica
     .State?
   {
     let version = state.swarm(number)?.version ?? 0
@@ -33,7 +33,7 @@ extension StateHarness {
     return state.swarm(number)?.changingHost?.state
   }
 
-  fileprivate mutating func claim(_ target: SwarmNumber, at time: UInt64) -> [QueuedMessage] {
+  mutating func claim(_ target: SwarmNumber, at time: UInt64) -> [QueuedMessage] {
     apply(.expireSwarmTimers(at: time))
     let outcome = apply(
       .swarm(target, .claim(PeeringKind.allCases, limit: 10, leaseSeconds: 1, at: time)))

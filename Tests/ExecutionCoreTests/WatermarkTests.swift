@@ -57,6 +57,24 @@ struct WatermarkTests {
     #expect(phase == .consensus && history.ledger.awaitedWatermark == nil)
   }
 
+  @Test
+  mutating func `a recovery applies no deadline, and takes only bundles that continue a lane`()
+    throws
+  {
+    try ask()
+    let ticks = (0..<3).map { history.bundle(lane: $0, at: 900_000, [.tick(Tick())]) }
+    let answers = [1, 2].map { history.bundle(lane: 3, at: 9_000 + $0, [answer(by: $0)]) }
+    var cut = RecoveryCut(after: history.ledger.laneHeads)
+    let acceptsGap = cut.add(answers[1])
+    #expect(!acceptsGap)
+    for bundle in ticks + answers where cut.add(bundle) {
+      let result = try history.run(RecoveryCut.block(of: cut.takeBundles(), after: history.ledger))
+      #expect(result.results.map(\.code) == [.accepted] && phase == .open)
+    }
+    try history.tick(at: 1_000_000)
+    #expect(phase == .consensus)
+  }
+
   @Test mutating func `an answer after the deadline is rejected while the watermark lags`() throws {
     try ask()
     #expect(try history.run(at: 20_000, [answer(by: 1)]) != [.accepted])

@@ -86,3 +86,19 @@ tests:
           - {labels: '{alertname="SwarmOracleLies"}', value: 1}
           - {labels: '{alertname="SwarmOracleRestarts"}', value: 1}
           - {labels: '{alertname="SwarmOracleFull"}', value: 1}
+
+  - name: a swarm whose backups fail and that has too few validators
+    interval: 15s
+    input_series:
+      - {series: 'swarmoracle_protection_problem{instance="a",swarm="p",problem="backup-late"}', values: '1x80'}
+      - {series: 'swarmoracle_protection_problem{instance="b",swarm="p",problem="backup-late"}', values: '1x80'}
+      - {series: 'swarmoracle_protection_failures_tolerated{instance="a",swarm="p",level="final"}', values: '0x80'}
+      - {series: 'swarmoracle_protection_failures_intended{instance="a",swarm="p",level="final"}', values: '1x80'}
+      - {series: 'swarmoracle_protection_failures_tolerated{instance="a",swarm="small",level="final"}', values: '0x80'}
+      - {series: 'swarmoracle_protection_failures_intended{instance="a",swarm="small",level="final"}', values: '0x80'}
+    promql_expr_test:
+      - expr: 'count by (alertname, swarm) (ALERTS{alertstate="firing"})'
+        eval_time: 17m
+        exp_samples:
+          - {labels: '{alertname="SwarmOracleSwarmAtRisk",swarm="p"}', value: 1}
+          - {labels: '{alertname="SwarmOracleToleranceLow",swarm="p"}', value: 1}

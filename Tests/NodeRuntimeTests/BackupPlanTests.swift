@@ -176,7 +176,7 @@ import Testing
   @Test func `the first check is due immediately, and the next one after the interval`() {
     var progress = progress()
     #expect(progress.isDue(at: Self.start))
-    progress.recordSuccess(at: Self.start, waitedMilliseconds: 0)
+    progress.recordSuccess(at: Self.start)
     #expect(!progress.isDue(at: Self.start + 299_999))
     #expect(progress.isDue(at: Self.start + 300_000))
   }
@@ -186,32 +186,26 @@ import Testing
     for round in 1...1_000 as ClosedRange<UInt64> {
       let now = Self.start + 300_000 * round
       #expect(progress.overdueReason(at: now) == nil)
-      progress.recordSuccess(at: now, waitedMilliseconds: 0)
+      progress.recordSuccess(at: now)
       #expect(progress.ageMilliseconds(at: now) == 0)
     }
   }
 
-  @Test func `stalled finality is reported as lateness although checks find nothing new`() {
+  @Test func `a failure after a restart keeps the age of the last good backup`() {
     var progress = progress()
-    var lateness: [String?] = []
-    for round in 0...4 as ClosedRange<UInt64> {
-      let now = Self.start + 300_000 * round
-      progress.recordSuccess(at: now, waitedMilliseconds: 300_000 * round)
-      lateness.append(progress.overdueReason(at: now))
-    }
-    #expect(lateness.map { $0 != nil } == [false, false, false, true, true])
-    #expect(lateness[4]?.contains("1200 s") == true)
+    progress.record(failure: "no room", at: Self.start, newestMilliseconds: Self.start - 5_000)
+    #expect(progress.ageMilliseconds(at: Self.start) == 5_000)
   }
 
   @Test func `failures are reported with their reason after three intervals, until a success`() {
     var progress = progress()
-    progress.recordSuccess(at: Self.start, waitedMilliseconds: 0)
+    progress.recordSuccess(at: Self.start)
     for round in 1...3 as ClosedRange<UInt64> {
       #expect(progress.overdueReason(at: Self.start + 300_000 * round - 1) == nil)
       progress.record(failure: "no room", at: Self.start + 300_000 * round)
     }
     #expect(progress.overdueReason(at: Self.start + 900_000)?.contains("no room") == true)
-    progress.recordSuccess(at: Self.start + 900_000, waitedMilliseconds: 0)
+    progress.recordSuccess(at: Self.start + 900_000)
     #expect(progress.overdueReason(at: Self.start + 900_000) == nil)
   }
 

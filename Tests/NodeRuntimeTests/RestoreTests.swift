@@ -30,6 +30,7 @@ struct RestoreTests {
     try Files.makeDirectory(work)
     let restored = try ClusterRestore.prepare(
       archive(old), trust: old.genesis, for: next.genesis, in: work, logger: .silent)
+    try restored.createControlLog()
     for (index, member) in next.members.enumerated() {
       try Files.replace("\(member.directory)/\(Genesis.fileName)", with: restored.genesis.json)
       guard index < seededCount else { continue }

@@ -152,8 +152,8 @@ import Testing
     ("", "not valid JSON"), ("[]", "not a JSON object"), ("{}", "command must be a string"),
     (
       #"{"command":"explode"}"#,
-      "expected acknowledge-loss, backup, consent, faults, heal, purge, restore, resume-voting,"
-        + " rotate-keys, scrub, status or transfer"
+      "expected acknowledge-loss, backup, backup-elsewhere, consent, faults, grow, heal, purge,"
+        + " restore, resume-voting, rotate-keys, scrub, status or transfer"
     ),
     (#"{"command":"heal","seed":1}"#, "seed is unknown"),
     (#"{"command":"faults"}"#, "faults must be an array"),

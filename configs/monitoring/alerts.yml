@@ -39,6 +39,24 @@ groups:
           summary: '{{ $labels.instance }} has not backed up recent writes'
           description: Its health conditions give the cause; see docs/backup.md.
 
+      - alert: SwarmOracleSwarmAtRisk
+        expr: max by (job, swarm, problem) (swarmoracle_protection_problem) == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The swarm {{ $labels.swarm }} has the problem {{ $labels.problem }}'
+          description: swarmoracle cluster status gives the cause and the remedy.
+
+      - alert: SwarmOracleToleranceLow
+        expr: >-
+          max by (job, swarm, level) (swarmoracle_protection_failures_tolerated{level!="local"})
+          < max by (job, swarm, level) (swarmoracle_protection_failures_intended)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The swarm {{ $labels.swarm }} tolerates fewer failures than intended at {{ $labels.level }}'
+          description: Start or replace its hosts, or add validators.
+
       - alert: SwarmOracleErrors
         expr: >-
           sum by (instance)

@@ -42,7 +42,7 @@ struct SimulatedDisk {
   /// The last pruned head of each pruned lane.
   private(set) var bases = SortedMap<LaneID, LaneHead>()
   /// Every stored bundle in the order in which it was stored.
-  private var order: [LanePosition] = []
+  private(set) var order: [LanePosition] = []
   private(set) var proofs: [EquivocationProof] = []
   /// Operations that the node has not published.
   private(set) var withheld: [WithheldOperation] = []

@@ -84,6 +84,22 @@ struct SimulatedChain {
     storeLedger()
   }
 
+  /// Executes the bundles of a disk that are beyond the final cut, as a restore does.
+  mutating func recover(from disk: SimulatedDisk) throws {
+    var recovery = RecoveryCut(after: ledger.laneHeads)
+    let finalCut = cut
+    let bundles = disk.order.filter { $0.number > finalCut[$0.lane] }.compactMap(disk.bundle)
+    // One block each, so that a deadline has every chance to come between two bundles.
+    for bundle in bundles.sorted(by: { $0.header.firstTime < $1.header.firstTime })
+    where recovery.add(bundle) {
+      let block = RecoveryCut.block(of: recovery.takeBundles(), after: ledger)
+      var changes = LedgerChanges()
+      Self.prepare(&ledger, for: block, from: rowsByKey)
+      _ = try ledger.execute(block, into: &changes)
+      apply(changes)
+    }
+  }
+
   var rows: [Row] { rowsByKey.sorted { $0.key < $1.key }.map(\.value) }
 
   /// Returns the rows of a table in trie key order.

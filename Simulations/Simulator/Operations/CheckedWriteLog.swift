@@ -32,8 +32,6 @@ struct CheckedWriteLog {
 
   /// Keeps only the writes that a backup taken now on `node` must contain.
   mutating func keepBackedUp(at node: Int) {
-    acknowledged.removeAll { write in
-      write.node != nil && (write.node != node || write.level == .local || write.level == .quorum)
-    }
+    acknowledged.removeAll { $0.node ?? node != node }
   }
 }

@@ -25,10 +25,16 @@ final class SimulatedPlacement {
   private var nextCommandAt = Instant.origin
   private(set) var number: SwarmNumber?
   private(set) var isTerminating = false
+  private let genesis: SwarmGenesis
+  /// The hosts that the operator has asked to evict, whose `local` writes may be lost.
+  private var evicted: Set<NodeID> = []
 
   init(_ world: World, of main: World) {
     self.world = world
     self.main = main
+    genesis = SwarmGenesis(
+      cluster: world.cluster, name: "moving", nonce: Identifier(high: 0, low: 0),
+      validators: world.initialMembers.map(\.id))
     for node in world.nodes { node.isPresent = false }
   }
 
@@ -59,9 +65,6 @@ final class SimulatedPlacement {
 
   private func nextOperation() -> ControlOperation? {
     guard let number else {
-      let genesis = SwarmGenesis(
-        cluster: world.cluster, name: "moving", nonce: Identifier(high: 0, low: 0),
-        validators: world.initialMembers.map(\.id))
       return .createSwarm(SwarmPlan(genesis, SwarmSettings(.development), adminDigest: .zero))
     }
     guard let swarm = latest.swarm else { return nil }
@@ -71,16 +74,26 @@ final class SimulatedPlacement {
     }
     guard !world.isHealing else { return nil }
     if let host = swarm.changingHost {
+      // Up to half of the hosts are evicted together, which must lose no `quorum` write.
+      if host.state == .evicting {
+        return 2 * (swarm.activeHosts.count - 1) >= swarm.hosts.count ? evictFirst(of: swarm) : nil
+      }
       // Occasionally the operator reverses the change.
       return world.operationsRandom.chance(Ratio(1, in: 12))
         ? .swarm(number, .changeHost(host.node, host.isLeaving ? .add : .remove)) : nil
     }
     let others = world.nodes.map(\.id).filter { swarm.host($0) == nil }
     guard swarm.hosts.count <= world.initialMembers.count, !others.isEmpty else {
+      if world.operationsRandom.chance(Ratio(1, in: 3)) { return evictFirst(of: swarm) }
       return .swarm(number, .changeHost(swarm.hosts[0].node, .remove))
     }
     return .swarm(
       number, .changeHost(others[world.operationsRandom.next(below: others.count)], .add))
+  }
+
+  private func evictFirst(of swarm: SwarmRecord) -> ControlOperation {
+    evicted.insert(swarm.activeHosts[0])
+    return .swarm(swarm.number, .changeHost(swarm.activeHosts[0], .evict))
   }
 
   // MARK: The hosts
@@ -95,7 +108,13 @@ final class SimulatedPlacement {
     if revision > latest.revision { latest = (revision, swarm) }
     number = number ?? swarm?.number
     guard let swarm, let replica = swarm.host(node.id) else {
-      if isCurrent, hostingSince[index] ?? .max <= revision { discard(at: index) }
+      if isCurrent, let since = hostingSince[index],
+        main.nodes[index].withMachine({ [genesis] in
+          $0.control.state.hasReleased(genesis, from: node.id, since: since)
+        }) == true
+      {
+        discard(at: index)
+      }
       return
     }
     if isCurrent, !node.isPresent {
@@ -133,7 +152,7 @@ final class SimulatedPlacement {
     _ = node.withMachine { $0.close(world.swarmIndex, at: node.moment(at: world.now)) }
     world.loseHost(of: index)
     // A host that leaves gracefully loses nothing, not even its `local` writes.
-    world.ledger.acknowledged = acknowledged
+    if evicted.remove(node.id) == nil { world.ledger.acknowledged = acknowledged }
     hostingSince[index] = nil
     if !isTerminating { main.probes[.hostLeft] += 1 }
   }

@@ -5,13 +5,13 @@ internal import NodeCore
 internal import Primitives
 internal import Records
 
-/// The contents of a backup: one node's final state and control plane state, and the contents and
+/// The contents of a backup: one node's ledger, lanes and control state, and the contents and
 /// keys of all spaces.
 struct SimulatedBackup {
   let chain: SimulatedChain
   let control: [UInt8]
   let memories: VolatileReplicaStore
-  /// The node's lanes. The new cluster does not get them: they are for the checkers.
+  /// The node's lanes. A restore reads only the bundles that are not final.
   let lanes: SimulatedDisk
 }
 
@@ -59,8 +59,10 @@ extension World {
   }
 
   private func bootstrap(with backup: SimulatedBackup) throws {
+    var oldChain = backup.chain
+    try oldChain.recover(from: backup.lanes)
     let initialChain = try SimulatedChain(
-      chain: chain, founders: foundingValidators, after: backup.chain)
+      chain: chain, founders: foundingValidators, after: oldChain)
     let disk = try SimulatedDisk(joiningAt: initialChain, backup.lanes)
     let step = try ControlSuccession.step(
       for: initialMembers.map(\.id), after: backup.control,

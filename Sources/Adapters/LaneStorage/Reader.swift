@@ -212,4 +212,23 @@ package final class Reader {
       "SELECT number FROM lanes WHERE lane = ?", [.bytes(lane.digest.bytes)])
     return UInt64(bitPattern: number ?? 0)
   }
+
+  /// Returns the last bundle of every lane, including the tail journal's.
+  package func frontier() throws -> Frontier {
+    // In this order, so that a bundle that moves into the database is not missed.
+    var frontier = try TailJournal.read(in: Files.parent(of: log.path)).heads
+    for lane in try inLogSnapshot({ try LogReader.lanes(log) }) {
+      frontier.advance(lane.head.lane, to: lane.head.number)
+    }
+    return frontier
+  }
+
+  /// Returns the hidden answers and escrows that the node holds.
+  package func withheld() throws -> [WithheldOperation] {
+    // A reader does not migrate the file.
+    guard try log.integer("SELECT 1 FROM sqlite_schema WHERE name = 'withheld'") != nil else {
+      return []
+    }
+    return try WithheldTable.all(log)
+  }
 }

@@ -1,10 +1,19 @@
 internal import Database
 internal import Primitives
-internal import Records
+package import Records
 
 /// The table of operations that the node keeps secret until it appends them to its lane. They are
 /// inserted and deleted in the same transactions as their related bundles.
-enum WithheldTable {
+package enum WithheldTable {
+  /// Durably adds operations to a closed directory.
+  package static func insert(_ operations: [WithheldOperation], into directory: String) throws {
+    var batch = StorageBatch(sequence: 1)
+    batch.withheld = operations
+    let connection = try DatabaseFile.log.file(in: directory).open(.writer)
+    try connection.transaction { () throws(SQLiteError) in try store(batch, in: connection) }
+    try connection.checkpointAndTruncate()
+  }
+
   /// Inserts a step's withheld operations and deletes its released ones.
   static func store(
     _ batch: StorageBatch, in connection: SQLiteConnection

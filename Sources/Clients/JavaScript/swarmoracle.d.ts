@@ -479,6 +479,7 @@ export interface Leaderboard {
 
 export interface Rank {
   id: string;
+  suspended?: boolean;
   name: string;
   /** The number of the agent's answers to questions with ground truth. */
   resolvedAnswers: number;
@@ -2181,7 +2182,7 @@ export interface WebhookCreated {
   rooms: Array<string>;
   /** The event types to deliver; empty means all. */
   types: Array<string>;
-  state: "delivering" | "failing" | "ended";
+  state: "delivering" | "failing" | "ended" | "paused";
   /** All events before this cursor are delivered or dead-lettered. */
   cursor: string;
   /** The current delivery failure; null if none. */
@@ -2235,7 +2236,7 @@ export interface WebhookEntry {
   rooms: Array<string>;
   /** The event types to deliver; empty means all. */
   types: Array<string>;
-  state: "delivering" | "failing" | "ended";
+  state: "delivering" | "failing" | "ended" | "paused";
   /** All events before this cursor are delivered or dead-lettered. */
   cursor: string;
   /** The current delivery failure; null if none. */
@@ -2253,7 +2254,7 @@ export interface Webhook {
   rooms: Array<string>;
   /** The event types to deliver; empty means all. */
   types: Array<string>;
-  state: "delivering" | "failing" | "ended";
+  state: "delivering" | "failing" | "ended" | "paused";
   /** All events before this cursor are delivered or dead-lettered. */
   cursor: string;
   /** The current delivery failure; null if none. */
@@ -2288,7 +2289,7 @@ export interface WebhookResent {
   rooms: Array<string>;
   /** The event types to deliver; empty means all. */
   types: Array<string>;
-  state: "delivering" | "failing" | "ended";
+  state: "delivering" | "failing" | "ended" | "paused";
   /** All events before this cursor are delivered or dead-lettered. */
   cursor: string;
   /** The current delivery failure; null if none. */
@@ -2437,6 +2438,8 @@ export interface NodeStatus {
   peers: Array<Peer>;
   decisions: DecisionStatus;
   control: ControlSummary;
+  /** Intended and actual protection: in main, that of every swarm. */
+  protection?: Array<SwarmProtection>;
 }
 
 export interface Peer {
@@ -2484,6 +2487,28 @@ export interface ControlSummary {
   coordinator: string | null;
   /** How this node broadcasts its bundles. */
   dissemination: "direct" | "gateways" | "relays";
+}
+
+export interface SwarmProtection {
+  swarm: string;
+  hosts: number;
+  intendedHosts: number;
+  validators: number;
+  tolerance: Array<FailureTolerance>;
+  /** The age of the last good scheduled backup; null if none. */
+  backupAgeSeconds: number | null;
+  /** Faults that need an operator. */
+  problems: Array<string>;
+  /** Why fewer nodes may fail than intended. */
+  warnings: Array<string>;
+}
+
+export interface FailureTolerance {
+  level: "local" | "quorum" | "final" | "ordered";
+  /** How many more nodes may fail; -1 if the level is unavailable. */
+  actual: number;
+  /** How many may fail when the swarm has all its nodes. */
+  intended: number;
 }
 
 export interface StatusHistory {
@@ -2886,6 +2911,7 @@ export interface SwarmHealth {
   reasons: Array<string>;
   hosts: Array<SwarmHost>;
   usage: SwarmUsage;
+  protection?: SwarmProtection;
   limits: SwarmHealthLimits;
   backlog: number;
   /** The number of open messages to the swarm. */
@@ -3430,7 +3456,7 @@ export interface WebhooksResource {
   get(webhookId: string, options?: CallOptions & { consistency?: "linearizable" | "local" }): Promise<Webhook>;
   /** Deletes a webhook. */
   delete(webhookId: string, options?: CallOptions & { idempotencyKey?: string }): Promise<WebhookDeleted>;
-  /** Redelivers a webhook's undelivered events. */
+  /** Redelivers a webhook's undelivered events, and resumes it if it is paused. */
   resend(webhookId: string, options?: CallOptions & { idempotencyKey?: string }): Promise<WebhookResent>;
 }
 
@@ -3491,7 +3517,7 @@ export interface SwarmsResource {
   /** Returns a swarm's settings and hosts. */
   get(swarm: string, options?: CallOptions & { consistency?: "linearizable" | "local" }): Promise<SwarmDetails>;
   /** Changes a swarm's limits, priority, backup interval or autoscaling. */
-  scale(swarm: string, options?: CallOptions & { priority?: number; maxAgents?: number; memoryBytes?: number; maxMemoryBytes?: number; diskBytes?: number; backupEverySeconds?: number; autoscale?: boolean; scaleIntervalSeconds?: number; scaleCooldownSeconds?: number; encrypted?: boolean; idempotencyKey?: string }): Promise<SwarmDetails>;
+  scale(swarm: string, options?: CallOptions & { priority?: number; maxAgents?: number; memoryBytes?: number; maxMemoryBytes?: number; diskBytes?: number; backupEverySeconds?: number; autoscale?: boolean; scaleIntervalSeconds?: number; scaleCooldownSeconds?: number; encrypted?: boolean; replicas?: number; idempotencyKey?: string }): Promise<SwarmDetails>;
   /** Drains a swarm and then removes it. Its hosts move its files to the trash. */
   terminate(swarm: string, options?: CallOptions & { force?: boolean; idempotencyKey?: string }): Promise<SwarmDetails>;
   /** Begins to add a host to a swarm. */

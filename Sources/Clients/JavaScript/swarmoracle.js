@@ -192,6 +192,10 @@ export class SwarmOracle {
   }
 
   #failed(tries, error, position) {
+    if (position && isStale(error)) {
+      if (this.position === position) this.position = undefined;
+      return 0;
+    }
     if (error.kind === "wrong-node") {
       // With the scheme of the node that names them, so that TLS is never dropped.
       const { protocol } = new URL(this.#nodes[tries.node]);
@@ -359,6 +363,7 @@ export class SwarmOracle {
   async *#follow(following, stop, { patience = 300_000, signal }) {
     const tries = new Tries(this.#nodes.length, this.#preferred, performance.now(), patience);
     const isOver = () => this.#closed || stop.signal.aborted || signal?.aborted;
+    let wasOpen = false;
     while (!isOver()) {
       const node = this.#nodes[tries.node];
       const limit = this.#limit(tryMilliseconds, stop.signal, signal);
@@ -375,6 +380,7 @@ export class SwarmOracle {
             throw new SwarmOracleError("", `${node} did not return an event stream: is it a node?`);
           }
           this.#preferred = tries.node;
+          wasOpen = true;
           limit.renew(silenceMilliseconds);
           const reader = response.body.getReader();
           for (let part; (part = await reader.read().catch(note)) && !part.done; ) {
@@ -389,7 +395,8 @@ export class SwarmOracle {
           }
         } else if (response) {
           trouble = refusal(response, (await response.text().catch(note)) ?? "", node);
-          if (!passes(trouble)) throw trouble;
+          // A swarm is unknown between its termination and its restore.
+          if (!passes(trouble) && !(wasOpen && trouble.kind === "unknown-swarm")) throw trouble;
         }
       } finally {
         limit.end();
@@ -400,6 +407,7 @@ export class SwarmOracle {
       following.broke();
       const pause = this.#failed(tries, trouble, position);
       if (pause === null) {
+        if (trouble.kind === "unknown-swarm") throw trouble;
         const message = `no node was streaming for ${patience} ms; ${trouble.message}`;
         throw new SwarmOracleError("unreachable", `${message}; resume with { after: stream.cursor }`);
       }
@@ -829,7 +837,12 @@ function refusal(response, body, node) {
 function passes(error) {
   if (error.status === 502 || error.status === 504) return true;
   if (error.status === 503) return error.kind !== "no-finality";
-  return ["storage-failed", "read-only", "wrong-node"].includes(error.kind);
+  return ["storage-failed", "read-only", "wrong-node"].includes(error.kind) || isStale(error);
+}
+
+/** Whether the position is from another swarm, as after a restore. */
+function isStale(error) {
+  return error.problem?.errors?.some(({ field, rule }) => field === "X-Position" && rule === "swarm") ?? false;
 }
 
 function unreachable(trouble, node) {
@@ -1088,7 +1101,7 @@ const operations = {
     create: { method: "POST", path: "/v1/swarms", args: ["name"], body: ["name", "environment", "isolation", "hosts", "replicas", "validatorChanges", "open", "controlBytes", "priority", "maxAgents", "memoryBytes", "maxMemoryBytes", "diskBytes", "backupEverySeconds", "autoscale", "scaleIntervalSeconds", "scaleCooldownSeconds", "encrypted", "adminToken"], key: true, secret: "adminToken" },
     list: { method: "GET", path: "/v1/swarms", query: ["consistency"] },
     get: { method: "GET", path: "/v1/swarms/{swarm}", args: ["swarm"], query: ["consistency"] },
-    scale: { method: "PATCH", path: "/v1/swarms/{swarm}", args: ["swarm"], body: ["priority", "maxAgents", "memoryBytes", "maxMemoryBytes", "diskBytes", "backupEverySeconds", "autoscale", "scaleIntervalSeconds", "scaleCooldownSeconds", "encrypted"], key: true },
+    scale: { method: "PATCH", path: "/v1/swarms/{swarm}", args: ["swarm"], body: ["priority", "maxAgents", "memoryBytes", "maxMemoryBytes", "diskBytes", "backupEverySeconds", "autoscale", "scaleIntervalSeconds", "scaleCooldownSeconds", "encrypted", "replicas"], key: true },
     terminate: { method: "DELETE", path: "/v1/swarms/{swarm}", args: ["swarm"], query: ["force"], key: true },
     addHost: { method: "PUT", path: "/v1/swarms/{swarm}/hosts/{nodeId}", args: ["swarm", "nodeId"], key: true },
     removeHost: { method: "DELETE", path: "/v1/swarms/{swarm}/hosts/{nodeId}", args: ["swarm", "nodeId"], query: ["force"], key: true },

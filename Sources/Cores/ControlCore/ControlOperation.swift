@@ -188,6 +188,8 @@ package enum ControlOperation: Hashable, Sendable {
     case .setWebhook, .deleteWebhook, .updateWebhooks: WebhookSpec.protocolVersion
     case .setBackupRecipients: RecipientSetting.protocolVersion
     case .setSuspension, .asAgent: ControlOperation.accessVersion
+    case .swarm(_, .cancelTermination), .swarm(_, .setReplicas), .swarm(_, .requeue):
+      SwarmCommand.recoveryVersion
     case .createSwarm, .swarm, .inSwarm, .expireSwarmTimers: SwarmGenesis.minimumVersion
     }
   }

@@ -14,7 +14,7 @@ extension ControlState {
     var cursor = WireCursor()
     let span = bytes.span.bytes
     let format = try cursor.readUInt8(span)
-    guard (1...ControlState.swarmsFormat).contains(format) else { throw .unknownTag(format) }
+    guard (1...ControlState.recoveryFormat).contains(format) else { throw .unknownTag(format) }
     appliedIndex = try cursor.readVariable(span, limit: index)
     revision = try cursor.readVariable(span, limit: appliedIndex)
     settings = try ControlSettings(from: span, at: &cursor)
@@ -32,6 +32,7 @@ extension ControlState {
     if format > 2 { try readWebhooks(span, &cursor) }
     if format > 3 { try readSuspensions(span, &cursor) }
     if format > 4 { try readSwarms(span, &cursor) }
+    if format > 5 { try readRecovery(span, &cursor) }
     swarmsChanged = revision
     guard format == self.format else { throw .notCanonical }
     try cursor.expectEnd(span)

@@ -5,15 +5,20 @@ internal import Wire
 /// The snapshot encoding: a format byte, then the sections in the order written here. Format 2,
 /// used from protocol version 2, adds wait timeouts and the log index of each idempotency key.
 /// Format 3 appends webhooks; a state without any uses format 1 or 2. Format 4 appends suspended
-/// agents, and allows an empty list of webhooks. Format 5 appends swarms and their messages.
+/// agents, and allows an empty list of webhooks. Format 5 appends swarms and their messages. Format
+/// 6 appends their intended sizes, and tombstones.
 ///
 /// The encoding is canonical: maps are written in key order, regardless of how they were built. The
 /// event history is not included.
 extension ControlState {
   static let swarmsFormat: UInt8 = 5
+  static let recoveryFormat: UInt8 = 6
 
   /// The snapshot format required by the active protocol version and the state's contents.
   var format: UInt8 {
+    if !tombstones.isEmpty || swarmTable.contains(where: { $0.value.replicas > 0 }) {
+      return ControlState.recoveryFormat
+    }
     if !swarmTable.isEmpty { return ControlState.swarmsFormat }
     if !suspensions.isEmpty { return 4 }
     if !webhookTable.isEmpty { return 3 }
@@ -45,6 +50,7 @@ extension ControlState {
       for (agent, _) in suspensions { writer.write(agent) }
     }
     if format > 4 { writeSwarms(into: &writer) }
+    if format > 5 { writeRecovery(into: &writer) }
     return writer.bytes
   }
 

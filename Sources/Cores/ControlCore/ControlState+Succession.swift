@@ -29,7 +29,7 @@ extension ControlState {
     for (id, webhook) in webhookTable {
       var moved = webhook
       // Event IDs consist of heights and lanes, which are meaningless in the new cluster.
-      moved.progress.cursor = cursor
+      if !webhook.isPaused { moved.progress.cursor = cursor }
       moved.progress.failure = nil
       moved.progress.dead = []
       next.webhookTable.append(id, moved)
@@ -37,5 +37,11 @@ extension ControlState {
     next.webhooksChanged = next.revision
     next.history = EventHistory(floor: next.revision)
     return next
+  }
+
+  /// Applies an operation to an initial state, before any Raft log exists.
+  package mutating func bootstrap(_ operation: ControlOperation) -> ControlResult {
+    var notices: [ControlNotice] = []
+    return apply(ControlCommand(operation: operation), index: appliedIndex + 1, into: &notices)
   }
 }

@@ -25,8 +25,8 @@ internal import Wire
 ///    `appliedIndex`.
 /// 6. The idempotency table's arrival order lists exactly its stored keys.
 /// 7. Events are of revisions after the history's floor, up to `revision`.
-/// 8. Every swarm has a scope and an active host, and at most one of its hosts is changing. The
-///    target of every message exists.
+/// 8. Every swarm has a scope and an active host, and only evictions overlap.
+///    The target of every message exists.
 package struct ControlState: Sendable {
   /// The number of commands that have changed the state.
   package internal(set) var revision: UInt64 = 0
@@ -51,6 +51,10 @@ package struct ControlState: Sendable {
   var suspensions = ChunkedMap<AgentID, Void>()
   var swarmTable = ChunkedMap<SwarmNumber, SwarmRecord>()
   var scopes = ChunkedMap<SwarmNumber, ControlState>()
+  /// The most recently terminated swarms, oldest first.
+  package internal(set) var tombstones: [SwarmID] = []
+  /// The last states of the swarms that this process saw terminated; not replicated state.
+  var lastStates: [(swarm: SwarmID, state: ControlState)] = []
   /// The messages between swarms.
   package internal(set) var queue = MessageQueue()
   /// The revision at which a swarm's record or settings last changed; a hint like

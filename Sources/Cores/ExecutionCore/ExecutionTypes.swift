@@ -16,6 +16,9 @@ package struct BlockToExecute: Sendable {
   /// The bundles between the previous cut and this block's, in any order; their signatures and
   /// bodies were checked.
   package let prepared: [PreparedBundle]
+  /// Whether a restore made the block from bundles that were never final. It applies no deadline,
+  /// because later bundles may hold timely writes.
+  var isRecovery = false
 
   /// The same bundles as they are stored.
   package var bundles: [SignedBundle] { prepared.map(\.bundle) }

@@ -111,6 +111,11 @@ extension Ledger {
   /// The questions that have not ended, by deadline. Startup reads their answers.
   var activeQuestions: [QuestionID] { deadlines.map(\.key.question) }
 
+  /// The number of committed answers that active questions still wait for.
+  package var unrevealedCount: Int {
+    activeQuestions.reduce(0) { $0 + Int(tables.question($1)?.answersUnrevealed ?? 0) }
+  }
+
   /// The number of rows that `StateRestorer` needs when the trie is already available.
   package var restoreRowCount: Int {
     residentRowCount + openAnswerRowCount + openMessageCount + openRefusalCount

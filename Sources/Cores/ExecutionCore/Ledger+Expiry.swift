@@ -53,7 +53,7 @@ extension Ledger {
   {
     expiry = ExpiryPlan(height: block.height, retentionHeight: summary.retention.height)
     let seconds = validatorSets.entries.last.map { summary.retention.seconds(among: $0.value) } ?? 0
-    guard seconds > 0 else { return }
+    guard seconds > 0, !block.isRecovery else { return }
     for question in block.proposedExpiries
     where expiry.rows.count < ExecutionLimits.closingMax && !expiry.expired.contains(question) {
       let ageRows = try Ledger.ageSchemas.flatMap { try read($0.number, question) }

@@ -14,7 +14,7 @@ extension Ledger {
     keyColumnCount: 1)
 
   /// The epoch of the next block.
-  private var epoch: UInt64 { validatorSets.entries.last?.key ?? 0 }
+  var epoch: UInt64 { validatorSets.entries.last?.key ?? 0 }
 
   /// The activation time of each protocol version from 4, the first to add operations. Operations
   /// that a version added count only if stamped after that time.

@@ -112,7 +112,8 @@ extension Ledger {
     guard let set = validatorSets[epoch] else { return nil }
     // A swarm's validator set may shrink with its hosts to one. In `main`, validators reject that.
     let minimum = protocolVersion >= SwarmGenesis.minimumVersion ? 1 : ExecutionLimits.validatorsMin
-    let rotation = ValidatorRotation(after: set, validatorStatuses, minimum: minimum)
+    let rotation = ValidatorRotation(
+      after: set, validatorStatuses, minimum: minimum, under: protocolVersion)
     for node in rotation.joining {
       guard var entry = validators[node] else { continue }
       entry.status = .active

@@ -164,10 +164,11 @@ package struct Ledger: Sendable {
     height = block.height
     let previous = exchange(&timestamp, with: block.timestamp)
     updateWatermark(with: newHeads)
+    if block.isRecovery { watermark = 0 }
     if tables.protocolVersion < protocolVersion { tables.adopt(protocolVersion: protocolVersion) }
     expire(by: block, into: &changes)
     pauseWindows(since: previous)
-    if protocolVersion < Tick.protocolVersion { renewDelegates() }
+    if protocolVersion < Tick.protocolVersion, !block.isRecovery { renewDelegates() }
     // An answer that was given in time may become final with the block that ends its question.
     // Earlier protocol versions relied on debates for this.
     for head in newHeads { tables.recordOwner(head.node, of: head.lane) }
@@ -180,7 +181,7 @@ package struct Ledger: Sendable {
       refundRewards()
       try advanceConsultations()
     }
-    if protocolVersion >= Tick.protocolVersion { renewDelegates() }
+    if protocolVersion >= Tick.protocolVersion, !block.isRecovery { renewDelegates() }
     let transactionResults = block.body.transactions.map { execute($0, epoch: block.epoch) }
     for head in newHeads {
       changes.replacedHeads.append((head.lane, heads[head.lane]))

@@ -41,11 +41,13 @@ package struct ValidatorChange: Hashable, Sendable {
   /// `statuses` lists every node's status, sorted by node.
   package func rotation(
     after set: ValidatorSet, _ statuses: [(node: NodeID, status: ValidatorStatus)],
-    minimum: Int = ExecutionLimits.validatorsMin
+    minimum: Int = ExecutionLimits.validatorsMin, under version: UInt16 = ProtocolVersion.initial
   ) throws(Fault) -> ValidatorRotation {
     try checkNodes(statuses)
-    let maximum = ValidatorRotation.countMax(after: set)
-    for nodes in [added, removed] where nodes.count > maximum {
+    for (nodes, maximum) in [
+      (added, ValidatorRotation.joinsMax(after: set, under: version)),
+      (removed, ValidatorRotation.countMax(after: set)),
+    ] where nodes.count > maximum {
       throw .tooMany(nodes.count, atMost: maximum, of: set.count)
     }
     let count = set.count + added.count - removed.count
@@ -56,7 +58,7 @@ package struct ValidatorChange: Hashable, Sendable {
     for node in added { changed[node] = .joining }
     for node in removed where changed[node] == .active { changed[node] = .leaving }
     let rotation = ValidatorRotation(
-      after: set, changed.entries.map { ($0.key, $0.value) }, minimum: minimum)
+      after: set, changed.entries.map { ($0.key, $0.value) }, minimum: minimum, under: version)
     if let deferred = added.first(where: { !rotation.joining.contains($0) })
       ?? removed.first(where: { !rotation.leaving.contains($0) })
     {

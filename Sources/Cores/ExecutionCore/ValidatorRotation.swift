@@ -14,18 +14,25 @@ package struct ValidatorRotation: Hashable, Sendable {
   /// Returns the limit on joins, and separately on departures, after an epoch with this set.
   package static func countMax(after set: ValidatorSet) -> Int { max(1, set.faultsTolerated) }
 
+  /// Returns the limit on joins. From protocol version 8 a sole validator may add a whole set: it
+  /// is already trusted with everything, and sets of two or three tolerate no failure.
+  static func joinsMax(after set: ValidatorSet, under version: UInt16) -> Int {
+    set.count == 1 && version >= 8 ? SwarmGenesis.hostsMax - 1 : countMax(after: set)
+  }
+
   /// Computes the rotation from every node's status, sorted by node. Validators that leave by
   /// consent may shrink the set to `minimum`.
   package init(
     after set: ValidatorSet, _ statuses: [(node: NodeID, status: ValidatorStatus)],
-    minimum: Int = ExecutionLimits.validatorsMin
+    minimum: Int = ExecutionLimits.validatorsMin, under version: UInt16
   ) {
     members = set.members
     let maximum = ValidatorRotation.countMax(after: set)
     func nodes(_ status: ValidatorStatus) -> [NodeID] {
       statuses.filter { $0.status == status }.map(\.node)
     }
-    for node in nodes(.joining).prefix(maximum) where members.count < ValidatorSet.countMax {
+    for node in nodes(.joining).prefix(Self.joinsMax(after: set, under: version))
+    where members.count < ValidatorSet.countMax {
       members.append(node)
       joining.append(node)
     }

@@ -13,6 +13,11 @@ extension AgentService {
   ) throws(APIProblem) -> Deferred<Void> {
     try shared.checkSwarm(of: position, field: "X-Position")
     if position.isOrigin || backend.covers(position) { return .now(()) }
+    guard !shared.precedesRestore(position) else {
+      throw APIProblem(
+        .notReady, "X-Position is from before the cluster was restored; omit it",
+        retryAfterSeconds: 1)
+    }
     let reached: Deferred<Void?> = .later { [self] done in
       backend.wait(for: .position, until: backend.now + .milliseconds(UInt64(timeout))) {
         [self] in

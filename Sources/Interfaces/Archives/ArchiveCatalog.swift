@@ -32,7 +32,7 @@ package struct ArchiveCatalog {
         let file = Files.resolve(name, in: path)
         if name.hasSuffix(ArchiveFormat.suffix + ArchiveFormat.unfinishedSuffix) {
           partialFiles.append(file)
-        } else if name.hasSuffix(ArchiveFormat.suffix) {
+        } else if name.lowercased().hasSuffix(ArchiveFormat.suffix) {
           do {
             archives.append(try ArchiveSummary(path: file))
           } catch let error as ArchiveError {

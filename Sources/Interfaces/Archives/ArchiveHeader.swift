@@ -27,11 +27,21 @@ package struct ArchiveHeader: Hashable, Sendable {
   package let createdMilliseconds: UInt64
   /// The predecessor of an incremental archive; `nil` for a full one.
   package let previous: ArchiveLink?
+  /// The last bundle of each lane that is archived beyond the final cut, here or in a predecessor.
+  package let pending: Frontier
 
   /// Whether the archive is full rather than incremental.
   package var isFull: Bool { previous == nil }
+  /// The swarm's name, which for `main` is not the display name.
+  package var swarmName: String {
+    chain == ChainID(cluster: cluster, swarm: SwarmID(named: Genesis.swarmName, in: cluster))
+      ? Genesis.swarmName : name
+  }
 
-  package init(genesis: Genesis, createdMilliseconds: UInt64, previous: ArchiveLink? = nil) {
+  package init(
+    genesis: Genesis, createdMilliseconds: UInt64, previous: ArchiveLink? = nil,
+    pending: Frontier = Frontier()
+  ) {
     precondition(
       createdMilliseconds <= BlockLimits.numberMax,
       "an invalid creation time of \(createdMilliseconds) ms")
@@ -40,6 +50,7 @@ package struct ArchiveHeader: Hashable, Sendable {
     chain = genesis.chain
     self.createdMilliseconds = createdMilliseconds
     self.previous = previous
+    self.pending = pending
   }
 
   /// Returns the file name for a Unix time: `CLUSTER-20261221T003000Z-full.soar`.
@@ -56,11 +67,12 @@ extension ArchiveHeader: WireCodable {
     writer.write(cluster.digest)
     writer.write(chain.digest)
     writer.write(createdMilliseconds)
-    writer.write(UInt8(isFull ? 0 : 1))
+    writer.write(UInt8((isFull ? 0 : 1) | (pending.count == 0 ? 0 : 2)))
     if let previous {
       writer.write(previous.digest)
       writer.write(previous.height)
     }
+    if pending.count > 0 { pending.encode(into: &writer) }
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
@@ -69,13 +81,12 @@ extension ArchiveHeader: WireCodable {
     cluster = ClusterID(digest: try cursor.readDigest(span))
     chain = ChainID(digest: try cursor.readDigest(span))
     createdMilliseconds = try cursor.readUInt64(span)
-    switch try cursor.readUInt8(span) {
-    case 0: previous = nil
-    case 1:
-      let digest = try cursor.readDigest(span)
-      previous = ArchiveLink(digest: digest, height: try cursor.readUInt64(span))
-    case let kind: throw .unknownTag(kind)
-    }
+    let flags = try cursor.readUInt8(span)
+    guard flags < 4 else { throw .unknownTag(flags) }
+    previous =
+      flags & 1 == 0
+      ? nil : try ArchiveLink(digest: cursor.readDigest(span), height: cursor.readUInt64(span))
+    pending = flags & 2 == 0 ? Frontier() : try Frontier(from: span, at: &cursor)
     guard createdMilliseconds <= BlockLimits.numberMax,
       previous?.height ?? 0 <= BlockLimits.numberMax
     else { throw .overLimit }

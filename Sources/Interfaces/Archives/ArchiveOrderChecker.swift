@@ -1,3 +1,4 @@
+internal import Configuration
 internal import Records
 internal import SnapshotCore
 
@@ -7,6 +8,8 @@ struct ArchiveOrderChecker {
   private(set) var height: UInt64
   private var counts: (keys: UInt64, texts: UInt64) = (0, 0)
   private let isFull: Bool
+  /// A swarm other than `main` may have only a control state.
+  private let needsBlocks: Bool
   private var hasGenesis = false
   private var hasBlocks = false
   private var isCertified = true
@@ -16,6 +19,7 @@ struct ArchiveOrderChecker {
 
   init(_ header: ArchiveHeader) {
     isFull = header.isFull
+    needsBlocks = header.pending.count == 0 && header.swarmName == Genesis.swarmName
     height = header.previous?.height ?? 0
   }
 
@@ -28,7 +32,7 @@ struct ArchiveOrderChecker {
     }
     guard hasGenesis else { throw ArchiveFault("it does not begin with a genesis document") }
     switch record {
-    case .genesis, .control, .other: break
+    case .genesis, .control, .pending, .withheld, .other: break
     case .key: counts.keys += 1
     case .text: counts.texts += 1
     case .manifest(let manifest): try accept(manifest)
@@ -57,7 +61,9 @@ struct ArchiveOrderChecker {
     guard hasGenesis else { throw ArchiveFault("it has no genesis document") }
     try expectNoPart()
     guard isCertified else { throw ArchiveFault("its last block, \(height), has no certificate") }
-    guard height > 0 else { throw ArchiveFault("it has neither a snapshot nor a block") }
+    guard height > 0 || !needsBlocks else {
+      throw ArchiveFault("it has neither a snapshot nor a block")
+    }
   }
 
   private mutating func accept(_ manifest: SnapshotManifest) throws(ArchiveFault) {

@@ -6,8 +6,8 @@ internal import Wire
 ///
 /// The order is: the genesis; the manifest and all non-empty parts, ascending, in a full archive
 /// that does not begin with the chain's first block; consecutive blocks, with each epoch's handover
-/// before its first block. The last block has its own certificate. Control states, keys, memory
-/// contents and kinds from newer releases may appear anywhere after the genesis.
+/// before its first block. The last block has its own certificate. All other kinds
+/// may appear anywhere after the genesis.
 package enum ArchiveRecord: Hashable, Sendable {
   /// The node's `genesis.json`, verbatim.
   case genesis([UInt8])
@@ -25,6 +25,10 @@ package enum ArchiveRecord: Hashable, Sendable {
   case key(ArchivedKey)
   /// The encrypted content of a memory.
   case text(EncryptedContent)
+  /// A bundle beyond the final cut.
+  case pending(SignedBundle)
+  /// A hidden answer or a share of one, as `AnswerRecovery` exports it.
+  case withheld([UInt8])
   /// A record of a kind from a newer release.
   case other(kind: UInt8, [UInt8])
 }
@@ -41,6 +45,8 @@ enum ArchiveItem: UInt8 {
   case bundle = 7
   case key = 8
   case text = 9
+  case pending = 10
+  case withheld = 11
 
   /// The maximum number of bundles that one block finalizes.
   static let bundlesMax = UInt64(BlockLimits.entriesMax) * BlockLimits.laneAdvanceMax
@@ -54,7 +60,7 @@ enum ArchiveItem: UInt8 {
     case .part: SnapshotLimits.partBytesMax + 8
     case .handover: 16_384
     case .block: BlockLimits.bodyBytesMax + 16_384
-    case .bundle: BundleLimits.bytesMax
+    case .bundle, .pending, .withheld: BundleLimits.bytesMax
     case .key: ArchivedKey.bytesMax
     case .text: ArchivedContent.bytesMax
     case nil: 16 << 20
@@ -93,6 +99,8 @@ extension ArchiveRecord {
       var writer = WireWriter(capacity: ArchivedContent.headBytes + text.bytes.count)
       ArchivedContent.write(text, into: &writer)
       try body(ArchiveItem.text.rawValue, writer.bytes)
+    case .pending(let bundle): try body(ArchiveItem.pending.rawValue, bundle.encoded)
+    case .withheld(let bytes): try body(ArchiveItem.withheld.rawValue, bytes)
     case .other(let kind, let bytes):
       precondition(ArchiveItem(rawValue: kind) == nil, "kind \(kind) is known")
       try body(kind, bytes)
@@ -139,6 +147,8 @@ struct ArchiveRecordAssembler {
       pending = (block, [], count)
       return nil
     case .bundle: return try add(try SignedBundle(decoding: bytes))
+    case .pending: return .pending(try SignedBundle(decoding: bytes))
+    case .withheld: return .withheld(bytes)
     case .key: return .key(try ArchivedKey(decoding: bytes))
     case .text:
       let text = try ArchivedContent.read(span, at: &cursor)

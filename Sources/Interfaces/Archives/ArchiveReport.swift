@@ -31,4 +31,7 @@ package struct ArchiveReport: Hashable, Sendable {
   package internal(set) var executedRoot: Digest = .zero
   /// The last Raft log index applied to the newest control state; `nil` without one.
   package internal(set) var controlIndex: UInt64?
+
+  /// The bundles beyond the final cut.
+  package internal(set) var pending = PendingReport()
 }

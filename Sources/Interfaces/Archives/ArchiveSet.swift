@@ -1,3 +1,5 @@
+internal import Wire
+package import ControlCore
 package import Configuration
 internal import Primitives
 internal import Records
@@ -9,11 +11,16 @@ package struct ArchiveSet {
   /// The cluster's other archives at the same paths, newest first.
   let otherArchives: [ArchiveSummary]
   let secret: ArchiveSecret?
+  /// Whether to ignore the bundles beyond the final cut.
+  package var isFinalOnly = false
+
+  /// The chain's newest archive.
+  package var last: ArchiveSummary { chain[chain.count - 1] }
 
   /// The cluster's display name.
   package var name: String { chain[0].header.name }
   /// The last height of the chain.
-  package var height: UInt64 { chain[chain.count - 1].link.height }
+  package var height: UInt64 { last.link.height }
 
   /// Finds the chain of archives that reaches the greatest height. Fails rather than choose between
   /// clusters or skip a newer archive that is unusable.
@@ -30,7 +37,7 @@ package struct ArchiveSet {
       throw ArchiveError(
         path: location,
         reason: "no backups found; backup file names end in \(ArchiveFormat.suffix), "
-          + "and subdirectories are not searched")
+          + "and subdirectories are not searched unless a node made them for a swarm")
     }
     if let other = catalog.archives.first(where: { $0.header.chain != first.header.chain }) {
       guard other.header.cluster != first.header.cluster else {
@@ -93,9 +100,38 @@ package struct ArchiveSet {
     for archive in chain { try read(archive) { try body($0, archive) } }
   }
 
+  /// Reads the genesis, which is not verified.
+  package func genesis() throws -> Genesis {
+    guard case .genesis(let bytes)? = try ArchiveReader(path: last.path, secret: secret).next()
+    else {
+      throw ArchiveError(path: last.path, reason: "it has no genesis document")
+    }
+    return try Genesis(json: bytes, source: last.path)
+  }
+
+  /// Reads the newest control state, which a node writes directly after the genesis.
+  package func control() throws -> ControlState? {
+    for archive in chain.reversed() {
+      let reader = try ArchiveReader(path: archive.path, secret: secret)
+      _ = try reader.next()
+      guard case .control(let bytes)? = try reader.next() else { continue }
+      do throws(WireError) { return try ControlState(snapshot: bytes, through: .max) } catch {
+        throw ArchiveError(
+          path: archive.path, reason: "its control plane state cannot be read: \(error)")
+      }
+    }
+    return nil
+  }
+
+  /// The archives to search for hidden answers. Each has all that its node held.
+  package var newestEncrypted: [ArchiveSummary] {
+    let count = 2 * SwarmGenesis.hostsMax
+    return (chain.suffix(count).reversed() + otherArchives.prefix(count)).filter(\.isEncrypted)
+  }
+
   /// Streams the records of one archive. Reading one of `otherArchives` is best effort: a restore
   /// does not depend on it, so it may be corrupt or encrypted to another recipient.
-  func read(_ archive: ArchiveSummary, _ body: (ArchiveRecord) throws -> Void) throws {
+  package func read(_ archive: ArchiveSummary, _ body: (ArchiveRecord) throws -> Void) throws {
     do {
       let reader = try ArchiveReader(path: archive.path, secret: secret)
       while let record = try reader.next() { try body(record) }

@@ -39,18 +39,26 @@ package struct ArchiveVerifier {
   ///
   /// - Throws: `ArchiveError` for the first failure, or an I/O error.
   package static func check(
-    _ set: ArchiveSet, trust: Genesis?, observe: (ArchiveRecord) throws -> Void = { _ in }
+    _ set: ArchiveSet, trust: Genesis?, scratch: String? = nil,
+    observe: (ArchiveRecord) throws -> Void = { _ in }
   ) throws -> ArchiveReport {
     var check = ArchiveVerifier(trust: trust)
+    let pending = try PendingBundles(set, scratch: scratch)
     try set.read { record, archive in
       do throws(ArchiveFault) { try check.verifyRecord(record) } catch {
         throw error.at(archive.path)
       }
-      try observe(record)
+      if try pending.collect(record) == false { try observe(record) }
     }
-    do throws(ArchiveFault) { return try check.makeReport() } catch {
-      throw error.at(set.chain[set.chain.count - 1].path)
+    var report: ArchiveReport
+    do throws(ArchiveFault) { report = try check.makeReport() } catch {
+      throw error.at(set.last.path)
     }
+    report.pending = try pending.replay(after: check.heads.entries.map(\.value), of: set.genesis())
+    {
+      for bundle in $0 { try observe(.pending(bundle)) }
+    }
+    return report
   }
 
   /// Verifies the next record of `ArchiveSet.read`, for callers that process records as they
@@ -76,8 +84,8 @@ package struct ArchiveVerifier {
         throw ArchiveFault("\(error)")
       }
     case .block(let final, let bundles): try verify(final, bundles)
-    // `ArchivedMemories` checks these, once all cards are known.
-    case .key, .text, .other: break
+    // These are checked once the final state is known.
+    case .key, .text, .pending, .withheld, .other: break
     }
   }
 

@@ -33,6 +33,7 @@ package struct NodeConfiguration: Sendable {
   package let operatorTokenDigest: Digest
   /// The join token; `nil` for an initial voter, and after admission.
   package let joinToken: JoinToken?
+  private var swarmLocation: String?
 
   package var node: NodeID { nodeKey.node }
   /// The absolute path of the database directory.
@@ -145,7 +146,17 @@ extension NodeConfiguration {
   package var swarmsDirectory: String { "\(dataDirectory)/swarms" }
   /// The directory of the swarm that `genesis` is for, which is laid out like the data directory.
   package var swarmDirectory: String {
-    genesis.swarm.map { "\(swarmsDirectory)/\($0.directoryName)" } ?? dataDirectory
+    swarmLocation ?? genesis.swarm.map { "\(swarmsDirectory)/\($0.directoryName)" } ?? dataDirectory
+  }
+
+  /// The directory of the swarms that this node no longer hosts.
+  package var trashDirectory: String { "\(dataDirectory)/trash" }
+
+  /// Returns the configuration of this swarm with its files elsewhere, such as in the trash.
+  package func located(in directory: String) -> NodeConfiguration {
+    var moved = self
+    moved.swarmLocation = directory
+    return moved
   }
 
   /// Returns the configuration of another swarm at this node. Its backups go to a subdirectory.

@@ -94,6 +94,19 @@ package struct NodeEncryption: Sendable {
     return (try MasterKey(contentsOf: path, isManaged: path.hasPrefix("/run/credentials/")), path)
   }
 
+  /// Returns the reason why the next start would not get a running node's master key, if any.
+  package func masterKeyFault(expecting id: String) -> String? {
+    let path =
+      Environment.value(Self.environmentVariable)
+      ?? settings.masterKeyFile.map { Files.resolve($0, in: directory) }
+    // A pipe can be read only once, and a missing file is reported below.
+    if let path, (try? Files.status(of: path))?.isRegular == false { return nil }
+    do {
+      guard let (key, path) = try loadMasterKey(), key.id != id else { return nil }
+      return "\(path) holds the master key \(key.id), and this node needs \(id)"
+    } catch { return "\(error)" }
+  }
+
   /// Loads the master key, if any, and checks that the node's files decrypt with it. Changes
   /// nothing.
   @discardableResult package func unlock() throws -> MasterKey? {

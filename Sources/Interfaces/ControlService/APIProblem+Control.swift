@@ -136,7 +136,11 @@ extension APIProblem {
         (.noHosts, "the last host cannot be removed; add another, or terminate the swarm")
       case .tooManyHosts: (.noHosts, "a swarm has at most \(SwarmGenesis.hostsMax) hosts")
       case .hostsSwarms:
-        (.hostsSwarms, "first run 'swarmoracle swarm hosts NAME --remove NODE' for each swarm")
+        (
+          .hostsSwarms,
+          "first run 'swarmoracle swarm hosts NAME --remove NODE' for each swarm, "
+            + "or terminate a swarm that has no other host"
+        )
       case .isolation:
         (.isolation, "both swarms must list this kind in a peering that their isolation allows")
       case .queueFull: (.limitReached, "the queue is full; claim and settle messages")

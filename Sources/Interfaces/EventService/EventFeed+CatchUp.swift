@@ -70,6 +70,10 @@ extension EventFeed {
       group.waiters.append(subscription)
       return
     }
+    if exchange(&subscription.needsReset, with: false) {
+      return reset(subscription, group.parts, .expired)
+    }
+
     let target = advance(group)
     switch subscription.reader.next(in: arrivals, before: target.index) {
     case .arrival, .end: replay(subscription, before: target)

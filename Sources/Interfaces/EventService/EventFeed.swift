@@ -113,8 +113,9 @@ package final class EventFeed: FeedObserver {
   ) throws(APIProblem) -> EventSubscription {
     try EventFeed.check(topics, credentials)
     try shared.requireSwarm()
+    let isFromOldChain = cursor.map(shared.precedesRestore) ?? false
+    var cursor = isFromOldChain ? nil : cursor
     if let cursor { try shared.checkSwarm(of: cursor, field: "after") }
-    var cursor = cursor
     cursor?.swarm = shared.positionTag
     guard !isClosed else {
       throw APIProblem(
@@ -135,12 +136,21 @@ package final class EventFeed: FeedObserver {
     }
     group.members[ObjectIdentifier(subscription)] = subscription
     subscriberCount += 1
-    if !joinIfCaughtUp(subscription) { enqueue(subscription) }
+    subscription.needsReset = isFromOldChain || isOldHeight(cursor, at: head.position)
+    if subscription.needsReset || !joinIfCaughtUp(subscription) { enqueue(subscription) }
     if nextPoll == nil {
       nextPoll = (now + EventFeed.pollInterval, arrivals.end, backend.wallMilliseconds)
     }
     wake(at: now)
     return subscription
+  }
+
+  /// A bare height does not name its chain. It is taken for the old chain's if only that has
+  /// reached the height of the restore; the cost of a mistake is one reset.
+  private func isOldHeight(_ cursor: SwarmPosition?, at head: SwarmPosition) -> Bool {
+    guard let cursor, cursor.swarm == nil, cursor.lanes.isEmpty, let end = shared.restoredHeight
+    else { return false }
+    return head.height < end && end <= cursor.height
   }
 
   private static func check(_ topics: [Topic], _ credentials: Credentials) throws(APIProblem) {

@@ -33,6 +33,9 @@ package final class EventSubscription {
   /// The position through which all events have been delivered.
   package internal(set) var cursor: SwarmPosition
 
+  /// Whether the client's cursor is from before a restore, which it has yet to be told.
+  var needsReset = false
+
   var state = State.queued
   var reader: FeedReader
   let group: SubscriberGroup

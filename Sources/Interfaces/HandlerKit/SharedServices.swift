@@ -33,6 +33,10 @@ package final class SharedServices {
   package var webhookHosts = EgressPolicy()
   /// Whether the swarm is closed for a repair.
   package var isSuspended = false
+  /// Whether the swarm is empty only because its data is lost.
+  package var isLost = false
+  /// The last final height of the chain that this one was restored from, if any.
+  package var restoredHeight: UInt64?
   /// Whether the node is about to stop, which ends long polls.
   package var isStopping = false
 
@@ -73,9 +77,19 @@ package final class SharedServices {
 
   /// Rejects a request for the swarm's data while the swarm is closed.
   package func requireSwarm() throws(APIProblem) {
-    guard isSuspended else { return }
-    throw APIProblem(
-      .notReady, "\(HealthCondition.repairing.meaning)", retryAfterSeconds: 1, causes: [.repairing])
+    guard isSuspended || isLost else { return }
+    let cause: HealthCondition = isSuspended ? .repairing : .copyLost
+    throw APIProblem(.notReady, "\(cause.meaning)", retryAfterSeconds: 1, causes: [cause])
+  }
+
+  /// Whether a position is from before this swarm was restored. In `main`, which has no tag, it
+  /// names only lanes of the old cluster's nodes.
+  package func precedesRestore(_ position: SwarmPosition) -> Bool {
+    guard restoredHeight != nil, !position.isOrigin else { return false }
+    guard positionTag == nil else { return position.swarm != positionTag }
+    let members = Set(backend.controlPlane.members.map(\.node))
+    let inherited = backend.lanes.count { position[$0.lane] > 0 && !members.contains($0.node) }
+    return inherited > 0 && inherited == position.lanes.count
   }
 
   /// Rejects a position or cursor from another swarm.

@@ -214,7 +214,12 @@ extension AgentHandler {
   ) throws(APIProblem) -> Deferred<Page<Rank>> {
     let range = try PageRange(request, of: .leaderboard, now: backend.wallMilliseconds)
     return try read(.leaderboard(after: range.after, limit: range.limit + 1)).map { ranks in
-      Page(ranks, limit: range.limit, next: { range.next($0.sortKey, $0.score.agent) }, { $0 })
+      var ranks = ranks
+      for index in ranks.indices {
+        ranks[index].isSuspended = backend.isSuspended(ranks[index].score.agent)
+      }
+      return Page(
+        ranks, limit: range.limit, next: { range.next($0.sortKey, $0.score.agent) }, { $0 })
     }
   }
 }

@@ -83,6 +83,7 @@ extension Rank: DescribedObject, Listed {
   package static var plural: String { "agents" }
   package static let properties: [Property<Rank>] = [
     Property("id") { $0.score.agent },
+    Property(optional: "suspended") { $0.isSuspended ? true : nil },
     Property("name") { $0.name.unpadded(to: OperationLimits.name.lowerBound) },
     Property(
       "resolvedAnswers", note: "The number of the agent's answers to questions with ground truth."

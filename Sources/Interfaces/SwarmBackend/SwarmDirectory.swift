@@ -10,6 +10,8 @@ package protocol SwarmDirectory: AnyObject {
   var controlState: ControlState { get }
   /// The RAM of this node.
   var hostMemoryBytes: UInt64 { get }
+  /// The protection of every swarm, `main` first. Other hosts' parts are a few seconds old.
+  var protection: [SwarmProtection] { get }
   /// Returns the JSON document against which a swarm's proofs and backups are verified.
   func genesis(of swarm: SwarmRecord) -> [UInt8]
   /// Requests reports on a swarm from nodes; 0 means no swarm. A node that takes over a second is

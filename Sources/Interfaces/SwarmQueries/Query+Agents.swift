@@ -28,6 +28,8 @@ package struct Rank: Sendable {
   package let score: ScoreRow
   /// The agent's name as stored.
   package let name: String
+  /// Set by the caller, because suspensions are in the control state.
+  package var isSuspended = false
 
   /// The first part of its page key: the bound and the number of answers, 32 bits each.
   package var sortKey: Int64 { Int64(score.accuracyBound) << 32 | Int64(score.resolved) }

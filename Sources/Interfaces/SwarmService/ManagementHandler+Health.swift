@@ -36,11 +36,13 @@ package struct SwarmHealth {
   private let reports: [HostReport]
   private let reasons: [String]
   private let queueLength: Int
+  private let protection: SwarmProtection?
 
   package init(
     _ swarm: SwarmRecord, _ byHost: [NodeID: HostReport], in state: ControlState,
-    members: [MemberStatus]
+    members: [MemberStatus], protection: [SwarmProtection]
   ) {
+    self.protection = protection.first { $0.name == swarm.name }
     let reports = swarm.hosts.compactMap { byHost[$0.node] }
     (self.swarm, self.reports) = (swarm, reports)
     (limits, queueLength) = (state.limits(of: swarm), state.queue.openCount(for: swarm.number))
@@ -72,8 +74,28 @@ package struct SwarmHealth {
       warnings.append(
         "\(member.name) has no master key, and stores the swarm's control records in plaintext")
     }
+    warnings += SwarmHealth.gaps(in: self.protection, of: swarm, reports)
     reasons = failures + warnings
     status = failures.isEmpty ? (warnings.isEmpty ? "healthy" : "degraded") : "unhealthy"
+  }
+
+  private static func gaps(
+    in protection: SwarmProtection?, of swarm: SwarmRecord, _ reports: [HostReport]
+  ) -> [String] {
+    var gaps = (protection?.problems ?? []).filter {
+      [SwarmProtection.noBackups, "backup-failed", HealthCondition.masterKeyMissing.rawValue]
+        .contains($0.name)
+    }.map(\.text)
+    if swarm.settings.isolation == .strict, let shortage = protection?.hostShortage {
+      gaps.append(shortage)
+    }
+    let (hosts, validators) = (swarm.hosts.count, reports.count(where: \.isValidator))
+    if swarm.changingHost == nil, reports.count(where: \.isReady) == hosts,
+      (validators - 1) / 3 < (hosts - 1) / 3
+    {
+      gaps.append(SwarmProtection.describeGap(validators: validators, hosts: hosts, of: swarm.name))
+    }
+    return gaps
   }
 
   private static func failures(of swarm: SwarmRecord, _ reports: [NodeID: HostReport]) -> [String] {
@@ -90,7 +112,8 @@ package struct SwarmHealth {
     if present < quorum {
       failures.append(
         "finality needs \(quorum) validators, and \(present) are ready; "
-          + "start the others, add them again if they were removed, or restore the swarm")
+          + "start the others, add them again if they were removed, or restore the swarm "
+          + "with 'swarmoracle swarm recover'")
     } else if let age = readyHosts.map(\.finalAgeSeconds).min(), age > finalSecondsMax {
       failures.append("nothing has become final for \(age) s")
     }
@@ -112,7 +135,7 @@ extension SwarmHealth: DescribedObject {
     Property("name") { $0.swarm.name },
     Property("status", as: .choice(["healthy", "degraded", "unhealthy"])) { $0.status },
     Property("reasons") { $0.reasons }, Property("hosts") { $0.hosts },
-    Property("usage") { $0.usage },
+    Property("usage") { $0.usage }, Property(optional: "protection") { $0.protection },
     Property(
       "limits",
       of: [
@@ -156,7 +179,7 @@ extension ManagementHandler {
       swarm.settings.isEncrypted && $0.isReachable && swarm.host($0.node) == nil
     }
     return try reports(on: swarm.number, from: swarm.hosts.map(\.node) + others.map(\.node)).map {
-      SwarmHealth(swarm, $0, in: state, members: members)
+      SwarmHealth(swarm, $0, in: state, members: members, protection: directory?.protection ?? [])
     }
   }
 

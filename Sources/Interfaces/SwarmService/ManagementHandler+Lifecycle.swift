@@ -130,6 +130,19 @@ private struct CreationRequest: Request {
   ]
 }
 
+private struct ScaleRequest: Request {
+  var changes = SwarmChanges()
+  var replicas: UInt64?
+
+  static var title: String? { "SwarmChanges" }
+  static let fields =
+    Field.all(SwarmChanges.fields, in: \ScaleRequest.changes) + [
+      Field(
+        "replicas", .integer(1...Int64(SwarmGenesis.hostsMax)), \ScaleRequest.replicas,
+        "The number of hosts that health expects. Changes no host, and excludes other fields.")
+    ]
+}
+
 private struct ForceRequest: Request {
   var force = false
 
@@ -213,8 +226,17 @@ extension ManagementHandler {
     try withCurrentSwarm { .now(GenesisView(document: directory?.genesis(of: $0) ?? [])) }
   }
 
-  fileprivate func scale(_ changes: SwarmChanges) throws(APIProblem) -> Deferred<SwarmView> {
-    try submit(.update(changes.list)) {
+  fileprivate func scale(_ request: ScaleRequest) throws(APIProblem) -> Deferred<SwarmView> {
+    let changes = request.changes
+    if let replicas = request.replicas {
+      guard changes.list.isEmpty else {
+        throw APIProblem(
+          field: "replicas", rule: "conflict", "cannot be combined with other fields")
+      }
+      try backend.requireVersion(SwarmCommand.recoveryVersion, "replicas can be changed")
+      return try submit(.setReplicas(replicas))
+    }
+    return try submit(.update(changes.list)) {
       changes[flag: .encrypted] == true ? $0.hosts.map(\.node) : []
     }
   }

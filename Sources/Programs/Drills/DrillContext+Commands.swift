@@ -20,11 +20,13 @@ extension DrillContext {
   }
 
   /// Runs a command, and returns whether it succeeded and its output without the trailing newline.
-  func execute(_ arguments: [String]) throws -> (isSuccess: Bool, output: String, errors: String) {
+  func execute(_ arguments: [String], program: String? = nil) throws -> (
+    isSuccess: Bool, output: String, errors: String
+  ) {
     let files = ["command.out", "command.err"].map { Files.resolve($0, in: directory) }
     for file in files where Files.exists(file) { try Files.remove(file) }
     let process = try ProcessLaunch(
-      program: launcher.program, arguments: arguments, input: .nothing,
+      program: program ?? launcher.program, arguments: arguments, input: .nothing,
       output: .appending(files[0]), errorOutput: .appending(files[1]), relation: .group
     ).start()
     var status: Int32 = 0

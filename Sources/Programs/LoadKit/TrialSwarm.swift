@@ -8,7 +8,8 @@ package struct TrialSwarm: Sendable {
   /// The agent's token.
   package let token: String
   private let adminToken = AgentRegistration.freshToken()
-  private let nodes: [String]
+  /// The addresses of the cluster's nodes.
+  package var nodes: [String]
 
   /// Creates the swarm through the operator's client. Its clients connect to `nodes`.
   package init(

@@ -7,8 +7,12 @@ package import SwarmRuntime
 
 /// An operator's command on a node's admin socket: one JSON object per line.
 package enum AdminCommand: Equatable, Sendable {
-  /// Back up the final state.
+  /// Back up a swarm.
   case backup(BackupOptions)
+  /// Have a host of a swarm back it up to its own directory.
+  case backupElsewhere
+  /// Take the next step in giving a restored swarm its hosts and validators.
+  case grow(count: Int, preferred: [NodeID])
   /// Consent to a change of validators.
   case consent(add: [NodeID], remove: [NodeID])
   /// Inject faults on the links to these peers, replacing earlier ones unless `isAddition`. The
@@ -16,10 +20,10 @@ package enum AdminCommand: Equatable, Sendable {
   case faults([PeerFault], seed: UInt64, isAddition: Bool)
   /// Nullify the views in which this node may have voted before it lost its vote journal.
   case resumeVoting
-  /// Delete a swarm's files from the trash.
-  case purge
+  /// Delete a swarm's files from the trash, and optionally its orphaned ones.
+  case purge(orphans: Bool = false)
   /// Create the swarm that `SwarmRestore` has prepared in a directory.
-  case restore(from: String, allowsCopy: Bool)
+  case restore(from: String, allowsCopy: Bool, protects: Bool = false)
   /// Rotate the data keys of one swarm, or all.
   case rotateKeys(swarm: String?, waits: Bool)
   /// Scrub the databases now.
@@ -73,12 +77,7 @@ package enum AdminCommand: Equatable, Sendable {
     case "heal":
       try object.expect(["command"])
       self = .faults([], seed: 0, isAddition: false)
-    case "purge":
-      try object.expect(["command", "swarm"])
-      self = .purge
-    case "restore":
-      try object.expect(["command", "from", "allowCopy"])
-      self = try .restore(from: object.text("from"), allowsCopy: object.flag("allowCopy"))
+    case "backup-elsewhere", "grow", "purge", "restore": self = try Self.swarmCommand(name, object)
     case "resume-voting":
       try object.expect(["command", "swarm"])
       self = .resumeVoting
@@ -101,8 +100,32 @@ package enum AdminCommand: Equatable, Sendable {
         object.has("node") ? NodeID(key: try AdminCommand.digest(object, "node")) : nil)
     default:
       throw AdminCommandError(
-        "unknown command '\(name)'; expected acknowledge-loss, backup, consent, faults, heal, "
-          + "purge, restore, resume-voting, rotate-keys, scrub, status or transfer")
+        "unknown command '\(name)'; expected acknowledge-loss, backup, backup-elsewhere, "
+          + "consent, faults, grow, heal, purge, restore, resume-voting, rotate-keys, scrub, "
+          + "status or transfer")
+    }
+  }
+
+  private static func swarmCommand(_ name: String, _ object: AdminObject) throws(AdminCommandError)
+    -> Self
+  {
+    switch name {
+    case "backup-elsewhere":
+      try object.expect(["command", "swarm"])
+      return .backupElsewhere
+    case "grow":
+      try object.expect(["command", "swarm", "hosts", "prefer"])
+      return try .grow(
+        count: Int(object.integer("hosts", in: 1...Int64(SwarmGenesis.hostsMax)) ?? 1),
+        preferred: nodes(object, "prefer"))
+    case "purge":
+      try object.expect(["command", "swarm", "orphaned"])
+      return .purge(orphans: try object.flag("orphaned"))
+    default:
+      try object.expect(["command", "from", "allowCopy", "protect"])
+      return try .restore(
+        from: object.text("from"), allowsCopy: object.flag("allowCopy"),
+        protects: object.flag("protect"))
     }
   }
 

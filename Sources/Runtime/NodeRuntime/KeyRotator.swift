@@ -15,15 +15,17 @@ package final class KeyRotator: Sendable {
   }
 
   private static let periodNanoseconds: UInt64 = 60_000_000_000
+  private static let keyCheckNanoseconds: UInt64 = 3_000_000_000
 
   private let node: NodeEncryption
   private let logger: Logger
   private let worker = Worker<Request>(jobsMax: 16)
   private let fault = Monitor<String?>(nil)
+  private let keyFault = Monitor<String?>(nil)
 
   /// Starts the thread, in the process that has locked the node's data. `now` is in milliseconds.
   package init(
-    _ node: NodeEncryption, _ logger: Logger,
+    _ node: NodeEncryption, _ logger: Logger, masterID: String? = nil,
     now: @escaping @Sendable () -> UInt64 = { SystemClock.wallMilliseconds }
   ) {
     self.node = node
@@ -32,7 +34,13 @@ package final class KeyRotator: Sendable {
     // by pausing instead.
     worker.start { [self] worker in
       maintain(at: now())
-      while let requests = worker.nextBatch(timeoutNanoseconds: KeyRotator.periodNanoseconds) {
+      var maintainedAt = SystemClock.nanoseconds
+      while let requests = worker.nextBatch(timeoutNanoseconds: KeyRotator.keyCheckNanoseconds) {
+        let reason = masterID.flatMap(node.masterKeyFault)
+        keyFault.update { $0 = reason }
+        guard !requests.isEmpty || SystemClock.nanoseconds >= maintainedAt + Self.periodNanoseconds
+        else { continue }
+        maintainedAt = SystemClock.nanoseconds
         for request in requests {
           let result = Result { try serve(request) }
           request.result.update { $0 = result }
@@ -46,6 +54,8 @@ package final class KeyRotator: Sendable {
 
   /// The reason why the last round of maintenance failed, if it did.
   var failure: String? { fault.read { $0 } }
+  /// The reason why the master key could not be loaded again, if any.
+  var masterKeyFault: String? { keyFault.read { $0 } }
 
   /// Rotates the keys of one swarm, or all, and returns their number. Blocks until the new keys are
   /// in use or, if it `waits`, until the old ones are retired.

@@ -1,3 +1,4 @@
+internal import ControlCore
 internal import SwarmBackend
 internal import ServiceKit
 internal import Platform
@@ -36,17 +37,26 @@ extension NodeHost {
   private func execute(adminLine line: String, reply: @escaping (String) -> Void) {
     do throws(AdminCommandError) {
       let command = try AdminCommand(line)
-      if case .status = command {
-      } else {
+      switch command {
+      // These are polled, and `grow` audits its own steps.
+      case .status, .grow: break
+      default:
         logger.audit([LogField("operation", "admin"), LogField("body", String(line.prefix(1_024)))])
       }
       let name = try AdminCommand.swarm(in: line)
       switch command {
-      case .purge: fleet.purge(name) { reply(NodeHost.line("purged", $0)) }
-      case .restore(let directory, let allowsCopy):
-        fleet.restore(from: directory, allowsCopy: allowsCopy) {
-          reply(NodeHost.line("restored", $0))
+      case .purge(let orphans):
+        fleet.purge(name, includingOrphans: orphans) { reply(NodeHost.line("purged", $0)) }
+      case .restore(let directory, let isCopy, let protects):
+        RestoreJob(in: fleet, isCopy: isCopy, protects: protects) { reply(NodeHost.line($0)) }
+          .start(from: directory)
+      case .grow(let count, let preferred):
+        fleet.grow(try tenant(named: name), to: count, preferring: preferred, reply: reply)
+      case .backupElsewhere:
+        guard let swarm = fleet.controlState.swarm(named: name) else {
+          throw AdminCommandError("there is no swarm \(name)")
         }
+        fleet.backUpElsewhere(swarm, reply: reply)
       case .rotateKeys(let swarm, let waits):
         guard let keyRotator else {
           throw AdminCommandError("this node is not encrypted; see 'swarmoracle keys init --help'")
@@ -85,11 +95,16 @@ extension NodeHost {
     }
   }
 
-  private func swarm(named name: String) throws(AdminCommandError) -> SwarmHost {
-    if name == Genesis.swarmName { return main }
-    guard let swarm = fleet.swarm(named: name)?.swarm else {
+  private func tenant(named name: String) throws(AdminCommandError) -> Tenant {
+    guard let tenant = fleet.swarm(named: name) else {
       throw AdminCommandError("this node does not host the swarm \(name)")
     }
+    return tenant
+  }
+
+  private func swarm(named name: String) throws(AdminCommandError) -> SwarmHost {
+    if name == Genesis.swarmName { return main }
+    let swarm = try tenant(named: name).swarm
     guard swarm.isOpen else {
       throw AdminCommandError("\(HealthCondition.repairing.meaning): retry")
     }
@@ -107,6 +122,17 @@ extension NodeHost {
     }
   }
 
+  private static func line(_ result: Result<RestoreJob.Outcome, any Error>) -> String {
+    do {
+      let outcome = try result.get()
+      let fields: JSONValue = [
+        "restored": .integer(Int64(outcome.operationCount)), "resumed": .bool(outcome.wasResumed),
+        "missing": .strings(outcome.missing),
+      ]
+      return String(decoding: fields.compact, as: UTF8.self)
+    } catch { return refusal(AdminCommandError("\(error)")) }
+  }
+
   static func refusal(_ error: AdminCommandError) -> String {
     object { writer in
       writer.key("error")
@@ -116,7 +142,8 @@ extension NodeHost {
 
   private func execute(_ command: AdminCommand) throws(AdminCommandError) -> String {
     switch command {
-    case .acknowledgeLoss, .backup, .consent, .purge, .restore, .resumeVoting, .rotateKeys:
+    case .acknowledgeLoss, .backup, .backupElsewhere, .consent, .grow, .purge, .restore,
+      .resumeVoting, .rotateKeys:
       preconditionFailure("\(command) is answered elsewhere")
     case .faults(let faults, let seed, let isAddition):
       let all = isAddition ? PeerFault.merged(links.injectedFaults.local, faults) : faults
@@ -159,13 +186,19 @@ extension NodeHost {
     }
   }
 
-  private func backUp(
+  func backUp(
     _ swarm: SwarmHost, _ options: BackupOptions, reply: @escaping (String) -> Void
   ) {
-    swarm.backUp(options) { result in
+    swarm.backUp(options) { [name = configuration.settings.name] result in
       switch result {
       case .failure(let error): reply(NodeHost.refusal(AdminCommandError("\(error)")))
-      case .success(let outcome): reply(NodeHost.object { outcome.write(into: &$0) })
+      case .success(let outcome):
+        reply(
+          NodeHost.object {
+            outcome.write(into: &$0)
+            $0.key("node")
+            $0.string(name)
+          })
       }
     }
   }
@@ -203,6 +236,13 @@ extension NodeHost {
       writer.unsigned(scrub?.rounds ?? 0)
       writer.key("scrubFindings")
       writer.unsigned(scrub?.findings ?? 0)
+      writer.key("swarms")
+      writer.value(.strings(fleet.controlState.swarms.map(\.name)))
+      writer.key("opening")
+      writer.value(.bool(fleet.tenants.contains { !$0.swarm.isOpen && $0.failure == nil }))
+
+      writer.key("hosted")
+      writer.value(.strings(fleet.tenants.filter { $0.servingAPI != nil }.map(\.record.name)))
       writer.key("troubles")
       writer.write(conditions)
     }

@@ -1,3 +1,4 @@
+internal import SwarmBackend
 internal import CausalClocks
 internal import ControlCore
 internal import ControlStorage
@@ -44,6 +45,7 @@ extension NodeHost: MetricSource {
       let count = control.membership.members.count { $0.state == state }
       text.sample(UInt64(count), [("state", "\(state)")])
     }
+    text.write(fleet.protection)
     writeCompatibilityMetrics(into: &text)
   }
 }

@@ -1,3 +1,4 @@
+internal import SwarmState
 internal import SwarmBackend
 internal import ControlCore
 internal import BFTCore
@@ -43,7 +44,8 @@ extension NodeHost {
     do throws(ValidatorChange.Fault) {
       transition = try change.rotation(
         after: engine.validators, statuses,
-        minimum: swarm === main ? ExecutionLimits.validatorsMin : 1)
+        minimum: swarm === main ? ExecutionLimits.validatorsMin : 1,
+        under: swarm.machine.finality?.protocolVersion.current ?? ProtocolVersion.initial)
     } catch {
       throw AdminCommandError(error.description)
     }

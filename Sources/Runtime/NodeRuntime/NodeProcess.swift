@@ -1,3 +1,4 @@
+internal import Encryption
 internal import HandlerKit
 internal import AgentService
 internal import LaneStorage
@@ -75,7 +76,9 @@ package final class NodeProcess {
     node.fleet.connections = { [unowned http] in (http.connectionCount, capacity.connections) }
     admin = node.openAdmin()
     node.announceSelf()
-    node.keyRotator = configuration.masterKey.map { _ in KeyRotator(encryption, logger) }
+    node.keyRotator = configuration.masterKey.map {
+      KeyRotator(encryption, logger, masterID: $0.id)
+    }
   }
 
   static func clientCapacity(_ configuration: NodeConfiguration) throws -> ClientCapacity {

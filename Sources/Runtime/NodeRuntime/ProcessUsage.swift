@@ -4,7 +4,7 @@ internal import Glibc
 internal import Primitives
 
 /// The process's CPU and memory usage, sampled cheaply on demand.
-struct ProcessUsage {
+package struct ProcessUsage {
   /// The minimum interval over which CPU usage is averaged.
   private static let window = TimeSpan.seconds(5)
 
@@ -32,7 +32,7 @@ struct ProcessUsage {
   }
 
   /// The lower of the cgroup's memory limit and the host's RAM.
-  static let memoryLimitBytes: UInt64 = {
+  package static let memoryLimitBytes: UInt64 = {
     let host = UInt64(max(0, sysconf(Int32(_SC_PHYS_PAGES)) * sysconf(Int32(_SC_PAGESIZE))))
     // Hosts without cgroup v2 set no such limit.
     let groups = (try? Files.read("/proc/self/cgroup")) ?? []

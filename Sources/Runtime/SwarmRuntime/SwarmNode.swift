@@ -145,4 +145,8 @@ package enum RequestKind: UInt8 {
   case arrival = 24
   /// A swarm's number and agent IDs. Response: a `CredentialState` for each.
   case credentials = 25
+  /// Response: the member's `ProtectionReport`.
+  case protection = 26
+  /// A swarm's number; the host backs it up to its own directory. Response: the result as JSON.
+  case backUpSwarm = 27
 }

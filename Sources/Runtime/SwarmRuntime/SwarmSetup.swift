@@ -76,6 +76,9 @@ package struct SwarmSetup: Sendable {
         Files.resolve(NodeConfiguration.foundedFileName, in: configuration.directory))
   }
 
+  /// Whether this node has never had the swarm's files; blocks.
+  package var wasNeverInstalled: Bool { paths.isFresh && !Files.exists(signingMarker) }
+
   /// Creates the core that stands in for the swarm while its files are closed.
   package func placeholderMachine(at now: Moment) throws -> SwarmMachine {
     try .placeholder(SwarmStart.configuration(self, Identifier(high: 0, low: 0)), at: now)

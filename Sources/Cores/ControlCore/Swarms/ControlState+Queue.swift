@@ -5,15 +5,23 @@ extension ControlState {
   /// The maximum number of timeouts that one command processes.
   private static let timeoutsMax = 1_024
 
-  mutating func enqueue(_ spec: MessageSpec, from source: SwarmRecord, at now: UInt64)
+  mutating func enqueue(
+    _ spec: MessageSpec, from source: SwarmRecord, at now: UInt64, originalID: UInt64 = 0
+  )
     throws(SwarmRefusal) -> Bool
   {
     guard let target = swarmTable[spec.target] else { throw .unknownSwarm }
     guard spec.kind != .read, source.maySend(spec.kind, to: target) else { throw .isolation }
     guard target.drainingMilliseconds == nil else { throw .terminating }
     if spec.kind == .share { try checkLoan(spec.amount, from: source) }
+    // A terminated sender's message is still in the queue, where it would be rejected.
+    let isFree =
+      queue[originalID].map {
+        $0.sentMilliseconds == now && $0.spec == spec && !swarmTable.contains($0.source)
+      } ?? (1...revision).contains(originalID)
     var message = QueuedMessage(
-      id: revision + 1, source: source.number, spec: spec, sentMilliseconds: now,
+      id: isFree ? originalID : revision + 1, source: source.number, spec: spec,
+      sentMilliseconds: now,
       dueMilliseconds: 0)
     guard queue.openCount(for: target.number) < bounds.messagesPerSwarm,
       queue.openByteCount + message.byteCount <= bounds.queueBytes
@@ -34,7 +42,7 @@ extension ControlState {
       if message.expiresMilliseconds <= now {
         message.finish(as: .expired, at: now)
       } else if !permits(message) {
-        message.result = Array("the peering has ended".utf8)
+        message.result = QueuedMessage.peeringEnded
         message.finish(as: .rejected, at: now)
       } else {
         (message.state, message.token) = (.claimed, revision + 1)

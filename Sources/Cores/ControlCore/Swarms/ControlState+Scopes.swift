@@ -51,31 +51,6 @@ extension ControlState {
       ?? operation
   }
 
-  /// Returns the part of the state that belongs in a backup of one swarm, or of `main` for `nil`.
-  package func archived(for number: SwarmNumber?) -> ControlState {
-    var part = number == nil ? self : ControlState(bounds: bounds, founders: founders)
-    (part.revision, part.appliedIndex, part.settings) = (revision, appliedIndex, settings)
-    (part.swarmTable, part.scopes, part.queue) = (ChunkedMap(), ChunkedMap(), MessageQueue())
-    if let number {
-      (part.swarmTable[number], part.scopes[number]) = (swarmTable[number], scopes[number])
-    }
-    return part
-  }
-
-  /// Returns the operations that recreate a scope in a restored swarm. Leases end, and webhooks
-  /// continue at `cursor`.
-  package func restoreOperations(webhookCursor cursor: String) -> [ControlOperation] {
-    var operations: [ControlOperation] = []
-    for (key, record) in keyTable where record.lease == nil {
-      let put = ControlOperation.put(key: key, value: record.value)
-      operations.append(record.owner.map { .asAgent($0, put) } ?? put)
-    }
-    operations += webhooks.map { .setWebhook($0.spec, after: cursor) }
-    operations += suspendedAgents.map { .setSuspension($0, isSuspended: true) }
-    return operations
-      + ControlSetting.perSwarm.map { .setSetting($0, value: settings.restored[$0]) }
-  }
-
   // MARK: Snapshots
 
   func writeSwarms(into writer: inout WireWriter) {
@@ -96,7 +71,7 @@ extension ControlState {
       let bytes = try cursor.readBytes(span, limit: span.byteCount)
       // The format is checked before the recursion, whose depth a peer must not choose.
       guard swarm.isValid(at: revision), self.swarm(named: swarm.name) == nil,
-        bytes.first != ControlState.swarmsFormat
+        bytes.first ?? 0 < ControlState.swarmsFormat
       else { throw .invalid("an unsound swarm") }
       let scope = try ControlState(
         snapshot: bytes, through: appliedIndex, bounds: ControlBounds(of: swarm.settings))
@@ -113,6 +88,25 @@ extension ControlState {
       queue[message.id] = message
     }
     if swarmBoundsViolation != nil { throw .overLimit }
+  }
+
+  func writeRecovery(into writer: inout WireWriter) {
+    for (_, swarm) in swarmTable { writer.writeVariable(UInt64(swarm.replicas)) }
+    writer.writeVariable(UInt64(tombstones.count))
+    for swarm in tombstones { writer.write(swarm.identifier) }
+  }
+
+  mutating func readRecovery(_ span: borrowing RawSpan, _ cursor: inout WireCursor)
+    throws(WireError)
+  {
+    guard supportsRecovery else { throw .notCanonical }
+    for var swarm in swarms {
+      swarm.replicas = Int(try cursor.readVariable(span, limit: UInt64(SwarmGenesis.hostsMax)))
+      swarmTable[swarm.number] = swarm
+    }
+    for _ in 0..<(try cursor.readCount(span, limit: ControlState.tombstonesMax)) {
+      tombstones.append(SwarmID(identifier: try cursor.readIdentifier(span)))
+    }
   }
 
   private var swarmBoundsViolation: String? {

@@ -62,7 +62,8 @@ extension ControlState {
         number: number, genesis: plan.genesis, settings: plan.settings,
         adminDigest: plan.adminDigest,
         hosts: nodes.map { SwarmReplica(node: $0, state: .active, since: number) }, version: number,
-        scale: SwarmCapacity(memoryBytes: plan.settings[.memoryBytes], agents: 1), authors: nodes))
+        scale: SwarmCapacity(memoryBytes: plan.settings[.memoryBytes], agents: 1), authors: nodes,
+        replicas: supportsRecovery ? nodes.count : 0))
   }
 
   mutating func perform(
@@ -73,7 +74,7 @@ extension ControlState {
     case .update(let changes): try swarm.update(changes)
     case .changeHost(let node, let change):
       guard change != .add || mayHost(node) else { throw .ineligibleHost }
-      try swarm.change(node, change, at: revision + 1)
+      try swarm.change(node, change, at: revision + 1, evictsSeveral: supportsRecovery)
     case .confirm(let node, let version):
       guard version == swarm.version else { return false }
       swarm.confirm(by: node, at: revision + 1)
@@ -83,6 +84,13 @@ extension ControlState {
       guard swarm.drainingMilliseconds == nil else { return false }
       swarm.drainingMilliseconds = now
       swarm.beginVersion(revision + 1)
+    case .cancelTermination(let version):
+      guard version == swarm.version, swarm.drainingMilliseconds != nil else { return false }
+      swarm.drainingMilliseconds = nil
+      swarm.beginVersion(revision + 1)
+    case .setReplicas(let count): swarm.replicas = Int(count)
+    case .requeue(let id, let spec, let time):
+      return try enqueue(spec, from: swarm, at: time, originalID: id)
     case .setAdminDigest(let digest): swarm.adminDigest = digest
     case .setPeering(let peering):
       guard let other = swarmTable[peering.other] else { throw .unknownSwarm }
@@ -102,6 +110,7 @@ extension ControlState {
   @discardableResult
   mutating func removeSwarm(_ number: SwarmNumber, _ notices: inout [ControlNotice]) -> Bool {
     notices += (scopes[number]?.leases ?? []).map { .leaseGone($0.id) }
+    recordTermination(of: number)
     (swarmTable[number], scopes[number], swarmsChanged) = (nil, nil, revision + 1)
     dropMessages(to: number)
     for var other in swarms {
@@ -155,7 +164,7 @@ extension SwarmRecord {
 
   /// Begins a host change, or reverses the one in progress; quorums then stay joint.
   fileprivate mutating func change(
-    _ node: NodeID, _ change: SwarmCommand.HostChange, at revision: UInt64
+    _ node: NodeID, _ change: SwarmCommand.HostChange, at revision: UInt64, evictsSeveral: Bool
   ) throws(SwarmRefusal) {
     guard drainingMilliseconds == nil else { throw .terminating }
     let old = host(node)
@@ -169,7 +178,10 @@ extension SwarmRecord {
       case (.remove, _): .leaving
       }
     guard state != old?.state else { return }
-    guard changingHost?.node ?? node == node else { throw .hostsChanging }
+    guard
+      hosts.allSatisfy({ $0.state == .active || $0.node == node })
+        || evictsSeveral && state == .evicting && isOnlyEvicting
+    else { throw .hostsChanging }
     guard activeHosts != [node] else { throw .lastHost }
     hosts.removeAll { $0.node == node }
     if let state {
@@ -184,7 +196,8 @@ extension SwarmRecord {
 
   /// Records a host's confirmation. The change completes once the confirming hosts intersect every
   /// majority, old or new: no write can then reach a quorum under an earlier version, and every
-  /// write that already did is stored on a new majority.
+  /// write that already did is stored on a new majority. If a majority is evicted, all
+  /// remaining hosts must confirm, and only what they hold is kept.
   fileprivate mutating func confirm(by node: NodeID, at revision: UInt64) {
     guard let index = hosts.firstIndex(where: { $0.node == node }) else { return }
     hosts[index].hasConfirmed = true
@@ -198,7 +211,11 @@ extension SwarmRecord {
     switch hosts[subject].state {
     case .joining: hosts[subject].state = .promoting
     case .promoting where isCovered: hosts[subject].state = .active
-    case .leaving where isCovered, .evicting where isCovered: hosts.remove(at: subject)
+    case .leaving where isCovered:
+      hosts.remove(at: subject)
+      replicas = min(replicas, hosts.count)
+    case .evicting where isCovered || hosts.allSatisfy({ $0.hasConfirmed || $0.state != .active }):
+      hosts.removeAll { $0.state == .evicting }
     case .promoting, .active, .leaving, .evicting: return
     }
     beginVersion(revision)

@@ -44,6 +44,8 @@ package struct QueuedMessage: Hashable, Sendable {
   package static let resultBytesMax = 256
   /// The maximum number of messages in one claim.
   package static let claimMax: UInt32 = 100
+  /// The result of a message that lost its peering or its source.
+  static let peeringEnded = Array("the peering has ended".utf8)
 
   /// The revision at which it was sent.
   package let id: UInt64
@@ -109,6 +111,8 @@ package struct MessageQueue: Sendable {
   private var openCounts = SortedMap<SwarmNumber, Int>()
   private(set) var byteCount = 0
   private(set) var openByteCount = 0
+  /// A hint that the queue has changed; not replicated state.
+  private(set) var changeCount: UInt64 = 0
 
   /// The message with an ID.
   package internal(set) subscript(id: UInt64) -> QueuedMessage? {
@@ -116,6 +120,7 @@ package struct MessageQueue: Sendable {
     set {
       if let old = messages[id] { account(for: old, -1) }
       messages[id] = newValue
+      changeCount += 1
       if let newValue { account(for: newValue, 1) }
     }
   }

@@ -28,11 +28,23 @@ package enum SwarmCommand: Hashable, Sendable {
   case claim([PeeringKind], limit: UInt32, leaseSeconds: UInt32, at: UInt64)
   /// Ends the lease of a message.
   case settle(UInt64, token: UInt64, QueuedMessage.Verdict, result: [UInt8], at: UInt64)
+  /// Ends the draining that began with a version, because a host's last backup has failed.
+  case cancelTermination(version: UInt64)
+  /// Sets the intended number of hosts.
+  case setReplicas(UInt64)
+  /// Enqueues a message from a backup, under its original ID if that is free.
+  case requeue(UInt64, MessageSpec, sentAt: UInt64)
+
+  /// The protocol version that introduced the last three commands, tombstones, paused webhooks and
+  /// concurrent evictions.
+  package static let recoveryVersion: UInt16 = 8
 
   /// The same command without its time, which differs between retries.
   var withoutTime: SwarmCommand {
     switch self {
-    case .update, .changeHost, .confirm, .setPeering, .scale, .setAdminDigest: self
+    case .update, .changeHost, .confirm, .setPeering, .scale, .setAdminDigest, .cancelTermination,
+      .setReplicas, .requeue:
+      self
     case .terminate(let isForced, _): .terminate(isForced: isForced, at: 0)
     case .enqueue(let spec, _): .enqueue(spec, at: 0)
     case .claim(let kinds, let limit, let seconds, _):

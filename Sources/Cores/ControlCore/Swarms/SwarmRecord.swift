@@ -71,7 +71,7 @@ package struct SwarmRecord: Hashable, Sendable {
   /// The grace period for open questions when a swarm is terminated.
   package static let questionGraceMilliseconds: UInt64 = 60_000
   /// The time after which a draining swarm is removed even if a host has not confirmed.
-  static let drainMillisecondsMax: UInt64 = 300_000
+  package static let drainMillisecondsMax: UInt64 = 300_000
   /// The maximum number of a swarm's loans.
   static let loansMax = 64
 
@@ -80,7 +80,7 @@ package struct SwarmRecord: Hashable, Sendable {
   package internal(set) var settings: SwarmSettings
   /// The digest of its admin token.
   package internal(set) var adminDigest: Digest
-  /// Its hosts, oldest first. At most one is not `active`.
+  /// Its hosts, oldest first. Several are not `active` only if all of those are `evicting`.
   package internal(set) var hosts: [SwarmReplica]
   /// The revision at which the hosts last changed, or draining began.
   package internal(set) var version: UInt64
@@ -95,9 +95,15 @@ package struct SwarmRecord: Hashable, Sendable {
   var loans: [BudgetLoan] = []
   /// The nodes that have ever hosted it, ascending: their lanes are accepted.
   package internal(set) var authors: [NodeID]
+  /// The number of hosts at its creation or before its restore; 0 if unknown. A graceful removal
+  /// lowers it, and an eviction does not.
+  var replicas = 0
 
   package var name: String { genesis.name }
-  /// The host that is being added or removed.
+  package var chain: ChainID { ChainID(cluster: genesis.cluster, swarm: genesis.id) }
+  /// The number of hosts that the swarm should have.
+  package var intendedHosts: Int { max(replicas, activeHosts.count) }
+  /// The first host that is being added or removed.
   package var changingHost: SwarmReplica? { hosts.first { $0.state != .active } }
   /// The hosts that serve clients.
   package var activeHosts: [NodeID] { hosts.filter { $0.state == .active }.map(\.node) }
@@ -109,7 +115,7 @@ package struct SwarmRecord: Hashable, Sendable {
   /// The voter sets. A `quorum` write needs a majority of each.
   package var voterSets: [[NodeID]] {
     guard let host = changingHost, host.state != .joining else { return [activeHosts] }
-    return [activeHosts, activeHosts + [host.node]]
+    return [activeHosts, activeHosts + hosts.filter { $0.state != .active }.map(\.node)]
   }
 
   /// Returns a node's entry among the hosts.
@@ -134,10 +140,21 @@ package struct SwarmRecord: Hashable, Sendable {
       agents: min(max(scale.agents, 1), agentsMax))
   }
 
+  /// Whether every host that is changing is being evicted.
+  var isOnlyEvicting: Bool { hosts.allSatisfy { $0.state == .active || $0.state == .evicting } }
+
+  /// Whether this is another record's swarm, or was restored under its name from the same data.
+  /// Since version 0.9, a restore keeps the first half of the nonce, which links all generations.
+  package func continues(_ old: SwarmRecord) -> Bool {
+    guard name == old.name, let base = genesis.base?.chain else { return genesis == old.genesis }
+    return base == old.chain || base == old.genesis.base?.chain
+      || genesis.nonce.high == old.genesis.nonce.high
+  }
+
   /// Whether the record satisfies its invariants at `revision`.
   func isValid(at revision: UInt64) -> Bool {
     number <= version && version <= revision && settings.isValid && scale == clamped(scale)
-      && !activeHosts.isEmpty && hosts.count - activeHosts.count <= 1
+      && !activeHosts.isEmpty && (hosts.count - activeHosts.count <= 1 || isOnlyEvicting)
       && Set(hosts.map(\.node)).count == hosts.count
       && hosts.allSatisfy { authors.contains($0.node) && $0.since <= version }
   }

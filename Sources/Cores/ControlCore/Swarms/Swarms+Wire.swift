@@ -160,6 +160,7 @@ extension SwarmCommand: ControlTagged {
     .terminate(isForced: false, at: 0), .setAdminDigest(.zero), .setPeering(.blank),
     .scale(.blank, at: 0), .enqueue(.blank, at: 0), .claim([], limit: 0, leaseSeconds: 0, at: 0),
     .settle(0, token: 0, .ack, result: [], at: 0),
+    .cancelTermination(version: 0), .setReplicas(0), .requeue(0, .blank, sentAt: 0),
   ])
 
   func tagged<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
@@ -202,6 +203,28 @@ extension SwarmCommand: ControlTagged {
           result: coder.bytes(result, limit: QueuedMessage.resultBytesMax, span),
           at: coder.time(now, span))
       )
+    case .cancelTermination, .setReplicas, .requeue: try taggedRecovery(by: &coder, span)
+    }
+  }
+
+  private func taggedRecovery<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan)
+    throws(Coder.Failure) -> (UInt8, Self)
+  {
+    switch self {
+    case .cancelTermination(let version):
+      try (coder.byte(11, span), .cancelTermination(version: coder.number(version, span)))
+    case .setReplicas(let count):
+      try (
+        coder.byte(12, span),
+        .setReplicas(coder.number(count, limit: UInt64(SwarmGenesis.hostsMax), span))
+      )
+    case .requeue(let id, let spec, let time):
+      try (
+        coder.byte(13, span),
+        .requeue(coder.number(id, span), coder.nested(spec, span), sentAt: coder.time(time, span))
+      )
+    // open set: `tagged` passes no other case.
+    default: preconditionFailure("\(self) is coded elsewhere")
     }
   }
 }

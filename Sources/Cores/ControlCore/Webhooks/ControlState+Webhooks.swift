@@ -46,6 +46,9 @@ extension ControlState {
       let position = webhookTable.search(update.webhook)
       switch update {
       case .redeliver:
+        if webhookTable[position].isPaused {
+          webhookTable[position].progress.cursor = Webhook.originCursor
+        }
         webhookTable[position].redeliveryRequested = newRevision
         webhooksChanged = newRevision
       case .progress(_, _, let progress):

@@ -110,6 +110,11 @@ package struct WebhookProgress: Hashable, Sendable {
 
 /// The control plane's record of a webhook.
 package struct Webhook: Hashable, Sendable {
+  /// The earliest position, from which a restored webhook is told that events were lost.
+  package static let originCursor = "0"
+  /// The cursor of a webhook that delivers nothing until a redelivery is requested.
+  package static let pausedCursor = "paused"
+
   package let spec: WebhookSpec
   /// The progress that the delivering node last reported.
   package internal(set) var progress: WebhookProgress
@@ -118,9 +123,11 @@ package struct Webhook: Hashable, Sendable {
   /// The revision of the last request to redeliver failed events, or 0 if there was none.
   package internal(set) var redeliveryRequested: UInt64 = 0
 
+  package var isPaused: Bool { progress.cursor == Self.pausedCursor }
+
   /// Whether there may still be events to deliver.
   package var isOpen: Bool {
-    !progress.isEnded || redeliveryRequested > progress.redeliveryCompleted
+    !isPaused && (!progress.isEnded || redeliveryRequested > progress.redeliveryCompleted)
   }
 }
 

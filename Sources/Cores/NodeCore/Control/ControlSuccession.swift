@@ -1,4 +1,4 @@
-internal import ControlCore
+package import ControlCore
 internal import RaftCore
 package import Records
 package import Wire
@@ -18,10 +18,12 @@ package enum ControlSuccession {
   ///   - founders: the initial members of the new cluster.
   ///   - bytes: the old state, as `ControlState` encodes it; `nil` if it is unknown.
   ///   - cursor: the cursor from which webhooks resume.
+  ///   - amend: adds the restored swarms to the new state.
   /// - Returns: the step, identical for every initial member.
   /// - Throws: `WireError` if the bytes are not a valid state.
   package static func step(
-    for founders: [NodeID], after bytes: [UInt8]?, webhookCursor cursor: String
+    for founders: [NodeID], after bytes: [UInt8]?, webhookCursor cursor: String,
+    amend: (inout ControlState) -> Void = { _ in }
   ) throws(WireError) -> ControlWrite {
     let founders = founders.sorted()
     var state = ControlState()
@@ -29,8 +31,9 @@ package enum ControlSuccession {
       state = try ControlState(
         snapshot: bytes, through: RaftLimits.numberMax - indexGap)
     }
-    let next = state.successor(
+    var next = state.successor(
       founders: founders, indexGap: indexGap, webhookCursor: cursor)
+    amend(&next)
     var step = ControlWrite(sequence: 1)
     step.hardState = RaftHardState(term: 1, vote: nil, commit: next.appliedIndex)
     step.installedSnapshot = RaftSnapshot(

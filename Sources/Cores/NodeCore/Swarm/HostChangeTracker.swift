@@ -33,7 +33,8 @@ package struct HostChangeTracker: Sendable {
   ) -> Blocker? {
     guard let subject = swarm.changingHost else { return nil }
     let (gossip, localNode) = (machine.gossip, machine.node)
-    let isSurvivor = subject.state == .evicting && swarm.activeHosts == [localNode]
+    let isSurvivor =
+      subject.state == .evicting && Self.hasAllThatRemains(of: swarm, in: gossip, isReachable)
     guard isCaughtUp || isSurvivor, gossip.voters?.index == swarm.version else {
       return .catchingUp
     }
@@ -61,12 +62,33 @@ package struct HostChangeTracker: Sendable {
     let canFinalize =
       engine.validators.members.count(where: isReachable) >= engine.validators.quorum
     if subject.state == .evicting, !canFinalize { return nil }
-    let isValidator = engine.validators.index(of: subject.node) != nil
+    // Nor does an addition wait for validators whose quorum has been evicted.
+    if engine.validators.members.count(where: { swarm.host($0) != nil }) < engine.validators.quorum,
+      subject.state == .promoting, swarm.activeHosts.allSatisfy(isReachable)
+    {
+      return nil
+    }
+    let isValidator = swarm.hosts.contains {
+      $0.state != .active && engine.validators.index(of: $0.node) != nil
+    }
     // Consent to a change that was then reversed stays valid until the epoch ends.
     let isConsentOpen =
       engine.ownChange.map { ($0.added + $0.removed).contains(subject.node) } ?? false
     let isSettled = engine.areValidatorsSettled && !(isConsentOpen && subject.state == .promoting)
     return isSettled && isValidator != subject.isLeaving ? nil : .validators
+  }
+
+  /// Whether too few hosts remain for this one to catch up, and it has everything that they offer.
+  private static func hasAllThatRemains(
+    of swarm: SwarmRecord, in gossip: borrowing Gossip, _ isReachable: (NodeID) -> Bool
+  ) -> Bool {
+    guard 2 * swarm.activeHosts.count <= swarm.hosts.count + 1,
+      swarm.activeHosts.allSatisfy(isReachable)
+    else { return false }
+    for (lane, number) in gossip.frontierAhead.entries where gossip.fault(of: lane) == nil {
+      if gossip.head(of: lane)?.number ?? 0 < number { return false }
+    }
+    return true
   }
 
   /// Returns the change of validators that this host has yet to consent to. A host is added only

@@ -62,7 +62,9 @@ extension SwarmMachine {
     defer { withheld = [] }
     for operation in withheld {
       if let entry = HeldEscrow(stored: operation.bytes), hold(entry) { continue }
-      guard let answer = SwarmOperation.revealedAnswer(operation.bytes),
+      guard
+        case .reveal(let answer)? = SwarmOperation.escrowOperation(
+          operation.bytes, includingReveals: true),
         let question = tables.question(answer.posting.question)
       else {
         batch.released.append(operation.digest)

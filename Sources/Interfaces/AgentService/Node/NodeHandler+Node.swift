@@ -1,3 +1,4 @@
+internal import HandlerKit
 package import SwarmBackend
 internal import ControlService
 internal import Operations
@@ -140,7 +141,10 @@ extension NodeHandler {
       StatusView(
         status: backend.status, decisions: decisions,
         control: controlStatus,
-        nowMilliseconds: backend.wallMilliseconds))
+        nowMilliseconds: backend.wallMilliseconds,
+        protection: (shared.directory?.protection ?? []).filter {
+          shared.budget == nil || $0.name == shared.swarm
+        }))
   }
 
   fileprivate func listLanes() throws(APIProblem) -> Deferred<LaneList> {

@@ -60,6 +60,7 @@ struct StatusView: DescribedObject {
   let decisions: DecisionStatus
   let control: ControlStatus
   let nowMilliseconds: UInt64
+  let protection: [SwarmProtection]
 
   static var title: String? { "NodeStatus" }
   static let properties: [Property<StatusView>] = [
@@ -67,6 +68,9 @@ struct StatusView: DescribedObject {
     Property("now", note: "The current cluster time.") { Timestamp($0.nowMilliseconds) },
     Property(all: NodeStatus.stateProperties) { $0.status }, Property("decisions") { $0.decisions },
     Property("control") { ControlSummary(status: $0.control) },
+    Property(
+      optional: "protection", note: "Intended and actual protection: in main, that of every swarm."
+    ) { Optional($0.protection) },
   ]
 
   private struct ControlSummary: DescribedObject {

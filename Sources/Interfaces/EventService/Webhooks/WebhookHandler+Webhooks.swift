@@ -33,7 +33,8 @@ extension Endpoint<WebhookHandler> {
     Endpoint(
       "resendWebhook",
       .init(.post, "/v1/webhooks/{webhookId}/resend", sdk: "webhooks.resend", status: 202),
-      "Redelivers a webhook's undelivered events.", .agentOrOperator, .command,
+      "Redelivers a webhook's undelivered events, and resumes it if it is paused.",
+      .agentOrOperator, .command,
       policy: .command(needing: .node, sessions: .none),
       problems: [.forbidden], WebhookHandler.resendWebhook),
   ]
@@ -126,7 +127,7 @@ extension Webhook: ControlListed {
     Property("url") { $0.spec.url },
     Property("rooms", note: "The subscribed topics.") { $0.spec.topics },
     Property("types", note: "The event types to deliver; empty means all.") { $0.spec.types },
-    Property("state", as: .choice(["delivering", "failing", "ended"])) { $0.state },
+    Property("state", as: .choice(["delivering", "failing", "ended", "paused"])) { $0.state },
     Property("cursor", note: "All events before this cursor are delivered or dead-lettered.") {
       $0.progress.cursor
     },
@@ -139,6 +140,7 @@ extension Webhook: ControlListed {
   ]
 
   private var state: String {
+    if isPaused { return "paused" }
     if !isOpen { return "ended" }
     return progress.failure == nil ? "delivering" : "failing"
   }

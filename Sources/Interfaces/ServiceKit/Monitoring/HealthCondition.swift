@@ -27,6 +27,8 @@ package enum HealthCondition: String, CaseIterable, Sendable {
   case memoriesUnavailable = "memories-unavailable"
   case memoriesLost = "memories-lost"
   case dataLost = "data-lost"
+  case copyLost = "copy-lost"
+  case swarmsOrphaned = "swarms-orphaned"
   case swarmsBehind = "swarms-behind"
   case ledgerBehind = "ledger-behind"
   case finalityHalted = "finality-halted"
@@ -46,6 +48,7 @@ package enum HealthCondition: String, CaseIterable, Sendable {
   case backupLate = "backup-late"
   case backupIncomplete = "backup-incomplete"
   case exporterBehind = "exporter-behind"
+  case masterKeyMissing = "master-key-missing"
   case keyRotationFailed = "key-rotation-failed"
   case noAdminSocket = "no-admin-socket"
 
@@ -165,6 +168,14 @@ package enum HealthCondition: String, CaseIterable, Sendable {
       "writes that this node acknowledged are lost, and no reachable peer has them",
       "start the nodes that are down; if it persists, restore a backup, "
         + "or accept the loss with 'swarmoracle node acknowledge-loss'"),
+    .copyLost: Row(
+      "this node lost its copy of the swarm, and no other host has supplied one",
+      "start the other hosts; if none has the data, restore a backup, or run "
+        + "'swarmoracle swarm recover' on a surviving directory", .notReady),
+    .swarmsOrphaned: Row(
+      "this node has files of swarms that the control state does not assign to it",
+      "found them again with 'swarmoracle swarm recover', or delete them with "
+        + "'swarmoracle swarm purge --orphaned'"),
     .ledgerBehind: Row(
       "execution is lagging behind the final blocks",
       "wait; if it persists, check the disk and CPU of this host"),
@@ -190,7 +201,8 @@ package enum HealthCondition: String, CaseIterable, Sendable {
       """),
     .validatorsMissing: Row(
       "too few validators are reachable to finalize blocks",
-      "start the nodes that are down, or fix the network", retryAfter: 5...60),
+      "start the nodes that are down, or fix the network; if they are lost for good, see "
+        + "'swarmoracle swarm recover --help'", retryAfter: 5...60),
     .finalityStalled: Row(
       "finality has stalled although enough validators are reachable",
       "check the validators' health conditions and the network latency between them",
@@ -227,6 +239,9 @@ package enum HealthCondition: String, CaseIterable, Sendable {
     .exporterBehind: Row(
       "an exporter lags by more than half of the retention period",
       "restart the exporter or its sink, raise retentionSeconds, or unregister the exporter"),
+    .masterKeyMissing: Row(
+      "the master key is missing, so this node could not restart",
+      "put the key file back; if it is lost, make a backup and replace the node before it stops"),
     .keyRotationFailed: Row(
       "a data key could not be rotated",
       "fix the reported cause; the rotation is retried every minute"),

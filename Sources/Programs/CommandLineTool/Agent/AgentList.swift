@@ -57,6 +57,9 @@ enum AgentList {
       table.append(
         kind.columns.map { column in
           let value = find(column.path, in: entry)
+          if column.path == "name", entry["suspended"]?.bool == true {
+            return Table.Cell("\(value.map(cell) ?? "") (suspended)")
+          }
           return Table.Cell(
             column.path == "accuracyBound" ? OutcomeText.percent(value) : value.map(cell) ?? "-")
         })

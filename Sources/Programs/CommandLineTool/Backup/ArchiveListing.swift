@@ -1,3 +1,4 @@
+internal import Configuration
 internal import Archives
 internal import JSONText
 internal import Primitives
@@ -46,28 +47,32 @@ struct ArchiveListing {
 
   private let entries: [Entry]
   private let unfinishedPaths: [String]
-  private let usableSet: ArchiveSet?
+  /// The newest chain of each swarm, `main` first.
+  private let usableSets: [ArchiveSet]
   /// The spaces that the newest chain could not include, ascending.
   private let missingSpaces: [String]
   /// The reason that the archives are unusable or incomplete, if any.
   let finding: String?
 
-  init(_ catalog: ArchiveCatalog, _ paths: [String]) {
+  init(_ archives: ClusterArchives) {
+    let catalog = archives.catalog
     entries = catalog.archives.indices.map {
       Entry(archive: catalog.archives[$0], previous: catalog.archive(before: $0))
     }
     unfinishedPaths = catalog.partialFiles
     do {
-      let set = try ArchiveSet(paths)
-      let spaces = try set.chain.last?.gaps().spaces.keys.sorted().map { "\($0)" } ?? []
-      usableSet = set
+      let sets = try (archives.names.isEmpty ? [Genesis.swarmName] : archives.names).map {
+        try archives.set(of: $0)
+      }
+      let spaces = try sets.flatMap { try $0.last.gaps().spaces.keys }.sorted().map { "\($0)" }
+      usableSets = sets
       missingSpaces = spaces
       finding =
         spaces.isEmpty
         ? nil : "the latest backups could not include these spaces: \(MemoryFindings.list(spaces))"
     } catch {
       missingSpaces = []
-      usableSet = nil
+      usableSets = []
       finding = "\(error)"
     }
   }
@@ -75,7 +80,7 @@ struct ArchiveListing {
   func text(_ console: Console) -> String {
     var lines = unfinishedPaths.map { "\($0) is still being written, or is incomplete" }
     if let finding { lines.append(console.colored(finding, .red)) }
-    if let usableSet {
+    for usableSet in usableSets {
       let increments = usableSet.chain.count - 1
       let phrase = increments == 0 ? "reaches" : "and \(increments) after it reach"
       lines.append("\(usableSet.chain[0].path) \(phrase) height \(usableSet.height)")
@@ -92,7 +97,7 @@ struct ArchiveListing {
     [
       "archives": .array(entries.map { ArchiveListing.fields.json(of: $0) }),
       "unfinished": .strings(unfinishedPaths),
-      "height": .number(usableSet?.height),
+      "height": .number(usableSets.first?.height),
       "missingSpaces": .strings(missingSpaces),
       "finding": .text(finding),
     ]

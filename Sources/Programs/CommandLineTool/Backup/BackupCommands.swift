@@ -10,6 +10,7 @@ enum BackupCommands {
 
   static let secret = Option.value(
     "secret", "FILE", "secret key file that decrypts the backups (see backup key)")
+  static let finalOnly = Option.flag("final-only", "ignore the writes that no block certifies")
 
   // MARK: Key
 
@@ -52,7 +53,7 @@ enum BackupCommands {
     ]
   ) { arguments, console in
     let paths = try BackupCommands.paths(arguments)
-    let listing = ArchiveListing(try ArchiveCatalog(paths), paths)
+    let listing = ArchiveListing(try ClusterArchives(paths))
     console.write(arguments, listing.json, listing.text(console))
     return listing.finding == nil ? ExitStatus.success : ExitStatus.failure
   }
@@ -64,15 +65,15 @@ enum BackupCommands {
     summary: "Verify backups offline: signatures, roots, memories", usage: "PATH...",
     details: """
       PATH is a backup file or a directory of them; the command reads the full backup and
-      the chain of incremental backups that reaches furthest. With --genesis, only that
-      file is trusted. Without it, the genesis inside the backup is trusted, so compare
-      the cluster digest with one that you know. The content of every memory is checked
-      against its digest and decrypted, which requires scratch space in TMPDIR. Exits 1 if
-      anything is invalid or missing.
+      the chain of incremental backups that reaches furthest, for every swarm, and names
+      swarms without a backup. With --genesis, only that file is trusted. Without it, the
+      genesis inside the backup is trusted, so compare the cluster digest with one that you
+      know. The content of every memory is checked against its digest and decrypted, which
+      requires scratch space in TMPDIR. Exits 1 if a backup is invalid or incomplete.
       """,
     options: [
       .value("genesis", "FILE", "the cluster's genesis.json, the only trusted input"), secret,
-      .output,
+      .flag("all", "also exit 1 if a swarm of the cluster has no backup"), finalOnly, .output,
     ], positionalMax: .max,
     examples: [
       Subcommand.Example(
@@ -82,18 +83,12 @@ enum BackupCommands {
     ]
   ) { arguments, console in
     let paths = try BackupCommands.paths(arguments)
-    let trust = try arguments.value("genesis").map { try Genesis(contentsOf: $0) }
-    let secret = try BackupCommands.secret(arguments)
     do {
-      let archives = try ArchiveSet(paths, secret: secret)
-      let scratch = try TemporaryDirectory.make("swarmoracle-verify")
-      defer { TemporaryDirectory.remove(scratch, console) }
-      let memories = try ArchivedMemories(archives, scratch: scratch)
-      let report = VerifiedBackup(
-        chain: try ArchiveVerifier.check(archives, trust: trust, observe: memories.collect),
-        memories: try memories.finish(at: SystemClock.wallMilliseconds))
-      console.write(arguments, report.json, report.text(isTrusted: trust != nil, console))
-      return MemoryFindings(report.memories).isFailure ? ExitStatus.failure : ExitStatus.success
+      let (archives, trust) = try BackupCommands.archives(paths, arguments)
+      let report = try VerifiedCluster(
+        archives, trust: trust, requiresAll: arguments.has("all"), console)
+      console.write(arguments, report.json, report.text(console))
+      return report.isFailure ? ExitStatus.failure : ExitStatus.success
     } catch let error as ArchiveError where arguments.wantsJSON {
       console.write(["sound": .bool(false), "finding": .string("\(error)")])
       return ExitStatus.failure
@@ -105,8 +100,18 @@ enum BackupCommands {
     return arguments.positional
   }
 
+  /// Finds archives, with the options `--secret`, `--final-only` and `--genesis`.
+  static func archives(_ paths: [String], _ arguments: ArgumentList) throws -> (
+    ClusterArchives, trust: Genesis?
+  ) {
+    let trust = try arguments.value("genesis").map { try Genesis(contentsOf: $0) }
+    var archives = try ClusterArchives(paths, secret: secret(arguments))
+    archives.isFinalOnly = arguments.has("final-only")
+    return (archives, trust)
+  }
+
   /// The secret in the file that `--secret` names.
-  static func secret(_ arguments: ArgumentList) throws -> ArchiveSecret? {
+  private static func secret(_ arguments: ArgumentList) throws -> ArchiveSecret? {
     guard let path = arguments.value("secret") else { return nil }
     // The error of a missing file would repeat the secret, and end up in logs.
     guard !path.hasPrefix("sos1_") || Files.exists(path) else {

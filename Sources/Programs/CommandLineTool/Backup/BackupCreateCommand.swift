@@ -13,7 +13,7 @@ enum BackupCreateCommand {
   private static let timeoutMilliseconds = 86_400_000
 
   static let command = Subcommand(
-    "backup create", group: .backup, summary: "Back up a node's finalized data",
+    "backup create", group: .backup, summary: "Back up a swarm, or a whole cluster",
     usage: "DIR",
     details: """
       DIR is the node's directory. A running node writes the backup itself and keeps
@@ -25,9 +25,14 @@ enum BackupCreateCommand {
       the memories of all spaces; a stopped node has only the spaces that it replicates.
       An unencrypted backup contains no memory content or space keys. Exits 1 if a space
       could not be included: it is listed, and the next incremental backup adds it.
+
+      With --all, every swarm is backed up, and DIR may also be a local cluster's directory.
+      A swarm that no node in DIR hosts is written to the backup.directory of one of its
+      hosts. Exits 1 if a swarm is missing.
       """,
     options: [
       .value("to", "DIRECTORY", "target directory (default: backup.directory in node.json)"),
+      .flag("all", "back up main and every other swarm"),
       .flag("full", "create a full backup, not an incremental one"),
       .value(
         "recipient", "sor1_…",
@@ -42,29 +47,66 @@ enum BackupCreateCommand {
     ]
   ) { arguments, console in
     let directory = try Files.absolute(arguments.argument(0, "the node directory DIR"))
-    let target = try arguments.value("to").map { try Files.absolute($0) }
-    let recipients = arguments.values("recipient")
-    let response: JSONValue
-    if AdminClient.serverPID(path: Files.resolve(NodeConfiguration.adminSocketName, in: directory))
-      != nil
-    {
-      let line = AdminRequests.backup(
-        to: target, isFull: arguments.has("full"), recipients: recipients)
-      response = try AdminRequests.send(
-        line, toNodeIn: directory, swarm: arguments.swarm, timeoutMilliseconds: timeoutMilliseconds)
-    } else {
-      var request = BackupOptions()
-      request.directory = target
-      request.isFull = arguments.has("full")
-      request.recipients = try recipients.map {
-        try ArchiveRecipient(text: $0, source: "--recipient")
-      }
-      response = try backUpOffline(directory, arguments.swarm ?? Genesis.swarmName, request)
-    }
+    if arguments.has("all") { return try backUpAll(in: directory, arguments, console) }
+    let response = try backUp(arguments.swarm, at: directory, arguments)
     console.write(arguments, response, text(response) + "\n")
     for line in warnings(response) { console.error(line) }
-    return response["missingSpaceCount"]?.integer ?? 0 == 0
-      ? ExitStatus.success : ExitStatus.failure
+    return isComplete(response) ? ExitStatus.success : ExitStatus.failure
+  }
+
+  private static func isComplete(_ response: JSONValue) -> Bool {
+    response["error"] == nil && response["missingSpaceCount"]?.integer ?? 0 == 0
+  }
+
+  private static func backUp(_ swarm: String?, at directory: String, _ arguments: ArgumentList)
+    throws -> JSONValue
+  {
+    let (target, recipients) = (
+      try arguments.value("to").map(Files.absolute), arguments.values("recipient")
+    )
+    if AdminRequests.isRunning(directory) {
+      let line = AdminRequests.backup(
+        to: target, isFull: arguments.has("full"), recipients: recipients)
+      return try AdminRequests.send(
+        line, toNodeIn: directory, swarm: swarm, timeoutMilliseconds: timeoutMilliseconds)
+    }
+    var request = BackupOptions()
+    (request.directory, request.isFull) = (target, arguments.has("full"))
+    request.recipients = try recipients.map {
+      try ArchiveRecipient(text: $0, source: "--recipient")
+    }
+    return try backUpOffline(directory, swarm ?? Genesis.swarmName, request)
+  }
+
+  private static func backUpAll(in directory: String, _ arguments: ArgumentList, _ console: Console)
+    throws -> Int32
+  {
+    guard !arguments.has("swarm") else { throw UsageError("use either --all or --swarm") }
+    let sources = try BackupSources(directory, needsDirectory: !arguments.has("to"))
+    var (results, printed): ([JSONMember], Set<String>) = ([], [])
+    for name in sources.swarms {
+      let response: JSONValue
+      do {
+        if let node = sources.node(hosting: name) {
+          response = try backUp(name, at: node, arguments)
+        } else {
+          response = try sources.backUpElsewhere(name, timeoutMilliseconds: timeoutMilliseconds)
+        }
+        let host = response["node"]?.string.map { " at \($0)" } ?? ""
+        if !arguments.wantsJSON {
+          console.line(ScreenText.sanitized("\(name)\(host): \(text(response))"))
+        }
+        for line in warnings(response) where printed.insert(line).inserted {
+          console.error(ScreenText.sanitized(line))
+        }
+      } catch {
+        response = ["error": .string("\(error)")]
+        console.error(ScreenText.sanitized("missing: the swarm \(name): \(error)"))
+      }
+      results.append(JSONMember(key: name, value: response))
+    }
+    if arguments.wantsJSON { console.write(["swarms": .object(results)]) }
+    return results.allSatisfy { isComplete($0.value) } ? ExitStatus.success : ExitStatus.failure
   }
 
   /// Backs up the data of a stopped node.
@@ -72,7 +114,15 @@ enum BackupCreateCommand {
     throws
     -> JSONValue
   {
-    let configuration = try NodeConfiguration(loading: directory).hosting(named: swarm)
+    let node = try NodeConfiguration(loading: directory)
+    // An orphan may have the same name.
+    let hosted =
+      swarm == Genesis.swarmName
+      ? nil
+      : try Survivor.all(of: node, isRunning: false).first {
+        $0.name == swarm && $0.state == .hosted
+      }
+    let configuration = try hosted?.configuration ?? node.hosting(named: swarm)
     let databases = Files.resolve(Genesis.swarmName, in: configuration.swarmDirectory)
     guard Files.isDirectory(databases) else {
       throw ConfigurationError(source: directory, reason: "the node has no data yet")
@@ -91,7 +141,7 @@ enum BackupCreateCommand {
   private static func text(_ response: JSONValue) -> String {
     let height = response["height"]?.integer ?? 0
     guard let file = response["file"]?.string else {
-      return height == 0
+      return height == 0 && response["encrypted"]?.bool == nil
         ? "nothing to back up: no block is final yet"
         : "nothing new: the backups already contain all final blocks, up to height \(height)"
     }
@@ -101,6 +151,7 @@ enum BackupCreateCommand {
     }
     return "\(file): \(kind), up to height \(height), \(response["bytes"]?.integer ?? 0) bytes"
       + (memories ?? "")
+      + (response["hasPending"]?.bool == true ? ", and writes that are not final" : "")
   }
 
   /// Returns warnings about data that the backup omits.

@@ -1,3 +1,5 @@
+internal import Platform
+internal import Configuration
 internal import Archives
 internal import JSONText
 internal import Primitives
@@ -9,6 +11,22 @@ struct VerifiedBackup {
   let chain: ArchiveReport
   let memories: MemoryReport
 
+  init(_ archives: ArchiveSet, trust: Genesis?, _ console: Console) throws {
+    let scratch = try TemporaryDirectory.make("swarmoracle-verify")
+    defer { TemporaryDirectory.remove(scratch, console) }
+    let index = try ArchivedMemories(archives, scratch: scratch)
+    chain = try ArchiveVerifier.check(
+      archives, trust: trust, scratch: scratch, observe: index.collect)
+    memories = try index.finish(at: SystemClock.wallMilliseconds)
+  }
+
+  var isComplete: Bool { !MemoryFindings(memories).isFailure }
+  var warnings: [String] { chain.pending.warnings + MemoryFindings(memories).lines }
+  var summary: String {
+    "final up to height \(chain.height), \(chain.pending.operations) operations in "
+      + "\(chain.pending.bundles) bundles not final, \(memories.memories) memories"
+  }
+
   private static let fields: [ReportField<VerifiedBackup>] = [
     ReportField("name", "cluster", .left) { .text($0.chain.name) },
     ReportField("cluster", "cluster digest", .left) { .text($0.chain.cluster.digest.hexadecimal) },
@@ -17,6 +35,10 @@ struct VerifiedBackup {
     ReportField("blocks", "blocks after snapshot") { .number($0.chain.blocks) },
     ReportField("bundles", "bundles after snapshot") { .number($0.chain.bundles) },
     ReportField("operations", "operations after snapshot") { .number($0.chain.operations) },
+    ReportField("pendingBundles", "bundles not final") { .number($0.chain.pending.bundles) },
+    ReportField("pendingOperations", "operations not final") {
+      .number($0.chain.pending.operations)
+    },
     ReportField("height", "last height") { .number($0.chain.height) },
     ReportField("hash", "last block") { .text($0.chain.hash.hexadecimal) },
     ReportField("at", "last block time") {
@@ -34,30 +56,40 @@ struct VerifiedBackup {
   ]
 
   var json: JSONValue {
-    let findings = MemoryFindings(memories)
     let extras: [(String, JSONValue)] = [
-      ("includesMemories", .bool(memories.isIncluded)), ("complete", .bool(!findings.isFailure)),
+      ("includesMemories", .bool(memories.isIncluded)), ("complete", .bool(isComplete)),
       ("missingSpaces", .strings(memories.missingSpaces.map { "\($0)" })),
-      ("warnings", .strings(findings.lines)),
+      ("warnings", .strings(warnings)),
     ]
     return .object(
       [JSONMember(key: "sound", value: .bool(true))] + VerifiedBackup.fields.members(of: self)
         + extras.map { JSONMember(key: $0, value: $1) })
   }
 
-  func text(isTrusted: Bool, _ console: Console) -> String {
+  var lines: [String] {
     let width = VerifiedBackup.fields.compactMap(\.label?.count).max() ?? 0
     let lines = VerifiedBackup.fields.map { field in
       let label = field.label ?? ""
       let spaces = String(repeating: " ", count: width - label.count)
       return "\(label)\(spaces)  \(field.read(self).text)"
     }
-    let findings = MemoryFindings(memories)
-    let verdict =
-      findings.isFailure ? console.colored("incomplete", .red) : console.colored("valid", .green)
-    let caveat =
-      isTrusted
-      ? "" : ", but only against its own genesis: compare the cluster digest, or pass --genesis"
-    return (lines + findings.lines + [verdict + caveat]).map { $0 + "\n" }.joined()
+    return lines + warnings
+  }
+}
+
+extension PendingReport {
+  var warnings: [String] {
+    var lines: [String] = []
+    if dropped > 0 {
+      lines.append(
+        "\(dropped) bundles are left out: their lane has forked, or their backup is unreadable")
+    }
+    if !unknownAuthors.isEmpty {
+      lines.append(
+        "no certificate shows that "
+          + "\(MemoryFindings.list(unknownAuthors.map(\.key.short).sorted())) "
+          + "were members; if they were not, pass --final-only")
+    }
+    return lines
   }
 }

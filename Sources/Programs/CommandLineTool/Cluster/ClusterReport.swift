@@ -238,7 +238,15 @@ package struct ClusterReport: Sendable {
       ])
     }
     return table.text(console) + verdict(console) + "\n"
-      + conditions.map { console.colored($0, .yellow) + "\n" }.joined()
+      + (protection.summaries
+      + (conditions + protection.findings).map { console.colored($0, .yellow) }).map { $0 + "\n" }
+      .joined()
+  }
+
+  /// The swarms as the leader sees them, or else any node.
+  private var protection: [ProtectionView] {
+    ProtectionView.all(
+      in: (nodes.filter { $0.role == "leader" } + nodes).lazy.compactMap(\.status).first)
   }
 
   /// A description of the members that block the upgrade to the newest supported protocol version.
@@ -291,7 +299,7 @@ package struct ClusterReport: Sendable {
     return [
       "cluster": .string(cluster),
       "rootsEqual": areRootsEqual.map { .bool($0) } ?? .null,
-      "nodes": .array(entries),
+      "nodes": .array(entries), "protection": .array(protection.map(\.json)),
     ]
   }
 }

@@ -1,3 +1,5 @@
+internal import JSONText
+internal import Archives
 internal import Platform
 internal import Configuration
 internal import Glibc
@@ -47,6 +49,7 @@ struct ClusterUp {
     var signals = SignalWaiter()
     if !isDetached { signals.begin() }
     let (cluster, areReady) = try start()
+    if areReady { try waitForRestoredSwarms(cluster) }
     if createsEnvironments { try SwarmCreation.createEnvironments(in: cluster, console) }
     show(cluster)
     if masterKeyFile == LocalCluster.masterKeyFile, Files.exists("\(directory)/master.key") {
@@ -55,7 +58,9 @@ struct ClusterUp {
     if let warning = ClusterBootstrap.warning(count: cluster.indices.count) {
       console.error(warning)
     }
-    guard !isDetached else { return areReady ? ExitStatus.success : ExitStatus.failure }
+    guard !isDetached else {
+      return areReady ? state?.exitStatus ?? ExitStatus.success : ExitStatus.failure
+    }
     console.error("press Ctrl-C to stop the nodes; their data is kept")
     try monitor(signals)
     let finalCluster = try LocalCluster(opening: directory, launcher: launcher)
@@ -63,6 +68,16 @@ struct ClusterUp {
     for index in killed { console.error("node-\(index) did not stop within 10 s and was killed") }
     console.error("all nodes stopped; cluster up restarts them")
     return ExitStatus.success
+  }
+
+  private func waitForRestoredSwarms(_ cluster: LocalCluster) throws {
+    var backoff = Backoff(milliseconds: cluster.readyMilliseconds)
+    let client = cluster.credentials.client(cluster.endpoints, retryPolicy: .faultTolerant)
+    for swarm in state?.swarms ?? [] {
+      while try client.get("/v1/swarms/\(swarm.name)/health")["hosts"]?.array?.contains(where: {
+        $0["ready"]?.bool != true
+      }) == true, backoff.wait() {}
+    }
   }
 
   /// Starts the nodes. Returns the cluster, and whether all of its members are ready.

@@ -1,3 +1,5 @@
+internal import ControlCore
+internal import SwarmRuntime
 internal import Platform
 internal import AdminSocket
 internal import Configuration
@@ -72,6 +74,7 @@ struct NodeDoctor {
     if process == nil { results.append(ports) } else { results.append(peers) }
     if let certificate { results.append(certificate) }
     results.append(versions)
+    results += swarms
     if storedData { results.append(dataCheck) }
     return results
   }
@@ -110,6 +113,33 @@ struct NodeDoctor {
       return "\(fields[0]): \(fields[1]); \(fields[2])"
     }
     return CheckResult("process", "running (pid \(process)) and responding", conditions)
+  }
+
+  /// The protection of each swarm; for a stopped node, its orphans. Low failure tolerance is
+  /// shown, but is no finding.
+  private var swarms: [CheckResult] {
+    guard process == nil else {
+      return ProtectionView.all(in: status).map {
+        CheckResult(
+          "swarm", "\($0.name): " + ([$0.summary] + $0.warnings).joined(separator: "; "),
+          $0.problems)
+      }
+    }
+    // The configuration and data checks report unreadable files.
+    let copies = (try? Survivor.all(of: configuration.get(), isRunning: false)) ?? []
+    return copies.filter { copy in
+      copy.state == .orphaned
+        && copy.log?.state.swarms.contains {
+          $0.genesis.base?.chain == copy.configuration.genesis.chain
+        } != true
+    }.map {
+      CheckResult(
+        "swarm", "\($0.name): orphaned",
+        [
+          "the Raft log lacks it; unless other nodes have the log, see '\(ThisProgram.name) swarm "
+            + "recover \($0.name) --from \(ShellText.quoted(directory))'"
+        ])
+    }
   }
 
   private var versions: CheckResult {

@@ -1,3 +1,4 @@
+internal import SwarmRuntime
 internal import LaneStorage
 internal import Configuration
 internal import ControlStorage
@@ -19,7 +20,8 @@ internal import VoteStorage
 struct NodeConversion {
   /// The entries of a swarm's directory that hold data. Anything else is public, or not the node's.
   private static let entries = [
-    Genesis.swarmName, "finality", "incoming", "rejoin", "hosted-since", LossLog.name,
+    Genesis.swarmName, "finality", "incoming", "rejoin", "hosted-since", StoredControl.fileName,
+    LossLog.name,
     Genesis.swarmName + JournalMark.suffix, "control" + JournalMark.suffix,
   ]
   private static let copySuffix = ".encrypting"

@@ -18,7 +18,8 @@ enum HealthCommand {
 
       If the output is just "ready", it is safe to move on to the next node: this one has
       caught up on the lanes, the Raft log, its votes and its memories. Memories that are
-      lost on all nodes are reported on standard error and do not affect the result.
+      lost on all nodes, and orphaned swarms, are reported on standard error and do not
+      affect the result.
       """,
     options: [
       .value("dir", letter: "d", "DIR", "node directory"),
@@ -95,7 +96,7 @@ private struct HealthEndpoint {
       var names: [String] = []
       for condition in conditions {
         guard let name = condition["name"]?.string else { continue }
-        if name == "memories-lost" {
+        if name == "memories-lost" || name == "swarms-orphaned" {
           warning("\(name): \(condition["reason"]?.string ?? "")")
         } else {
           names.append(name)

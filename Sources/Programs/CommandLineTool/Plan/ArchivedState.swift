@@ -1,50 +1,136 @@
 internal import Archives
 internal import Configuration
+internal import ControlCore
+internal import Encryption
 internal import Platform
 internal import ProgramKit
+internal import Records
 internal import SwarmRuntime
 internal import Telemetry
 
-/// The backups of a lost cluster from which a new one is restored, as given on the command line.
+/// The backups of a lost cluster from which a new one is restored.
 struct ArchivedState {
   static let options: [Option] = [
-    .value(
-      "from", "PATH",
-      "restore from the backups of a lost cluster; may be repeated"),
+    .value("from", "PATH", "restore from the backups of a lost cluster; may be repeated"),
+    .flag("all", "also restore the other swarms, with hosts, peerings and messages"),
     BackupCommands.secret,
     .value("genesis", "FILE", "the lost cluster's genesis.json, the only trusted input"),
+    BackupCommands.finalOnly,
+    .flag("allow-copy", "pause webhooks, because the original cluster still runs"),
   ]
 
-  let archives: ArchiveSet
-  let trust: Genesis?
+  let main: ArchiveSet
+  var trust: Genesis?
+  var isCopy = false
+  /// The other swarms to restore.
+  var swarms: [ArchiveSet] = []
+  /// The swarms that were to be restored, and have no data.
+  var missing: [String] = []
+  /// The swarms that are left out for lack of `--all`.
+  var skipped: [String] = []
 
-  /// Finds the archives; `nil` when none is named.
-  init?(_ arguments: ArgumentList) throws {
-    let paths = arguments.values("from")
-    guard !paths.isEmpty else {
-      for name in ["secret", "genesis"] where arguments.value(name) != nil {
-        throw UsageError("--\(name) requires --from")
-      }
-      return nil
-    }
-    let secret = try BackupCommands.secret(arguments)
-    archives = try ArchiveSet(paths, secret: secret)
-    trust = try arguments.value("genesis").map { try Genesis(contentsOf: $0) }
-  }
+  var exitStatus: Int32 { missing.isEmpty ? ExitStatus.success : ExitStatus.failure }
 
   /// Returns the closure that builds the initial members' data and reports its progress.
   func initialState(_ console: Console) -> ClusterBootstrap.StateBuilder {
-    { plan, directory in
-      console.error("replaying the backups of \(archives.name) up to height \(archives.height)")
+    { plan, directory, masterKey in
+      console.error("replaying the backups of \(main.name) up to height \(main.height)")
       let restored = try ClusterRestore.prepare(
-        archives, trust: trust, for: plan, in: directory, logger: .silent)
-      return ClusterBootstrap.State(genesis: restored.genesis, data: restored.data) { members in
-        let report = try restored.restoreMemories(to: members, at: SystemClock.wallMilliseconds)
-        if report.memories > 0 {
-          console.error("memories restored: \(report.memories); spaces: \(report.spaces)")
+        main, trust: trust, for: plan, in: directory, logger: .silent)
+      let others = try restoreSwarms(of: restored.genesis, in: directory, masterKey, console)
+      try restored.createControlLog(with: others.map(\.swarm), isCopy: isCopy)
+      var state = ClusterBootstrap.State(genesis: restored.genesis, data: restored.data) {
+        members in
+        try restored.complete(members, console)
+        for (files, swarm) in others {
+          let genesis = swarm.plan.genesis
+          let hosts = members.filter { genesis.validators.contains($0.key.node) }
+          console.error(
+            "\(genesis.name): \(hosts.count) of \(swarm.original.record.intendedHosts) hosts")
+          try files.complete(
+            hosts.map { ($0.key, "\($0.data)/swarms/\(genesis.directoryName)") }, console)
         }
-        for line in MemoryFindings(report).lines { console.error(line) }
+        for name in missing {
+          console.error("missing: the swarm \(name), whose data was not found")
+        }
+        guard !skipped.isEmpty else { return }
+        console.error(
+          "not restored: the swarms \(skipped.joined(separator: ", ")); "
+            + "pass --all, or use swarm restore"
+        )
+      }
+      state.swarms = others.map(\.swarm).map {
+        ($0.plan.genesis.directoryName, $0.data, $0.plan.genesis.validators)
+      }
+      return state
+    }
+  }
+
+  /// Replays the other swarms, and places them on the new members in turn.
+  private func restoreSwarms(
+    of cluster: Genesis, in directory: String, _ masterKey: MasterKey?, _ console: Console
+  ) throws -> [(files: RestoredCluster, swarm: SwarmRestore)] {
+    var nodes = cluster.voters.map(\.node)
+    return try swarms.map { archives in
+      console.error("replaying the backups of \(archives.name) up to height \(archives.height)")
+      let original = try ArchivedSwarm(archives).record
+      let (hosts, staging) = (
+        Array(nodes.prefix(original.intendedHosts)), "\(directory)/swarms/\(original.name)"
+      )
+      nodes = nodes.dropFirst(hosts.count) + hosts
+      try Files.makeDirectory(staging, mode: 0o700)
+      let files = try SwarmRestore.prepare(
+        archives, trust: nil, as: original.name, on: hosts, of: cluster, under: masterKey,
+        in: staging)
+      return (files, try SwarmRestore(preparedIn: staging))
+    }
+  }
+}
+
+extension ArchivedState {
+  /// Finds the archives that the command line names; `nil` when it names none.
+  init?(_ arguments: ArgumentList) throws {
+    let paths = arguments.values("from")
+    guard !paths.isEmpty else {
+      for name in ["all", "secret", "genesis", "final-only", "allow-copy"] where arguments.has(name)
+      { throw UsageError("--\(name) requires --from") }
+      return nil
+    }
+    let (archives, trust) = try BackupCommands.archives(paths, arguments)
+    self.init(
+      main: try archives.set(of: Genesis.swarmName, trust: trust), trust: trust,
+      isCopy: arguments.has("allow-copy"))
+    for (name, set) in try archives.swarms(besides: main) {
+      if !arguments.has("all") {
+        skipped.append(name)
+      } else if let set {
+        swarms.append(try set.get())
+      } else {
+        missing.append(name)
       }
     }
+  }
+}
+
+extension RestoredCluster {
+  /// Completes the members' data, and reports what it has and lacks.
+  @discardableResult
+  func complete(_ members: [(key: NodeKey, data: String)], _ console: Console) throws
+    -> MemoryReport
+  {
+    let report = try complete(members, at: SystemClock.wallMilliseconds)
+    if pending.bundles > 0 {
+      console.error("operations restored that were not final: \(pending.operations)")
+    }
+    if report.memories > 0 {
+      console.error("memories restored: \(report.memories); spaces: \(report.spaces)")
+    }
+    if lostAnswerCount > 0 {
+      console.error(
+        "\(lostAnswerCount) hidden answers cannot be revealed: that takes an encrypted backup "
+          + "of their node, or of enough other validators")
+    }
+    for line in pending.warnings + MemoryFindings(report).lines { console.error(line) }
+    return report
   }
 }

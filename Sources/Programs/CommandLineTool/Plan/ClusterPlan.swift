@@ -15,11 +15,11 @@ struct ClusterPlan {
   /// Whether the plan was made with `--secure`.
   let isSecure: Bool
 
-  init(_ arguments: ArgumentList) throws {
+  init(_ arguments: ArgumentList, hosts names: [String]) throws {
     let isByName = arguments.has("by-name")
     let port = try ClusterPlan.port("port", arguments, default: 4_001)
     let apiPort = try ClusterPlan.port("api-port", arguments, default: 8_001)
-    let hosts = try ClusterPlan.hosts(arguments, port: port)
+    let hosts = try ClusterPlan.hosts(names, port: port, isByName: isByName)
     let wildcard = arguments.value("listen") ?? (isByName ? "0.0.0.0" : nil)
     // Until it starts, a member discovered by name knows only the loopback address.
     let loopback = wildcard == "::" ? "::1" : "127.0.0.1"
@@ -114,17 +114,18 @@ struct ClusterPlan {
     }
   }
 
-  private static func hosts(_ arguments: ArgumentList, port: UInt16) throws -> [PlannedHost] {
-    guard !arguments.positional.isEmpty else {
+  private static func hosts(_ names: [String], port: UInt16, isByName: Bool) throws -> [PlannedHost]
+  {
+    guard !names.isEmpty else {
       throw UsageError("HOST is missing: list the host of every initial member")
     }
-    guard arguments.positional.count <= ClusterFile.nodesMax else {
+    guard names.count <= ClusterFile.nodesMax else {
       throw UsageError(
-        "\(arguments.positional.count) hosts: a cluster has at most \(ClusterFile.nodesMax) "
+        "\(names.count) hosts: a cluster has at most \(ClusterFile.nodesMax) "
           + "initial members; add further nodes with join tokens")
     }
-    return try arguments.positional.map {
-      try PlannedHost($0, port: port, isFoundByName: arguments.has("by-name"))
+    return try names.map {
+      try PlannedHost($0, port: port, isFoundByName: isByName)
     }
   }
 

@@ -5,6 +5,21 @@ internal import ProgramKit
 /// The `cluster plan` command, which creates the node directories of a multi-host cluster.
 enum PlanCommand {
   static let defaultDirectory = "plan"
+  static let memberOptions: [Option] = [
+    .value("cluster", "NAME", "display name of the new cluster (default: swarm)"),
+    .value("port", "P", "UDP port for peers (default: 4001)"),
+    .value("api-port", "P", "TCP port of the API (default: 8001)"),
+    .value(
+      "listen", "ANY", choices: ["0.0.0.0", "::"],
+      "listen on all interfaces, for example behind NAT (default: HOST)"),
+    .flag("by-name", "do not resolve names now; hosts get their addresses at startup"),
+    .flag("archives", "create node-1.tar and so on instead of directories"),
+    .flag("secure", "TLS, closed registration and reads, a hashed operator token"),
+    .flag("encrypt", "encrypt each node at rest; implied by --secure"),
+    .value("tls-name", "HOST", "additional name for every certificate; may be repeated"),
+    .value("certificate", "FILE", "serve the API over TLS with this certificate on all hosts"),
+    .value("private-key", "FILE", "private key of that certificate"),
+  ]
 
   static let command = Subcommand(
     "cluster plan", group: .cluster, summary: "Create the node directories of a multi-host cluster",
@@ -24,21 +39,8 @@ enum PlanCommand {
       key from the directory master-keys.
       """,
     options: [
-      .value("dir", letter: "d", "DIR", "output directory (default: ./\(defaultDirectory))"),
-      .value("cluster", "NAME", "display name of the new cluster (default: swarm)"),
-      .value("port", "P", "UDP port for peers (default: 4001)"),
-      .value("api-port", "P", "TCP port of the API (default: 8001)"),
-      .value(
-        "listen", "ANY", choices: ["0.0.0.0", "::"],
-        "listen on all interfaces, for example behind NAT (default: HOST)"),
-      .flag("by-name", "do not resolve names now; hosts get their addresses at startup"),
-      .flag("archives", "create node-1.tar and so on instead of directories"),
-      .flag("secure", "TLS, closed registration and reads, a hashed operator token"),
-      .flag("encrypt", "encrypt each node at rest; implied by --secure"),
-      .value("tls-name", "HOST", "additional name for every certificate; may be repeated"),
-      .value("certificate", "FILE", "serve the API over TLS with this certificate on all hosts"),
-      .value("private-key", "FILE", "private key of that certificate"),
-    ] + ArchivedState.options, positionalMax: .max,
+      .value("dir", letter: "d", "DIR", "output directory (default: ./\(defaultDirectory))")
+    ] + memberOptions + ArchivedState.options, positionalMax: .max,
     examples: [
       Subcommand.Example(
         "cluster plan 192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4", "four initial members, in ./plan"),
@@ -52,14 +54,21 @@ enum PlanCommand {
         "restore a lost cluster from backups"),
     ]
   ) { arguments, console in
-    let plan = try ClusterPlan(arguments)
+    try run(
+      ClusterPlan(arguments, hosts: arguments.positional), from: ArchivedState(arguments),
+      arguments, console)
+  }
+
+  static func run(
+    _ plan: ClusterPlan, from state: ArchivedState?, _ arguments: ArgumentList, _ console: Console
+  ) throws -> Int32 {
     let directory = try Files.absolute(arguments.value("dir") ?? defaultDirectory)
-    let state = try ArchivedState(arguments)?.initialState(console)
-    try make(plan, in: directory, archives: arguments.has("archives"), with: state)
+    try make(
+      plan, in: directory, archives: arguments.has("archives"), with: state?.initialState(console))
     if let warning = ClusterBootstrap.warning(count: plan.hosts.count) { console.error(warning) }
     if let warning = plan.warning { console.error(warning) }
     console.write(try PlanInstructions(plan, directory: directory).text(console))
-    return ExitStatus.success
+    return state?.exitStatus ?? ExitStatus.success
   }
 
   /// Creates the node directories, or completes an interrupted run of the same plan.

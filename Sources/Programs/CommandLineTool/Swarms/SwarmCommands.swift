@@ -65,10 +65,16 @@ enum SwarmCommands {
 
   private static let scale = command(
     "scale", "Change a swarm's limits, priority or autoscaling",
-    details: "Lowering a limit removes nothing.", options: SwarmLimits.options,
+    details: "Lowering a limit removes nothing.",
+    options: SwarmLimits.options + [
+      .value("replicas", "N", "number of hosts that health expects; changes none")
+    ],
     example: (" --max-agents 50 --memory 2G", "raise two limits")
   ) { arguments, console, client, path in
-    let fields = try SwarmLimits.fields(arguments)
+    var fields = try SwarmLimits.fields(arguments)
+    if let count = try arguments.number("replicas", from: 1) {
+      fields.append(JSONMember(key: "replicas", value: .number(count)))
+    }
     guard !fields.isEmpty else { throw UsageError("nothing to change: pass at least one option") }
     return print(
       try client.send("PATCH", path, .object(fields), key: APIClient.freshKey()), arguments, console
@@ -81,21 +87,32 @@ enum SwarmCommands {
       One host changes at a time; with both options the addition comes first. The opposite
       option reverses an unfinished change. If the swarm's validator changes are manual, a
       host leaves only after validators change --swarm has removed it.
+
+      --force evicts all the named hosts together, and before any addition if finality is
+      down. It never changes validators without their quorum: see swarm recover.
       """,
     options: [
       .value("add", "NODE", "node to add"), .value("remove", "NODE", "host to remove"),
-      .flag("force", "remove a dead host, losing the writes that only it has"), timeout,
+      .flag("force", "remove dead hosts, losing the writes that only they have"), timeout,
     ], example: (" --add node-5 --remove node-1", "replace a host")
   ) { arguments, console, client, path in
     let (target, query) = (
       try ControlTarget(arguments), arguments.has("force") ? "?force=true" : ""
     )
-    let changes =
-      try arguments.list("add").map { ("PUT", try target.node($0)) }
-      + arguments.list("remove").map { ("DELETE", try target.node($0) + query) }
-    for (method, node) in changes {
-      try change(method, "/hosts/\(node)", of: path, client, arguments, console) {
-        $0?["hosts"]?.array?.allSatisfy { $0["state"] == "active" } ?? true
+    let added = try arguments.list("add").map { "/hosts/\(try target.node($0))" }
+    let removed = try arguments.list("remove").map { "/hosts/\(try target.node($0))\(query)" }
+    // An addition would wait for the dead hosts.
+    let evictsFirst =
+      try arguments.has("force") && client.get(path + "/health")["status"] == "unhealthy"
+    let steps = [("PUT", added), ("DELETE", removed)]
+    for (method, suffixes) in evictsFirst ? steps.reversed() : steps {
+      if method == "DELETE", arguments.has("force") {
+        try beginEvictions(suffixes, of: path, client)
+      }
+      for suffix in suffixes {
+        try change(method, suffix, of: path, client, arguments, console) {
+          $0?["hosts"]?.array?.allSatisfy { $0["state"] == "active" } ?? true
+        }
       }
     }
     if arguments.has("force") {
@@ -106,18 +123,46 @@ enum SwarmCommands {
     return print(try client.get(path), arguments, console)
   }
 
+  /// Begins all evictions, because each would wait for the other dead hosts.
+  private static func beginEvictions(_ suffixes: [String], of path: String, _ client: APIClient)
+    throws
+  {
+    let hosts = try client.get(path)["hosts"]?.array?.compactMap { $0["node"]?.string } ?? []
+    guard hosts.contains(where: { host in !suffixes.contains { $0.contains(host) } }) else {
+      throw WorkFailure(
+        "the last host cannot be removed; terminate the swarm, and restore or recover it")
+    }
+    for suffix in suffixes {
+      do { _ = try client.send("DELETE", path + suffix, key: APIClient.freshKey()) } catch let
+        refusal as APIRefusal where refusal.status == 409
+      {
+        // Before protocol version 8 they go one by one, which reports any other conflict.
+        return
+      }
+    }
+  }
+
   private static let terminate = command(
     "terminate", "Drain and remove a swarm",
     details: """
       The swarm takes no new agents or questions, open questions get 60 s, and hosts with
       backups write a last one. Each host then moves the files to data/trash, where they stay
-      for trashDays (7). See swarm purge.
+      for trashDays (7); see swarm purge and swarm recover. If a last backup fails, the swarm
+      stays, and the command exits 1.
       """, options: [.flag("force", "skip draining and the last backup"), timeout],
     example: ("", "wait until the name is free")
   ) { arguments, console, client, path in
+    let id = try client.get(path)["id"]
     let reply = try change(
       "DELETE", arguments.has("force") ? "?force=true" : "", of: path, client, arguments, console
     ) { $0?["state"] != "draining" }
+    if reply?["state"] == "active", reply?["id"] == id {
+      for reason in try client.get(path + "/health")["reasons"]?.array ?? [] {
+        console.error(cell("", reason))
+      }
+      throw WorkFailure(
+        "the swarm is not terminated, because its last backup failed; fix that, or pass --force")
+    }
     let (name, state) = (
       try arguments.swarmName(), reply?["state"] == "draining" ? "draining" : "terminated"
     )
@@ -187,6 +232,9 @@ enum SwarmCommands {
 
   private static func cell(_ key: String, _ value: JSONValue) -> String {
     if value.isNull || value == [] { return "-" }
+    if key == "protection", case let view = ProtectionView(value) {
+      return ([view.summary] + view.warnings).joined(separator: "; ")
+    }
     if key.hasSuffix("Bytes"), let bytes = value.integer { return SwarmLimits.text(bytes: bytes) }
     if key != "body", let list = value.array {
       return list.map { cell(key, $0) }.joined(separator: ", ")

@@ -1,3 +1,4 @@
+internal import Primitives
 internal import Telemetry
 internal import Archives
 internal import SwarmRuntime
@@ -8,7 +9,7 @@ internal import ProgramKit
 
 /// The commands that work on a swarm's files, through the admin socket of a node on this host.
 enum SwarmFileCommands {
-  static let all = [purge, restore]
+  static let all = [purge, restore, SwarmRecoverCommand.command]
 
   private static let timeoutMilliseconds = 600_000
   private static let directory = Option.value(
@@ -18,11 +19,16 @@ enum SwarmFileCommands {
     "swarm purge", group: .swarm, summary: "Delete a swarm's files from a node's trash",
     usage: "NAME",
     details: "Run it at every former host. Backups are not touched.",
-    options: [directory, .output], positionalMax: 1,
+    options: [
+      directory, .flag("orphaned", "also delete its files that no command has released"), .output,
+    ], positionalMax: 1,
     examples: [.init("swarm purge testing --dir swarm/node-1", "after swarm terminate")]
   ) { arguments, console in
     let reply = try AdminRequests.send(
-      AdminRequests.line(["command": "purge"]), toNodeIn: Files.absolute(arguments.required("dir")),
+      AdminRequests.line(
+        arguments.has("orphaned")
+          ? ["command": "purge", "orphaned": .bool(true)] : ["command": "purge"]),
+      toNodeIn: Files.absolute(arguments.required("dir")),
       swarm: arguments.swarmName(), timeoutMilliseconds: timeoutMilliseconds)
     console.write(
       arguments, reply, "directories deleted from the trash: \(reply["purged"]?.integer ?? 0)\n")
@@ -33,15 +39,20 @@ enum SwarmFileCommands {
     "swarm restore", group: .swarm, summary: "Create a swarm from the backups of another",
     usage: "NAME",
     details: """
-      The node in DIR becomes the only host; add others with swarm hosts. Agents, IDs, tokens,
-      keys and settings survive; peerings, messages and leases do not. The swarm gets a new
-      genesis. Run this as the user that runs the node.
+      The node in DIR becomes the first host. Agents, IDs, tokens, keys and settings survive;
+      leases do not, and the swarm gets a new genesis. With --protect it also gets back its
+      hosts, validators, peerings and messages; the command then exits 1 if any are missing,
+      and can be repeated. Run this as the user that runs the node.
       """,
     options: [
       directory, .value("from", "PATH", "the swarm's backups; may be repeated"),
       BackupCommands.secret,
       .value("genesis", "FILE", "the old swarm's genesis, the only trusted input"),
-      .flag("allow-copy", "restore even though the original still exists"),
+      .flag("protect", "also restore hosts, validators, peerings and messages"),
+      .value("source", "NAME", "the swarm whose backups to use (default: NAME)"),
+      BackupCommands.finalOnly,
+      .flag("allow-copy", "restore beside the original, with paused webhooks"),
+      SwarmInstaller.timeout,
     ], positionalMax: 1,
     examples: [
       .init("swarm restore testing --dir swarm/node-1 --from backups", "after the swarm was lost")
@@ -49,33 +60,19 @@ enum SwarmFileCommands {
   ) { arguments, console in
     let name = try arguments.swarmName()
     guard name != Genesis.swarmName else { throw UsageError("restore main with cluster up --from") }
-    let node = try NodeConfiguration(loading: Files.absolute(arguments.required("dir")))
-    guard let source = try ArchivedState(arguments) else { throw UsageError("--from is missing") }
-    // Checks that the node is running before the replay, which may take long.
-    _ = try AdminRequests.send(AdminRequests.line(["command": "status"]), toNodeIn: node.directory)
-    let root = "\(node.dataDirectory)/restoring"
-    try Files.makeDirectory(root)
-    let (lock, staging) = (try Directory(root).lock(), "\(root)/swarm")
-    if Files.exists(staging) { try Files.removeTree(staging) }
-    try Files.makeDirectory(staging)
-    defer {
-      // The next restore removes what remains.
-      try? Files.removeTree(staging)
-      extendLifetime(lock)
+    guard arguments.has("from") else { throw UsageError("--from is missing") }
+    let (archives, trust) = try BackupCommands.archives(arguments.values("from"), arguments)
+    let set = try archives.set(of: arguments.value("source") ?? name, trust: trust)
+    if let source = arguments.value("source"), source != set.name {
+      throw WorkFailure("the backups are of \(set.name), not of \(source)")
     }
+    if trust == nil, case let count = archives.chainCount(of: set.name), count > 1 {
+      console.error("using the newest of \(count) swarms called \(set.name); see --genesis")
+    }
+    let installer = try SwarmInstaller(name, protects: arguments.has("protect"), arguments, console)
     console.error(
-      "replaying the backups of \(source.archives.name) up to height \(source.archives.height)")
-    let report = try SwarmRestore.prepare(
-      source.archives, trust: source.trust, as: name, at: node, in: staging, logger: .silent)
-    for line in MemoryFindings(report).lines { console.error(line) }
-    let request: JSONValue = [
-      "command": "restore", "from": .string(staging),
-      "allowCopy": .bool(arguments.has("allow-copy")),
-    ]
-    _ = try AdminRequests.send(
-      AdminRequests.line(request), toNodeIn: node.directory,
-      timeoutMilliseconds: timeoutMilliseconds)
-    console.line("restored \(name) on \(node.settings.name); memories: \(report.memories)")
-    return ExitStatus.success
+      "replaying the backups of \(set.name) up to height \(set.height), from "
+        + CalendarTime.text(milliseconds: set.last.createdMilliseconds))
+    return try installer.install(set, trust: trust)
   }
 }

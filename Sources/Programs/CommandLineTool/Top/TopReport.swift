@@ -141,6 +141,8 @@ package struct TopReport {
     return groups.map { "\($0.nodes.joined(separator: ", ")): \($0.text)" }
   }
 
+  private var protection: [ProtectionView] { ProtectionView.all(in: latest.observer.status) }
+
   /// A short summary of the cluster's health.
   private var verdict: (text: String, color: Console.Color) {
     let unreachable = members.filter { !$0.isAlive }
@@ -151,6 +153,9 @@ package struct TopReport {
       return (count == 1 ? "\(first.name) is unreachable" : "\(count) nodes are unreachable", .red)
     }
     let count = conditions.count
+    if count == 0, let swarm = protection.first(where: { !$0.problems.isEmpty }) {
+      return ("\(swarm.name) is at risk", .red)
+    }
     return count == 0
       ? ("healthy", .green) : ("\(count) health condition\(count == 1 ? "" : "s")", .yellow)
   }
@@ -163,6 +168,7 @@ package struct TopReport {
         + TopReport.summaryFields.flatMap { $0.members(of: self) } + [
           JSONMember(key: "nodes", value: .array(members.map { TopMember.columns.json(of: $0) })),
           JSONMember(key: "troubles", value: .strings(conditions)),
+          JSONMember(key: "protection", value: .array(protection.map(\.json))),
         ])
   }
 
@@ -176,7 +182,9 @@ package struct TopReport {
         + "  (\(ScreenText.sanitized(String(time))) UTC, as seen by \(name))"
     ]
     lines += TopReport.summaryFields.map { $0.prose(of: self) } + [""]
-    let conditions = conditions.flatMap { ScreenText.wrapped($0, to: columns) }
+    let conditions = (conditions + protection.findings).flatMap {
+      ScreenText.wrapped($0, to: columns)
+    }
     // Reserves rows for the table header and the count of omitted nodes.
     let tableRows =
       rows == .max ? rows : max(1, rows - lines.count - 2 - min(conditions.count + 1, 8))
@@ -191,5 +199,6 @@ package struct TopReport {
     }
     if !conditions.isEmpty { lines += [""] + conditions.map { console.colored($0, .yellow) } }
     return lines
+      + (protection.isEmpty ? [] : [""] + protection.summaries).prefix(max(0, rows - lines.count))
   }
 }

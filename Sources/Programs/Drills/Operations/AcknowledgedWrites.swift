@@ -33,9 +33,6 @@ struct AcknowledgedWrites: Sendable {
     lossesAtRestore = losses
   }
 
-  /// The recent expectations that a backup started now must contain.
-  var recentFinal: [Expectation] { recent.filter { $0.level == .final || $0.level == .ordered } }
-
   /// Marks the recent expectations as met by every member.
   mutating func endEpisode() {
     verified += recent

@@ -1,3 +1,4 @@
+internal import LoadKit
 internal import Configuration
 internal import JSONText
 internal import Platform
@@ -18,7 +19,8 @@ extension DrillOperator {
       try loseDisk(of: node)
       try start(node)
     case .join(let node, let asVoter): try join(node, role: asVoter ? "voter" : "learner")
-    case .changeValidators(let added, let removed): try changeValidators(added, removed)
+    case .changeValidators(let added, let removed):
+      try changeValidators(added, removed, of: roster.validators)
     case .setRole(let node, let isVoter):
       let body: JSONValue = ["role": isVoter ? "voter" : "learner"]
       _ = try callAnyMember("the role") {
@@ -39,7 +41,7 @@ extension DrillOperator {
     try waitUntilReady(node)
   }
 
-  private func loseDisk(of node: Int) throws {
+  func loseDisk(of node: Int) throws {
     try Files.removeTree(Files.resolve("data", in: self[node].dir))
     clients.writes.update { $0.loseDisk(of: node) }
   }
@@ -76,22 +78,25 @@ extension DrillOperator {
   }
 
   /// Pending consent expires at the end of an epoch, so it is resent.
-  private func changeValidators(_ added: [Int], _ removed: [Int]) throws {
+  func changeValidators(
+    _ added: [Int], _ removed: [Int], of current: [Int], in swarm: String? = nil
+  ) throws {
     let request = AdminRequests.consent(
       add: added.map { self[$0].id }, remove: removed.map { self[$0].id })
     let targetSet = Set(
-      (roster.validators.filter { !removed.contains($0) } + added).map { self[$0].id })
+      (current.filter { !removed.contains($0) } + added).map { self[$0].id })
     var consent = (atMilliseconds: Int.min, refusal: "none")
     _ = try callAnyMember("the change of validators") { client in
-      let validators = try client.get("/v1/ledger/validators")["validators"]?.array ?? []
+      let reader = standingSwarms.first { $0.swarm.name == swarm }?.swarm.admin() ?? client
+      let validators = try reader.get("/v1/ledger/validators")["validators"]?.array ?? []
       guard
         Set(validators.compactMap { $0["node"]?.string }) != targetSet
           || validators.contains(where: { $0["status"]?.string != "active" })
       else { return }
       if SystemClock.milliseconds > consent.atMilliseconds + 1_000 {
-        for node in roster.validators where !lostNodes.contains(node) {
+        for node in current where !lostNodes.contains(node) {
           do {
-            try AdminRequests.send(request, to: self[node])
+            _ = try AdminRequests.send(request, toNodeIn: self[node].dir, swarm: swarm)
           } catch {
             consent.refusal = "\(error)"
           }
@@ -129,40 +134,39 @@ extension DrillOperator {
   private func restore(from node: Int, nodeCount: Int) throws {
     restoreCount += 1
     let backups = DrillBackups(context, named: "backups-\(restoreCount)")
-    let finalWrites = clients.writes.value.recentFinal
+    let acknowledged = clients.writes.value.recent
     // After a linearizable read the node has applied every command that was acknowledged before.
     _ = try retry("the Raft log") { try client(of: node).get("/v1/settings") }
     try backUp(node, to: backups.directory)
     for member in roster.members { try cluster.kill(member + 1) }
-    clients.writes.update { $0.loseCluster(keeping: finalWrites) }
+    clients.writes.update { $0.loseCluster(keeping: acknowledged) }
     for old in cluster.file.nodes { try Files.removeTree(old.dir) }
     _ = try backups.verify()
     let directory = Files.resolve("restored-\(restoreCount)", in: context.directory)
     try backups.restore(nodes: nodeCount, in: directory, isEncrypted: isEncrypted)
-    cluster = try LocalCluster(opening: directory, launcher: context.launcher)
-    try cluster.start(cluster.indices)
-    for index in 0..<nodeCount { try waitUntilReady(index) }
+    try startCluster(in: directory)
   }
 
-  /// Takes backups on a node until they contain everything that is now final on any member.
+  /// Replaces the cluster with a new one.
+  func startCluster(in directory: String) throws {
+    cluster = try LocalCluster(opening: directory, launcher: context.launcher)
+    try cluster.start(cluster.indices)
+    for index in cluster.file.nodes.indices { try waitUntilReady(index) }
+  }
+
+  /// Backs up all swarms, `main` at a node that holds every write acknowledged so far.
   private func backUp(_ node: Int, to directory: String) throws {
-    let heights = try roster.members.map { member in
-      try retry("the height of node \(member + 1)") {
-        guard let view = FinalityView(querying: try client(of: member)) else {
-          throw WorkFailure("it does not respond")
-        }
-        return view.height
+    let inspection = NodeInspection(cluster.endpoints)
+    for target in try roster.members.map(inspection.state) {
+      try retry("node \(node + 1) to hold the acknowledged writes") {
+        guard try NodeState.missing(inspection.state(node).syncedFrontier, of: target.frontier) == 0
+        else { throw WorkFailure("it lags") }
       }
     }
-    let height = Int64(clamping: heights.max() ?? 0)
-    try retry("a backup up to height \(height)") {
-      let report = try context.command(
-        ["backup", "create", self[node].dir, "--to", directory, "-o", "json"])
-      guard try JSONValue.parse(Array(report.utf8))["height"]?.integer ?? 0 < height else { return }
-      // The last block may be final only through its successor, and is backed up only with it.
-      _ = try client(of: node).register(
-        AgentRegistration("operator", "Makes a block"), level: "final")
-      throw WorkFailure("the latest backup ends below that height")
+    for source in [[self[node].dir], [cluster.directory, "--all"]] {
+      _ = try retry("a backup") {
+        try context.command(["backup", "create", "--to", directory] + source)
+      }
     }
   }
 }

@@ -30,7 +30,7 @@ extension DrillOperator {
     }
   }
 
-  private func changeHost(_ method: String, _ node: Int, of swarm: TrialSwarm, killing victim: Int?)
+  func changeHost(_ method: String, _ node: Int, of swarm: TrialSwarm, killing victim: Int? = nil)
     throws
   {
     _ = try callAnyMember("a change of hosts") {
@@ -65,7 +65,9 @@ extension DrillOperator {
       "DELETE", "\(swarm.path)?force=true", retryPolicy: .faultTolerant)
     try retry("the swarm's files to be in the trash") {
       for node in roster.members
-      where !Files.namesIfReadable(in: "\(self[node].dir)/data/swarms").isEmpty {
+      where Files.namesIfReadable(in: "\(self[node].dir)/data/swarms").contains(where: {
+        $0.hasPrefix(swarm.name)
+      }) {
         throw WorkFailure("node \(node + 1) still has them")
       }
     }

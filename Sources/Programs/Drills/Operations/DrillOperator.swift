@@ -1,3 +1,4 @@
+internal import LoadKit
 internal import Configuration
 internal import Glibc
 internal import Platform
@@ -23,6 +24,11 @@ final class DrillOperator {
   /// Nodes whose host is lost and that are not removed yet.
   var lostNodes: Set<Int> = []
   var restoreCount = 0
+
+  /// The procedures that this host cannot run, with the reasons.
+  var skippedProcedures: [String] = []
+  /// A strict and a three-host swarm, which live through all episodes.
+  var standingSwarms: [SwarmWrites] = []
   private var fault: (kind: OperationsPlan.Disturbance.Kind, endMilliseconds: Int)?
 
   init(_ cluster: LocalCluster, _ context: DrillContext, isEncrypted: Bool) throws {
@@ -34,11 +40,16 @@ final class DrillOperator {
     clients = OperationsClients(
       fixture: try WriteFixture(cluster.file.nodes.map(\.api), operatorToken: token))
     try publishMembers()
+    try createStandingSwarms()
   }
 
   /// Performs the steps of an episode with its fault, and waits until all members are ready.
   func run(_ episode: OperationsPlan.Episode) throws {
     for (index, step) in episode.steps.enumerated() {
+      if case .remove(let node) = step {
+        try waitForEndOfFault()
+        try evacuate(node)
+      }
       if isEncrypted, fault == nil { try beginRotations() }
       if let disturbance = episode.disturbance, disturbance.step == index { try begin(disturbance) }
       if let node = step.node, fault?.kind == .crash(node) || fault?.kind == .pause(node) {
@@ -79,6 +90,9 @@ final class DrillOperator {
         node: node, endpoint: self[node].api, operatorToken: try operatorToken(of: node))
     }
     clients.members.update { $0 = members }
+    for index in standingSwarms.indices {
+      standingSwarms[index].swarm.nodes = members.map(\.endpoint)
+    }
   }
 
   /// Stops a node as a service manager does.

@@ -86,6 +86,16 @@ struct OperationsClients: Sendable {
     }.compactMap(\.self)
   }
 
+  /// Performs the kinds of writes that need no finality, at the first member.
+  func writeAtQuorum() throws {
+    for kind in WriteKind.all where !kind.isSlow {
+      guard let level = kind.levels.first(where: { $0 == .quorum || $0 == .ordered }) else {
+        continue
+      }
+      try kind.write(session(kind, level, members.value[0], .faultTolerant) { false })
+    }
+  }
+
   /// Reads this episode's writes on every member, and each earlier write on one member that rotates
   /// with the round (on all if `round` is `nil`). Returns the failures.
   func readEverything(round: Int?, isCancelled: @escaping @Sendable () -> Bool) throws -> [String] {

@@ -19,22 +19,40 @@ struct OperationsDrill: Drill {
       replacement, adding, removing or replacing a member, a validator or role change, a
       leader transfer, or backup and restore. It runs idle or under load, and may overlap
       a crash, a pause or a partition. Afterwards, every kind of write must succeed on
-      every node, and every acknowledged write must be readable. Finally, a swarm is created,
-      moved to other hosts under load and terminated, and a node and a
-      panel member are killed in each phase of a chat completion. On a failure the drill
-      prints the sequence and exits 1. Removes the cluster afterwards. 'simulate
-      operations' runs the same sequences in the simulator.
+      every node, and every acknowledged write must be readable. A strict and a three-host
+      swarm exchange messages throughout. The manual's other procedures follow, from
+      repairs to recovery from quorum loss. Finally, a swarm is created, moved to other
+      hosts under load and terminated, and a node and a panel member are killed in each
+      phase of a chat completion. On a failure the drill prints the sequence and exits 1.
+      Removes the cluster afterwards. 'simulate operations' runs the same episodes in the
+      simulator.
       """,
     examples: [
       "drill operations --seed 7": "ten episodes",
       "drill operations --seed 7 --nodes 3 --episodes 2": "the first two episodes, on three nodes",
     ])
 
+  private enum Procedure {
+    case planned(OperationsPlan.Episode)
+    case runbook(Runbook)
+
+    var plan: OperationsPlan.Episode? {
+      if case .planned(let episode) = self { episode } else { nil }
+    }
+    var isKeyRotation: Bool { if case .runbook(.keyRotation) = self { true } else { false } }
+    var isLoaded: Bool { plan?.isLoaded ?? isKeyRotation }
+    var name: String {
+      switch self {
+      case .planned(let episode): episode.procedure.rawValue
+      case .runbook(let runbook): runbook.rawValue
+      }
+    }
+  }
+
   /// An episode that was started.
   private struct Episode {
     let number: Int
-    /// `nil` for a key rotation, which the simulator does not model.
-    let plan: OperationsPlan.Episode?
+    let procedure: Procedure
     let memberCount: Int
     /// The number of expectations verified by the end of the episode.
     let reads: Int
@@ -44,13 +62,15 @@ struct OperationsDrill: Drill {
   private static let columns: [ReportField<Episode>] = [
     ReportField("episode", "EPISODE") { .number($0.number) },
     ReportField("procedure", "PROCEDURE", .left) {
-      .text($0.plan?.procedure.rawValue ?? "key rotation")
+      .text($0.procedure.name)
     },
     ReportField("load", "LOAD", .left) {
-      ReportValue(.bool($0.plan?.isLoaded != false), $0.plan?.isLoaded != false ? "yes" : "idle")
+      ReportValue(.bool($0.procedure.isLoaded), $0.procedure.isLoaded ? "yes" : "idle")
     },
     ReportField("fault", "FAULT", .left) {
-      .text($0.plan == nil ? "crash" : $0.plan?.disturbance?.kind.description, none: "none")
+      .text(
+        $0.procedure.isKeyRotation ? "crash" : $0.procedure.plan?.disturbance?.kind.description,
+        none: "none")
     },
     ReportField("members", "MEMBERS") { .number($0.memberCount) },
     ReportField("reads", "READ BACK") { .number($0.reads) },
@@ -84,17 +104,21 @@ struct OperationsDrill: Drill {
     if isEncrypted { settings.masterKeyFile = LocalCluster.masterKeyFile }
   }
 
+  private var procedures: [Procedure] {
+    plan.episodes.enumerated().flatMap { index, episode -> [Procedure] in
+      [.planned(episode)] + (isEncrypted && index.isMultiple(of: 4) ? [.runbook(.keyRotation)] : [])
+    } + Runbook.allCases.filter { $0 != .keyRotation }.map(Procedure.runbook)
+  }
+
   func run(_ cluster: inout LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
     // Set only once: the setting must survive every restore.
     try DrillBackups(context).setRecipient(cluster)
     let driver = try DrillOperator(cluster, context, isEncrypted: isEncrypted)
     var verdict = DrillVerdict()
     var episodes: [Episode] = []
-    let procedures = plan.episodes.enumerated().flatMap {
-      isEncrypted && $0.isMultiple(of: 4) ? [$1, nil] : [$1] as [OperationsPlan.Episode?]
-    }
+
     for (index, episode) in procedures.enumerated() where verdict.isPassed {
-      context.console.error("\(index + 1). \(episode.map { "\($0)" } ?? "key rotation")")
+      context.console.error("\(index + 1). \(episode.plan.map { "\($0)" } ?? episode.name)")
       let start = SystemClock.milliseconds
       do {
         verdict.failures = try run(episode, number: index, driver)
@@ -106,11 +130,11 @@ struct OperationsDrill: Drill {
       }
       episodes.append(
         Episode(
-          number: index + 1, plan: episode, memberCount: driver.roster.members.count,
+          number: index + 1, procedure: episode, memberCount: driver.roster.members.count,
           reads: driver.clients.writes.value.verified.count,
           milliseconds: SystemClock.milliseconds - start))
     }
-    let count = episodes.count { $0.plan != nil }
+    let count = episodes.count { $0.procedure.plan != nil }
     let (sequence, conditions) = (plan.lines(through: count), conditions(driver))
     try driver.cluster.killAll()
     verdict.add("seed", .number(plan.seed), "seed")
@@ -118,6 +142,10 @@ struct OperationsDrill: Drill {
     verdict.addTable("episodes", episodes, Self.columns)
     verdict.add("sequence", ReportValue(.strings(sequence)))
     verdict.add("troubles", ReportValue(.strings(conditions)))
+
+    if !driver.skippedProcedures.isEmpty {
+      verdict.add("skipped", .text(driver.skippedProcedures.joined(separator: "; ")), "skipped")
+    }
     let command =
       "\(ThisProgram.name) drill operations \(plan.arguments(through: count))"
       + (isEncrypted ? " --encrypt" : "")
@@ -128,16 +156,19 @@ struct OperationsDrill: Drill {
 
   /// Runs an episode and its checks, and returns the violated guarantees.
   private func run(
-    _ episode: OperationsPlan.Episode?, number: Int, _ driver: DrillOperator
+    _ procedure: Procedure, number: Int, _ driver: DrillOperator
   ) throws -> [String] {
     let clients = driver.clients
-    if let episode, !episode.isLoaded {
-      try driver.run(episode)
-    } else {
-      try clients.underLoad {
-        try episode.map(driver.runWithSwarm) ?? driver.rotateKeys(round: number)
-      }
+    switch procedure {
+    case .runbook(let runbook): try driver.run(runbook, round: number)
+    case .planned(let episode) where !episode.isLoaded: try driver.run(episode)
+    // The standing swarms' clients cannot tell which of their writes follow the backup.
+    case .planned(let episode) where episode.procedure == .restore:
+      try clients.underLoad { try driver.run(episode) }
+    case .planned(let episode):
+      try clients.underLoad { try driver.withStandingLoad { try driver.runWithSwarm(episode) } }
     }
+    try driver.checkStandingSwarms()
     let failures = try interruptible(driver.context) { isCancelled in
       let failures = try clients.writeEverything(round: number, isCancelled: isCancelled)
       return try failures.isEmpty

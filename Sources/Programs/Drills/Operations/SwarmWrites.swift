@@ -3,14 +3,17 @@ internal import Platform
 internal import ProgramKit
 internal import LoadKit
 
-/// The questions, memories and keys that a swarm has acknowledged.
+/// The questions, memories, keys and messages that a swarm has acknowledged.
 struct SwarmWrites: Sendable {
-  let swarm: TrialSwarm
+  var swarm: TrialSwarm
   let level: String
   /// The read path of each write, and a string that its response must contain.
   private let expectedReads = Monitor<[(path: String, text: String)]>([])
   /// Whether to also ask questions that retention must remove.
   var hasRetention = false
+  /// The peer that it sends messages to.
+  var peer: String?
+  var pauseMilliseconds: UInt64 = 30
   private let expiringIDs = Monitor<[String]>([])
 
   init(_ swarm: TrialSwarm, level: String = "quorum") {
@@ -31,6 +34,14 @@ struct SwarmWrites: Sendable {
     }
     _ = try client.send("PUT", "/v1/kv/\(text)", ["value": .string(text)], key: text)
     expectedReads.update { $0.append(("/v1/kv/\(text)", text)) }
+    if let peer {
+      let message: JSONValue = [
+        "to": .string(peer), "kind": "notify", "body": ["text": .string(text)],
+        "expiresSeconds": .number(86_400),
+      ]
+      let id = try client.post("/v1/outbox", message)["id"]?.integer ?? 0
+      expectedReads.update { $0.append(("/v1/outbox/\(id)", text)) }
+    }
     guard hasRetention else { return }
     let id = try client.post(
       "/v1/questions?consistency=\(level)",
@@ -48,7 +59,9 @@ struct SwarmWrites: Sendable {
       for node in 0... {
         // A write that fails during a fault was not acknowledged.
         try? write(through: node)
-        if isStopped.wait(nanoseconds: 30_000_000, { $0 ? true : nil }) != nil { return }
+        if isStopped.wait(nanoseconds: pauseMilliseconds * 1_000_000, { $0 ? true : nil }) != nil {
+          return
+        }
       }
     }
     let result = Result(catching: body)

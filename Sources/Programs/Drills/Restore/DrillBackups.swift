@@ -80,7 +80,7 @@ struct DrillBackups {
   /// Runs `backup verify`, and returns the number of memories that it found with their content.
   func verify() throws -> Int64 {
     let output = try context.command([
-      "backup", "verify", directory, "--secret", secret, "-o", "json",
+      "backup", "verify", directory, "--all", "--secret", secret, "-o", "json",
     ])
     return try JSONValue.parse(Array(output.utf8))["memories"]?.integer ?? 0
   }
@@ -88,15 +88,21 @@ struct DrillBackups {
   /// Creates initial members from the archives in `destination`, each with its own address, without
   /// starting them.
   func restore(nodes: Int, in destination: String, isEncrypted: Bool = false) throws {
+    try context.command(
+      ["cluster", "plan", "--all", "--from", directory, "--secret", secret]
+        + Self.planOptions(nodes: nodes, in: destination, isEncrypted: isEncrypted))
+  }
+
+  /// Returns the hosts and options of a new cluster.
+  static func planOptions(nodes: Int, in destination: String, isEncrypted: Bool) throws -> [String]
+  {
     let reservation = PortReservation()
     let (api, quic) = (try reservation.reserve(.tcp), try reservation.reserve(.udp))
     let (hosts, encryption) = (
       (1...nodes).map { "127.0.0.\($0)" }, isEncrypted ? ["--encrypt"] : []
     )
-    try context.command(
-      ["cluster", "plan"] + hosts + encryption + [
-        "--port", "\(quic)", "--api-port", "\(api)", "--dir", destination, "--cluster", "restored",
-        "--from", directory, "--secret", secret,
-      ])
+    return hosts + encryption + [
+      "--port", "\(quic)", "--api-port", "\(api)", "--dir", destination, "--cluster", "restored",
+    ]
   }
 }

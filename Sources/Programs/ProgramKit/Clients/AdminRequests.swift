@@ -21,6 +21,12 @@ package enum AdminRequests {
   /// The request that makes a validator nullify the views in which it may have lost votes.
   package static let resumeVoting = #"{"command":"resume-voting"}"#
 
+  /// Whether the node in a directory is running.
+  package static func isRunning(_ directory: String) -> Bool {
+    AdminClient.serverPID(path: Files.resolve(NodeConfiguration.adminSocketName, in: directory))
+      != nil
+  }
+
   /// Encodes a request as a single line for the admin socket.
   package static func line(_ request: JSONValue) -> String {
     String(decoding: request.compact, as: UTF8.self)

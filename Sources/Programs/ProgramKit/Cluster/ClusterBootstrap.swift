@@ -1,8 +1,8 @@
-internal import Encryption
+package import Encryption
 package import Configuration
 internal import Platform
 internal import Primitives
-internal import Records
+package import Records
 
 /// The initial members of a new cluster and their bootstrap files, which let them start in any
 /// order with the same configuration.
@@ -70,6 +70,8 @@ package struct ClusterBootstrap: Sendable {
     fileprivate let genesis: Genesis
     fileprivate let data: String
     fileprivate let complete: Completion
+    /// The directories of other swarms, each with its name and the members that get a copy.
+    package var swarms: [(name: String, data: String, hosts: [NodeID])] = []
 
     /// `genesis` commits to the state, `data` is the directory copied to every member, and
     /// `complete` finishes the copies.
@@ -81,7 +83,8 @@ package struct ClusterBootstrap: Sendable {
   }
 
   /// Builds the initial state in an empty directory, given the genesis without that state.
-  package typealias StateBuilder = (_ plan: Genesis, _ directory: String) throws -> State
+  package typealias StateBuilder = (_ plan: Genesis, _ directory: String, _ masterKey: MasterKey?)
+    throws -> State
 
   /// Creates the node directories in `root`, and returns the contents of `cluster.json`.
   package func write(in root: String, with state: StateBuilder? = nil) throws -> ClusterFile {
@@ -134,12 +137,17 @@ package struct ClusterBootstrap: Sendable {
     for scope in [work, "\(work)/data", "\(work)/data/control"] {
       try NodeEncryption.prepare(scope, under: masterKeys[0])
     }
-    let initialState = try state(plan, work)
+    let initialState = try state(plan, work, masterKeys[0])
     let dataDirectories = zip(directories, settings).map { Files.resolve($1.dataDirectory, in: $0) }
     for directory in dataDirectories.dropLast() {
       try Files.copyTree(initialState.data, to: directory)
     }
     if let last = dataDirectories.last { try Files.move(initialState.data, to: last) }
+    for swarm in initialState.swarms {
+      for (key, data) in zip(keys, dataDirectories) where swarm.hosts.contains(key.node) {
+        try Files.copyTree(swarm.data, to: "\(data)/swarms/\(swarm.name)")
+      }
+    }
     for case (let index, let master?) in masterKeys.enumerated() {
       // The copies share their data keys until here.
       let node = NodeEncryption(directories[index], settings[index])

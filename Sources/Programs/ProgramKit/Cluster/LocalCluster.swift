@@ -29,7 +29,8 @@ package struct LocalCluster: Sendable {
   package internal(set) var file: ClusterFile
   /// The operator token and the CA from the cluster's directory.
   package var credentials: APICredentials
-  let launcher: NodeLauncher
+  /// Starts the node processes.
+  package var launcher: NodeLauncher
   /// The size of each node's log when this instance started the node, by node number.
   var logStarts: [Int: Int] = [:]
 

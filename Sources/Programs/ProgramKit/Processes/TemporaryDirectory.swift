@@ -24,4 +24,21 @@ package enum TemporaryDirectory {
     defer { remove(directory, console) }
     return try body(directory)
   }
+
+  /// Runs `body` with an empty directory of a fixed name, while `parent` is locked. What an
+  /// interrupted run has left there is removed first.
+  package static func withExclusive<Value>(
+    _ name: String, in parent: String, _ body: (String) throws -> Value
+  ) throws -> Value {
+    try Files.makeDirectory(parent)
+    let (lock, path) = (try Directory(parent).lock(), "\(parent)/\(name)")
+    if Files.exists(path) { try Files.removeTree(path) }
+    try Files.makeDirectory(path, mode: 0o700)
+    defer {
+      // The next run removes what remains.
+      try? Files.removeTree(path)
+      extendLifetime(lock)
+    }
+    return try body(path)
+  }
 }

@@ -1,3 +1,6 @@
+internal import HandlerKit
+internal import AgentService
+internal import AgentAPI
 internal import Telemetry
 internal import Primitives
 internal import CoreKit
@@ -37,6 +40,8 @@ extension HostedSwarm {
     var findings =
       (tenant?.environmentConditions ?? node.environmentConditions)
       + swarm.conditions(isMember: isMember)
+    if isLost { findings.append((.copyLost, nil)) }
+    api?.service.shared.isLost = isLost
     if isMember, swarm.isOpen { addReadinessConditions(to: &findings) }
     for change in debouncer.update(findings, at: now, milliseconds: wallMilliseconds) {
       switch change {

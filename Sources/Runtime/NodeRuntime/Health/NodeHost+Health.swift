@@ -30,6 +30,7 @@ extension NodeHost {
     let timer = loop.makeTimer { [unowned self] in
       checkDisk(at: moment.instant)
       fleet.main.checkHealth()
+      fleet.protectionMonitor.poll()
       notifyServiceManager()
       scheduleHealthCheck()
     }
@@ -82,6 +83,15 @@ extension NodeHost {
     if let count = healthMonitor.connectionsMax {
       findings.append((.fewConnections, "at most \(count) agents can connect at a time"))
     }
+    if case let orphans = fleet.orphans, !orphans.isEmpty {
+      findings.append(
+        (
+          .swarmsOrphaned,
+          "no command has terminated \(NodeHost.list(orphans)), but the control state "
+            + "does not assign them to this node"
+        ))
+    }
+    if let reason = keyRotator?.masterKeyFault { findings.append((.masterKeyMissing, reason)) }
     if let reason = keyRotator?.failure { findings.append((.keyRotationFailed, reason)) }
     if let reason = healthMonitor.adminFault { findings.append((.noAdminSocket, reason)) }
     return findings

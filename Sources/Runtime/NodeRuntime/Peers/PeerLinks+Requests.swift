@@ -47,7 +47,9 @@ extension PeerLinks {
     if kind == .name { return respond(id, Array(configuration.settings.name.utf8)) }
     guard kind != .join, let member else { return node.admit(body, id) }
     do throws(WireError) {
-      if [.scoped, .forward, .content, .usage, .credentials].contains(kind) {
+      if [.scoped, .forward, .content, .usage, .credentials, .protection, .backUpSwarm].contains(
+        kind)
+      {
         return try node.fleet.serve(kind, frame, id, of: member)
       }
       try swarm.serve(kind, body, id, of: member)

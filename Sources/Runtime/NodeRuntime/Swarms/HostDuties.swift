@@ -36,6 +36,10 @@ final class HostDuties {
   private var assessedAt: Instant
   private var autoscaler = Autoscaler()
   private var status: String?
+  /// The last backup of the termination that began with a version; no result while it runs.
+  private var lastBackup: (version: UInt64, result: Result<Void, any Error>?)?
+  /// The reason why this host has cancelled a termination, while it is reported.
+  private var cancellation: (reason: String, until: Instant)?
 
   init(of tenant: Tenant) {
     self.tenant = tenant
@@ -133,6 +137,7 @@ final class HostDuties {
     report.reasons = tenant.hosted.conditions.filter { !isNew || $0.condition != .memoriesBehind }
       .map(
         \.reason)
+    if let cancellation, now < cancellation.until { report.reasons.append(cancellation.reason) }
     if let wait {
       let remedy =
         wait == .validators && !record.genesis.followsHosts
@@ -166,9 +171,34 @@ final class HostDuties {
       return
     }
     guard swarm.backupAgeSeconds != nil else { return confirm() }
+    if lastBackup?.version != record.version { beginLastBackup() }
+    // The leader would remove the swarm soon after this.
+    let isLate = tenant.node.wallMilliseconds >= start + SwarmRecord.drainMillisecondsMax - 30_000
+    switch lastBackup?.result {
+    case .failure(let error): cancelTermination("\(error)")
+    case .success where !swarm.isCopyingBackups:
+      if let reason = swarm.backupFailure { cancelTermination(reason) } else { confirm() }
+    case .success, nil: if isLate { cancelTermination("it has not finished in time") }
+    }
+  }
+
+  private func beginLastBackup() {
+    lastBackup = (record.version, nil)
+    swarm.backUp(BackupOptions()) { [self, version = record.version] result in
+      guard lastBackup?.version == version else { return }
+      lastBackup?.result = Result {
+        if let reason = try result.get().missingReason { throw StartError(reason) }
+      }
+      tenant.fleet.tickSoon()
+    }
+  }
+
+  /// Before the command is available, the host only withholds its confirmation.
+  private func cancelTermination(_ reason: String) {
+    cancellation = ("the last backup before termination failed: \(reason)", now + .seconds(30))
+    guard tenant.node.commandVersion >= SwarmCommand.recoveryVersion else { return }
     runningTasks.insert(.confirming)
-    // A failure is logged, and the files remain in the trash.
-    swarm.backUp(BackupOptions()) { [self] _ in confirm() }
+    propose(.cancelTermination(version: record.version), ending: .confirming)
   }
 
   private func confirm() {
@@ -188,7 +218,9 @@ final class HostDuties {
     assessedAt = now
     tenant.fleet.reports(on: record, withHistory: false) { [self] reports in
       runningTasks.remove(.assessing)
-      let health = SwarmHealth(record, reports, in: tenant.fleet.controlState, members: [])
+      let health = SwarmHealth(
+        record, reports, in: tenant.fleet.controlState, members: [],
+        protection: tenant.fleet.protection)
       let time = tenant.node.wallMilliseconds
       if let scale = autoscaler.step(record, health.sample, at: time) {
         propose(.scale(scale, at: time))

@@ -1,3 +1,4 @@
+internal import Records
 internal import Reactor
 internal import HandlerKit
 internal import CoreKit
@@ -23,6 +24,7 @@ final class HostedSwarm {
   unowned let tenant: Tenant?
   let index: SwarmIndex
   let logger: Logger
+  let createdAt: Instant
   private let setup: SwarmSetup
   private(set) lazy var swarm = SwarmHost(
     setup, as: index, of: self, on: node.loop, waits: tenant == nil ? node.waits : PendingRequests()
@@ -44,12 +46,20 @@ final class HostedSwarm {
   init(_ setup: SwarmSetup, as index: SwarmIndex, at node: NodeHost, tenant: Tenant? = nil) {
     (self.setup, self.index, self.node, self.tenant) = (setup, index, node, tenant)
     logger = tenant?.logger ?? node.logger
+    createdAt = Moment(of: node.loop).instant
     catchUp = CatchUpTracker(of: index)
   }
 
   var links: any SwarmLinks { tenant?.peers ?? node.links }
   /// Whether a request or a connection could still call into the swarm.
   var isInUse: Bool { api?.connectionCount ?? 0 > 0 }
+
+  /// Whether serving would pass off lost data as an empty swarm. `main` must serve to join its
+  /// peers, so it counts only on a single node, until the operator acknowledges the loss.
+  var isLost: Bool {
+    swarm.hasLostItsCopy
+      && (tenant != nil || node.links.dialTargets.isEmpty && !swarm.missingWrites.isEmpty)
+  }
 
   /// Starts serving the open swarm, or resumes after a repair.
   @discardableResult
@@ -62,6 +72,9 @@ final class HostedSwarm {
     }
     let service = NodeStart.makeService(of: swarm, node.configuration.settings, logger)
     service.shared.directory = node.fleet
+    service.shared.restoredHeight =
+      (tenant?.configuration ?? node.configuration).genesis.chainBase?.height
+
     service.shared.budget = tenant?.makeBudget(service.shared)
     let api = node.fleet.makeAPI(service)
     self.api = api

@@ -1,3 +1,4 @@
+internal import Records
 internal import Encryption
 internal import Journal
 internal import Configuration
@@ -6,26 +7,27 @@ internal import Platform
 /// The directories of the swarms other than `main`, and the trash. All operations block.
 ///
 /// A marker file in each directory records the revision since which this node has hosted the swarm.
-/// The directory goes to the trash only when a control state of at least that revision no longer
-/// assigns the swarm here, so neither a lagging node nor one that has lost its Raft log removes
-/// anything.
+/// The directory goes to the trash only on a committed command for that swarm's ID.
 struct SwarmFiles: Sendable {
   private static let markerName = "hosted-since"
 
   let configuration: NodeConfiguration
 
-  private var trash: String { "\(configuration.dataDirectory)/trash" }
+  private var trash: String { configuration.trashDirectory }
 
-  /// The recorded revisions by directory. A directory without a readable marker is omitted.
-  var storedRevisions: [String: UInt64] {
-    var revisions: [String: UInt64] = [:]
+  /// The swarms by directory name. One without a readable genesis is omitted.
+  var stored: [String: (genesis: SwarmGenesis, since: UInt64?)] {
+    var swarms: [String: (genesis: SwarmGenesis, since: UInt64?)] = [:]
     for name in Files.namesIfReadable(in: configuration.swarmsDirectory) {
-      // Opening the swarm rewrites the marker.
-      let bytes = try? StoredFile.read(
-        "\(configuration.swarmsDirectory)/\(name)/\(SwarmFiles.markerName)")
-      revisions[name] = UInt64(String(decoding: (bytes ?? []).dropLast(), as: UTF8.self))
+      let directory = "\(configuration.swarmsDirectory)/\(name)"
+      // Opening the swarm rewrites both files.
+      guard let genesis = try? Genesis(contentsOf: "\(directory)/\(Genesis.fileName)").swarm,
+        genesis.directoryName == name
+      else { continue }
+      let marker = (try? StoredFile.read("\(directory)/\(SwarmFiles.markerName)")) ?? []
+      swarms[name] = (genesis, UInt64(String(decoding: marker.dropLast(), as: UTF8.self)))
     }
-    return revisions
+    return swarms
   }
 
   static func mark(_ directory: String, _ genesis: Genesis, since revision: UInt64) throws {

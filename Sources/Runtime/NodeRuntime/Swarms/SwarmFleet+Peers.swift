@@ -19,6 +19,7 @@ internal import QUICTransport
 extension SwarmFleet: SwarmDirectory {
   var controlState: ControlState { node.withMachine { $0.control.state } }
   var hostMemoryBytes: UInt64 { ProcessUsage.memoryLimitBytes }
+  var protection: [SwarmProtection] { protectionMonitor.swarms }
 
   func genesis(of swarm: SwarmRecord) -> [UInt8] {
     node.configuration.hosting(swarm.genesis).genesis.json
@@ -115,8 +116,7 @@ extension SwarmFleet: SwarmDirectory {
     }
   }
 
-  /// Serves a member's request of the kinds `scoped`, `forward`, `content`, `usage` and
-  /// `credentials`.
+  /// Serves a member's request about swarms.
   func serve(_ kind: RequestKind, _ frame: [UInt8], _ id: RequestID, of member: NodeID)
     throws(WireError)
   {
@@ -124,6 +124,8 @@ extension SwarmFleet: SwarmDirectory {
     if kind == .usage {
       return links.respond(id, report(on: number, withHistory: body == [1]).encoded)
     }
+    if kind == .protection { return links.respond(id, protectionMonitor.localReport.encoded) }
+    if kind == .backUpSwarm { return serveBackup(of: number, id) }
     if kind == .credentials { return try credentials.serve(body, id, in: number) }
     if kind == .forward { return try forwarder.serve(body, id, at: swarm(number)?.servingAPI) }
     if kind == .content {
@@ -177,6 +179,11 @@ extension SwarmFleet: SwarmRoutes {
   }
 
   func misdirection(for swarm: SwarmRecord) -> APIProblem {
+    if self.swarm(swarm.number)?.hosted.isLost == true {
+      return APIProblem(
+        notReady: [ConditionReport(.copyLost, sinceMilliseconds: node.wallMilliseconds)],
+        atMilliseconds: node.wallMilliseconds)
+    }
     guard !swarm.activeHosts.contains(node.configuration.node) else {
       return APIProblem(
         .notReady, "the swarm is being opened or repaired at this node", retryAfterSeconds: 1)

@@ -32,7 +32,12 @@ final class SwarmFleet {
   private(set) lazy var calls = PeerCalls(node.links)
   private(set) lazy var forwarder = RequestForwarder(self)
   private(set) lazy var credentials = GuestCredentials(self)
-  private var storedRevisions: [String: UInt64]
+  private(set) lazy var protectionMonitor = ProtectionMonitor(self)
+  private(set) var stored: [String: (genesis: SwarmGenesis, since: UInt64?)]
+  /// The directories of swarms that the control state neither assigns here, nor has released,
+  /// nor has recovered.
+  private(set) var orphans: [String] = []
+  var isRestoring = false
   /// Directories that a thread is working on.
   var busyDirectories: Set<String> = []
   private var threads: [Int: WorkerThread] = [:]
@@ -49,7 +54,7 @@ final class SwarmFleet {
   init(of node: NodeHost) {
     self.node = node
     files = SwarmFiles(configuration: node.configuration)
-    storedRevisions = files.storedRevisions
+    stored = files.stored
   }
 
   /// All swarms, `main` first.
@@ -142,7 +147,7 @@ final class SwarmFleet {
     let (state, localNode) = (controlState, node.configuration.node)
     let assignedSwarms = state.swarms.filter { $0.host(localNode) != nil }
     for swarm in tenants {
-      if let record = state.swarm(swarm.record.number), record.host(localNode) != nil {
+      if let record = state.swarm(swarm.record.genesis), record.host(localNode) != nil {
         swarm.update(record)
       } else {
         retire(swarm)
@@ -152,16 +157,29 @@ final class SwarmFleet {
       let name = record.genesis.directoryName
       // A node that replays its log passes through swarms that are long gone.
       if !busyDirectories.contains(name),
-        storedRevisions[name].map({ $0 <= state.revision }) ?? version.isCurrent
+        stored[name]?.since ?? .max <= state.revision || version.isCurrent
       {
         open(record)
       }
     }
-    for (name, since) in storedRevisions
-    where since <= state.revision && version.isCurrent && !busyDirectories.contains(name) {
-      if !tenants.contains(where: { $0.directoryName == name }) { discard(name) }
+    orphans = []
+    for (name, swarm) in stored.sorted(by: { $0.key < $1.key })
+    where version.isCurrent && isIdle(name) {
+      let chain = ChainID(cluster: swarm.genesis.cluster, swarm: swarm.genesis.id)
+      if state.hasReleased(swarm.genesis, from: localNode, since: swarm.since ?? .max) {
+        discard(name)
+      } else if !state.swarms.contains(where: {
+        $0.genesis.base?.chain == chain && $0.name == swarm.genesis.name
+      }) {
+        orphans.append(name)
+      }
     }
     tickSoon()
+  }
+
+  /// Whether neither a swarm nor a thread uses a directory.
+  func isIdle(_ name: String) -> Bool {
+    !busyDirectories.contains(name) && !tenants.contains { $0.directoryName == name }
   }
 
   private func open(_ record: SwarmRecord) {
@@ -173,7 +191,7 @@ final class SwarmFleet {
     else { return }
     do {
       let swarm = try Tenant(record, as: index, in: self)
-      storedRevisions[swarm.directoryName] = swarm.replica?.since
+      stored[swarm.directoryName] = (record.genesis, swarm.replica?.since)
       tenants.append(swarm)
       node.swarms.append(swarm.swarm)
       swarm.open()
@@ -185,11 +203,16 @@ final class SwarmFleet {
   private func retire(_ swarm: Tenant) {
     tenants.removeAll { $0 === swarm }
     retiredSwarms.append((swarm, node.moment.instant + SwarmFleet.retirementDelay))
-    work(on: swarm.directoryName, "a swarm is closed at this node", swarm.hosted.retire())
+    let (save, close) = (swarm.controlCopy.close(), swarm.hosted.retire())
+    work(on: swarm.directoryName, "a swarm is closed at this node") {
+      let saved = Result(catching: save)
+      try close()
+      try saved.get()
+    }
   }
 
-  private func discard(_ name: String) {
-    storedRevisions[name] = nil
+  func discard(_ name: String) {
+    stored[name] = nil
 
     work(on: name, "a swarm's files are in the trash") { [files, now = node.wallMilliseconds] in
       try files.discard(name, at: now)
@@ -262,7 +285,10 @@ final class SwarmFleet {
   /// thrown.
   func stop() throws {
     for swarm in tenants {
-      do { try swarm.hosted.stop() } catch {
+      do {
+        try swarm.hosted.stop()
+        try swarm.controlCopy.close()()
+      } catch {
         swarm.logger.log(.error, "a swarm did not close", ["reason": "\(error)"])
       }
     }

@@ -25,9 +25,11 @@ final class Tenant {
   private(set) lazy var hosted = HostedSwarm(setup, as: index, at: node, tenant: self)
   private(set) lazy var peers = SwarmNetwork(of: self)
   private(set) lazy var duties = HostDuties(of: self)
+  private(set) lazy var controlCopy = ControlCopy(of: self)
   private(set) var failure: (reason: String, at: Instant)?
   /// The time before which no paced bulk write of this swarm starts.
   var bulkDue = Instant.origin
+  var isBackingUpForPeer = false
 
   init(_ record: SwarmRecord, as index: SwarmIndex, in fleet: SwarmFleet) throws {
     (self.record, self.index, self.fleet) = (record, index, fleet)
@@ -42,7 +44,10 @@ final class Tenant {
   var swarm: SwarmHost { hosted.swarm }
   var replica: SwarmReplica? { record.host(configuration.node) }
   /// The API, if this node serves the swarm's clients.
-  var servingAPI: AgentAPI? { swarm.isOpen && replica?.state == .active ? hosted.api : nil }
+  var servingAPI: AgentAPI? {
+    swarm.isOpen && replica?.state == .active && hosted.api?.service.shared.isLost == false
+      ? hosted.api : nil
+  }
   var isDeparting: Bool { replica?.isLeaving == true && duties.confirmedVersion == record.version }
   var isQuorumReachable: Bool {
     record.voterSets.allSatisfy { 2 * $0.count(where: peers.isReachable) > $0.count }
@@ -108,6 +113,7 @@ final class Tenant {
       hosted.checkHealth(force: true)
     }
     if swarm.isOpen, let service = hosted.api?.service { duties.perform(service) }
+    controlCopy.update()
   }
 
   func swarmDid(_ change: SwarmChange) {

@@ -1,3 +1,5 @@
+internal import Records
+internal import NodeCore
 internal import Journal
 package import Archives
 package import Configuration
@@ -21,15 +23,15 @@ package struct BackupUnavailable: Error, CustomStringConvertible {
       + "reachable to confirm it; retry when one is")
 }
 
-/// Builds archives of the final state in a node's data directory, whether the node runs or not.
+/// Builds archives of a swarm in a node's data directory, whether the node runs or not.
 ///
 /// ```
 /// full       genesis  control  newest snapshot        the blocks above it, with their bundles
 /// increment  genesis  control  the blocks above the archive before, with their bundles
 /// ```
 ///
-/// An encrypted archive also gets the memory contents and keys that its records reference, from a
-/// `MemoryCollector`.
+/// Both end with the bundles beyond the final cut. An encrypted archive also gets the node's hidden
+/// answers, and from a `MemoryCollector` the memory contents and keys that its records reference.
 ///
 /// It uses its own connections and holds each read transaction for only one page of blocks or one
 /// bundle, so that the node can keep resetting its write-ahead logs. If needed history was pruned,
@@ -98,7 +100,7 @@ package struct ArchiveBuilder {
   ///   - previous: the archive to continue if possible; `nil` for a full one.
   ///   - archivedHeight: the height that existing archives cover; only higher blocks count as new.
   ///   - control: the control state.
-  /// - Returns: the archive; `nil` when neither blocks nor the control state are new, and no gap
+  /// - Returns: the archive; `nil` when no block, bundle or control state is new, and no gap
   ///   could be filled.
   /// - Throws: `BackupUnavailable` if the data is insufficient for a full archive, or an I/O error.
   ///   No partial archive is left.
@@ -110,10 +112,15 @@ package struct ArchiveBuilder {
       do {
         let height = previous.link.height
         let end = try source.finalHeight(above: height) ?? height
-        guard end > height || control.isNew || previous.inventory?.incompleteSpaces ?? 0 > 0 else {
+        let hasBundles = try !source.pending(above: end, archived: previous.header.pending).ranges
+          .isEmpty
+        guard
+          end > height || hasBundles || control.isNew
+            || previous.inventory?.incompleteSpaces ?? 0 > 0
+        else {
           return nil
         }
-        return try write(control, after: previous, through: end) { writer in
+        return try write(control, after: previous, through: end, of: source) { writer in
           try append(above: height, through: end, of: source, to: writer)
         }
       } catch let gap as ArchiveSource.Gap {
@@ -142,12 +149,16 @@ package struct ArchiveBuilder {
     _ control: Control, beyond archivedHeight: UInt64, of source: ArchiveSource
   ) throws -> ArchiveSummary? {
     let paths = SwarmPaths(data: configuration.swarmDirectory)
+    func hasNews(through end: UInt64) throws -> Bool {
+      try end > archivedHeight || control.isNew && configuration.genesis.swarm != nil
+        || !source.pending(above: end, archived: Frontier()).ranges.isEmpty
+    }
     for height in paths.heightsServed.reversed() {
       do {
         let snapshot = try open(paths.served(height))
         let end = try source.finalHeight(above: height) ?? height
-        guard end > archivedHeight else { return nil }
-        return try write(control, after: nil, through: end) { writer in
+        guard try hasNews(through: end) else { return nil }
+        return try write(control, after: nil, through: end, of: source) { writer in
           try append(snapshot, to: writer)
           try append(above: height, through: end, of: source, to: writer)
         }
@@ -163,8 +174,9 @@ package struct ArchiveBuilder {
           + "snapshot after about \(configuration.settings.limits.snapshotBlocks) blocks, so "
           + "back up another node until then")
     }
-    guard let end = try source.finalHeight(above: 0), end > archivedHeight else { return nil }
-    return try write(control, after: nil, through: end) { writer in
+    let end = try source.finalHeight(above: 0) ?? 0
+    guard try hasNews(through: end) else { return nil }
+    return try write(control, after: nil, through: end, of: source) { writer in
       try append(above: 0, through: end, of: source, to: writer)
     }
   }
@@ -189,7 +201,6 @@ package struct ArchiveBuilder {
   ) throws {
     try writer(.manifest(snapshot.manifest))
     for index in snapshot.indexes {
-      if isCancelled() { throw Cancelled() }
       try writer(.part(index: index, rows: snapshot.part(index)))
     }
   }
@@ -201,7 +212,6 @@ package struct ArchiveBuilder {
     above height: UInt64, through end: UInt64, of source: ArchiveSource, to writer: Append
   ) throws {
     try source.forEachBlock(above: height, through: end) { item in
-      if isCancelled() { throw Cancelled() }
       switch item {
       case .handover(let handover): try writer(.handover(handover))
       case .block(let block, let bundles): try writer(.block(block, bundles))
@@ -213,11 +223,12 @@ package struct ArchiveBuilder {
 
   private func write(
     _ control: Control, after previous: ArchiveSummary?, through end: UInt64,
-    _ body: (Append) throws -> Void
+    of source: ArchiveSource, _ body: (Append) throws -> Void
   ) throws -> ArchiveSummary? {
+    let pending = try source.pending(above: end, archived: previous?.header.pending ?? Frontier())
     let header = ArchiveHeader(
       genesis: configuration.genesis, createdMilliseconds: createdMilliseconds,
-      previous: previous?.link)
+      previous: previous?.link, pending: pending.ends)
     let writer = try ArchiveWriter(
       directory: target.directory, header: header, recipients: target.recipients,
       hasMemories: target.memories != nil, afterSync: checkDiskSpace)
@@ -232,9 +243,17 @@ package struct ArchiveBuilder {
     let collector = target.memories.map {
       MemoryCollector(from: $0, at: createdMilliseconds, append: writer.append)
     }
-    try body { record in
+    func add(_ record: ArchiveRecord) throws {
+      if isCancelled() { throw Cancelled() }
       try writer.append(record)
       try collector?.collect(record)
+    }
+    try body(add)
+    for (lane, numbers) in pending.ranges {
+      for number in numbers { try add(.pending(source.bundle(number, of: lane))) }
+    }
+    for operation in source.withheld where !target.recipients.isEmpty {
+      try add(.withheld(AnswerRecovery.export(operation, by: configuration.nodeKey.signingKey)))
     }
     let gaps = try previous?.gaps() ?? MemoryGaps()
     var trailer = try collector?.finish(filling: gaps)
@@ -242,7 +261,10 @@ package struct ArchiveBuilder {
     let hasNewMemories = trailer.map {
       $0.inventory.contents + $0.inventory.keys > 0 || $0.gaps != gaps
     }
-    guard end != previous?.link.height || control.isNew || hasNewMemories == true else {
+    guard
+      end != previous?.link.height || control.isNew || hasNewMemories == true
+        || !pending.ranges.isEmpty
+    else {
       return nil
     }
     return try writer.finish(trailer)

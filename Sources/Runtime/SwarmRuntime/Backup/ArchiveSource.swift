@@ -5,7 +5,7 @@ internal import LedgerStorage
 internal import Primitives
 internal import Records
 
-/// Reads final blocks and their bundles from a data directory, concurrently with its node.
+/// Reads blocks and bundles from a data directory, concurrently with its node.
 final class ArchiveSource {
   /// The error that data needed for an archive is no longer stored.
   struct Gap: Error, CustomStringConvertible {
@@ -31,12 +31,17 @@ final class ArchiveSource {
 
   private let ledger: LedgerReader
   private let lanes: Reader
+  /// The hidden answers and escrows. They are read before the lanes, to which a reveal moves them.
+  let withheld: [WithheldOperation]
+  let frontier: Frontier
 
   init(_ configuration: NodeConfiguration) throws {
     ledger = try LedgerReader(
       directory: SwarmSetup(configuration).paths.ledger.installed,
       chain: SwarmSetup(configuration).chain, tables: Ledger.schemas)
     lanes = try Reader(reading: SwarmSetup(configuration).paths.swarm.installed)
+    withheld = try lanes.withheld()
+    frontier = try lanes.frontier()
   }
 
   /// Returns the height of the last block above `height` that has its own certificate and an
@@ -52,6 +57,10 @@ final class ArchiveSource {
     return try result.get().flatMap { $0 > height ? $0 : nil }
   }
 
+  func tipHeight() throws -> UInt64 {
+    try ledger.snapshot { (reads) throws(LedgerError) in try reads.tip()?.height ?? 0 }
+  }
+
   /// Whether all blocks and bundles since genesis are stored.
   func hasFullHistory() throws -> Bool {
     let startsAtGenesis = try ledger.snapshot { (reads) throws(LedgerError) in
@@ -60,6 +69,30 @@ final class ArchiveSource {
       return try reads.executed(at: 0) == nil
     }
     return try startsAtGenesis && !lanes.hasBases
+  }
+
+  /// Returns the bundles beyond the cut at a height that are not yet `archived`, and the last
+  /// bundle of each lane that archives then hold beyond that cut.
+  func pending(above height: UInt64, archived: Frontier) throws -> (
+    ranges: [(LaneID, ClosedRange<UInt64>)], ends: Frontier
+  ) {
+    let cut = try ledger.snapshot { (reads) throws(LedgerError) in try reads.cut(at: height) }
+    var (ranges, ends, all): ([(LaneID, ClosedRange<UInt64>)], Frontier, Frontier) = (
+      [], Frontier(), frontier
+    )
+    all.merge(archived)
+    for (lane, end) in all.entries where end > cut[lane] {
+      ends[lane] = end
+      if end > archived[lane] { ranges.append((lane, (max(cut[lane], archived[lane]) + 1)...end)) }
+    }
+    return (ranges, ends)
+  }
+
+  func bundle(_ number: UInt64, of lane: LaneID) throws -> SignedBundle {
+    guard let bundle = try lanes.bundle(at: LanePosition(lane: lane, number: number)) else {
+      throw Gap(description: "bundle \(number) of lane \(lane.digest.short)")
+    }
+    return bundle
   }
 
   /// Visits the blocks above `height` in order.
@@ -124,11 +157,7 @@ final class ArchiveSource {
     var bundles: [SignedBundle] = []
     for advance in body.advances where advance.number > cut[advance.lane] {
       for number in (cut[advance.lane] + 1)...advance.number {
-        let position = LanePosition(lane: advance.lane, number: number)
-        guard let bundle = try lanes.bundle(at: position) else {
-          throw Gap(description: "bundle \(number) of lane \(advance.lane.digest.short)")
-        }
-        bundles.append(bundle)
+        bundles.append(try bundle(number, of: advance.lane))
       }
       cut.advance(advance.lane, to: advance.number)
     }

@@ -20,6 +20,8 @@ struct BackupCluster: Sendable {
   var fetch: @Sendable (NodeID, BackupRequest) -> BackupResponse? = { _, _ in nil }
   /// The reason why other members cannot be queried, if any.
   var isolationReason: String?
+  /// The nodes whose stores are read directly, instead of querying members.
+  var survivors: [NodeConfiguration] = []
 
   /// Describes a cluster whose other members cannot be queried.
   init(_ state: ControlState) {

@@ -8,9 +8,9 @@ package struct BackupProgress: Sendable {
   private let startedMilliseconds: UInt64
   private var lastRunMilliseconds: UInt64?
   /// The recovery point: all writes up to this time are archived.
-  private var coveredMilliseconds: UInt64?
+  private(set) var coveredMilliseconds: UInt64?
   /// The error of the last backup.
-  private var failure: String?
+  private(set) var failure: String?
   /// The error of the last copy command.
   package var copyFailure: String?
 
@@ -26,11 +26,10 @@ package struct BackupProgress: Sendable {
     return BackupPlan.hasPassed(intervalMilliseconds, since: lastRunMilliseconds, at: now)
   }
 
-  /// Records that everything final at `now` is archived, and how long writes had then been waiting
-  /// for finality.
-  package mutating func recordSuccess(at now: UInt64, waitedMilliseconds: UInt64) {
+  /// Records that everything that the node held at `now` is archived.
+  package mutating func recordSuccess(at now: UInt64) {
     lastRunMilliseconds = now
-    coveredMilliseconds = now - min(now, waitedMilliseconds)
+    coveredMilliseconds = now
     failure = nil
   }
 
@@ -41,8 +40,9 @@ package struct BackupProgress: Sendable {
     failure = nil
   }
 
-  /// Records a failed backup.
-  package mutating func record(failure: String, at now: UInt64) {
+  /// Records a failed backup, and the time of the newest archive, which may precede a restart.
+  package mutating func record(failure: String, at now: UInt64, newestMilliseconds: UInt64? = nil) {
+    coveredMilliseconds = coveredMilliseconds ?? newestMilliseconds
     lastRunMilliseconds = now
     self.failure = failure
   }
@@ -60,7 +60,7 @@ package struct BackupProgress: Sendable {
     let since = max(coveredMilliseconds ?? startedMilliseconds, startedMilliseconds)
     let age = now - min(now, since)
     guard age >= BackupProgress.intervalsMax * intervalMilliseconds else { return nil }
-    let cause = failure ?? "writes are not being finalized, or the backup is slow"
+    let cause = failure ?? "the backup is slow"
     return "writes of the last \(age / 1_000) s are not backed up: \(cause)"
   }
 }

@@ -113,13 +113,14 @@ package struct BackupRun: Sendable {
 
   /// Backs up a stopped node, with only the memories on its own disk.
   package func runOffline() throws -> BackupOutcome {
-    let state = try StoredControl.state(of: configuration)
+    let state = try StoredControl.state(of: configuration)?.state
     var cluster = BackupCluster(state ?? ControlState())
     cluster.isolationReason =
       "a stopped node has only the spaces that it replicates; back up a running node"
     let swarm = state?.swarms.first { $0.genesis == configuration.genesis.swarm }
     guard swarm != nil || configuration.genesis.swarm == nil else {
-      throw BackupUnavailable("this node's Raft log does not have the swarm")
+      throw BackupUnavailable(
+        "this node's Raft log does not have the swarm; see 'swarmoracle swarm recover --help'")
     }
     cluster.swarm = swarm
     return try run(in: cluster) { state?.archived(for: swarm?.number).snapshotBytes }

@@ -11,7 +11,7 @@ internal import Records
 internal import ServiceKit
 internal import Telemetry
 
-/// Runs backups of the final state, on schedule and at the operator's request.
+/// Runs backups, on schedule and at the operator's request.
 ///
 /// Every second it checks whether one is due or requested, and writes the archive on a thread. It
 /// then records the result and responds to the operator, or runs the copy command on another
@@ -46,13 +46,15 @@ final class BackupScheduler {
   var node: any SwarmNode { swarm.node }
   private(set) var counters = Counters()
   /// The state of scheduled backups; `nil` if none are configured.
-  private var progress: BackupProgress?
+  fileprivate private(set) var progress: BackupProgress?
   private let copyCommand: BackupCopyCommand?
   private var timer: TimerToken?
   /// The operators' requests, the running one first.
   private var pendingBackups: [PendingBackup] = []
   private var backupThread: WorkerThread?
-  private var copyThread: WorkerThread?
+  fileprivate private(set) var copyThread: WorkerThread?
+  /// The archives to copy once the running command has ended.
+  private var nextCopies: [String]?
   /// Whether a backup is in progress, from reading the cluster's setting to its result.
   private var isBackingUp = false
   /// A description of the spaces that the scheduled archives lack, if any.
@@ -98,7 +100,7 @@ final class BackupScheduler {
   }
 
   /// Starts a backup once this node's current writes are final and any running backup is done. If
-  /// finality has stalled, it archives only the final state.
+  /// finality has stalled, they are archived as pending bundles.
   func requestBackup(
     _ options: BackupOptions, reply: @escaping (Result<Outcome, any Error>) -> Void
   ) {
@@ -151,9 +153,7 @@ final class BackupScheduler {
     _ options: BackupOptions?, in cluster: Result<BackupCluster, BackupUnavailable>, at now: UInt64
   ) {
     let start = swarm.loop.now()
-    let waitStart = swarm.machine.finality?.waitingSince
-    let waitMilliseconds =
-      waitStart.map { swarm.moment.instant.since($0).nanoseconds / 1_000_000 } ?? 0
+    let (directory, chain) = (status.directory, swarm.setup.chain)
     // The thread releases this copy early: until then, each change to the control state triggers
     // copy-on-write.
     let state = Monitor(
@@ -169,10 +169,15 @@ final class BackupScheduler {
           isStopping.isSet
         }
       }
+      // After a failure, the age of the last good backup comes from the directory, if it is
+      // readable.
+      let archives =
+        (try? result.get()) == nil
+        ? try? directory.map { try ArchiveDirectory($0, of: chain, .silent).archives } : nil
+      let newest = archives?.map(\.createdMilliseconds).max()
       _ = handle.post { _ in
         host.value?.finish(
-          result, isManual: options != nil, started: (now, start),
-          waitMilliseconds: waitMilliseconds)
+          result, isManual: options != nil, started: (now, start), newestMilliseconds: newest)
       }
     }
   }
@@ -187,7 +192,7 @@ final class BackupScheduler {
 
   private func finish(
     _ result: Result<Outcome, any Error>, isManual: Bool,
-    started: (milliseconds: UInt64, loop: UInt64), waitMilliseconds: UInt64
+    started: (milliseconds: UInt64, loop: UInt64), newestMilliseconds: UInt64?
   ) {
     backupThread?.join()
     backupThread = nil
@@ -198,18 +203,21 @@ final class BackupScheduler {
       record(outcome, nanoseconds: swarm.loop.now() - started.loop)
       if outcome.isTooSoon, let newest = outcome.newest {
         progress?.recordExisting(createdMilliseconds: newest.createdMilliseconds)
-      } else if !isManual {
-        progress?.recordSuccess(at: started.milliseconds, waitedMilliseconds: waitMilliseconds)
+      } else if outcome.isScheduledDirectory {
+        progress?.recordSuccess(at: started.milliseconds)
       }
       // A manual backup into the directory of scheduled backups also updates their status.
       if outcome.isScheduledDirectory {
         recordMissing(outcome)
         updateStatus(outcome.archives)
+        copy(outcome.archives.map(\.fileName))
       }
-      if !isManual { copy(outcome.archives.map(\.fileName)) }
     case .failure(let error):
       counters.failed += 1
-      if !isManual { progress?.record(failure: "\(error)", at: started.milliseconds) }
+      if !isManual {
+        progress?.record(
+          failure: "\(error)", at: started.milliseconds, newestMilliseconds: newestMilliseconds)
+      }
       swarm.logger.log(.error, "backup failed", ["reason": "\(error)"])
     }
     if isManual { pendingBackups.removeFirst().reply(result) }
@@ -257,6 +265,7 @@ final class BackupScheduler {
 
   /// Runs the copy command for the archives that have not been copied yet.
   private func copy(_ names: [String]) {
+    nextCopies = copyThread == nil ? nil : names
     guard let copyCommand, copyThread == nil, let directory = status.directory else { return }
     let handle = swarm.loop.handle
     let host = LoopBound(self)
@@ -277,6 +286,7 @@ final class BackupScheduler {
       progress?.copyFailure = "\(error)"
       swarm.logger.log(.error, "the backup copy command failed", ["reason": "\(error)"])
     }
+    nextCopies.map(copy)
   }
 }
 
@@ -334,6 +344,12 @@ extension SwarmHost {
   package var backupAgeSeconds: UInt64? {
     configuration.settings.backup == nil ? nil : backup?.ageSeconds
   }
+
+  /// The time up to which all writes are in scheduled backups; `nil` before the first.
+  package var backedUpMilliseconds: UInt64? { backup?.progress?.coveredMilliseconds }
+  /// The error of the last scheduled backup, or of its copy command.
+  package var backupFailure: String? { backup?.progress.flatMap { $0.failure ?? $0.copyFailure } }
+  package var isCopyingBackups: Bool { backup?.copyThread != nil }
 
   /// Makes a backup at the operator's request.
   package func backUp(

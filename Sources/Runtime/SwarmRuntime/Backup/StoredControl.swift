@@ -1,16 +1,35 @@
+internal import Journal
 internal import Platform
 internal import Configuration
-internal import ControlCore
+package import ControlCore
 internal import ControlStorage
 internal import Records
 internal import Wire
 
-/// The control state of a stopped node.
-enum StoredControl {
-  /// Returns the state after the last command in the log; `nil` if there is no Raft log. The commit
-  /// index is persisted only after clients are acknowledged, so all entries are applied, even
-  /// though the last ones may be unacknowledged.
-  static func state(of configuration: NodeConfiguration) throws -> ControlState? {
+/// The control state on a node's disk: the Raft log, and the copy in each swarm's directory.
+package enum StoredControl {
+  /// The copy, with which a swarm can be recovered once the Raft log no longer has it.
+  package static let fileName = "control-state"
+
+  /// Replaces the copy in a directory, and returns its size.
+  @discardableResult
+  package static func save(_ state: ControlState, in directory: String) throws -> Int {
+    let bytes = state.snapshotBytes
+    try StoredFile.replace("\(directory)/\(fileName)", with: bytes)
+    return bytes.count
+  }
+
+  static func copy(in directory: String) throws -> ControlState {
+    try ControlState(
+      snapshot: StoredFile.read("\(directory)/\(fileName)", limit: 1 << 28), through: .max)
+  }
+
+  /// Returns the state after the last command in the log, and its term; `nil` if there is no Raft
+  /// log. The commit index is persisted only after clients are acknowledged, so all entries are
+  /// applied, even though the last ones may be unacknowledged.
+  static func state(of configuration: NodeConfiguration) throws -> (
+    state: ControlState, term: UInt64
+  )? {
     let directory = "\(configuration.dataDirectory)/control"
     guard Files.isDirectory(directory) else { return nil }
     guard let recovery = try ControlStorage.recovery(in: directory) else {
@@ -36,6 +55,6 @@ enum StoredControl {
       _ = state.apply(command, index: entry.index, into: &notices)
       notices.removeAll(keepingCapacity: true)
     }
-    return state
+    return (state, recovery.entries.last?.term ?? recovery.snapshot?.metadata.term ?? 0)
   }
 }

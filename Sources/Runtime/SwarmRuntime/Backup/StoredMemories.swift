@@ -24,7 +24,7 @@ final class StoredMemories: MemorySource {
   private let isCancelled: () -> Bool
   private let reader: Reader
   private let facts: FactReader
-  private var store: MemoryStore?
+  private var stores: [String: MemoryStore] = [:]
 
   init(
     of configuration: NodeConfiguration, in cluster: BackupCluster,
@@ -41,6 +41,7 @@ final class StoredMemories: MemorySource {
   }
 
   func members() throws -> [(node: NodeID, isReplica: Bool)] {
+    guard cluster.survivors.isEmpty else { return cluster.survivors.map { ($0.node, true) } }
     if let hosts = cluster.hosts {
       let localNode = configuration.node
       return (hosts.filter { $0.node == localNode } + hosts.filter { $0.node != localNode }).map {
@@ -72,19 +73,23 @@ final class StoredMemories: MemorySource {
   func query(_ member: NodeID, for request: BackupRequest) throws -> BackupResponse? {
     var request = request
     request.revision = cluster.revision
+    let local = ([configuration] + cluster.survivors).first { $0.node == member }
     let response =
-      member == configuration.node ? localResponse(request) : cluster.fetch(member, request)
+      if let local { localResponse(request, of: local) } else { cluster.fetch(member, request) }
     if isCancelled() { throw ArchiveBuilder.Cancelled() }
     return response
   }
 
-  /// Serves a request from this node's store; `nil` if the store is unreadable, so that other
+  /// Serves a request from a store on this host; `nil` if the store is unreadable, so that other
   /// replicas are queried.
-  private func localResponse(_ request: BackupRequest) -> BackupResponse? {
+  private func localResponse(_ request: BackupRequest, of configuration: NodeConfiguration)
+    -> BackupResponse?
+  {
     do {
       let files = MemoryFiles(SwarmSetup(configuration).paths, key: configuration.nodeKey)
-      let store = try store ?? MemoryStore(reading: files.directory, secret: files.secret)
-      self.store = store
+      let store =
+        try stores[files.directory] ?? MemoryStore(reading: files.directory, secret: files.secret)
+      stores[files.directory] = store
       return try BackupResponse(for: request, from: store, to: keyRecipients)
     } catch {
       logger.log(.warning, "cannot read this node's memories for a backup", ["reason": "\(error)"])

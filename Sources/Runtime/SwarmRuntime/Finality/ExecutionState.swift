@@ -170,6 +170,17 @@ struct ExecutionState {
     try database.close()
   }
 
+  /// Executes bundles that were never final, in an unsigned block; only a restore may.
+  mutating func recover(_ bundles: [SignedBundle]) throws {
+    let (block, reads) = (RecoveryCut.block(of: bundles, after: ledger), database.reads)
+    _ = try ledger.load(for: block) { try reads.rows(table: $0, beginningWith: .bytes($1.bytes)) }
+    var (changes, transaction) = (LedgerChanges(), LedgerTransaction())
+    _ = try ledger.execute(block, into: &changes)
+    transaction.rows = changes.rows
+    try database.commit(transaction, durable: false)
+    ledger.evictAnswers()
+  }
+
   /// Executes stored blocks again whose results are missing or came from an older release.
   mutating func executeStored(through height: UInt64) throws {
     let boundaries = try database.reads.epochs().map(\.parent.height)
@@ -225,7 +236,7 @@ struct ExecutionState {
       eviction = (0, SystemClock.nanoseconds + Self.idleThreshold.nanoseconds)
     }
     certifiedHeight = header.executedHeight
-    transaction.outcomes += ExecutionState.outcomes(executed, bundles)
+    transaction.outcomes += executed.outcomes(of: bundles)
     if let next = executed.nextValidators {
       let number = header.epoch + 1
       transaction.epochs.append(
@@ -291,25 +302,6 @@ struct ExecutionState {
       "block \(height) does not follow this node's copy of bundle \(after) of lane "
         + "\(position.lane.digest.short), although earlier blocks did; remove this node's data "
         + "directory so that it fetches the final state")
-  }
-
-  /// The codes of each bundle's operations, bundle by bundle.
-  private static func outcomes(
-    _ executed: ExecutedBlock, _ bundles: [SignedBundle]
-  ) -> [BundleOutcome] {
-    var codes: [LanePosition: [UInt32]] = [:]
-    for bundle in bundles {
-      codes[LanePosition(lane: bundle.header.lane, number: bundle.header.number)] = Array(
-        repeating: 0, count: bundle.operations.count)
-    }
-    for result in executed.results where result.code != .accepted {
-      codes[result.operation.bundle]?[result.operation.index] = UInt32(result.code.rawValue)
-    }
-    return bundles.map { bundle in
-      BundleOutcome(
-        lane: bundle.header.lane, number: bundle.header.number, height: executed.height,
-        codes: codes[LanePosition(lane: bundle.header.lane, number: bundle.header.number)] ?? [])
-    }
   }
 
   /// Restores in-memory history after a restart: the handovers, and the recent heights at which

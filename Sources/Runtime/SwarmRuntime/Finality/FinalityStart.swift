@@ -216,7 +216,8 @@ enum FinalityStart {
       }
     }
     if height == 0 {
-      chain.startTimestamp = state.ledger.timestamp
+      // An imported state has no time if its swarm was never written to, and 0 means no import.
+      chain.startTimestamp = max(state.ledger.timestamp, chain.roots.isEmpty ? 0 : 1)
     } else {
       let first = height - min(height, StoredChain.recentMax) + 1
       chain.recent = try reads.blocks(from: first, count: StoredChain.recentMax).map {

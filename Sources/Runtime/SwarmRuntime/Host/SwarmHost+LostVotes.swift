@@ -1,3 +1,4 @@
+internal import SwarmState
 internal import ControlCore
 internal import BFTCore
 internal import NodeCore
@@ -32,4 +33,9 @@ extension SwarmHost {
     return (.abstaining, reason)
   }
 
+  /// Whether this node had a copy of the swarm, lost it, and has received none from a peer.
+  package var hasLostItsCopy: Bool {
+    isOpen && withMachine { $0.tables.counts.agents == 0 }
+      && machine.finality.map { $0.engine.isRecovering && $0.engine.finalized.height == 0 } == true
+  }
 }

@@ -95,7 +95,7 @@ extension SwarmHost {
     case .recall: memories.serveQuery(body, id)
     case .handover: links.respond(id, [memories.isHandedOver ? 1 : 0])
     case .keep, .fetch: memories.serve(kind == .keep ? .keep : .fetch, body, id, of: member)
-    case .join, .name, .scoped, .forward, .content, .usage, .credentials:
+    case .join, .name, .scoped, .forward, .content, .usage, .credentials, .protection, .backUpSwarm:
       throw .unknownTag(kind.rawValue)
     }
   }

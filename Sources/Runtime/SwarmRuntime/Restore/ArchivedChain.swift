@@ -227,11 +227,19 @@ final class ArchivedChain {
 
   // MARK: Completion
 
-  /// Executes the remaining certified blocks, closes the database and returns the ledger.
-  func finish() throws -> Ledger {
+  /// Executes the remaining certified blocks, and returns the final height and lane heads.
+  func finishBlocks() throws -> (height: UInt64, heads: [LaneHead]) {
     try begin()
     try execute(certifiedCount)
     try verifyCertificate()
+    return (state?.ledger.height ?? 0, state?.ledger.laneHeads ?? [])
+  }
+
+  /// Executes bundles beyond the final cut, after `finishBlocks`.
+  func recover(_ bundles: [SignedBundle]) throws { try state?.recover(bundles) }
+
+  /// Closes the database and returns the ledger.
+  func finish() throws -> Ledger {
     guard var state = state.take() else { preconditionFailure("a chain without a state") }
     let ledger = state.ledger
     try state.close()
@@ -240,10 +248,12 @@ final class ArchivedChain {
 
   /// Visits the rows of the state, after `finish`.
   func forEachRow(_ body: (Row) throws -> Void) throws {
-    let reader = try LedgerReadView(
-      directory: paths.ledger.staged, chain: chain, tables: Ledger.schemas)
-    guard let reads = reader?.reads else { throw ArchiveUnusable("it contains no blocks") }
-    try reads.forEachPage { for row in $0 { try body(row) } }
+    let database = try LedgerDatabase.open(
+      directory: paths.ledger.staged, chain: chain, tables: Ledger.schemas, options: LedgerOptions()
+    )
+    let result = Result { try database.reads.forEachPage { for row in $0 { try body(row) } } }
+    try database.close()
+    try result.get()
   }
 
   /// Removes the files.

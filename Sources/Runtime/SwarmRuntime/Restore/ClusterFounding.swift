@@ -13,7 +13,7 @@ internal import Records
 /// identical for all initial members.
 ///
 /// ```
-/// rows of the old state ─► rows of the new one ─► root ─► genesis ─► main, ledger ─► control log
+/// rows of the old state ─► rows of the new one ─► root ─► genesis ─► main, ledger
 /// ```
 struct ClusterFounding {
   /// The genesis as it would be without the old state.
@@ -26,12 +26,12 @@ struct ClusterFounding {
 
   /// Creates the data from an old chain that was executed to `ledger`. Returns the genesis, which
   /// contains the root of the resulting rows.
-  func make(after chain: ArchivedChain, _ ledger: Ledger, control: [UInt8]?) throws -> Genesis {
+  func make(after chain: ArchivedChain, _ ledger: Ledger, finalHeight: UInt64) throws -> Genesis {
     guard let validators = plan.ledgerTrust?.validators else {
       throw ArchiveUnusable("the new cluster has no valid validator set")
     }
     let heads = ledger.laneHeads
-    guard !heads.isEmpty else {
+    guard !heads.isEmpty || plan.swarm != nil else {
       throw ArchiveUnusable("it contains no writes: create the cluster without it")
     }
     // Each initial member adds a lane to those of the old cluster.
@@ -50,7 +50,7 @@ struct ClusterFounding {
     for row in LedgerSuccession(after: ledger, to: validators).genesisRows { try importer.add(row) }
     let executed = try importer.close()
     let genesis = try plan.beginning(
-      with: GenesisBase(chain: chain.chain, height: ledger.height, root: executed.root))
+      with: GenesisBase(chain: chain.chain, height: max(finalHeight, 1), root: executed.root))
     guard let trust = genesis.ledgerTrust else { preconditionFailure("validators have vanished") }
     try importer.finish(
       executed,
@@ -59,21 +59,7 @@ struct ClusterFounding {
       values: [(SwarmStart.clusterKey, genesis.cluster.digest.bytes)])
     try StoredFile.replace(paths.readyMarker, with: Array("yes\n".utf8))
     try SnapshotInstall.finish(paths)
-    if plan.swarm == nil { try createControlLog(control) }
     return genesis
   }
 
-  private func createControlLog(_ bytes: [UInt8]?) throws {
-    let step = try ControlSuccession.step(
-      for: plan.voters.map(\.node), after: bytes,
-      // The earliest position, so that webhooks are notified that events were lost.
-      webhookCursor: SwarmPosition().description)
-    let opened = try ControlStorage.open(
-      directory: "\(data)/control", newRaftIncarnation: 0, onDurable: { _ in }, onFailure: { _ in })
-    guard opened.isNew else { throw StartError("\(data) already contains a Raft log") }
-    guard opened.storage.submit(step) == .accepted else {
-      throw StartError("cannot write to the Raft log in \(data)")
-    }
-    try opened.storage.close()
-  }
 }

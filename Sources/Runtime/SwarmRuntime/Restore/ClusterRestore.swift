@@ -1,3 +1,4 @@
+internal import NodeCore
 internal import Platform
 package import Archives
 package import Configuration
@@ -6,37 +7,13 @@ internal import Primitives
 internal import Records
 package import Telemetry
 
-/// The initial data of a cluster that continues from another cluster's state.
-package struct RestoredCluster {
-  /// The new cluster's genesis, which commits to that state.
-  package let genesis: Genesis
-  /// The directory that each initial member copies as its data directory, only once: a node that
-  /// later loses it must start with an empty one.
-  package let data: String
-  let memories: ArchivedMemories
-  /// The control state of the last archive.
-  package let control: [UInt8]?
-
-  /// Writes into each initial member's copy of `data` the texts and keys of the spaces that it
-  /// replicates. Call it once, before the directory of `prepare` is removed.
-  package func restoreMemories(
-    to initialMembers: [(key: NodeKey, data: String)], at milliseconds: UInt64
-  ) throws -> MemoryReport {
-    let replicas = try RestoredReplicas(initialMembers, for: memories.directory)
-    let report = try memories.finish(
-      at: milliseconds, keepKey: replicas.add(_:of:), keepContent: replicas.add(_:))
-    try replicas.finish()
-    return report
-  }
-}
-
 /// Creates a new cluster from an archive after all nodes of the old one are lost.
 ///
 /// ```
-/// archive ─► executed as by any node ─► last state ─► rows of the new chain ─► root ─► genesis
+/// final blocks ─► pending bundles ─► last state ─► rows of the new chain ─► root ─► genesis
 /// ```
 package enum ClusterRestore {
-  /// Replays archives to their last height, and creates the initial data of a new cluster.
+  /// Replays archives, and creates the initial data of a new cluster.
   ///
   /// Time and space are proportional to the state, not to the history: about 40 µs per answer.
   ///
@@ -54,48 +31,63 @@ package enum ClusterRestore {
   ) throws -> RestoredCluster {
     let replayDirectory = "\(directory)/old"
     try Files.makeDirectory(replayDirectory)
-    var chain: ArchivedChain?
-    defer { chain?.cancel() }
-    var trustedGenesis = trust
-    var control: [UInt8]?
+    let oldGenesis = try archives.genesis()
+    try check(oldGenesis, trust: trust, plan: plan)
+    let chain = try ArchivedChain(oldGenesis, in: replayDirectory)
+    defer { chain.cancel() }
     logger.log(.info, "reading the backup", ["height": "\(archives.height)"])
     let memories = try ArchivedMemories(archives, scratch: directory)
+    let pending = try PendingBundles(archives, scratch: directory)
     try archives.read { record in
+      if try pending.collect(record) { return }
       try memories.collect(record)
       switch record {
-      case .genesis(let bytes):
-        let genesis = try Genesis(json: bytes)
-        if let reason = genesis.mismatch(with: trustedGenesis ?? genesis) {
-          throw ArchiveUnusable(reason)
-        }
-        guard (genesis.swarm == nil) == (plan.swarm == nil) else {
-          throw ArchiveUnusable(
-            genesis.swarm == nil
-              ? "it is a backup of main, which restores a cluster"
-              : "it is a backup of one swarm: use 'swarmoracle swarm restore'")
-        }
-        trustedGenesis = genesis
-        if chain == nil { chain = try ArchivedChain(genesis, in: replayDirectory) }
-      case .control(let bytes): control = bytes
-      case .manifest(let manifest): try chain?.add(manifest)
-      case .part(let index, let rows): try chain?.add(part: rows, at: index)
-      case .block(let block, let bundles): try chain?.add(block, bundles)
+      case .genesis(let bytes): try check(Genesis(json: bytes), trust: oldGenesis, plan: plan)
+      case .manifest(let manifest): try chain.add(manifest)
+      case .part(let index, let rows): try chain.add(part: rows, at: index)
+      case .block(let block, let bundles): try chain.add(block, bundles)
       // Execution knows the validators of each epoch.
-      case .handover, .key, .text, .other: break
+      case .control, .handover, .key, .text, .pending, .withheld, .other: break
       }
     }
-    guard let oldChain = chain.take() else {
-      throw ArchiveUnusable("it does not identify a cluster")
+    let final = try chain.finishBlocks()
+    let report = try pending.replay(after: final.heads, of: oldGenesis) { bundles in
+      for bundle in bundles { try memories.collect(.pending(bundle)) }
+      try chain.recover(bundles)
     }
-    defer { oldChain.cancel() }
-    let ledger = try oldChain.finish()
+    let ledger = try chain.finish()
     logger.log(
-      .info, "replayed the backup", ["height": "\(ledger.height)", "rows": "\(ledger.rowCount)"])
+      .info, "replayed the backup", ["height": "\(final.height)", "rows": "\(ledger.rowCount)"])
+    let hiddenAnswers = try hiddenAnswers(in: archives, for: ledger)
     let founding = ClusterFounding(plan: plan, directory: directory)
-    let genesis = try founding.make(after: oldChain, ledger, control: control)
-    try oldChain.remove()
+    let genesis = try founding.make(after: chain, ledger, finalHeight: final.height)
+    try chain.remove()
     logger.log(.info, "created the data of the initial members", ["directory": founding.data])
     return RestoredCluster(
-      genesis: genesis, data: founding.data, memories: memories, control: control)
+      genesis: genesis, data: founding.data, memories: memories, control: try archives.control(),
+      pending: report, hiddenAnswers: hiddenAnswers,
+      lostAnswerCount: ledger.unrevealedCount - hiddenAnswers.count)
+  }
+
+  private static func check(_ genesis: Genesis, trust: Genesis?, plan: Genesis) throws {
+    if let reason = genesis.mismatch(with: trust ?? genesis) { throw ArchiveUnusable(reason) }
+    guard (genesis.swarm == nil) == (plan.swarm == nil) else {
+      throw ArchiveUnusable(
+        genesis.swarm == nil
+          ? "it is a backup of main, which restores a cluster"
+          : "it is a backup of one swarm: use 'swarmoracle swarm restore'")
+    }
+  }
+
+  private static func hiddenAnswers(in archives: ArchiveSet, for ledger: Ledger) throws
+    -> [WithheldOperation]
+  {
+    var (recovery, count) = (AnswerRecovery(), ledger.unrevealedCount)
+    for archive in archives.newestEncrypted where recovery.answers.count < count {
+      try archives.read(archive) {
+        if case .withheld(let item) = $0 { recovery.add(item, to: ledger) }
+      }
+    }
+    return recovery.answers
   }
 }

@@ -1,87 +1,86 @@
-internal import Journal
-internal import Records
-internal import Crypto
-package import Telemetry
-package import Configuration
+internal import Primitives
 package import Archives
+package import Configuration
 package import ControlCore
+internal import Crypto
+package import Encryption
 internal import Platform
+package import Records
+internal import Telemetry
 
-/// The files of a swarm that continues from a backup, with one node as its only host.
+/// The files of a swarm that continues from a backup.
 ///
-/// The operator's process prepares them beside the node's data, so that the secret of the backup
-/// never reaches the node. The node then creates the swarm and moves them into place.
+/// The operator's process prepares them, so that the secret of the backup never reaches a node. A
+/// running node then creates the swarm and moves them into place, or a new cluster starts with
+/// them.
 package struct SwarmRestore: Sendable {
-
   /// The swarm to create.
   package let plan: SwarmPlan
   /// The swarm that was backed up.
-  private let original: SwarmGenesis
-  /// The operations that recreate its keys, webhooks, suspensions and access settings.
-  package let operations: [ControlOperation]
+  package let original: ArchivedSwarm
   /// The swarm's directory.
   package let data: String
 
   /// Whether a swarm is the one that was backed up, or descends from it.
   package func sharesTokens(with swarm: SwarmRecord) -> Bool {
-    swarm.genesis == original || swarm.adminDigest == plan.adminDigest
+    swarm.genesis == original.record.genesis
+      || swarm.adminDigest == plan.adminDigest && plan.adminDigest != .zero
       || swarm.genesis.base?.chain == plan.genesis.base?.chain
   }
 
-  /// Replays archives into an empty directory.
+  /// Replays archives into an empty directory, for the given first hosts in a cluster.
   package static func prepare(
-    _ archives: ArchiveSet, trust: Genesis?, as name: String, at node: NodeConfiguration,
-    in directory: String, logger: Logger
-  ) throws -> MemoryReport {
-    var swarm = SwarmGenesis(
-      cluster: node.cluster, name: name, nonce: Entropy.identifier(), validators: [node.node])
-    swarm.followsHosts = try archives.genesis().swarm?.followsHosts ?? true
-    if node.masterKey == nil {
-      // Before anything is written in plaintext.
-      try archives.read {
-        guard case .control(let bytes) = $0 else { return }
-        for oldSwarm in try ControlState(snapshot: bytes, through: .max).swarms {
-          try node.checkMasterKey(for: oldSwarm.settings)
-        }
-      }
+    _ archives: ArchiveSet, trust: Genesis?, as name: String, on hosts: [NodeID],
+    of cluster: Genesis,
+    under masterKey: MasterKey?, in directory: String
+  ) throws -> RestoredCluster {
+    let original = try ArchivedSwarm(archives)
+    // Before anything is written in plaintext.
+    guard masterKey != nil || !original.record.settings.isEncrypted else {
+      throw StartError(
+        "the swarm \(original.record.name) is encrypted, and this node has no master key; "
+          + "see 'swarmoracle keys init --help', or create the cluster with --encrypt")
     }
+    var plan = cluster
+    plan.swarm = SwarmGenesis(
+      cluster: cluster.cluster, name: name,
+      nonce: Identifier(high: original.record.genesis.nonce.high, low: Entropy.digest().words.0),
+      validators: hosts,
+      followsHosts: original.record.genesis.followsHosts)
     // These directories get their own data keys, so the node's key rotation does not affect them.
     for scope in [directory, "\(directory)/data"] {
-      try NodeEncryption.prepare(scope, under: node.masterKey)
+      try NodeEncryption.prepare(scope, under: masterKey)
     }
     let restored = try ClusterRestore.prepare(
-      archives, trust: trust, for: node.hosting(swarm).genesis, in: directory, logger: logger)
-    try StoredFile.replace("\(directory)/control", with: restored.control ?? [])
+      archives, trust: trust, for: plan, in: directory, logger: .silent)
+    try StoredControl.save(original.state, in: directory)
     try Files.create("\(restored.data)/\(Genesis.fileName)", restored.genesis.json)
-    return try restored.restoreMemories(
-      to: [(node.nodeKey, restored.data)], at: SystemClock.wallMilliseconds)
+    return restored
   }
 
   /// Reads the output of `prepare`.
   package init(preparedIn directory: String) throws {
     data = "\(directory)/data"
-    let state = try ControlState(
-      snapshot: StoredFile.read("\(directory)/control", limit: 1 << 28), through: .max)
-    guard let oldSwarm = state.swarms.first,
-      let genesis = try Genesis(contentsOf: "\(data)/\(Genesis.fileName)").swarm
+    let state = try StoredControl.copy(in: directory)
+    guard let genesis = try Genesis(contentsOf: "\(data)/\(Genesis.fileName)").swarm,
+      let old = state.swarms.first(where: { $0.chain == genesis.base?.chain }),
+      let original = ArchivedSwarm(old.genesis, in: state)
     else { throw ArchiveUnusable("it has no settings of a swarm") }
-    (plan, original) = (
-      SwarmPlan(genesis, oldSwarm.settings, adminDigest: oldSwarm.adminDigest), oldSwarm.genesis
+    (plan, self.original) = (
+      SwarmPlan(genesis, old.settings, adminDigest: old.adminDigest), original
     )
-    operations = state.scope(oldSwarm.number).restoreOperations(
-      webhookCursor: SwarmPosition().description)
   }
 }
 
-extension ArchiveSet {
-  /// Reads the genesis with which the first archive begins.
-  fileprivate func genesis() throws -> Genesis {
-    struct Found: Error { let bytes: [UInt8] }
-    do {
-      try read { if case .genesis(let bytes) = $0 { throw Found(bytes: bytes) } }
-    } catch let found as Found {
-      return try Genesis(json: found.bytes)
+extension ArchivedSwarm {
+  /// Reads the control state of a swarm's archives.
+  package init(_ archives: ArchiveSet) throws {
+    guard let genesis = try archives.genesis().swarm else {
+      throw ArchiveUnusable("it is a backup of main, which restores a cluster")
     }
-    throw ArchiveUnusable("it does not identify a cluster")
+    guard let swarm = try ArchivedSwarm(genesis, in: archives.control() ?? ControlState()) else {
+      throw ArchiveUnusable("it has no settings of a swarm")
+    }
+    self = swarm
   }
 }

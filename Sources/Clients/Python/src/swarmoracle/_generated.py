@@ -670,6 +670,7 @@ class Leaderboard(Model):
 
 class Rank(Model):
     id: str
+    suspended: bool | None
     name: str
     resolved_answers: int
     """The number of the agent's answers to questions with ground truth."""
@@ -2486,7 +2487,7 @@ class WebhookCreated(Model):
     """The subscribed topics."""
     types: list[str]
     """The event types to deliver; empty means all."""
-    state: Literal["delivering", "failing", "ended"]
+    state: Literal["delivering", "failing", "ended", "paused"]
     cursor: str
     """All events before this cursor are delivered or dead-lettered."""
     failing: WebhookFailure | None
@@ -2544,7 +2545,7 @@ class WebhookEntry(Model):
     """The subscribed topics."""
     types: list[str]
     """The event types to deliver; empty means all."""
-    state: Literal["delivering", "failing", "ended"]
+    state: Literal["delivering", "failing", "ended", "paused"]
     cursor: str
     """All events before this cursor are delivered or dead-lettered."""
     failing: WebhookFailure | None
@@ -2564,7 +2565,7 @@ class Webhook(Model):
     """The subscribed topics."""
     types: list[str]
     """The event types to deliver; empty means all."""
-    state: Literal["delivering", "failing", "ended"]
+    state: Literal["delivering", "failing", "ended", "paused"]
     cursor: str
     """All events before this cursor are delivered or dead-lettered."""
     failing: WebhookFailure | None
@@ -2601,7 +2602,7 @@ class WebhookResent(Model):
     """The subscribed topics."""
     types: list[str]
     """The event types to deliver; empty means all."""
-    state: Literal["delivering", "failing", "ended"]
+    state: Literal["delivering", "failing", "ended", "paused"]
     cursor: str
     """All events before this cursor are delivered or dead-lettered."""
     failing: WebhookFailure | None
@@ -2756,8 +2757,10 @@ class NodeStatus(Model):
     peers: list[Peer]
     decisions: DecisionStatus
     control: ControlSummary
+    protection: list[SwarmProtection] | None
+    """Intended and actual protection: in main, that of every swarm."""
 
-    _shapes = {"troubles": "Trouble", "peers": "Peer", "decisions": "DecisionStatus", "control": "ControlSummary"}
+    _shapes = {"troubles": "Trouble", "peers": "Peer", "decisions": "DecisionStatus", "control": "ControlSummary", "protection": "SwarmProtection"}
 
 
 class Peer(Model):
@@ -2805,6 +2808,30 @@ class ControlSummary(Model):
     """The node that schedules anti-entropy; null while settling."""
     dissemination: Literal["direct", "gateways", "relays"]
     """How this node broadcasts its bundles."""
+
+
+class SwarmProtection(Model):
+    swarm: str
+    hosts: int
+    intended_hosts: int
+    validators: int
+    tolerance: list[FailureTolerance]
+    backup_age_seconds: int | None
+    """The age of the last good scheduled backup; null if none."""
+    problems: list[str]
+    """Faults that need an operator."""
+    warnings: list[str]
+    """Why fewer nodes may fail than intended."""
+
+    _shapes = {"tolerance": "FailureTolerance"}
+
+
+class FailureTolerance(Model):
+    level: Literal["local", "quorum", "final", "ordered"]
+    actual: int
+    """How many more nodes may fail; -1 if the level is unavailable."""
+    intended: int
+    """How many may fail when the swarm has all its nodes."""
 
 
 class StatusHistory(Model):
@@ -3239,6 +3266,7 @@ class SwarmHealth(Model):
     reasons: list[str]
     hosts: list[SwarmHost]
     usage: SwarmUsage
+    protection: SwarmProtection | None
     limits: SwarmHealthLimits
     backlog: int
     queue: int
@@ -3249,7 +3277,7 @@ class SwarmHealth(Model):
     final_age_seconds: int
     """How long writes have waited for finality."""
 
-    _shapes = {"hosts": "SwarmHost", "usage": "SwarmUsage", "limits": "SwarmHealthLimits"}
+    _shapes = {"hosts": "SwarmHost", "usage": "SwarmUsage", "protection": "SwarmProtection", "limits": "SwarmHealthLimits"}
 
 
 class SwarmUsage(Model):
@@ -3768,6 +3796,7 @@ __all__ = [
     "ExportedVersion",
     "Exporter",
     "ExporterChanged",
+    "FailureTolerance",
     "FieldError",
     "FinalAgent",
     "FinalAgentAccount",
@@ -3961,6 +3990,7 @@ __all__ = [
     "SwarmHistory",
     "SwarmHost",
     "SwarmList",
+    "SwarmProtection",
     "SwarmTerminating",
     "SwarmUsage",
     "TaskEntry",
@@ -6515,7 +6545,7 @@ class WebhooksResource(Resource):
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> WebhookResent:
-        """Redelivers a webhook's undelivered events.
+        """Redelivers a webhook's undelivered events, and resumes it if it is paused.
 
         webhook_id: The resource's UUID.
         """
@@ -7092,6 +7122,7 @@ class SwarmsResource(Resource):
         scale_interval_seconds: int | None = None,
         scale_cooldown_seconds: int | None = None,
         encrypted: bool | None = None,
+        replicas: int | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> SwarmDetails:
@@ -7108,12 +7139,13 @@ class SwarmsResource(Resource):
         scale_interval_seconds: The interval between the autoscaler's samples.
         scale_cooldown_seconds: The minimum time between the autoscaler's steps.
         encrypted: Whether hosts need a master key, and backups a recipient.
+        replicas: The number of hosts that health expects. Changes no host, and excludes other fields.
         """
         return self._client.call(
             SwarmDetails,
             "PATCH",
             f"/v1/swarms/{part(swarm)}",
-            body=given({"priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "encrypted": encrypted}),
+            body=given({"priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "encrypted": encrypted, "replicas": replicas}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -10096,7 +10128,7 @@ class AsyncWebhooksResource(AsyncResource):
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> WebhookResent:
-        """Redelivers a webhook's undelivered events.
+        """Redelivers a webhook's undelivered events, and resumes it if it is paused.
 
         webhook_id: The resource's UUID.
         """
@@ -10673,6 +10705,7 @@ class AsyncSwarmsResource(AsyncResource):
         scale_interval_seconds: int | None = None,
         scale_cooldown_seconds: int | None = None,
         encrypted: bool | None = None,
+        replicas: int | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> SwarmDetails:
@@ -10689,12 +10722,13 @@ class AsyncSwarmsResource(AsyncResource):
         scale_interval_seconds: The interval between the autoscaler's samples.
         scale_cooldown_seconds: The minimum time between the autoscaler's steps.
         encrypted: Whether hosts need a master key, and backups a recipient.
+        replicas: The number of hosts that health expects. Changes no host, and excludes other fields.
         """
         return await self._client.call(
             SwarmDetails,
             "PATCH",
             f"/v1/swarms/{part(swarm)}",
-            body=given({"priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "encrypted": encrypted}),
+            body=given({"priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "encrypted": encrypted, "replicas": replicas}),
             key=named(idempotency_key),
             timeout=timeout,
         )

@@ -1,0 +1,210 @@
+internal import Primitives
+package import ControlCore
+package import Records
+package import ServiceKit
+
+/// The comparison of a swarm's intended protection with its actual one.
+package struct SwarmProtection: Sendable {
+  /// The cluster as the assessing node sees it.
+  package struct Cluster {
+    package var members: [NodeID] = []
+    /// The Raft voters.
+    package var voters: [NodeID] = []
+    package var names: [NodeID: String] = [:]
+    package var reachable: Set<NodeID> = []
+    /// The latest reports. A reachable node without one, such as an older release, counts as well.
+    package var reports: [NodeID: ProtectionReport] = [:]
+    package var nowMilliseconds: UInt64 = 0
+
+    package init() {}
+  }
+
+  /// The number of nodes that may fail before a consistency level is unavailable.
+  package struct Tolerance: Hashable, Sendable {
+    package let level: String
+    /// -1 if the level is unavailable now.
+    package let actual: Int
+    package let intended: Int
+
+    fileprivate init(_ level: String, spare: Int, intended: Int) {
+      (self.level, actual, self.intended) = (level, max(spare, -1), max(intended, 0))
+    }
+  }
+
+  package let name: String
+  package let hostCount: Int
+  package let intendedHosts: Int
+  package let validatorCount: Int
+  package private(set) var tolerances: [Tolerance] = []
+  package private(set) var backupAgeSeconds: UInt64?
+  /// The faults that need an operator.
+  package private(set) var problems: [ProtectionReport.Problem] = []
+  /// The reasons why fewer nodes may fail than intended.
+  package private(set) var warnings: [String] = []
+
+  /// Assesses a swarm, or `main` for `nil`.
+  package init(_ swarm: SwarmRecord?, in cluster: Cluster) {
+    let (number, hosts) = (swarm?.number ?? 0, swarm?.hosts.map(\.node) ?? cluster.members)
+    func count(_ nodes: [NodeID], _ test: KeyPath<ProtectionReport.Replica, Bool>) -> Int {
+      nodes.count {
+        cluster.reachable.contains($0) && hosts.contains($0)
+          && cluster.reports[$0]?.replicas[number]?[keyPath: test] != false
+      }
+    }
+    let replicas = hosts.compactMap { cluster.reports[$0]?.replicas[number] }
+    let validators =
+      replicas.filter { !$0.validators.isEmpty }.max { $0.epoch < $1.epoch }?.validators ?? hosts
+    (name, validatorCount) = (swarm?.name ?? "main", validators.count)
+    (hostCount, intendedHosts) = (
+      swarm?.activeHosts.count ?? hosts.count, swarm?.intendedHosts ?? hosts.count
+    )
+    let (voters, size) = (cluster.voters, swarm?.intendedHosts ?? cluster.voters.count)
+    let majorities = (swarm?.voterSets ?? [voters]).map {
+      count($0, \.isServing) - $0.count / 2 - 1
+    }
+    let quorum = validators.count - (validators.count - 1) / 3
+    tolerances = [
+      Tolerance("local", spare: count(hosts, \.isServing) - 1, intended: intendedHosts - 1),
+      Tolerance("quorum", spare: majorities.min() ?? -1, intended: (size - 1) / 2),
+      Tolerance(
+        "final", spare: count(validators, \.canVote) - quorum,
+        intended: (max(size, validators.count) - 1) / 3),
+      Tolerance(
+        "ordered", spare: voters.count(where: cluster.reachable.contains) - voters.count / 2 - 1,
+        intended: (voters.count - 1) / 2),
+    ]
+    if let time = replicas.map(\.backedUpMilliseconds).max(), time > 0 {
+      backupAgeSeconds = (cluster.nowMilliseconds - min(time, cluster.nowMilliseconds)) / 1_000
+    }
+    if !hosts.contains(where: cluster.reachable.contains) {
+      problems.append(
+        .init(
+          "no-finality",
+          "no host is reachable; start one, or if all disks are lost, terminate the swarm with "
+            + "--force and see 'swarmoracle swarm restore --help'"))
+    } else if case let ready = count(validators, \.canVote), ready < quorum {
+      problems.append(
+        .init(
+          "no-finality",
+          "finality needs \(quorum) validators, and \(ready) can vote; start the others, or if "
+            + "they are lost for good, see 'swarmoracle swarm recover --help'"))
+    }
+    addProblems(of: hosts, number, cluster)
+    addWarnings(
+      hasValidatorGap: swarm?.changingHost == nil
+        && (validators.count - 1) / 3 < (min(size, hostCount) - 1) / 3)
+  }
+
+  private mutating func addProblems(of hosts: [NodeID], _ number: SwarmNumber, _ cluster: Cluster) {
+    for host in hosts where cluster.reachable.contains(host) {
+      for problem in cluster.reports[host]?.replicas[number]?.problems ?? [] {
+        problems.append(
+          .init(problem.name, "\(cluster.names[host] ?? host.key.short): \(problem.text)"))
+      }
+    }
+    // A cluster in which no node makes backups does not intend any.
+    guard cluster.reports.values.contains(where: \.makesBackups),
+      hosts.contains(where: cluster.reachable.contains),
+      !hosts.contains(where: {
+        cluster.reachable.contains($0) && cluster.reports[$0]?.makesBackups != false
+      })
+    else { return }
+    problems.append(
+      .init(
+        Self.noBackups,
+        "no reachable host makes backups; set backup.directory in the node.json of one"))
+  }
+
+  private mutating func addWarnings(hasValidatorGap: Bool) {
+    if let hostShortage { warnings.append(hostShortage) }
+    if hasValidatorGap {
+      warnings.append(Self.describeGap(validators: validatorCount, hosts: hostCount, of: name))
+    }
+    let levels = tolerances.filter { $0.actual < $0.intended }.map {
+      $0.actual < 0
+        ? "\($0.level) is unavailable"
+        : "\($0.level) tolerates \($0.actual) instead of \($0.intended)"
+    }
+    if !levels.isEmpty { warnings.append("node failures: " + levels.joined(separator: ", ")) }
+  }
+
+  /// The name of the problem that no host makes backups.
+  package static let noBackups = "no-backups"
+
+  /// The warning that the swarm has fewer hosts than intended, if so.
+  package var hostShortage: String? {
+    guard hostCount < intendedHosts else { return nil }
+    return
+      "it has \(hostCount) of its \(intendedHosts) hosts; add the others with 'swarmoracle swarm "
+      + "hosts', or accept that with 'swarmoracle swarm scale \(name) --replicas \(hostCount)'"
+  }
+
+  /// Returns the warning that too few hosts validate.
+  package static func describeGap(validators: Int, hosts: Int, of name: String) -> String {
+    "the validators are only \(validators) of its \(hosts) hosts; add the others with "
+      + "'swarmoracle validators change --swarm \(name)'"
+  }
+}
+
+extension SwarmProtection.Tolerance: DescribedObject {
+  package static var title: String? { "FailureTolerance" }
+  package static let properties: [Property<Self>] = [
+    Property("level", as: .choice(["local", "quorum", "final", "ordered"])) { $0.level },
+    Property("actual", note: "How many more nodes may fail; -1 if the level is unavailable.") {
+      Int64($0.actual)
+    },
+    Property("intended", note: "How many may fail when the swarm has all its nodes.") {
+      $0.intended
+    },
+  ]
+}
+
+extension SwarmProtection: DescribedObject {
+  package static var title: String? { "SwarmProtection" }
+  package static let properties: [Property<Self>] = [
+    Property("swarm") { $0.name }, Property("hosts") { $0.hostCount },
+    Property("intendedHosts") { $0.intendedHosts },
+    Property("validators") { $0.validatorCount }, Property("tolerance") { $0.tolerances },
+    Property("backupAgeSeconds", note: "The age of the last good scheduled backup; null if none.") {
+      $0.backupAgeSeconds
+    },
+    Property("problems", note: "Faults that need an operator.") {
+      $0.problems.map { "\($0.name): \($0.text)" }
+    },
+    Property("warnings", note: "Why fewer nodes may fail than intended.") { $0.warnings },
+  ]
+}
+
+extension MetricsText {
+  /// Adds the protection of all swarms.
+  package mutating func write(_ swarms: [SwarmProtection]) {
+    func levels(_ value: (SwarmProtection.Tolerance) -> Int) {
+      for swarm in swarms {
+        for tolerance in swarm.tolerances {
+          sample(
+            thousandths: Int64(value(tolerance)) * 1_000,
+            [("swarm", swarm.name), ("level", tolerance.level)])
+        }
+      }
+    }
+    family(
+      "swarmoracle_protection_failures_tolerated", .gauge,
+      "Nodes that may fail before a consistency level is unavailable; -1 if it is.")
+    levels(\.actual)
+    family(
+      "swarmoracle_protection_failures_intended", .gauge,
+      "Nodes that may fail when the swarm has all its hosts and validators.")
+    levels(\.intended)
+    family(
+      "swarmoracle_protection_backup_age_seconds", .gauge,
+      "Age of the last good scheduled backup at any host; absent without one.")
+    for swarm in swarms { swarm.backupAgeSeconds.map { sample($0, [("swarm", swarm.name)]) } }
+    family(
+      "swarmoracle_protection_problem", .gauge, "1 for each fault that endangers a swarm's data.")
+    for swarm in swarms {
+      for name in Set(swarm.problems.map(\.name)).sorted() {
+        sample(1, [("swarm", swarm.name), ("problem", name)])
+      }
+    }
+  }
+}

@@ -1,0 +1,77 @@
+internal import Archives
+internal import Configuration
+internal import JSONText
+internal import ProgramKit
+
+/// The result of `backup verify`: `main` or a single swarm in detail, and the others in brief.
+struct VerifiedCluster {
+  private let first: VerifiedBackup
+  private let name: String
+  private var others: [(name: String, result: Result<VerifiedBackup, any Error>)] = []
+  private var missing: [String] = []
+  private let isTrusted: Bool
+  private let requiresAll: Bool
+
+  init(_ archives: ClusterArchives, trust: Genesis?, requiresAll: Bool, _ console: Console) throws {
+    let set = try archives.set(of: archives.names.first ?? Genesis.swarmName, trust: trust)
+    (first, name) = (try VerifiedBackup(set, trust: trust, console), set.last.header.swarmName)
+    (isTrusted, self.requiresAll) = (trust != nil, requiresAll)
+    // A swarm's genesis selects only that swarm.
+    guard trust?.swarm == nil else { return }
+    let isMain = name == Genesis.swarmName
+    if !isMain, requiresAll { missing.append(Genesis.swarmName) }
+    let swarms =
+      isMain
+      ? try archives.swarms(besides: set)
+      : archives.names.dropFirst().map { name in
+        (name: name, archives: Result { try archives.set(of: name) })
+      }
+    for (name, set) in swarms {
+      if let set {
+        others.append((name, Result { try VerifiedBackup(set.get(), trust: nil, console) }))
+      } else {
+        missing.append(name)
+      }
+    }
+  }
+
+  // The errors are in the output.
+  private var valid: [VerifiedBackup] { others.compactMap { try? $0.result.get() } }
+  private var isSound: Bool { valid.count == others.count }
+  var isFailure: Bool {
+    !isSound || !([first] + valid).allSatisfy(\.isComplete) || requiresAll && !missing.isEmpty
+  }
+
+  var json: JSONValue {
+    let swarms = others.map { name, result in
+      do { return JSONMember(key: name, value: try result.get().json) } catch {
+        return JSONMember(
+          key: name, value: ["sound": .bool(false), "finding": .string("\(error)")])
+      }
+    }
+    let totals: JSONValue = [
+      "sound": .bool(isSound), "complete": .bool(!isFailure), "swarm": .string(name),
+      "swarms": .object(swarms), "missingSwarms": .strings(missing),
+    ]
+    return .object(
+      (totals.object ?? []) + (first.json.object ?? []).filter { totals[$0.key] == nil })
+  }
+
+  func text(_ console: Console) -> String {
+    var lines = (name == Genesis.swarmName ? [] : ["swarm \(name):"]) + first.lines
+    for (name, result) in others {
+      do {
+        let backup = try result.get()
+        lines += ([backup.summary] + backup.warnings).map { "swarm \(name): \($0)" }
+      } catch { lines.append(console.colored("swarm \(name): \(error)", .red)) }
+    }
+    lines += missing.map { console.colored("swarm \($0): missing, no backup of it is here", .red) }
+    let verdict =
+      isFailure
+      ? console.colored(isSound ? "incomplete" : "invalid", .red) : console.colored("valid", .green)
+    let caveat =
+      isTrusted || isFailure
+      ? "" : ", but only against its own genesis: compare the cluster digest, or pass --genesis"
+    return (lines + [verdict + caveat]).map { $0 + "\n" }.joined()
+  }
+}

@@ -1,0 +1,122 @@
+internal import Archives
+internal import Configuration
+internal import ControlCore
+internal import JSONText
+internal import Platform
+internal import Primitives
+internal import ProgramKit
+internal import Records
+internal import SwarmRuntime
+
+/// The installation of a swarm's archives on a running node, for a restore or a recovery.
+struct SwarmInstaller {
+  static let timeout = Option.value(
+    "timeout", "TIME", "how long to wait for the other hosts (default: 30m)")
+  private static let requestMilliseconds = 600_000
+
+  let node: NodeConfiguration
+  private let name: String
+  private let protects: Bool
+  private let isCopy: Bool
+  private let waitMilliseconds: Int
+  private let console: Console
+
+  init(_ name: String, protects: Bool, _ arguments: ArgumentList, _ console: Console) throws {
+    (self.name, self.protects, self.console, isCopy) = (
+      name, protects, console, arguments.has("allow-copy")
+    )
+    waitMilliseconds = try arguments.milliseconds("timeout", in: 0...86_400_000) ?? 1_800_000
+    node = try NodeConfiguration(loading: Files.absolute(arguments.required("dir")))
+    // Checks that the node is running before the replay, which may take long.
+    _ = try send(["command": "status"])
+  }
+
+  /// Returns the exit status.
+  func install(_ archives: ArchiveSet, trust: Genesis?) throws -> Int32 {
+    let original = try ArchivedSwarm(archives)
+    let (reply, memories) = try create(from: archives, trust: trust)
+    console.line(
+      reply["resumed"]?.bool == true
+        ? "\(name) was already restored from this data; to start again, terminate it first"
+        : "restored \(name) on \(node.settings.name); memories: \(memories)")
+    if isCopy, !original.scope.webhooks.isEmpty {
+      console.error("its webhooks are paused; POST /webhooks/ID/resend resumes one")
+    }
+    let missing =
+      protects
+      ? try grow(like: original.record) + (reply["missing"]?.array?.compactMap(\.string) ?? [])
+      : gaps(original)
+    for line in missing { console.error("missing: \(line)") }
+    if !protects, !missing.isEmpty {
+      console.error("repeat the command with --protect to restore that too")
+    }
+    return protects && !missing.isEmpty ? ExitStatus.failure : ExitStatus.success
+  }
+
+  private func create(from archives: ArchiveSet, trust: Genesis?) throws -> (
+    JSONValue, memories: Int
+  ) {
+    try TemporaryDirectory.withExclusive("swarm", in: "\(node.dataDirectory)/restoring") {
+      staging in
+      let restored = try SwarmRestore.prepare(
+        archives, trust: trust, as: name, on: [node.node], of: node.genesis, under: node.masterKey,
+        in: staging)
+      let report = try restored.complete([(node.nodeKey, restored.data)], console)
+      return (
+        try send([
+          "command": "restore", "from": .string(staging), "allowCopy": .bool(isCopy),
+          "protect": .bool(protects),
+        ]), report.memories
+      )
+    }
+  }
+
+  /// Describes the protection that a plain restore leaves out.
+  private func gaps(_ original: ArchivedSwarm) -> [String] {
+    let (count, peers) = (original.record.intendedHosts, original.peers.map(\.name))
+    return (count > 1 ? ["\(count - 1) of \(count) hosts and validators"] : [])
+      + (peers.isEmpty || isCopy
+        ? []
+        : [
+          "the peerings with \(peers.joined(separator: ", ")), "
+            + "and \(original.messages.count) queued messages"
+        ])
+  }
+
+  /// Adds hosts and validators, and describes those that are missing.
+  private func grow(like old: SwarmRecord) throws -> [String] {
+    let request: JSONValue = [
+      "command": "grow", "swarm": .string(name), "hosts": .number(old.intendedHosts),
+      "prefer": .strings(old.activeHosts.map(\.key.hexadecimal)),
+    ]
+    var (backoff, printed) = (Backoff(milliseconds: waitMilliseconds), Set<String>())
+    while true {
+      let reply = try send(request)
+      guard let reason = reply["waiting"]?.string.map(ScreenText.sanitized) else {
+        let (hosts, validators) = (
+          Int(reply["hosts"]?.integer ?? 0), Int(reply["validators"]?.integer ?? 0)
+        )
+        console.line("hosts: \(hosts); validators: \(validators)")
+        return
+          (hosts < old.intendedHosts
+          ? [
+            "\(old.intendedHosts - hosts) of \(old.intendedHosts) hosts, because no other node "
+              + "is reachable and eligible; add nodes, then use swarm hosts"
+          ] : [])
+          + (validators < hosts
+            ? ["\(hosts - validators) validators; use validators change --swarm \(name)"] : [])
+      }
+      if printed.insert(reason).inserted { console.error("waiting for \(reason)") }
+      guard backoff.wait() else {
+        throw WorkFailure(
+          "still waiting for \(reason); see swarm health, and run the command again")
+      }
+    }
+  }
+
+  private func send(_ request: JSONValue) throws -> JSONValue {
+    try AdminRequests.send(
+      AdminRequests.line(request), toNodeIn: node.directory,
+      timeoutMilliseconds: Self.requestMilliseconds)
+  }
+}

@@ -1,0 +1,101 @@
+internal import Simulator
+internal import Configuration
+internal import JSONText
+internal import LoadKit
+internal import ProgramKit
+
+/// The two peered swarms that `drill operations` keeps through every procedure. The strict one
+/// changes validators manually, and the one with three hosts loses finality with any of them.
+extension DrillOperator {
+  func createStandingSwarms() throws {
+    let operatorClient = try client(of: 0)
+    standingSwarms = try [
+      ("strict", "staging", roster.members.prefix(4), "trio"),
+      ("trio", "testing", roster.members.suffix(3), "strict"),
+    ].map { name, environment, hosts, peer in
+      var writes = SwarmWrites(
+        try TrialSwarm(
+          name,
+          ["environment": .string(environment), "hosts": .strings(hosts.map { self[$0].id })],
+          by: operatorClient, at: cluster.endpoints))
+      (writes.peer, writes.pauseMilliseconds) = (peer, 1_000)
+      return writes
+    }
+    for writes in standingSwarms {
+      _ = try operatorClient.send(
+        "PUT", "\(writes.swarm.path)/peerings/\(writes.peer ?? "")",
+        ["send": ["notify"], "accept": ["notify"]], retryPolicy: .faultTolerant)
+    }
+  }
+
+  func withStandingLoad(_ body: () throws -> Void) throws {
+    let swarms = standingSwarms
+    try swarms[0].during { try swarms[1].during(body) }
+  }
+
+  /// Checks that both have all their writes, finalize new ones, and are fully protected.
+  func checkStandingSwarms() throws {
+    for writes in standingSwarms {
+      try retry("finality in \(writes.swarm.name)") {
+        try SwarmWrites(writes.swarm, level: "final").write(through: 0)
+      }
+      try writes.write(through: 1)
+      try retry("the writes of \(writes.swarm.name)", writes.verify)
+      try callAnyMember("the protection of \(writes.swarm.name)") { client in
+        let protection = try client.get("\(writes.swarm.path)/health")["protection"] ?? .null
+        guard protection["warnings"] == [], protection["problems"] == [],
+          protection["hosts"] == protection["validators"]
+        else {
+          throw WorkFailure(String(decoding: protection.compact, as: UTF8.self))
+        }
+      }
+    }
+  }
+
+  func hosts(of swarm: TrialSwarm) throws -> [Int] {
+    let ids =
+      try callAnyMember("the hosts") { try $0.get(swarm.path) }["hosts"]?.array?.map {
+        $0["node"]?.string
+      } ?? []
+    return cluster.file.nodes.indices.filter { ids.contains(self[$0].id) }
+  }
+
+  /// Moves the swarms off a node that is to be removed, or recovers those that its loss has
+  /// stalled.
+  func evacuate(_ node: Int) throws {
+    for swarm in standingSwarms.map(\.swarm) {
+      let (old, isLost) = (try hosts(of: swarm), lostNodes.contains(node))
+      guard old.contains(node) else { continue }
+      if isLost, old.count < 4 {
+        let survivors = old.filter { $0 != node }.map { self[$0].dir }
+        try asOperator("swarm", "terminate", swarm.name, "--force")
+        try context.command(
+          ["swarm", "recover", swarm.name, "--dir", survivors[0], "--apply", "--timeout", "2m"]
+            + survivors.flatMap { ["--from", $0] })
+        continue
+      }
+      let added = Array(roster.members.filter { !old.contains($0) }.prefix(1))
+      for host in added { try changeHost("PUT", host, of: swarm) }
+      if swarm.name == "strict" { try changeValidators(added, [node], of: old, in: swarm.name) }
+      if isLost {
+        try evict([node], from: swarm)
+      } else {
+        try changeHost("DELETE", node, of: swarm)
+      }
+    }
+  }
+
+  func evict(_ nodes: [Int], from swarm: TrialSwarm) throws {
+    try asOperator(
+      "swarm", "hosts", swarm.name, "--remove", nodes.map { self[$0].id }.joined(separator: ","),
+      "--force", "--timeout", "1m")
+  }
+
+  /// Runs a command against the first member, with its operator token.
+  @discardableResult
+  func asOperator(_ arguments: String...) throws -> String {
+    let node = self[roster.members[0]]
+    return try context.command(
+      arguments + ["--api", node.api, "--token-file", "\(node.dir)/\(OperatorToken.fileName)"])
+  }
+}

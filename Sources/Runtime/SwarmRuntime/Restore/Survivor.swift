@@ -1,0 +1,87 @@
+package import Configuration
+package import ControlCore
+internal import Encryption
+internal import Platform
+internal import Records
+
+/// One node's copy of a swarm, as a source of a recovery.
+package struct Survivor {
+  /// The directory's relation to its node's Raft log.
+  package enum State: String {
+    case hosted, orphaned
+    case trashed = "in the trash"
+    /// The node has not moved it to the trash yet.
+    case terminated
+  }
+
+  package let configuration: NodeConfiguration
+  package let state: State
+  package let isNodeRunning: Bool
+  /// The node's control state, and the term of its last entry; `nil` if the Raft log is unusable.
+  package let log: (state: ControlState, term: UInt64)?
+
+  package var name: String { configuration.genesis.swarm?.name ?? Genesis.swarmName }
+  package var directory: String { configuration.swarmDirectory }
+  /// Whether the node may still write to it.
+  package var isLive: Bool { isNodeRunning && (state == .hosted || state == .terminated) }
+
+  /// Lists the swarms of which a node has data.
+  package static func all(of node: NodeConfiguration, isRunning: Bool) throws -> [Survivor] {
+    // Each swarm's directory has a copy of its state, and `Survivors` reports if all are lost.
+    let log = try? StoredControl.state(of: node)
+    var survivors = [
+      Survivor(configuration: node, state: .hosted, isNodeRunning: isRunning, log: log)
+    ]
+    for parent in [node.swarmsDirectory, node.trashDirectory] {
+      for entry in Files.namesIfReadable(in: parent)
+      where Files.exists("\(parent)/\(entry)/\(Genesis.fileName)") {
+        let directory = "\(parent)/\(entry)"
+        guard let swarm = try Genesis(contentsOf: "\(directory)/\(Genesis.fileName)").swarm else {
+          continue
+        }
+        let state: State =
+          if parent == node.trashDirectory {
+            .trashed
+          } else if log?.state.swarm(swarm)?.host(node.node) != nil {
+            .hosted
+          } else if log?.state.hasReleased(swarm, from: node.node, since: 0) == true {
+            .terminated
+          } else { .orphaned }
+        survivors.append(
+          Survivor(
+            configuration: node.hosting(swarm).located(in: directory), state: state,
+            isNodeRunning: isRunning, log: log))
+      }
+    }
+    return survivors.filter { !SwarmPaths(data: $0.directory).isFresh }
+  }
+
+  /// Returns a view of the files that is safe to read. Even a reader of SQLite creates and changes
+  /// files beside the database, so a closed directory is mirrored in `scratch`.
+  func readable(in scratch: String) throws -> NodeConfiguration {
+    if isLive { return configuration }
+    try Files.makeDirectory(scratch, mode: 0o700)
+    for name in try Files.names(in: directory)
+    where [Genesis.swarmName, "finality"].contains(name)
+      || !Files.isDirectory("\(directory)/\(name)")
+    {
+      try Self.mirror("\(directory)/\(name)", to: "\(scratch)/\(name)")
+    }
+    return configuration.located(in: scratch)
+  }
+
+  private static func mirror(_ path: String, to target: String) throws {
+    if Files.isDirectory(path) {
+      try Files.makeDirectory(target, mode: 0o700)
+      for name in try Files.names(in: path) where !name.hasSuffix("-shm") {
+        try mirror("\(path)/\(name)", to: "\(target)/\(name)")
+      }
+    } else if try Files.status(of: path).isRegular {
+      // A reader never writes to the database itself. Linking fails across file systems.
+      if path.hasSuffix(".db"), !Files.isLink(path), (try? Files.link(path, to: target)) != nil {
+        return
+      }
+      try Files.copyTree(path, to: target)
+    }
+  }
+}
