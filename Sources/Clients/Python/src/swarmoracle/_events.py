@@ -197,6 +197,7 @@ class _Rounds:
         self._nodes = nodes
         self._following = following
         self._tries = Tries(nodes, time.monotonic(), patience)
+        self._was_open = False
 
     def request(self, http: httpx2.Client | httpx2.AsyncClient) -> httpx2.Request:
         path, headers = self._following.request()
@@ -211,6 +212,7 @@ class _Rounds:
             node = self._nodes.urls[self._tries.node]
             raise SwarmOracleError(f"{node} did not return an event stream: is it a node?")
         self._nodes.preferred = self._tries.node
+        self._was_open = True
         # From here on the transport waits for events, which may take longer than an answer.
         response.request.extensions["timeout"]["read"] = SILENCE_SECONDS
 
@@ -222,7 +224,8 @@ class _Rounds:
         node = self._nodes.urls[self._tries.node]
         after = response.headers.get("Retry-After")
         error = refusal(response.status_code, after, response.content, node)
-        if not passes(error):
+        # A swarm is unknown between its termination and its restore.
+        if not passes(error) and not (self._was_open and error.kind == "unknown-swarm"):
             raise error
         return error
 
@@ -232,6 +235,8 @@ class _Rounds:
         node = self._nodes.urls[self._tries.node]
         pause = self._tries.failed(time.monotonic(), trouble)
         if pause is None:
+            if isinstance(trouble, SwarmOracleError) and trouble.kind == "unknown-swarm":
+                raise trouble
             patience = f"no node was streaming for {self._tries.timeout:g} s"
             text = str(trouble) or type(trouble).__name__
             raise Unreachable(f"{patience}; {node}: {text}; resume with after=stream.cursor")

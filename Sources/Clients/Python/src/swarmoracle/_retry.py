@@ -124,6 +124,9 @@ class Tries:
 
     def failed(self, now: float, trouble: Exception) -> float | None:
         """Turns to the next node; gives the seconds to wait before, or `None` when time is up."""
+        if _is_stale(trouble) and self._position is not None:
+            self._nodes.forget(self._position)
+            return 0.0
         if isinstance(trouble, SwarmOracleError) and trouble.kind == "wrong-node":
             self._nodes.follow((trouble.raw or {}).get("hosts", []), self._nodes.urls[self.node])
             added = len(self._nodes.urls) - len(self._ready)
@@ -294,7 +297,13 @@ def passes(error: SwarmOracleError) -> bool:
         return True
     if error.status == 503:
         return error.kind != "no-finality"
-    return error.kind in ("storage-failed", "read-only", "wrong-node")
+    return error.kind in ("storage-failed", "read-only", "wrong-node") or _is_stale(error)
+
+
+def _is_stale(error: Exception) -> bool:
+    """Whether the position is from another swarm, as after a restore."""
+    errors = (getattr(error, "raw", None) or {}).get("errors") or []
+    return any((one.get("field"), one.get("rule")) == ("X-Position", "swarm") for one in errors)
 
 
 def waiting_seconds(body: Mapping[str, Any] | None) -> float:
