@@ -73,6 +73,7 @@ PHASES = [
         Stage("memory", 'Tests/Interop/memory.sh "$PROGRAM"'),
         Stage("swarms", f"{SUITE} swarms"),
         Stage("policies", f"{SUITE} policies", SAME),
+        Stage("recovery", f"{SUITE} recovery", SAME),
         Stage("encryption", f"{SUITE} encryption"),
         Stage("write-path", f"{SUITE} write_path"),
         Stage("disks", f"{SUITE} disks"),

@@ -1,0 +1,280 @@
+"""Backups, restores and recoveries of swarms that have lost nodes for good.
+
+    python recovery.py EXECUTABLE [TEST...]
+"""
+
+import hashlib
+import json
+import shutil
+import tempfile
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import httpx2
+from local_cluster import HTTP, ClusterCase, eventually, node_settings
+from swarmoracle import SwarmOracle
+
+
+class RecoveryCase(ClusterCase):
+    def start(self, options, directory="swarm"):
+        if not hasattr(self, "home"):
+            self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        output = self.tool(f"cluster up {options} --dir {directory} --detach")
+        self.addCleanup(self.tool, f"cluster down --dir {directory}")
+        self.apis = [node["api"] for node in json.loads((self.home / directory / "cluster.json").read_text())["nodes"]]
+        return output
+
+    def create(self, name, options=""):
+        self.tool(f"swarm create {name} {options}")
+        return self.register(name)
+
+    def register(self, swarm):
+        """Returns an agent, as a swarm and a token."""
+        file = "operator.token" if swarm == "main" else f"{swarm}.admin.token"
+        admin = swarm, (self.home / "swarm" / file).read_text().strip()
+        return swarm, self.call(admin, "POST", "/agents/register?consistency=final", {"name": "worker"})["apiKey"]
+
+    def call(self, agent, method, path, body=None, node=1):
+        url = f"{self.apis[node - 1]}/v1/swarms/{agent[0]}{path}"
+        response = HTTP.request(method, url, json=body, headers={"Authorization": f"Bearer {agent[1]}"})
+        self.assertTrue(response.is_success, f"{path}: {response.text}")
+        return response.json()
+
+    def write(self, agent, level, node=1):
+        """Writes a question and a memory, and returns their paths."""
+        body = {"text": "Does this survive?"}
+        return [
+            f"/{kind}/" + self.call(agent, "POST", f"/{kind}?consistency={level}&timeout=30000", body, node)["id"]
+            for kind in ("questions", "memories")
+        ]
+
+    def check(self, agent, paths):
+        for path in paths:
+            read = eventually(lambda path=path: self.call(agent, "GET", path), 20, AssertionError)
+            self.assertEqual(read["text"], "Does this survive?")
+
+    def protection(self, swarm, node=1):
+        swarms = HTTP.get(f"{self.apis[node - 1]}/v1/status").json()["protection"]
+        return next(one for one in swarms if one["swarm"] == swarm)
+
+    def peer(self, sender, receiver):
+        """Peers two swarms, and leaves a message in the queue."""
+        self.tool(f"swarm peer {sender[0]} {receiver[0]} --send notify")
+        self.tool(f"swarm peer {receiver[0]} {sender[0]} --accept notify")
+        return self.call(sender, "POST", "/outbox", {"to": receiver[0], "kind": "notify", "body": {"n": 1}})["id"]
+
+    def claim(self, agent):
+        messages = self.call(agent, "POST", "/inbox/claim", {"limit": 100})["messages"]
+        return [message["id"] for message in messages if "n" in message["body"]]
+
+    def encrypt_backups(self):
+        recipient = self.tool("backup key backup.secret").strip()
+        self.tool(f"settings backupRecipients {recipient} --api {self.apis[0]} --token-file swarm/operator.token")
+
+    def digests(self, pattern):
+        files = [file for file in self.home.glob(pattern) if file.is_file()]
+        self.assertTrue(files)
+        return {file: hashlib.sha256(file.read_bytes()).digest() for file in files}
+
+
+class Survivors(RecoveryCase):
+    def test_main_is_merged_from_two_crashed_nodes_that_stay_unchanged(self):
+        self.start("4 --encrypt")
+        agents = [self.register("main"), self.create("orders")]
+        paths = [self.write(agent, "final") for agent in agents]
+        self.tool("cluster partition 1/2/3,4")
+        for agent, written in zip(agents, paths, strict=True):
+            written += self.write(agent, "local", 1) + self.write(agent, "local", 2)
+        command = "swarm recover main --from swarm/node-1 --from swarm/node-2 --dir new --encrypt"
+        self.assertIn("still running", self.tool(f"{command} --apply", 1))
+        for node in range(1, 5):
+            self.tool(f"cluster kill {node}")
+        before = self.digests("swarm/**/*")
+        self.assertIn("3 memories", self.tool(command, 1))
+        self.assertFalse((self.home / "new").exists())
+        self.tool(f"{command} --apply")
+        self.assertEqual(self.digests("swarm/**/*"), before)
+        self.start("", "new")
+        with SwarmOracle(self.apis[0]) as client, client.events("ledger", after="h1000", seconds=30) as stream:
+            self.assertEqual(next(stream).type, "reset")
+        for agent, written in zip(agents, paths, strict=True):
+            self.check(agent, written)
+            self.write(agent, "final")
+
+    def test_a_stalled_swarm_returns_from_the_trash_with_its_protection(self):
+        self.start("4")
+        agent = self.create("orders", "--environment staging --hosts 1,2,3")
+        other = self.register("orders")
+        message = self.peer(self.create("feed", "--environment testing --hosts 1"), agent)
+        client = self.enterContext(SwarmOracle(self.apis[0], token=agent[1], swarm="orders"))
+        client.questions.ask("Is this before the loss?", consistency="final")
+        stream = self.enterContext(client.events("questions", after="0", seconds=120))
+        next(stream)
+        resets = self.enterContext(ThreadPoolExecutor()).submit(any, (event.type == "reset" for event in stream))
+        self.tool("cluster kill 3")
+        paths = self.write(agent, "quorum")
+        eventually(lambda: self.protection("orders")["problems"])
+        questions = []
+        for mode in ("hybrid", "bft"):
+            body = {"text": "Is it on time?", "mode": mode, "deadlineSeconds": 5, "minimumAnswers": 2}
+            questions.append("/questions/" + self.call(agent, "POST", "/questions?consistency=quorum", body)["id"])
+            for node, caller in enumerate([agent, other], 1):
+                self.call(caller, "POST", f"{questions[-1]}/answers?consistency=quorum", {"value": "yes"}, node)
+        deadline = time.monotonic() + 6
+        self.assertIn("swarm recover", self.tool("doctor swarm/node-1 --quick", 1))
+        eventually(lambda: time.monotonic() > deadline)
+        self.call(agent, "PUT", "/kv/last", {"value": "kept"})
+        command = "swarm recover orders --from swarm/node-1 --from swarm/node-2 --dir swarm/node-2 --apply"
+        self.assertIn("terminate", self.tool(command, 1))
+        self.tool("swarm terminate orders --force")
+        self.assertIn("still waiting", self.tool(f"{command} --timeout 0", 1))
+        self.assertIn("hosts: 3; validators: 3", self.tool(command))
+        self.check(agent, paths)
+        self.assertEqual(self.call(agent, "GET", "/kv/last")["value"], "kept")
+        self.assertEqual(self.claim(agent), [message])
+        client.questions.ask("Does the client carry on?", consistency="final")
+        self.assertTrue(resets.result())
+        for path in questions:
+            eventually(lambda path=path: self.call(agent, "GET", f"{path}/consensus")["settled"])
+            self.assertEqual(self.call(agent, "GET", f"{path}/consensus")["phase"], "CONSENSUS")
+
+    def test_a_reset_raft_log_leaves_an_orphan_that_can_be_recovered(self):
+        self.start("1")
+        agent = self.create("orders")
+        paths = self.write(agent, "final")
+        self.call(agent, "PUT", "/kv/last", {"value": "kept"})
+        self.tool("cluster stop 1")
+        shutil.rmtree(self.home / "swarm/node-1/data/control")
+        (self.home / "swarm/node-1/founded").unlink()
+        self.tool("cluster up --detach")
+        self.assertIn("swarm recover", self.tool("doctor swarm/node-1 --quick", 1))
+        self.tool("swarm recover orders --from swarm --dir swarm/node-1 --apply")
+        self.assertIn(": 1", self.tool("swarm purge orders --orphaned --dir swarm/node-1"))
+        self.check(agent, paths)
+        self.assertEqual(self.call(agent, "GET", "/kv/last")["value"], "kept")
+
+    def test_a_survivor_that_turns_up_late_is_not_ignored(self):
+        self.start("3")
+        agent = self.create("orders")
+        self.write(agent, "final", 3)
+        self.tool("cluster partition 1,2/3")
+        self.write(agent, "local", 3)
+        self.tool("cluster kill 3")
+        eventually(lambda: self.tool("swarm terminate orders --force"), ignoring=AssertionError)
+        self.tool("swarm recover orders --from swarm/node-1 --dir swarm/node-1 --apply --timeout 0", 1)
+        self.tool("swarm terminate orders --force")
+        self.assertIn("different writes", self.tool("swarm recover orders --from swarm --dir swarm/node-1 --apply", 1))
+
+    def test_a_peer_is_recognized_after_several_recoveries(self):
+        self.start("1")
+        agent = self.create("orders")
+        message = self.peer(self.create("feed"), agent)
+        self.tool("swarm terminate orders --force")
+        for _ in range(2):
+            self.tool("swarm terminate feed --force")
+            self.tool("swarm recover feed --from swarm --dir swarm/node-1 --apply")
+        self.tool("swarm recover orders --from swarm --dir swarm/node-1 --apply")
+        self.assertEqual(self.claim(agent), [message])
+
+    def test_three_of_four_hosts_are_evicted_without_changing_validators(self):
+        self.start("4")
+        agent = self.create("orders")
+        self.tool("cluster down")
+        self.tool("recover swarm/node-1 --sole-voter --apply")
+        self.tool("cluster start 1")
+        self.tool("swarm hosts orders --remove 2,3,4 --force --timeout 60s")
+        self.write(agent, "quorum")
+        state = self.protection("orders")
+        self.assertEqual((state["hosts"], state["intendedHosts"], state["validators"]), (1, 4, 4))
+
+
+class Backups(RecoveryCase):
+    def test_a_cluster_returns_from_one_flat_directory(self):
+        self.start("4")
+        self.encrypt_backups()
+        agent = self.create("orders", "--hosts 2,3,4")
+        receiver = self.create("audit")
+        self.tool("swarm create empty --hosts 2")
+        message = self.peer(agent, receiver)
+        self.tool("cluster kill 4")
+        paths = []
+        for _ in range(2):
+            paths += self.write(agent, "quorum", 2)
+            self.tool("backup create swarm --all --to archives")
+        self.assertIn("missing: the swarm orders", self.tool("backup create swarm/node-1 --all --to partial", 1))
+        self.assertIn("orders: missing", self.tool("backup verify partial --all --secret backup.secret", 1))
+        verify = "backup verify archives --all --secret backup.secret -o json"
+        self.assertGreaterEqual(json.loads(self.tool(verify))["swarms"]["orders"]["pendingOperations"], 4)
+        self.assertEqual(json.loads(self.tool(f"{verify} --final-only"))["swarms"]["orders"]["pendingOperations"], 0)
+        self.tool("cluster down")
+        self.start("4 --from archives --all --secret backup.secret", "new")
+        self.check(agent, paths)
+        self.assertEqual(self.claim(receiver), [message])
+        self.tool("swarm hosts empty --add 1,2 --dir new --timeout 60s")
+        eventually(lambda: [self.protection(name)["validators"] for name in ("orders", "audit")] == [3, 4])
+        eventually(lambda: self.tool("backup create new --all --to again"), ignoring=AssertionError)
+
+    def test_the_newer_backup_decides_a_peering(self):
+        self.start("1")
+        sender = self.create("feed")
+        self.peer(sender, self.create("orders"))
+        self.tool("backup create swarm --all --to archives")
+        self.tool("swarm peer orders feed --remove")
+        self.tool("backup create swarm/node-1 --swarm orders --to archives")
+        self.tool("cluster down")
+        self.start("1 --from archives --all", "new")
+        eventually(lambda: self.call(sender, "GET", "/agents/me"), ignoring=AssertionError)
+        with self.assertRaisesRegex(AssertionError, "isolation"):
+            self.call(sender, "POST", "/outbox", {"to": "orders", "kind": "notify", "body": {}})
+
+    def test_a_copy_has_one_host_and_paused_webhooks(self):
+        self.start("2")
+        agent = self.create("orders")
+        room = "question:" + self.write(agent, "final")[0].split("/")[-1]
+        hook = self.call(agent, "POST", "/webhooks", {"url": "https://receiver.invalid/", "rooms": [room]})["id"]
+        self.tool("backup create swarm --all --to archives")
+        output = self.tool("swarm restore copy --source orders --allow-copy --dir swarm/node-1 --from archives")
+        self.assertIn("missing: 1 of 2 hosts", output)
+        self.assertEqual(self.call(("copy", agent[1]), "GET", f"/webhooks/{hook}")["state"], "paused")
+        self.assertEqual(self.call(("copy", agent[1]), "POST", f"/webhooks/{hook}/resend")["state"], "delivering")
+
+
+class Health(RecoveryCase):
+    def test_failing_backups_show_at_every_node_and_stop_a_termination(self):
+        self.start("3 --encrypt")
+        with node_settings(self.home / "swarm/node-2") as settings:
+            settings["backup"] = {"directory": str(self.home / "backups")}
+        self.tool("cluster stop 2")
+        self.tool("cluster start 2")
+        self.create("orders", "--environment production --hosts 2")
+        self.create("unsaved", "--hosts 3")
+        for sample in ('"orders",problem="backup-failed"} 1', '"unsaved",problem="no-backups"} 1'):
+            eventually(lambda sample=sample: sample in HTTP.get(f"{self.apis[0]}/metrics").text)
+        self.assertIn("orders: backup-failed", self.tool(f"top --api {self.apis[0]}"))
+        self.assertIn("needs encrypted backups", self.tool("swarm terminate orders", 1))
+        self.encrypt_backups()
+        self.assertIn("orders at node-2", self.tool("backup create swarm/node-1 --all --to here", 1))
+        self.tool("swarm terminate orders")
+        self.create("late", "--hosts 1,2")
+        self.tool("cluster stop 2")
+        self.assertIn("last backup", self.tool("swarm terminate late", 1))
+        (self.home / "swarm/master.key").rename(self.home / "master.key")
+        eventually(lambda: "master-key-missing" in str(self.protection("main")["problems"]))
+
+    def test_a_swarm_that_lost_its_only_copy_does_not_serve(self):
+        self.start("3")
+        _, token = self.create("orders", "--hosts 3")
+        self.tool("cluster stop 3")
+        shutil.rmtree(self.home / "swarm/node-3/data")
+        self.tool("cluster start 3")
+        eventually(lambda: "copy-lost" in str(self.protection("orders")["problems"]), ignoring=httpx2.HTTPError)
+        for api in self.apis:
+            response = HTTP.get(f"{api}/v1/swarms/orders/agents/me", headers={"Authorization": f"Bearer {token}"})
+            self.assertEqual(response.status_code, 503)
+        self.assertIn("unhealthy", self.tool("swarm health orders", 1))
+
+
+if __name__ == "__main__":
+    unittest.main()
