@@ -10,7 +10,6 @@ enum Runbook: String, CaseIterable {
   case keyRotation = "key rotation"
   case nodeSettings = "read-only node, retention, off-site backups"
   case edge = "edge node"
-
   case fullDisk = "full disk"
   case repair = "repair of data and Raft log"
   case lostVotes = "lost votes, new lanes"
@@ -26,7 +25,6 @@ extension DrillOperator {
     case .keyRotation: try clients.underLoad { try rotateKeys(round: round) }
     case .nodeSettings: try changeSettings(of: node)
     case .edge: try addAndRemoveEdge()
-
     case .fullDisk: try fillDisk(of: node)
     case .repair: try repair(node)
     case .lostVotes: try loseVotes()
@@ -210,6 +208,12 @@ extension DrillOperator {
       try context.command(["recover", self[voters[0]].dir, "--sole-voter", "--apply"])
     }
     for swarm in standingSwarms.map(\.swarm) {
+      let hosts = try hosts(of: swarm)
+      let lost = hosts.filter(lostNodes.contains)
+      // Validators that still have their quorum must consent, in a strict swarm by hand.
+      if swarm.name == "strict", !lost.isEmpty, 3 * lost.count < hosts.count {
+        try changeValidators([], lost, of: hosts, in: swarm.name)
+      }
       try retry("the eviction") { try evict(lostNodes.sorted(), from: swarm) }
     }
     for node in lostNodes.sorted() {

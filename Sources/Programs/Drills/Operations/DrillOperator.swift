@@ -24,7 +24,6 @@ final class DrillOperator {
   /// Nodes whose host is lost and that are not removed yet.
   var lostNodes: Set<Int> = []
   var restoreCount = 0
-
   /// The procedures that this host cannot run, with the reasons.
   var skippedProcedures: [String] = []
   /// A strict and a three-host swarm, which live through all episodes.

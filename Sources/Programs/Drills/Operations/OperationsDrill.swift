@@ -142,7 +142,6 @@ struct OperationsDrill: Drill {
     verdict.addTable("episodes", episodes, Self.columns)
     verdict.add("sequence", ReportValue(.strings(sequence)))
     verdict.add("troubles", ReportValue(.strings(conditions)))
-
     if !driver.skippedProcedures.isEmpty {
       verdict.add("skipped", .text(driver.skippedProcedures.joined(separator: "; ")), "skipped")
     }
