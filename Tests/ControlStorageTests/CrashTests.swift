@@ -138,7 +138,8 @@ import Testing
     try first.close()
     var sawOld = 0
     var sawNew = 0
-    for count in 0..<24 {
+    // Background threads add a varying number of operations, so continue until none is left.
+    for count in 0... {
       let directory = try TemporaryDirectory()
       try TestFiles.copyTree(from: original.control, to: directory.control)
       let crash = CrashInjector(after: nil, seed: UInt64(count), tears: tears)
@@ -163,6 +164,7 @@ import Testing
         #expect(recovery.entries == RaftEntry.run(1...40, term: 1))
       }
       #expect(reports.lastDurable == 0 || recovery.entries == install.entries)
+      if !crash.hasCrashed { break }
     }
     #expect(sawOld > 3)
     #expect(sawNew > 3)
