@@ -81,6 +81,9 @@ def queries():
         names = set(re.findall(
             r"\b(?:swarmoracle|process|active_agents)_\w+",
             " ".join(query for query, _ in wanted) + open("configs/monitoring/alerts.yml").read()))
+        # This one has samples only during a fault, which follows below.
+        problem = "swarmoracle_protection_problem"
+        names.remove(problem)
 
         def known():
             ask(time.monotonic())
@@ -98,6 +101,15 @@ def queries():
             query = query.replace("$__rate_interval", "20s").replace("$instance", ".*")
             url = f"{base}/query?{urllib.parse.urlencode({'query': query})}"
             until(lambda: get(url)["data"]["result"] or may_be_empty)
+        run("cluster", "stop", "3", "--dir", cluster)
+        until(lambda: ("main", "no-finality") in [
+            (sample["metric"]["swarm"], sample["metric"]["problem"])
+            for sample in get(f"{base}/query?query={problem}")["data"]["result"]])
+        run("cluster", "start", "3", "--dir", cluster)
+        # Reports of peers are a few seconds old, and `doctor` expects no problem.
+        recent = urllib.parse.urlencode(
+            {"query": f"max_over_time({problem}[4s]) or min_over_time(up[4s]) == 0"})
+        until(lambda: not get(f"{base}/query?{recent}")["data"]["result"])
         rules = get(f"{base}/rules")["data"]["groups"][0]["rules"]
         assert all(rule["health"] != "err" for rule in rules), rules
         print(len(wanted), "queries,", len(names), "metrics,", len(rules), "alarms")

@@ -418,13 +418,18 @@ def test_swarms(ui, cluster):
     expect(ui.row("staging")).to_contain_text(re.compile("degraded.*strict.*1 of 10", re.IGNORECASE))
     expect(ui.main).to_contain_text("backup.command")
     ui.capture("swarms")
+    banner = ui.page.get_by_label("Cluster health")
     with ui.failing_with("401", "WebSocket"):
         ui.row("staging").get_by_role("link").click()
         ui.page.wait_for_url(re.compile("swarm=staging"))
         ui.sign_in(agent)
         expect(ui.main.locator(".list > li")).to_have_text([re.compile("Is it staged")])
+        expect(banner).to_contain_text(re.compile("staging: .*Hosts.*node-1"))
         ui.capture("swarm-questions")
         ui.page.goto(cluster.url)
+    cluster.call("PATCH", "/v1/swarms/staging", {"replicas": 7})
+    expect(banner).to_contain_text("staging is less protected than intended")
+    ui.capture("protection")
     cluster.call("DELETE", "/v1/swarms/staging?force=true")
 
 
