@@ -151,7 +151,8 @@ class Isolation(Case):
         lease = testing.must("POST", "/leases", {"ttlMilliseconds": 500})["lease"]
         eventually(lambda: testing.problem("GET", f"/leases/{lease}") == "not-found")
         self.assertIn('swarm="testing"', testing.send("GET", "/metrics").text)
-        self.assertNotIn("swarm=", Caller("main").send("GET", "/metrics").text)
+        for line in Caller("main").send("GET", "/metrics").text.splitlines():
+            self.assertEqual("swarm=" in line, line.startswith("swarmoracle_protection_"), line)
 
     def test_a_node_that_only_forwards_stores_no_content(self):
         admin = self.create("three", "--replicas 3")
