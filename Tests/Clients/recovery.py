@@ -103,6 +103,24 @@ class Survivors(RecoveryCase):
             self.check(agent, written)
             self.write(agent, "final")
 
+    def test_a_restored_cluster_that_never_had_a_quorum_is_recovered_again(self):
+        self.start("1")
+        agent = self.register("main")
+        paths = self.write(agent, "final")
+        self.tool("cluster down")
+        self.tool("swarm recover main --from swarm --dir new --nodes 4 --encrypt --apply")
+        self.addCleanup(self.tool, "cluster down --dir new")
+        self.tool("cluster start 1 --dir new")
+        self.apis = [json.loads((self.home / "new/cluster.json").read_text())["nodes"][0]["api"]]
+        body = {"text": "Does this survive?"}
+        paths.append("/questions/" + self.call(agent, "POST", "/questions?consistency=local", body)["id"])
+        self.tool("cluster down --dir new")
+        self.tool("backup create new/node-1 --to archives")
+        self.assertEqual(json.loads(self.tool("backup verify archives -o json"))["pendingOperations"], 1)
+        self.tool("swarm recover main --from new --dir again --encrypt --apply")
+        self.start("", "again")
+        self.check(agent, paths)
+
     def test_a_stalled_swarm_returns_from_the_trash_with_its_protection(self):
         self.start("4")
         agent = self.create("orders", "--environment staging --hosts 1,2,3")

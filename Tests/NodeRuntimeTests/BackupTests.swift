@@ -65,6 +65,23 @@ struct BackupTests {
     #expect(report.controlIndex != nil)
   }
 
+  @Test func `a corrupt chain is replaced, and a compressed archive is not ignored`() throws {
+    let swarm = try TestSwarm(voters: 1)
+    let node = try swarm.start(1)
+    defer { node.crash() }
+    _ = try swarm.register("asker", level: "final")
+    stop(node)
+    let first = try #require(try archive(swarm, at: 1_000).created)
+    var bytes = try Files.read(first.path)
+    bytes[bytes.count / 2] ^= 1
+    try Files.replace(first.path, with: bytes)
+    #expect(throws: ArchiveError.self) { try check(swarm) }
+    let second = try #require(try archive(swarm, at: 2_000).created)
+    #expect(try check(swarm).height == first.link.height)
+    try Files.move(second.path, to: second.path + ".gz")
+    #expect(throws: ArchiveError.self) { try ArchiveSet([Self.archives(swarm)]) }
+  }
+
   @Test func `a full backup starts from a snapshot when history is pruned`() throws {
     let swarm = try TestSwarm(voters: 1) {
       $0.snapshotBlocks = 32

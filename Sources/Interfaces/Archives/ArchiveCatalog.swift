@@ -27,11 +27,14 @@ package struct ArchiveCatalog {
         archives.append(try ArchiveSummary(path: path))
         continue
       }
+      let names = try Files.names(in: path)
       // macOS keeps the attributes of a copied file beside it, as `._NAME`.
-      for name in try Files.names(in: path) where !name.hasPrefix("._") {
+      for name in names where !name.hasPrefix("._") {
         let file = Files.resolve(name, in: path)
         if name.hasSuffix(ArchiveFormat.suffix + ArchiveFormat.unfinishedSuffix) {
           partialFiles.append(file)
+        } else if ArchiveCatalog.isNewestCompressed(name, among: names) {
+          errors.append(ArchiveError(path: file, reason: "it is compressed; decompress it first"))
         } else if name.lowercased().hasSuffix(ArchiveFormat.suffix) {
           do {
             archives.append(try ArchiveSummary(path: file))
@@ -55,6 +58,22 @@ package struct ArchiveCatalog {
     self.hasUnreadable = hasUnreadable
     predecessors = ArchiveCatalog.predecessors(archives)
     restorable = ArchiveCatalog.restorable(archives, predecessors)
+  }
+
+  /// Whether a file is a compressed archive that no plain one of its swarm supersedes. Ignoring it
+  /// would restore an older state.
+  private static func isNewestCompressed(_ name: String, among names: [String]) -> Bool {
+    guard
+      ["gz", "xz", "zst", "bz2", "zip"].contains(where: {
+        name.hasSuffix("\(ArchiveFormat.suffix).\($0)")
+      })
+    else { return false }
+    let words = name.split(separator: "-").dropLast()
+    return !names.contains { other in
+      let otherWords = other.split(separator: "-").dropLast()
+      return other.hasSuffix(ArchiveFormat.suffix) && otherWords.dropLast() == words.dropLast()
+        && otherWords.last ?? "" >= words.last ?? ""
+    }
   }
 
   private static func predecessors(_ archives: [ArchiveSummary]) -> [Int: Int] {

@@ -12,6 +12,7 @@ struct ArchiveOrderChecker {
   private let needsBlocks: Bool
   private var hasGenesis = false
   private var hasBlocks = false
+  private var hasInitialRows = false
   private var isCertified = true
   private var manifest: SnapshotManifest?
   /// The index of the next expected snapshot part, if any.
@@ -41,6 +42,11 @@ struct ArchiveOrderChecker {
         throw ArchiveFault("part \(index) of its snapshot is out of order")
       }
       nextPart = ArchiveOrderChecker.part(after: index, in: manifest)
+    case .initialRows:
+      guard isFull, !hasBlocks, manifest == nil else {
+        throw ArchiveFault("it has an unexpected initial state")
+      }
+      hasInitialRows = true
     case .handover: try expectNoPart()
     case .block(let final, _):
       try expectNoPart()
@@ -61,13 +67,13 @@ struct ArchiveOrderChecker {
     guard hasGenesis else { throw ArchiveFault("it has no genesis document") }
     try expectNoPart()
     guard isCertified else { throw ArchiveFault("its last block, \(height), has no certificate") }
-    guard height > 0 || !needsBlocks else {
+    guard height > 0 || hasInitialRows || !isFull || !needsBlocks else {
       throw ArchiveFault("it has neither a snapshot nor a block")
     }
   }
 
   private mutating func accept(_ manifest: SnapshotManifest) throws(ArchiveFault) {
-    guard isFull, !hasBlocks, self.manifest == nil else {
+    guard isFull, !hasBlocks, !hasInitialRows, self.manifest == nil else {
       throw ArchiveFault("it has an unexpected snapshot")
     }
     self.manifest = manifest

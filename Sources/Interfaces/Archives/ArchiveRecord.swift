@@ -17,6 +17,8 @@ package enum ArchiveRecord: Hashable, Sendable {
   case manifest(SnapshotManifest)
   /// The rows of a part, as `SnapshotRowCodec.encode` writes them.
   case part(index: Int, rows: [UInt8])
+  /// Rows of the state that a restored chain starts from, in place of a snapshot.
+  case initialRows([UInt8])
   /// The handover to the next block's epoch.
   case handover(EpochHandover)
   /// A block and the bundles that it finalizes, in any order.
@@ -47,6 +49,7 @@ enum ArchiveItem: UInt8 {
   case text = 9
   case pending = 10
   case withheld = 11
+  case initialRows = 12
 
   /// The maximum number of bundles that one block finalizes.
   static let bundlesMax = UInt64(BlockLimits.entriesMax) * BlockLimits.laneAdvanceMax
@@ -57,7 +60,7 @@ enum ArchiveItem: UInt8 {
     case .genesis: 1 << 20
     case .control: RaftSnapshotMetadata.chunksMax * RaftSnapshotMetadata.chunkBytes
     case .manifest: SnapshotLimits.manifestBytesMax
-    case .part: SnapshotLimits.partBytesMax + 8
+    case .part, .initialRows: SnapshotLimits.partBytesMax + 8
     case .handover: 16_384
     case .block: BlockLimits.bodyBytesMax + 16_384
     case .bundle, .pending, .withheld: BundleLimits.bytesMax
@@ -100,6 +103,7 @@ extension ArchiveRecord {
       ArchivedContent.write(text, into: &writer)
       try body(ArchiveItem.text.rawValue, writer.bytes)
     case .pending(let bundle): try body(ArchiveItem.pending.rawValue, bundle.encoded)
+    case .initialRows(let rows): try body(ArchiveItem.initialRows.rawValue, rows)
     case .withheld(let bytes): try body(ArchiveItem.withheld.rawValue, bytes)
     case .other(let kind, let bytes):
       precondition(ArchiveItem(rawValue: kind) == nil, "kind \(kind) is known")
@@ -148,6 +152,7 @@ struct ArchiveRecordAssembler {
       return nil
     case .bundle: return try add(try SignedBundle(decoding: bytes))
     case .pending: return .pending(try SignedBundle(decoding: bytes))
+    case .initialRows: return .initialRows(bytes)
     case .withheld: return .withheld(bytes)
     case .key: return .key(try ArchivedKey(decoding: bytes))
     case .text:

@@ -45,6 +45,17 @@ package struct ArchiveSummary: Hashable, Sendable {
       recipients: envelope.keys.map(\.recipient), inventory: end.memories?.inventory)
   }
 
+  /// Reads the whole file and verifies its checksums, which needs no secret.
+  package func scrub(unless isCancelled: () -> Bool) throws {
+    let file = try ArchiveInput(path)
+    do {
+      _ = try file.readEnvelope()
+      while try !isCancelled() && !file.readPiece().isEnd {}
+    } catch let fault as ArchiveFault {
+      throw fault.at(path)
+    }
+  }
+
   /// Reads the memory gaps of the chain that ends here. They are not cached, as they can be large.
   package func gaps() throws -> MemoryGaps {
     guard let inventory, inventory.incompleteSpaces > 0 else { return MemoryGaps() }

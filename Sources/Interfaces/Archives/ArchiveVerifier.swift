@@ -24,6 +24,8 @@ package struct ArchiveVerifier {
   private var ledger: LedgerTrust?
   private var audit: LedgerAudit?
   private var manifest: SnapshotManifest?
+  /// The rows that a restored chain starts from, until they are checked.
+  private var initialState: InitialStateChecker?
   private var heads = SortedMap<LaneID, LaneHead>()
   /// Whether the lane heads have been checked against the manifest, or there is no manifest.
   private var areHeadsVerified = true
@@ -78,6 +80,11 @@ package struct ArchiveVerifier {
     case .control(let bytes): try verify(control: bytes)
     case .manifest(let manifest): try verify(manifest)
     case .part(let index, let rows): try verify(rows, part: index)
+    case .initialRows(let rows):
+      if initialState == nil { initialState = InitialStateChecker() }
+      do { try initialState?.add(rows) } catch {
+        throw ArchiveFault("its initial state cannot be read: \(error)")
+      }
     case .handover(let handover):
       try checkHeads()
       do throws(LedgerProofError) { try audit?.append(handover) } catch {
@@ -188,8 +195,15 @@ package struct ArchiveVerifier {
     }
   }
 
-  /// Checks the lane heads against the manifest, once all parts have been read.
+  /// Checks the lane heads against the manifest or the genesis, once all rows have been read.
   private mutating func checkHeads() throws(ArchiveFault) {
+    if var state = initialState.take() {
+      guard state.matches(genesis?.chainBase?.root) else {
+        throw ArchiveFault("its initial state does not match its genesis")
+      }
+      heads = state.heads
+      report?.rows = UInt64(state.rowCount)
+    }
     guard !areHeadsVerified, let manifest else { return }
     guard LanesTree.root(of: heads.entries.map(\.value)) == manifest.lanesRoot else {
       throw ArchiveFault("the lanes of its snapshot do not match the signed manifest")

@@ -145,12 +145,14 @@ package final class EventFeed: FeedObserver {
     return subscription
   }
 
-  /// A bare height does not name its chain. It is taken for the old chain's if only that has
-  /// reached the height of the restore; the cost of a mistake is one reset.
+  private static let lagBlocksMax: UInt64 = 16
+
+  /// A bare height does not name its chain. It is taken for the old chain's if it is further
+  /// ahead than a healthy node lags; the cost of a mistake is one reset.
   private func isOldHeight(_ cursor: SwarmPosition?, at head: SwarmPosition) -> Bool {
     guard let cursor, cursor.swarm == nil, cursor.lanes.isEmpty, let end = shared.restoredHeight
     else { return false }
-    return head.height < end && end <= cursor.height
+    return head.height < end && min(end, head.height + EventFeed.lagBlocksMax) <= cursor.height
   }
 
   private static func check(_ topics: [Topic], _ credentials: Credentials) throws(APIProblem) {

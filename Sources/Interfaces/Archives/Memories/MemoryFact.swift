@@ -27,7 +27,8 @@ extension ArchiveRecord {
   /// Returns the memory operations in the rows of a part, or in bundles.
   func memoryFacts() throws -> [MemoryFact] {
     switch self {
-    case .part(_, let rows): try SnapshotRowCodec.decode(rows).compactMap(ArchiveRecord.fact)
+    case .part(_, let rows), .initialRows(let rows):
+      try SnapshotRowCodec.decode(rows).compactMap(ArchiveRecord.fact)
     case .block(_, let bundles): bundles.flatMap(ArchiveRecord.facts)
     case .pending(let bundle): ArchiveRecord.facts(in: bundle)
     case .genesis, .control, .manifest, .handover, .key, .text, .withheld, .other: []

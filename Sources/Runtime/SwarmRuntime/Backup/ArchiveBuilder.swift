@@ -149,8 +149,10 @@ package struct ArchiveBuilder {
     _ control: Control, beyond archivedHeight: UInt64, of source: ArchiveSource
   ) throws -> ArchiveSummary? {
     let paths = SwarmPaths(data: configuration.swarmDirectory)
+    let hasInitialState = InitialState(paths).exists
     func hasNews(through end: UInt64) throws -> Bool {
-      try end > archivedHeight || control.isNew && configuration.genesis.swarm != nil
+      try end > archivedHeight
+        || control.isNew && (configuration.genesis.swarm != nil || hasInitialState)
         || !source.pending(above: end, archived: Frontier()).ranges.isEmpty
     }
     for height in paths.heightsServed.reversed() {
@@ -168,7 +170,7 @@ package struct ArchiveBuilder {
           ["height": "\(height)", "reason": "\(error)"])
       }
     }
-    guard try source.hasFullHistory() else {
+    guard try hasInitialState || source.hasFullHistory() else {
       throw BackupUnavailable(
         "this node has neither a complete snapshot nor the full history; it writes a "
           + "snapshot after about \(configuration.settings.limits.snapshotBlocks) blocks, so "
@@ -177,6 +179,7 @@ package struct ArchiveBuilder {
     let end = try source.finalHeight(above: 0) ?? 0
     guard try hasNews(through: end) else { return nil }
     return try write(control, after: nil, through: end, of: source) { writer in
+      if hasInitialState { try append(InitialState(paths), to: writer) }
       try append(above: 0, through: end, of: source, to: writer)
     }
   }
@@ -202,6 +205,19 @@ package struct ArchiveBuilder {
     try writer(.manifest(snapshot.manifest))
     for index in snapshot.indexes {
       try writer(.part(index: index, rows: snapshot.part(index)))
+    }
+  }
+
+  private func append(_ state: InitialState, to writer: Append) throws {
+    var (checker, index) = (InitialStateChecker(), 0)
+    while let page = state.page(index) {
+      try checker.add(page)
+      try writer(.initialRows(page))
+      index += 1
+    }
+    // A running node removes the pages when it writes its first snapshot.
+    guard checker.matches(configuration.genesis.chainBase?.root) else {
+      throw ArchiveSource.Gap(description: "the restored state")
     }
   }
 

@@ -102,7 +102,7 @@ final class ArchiveSource {
     guard height < end else { return }
     let start = try ledger.snapshot { (reads) throws(LedgerError) in
       (
-        cut: height == 0 ? Frontier() : try reads.cut(at: height),
+        cut: try reads.cut(at: height),
         epoch: try reads.header(at: height)?.epoch
       )
     }

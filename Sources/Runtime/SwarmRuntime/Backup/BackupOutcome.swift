@@ -11,6 +11,8 @@ package struct BackupOutcome: Sendable {
   package var created: ArchiveSummary?
   /// Whether the run was skipped because the newest archive is too recent.
   package var isTooSoon = false
+  /// Whether the checksums of the existing chain were read.
+  var wasScrubbed = false
   /// Whether the directory is that of the scheduled backups.
   package var isScheduledDirectory = false
   /// All archives in the directory, in chain order.

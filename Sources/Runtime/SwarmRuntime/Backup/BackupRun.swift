@@ -58,12 +58,13 @@ package struct BackupRun: Sendable {
   ///
   /// - Parameters:
   ///   - cluster: the setting `backupRecipients` and access to other members.
+  ///   - scrubs: whether to read the newest chain, and start another if it is corrupt.
   ///   - control: returns the encoded control state.
   ///   - isCancelled: polled while the archive is written.
   /// - Returns: the new archive, if any, and the directory's content.
   /// - Throws: `BackupUnavailable` if the data is insufficient for an archive, or an I/O error.
   func run(
-    in cluster: BackupCluster, control: () throws -> [UInt8]?,
+    in cluster: BackupCluster, scrubs: Bool = true, control: () throws -> [UInt8]?,
     unless isCancelled: @escaping () -> Bool = { false }
   ) throws -> BackupOutcome {
     let plan = BackupPlan(settings)
@@ -94,12 +95,13 @@ package struct BackupRun: Sendable {
       throw BackupUnavailable(
         "an encrypted swarm needs encrypted backups; see 'swarmoracle backup key --help'")
     }
-    let wantsFull = options?.isFull ?? false || !continues
+    let wantsFull =
+      options?.isFull ?? false || !continues || scrubs && isCorrupt(chain, isCancelled)
     let isComplete = chain?.last.inventory?.incompleteSpaces ?? 0 == 0
     let builder = ArchiveBuilder(
       of: configuration, for: target, at: now, logger: logger, unless: isCancelled)
     // An archive that cannot be read does not have the state.
-    let archivedRevision = try? chain?.last.controlRevision()
+    let archivedRevision = wantsFull ? nil : try? chain?.last.controlRevision()
     let state = ArchiveBuilder.Control(
       bytes: try control(), revision: cluster.revision,
       isNew: cluster.revision > archivedRevision ?? 0)
@@ -108,7 +110,19 @@ package struct BackupRun: Sendable {
       beyond: wantsFull || !isComplete ? 0 : plan.height(of: listing.archives), control: state)
     if let created { listing.add(created) }
     removeObsolete()
-    return try outcome(listing, cluster, created: created, isTooSoon: false)
+    var outcome = try outcome(listing, cluster, created: created, isTooSoon: false)
+    outcome.wasScrubbed = scrubs
+    return outcome
+  }
+
+  private func isCorrupt(_ chain: ArchiveChain?, _ isCancelled: () -> Bool) -> Bool {
+    do {
+      for archive in chain?.archives ?? [] { try archive.scrub(unless: isCancelled) }
+      return false
+    } catch {
+      logger.log(.error, "a backup is corrupt; writing a full one", ["reason": "\(error)"])
+      return true
+    }
   }
 
   /// Backs up a stopped node, with only the memories on its own disk.

@@ -41,6 +41,8 @@ final class BackupScheduler {
 
   private static let tickNanoseconds: UInt64 = 1_000_000_000
   private static let finalityTimeout = TimeSpan.seconds(5)
+  private static let scrubIntervalMilliseconds: UInt64 = 3_600_000
+  private static let copyRetryInterval = TimeSpan.seconds(60)
 
   unowned let swarm: SwarmHost
   var node: any SwarmNode { swarm.node }
@@ -55,6 +57,10 @@ final class BackupScheduler {
   fileprivate private(set) var copyThread: WorkerThread?
   /// The archives to copy once the running command has ended.
   private var nextCopies: [String]?
+  /// The archives of a copy command that failed, and when to run it again.
+  private var copyRetry: (names: [String], due: Instant)?
+  /// The last time that the scheduled chain was known to be intact.
+  private var scrubbedMilliseconds: UInt64 = 0
   /// Whether a backup is in progress, from reading the cluster's setting to its result.
   private var isBackingUp = false
   /// A description of the spaces that the scheduled archives lack, if any.
@@ -74,9 +80,7 @@ final class BackupScheduler {
     status.intervalSeconds = settings.everySeconds
     progress = BackupProgress(everySeconds: settings.everySeconds, at: SystemClock.wallMilliseconds)
     let timer = swarm.loop.makeTimer { [weak self] in self?.tick() }
-    // A restored chain cannot be backed up before its first snapshot is certified.
-    let delay = swarm.setup.base == nil ? .zero : BackupScheduler.finalityTimeout
-    swarm.loop.arm(timer, at: swarm.loop.now() + delay.nanoseconds)
+    swarm.loop.arm(timer, at: swarm.loop.now())
     self.timer = timer
   }
 
@@ -85,6 +89,7 @@ final class BackupScheduler {
       swarm.loop.arm(timer, at: swarm.loop.now() + BackupScheduler.tickNanoseconds)
     }
     guard !isBackingUp, !isStopping.isSet else { return }
+    if let copyRetry, copyRetry.due <= swarm.moment.instant { copy(copyRetry.names) }
     let now = SystemClock.wallMilliseconds
     if progress != nil, let seconds = node.swarmRecord?.settings[.backupEverySeconds],
       Int(seconds) != status.intervalSeconds
@@ -161,9 +166,14 @@ final class BackupScheduler {
     let (configuration, logger, isStopping) = (swarm.backupConfiguration, swarm.logger, isStopping)
     let handle = swarm.loop.handle
     let host = LoopBound(self)
+    let scrubs =
+      options != nil
+      || BackupPlan.hasPassed(Self.scrubIntervalMilliseconds, since: scrubbedMilliseconds, at: now)
     backupThread = WorkerThread(isBackground: true) {
       let result = Result {
-        try BackupRun(configuration, options, at: now, logger).run(in: cluster.get()) {
+        try BackupRun(configuration, options, at: now, logger).run(
+          in: cluster.get(), scrubs: scrubs
+        ) {
           BackupScheduler.encode(state)
         } unless: {
           isStopping.isSet
@@ -205,6 +215,7 @@ final class BackupScheduler {
         progress?.recordExisting(createdMilliseconds: newest.createdMilliseconds)
       } else if outcome.isScheduledDirectory {
         progress?.recordSuccess(at: started.milliseconds)
+        if outcome.wasScrubbed { scrubbedMilliseconds = started.milliseconds }
       }
       // A manual backup into the directory of scheduled backups also updates their status.
       if outcome.isScheduledDirectory {
@@ -265,17 +276,18 @@ final class BackupScheduler {
 
   /// Runs the copy command for the archives that have not been copied yet.
   private func copy(_ names: [String]) {
+    copyRetry = nil
     nextCopies = copyThread == nil ? nil : names
     guard let copyCommand, copyThread == nil, let directory = status.directory else { return }
     let handle = swarm.loop.handle
     let host = LoopBound(self)
     copyThread = WorkerThread(isBackground: true) {
       let result = Result { try copyCommand.copy(names, in: directory) }
-      _ = handle.post { _ in host.value?.finishCopy(result) }
+      _ = handle.post { _ in host.value?.finishCopy(of: names, result) }
     }
   }
 
-  private func finishCopy(_ result: Result<Void, any Error>) {
+  private func finishCopy(of names: [String], _ result: Result<Void, any Error>) {
     copyThread?.join()
     copyThread = nil
     guard !isStopping.isSet else { return }
@@ -283,6 +295,7 @@ final class BackupScheduler {
     case .success: progress?.copyFailure = nil
     case .failure(let error):
       counters.copyFailures += 1
+      copyRetry = (names, swarm.moment.instant + Self.copyRetryInterval)
       progress?.copyFailure = "\(error)"
       swarm.logger.log(.error, "the backup copy command failed", ["reason": "\(error)"])
     }

@@ -44,7 +44,7 @@ final class ArchivedChain {
   let chain: ChainID
   private let validators: ValidatorSet
   private let paths: SwarmPaths
-  private let hasBase: Bool
+  private let baseRoot: Digest?
   private let protocolVersion: UInt16
   private let bundles = ArchivedBundles()
   private var manifest: SnapshotManifest?
@@ -66,7 +66,7 @@ final class ArchivedChain {
     }
     chain = trust.chain
     validators = trust.validators
-    hasBase = genesis.chainBase != nil
+    baseRoot = genesis.chainBase?.root
     protocolVersion = genesis.chainProtocolVersion
     paths = SwarmPaths(data: directory)
     last = BlockReference(
@@ -99,19 +99,33 @@ final class ArchivedChain {
     }
   }
 
+  /// Imports rows of the state that a restored chain starts from.
+  func add(initialRows page: [UInt8]) throws {
+    if importer == nil { importer = try StateImport(paths, of: chain, withSwarm: false) }
+    for bytes in try SnapshotRowCodec.decode(page) {
+      try importer?.add(RowCoding.row(decoding: bytes, tables: Ledger.schemas))
+    }
+  }
+
   /// Creates the ledger on which the first block is executed.
   private func begin() throws {
     guard state == nil else { return }
     try Files.makeDirectory(paths.staging)
     var importedLedger: Ledger?
-    if let manifest, let importer = importer.take() {
+    if let importer = importer.take() {
       defer { importer.cancel() }
       let executed = try importer.close()
-      try SnapshotInstall.check(executed, against: manifest)
-      try importer.finish(
-        executed, SnapshotInstall.origin(manifest, chain, validators), values: [])
+      var origin = StateImport.Origin(
+        chain: chain, block: nil, epochs: [LedgerEpoch(first: validators, of: chain)])
+      if let manifest {
+        try SnapshotInstall.check(executed, against: manifest)
+        origin = SnapshotInstall.origin(manifest, chain, validators)
+      } else if executed.root != baseRoot {
+        throw ArchiveUnusable("its initial state does not match its genesis")
+      }
+      try importer.finish(executed, origin, values: [])
       importedLedger = importer.state.ledger
-    } else if hasBase {
+    } else if baseRoot != nil {
       throw ArchiveUnusable("its chain started from another chain's state, and it has no snapshot")
     }
     let (database, ledger) = try LedgerOpening(

@@ -44,10 +44,14 @@ struct ClusterFounding {
     try SnapshotInstall.discard(paths)
     let importer = try StateImport(paths, of: chain.chain)
     defer { importer.cancel() }
-    try chain.forEachRow { row in
-      if let row = LedgerSuccession.row(row) { try importer.add(row) }
+    var initialState = InitialState(paths)
+    func add(_ row: Row) throws {
+      try importer.add(row)
+      try initialState.add(row)
     }
-    for row in LedgerSuccession(after: ledger, to: validators).genesisRows { try importer.add(row) }
+    try chain.forEachRow { try LedgerSuccession.row($0).map(add) }
+    for row in LedgerSuccession(after: ledger, to: validators).genesisRows { try add(row) }
+    try initialState.flush()
     let executed = try importer.close()
     let genesis = try plan.beginning(
       with: GenesisBase(chain: chain.chain, height: max(finalHeight, 1), root: executed.root))

@@ -45,6 +45,7 @@ package enum ClusterRestore {
       case .genesis(let bytes): try check(Genesis(json: bytes), trust: oldGenesis, plan: plan)
       case .manifest(let manifest): try chain.add(manifest)
       case .part(let index, let rows): try chain.add(part: rows, at: index)
+      case .initialRows(let rows): try chain.add(initialRows: rows)
       case .block(let block, let bundles): try chain.add(block, bundles)
       // Execution knows the validators of each epoch.
       case .control, .handover, .key, .text, .pending, .withheld, .other: break

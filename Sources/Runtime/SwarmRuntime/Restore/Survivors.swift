@@ -56,10 +56,9 @@ package struct Survivors {
     for (index, copy) in copies.enumerated() {
       try reading(copy) {
         let files = try copy.readable(in: "\(directory)/\(index)")
-        let (source, snapshot) = (
-          try ArchiveSource(files), SwarmSetup(files).paths.heightsServed.last
-        )
-        let canBegin = try snapshot != nil || source.hasFullHistory()
+        let (source, paths) = (try ArchiveSource(files), SwarmSetup(files).paths)
+        let canBegin =
+          try !paths.heightsServed.isEmpty || InitialState(paths).exists || source.hasFullHistory()
         sources.append((copy, files, (canBegin ? 1 : 0, try source.tipHeight())))
       }
     }

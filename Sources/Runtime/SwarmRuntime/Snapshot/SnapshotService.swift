@@ -91,7 +91,7 @@ final class SnapshotService: Sendable {
     self.openTexts = openTexts
     let completeHeights = paths.heightsServed
     // A crash may have left a partial snapshot.
-    clear { !completeHeights.contains($0) }
+    clear { $0 == InitialState.height ? !completeHeights.isEmpty : !completeHeights.contains($0) }
     for height in completeHeights {
       do {
         let served = try read(height)
