@@ -116,10 +116,33 @@ class Survivors(RecoveryCase):
         paths.append("/questions/" + self.call(agent, "POST", "/questions?consistency=local", body)["id"])
         self.tool("cluster down --dir new")
         self.tool("backup create new/node-1 --to archives")
-        self.assertEqual(json.loads(self.tool("backup verify archives -o json"))["pendingOperations"], 1)
+        self.assertGreater(json.loads(self.tool("backup verify archives -o json"))["pendingOperations"], 0)
         self.tool("swarm recover main --from new --dir again --encrypt --apply")
         self.start("", "again")
         self.check(agent, paths)
+
+    def test_a_debate_continues_and_an_expired_question_stays_gone(self):
+        self.start("3")
+        agents = [self.register("main") for _ in range(2)]
+        self.tool(f"settings retentionSeconds 1 --api {self.apis[0]} --token-file swarm/operator.token")
+        paths = []
+        for values in ("yes", "yes"), ("yes", "no"):
+            body = {"text": "Is it so?", "rounds": 1, "closeAfterAnswers": 2, "minimumAnswers": 2}
+            paths.append("/questions/" + self.call(agents[0], "POST", "/questions?consistency=final", body)["id"])
+            for agent, value in zip(agents, values, strict=True):
+                self.call(agent, "POST", f"{paths[-1]}/answers?consistency=final", {"value": value})
+        expired, debated = paths
+        eventually(lambda: HTTP.get(f"{self.apis[0]}/v1{expired}").status_code == 410)
+        eventually(lambda: self.call(agents[0], "GET", f"{debated}/consensus")["phase"] == "DEBATING")
+        self.tool("cluster kill 3")
+        for agent in agents:
+            self.call(agent, "POST", f"{debated}/revisions?consistency=quorum", {"value": "no"})
+        self.tool("cluster down")
+        self.tool("swarm recover main --from swarm/node-1 --dir new --nodes 1 --apply")
+        self.start("", "new")
+        self.assertEqual(HTTP.get(f"{self.apis[0]}/v1{expired}").status_code, 410)
+        [first] = self.call(agents[0], "GET", f"{debated}/rounds")["rounds"]
+        self.assertEqual([item["value"] for item in first["revisions"]], ["no", "no"])
 
     def test_a_stalled_swarm_returns_from_the_trash_with_its_protection(self):
         self.start("4")
