@@ -455,9 +455,9 @@ let programs: [Target] = [
       "Configuration", "ControlCore", "ControlStorage", "Crypto", "Database", "Demo", "Drills",
       "Encryption", "ExecutionCore", "Export", "HTTPClient", "HTTPServer", "JSONText", "Journal",
       "LaneStorage", "LedgerStorage", "MemoryStorage", "ModelAgents", "NodeCore", "NodeRuntime",
-      "OfflineTools", "Operations", "PanelCore", "Platform", "Primitives", "ProgramKit",
-      "ProofFiles", "Reactor", "Records", "ScenarioKit", "ServiceKit", "SwarmRuntime", "SwarmState",
-      "Telemetry", "VoteStorage",
+      "OfflineTools", "Operations", "PanelCore", "PanelService", "Platform", "Primitives",
+      "ProgramKit", "ProofFiles", "Reactor", "Records", "ScenarioKit", "ServiceKit", "SwarmRuntime",
+      "SwarmState", "Telemetry", "VoteStorage",
     ]),
   .executableTarget(
     name: "swarmoracle",

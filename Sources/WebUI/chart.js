@@ -23,3 +23,30 @@ export const bar = part => h('span.bar', { 'aria-hidden': 'true', css: { '--part
 export const timeline = (spans, from, to) => h('div.timeline', { 'aria-hidden': 'true' }, spans.map((span, place) =>
   h('div', { class: span.isGap ? 'gap' : `tone${spans.slice(0, place).filter(other => !other.isGap).length % 2}`,
     title: span.label, css: { 'flex-grow': 1000 * (span.to - span.from) / Math.max(1, to - from) } }, h('span', span.label))))
+
+/**
+ * A scatter plot of numbered points, whose y is a share. The y axis covers the data in steps of 10 %.
+ * @param {[number, number][]} points
+ * @param {string} label The title of the x axis.
+ * @param {number} xMax
+ */
+export function scatter(points, label, xMax) {
+  const shares = points.map(point => point[1])
+  const low = Math.min(0.9, Math.floor(10 * Math.min(...shares)) / 10)
+  const high = Math.max(low + 0.1, Math.ceil(10 * Math.max(...shares)) / 10)
+  /** @param {number} value */
+  const x = value => 48 + 330 * value / xMax
+  /** @param {number} share */
+  const y = share => 140 - 120 * (share - low) / (high - low)
+  /** @type {Map<string, number[]>} Points that coincide share a label. */
+  const spots = new Map()
+  points.forEach((point, index) => spots.set(`${point}`, [...spots.get(`${point}`) ?? [], index + 1]))
+  return h('svg.scatter', { viewBox: '0 0 400 180', 'aria-hidden': 'true' },
+    [low, (low + high) / 2, high].map(share => [h('line', { x1: x(0), x2: x(xMax), y1: y(share), y2: y(share) }),
+      h('text', { x: 20, y: y(share) + 4 }, `${Math.round(100 * share)} %`)]),
+    [0, xMax / 2, xMax].map(value => h('text', { x: x(value), y: 158 }, `${value}`)), h('text', { x: x(xMax / 2), y: 176 }, label),
+    [...spots.values()].map(numbers => {
+      const [value, share] = points[numbers[0] - 1]
+      return [h('circle', { cx: x(value), cy: y(share), r: 4 }), h('text', { x: x(value), y: y(share) - 8 }, numbers.join(', '))]
+    }))
+}

@@ -70,6 +70,7 @@ enum IdempotencyRows {
     "resolveConsultation": {
       KeyedWrite(.put, PanelFixture($0).decided() + "/truth", #"{"value":"4"}"#)
     },
+    "cancelConsultation": { KeyedWrite(.post, PanelFixture($0).ask() + "/cancel") },
     "eraseConsultation": { KeyedWrite(.delete, PanelFixture($0).decided()) },
   ]
 

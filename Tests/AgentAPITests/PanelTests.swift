@@ -90,7 +90,7 @@ struct PanelTests {
   }
 
   @Test func `a prompt spans several memories, up to its limit`() {
-    let text = JSONValue.string(String(repeating: "é€", count: 50_000))
+    let text = JSONValue.string(String(repeating: "é€", count: 1_000_000))
     #expect(fixture.must(.get, panel.ask(["text": text]) + "?transcript=true")["question"] == text)
     let messages = JSONValue.array(Array(repeating: ["role": "user", "content": text], count: 2))
     let refused = panel.start("/v1/chat/completions", ["model": "swarm", "messages": messages])

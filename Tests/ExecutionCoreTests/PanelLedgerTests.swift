@@ -98,6 +98,23 @@ struct PanelLedgerTests {
     #expect(resolved?.resolution != nil && resolved?.winner == real?.winner)
   }
 
+  @Test mutating func `a track record needs protocol version 8, and survives a restore`() throws {
+    var request = Make.request(2)
+    request.procedure.rule = .adaptive
+    #expect(try run(.consult(request)) == [.invalid])
+    history = try History(version: PanelPolicy.protocolVersion)
+    _ = try history.run(at: 2_000, [1, 2, 3, 9].map { Make.register($0) })
+    _ = try run(
+      .define(Make.panel(members: 3)), .consult(Make.request()), draft(1), draft(2),
+      .contribute(Make.draft(0, by: Make.agent(3))))
+    var truth = ConsultationResolution()
+    (truth.resolver, truth.witness) = (Make.agent(9), try #require(try outcome()).encoded)
+    #expect(try run(.resolve(truth)) == [.accepted])
+    history = try History(after: history)
+    _ = try history.run(at: history.ledger.timestamp + 1, [.panel(.consult(request))])
+    #expect(history.ledger.summary.panels.open[request.id]?.step.members == [3, 1].map(Make.agent))
+  }
+
   @Test mutating func `open consultations and panels per owner are bounded`() throws {
     let requests = (1...PanelLimits.openMax).map {
       PanelOperation.consult(Make.request(UInt64($0) + 1))

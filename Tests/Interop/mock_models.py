@@ -2,6 +2,7 @@
 
 import http.server
 import json
+import select
 import subprocess
 import threading
 import urllib.parse
@@ -11,6 +12,8 @@ from pathlib import Path
 import tested_swarm
 
 CITIES = {"alpha": "Sydney", "beta": "Canberra", "gamma": "Canberra"}
+# The tool calls, one per turn, for a prompt that mentions a tour.
+TOUR = "Canberra", "Perth", "Darwin"
 
 
 def message(request):
@@ -29,9 +32,11 @@ def message(request):
         return {"content": json.dumps({"reasoning": f"I remember {city}.", "answer": city, "confidence": 0.8})}
     if "response_format" in request:
         return {"content": json.dumps({"city": city})}
-    if last["role"] == "tool":
-        return {"content": f"It is {last['content']}."}
+    results = [item["content"] for item in request["messages"] if item["role"] == "tool"]
+    if results and len(results) >= len(TOUR if "tour" in json.dumps(request["messages"]) else [city]):
+        return {"content": f"It is {', '.join(results)}."}
     if request.get("tools"):
+        city = city.replace("Canberra", TOUR[len(results)])
         function = {"name": request["tools"][0]["function"]["name"], "arguments": json.dumps({"city": city})}
         return {"content": None, "tool_calls": [{"id": request["model"], "type": "function", "function": function}]}
     if "otherReplies" in last["content"]:
@@ -44,9 +49,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         self.server.requests.append((request, self.headers))
         status, reply = 404, {"error": {"message": "no such model"}}
-        if request["model"] in CITIES:
-            self.server.gates[request["model"]].wait()
-            choice = {"message": message(request), "finish_reason": "stop"}
+        if request["model"] in self.server.gates:
+            while not self.server.gates[request["model"]].wait(0.05):
+                if select.select([self.connection], [], [], 0)[0]:
+                    self.server.aborted.append(request["model"])
+                    return
+            choice = {"message": self.server.script(request), "finish_reason": "stop"}
             status, reply = 200, {"choices": [choice], "usage": {"prompt_tokens": 10, "completion_tokens": 5}}
         body = json.dumps(reply).encode()
         self.send_response(status)
@@ -59,19 +67,20 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Models(http.server.ThreadingHTTPServer):
-    """Records its `requests`. A model replies while its event in `gates` is set."""
+    """Records its `requests`, and the `aborted` ones. A model replies while its event in `gates` is set."""
 
     request_queue_size = 128
 
-    def __init__(self, tls=None):
+    def __init__(self, tls=None, names=CITIES, script=message):
         super().__init__(("127.0.0.1", 0), Handler)
-        self.requests, self.gates = [], {model: threading.Event() for model in CITIES}
+        self.requests, self.gates = [], {model: threading.Event() for model in names}
+        self.script, self.aborted = script, []
         for gate in self.gates.values():
             gate.set()
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.server_port}"
-        self.options = ["--openai-url", self.url, *(f"--model={model}" for model in CITIES)]
+        self.options = ["--openai-url", self.url, *(f"--model={model}" for model in names)]
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
 

@@ -1,4 +1,4 @@
-"""Asks a panel on four nodes through five client packages: plain, streamed, structured and with a tool.
+"""Asks a panel on four nodes through five client packages: plain, streamed, structured and in a tool loop.
 
     panel_clients.py EXECUTABLE CLUSTER_DIRECTORY
 
@@ -22,7 +22,8 @@ from langchain_openai import ChatOpenAI
 from mock_models import Models, Panel
 
 MODEL, QUESTION = "gpt-4o", "Which is the capital of Australia?"
-ANSWER, FORECAST = "The capital is Canberra.", "It is sunny in Canberra."
+ANSWER = "The capital is Canberra.\nFinal answer: Canberra"
+TOUR, FORECAST = "How is the weather on my tour?", "It is sunny in Canberra, sunny in Perth, sunny in Darwin."
 
 
 class Capital(pydantic.BaseModel):
@@ -46,11 +47,14 @@ async def openai_chat():
     yield "".join(chunk.choices[0].delta.content or "" for chunk in chunks[:-1])
     yield chat.parse(model=MODEL, messages=messages, response_format=Capital).choices[0].message.parsed
     tools = [openai.pydantic_function_tool(Capital, name="weather")]
-    with chat.stream(model=MODEL, messages=messages, tools=tools) as stream:
-        message = stream.get_final_completion().choices[0].message
-    [call] = message.tool_calls
-    result = {"role": "tool", "tool_call_id": call.id, "content": weather(call.function.parsed_arguments.city)}
-    yield chat.create(model=MODEL, messages=[*messages, message, result], tools=tools).choices[0].message.content
+    messages = [{"role": "user", "content": TOUR}]
+    for _ in range(3):
+        with chat.stream(model=MODEL, messages=messages, tools=tools) as stream:
+            message = stream.get_final_completion().choices[0].message
+        [call] = message.tool_calls
+        output = weather(call.function.parsed_arguments.city)
+        messages += [message, {"role": "tool", "tool_call_id": call.id, "content": output}]
+    yield chat.create(model=MODEL, messages=messages, tools=tools).choices[0].message.content
 
 
 async def openai_responses():
@@ -60,11 +64,12 @@ async def openai_responses():
         yield "".join(event.delta for event in stream if event.type == "response.output_text.delta")
     yield responses.parse(model=MODEL, input=QUESTION, text_format=Capital).output_parsed
     tools = [{"type": "function", "name": "weather", "parameters": Capital.model_json_schema()}]
-    with responses.stream(model=MODEL, input=QUESTION, tools=tools) as stream:
-        [call] = stream.get_final_response().output
-    output = weather(Capital.model_validate_json(call.arguments).city)
-    items = [{"role": "user", "content": QUESTION}, call,
-             {"type": "function_call_output", "call_id": call.call_id, "output": output}]
+    items = [{"role": "user", "content": TOUR}]
+    for _ in range(3):
+        with responses.stream(model=MODEL, input=items, tools=tools) as stream:
+            [call] = stream.get_final_response().output
+        output = weather(Capital.model_validate_json(call.arguments).city)
+        items += [call, {"type": "function_call_output", "call_id": call.call_id, "output": output}]
     yield responses.create(model=MODEL, input=items, tools=tools).output_text
 
 
@@ -74,8 +79,10 @@ async def langchain():
     yield "".join(chunk.content for chunk in model.stream(QUESTION))
     yield model.with_structured_output(Capital).invoke(QUESTION)
     bound = model.bind_tools([tool(weather)])
-    message = bound.invoke(QUESTION)
-    yield bound.invoke([HumanMessage(QUESTION), message, tool(weather).invoke(message.tool_calls[0])]).content
+    messages = [HumanMessage(TOUR)]
+    while (message := bound.invoke(messages)).tool_calls:
+        messages += [message, tool(weather).invoke(message.tool_calls[0])]
+    yield message.content
 
 
 async def openai_agents():
@@ -86,7 +93,7 @@ async def openai_agents():
     events = agents.Runner.run_streamed(agent, QUESTION).stream_events()
     yield "".join([getattr(event.data, "delta", "") async for event in events if event.type == "raw_response_event"])
     yield (await agents.Runner.run(agent.clone(output_type=Capital), QUESTION)).final_output
-    yield (await agents.Runner.run(agent.clone(tools=[agents.function_tool(weather)]), QUESTION)).final_output
+    yield (await agents.Runner.run(agent.clone(tools=[agents.function_tool(weather)]), TOUR)).final_output
 
 
 async def pydantic_agents():
@@ -96,14 +103,15 @@ async def pydantic_agents():
         text = "".join([delta async for delta in stream.stream_text(delta=True)])
     yield text
     yield (await agent.run(QUESTION, output_type=Capital)).output
-    yield (await pydantic_ai.Agent(f"openai:{MODEL}", tools=[weather]).run(QUESTION)).output
+    yield (await pydantic_ai.Agent(f"openai:{MODEL}", tools=[weather]).run(TOUR)).output
 
 
 async def autogen():
     client = OpenAIChatCompletionClient(model=MODEL)
     for options in ({}, {"model_client_stream": True}, {"output_content_type": Capital},
-                    {"tools": [weather], "reflect_on_tool_use": True}):
-        yield (await AssistantAgent("geographer", client, **options).run(task=QUESTION)).messages[-1].content
+                    {"tools": [weather], "max_tool_iterations": 4}):
+        task = TOUR if "tools" in options else QUESTION
+        yield (await AssistantAgent("geographer", client, **options).run(task=task)).messages[-1].content
     await client.close()
 
 

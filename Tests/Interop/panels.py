@@ -11,6 +11,7 @@ import ssl
 import subprocess
 import tempfile
 import unittest
+import urllib.error
 import urllib.request
 from pathlib import Path
 
@@ -47,17 +48,63 @@ class Mocks(Case):
     def test_two_commands_and_a_restart(self):
         panel = self.up(*self.models.options)
         text = panel.run("ask", QUESTION, "--truth", "canberra").stdout
-        self.assertRegex(text, r"(?s)^The capital is Canberra\.\n\n.*2 of 3 agree.*alpha: .*Sydney.*/receipt\n$")
+        self.assertRegex(text, r"(?s)^The capital is Canberra\.\n.*2 of 3 agree.*alpha: .*Sydney.*/receipt\n$")
         panel.run("panel", "down")
         self.assertRegex(run(PROGRAM, "panel", "list", "--dir", self.swarm).stdout, "swarm +down")
         self.assertIn("cluster up", panel.run("panel", "report", status=1).stderr)
         self.assertIn("panel up", panel.run("ask", QUESTION, status=1).stderr)
-        self.assertEqual(self.up(*self.models.options).key, panel.key)
+        self.assertEqual(self.up().key, panel.key)
         debated = panel.ask(QUESTION, "--rounds=2", "--choice=Sydney", "--choice=Canberra")
         self.assertEqual(debated["summary"], "3 of 3 agree after 1 debate round.")
         panel.run("panel", "resolve", debated["id"], "Canberra")
         report = json.loads(panel.run("panel", "report", "-o", "json").stdout)
         self.assertEqual([row["correct"] for row in [report["panel"], *report["members"]]], [2, 0, 2, 2])
+
+    def test_calls_that_are_not_needed_are_aborted(self):
+        panel = self.up(*self.models.options, "--grace-seconds=1", "--on-disconnect=cancel")
+        self.models.gates["alpha"].clear()
+        self.assertEqual(panel.ask(QUESTION)["summary"], "2 of 2 agree. No answer: alpha (not awaited).")
+        eventually(lambda: self.models.aborted == ["alpha"])
+        self.models.gates["beta"].clear()
+        chat = {"model": "swarm", "messages": [{"role": "user", "content": QUESTION}], "stream": True}
+        headers = {"Authorization": f"Bearer {panel.key}"}
+        request = urllib.request.Request(f"{panel.url}/chat/completions", json.dumps(chat).encode(), headers)
+        with urllib.request.urlopen(request) as stream:
+            path = "/v1/consultations/" + json.loads(stream.readline().removeprefix(b"data: "))["id"]
+        eventually(lambda: len(self.models.aborted) == 3)
+        self.assertEqual(panel.call("GET", path)["cause"], "cancelled")
+
+    def test_only_a_new_panel_gets_the_grace_period(self):
+        for options, seconds in ([], 8), (["--grace-seconds=0"], 0), ([], 0):
+            panel = self.up(*self.models.options, *options)
+            self.assertEqual(panel.call("GET", "/v1/panels/swarm")["graceSeconds"], seconds)
+
+    def test_large_prompts_and_drafts_pass_through_any_node(self):
+        draft = "A line.\n" * 2**17
+        self.models.script = lambda _: {"content": draft}
+        run(PROGRAM, "cluster", "up", "3", "--detach", "--encrypt", "--dir", self.swarm)
+        self.addCleanup(run, PROGRAM, "cluster", "down", "--dir", self.swarm)
+        run(PROGRAM, "swarm", "create", "far", "--hosts", "2,3", "--dir", self.swarm)
+        panel = Panel(PROGRAM, self.swarm, *self.models.options, "--swarm=far")
+        self.addCleanup(panel.run, "panel", "down", "--swarm=far")
+
+        def respond(*parts):
+            body = {"model": "swarm", "input": [{"role": "user", "content": parts}], "stream": True}
+            headers = {"Authorization": f"Bearer {panel.key}"}
+            request = urllib.request.Request(f"{panel.url}/responses", json.dumps(body).encode(), headers)
+            with urllib.request.urlopen(request) as stream:
+                return json.loads(stream.read().rpartition(b"data: ")[2])["response"]
+
+        text, image = {"type": "input_text", "text": "é" * 2**21}, "data:image/png;base64," + "A" * 2**22
+        response = respond(text, {"type": "input_image", "image_url": image})
+        self.assertTrue(response["output"][0]["content"][0]["text"] == draft)
+        self.assertTrue(self.models.requests[-1][0]["messages"][0]["content"][1]["image_url"] == {"url": image})
+        self.receipt.write_text(json.dumps(panel.follow(response["swarm"]["receipt"])))
+        run(PROGRAM, "verify-proof", self.receipt, "--genesis", next(self.swarm.glob("node-2/data/swarms/*/genesis.json")))
+        for mebibytes in 9, 30:
+            with self.assertRaises(urllib.error.HTTPError) as refusal:
+                respond({"type": "input_text", "text": "x" * (mebibytes << 20)})
+            self.assertIn(b"maximum context length", refusal.exception.read())
 
     def test_a_revoked_key_stays_revoked(self):
         panel = self.up(*self.models.options)
@@ -173,7 +220,8 @@ class Llama(Case):
     def test_a_panel_of_a_real_model(self):
         port = str(free_port())
         self.start("llama-server", "-m", os.environ["MODEL"], "--host", "127.0.0.1", "--port", port,
-                   "-t", "1", "-np", "1", "-c", "4096", "--offline")
+                   "-t", "1", "-np", "1", "-c", "4096", "--offline",
+                   "--chat-template-file", str(Path(__file__).with_name("chatml-tools.jinja")))
 
         def is_healthy():
             with urllib.request.urlopen(f"http://127.0.0.1:{port}/health"):
@@ -210,6 +258,19 @@ class Llama(Case):
         chat["response_format"] = {"type": "json_schema", "json_schema": {"name": "capital", "schema": schema}}
         reply = panel.call("POST", "/v1/chat/completions", chat)
         self.assertIsInstance(json.loads(reply["choices"][0]["message"]["content"])["city"], str)
+        del chat["response_format"]
+        self.assertEqual(panel.call("POST", "/v1/chat/completions", chat | {"max_tokens": 1})["choices"][0]["finish_reason"],
+                         "length")
+        schema["properties"]["city"]["enum"] = ["Paris", "Rome"]
+        chat["tools"] = [{"type": "function", "function": {"name": "weather", "parameters": schema}}]
+        for _ in range(2):
+            required = chat | {"tool_choice": "required", "parallel_tool_calls": False}
+            message = panel.call("POST", "/v1/chat/completions", required)["choices"][0]["message"]
+            [call] = message["tool_calls"]
+            self.assertIn(json.loads(call["function"]["arguments"])["city"], ("Paris", "Rome"))
+            chat["messages"] += [message, {"role": "tool", "tool_call_id": call["id"], "content": "It is sunny."}]
+        reply = panel.call("POST", "/v1/chat/completions", chat | {"tool_choice": "none"})
+        self.assertTrue(reply["choices"][0]["message"]["content"].strip())
 
 
 unittest.main()

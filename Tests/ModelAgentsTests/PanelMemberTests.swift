@@ -35,31 +35,61 @@ struct PanelMemberTests {
 
   @Test(
     arguments: [
-      ("It is Canberra.\nFinal answer: Canberra", "It is Canberra.", "Canberra"),
-      ("It is 4.\r\n\r\n**Final Answer:** 4\r\n", "It is 4.", "4"),
-      ("It is 4.\n**Final answer: 4**", "It is 4.", "4"),
-      ("Halve 14. Final answer: 7", "Halve 14.\n\n7", "7"), ("Final answer: yes", "yes", "yes"),
-      (
-        "Sydney or Canberra.\nFinal answer: Canberra", "Sydney or Canberra.\n\nCanberra", "Canberra"
-      ),
-      ("Final answer: [0,1] U [2,3]", "[0,1] U [2,3]", "[0,1] U [2,3]"),
-      ("Final answer: __init__", "__init__", "__init__"),
-      ("Keep none of it.\nFinal answer: None.", "Keep none of it.", nil),
-      ("Be brief.</think>391", "391", nil), ("<think>Is `</think>` a tag?</think>Yes", "Yes", nil),
-      ("End with </think> here", "End with </think> here", nil),
-      ("No one knew.\nFinal answer: No", "No one knew.\n\nNo", "No"),
-      ("The root is -2.\nFinal answer: 2", "The root is -2.\n\n2", "2"),
-      ("Roses are red\nFinal answer: N/A", "Roses are red", nil),
-      ("<think>Hm.</think>\nHello", "Hello", nil),
-      ("    x <| f\nUse <think> tags.", "    x <| f\nUse <think> tags.", nil),
-      ("Final answer: a\nOr rather b.", "Final answer: a\nOr rather b.", nil),
-    ] as [(String, String, String?)])
-  func `the value is extracted from the last line, and the content keeps the answer`(
-    reply: String, content: String, value: String?
+      ("It is Canberra.\nFinal answer: Canberra", "Canberra"),
+      ("It is 4.\r\n\r\n**Final Answer:** 4\r\n", "4"),
+      ("It is 4.\n**Final answer: 4**", "4"), ("Halve 14. Final answer: 7", "7"),
+      ("Final answer: [0,1] U [2,3]", "[0,1] U [2,3]"),
+      ("Final answer: __init__", "__init__"), ("Keep none of it.\nFinal answer: None.", nil),
+      ("End with </think> here", nil),
+      ("Roses are red\nFinal answer: N/A", nil), ("\n    x <| f\nUse <think> tags.\n", nil),
+      ("Final answer: a\nOr rather b.", nil),
+      ("```\nreturn x\n```\nFinal answer: return x", nil), ("So the answer is (B).", "(B)."),
+      ("1. The answer is A.\n2. The answer is C.", nil), ("I hope the answer is helpful.", nil),
+      ("<|endoftext|> is a token.", nil), ("re.sub('.*</think>', '', s)", nil),
+    ] as [(String, String?)])
+  func `the value is extracted from the last line, and neither prompt nor reply changes`(
+    reply: String, value: String?
   ) throws {
-    let sent = try #require(try draft((200, chat(reply))).sent.first)
+    let (sent, calls) = try draft((200, chat(reply)))
+    #expect(sent.map { $0["content"]?.string } == [reply] && sent.first?["value"]?.string == value)
+    let request = JSONValue(parsing: calls[0])
     #expect(
-      sent["content"]?.string == content && sent["value"]?.string == value, "\(sent.compactText)")
+      request?["messages"] == [["role": "user", "content": "?"]] && request?["max_tokens"] == nil)
+  }
+
+  @Test(arguments: [
+    "Be brief.</think>Yes", "<think>Is `</think>` a tag?</think>Yes", "<think>Hm.</think>\nYes",
+  ])
+  func `leaked reasoning is not part of a reply`(reply: String) throws {
+    #expect(try draft((200, chat(reply))).sent.map { $0["content"] } == ["Yes"])
+  }
+
+  @Test(
+    arguments: [
+      (200, chat("It is", reason: "length"), "tokenLimit", "It is"),
+      (200, chat("It", reason: "model_context_window_exceeded"), "tokenLimit", "It"),
+      (200, chat("It", reason: "content_filter"), "filtered", "It"),
+      (200, #"{"choices":[{"message":{"refusal":"No."}}]}"#, "refused", "No."),
+      (
+        400, #"{"error":{"code":"content_filter","message":"Filtered"}}"#, "invalid",
+        "content_filter"
+      ),
+      (
+        400, #"{"error":{"metadata":{"raw":"The input token count exceeds"}}}"#, "contextLength",
+        nil
+      ),
+      (
+        200, #"{"choices":[{"message":{"content":"4"}}],"usage":{"prompt_tokens":2050}}"#,
+        "contextLength", nil
+      ),
+    ] as [(Int, String, String, String?)])
+  func `a provider's result keeps its type, and is paid for once`(
+    status: Int, body: String, cause: String, detail: String?
+  ) throws {
+    let (sent, calls) = try draft(
+      (status, body), question: String(repeating: "words ", count: 5_000))
+    #expect(sent.map { $0["cause"]?.string } == [cause] && calls.count == 1)
+    #expect(sent.map { ($0["content"] ?? $0["code"])?.string } == [detail])
   }
 
   @Test(arguments: [
@@ -83,18 +113,11 @@ struct PanelMemberTests {
       (200, chat("4 END 5")), prompt: prompt)
     let last = try #require(JSONValue(parsing: calls.last ?? ""))
     let messages = last["messages"]?.array ?? []
-    try #require(messages.map { $0["role"] } == ["system", "user", "assistant", "tool"])
-    let call = try #require(messages[2]["tool_calls"]?.array?.first)
-    #expect(call["id"]?.string?.count == 9 && call["id"] == messages[3]["tool_call_id"])
-    #expect(call["extra_content"] != nil && messages[2]["reasoning_content"] != nil)
-    #expect(last["stop"] == nil && sent.map { $0["content"] } == ["4"])
-  }
-
-  @Test func `the final answer line is kept if the caller asks for it`() throws {
-    let sent = try draft(
-      (200, chat("Thought: 4\nFinal Answer: 4")), question: "End with Final Answer: x"
-    ).sent
-    #expect(sent.map { $0["content"] } == ["Thought: 4\nFinal Answer: 4"])
+    try #require(messages.map { $0["role"] } == ["user", "assistant", "tool"])
+    let call = try #require(messages[1]["tool_calls"]?.array?.first)
+    #expect(call["id"]?.string?.count == 9 && call["id"] == messages[2]["tool_call_id"])
+    #expect(call["extra_content"] != nil && messages[1]["reasoning_content"] != nil)
+    #expect(last["stop"] == nil && sent.map { $0["content"] } == ["4 "])
   }
 
   @Test func `a node failure retries the submission but not the model call`() throws {

@@ -486,9 +486,9 @@ def test_panels(ui, cluster):
         models.gates["gamma"].clear()
         ui.press("Ask the panel")
         ui.submit("Ask", text=f"Which is the capital of Australia? {HOSTILE}", decide="synthesize", rounds="1")
-        expect(ui.main.get_by_label("Drafts")).to_contain_text(re.compile("is Sydney.*is Canberra.*gammaWorking"))
+        expect(ui.main.get_by_label("Drafts")).to_contain_text(re.compile("(?s)is Sydney.*is Canberra.*gammaWorking"))
         models.gates["gamma"].set()
-        expect(ui.main.locator(".result")).to_contain_text(re.compile("Decided.*founded in 1913.*3 of 3 agree"))
+        expect(ui.main.locator(".result")).to_contain_text(re.compile("(?s)Decided.*founded in 1913.*3 of 3 agree"))
         expect(ui.main.get_by_label("Debate round 1")).to_contain_text("Critique of alpha: It confuses")
         expect(ui.main.get_by_label("Ballots").get_by_role("table")).to_have_count(3)
         ui.press("Resolve")
@@ -507,6 +507,13 @@ def test_panels(ui, cluster):
         ui.submit("Erase")
         expect(ui.main).to_contain_text("The texts were erased")
         expect(ui.main).not_to_contain_text("Canberra")
+        known = panel.home / "known.csv"
+        known.write_text("question,truth\n" + "".join(f"City {n}?,{'Canberra' if n % 5 else 'Sydney'}\n" for n in range(99)))
+        panel.run("panel", "calibrate", known)
+        ui.open("panels/swarm")
+        expect(ui.main.get_by_label("Track record")).to_contain_text(re.compile(r"100 questions.*Adaptive2\.0.*0\.79"))
+        expect(ui.main.locator("svg.scatter")).to_have_count(2)
+        ui.capture("track-record")
 
 
 def test_closed_reads(ui, cluster):

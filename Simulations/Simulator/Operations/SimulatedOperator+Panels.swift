@@ -7,22 +7,23 @@ internal import Records
 
 /// Consultations during which a node crashes or a member dies, in every phase.
 extension SimulatedOperator {
-  private static let members = (1...4).map { AgentID(high: 0x9a4e, low: $0) }
+  static let panelMembers = (1...4).map { AgentID(high: 0x9a4e, low: $0) }
 
   func checkPanels() throws(Stopped) {
     let versions = roster.members.map { world.nodes[$0].withSwarm { $0.protocolVersion } ?? 0 }
     guard versions.allSatisfy({ $0 >= PanelOperation.protocolVersion }) else { return }
     var panel = PanelDefinition()
     (panel.name, panel.owner, panel.members, panel.minimumAnswers) = (
-      "faults", WriteKind.writer, Self.members, 3
+      "faults", WriteKind.writer, Self.panelMembers, 3
     )
     try write(
-      Self.members.map { WriteKind.registration(of: $0) } + [.panel(.define(panel))], .final,
+      Self.panelMembers.map { WriteKind.registration(of: $0) } + [.panel(.define(panel))], .final,
       "a panel")
     // Two successive seeds cover both faults in each phase.
     for (index, phase) in Consultation.Phase.allCases.enumerated() {
       try consult(panel, failingIn: phase, killsMember: index % 2 == plan.seed % 2)
     }
+    if versions.allSatisfy({ $0 >= PanelPolicy.protocolVersion }) { try checkAdaptivePanel() }
   }
 
   private func consult(
@@ -65,7 +66,7 @@ extension SimulatedOperator {
     try waitForConvergence()
     // Equal scores make the first draft the best, and only its author may synthesize.
     let expected: Consultation.Basis =
-      deadMember == Self.members[0] && phase != .drafting ? .order : .synthesis
+      deadMember == Self.panelMembers[0] && phase != .drafting ? .order : .synthesis
     for node in roster.members {
       let outcome = world.nodes[node].outcome(of: request.id)
       let isOpen = world.nodes[node].chain?.ledger.summary.panels.open[request.id] != nil

@@ -160,9 +160,18 @@ extension HTTPServer {
     return ParsedHead(method: method, isHead: isHead, target: target, headers: headers)
   }
 
+  /// Looks at the path only if `count` exceeds the usual limit.
+  private func bodyLimit(of exchange: HTTPExchange, for count: Int) -> (bytes: Int, hint: String) {
+    guard count > configuration.bodyBytesMax, let large = configuration.largeBodies,
+      large.includes(exchange.head?.target.segments ?? [])
+    else { return (configuration.bodyBytesMax, "") }
+    return (max(large.bytesMax, configuration.bodyBytesMax), large.hint + ": ")
+  }
+
   /// Starts the body timeout and reserves memory for the body.
   private func expectBody(_ framing: BodyFraming, of exchange: HTTPExchange) throws(Refusal) {
-    let limit = configuration.bodyBytesMax
+    let (limit, hint) =
+      if case .count(let count) = framing { bodyLimit(of: exchange, for: count) } else { (0, "") }
     switch framing {
     case .none, .count(0):
       connections.enter(.untimed, slot: exchange.slot, now: nowMilliseconds)
@@ -171,8 +180,10 @@ extension HTTPServer {
       // Responding before the body is read makes the kernel reset the connection, and the client
       // loses the response. So a body moderately over the limit is drained first.
       let isExpecting = exchange.head?.headers["Expect"] != nil
-      guard count <= Self.drainFactor * limit, !isExpecting else { throw .bodyTooLarge(limit) }
-      exchange.refusal = .bodyTooLarge(limit)
+      guard count <= Self.drainFactor * limit, !isExpecting else {
+        throw .bodyTooLarge(limit, hint)
+      }
+      exchange.refusal = .bodyTooLarge(limit, hint)
     case .count(let count):
       if reserve(count, for: exchange) { exchange.body.reserveCapacity(count) }
     case .chunked: break
@@ -199,7 +210,7 @@ extension HTTPServer {
   private func receiveBody(
     _ bytes: UnsafeBufferPointer<UInt8>, of exchange: HTTPExchange
   ) -> Bool {
-    let limit = configuration.bodyBytesMax
+    let (limit, hint) = bodyLimit(of: exchange, for: exchange.bodyBytes + bytes.count)
     counters.bytesIn += UInt64(bytes.count)
     exchange.bodyBytes += bytes.count
     if exchange.bodyBytes <= limit {
@@ -209,7 +220,7 @@ extension HTTPServer {
       return true
     }
     exchange.body = []
-    exchange.refusal = .bodyTooLarge(limit)
+    exchange.refusal = .bodyTooLarge(limit, hint)
     guard exchange.bodyBytes <= Self.drainFactor * limit else {
       counters.refusedBodyTooLarge += 1
       exchange.stage = .responded

@@ -19,6 +19,7 @@ package struct HTTPServerConfiguration: Sendable {
   package var targetBytesMax = 4_096
   /// Bytes of a request body; more is refused with 413.
   package var bodyBytesMax = 1 << 20
+  package var largeBodies: LargeBodies?
   /// Time from accepting a connection to its first request line, and from any request line to the
   /// end of the headers.
   package var headerDeadlineMilliseconds = 10_000
@@ -35,6 +36,18 @@ package struct HTTPServerConfiguration: Sendable {
 
   /// The default limits on an ephemeral loopback port.
   package init() {}
+}
+
+/// The paths with a higher limit on request bodies.
+package struct LargeBodies: Sendable {
+  let bytesMax: Int
+  /// The start of the error message for a body above that limit.
+  let hint: String
+  package let includes: @Sendable (_ segments: [String]) -> Bool
+
+  package init(bytesMax: Int, hint: String, includes: @escaping @Sendable ([String]) -> Bool) {
+    (self.bytesMax, self.hint, self.includes) = (bytesMax, hint, includes)
+  }
 }
 
 /// A certificate chain and its private key for the server's side of TLS.

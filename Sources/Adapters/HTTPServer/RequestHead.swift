@@ -23,8 +23,8 @@ struct Refusal: Error {
     Refusal(.malformed, 400, "Bad Request", detail)
   }
 
-  static func bodyTooLarge(_ limit: Int) -> Refusal {
-    Refusal(.bodyTooLarge, 413, "Content Too Large", "the body exceeds \(limit) bytes")
+  static func bodyTooLarge(_ limit: Int, _ hint: String) -> Refusal {
+    Refusal(.bodyTooLarge, 413, "Content Too Large", hint + "the body exceeds \(limit) bytes")
   }
 
   static func tooManyConnections(_ limit: Int) -> Refusal {

@@ -176,7 +176,7 @@ package final class APIClient {
     var limits = JSONLimits()
     limits.bytesMax = 64 << 20
     limits.membersMax = 4 << 20
-    limits.stringBytesMax = 1 << 20
+    limits.stringBytesMax = limits.bytesMax
     let responseBody = try exchange(
       method, path, body?.compact ?? [], headers, retryPolicy ?? self.retryPolicy)
     let reply = try JSONValue.parse(responseBody, limits: limits)

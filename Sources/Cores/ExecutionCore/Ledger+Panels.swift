@@ -12,6 +12,8 @@ struct PanelWork {
   var changed: Set<ConsultationID> = []
   /// The consultations that the block has resolved, which the row tree does not show yet.
   var resolved: Set<ConsultationID> = []
+  /// The panels whose track records have to be written.
+  var graded: Set<String> = []
   /// The error of a lookup in the row tree, which fails the block.
   var fault: TrieFileError?
 }
@@ -28,6 +30,7 @@ extension Ledger {
     case .consult(let request): consult(request)
     case .contribute(let contribution): add(contribution)
     case .resolve(let resolution): resolve(resolution)
+    case .cancel(let cancellation): cancel(cancellation)
     }
   }
 
@@ -46,6 +49,12 @@ extension Ledger {
       if consultation.end != nil { put(Row(removing: [.bytes(id.bytes)], from: PanelTables.open)) }
       put(PanelTables.row(of: consultation))
     }
+    for name in panelWork.graded.sorted() {
+      put(
+        Row(
+          PanelTables.trackRecord,
+          [.text(name), .bytes(summary.panels.trackRecords[name]?.encoded ?? [])]))
+    }
     panelWork = PanelWork()
   }
 
@@ -55,6 +64,17 @@ extension Ledger {
       throw columns.badValue(1)
     }
     summary.updatePanels { $0.define(panel) }
+  }
+
+  mutating func restoreTrackRecord(_ columns: FinalColumns) throws(RestoreError) {
+    try columns.expect(PanelTables.trackRecord)
+    // Any decoding failure is reported as an invalid column.
+    guard let record = try? TrackRecord(decoding: try columns.bytes(1)) else {
+      throw columns.badValue(1)
+    }
+    // order: the columns are an array.
+    guard case .text(let name) = columns.row.values[0] else { throw columns.badValue(0) }
+    summary.updatePanels { $0.update(record, of: name) }
   }
 
   mutating func restoreConsultation(_ row: Row) throws(RestoreError) {
@@ -88,7 +108,8 @@ extension Ledger {
     guard summary.panels.openIDs(of: panel.name).count < PanelLimits.openMax else {
       return .limitReached
     }
-    update(Consultation(request, to: panel, at: timestamp))
+    summary.updatePanels { [timestamp] in $0.open(request, to: panel, at: timestamp) }
+    panelWork.changed.insert(request.id)
     index(request, isResolved: false)
     let ids = [request.asker.bytes, request.fingerprint.bytes, request.id.bytes]
     put(Row(PanelTables.request, ids.map { .bytes($0) }))
@@ -121,6 +142,20 @@ extension Ledger {
     panelWork.resolved.insert(consultation.request.id)
     put(PanelTables.row(of: consultation))
     index(consultation.request, isResolved: true)
+    if protocolVersion >= PanelPolicy.protocolVersion, consultation.isSample {
+      let name = consultation.panel.name
+      var record = summary.panels.trackRecords[name] ?? TrackRecord()
+      record.add(consultation, among: summary.panels.panels[name]?.members ?? [])
+      summary.updatePanels { $0.update(record, of: name) }
+      panelWork.graded.insert(name)
+    }
+    return .accepted
+  }
+
+  private mutating func cancel(_ cancellation: ConsultationCancellation) -> ResultCode {
+    guard var consultation = summary.panels.open[cancellation.consultation] else { return .closed }
+    guard consultation.cancel(cancellation) else { return .notAllowed }
+    update(consultation)
     return .accepted
   }
 

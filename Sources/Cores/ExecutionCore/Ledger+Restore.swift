@@ -50,6 +50,7 @@ extension Ledger {
     case Ledger.refusalIndexSchema.number: try columns.expect(Ledger.refusalIndexSchema)
     case Ledger.retentionSchema.number: try restoreRetention(columns)
     case PanelTables.panel.number: try restorePanel(columns)
+    case PanelTables.trackRecord.number: try restoreTrackRecord(columns)
     case PanelTables.open.number: try restoreConsultation(row)
     case PanelTables.outcome.number: try columns.expect(PanelTables.outcome)
     case PanelTables.index.number: _ = try PanelTables.indexEntry(row)

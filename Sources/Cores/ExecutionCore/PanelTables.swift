@@ -40,9 +40,14 @@ package enum PanelTables {
     columns: [.init("asker", .bytes), .init("fingerprint", .bytes), .init("consultation", .bytes)],
     keyColumnCount: 2)
 
+  /// The `TrackRecord` of each panel, from protocol version 8.
+  package static let trackRecord = TableSchema(
+    number: 141, name: "panel_track_record",
+    columns: [.init("panel", .text), .init("record", .bytes)], keyColumnCount: 1)
+
   /// The tables that execution never loads.
   static let diskOnly = [outcome, index, request]
-  static let all = [panel, open] + diskOnly
+  static let all = [panel, open] + diskOnly + [trackRecord]
 
   /// Returns the row of a consultation, in `open` or `outcome`.
   package static func row(of consultation: Consultation) -> Row {

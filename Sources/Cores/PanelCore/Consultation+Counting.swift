@@ -67,20 +67,52 @@ extension Consultation {
       .map { first in drafts.filter { $0.value == first.value } }.sorted { $0.count > $1.count }
   }
 
-  /// The first draft whose answer more than half of the drafts share.
+  /// The first draft whose answer more than half of the contenders share.
   var majority: Contribution? {
-    let drafts = drafts
+    let drafts = contenders
     return drafts.first { draft in 2 * drafts.count { $0.value == draft.value } > drafts.count }
   }
 
-  /// The best ranked draft. Ties go to the most common answer, and then by panel order.
+  /// The best ranked contender. Ties go to the most common action, then to the most common answer,
+  /// and then by panel order.
   var leader: (draft: Contribution, basis: Basis) {
-    let (drafts, results) = (drafts, ranking)
-    let sortKeys = drafts.enumerated().map { index, draft in
-      (results.isEmpty ? 0 : results[index], drafts.count { $0.value == draft.value })
+    let (drafts, contenders, results) = (drafts, contenders, ranking)
+    let sortKeys = contenders.map { draft in
+      (
+        zip(drafts, results).first { $0.0 == draft }?.1 ?? 0, actionCount(of: draft, in: drafts),
+        drafts.count { $0.value == draft.value }
+      )
     }
     let best = sortKeys.indices.reduce(0) { sortKeys[$1] > sortKeys[$0] ? $1 : $0 }
-    return (drafts[best], results.max() == results.min() ? .order : .rank)
+    return (contenders[best], sortKeys.allSatisfy { $0.0 == sortKeys[0].0 } ? .order : .rank)
+  }
+
+  /// The drafts that can win: under the voting rules, only those with the leading action.
+  private var contenders: [Contribution] {
+    let drafts = drafts
+    if isAdaptive, let leading = adaptiveVote.winner.flatMap({ steps[0].contributions[$0] }) {
+      return drafts.filter { keys(of: $0)?.action == keys(of: leading)?.action }
+    }
+    guard request.procedure.rule == .vote else { return drafts }
+    let countMax = drafts.map { actionCount(of: $0, in: drafts) }.max()
+    return drafts.filter { actionCount(of: $0, in: drafts) == countMax }
+  }
+
+  private func actionCount(of draft: Contribution, in drafts: [Contribution]) -> Int {
+    drafts.count { keys(of: $0)?.action == keys(of: draft)?.action }
+  }
+
+  /// Returns the draft with the same answer in its most common wording, preferring this one.
+  func commonWording(of draft: Contribution) -> Contribution {
+    let group = drafts.filter { $0.value == draft.value }
+    let count = { (one: Contribution) in group.count { keys(of: $0) == keys(of: one) } }
+    return group.reduce(draft) { count($1) > count($0) ? $1 : $0 }
+  }
+
+  /// Under the rules of protocol version 7, a draft has keys only because it is large.
+  func keys(of draft: Contribution) -> Contribution.Keys? {
+    // order: `keys` is a struct.
+    request.options == nil ? nil : draft.keys
   }
 
   var synthesis: Contribution? {

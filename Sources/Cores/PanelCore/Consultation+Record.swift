@@ -5,7 +5,7 @@ package import Wire
 /// Decoding replays it, so every reader recounts, and no impossible state can be decoded.
 ///
 /// ```
-/// definition · request · start · (count, contributions, end of the step or 0)… · 0 | 1 resolution
+/// definition · request · calibration? · start · (count, operations, time or 0)… · 0 | 1 resolution
 /// ```
 extension Consultation: WireCodable {
   private static let timeMax: UInt64 = 1 << 60
@@ -16,12 +16,14 @@ extension Consultation: WireCodable {
     }
     write(.define(panel))
     write(.consult(request))
+    if let calibration {
+      for accuracy in calibration.members + calibration.levels { accuracy.encode(into: &writer) }
+    }
     writer.writeVariable(steps[0].start)
-    for (step, next) in zip(steps, steps.dropFirst().map(\.start) + [end ?? 0]) {
-      let contributions = step.contributions.compactMap(\.self)
-      writer.writeVariable(UInt64(contributions.count))
-      for contribution in contributions { write(.contribute(contribution)) }
-      writer.writeVariable(next)
+    for (operations, time) in segments {
+      writer.writeVariable(UInt64(operations.count))
+      operations.forEach(write)
+      writer.writeVariable(time)
     }
     writer.writeVariable(resolution == nil ? 0 : 1)
     if let resolution { write(.resolve(resolution)) }
@@ -31,11 +33,23 @@ extension Consultation: WireCodable {
     guard case .define(let panel) = try Self.operation(span, &cursor), !panel.members.isEmpty,
       case .consult(let request) = try Self.operation(span, &cursor)
     else { throw .invalid("no panel and request") }
-    self.init(request, to: panel, at: try cursor.readVariable(span, limit: Self.timeMax))
+    var calibration = Calibration(memberCount: panel.members.count)
+    if request.isCalibrated {
+      for index in calibration.members.indices {
+        calibration.members[index] = try Accuracy(from: span, at: &cursor)
+      }
+      for index in calibration.levels.indices {
+        calibration.levels[index] = try Accuracy(from: span, at: &cursor)
+      }
+    }
+    self.init(
+      request, to: panel, calibration: calibration,
+      at: try cursor.readVariable(span, limit: Self.timeMax))
     while end == nil {
-      for _ in 0..<(try cursor.readCount(span, limit: panel.members.count)) {
-        guard case .contribute(let contribution) = try Self.operation(span, &cursor),
-          refusal(of: contribution) == nil
+      for _ in 0..<(try cursor.readCount(span, limit: panel.members.count + 1)) {
+        let operation = try Self.operation(span, &cursor)
+        if case .cancel(let cancellation) = operation, cancel(cancellation) { continue }
+        guard case .contribute(let contribution) = operation, refusal(of: contribution) == nil
         else { throw .invalid("a contribution that does not count") }
         add(contribution)
       }
@@ -48,6 +62,22 @@ extension Consultation: WireCodable {
     guard case .resolve(let truth) = try Self.operation(span, &cursor), resolve(truth) else {
       throw .invalid("a resolution that does not count")
     }
+  }
+
+  /// The operations before each call of `advance`, and its time; 0 if that call is still to come.
+  private var segments: [(operations: [PanelOperation], time: UInt64)] {
+    var segments: [(operations: [PanelOperation], time: UInt64)] = []
+    for (step, next) in zip(steps, steps.dropFirst().map(\.start) + [end ?? 0]) {
+      var rest = step.contributions
+      for mark in step.marks + [Mark(time: next, contributed: rest.map { _ in true })] {
+        let added = mark.contributed.indices.compactMap {
+          mark.contributed[$0] ? rest[$0].take() : nil
+        }
+        segments.append((added.map { .contribute($0) }, mark.time))
+      }
+    }
+    if let cancellation { segments[segments.count - 1].operations.append(.cancel(cancellation)) }
+    return segments
   }
 
   private static func operation(

@@ -16,7 +16,10 @@ package import Records
 /// Invariants:
 /// - **P1** A member contributes at most once to a step, and only if the step asks it.
 /// - **P2** The outcome depends on each step's set of contributions, not on their order.
-/// - **P3** There are at most `rounds + 4` steps, each with a deadline.
+/// - **P3** There are at most `rounds + 4` steps, each with a deadline and at most one mark per
+///   member.
+/// - **P4** Time decides when `advance` runs, but never what it does, so that a record still
+///   replays after a step was postponed.
 ///
 /// `ConsultationTests` checks P2.
 package struct Consultation: Hashable, Sendable {
@@ -30,10 +33,17 @@ package struct Consultation: Hashable, Sendable {
     package let phase: Phase
     /// The time of the block that began the step, in Unix milliseconds.
     package fileprivate(set) var start: UInt64
-    /// The members asked to contribute, in panel order.
-    package let members: [AgentID]
+    /// The members asked to contribute, in panel order or, if adaptive, by weight.
+    package fileprivate(set) var members: [AgentID]
     /// The contributions, indexed like `members`.
     package fileprivate(set) var contributions: [Contribution?]
+    /// The moments at which it asked further members or began its grace period.
+    fileprivate(set) var marks: [Mark] = []
+    /// Whether its grace period has begun.
+    package fileprivate(set) var isClosing = false
+
+    /// The time of its start or latest mark.
+    package var changedAt: UInt64 { marks.last?.time ?? start }
 
     /// The members that have not contributed.
     package var missing: [AgentID] { zip(members, contributions).filter { $1 == nil }.map(\.0) }
@@ -42,6 +52,13 @@ package struct Consultation: Hashable, Sendable {
     package subscript(member: AgentID) -> Contribution? {
       members.firstIndex(of: member).flatMap { contributions[$0] }
     }
+  }
+
+  /// A change within a step.
+  struct Mark: Hashable, Sendable {
+    var time: UInt64
+    /// Whether each member asked until then had contributed.
+    let contributed: [Bool]
   }
 
   /// The way in which the answer was chosen.
@@ -60,6 +77,9 @@ package struct Consultation: Hashable, Sendable {
   package let panel: PanelDefinition
   /// The question.
   package let request: ConsultationRequest
+  /// The panel's track record when it was asked; `nil` under the rules of protocol version 7.
+  package let calibration: Calibration?
+  package private(set) var cancellation: ConsultationCancellation?
   /// The steps so far; never empty.
   package private(set) var steps: [Step] = []
   /// The time of the block that ended the consultation, in Unix milliseconds.
@@ -72,23 +92,41 @@ package struct Consultation: Hashable, Sendable {
   package private(set) var resolution: ConsultationResolution?
 
   /// Opens a consultation at a block time.
-  package init(_ request: ConsultationRequest, to panel: PanelDefinition, at time: UInt64) {
+  package init(
+    _ request: ConsultationRequest, to panel: PanelDefinition, calibration: Calibration? = nil,
+    at time: UInt64
+  ) {
     precondition(!panel.members.isEmpty, "the deleted panel \(panel.name) is asked")
     var copy = panel
     copy.askers = []
     (self.panel, self.request) = (copy, request)
-    begin(.drafting, for: panel.members, at: time)
+    self.calibration =
+      request.isCalibrated ? calibration ?? Calibration(memberCount: panel.members.count) : nil
+    begin(.drafting, for: Array(order.prefix(isAdaptive && !asksEveryone ? 2 : .max)), at: time)
   }
 
   /// The current step, or the last one.
   package var step: Step { steps[steps.count - 1] }
 
-  /// The time at which the current step ends at the latest.
-  package var deadline: UInt64 { step.start + UInt64(request.procedure.seconds) * 1_000 }
+  /// The time until which the members that have been asked can contribute, if they are needed.
+  package var deadline: UInt64 {
+    let asked = step.marks.dropLast(step.isClosing ? 1 : 0).last?.time ?? step.start
+    return asked + UInt64(request.procedure.seconds) * 1_000
+  }
 
-  /// Postpones the current step and its deadline.
+  /// The time after which it advances without another contribution.
+  var timeout: UInt64 {
+    guard let graceMilliseconds, step.isClosing || !nextMembers.isEmpty else { return deadline }
+    return min(deadline, step.changedAt + graceMilliseconds)
+  }
+
+  /// Postpones the latest change of the current step, and with it the timeout.
   package mutating func postponeStep(byMilliseconds delay: UInt64) {
-    steps[steps.count - 1].start += delay
+    if let index = step.marks.indices.last {
+      steps[steps.count - 1].marks[index].time += delay
+    } else {
+      steps[steps.count - 1].start += delay
+    }
   }
 
   /// All contributions, by step and in panel order.
@@ -130,14 +168,20 @@ package struct Consultation: Hashable, Sendable {
     steps[steps.count - 1].contributions[index] = contribution
   }
 
-  /// Whether a block at this time ends the current step.
+  /// Whether a block at this time must call `advance`.
   package func isDue(at time: UInt64) -> Bool {
-    end == nil && (time > deadline || !step.contributions.contains(nil))
+    guard end == nil else { return false }
+    // While there are others to ask, members that have already been silent are not awaited.
+    let skipped = nextMembers.isEmpty ? 0 : step.marks.last?.contributed.count ?? 0
+    return time > timeout || !step.contributions[skipped...].contains(nil) || cancellation != nil
+      || hasAgreed || shouldBeginGrace
   }
 
-  /// Ends the current step, which must be due, and begins the next one or decides.
+  /// Asks further members, begins the grace period or the next step, or decides. It must be due.
   package mutating func advance(at time: UInt64) {
     precondition(isDue(at: time), "step \(steps.count - 1) of \(request.id) is not due")
+    guard cancellation == nil else { return end = time }
+    guard nextMembers.isEmpty, !shouldBeginGrace else { return mark(asking: nextMembers, at: time) }
     switch step.phase {
     case .drafting, .debating: endDrafting(at: time)
     case .ranking: endRanking(at: time)
@@ -150,15 +194,25 @@ package struct Consultation: Hashable, Sendable {
     precondition(steps.count <= Int(request.procedure.rounds) + 4, "P3: \(steps.count) steps")
   }
 
-  /// Whether an agent may resolve the consultation and erase its texts.
+  /// Whether an agent may cancel or resolve the consultation and erase its texts.
   package func isControlled(by agent: AgentID) -> Bool {
     agent == request.asker || agent == panel.owner
   }
 
-  /// Records the ground truth. Returns `false` unless the consultation is decided, unresolved and
-  /// controlled by the resolver.
+  /// Makes the consultation end with the current block. Returns `false` unless it is open and
+  /// controlled by the agent.
+  package mutating func cancel(_ operation: ConsultationCancellation) -> Bool {
+    guard end == nil, operation.consultation == request.id, isControlled(by: operation.agent) else {
+      return false
+    }
+    cancellation = cancellation ?? operation
+    return true
+  }
+
+  /// Records the ground truth. Returns `false` unless the consultation is resolvable, unresolved
+  /// and controlled by the resolver.
   package mutating func resolve(_ truth: ConsultationResolution) -> Bool {
-    guard winner != nil, resolution == nil, isControlled(by: truth.resolver) else { return false }
+    guard isResolvable, resolution == nil, isControlled(by: truth.resolver) else { return false }
     resolution = truth
     resolution?.witness = []
     return true
@@ -166,9 +220,16 @@ package struct Consultation: Hashable, Sendable {
 
   private mutating func endDrafting(at time: UInt64) {
     let (drafts, members) = (drafts, responsiveMembers)
-    guard drafts.count >= Int(panel.minimumAnswers) else { return end = time }
+    guard drafts.count >= minimumAnswers else { return end = time }
     let isUnanimous = drafts.allSatisfy { $0.value == drafts[0].value }
-    if !isUnanimous, steps.count <= Int(request.procedure.rounds), !members.isEmpty {
+    if isAdaptive, case let vote = adaptiveVote,
+      let draft = vote.winner.flatMap({ step.contributions[$0] }),
+      draft.kind != .prose || vote.support > 1 || drafts.count < 3
+    {
+      decide((draft, .vote), at: time)
+    } else if !isAdaptive, !isUnanimous, steps.count <= Int(request.procedure.rounds),
+      !members.isEmpty
+    {
       begin(.debating, for: members, at: time)
     } else if request.procedure.rule == .vote, let majority {
       decide((majority, .vote), at: time)
@@ -198,7 +259,25 @@ package struct Consultation: Hashable, Sendable {
       Step(phase: phase, start: time, members: members, contributions: members.map { _ in nil }))
   }
 
-  private mutating func decide(_ choice: (draft: Contribution, basis: Basis), at time: UInt64) {
-    (winner, basis, end) = (choice.draft, choice.basis, time)
+  private mutating func mark(asking members: [AgentID], at time: UInt64) {
+    var step = step
+    step.marks.append(Mark(time: time, contributed: step.contributions.map { $0 != nil }))
+    step.members += members
+    step.contributions += members.map { _ in nil }
+    step.isClosing = members.isEmpty
+    precondition(step.marks.count <= panel.members.count, "P3: \(step.marks.count) marks")
+    steps[steps.count - 1] = step
   }
+
+  private mutating func decide(_ choice: (draft: Contribution, basis: Basis), at time: UInt64) {
+    (winner, basis, end) = (
+      choice.basis == .vote || choice.basis == .order
+        ? commonWording(of: choice.draft) : choice.draft, choice.basis, time
+    )
+  }
+}
+
+extension ConsultationRequest {
+  /// Whether its record has a `Calibration`.
+  var isCalibrated: Bool { options != nil || procedure.rule == .adaptive }
 }

@@ -10,6 +10,11 @@ package struct PanelDirectory: Sendable {
   package private(set) var open = ChunkedMap<ConsultationID, Consultation>()
   /// A counter of changes, local to this process.
   package private(set) var version = 0
+  /// The time of the latest change of a step that this process has executed.
+  package private(set) var changedAt: UInt64 = 0
+  package private(set) var trackRecords = ChunkedMap<String, TrackRecord>()
+  /// A cache, since replaying a track record costs more than all else in a consultation.
+  private var calibrations = ChunkedMap<String, [PanelRule: Calibration]>()
   private var openByPanel = ChunkedMap<String, [ConsultationID]>()
   private var deadlines = ChunkedMap<Entry, Void>()
 
@@ -57,13 +62,35 @@ package struct PanelDirectory: Sendable {
   /// Adds or replaces a definition.
   package mutating func define(_ panel: PanelDefinition) {
     panels[panel.name] = panel
+    calibrations[panel.name] = nil
     version += 1
+  }
+
+  /// Replaces a panel's track record.
+  package mutating func update(_ record: TrackRecord, of panel: String) {
+    trackRecords[panel] = record
+    calibrations[panel] = nil
+  }
+
+  /// Opens a consultation with the calibration of its panel.
+  package mutating func open(
+    _ request: ConsultationRequest, to panel: PanelDefinition, at time: UInt64
+  ) {
+    let rule = request.procedure.rule
+    var cached = calibrations[panel.name] ?? [:]
+    if request.isCalibrated, cached[rule] == nil, let record = trackRecords[panel.name] {
+      cached[rule] = record.projected(onto: panel.members).calibration(
+        for: rule == .adaptive ? .adaptive : .vote, minimum: panel.minimumAnswers(under: rule))
+      calibrations[panel.name] = cached
+    }
+    update(Consultation(request, to: panel, calibration: cached[rule], at: time))
   }
 
   /// Stores the new state of a consultation, or removes one that has ended.
   package mutating func update(_ consultation: Consultation) {
     let (id, name) = (consultation.request.id, consultation.panel.name)
     version += 1
+    changedAt = max(changedAt, consultation.end ?? consultation.step.changedAt)
     if let old = open[id] {
       index(old, isPresent: false)
     } else {
@@ -81,7 +108,7 @@ package struct PanelDirectory: Sendable {
 
   private mutating func index(_ consultation: Consultation, isPresent: Bool) {
     let id = consultation.request.id
-    deadlines[Entry(time: consultation.deadline, id: id)] = isPresent ? () : nil
-    starts[Entry(time: ~consultation.step.start, id: id)] = isPresent ? () : nil
+    deadlines[Entry(time: consultation.timeout, id: id)] = isPresent ? () : nil
+    starts[Entry(time: ~consultation.step.changedAt, id: id)] = isPresent ? () : nil
   }
 }

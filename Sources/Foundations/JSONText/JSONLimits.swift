@@ -29,4 +29,11 @@ package struct JSONLimits: Equatable, Sendable {
     limits.replacesLoneSurrogates = true
     return limits
   }
+
+  /// The limits for input whose size its reader has already bounded, such as a prompt.
+  package static var document: JSONLimits {
+    var limits = request
+    (limits.bytesMax, limits.stringBytesMax, limits.membersMax) = (256 << 20, 64 << 20, 1 << 19)
+    return limits
+  }
 }

@@ -41,7 +41,7 @@ extension JSONValue {
   /// Parses a string; `nil` if it is not JSON.
   package init?(parsing text: some StringProtocol) {
     // Callers only need to know that parsing failed.
-    guard let value = try? JSONValue.parse(Array(text.utf8), limits: .request) else { return nil }
+    guard let value = try? JSONValue.parse(Array(text.utf8), limits: .document) else { return nil }
     self = value
   }
 }

@@ -17,6 +17,7 @@ package final class SharedServices {
   package let access: AccessControl
   package let reader: RowReader
   package let metrics = CompatibilityMetrics()
+  package let panels = PanelActivity()
   /// The swarm's tag in consistency tokens.
   package let positionTag: UInt64?
   package private(set) lazy var writer = LaneWriter(

@@ -39,11 +39,13 @@ extension MemoryHandler {
 
   /// Encrypts and replicates a text, and returns the operations that must precede any reference.
   package func store(
-    _ text: PrivateText, for panel: PanelDefinition
+    _ text: PrivateText, for panel: PanelDefinition, lifetimeMilliseconds: UInt64?
   ) throws(APIProblem) -> Deferred<[SwarmOperation]> {
     let (agent, now) = (agent.agent, backend.wallMilliseconds)
     let newMemories = zip(text.reference.memories, text.parts).map {
-      NewMemory(memory: $0, form: .transcript, text: $1, expiresMilliseconds: nil, replaced: [])
+      NewMemory(
+        memory: $0, form: .transcript, text: $1,
+        expiresMilliseconds: lifetimeMilliseconds.map { now + $0 }, replaced: [])
     }
 
     let replication: Deferred<[MemoryOperation]?> = try replicating { engine, isRenewing in

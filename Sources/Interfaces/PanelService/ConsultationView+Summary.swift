@@ -7,6 +7,22 @@ internal import Records
 extension ConsultationView {
   /// The progress or the result in a few sentences.
   package var summary: String {
+    guard consultation.cancellation == nil else { return "The consultation was cancelled." }
+    let measured = consultation.confidence.map {
+      " \($0.right) of \($0.count) past answers with this agreement were right."
+    }
+    guard abstains else { return agreement + (measured ?? "") }
+    let unknown =
+      " The confidence is unknown: it needs \(Calibration.truthsMin) ground truths, and a result"
+      + " without debate or ballots."
+    let threshold = JSONValue.fixedPoint(
+      Int64(consultation.request.options?.minConfidence ?? 0), scale: 6
+    ).normalized.compactText
+    return "The panel abstains below a confidence of \(threshold). " + agreement
+      + (measured ?? unknown)
+  }
+
+  private var agreement: String {
     guard consultation.end != nil else {
       let step = consultation.step
       let phase = step.phase.rawValue
@@ -15,8 +31,8 @@ extension ConsultationView {
     }
     let count = consultation.drafts.count
     guard let winner = consultation.winner, let basis = consultation.basis else {
-      return "\(count) of \(names.count) members answered, and the panel needs"
-        + " \(consultation.panel.minimumAnswers).\(absences)"
+      return "\(count) of \(askedCount) members answered, and the panel needs"
+        + " \(consultation.minimumAnswers).\(absences)"
     }
     let author = name(of: winner.member)
     let choice =
@@ -29,7 +45,7 @@ extension ConsultationView {
     // Differently worded long answers do not count as dissent.
     if winner.kind == .prose, consultation.agreeingCount <= 1 {
       return
-        "\(count) of \(names.count) answered, without a short answer to"
+        "\(count) of \(askedCount) answered, without a short answer to"
         + " compare.\(choice)\(absences)"
     }
     let groups = dissent.map { group in
@@ -45,9 +61,12 @@ extension ConsultationView {
 
   /// The members without a draft, and why.
   private var absences: String {
-    let reasons = zip(names, consultation.steps[0].contributions).compactMap {
-      name, item -> String? in
-      guard let item else { return "\(name) (timed out)" }
+    let step = consultation.steps[0]
+    let reasons = zip(step.members, step.contributions).compactMap { member, item -> String? in
+      let name = name(of: member)
+      guard let item else {
+        return "\(name) (\(pass(of: member) == nil ? "not awaited" : "timed out"))"
+      }
       guard !item.kind.isDraft else { return nil }
       let detail = texts[item.text]?["reasoning"]?.string.map { ": " + Self.truncate($0, 300) }
       return "\(name) (\(item.kind.name)\(detail ?? ""))"

@@ -1,5 +1,5 @@
 package import JSONText
-package import Operations
+internal import Operations
 package import PanelCore
 internal import Primitives
 internal import Records
@@ -35,12 +35,46 @@ package struct ConsultationView: DescribedObject, Listed {
 
   package var dissent: [DissentView] {
     consultation.dissent.map { group in
-      DissentView(agents: group.map { name(of: $0.member) }, draft: texts[group[0].text])
+      DissentView(
+        agents: group.map { name(of: $0.member) }, draft: texts[group[0].text],
+        isProse: group[0].kind == .prose)
     }
   }
 
+  /// All answers, the winning one first.
+  package var answers: [DissentView] {
+    guard let winner = consultation.winner else { return [] }
+    let supporters = consultation.drafts.filter { $0.value == winner.value }
+    return [
+      DissentView(
+        agents: supporters.map { name(of: $0.member) }, draft: texts[winner.text],
+        isProse: winner.kind == .prose)
+    ] + dissent
+  }
+
+  /// Whether it withholds its answer for lack of confidence.
+  package var abstains: Bool { consultation.winner != nil && consultation.isBelowMinConfidence }
+
+  package var askedCount: Int { consultation.steps[0].members.count }
+
+  /// The number of drafts that share each compared field of the answer, by JSON pointer.
+  package var fieldAgreement: JSONValue? {
+    let answers = answers
+    guard let winner = answers.first?.draft, let fields = winner["fields"]?.object else {
+      return nil
+    }
+    let tool = { (draft: JSONValue?) in draft?["toolCalls"]?.array?.first?["name"] }
+    return .object(
+      fields.prefix(64).map { field in
+        let equal = answers.filter {
+          tool($0.draft) == tool(winner) && $0.draft?["fields"]?[field.key] == field.value
+        }
+        return JSONMember(key: "/" + field.key, value: .number(equal.flatMap(\.agents).count))
+      })
+  }
+
   /// The stored form of the winning draft, if the caller may read it.
-  package var answer: JSONValue? { consultation.winner.flatMap { texts[$0.text] } }
+  package var answer: JSONValue? { abstains ? nil : consultation.winner.flatMap { texts[$0.text] } }
   package var author: String? { consultation.winner.map { name(of: $0.member) } }
   package var receiptPath: String? {
     consultation.end == nil ? nil : "\(root)/consultations/\(consultation.request.id)/receipt"
@@ -50,18 +84,7 @@ package struct ConsultationView: DescribedObject, Listed {
     consultation.contributions.reduce(0) { $0 + Int($1.outputTokens) }
   }
 
-  /// The reason why the consultation ended without a winner; `nil` otherwise.
-  package var failure: PassCause? {
-    guard consultation.end != nil, consultation.winner == nil else { return nil }
-    let causes = consultation.steps[0].contributions.compactMap { item -> PassCause? in
-      guard let item, !item.kind.isDraft, let text = texts[item.text] else { return nil }
-      return text["cause"]?.string.flatMap(PassCause.init(rawValue:))
-        ?? text["reasoning"]?.string.map(PassCause.init(describedBy:))
-    }
-    return PassCause.allCases.first(where: causes.contains) ?? .other
-  }
-
-  private var members: [MemberResult] {
+  package var members: [MemberResult] {
     let (drafts, ranking) = (
       consultation.drafts, consultation.end == nil ? [] : consultation.ranking
     )
@@ -71,14 +94,17 @@ package struct ConsultationView: DescribedObject, Listed {
       return MemberResult(
         agent: member, name: name, hasAnswered: index != nil,
         result: ranking.isEmpty ? nil : index.map { ranking[$0] },
-        isCorrect: consultation.resolution.map { $0.value == firstValue })
+        isCorrect: consultation.wasHeard(member)
+          ? consultation.resolution.map { $0.value == firstValue } : nil,
+        cause: pass(of: member)?.cause,
+        contributions: consultation.contributions.filter { $0.member == member })
     }
   }
 
   static var title: String? { "Consultation" }
   static var listTitle: String? { "ConsultationList" }
   static var plural: String { "consultations" }
-  static let properties = state + result + details
+  static let properties = state + result + assessment + details
 
   private static let state: [Property<ConsultationView>] = [
     Property("id") { $0.consultation.request.id }, Property("panel") { $0.consultation.panel.name },
@@ -96,7 +122,10 @@ package struct ConsultationView: DescribedObject, Listed {
     Property("summary", note: "The progress, or the agreement and dissent, in words.") {
       $0.summary
     },
-    Property("asked") { $0.names.count }, Property("answered") { $0.consultation.drafts.count },
+    Property("asked") { $0.askedCount },
+    Property("askedEveryone", note: "Whether its truth counts in the panel's track record.") {
+      $0.consultation.askedEveryone
+    }, Property("answered") { $0.consultation.drafts.count },
   ]
 
   private static let result: [Property<ConsultationView>] = [
@@ -123,6 +152,25 @@ package struct ConsultationView: DescribedObject, Listed {
     },
   ]
 
+  private static let assessment: [Property<ConsultationView>] = [
+    Property(
+      optional: "confidence", note: "The share of past answers with this agreement that were right."
+    ) { $0.consultation.confidence.map { Millionths(Int64($0.probability)) } },
+    Property(optional: "confidenceCount", note: "The number of those answers.") {
+      $0.consultation.confidence?.count
+    },
+    Property(optional: "fields", note: "The number of drafts that share each compared field.") {
+      $0.fieldAgreement.map { StoredJSON($0.compactText) }
+    },
+    Property(optional: "drafts", note: "In place of an answer below minConfidence, all answers.") {
+      $0.abstains ? $0.answers : nil
+    },
+    Property(
+      optional: "cause", as: .choice(PassCause.allCases.map(\.rawValue) + ["cancelled"]),
+      note: "The reason why it failed."
+    ) { $0.consultation.cancellation == nil ? $0.failure?.cause.rawValue : "cancelled" },
+  ]
+
   private static let details: [Property<ConsultationView>] = [
     Property("members") { $0.members },
     Property("inputTokens") { $0.inputTokens },
@@ -147,15 +195,19 @@ package struct ConsultationView: DescribedObject, Listed {
 
 extension Consultation {
   package var version: Int { contributions.count + steps.count + (end == nil ? 0 : 1) }
+
+  /// Whether a member's first draft was asked for, and awaited until it came or the step ran out.
+  func wasHeard(_ member: AgentID) -> Bool { steps[0][member] != nil || askedEveryone }
 }
 
 /// The members that gave one losing answer.
 package struct DissentView: DescribedObject {
   package let agents: [String]
   let draft: JSONValue?
+  let isProse: Bool
 
   package var value: String? {
-    (draft?["value"] ?? draft?["comparedAs"])?.string.map {
+    (isProse ? nil : draft?["value"] ?? draft?["comparedAs"])?.string.map {
       String($0.unicodeScalars.prefix(1_000))
     }
   }
@@ -175,12 +227,18 @@ package struct DissentView: DescribedObject {
   ]
 }
 
-private struct MemberResult: DescribedObject {
+/// One member's part in a consultation.
+package struct MemberResult: DescribedObject {
   let agent: AgentID
-  let name: String
+  package let name: String
   let hasAnswered: Bool
   let result: UInt32?
   let isCorrect: Bool?
+  let cause: PassCause?
+  let contributions: [Contribution]
+
+  package var inputTokens: Int { contributions.reduce(0) { $0 + Int($1.inputTokens) } }
+  package var outputTokens: Int { contributions.reduce(0) { $0 + Int($1.outputTokens) } }
 
   static var title: String? { "PanelMemberResult" }
   static let properties: [Property<MemberResult>] = [
@@ -192,62 +250,10 @@ private struct MemberResult: DescribedObject {
     Property(optional: "correct", note: "Whether its first draft is the ground truth.") {
       $0.isCorrect
     },
-  ]
-}
-
-private struct StepView: DescribedObject {
-  let step: Consultation.Step
-  let parent: ConsultationView
-
-  static var title: String? { "ConsultationStep" }
-  static let properties: [Property<StepView>] = [
-    Property("phase", as: .choice(Consultation.Phase.allCases.map(\.rawValue))) {
-      $0.step.phase.rawValue
-    },
-    Property("missing", note: "The members that have not contributed.") { $0.step.missing },
-    Property("contributions") { view in
-      view.step.contributions.compactMap(\.self).map {
-        ContributionView(item: $0, parent: view.parent)
-      }
-    },
-  ]
-}
-
-private struct ContributionView: DescribedObject {
-  let item: Contribution
-  let parent: ConsultationView
-
-  private var text: JSONValue? { parent.texts[item.text] }
-  private var scores: [ScoreView] {
-    let candidates = parent.consultation.candidates(for: item.member, in: Int(item.step))
-    return zip(candidates, item.scores).enumerated().map {
-      ScoreView(position: $0, draft: $1.0, score: $1.1)
-    }
-  }
-
-  static var title: String? { "Contribution" }
-  static let properties: [Property<ContributionView>] = [
-    Property("agent") { $0.item.member },
-    Property("kind", as: .choice(Contribution.Kind.allCases.map(\.name))) { $0.item.kind.name },
-    Property(all: DraftView.content) { DraftView(json: $0.text) },
-    Property(optional: "critique") { $0.text?["critique"]?.string },
-    Property(optional: "against", note: "The author of the criticized draft.") {
-      $0.text?["against"]?.string.flatMap { AgentID(text: $0) }
-    },
-    Property(optional: "scores") { $0.item.kind == .ballot ? $0.scores : nil },
-  ]
-}
-
-private struct ScoreView: DescribedObject {
-  let position: Int
-  let draft: Contribution
-  let score: UInt8
-
-  static var title: String? { "BallotScore" }
-  static let properties: [Property<ScoreView>] = [
-    Property("label") { ContributionRequest.label($0.position) },
-    Property("agent", note: "The draft's author.") { $0.draft.member },
-    Property("step", note: "The step in which the draft was written.") { Int($0.draft.step) },
-    Property("score") { Int($0.score) },
+    Property(
+      optional: "cause", as: .choice(PassCause.allCases.map(\.rawValue)),
+      note: "The reason why it gave no draft."
+    ) { $0.cause?.rawValue },
+    Property("inputTokens") { $0.inputTokens }, Property("outputTokens") { $0.outputTokens },
   ]
 }

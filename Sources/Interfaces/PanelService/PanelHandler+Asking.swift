@@ -1,3 +1,4 @@
+internal import Crypto
 internal import HandlerKit
 internal import AnswerCore
 internal import JSONText
@@ -10,94 +11,53 @@ package import ServiceKit
 internal import SwarmQueries
 internal import SwarmState
 
-/// A question to a panel.
-package struct ConsultRequest: Request {
-  var text: String?
-  var panel: String?
-  var chat: String?
-  var choices: [String]?
-  var type: String?
-  var procedure = RequestedProcedure()
-  var join = "open"
-  var waitMilliseconds: UInt64 = 0
-
-  package init() {}
-
-  package static var title: String? { "ConsultationRequest" }
-  package static var acceptsNull: Bool { true }
-  package static let fields: [Field<ConsultRequest>] =
-    [
-      Field(
-        "text", .bytes(1...(PanelPrompt.bytesMax - 1_024)), \.text,
-        "The question. Required without chat."),
-      Field(
-        "panel", .token(OperationLimits.collection), \.panel,
-        "The panel's name. Defaults to the only one that the agent may ask, or else swarm."),
-      Field(
-        "chat", .json(0...(1 << 20), depth: JSONLimits.schemaDepth), \.chat,
-        "Instead of text, a chat completion request with messages, tools or response_format."),
-      Field(
-        "choices", .lines(each: OperationLimits.choice, count: OperationLimits.choiceCount),
-        \.choices, "The allowed answers."),
-      Field(
-        "type", .choice(AnswerFormat.Kind.allCases.map(\.name)), \.type,
-        "The answer type. Omit it and choices for an ordinary chat reply."),
-    ] + Field.all(RequestedProcedure.fields, in: \.procedure) + [
-      Field(
-        "join", .choice(["never", "open", "recent"]), \.join, defaultValue: "open",
-        "Without an Idempotency-Key, whether to return the agent's last identical consultation:"
-          + " while it is open, or also for ten minutes afterwards."),
-      .wait(\.waitMilliseconds, for: "for the result"),
-    ]
-
-  func prompt() throws(APIProblem) -> [UInt8] {
-    guard (text == nil) != (chat == nil), text?.allSatisfy(\.isWhitespace) != true else {
-      throw APIProblem(field: "text", rule: "required", "send either a non-blank text or chat")
-    }
-    let singleMessage: JSONValue = ["messages": [["role": "user", "content": .text(text)]]]
-    let chatJSON = chat.map { JSONValue(parsing: $0) ?? .null } ?? singleMessage
-    let bytes = try PanelPrompt(chat: chatJSON, choices: choices, type: type).json.compact
-    guard bytes.count <= PanelPrompt.bytesMax else {
-      throw APIProblem(
-        .payloadTooLarge,
-        "the prompt has \(bytes.count) bytes; the maximum is \(PanelPrompt.bytesMax)")
-    }
-    return bytes
-  }
-}
-
 extension TypedEndpoint<PanelHandler, ConsultRequest, ConsultationView> {
   package static let consult = TypedEndpoint(PanelHandler.consult) {
     Endpoint(
       "consult", .init(.post, "/v1/consultations", sdk: "consultations.create", status: 200),
       "Asks a panel, and returns the consultation when it has ended or the wait is over.", .agent,
       .lane, policy: .write(quota: .consultation).polled,
-      problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch], $0)
+      problems: [.panelBusy, .notFound, .forbidden, .notReady, .idempotencyMismatch], $0)
   }
 }
 
 extension PanelHandler {
   /// The time after a consultation's end during which a retry still joins it.
   private static let recentMilliseconds: UInt64 = 600_000
+  /// The limit on consultations that replace a failed one under the same idempotency key.
+  private static let retriesMax = 16
 
   fileprivate func consult(_ input: ConsultRequest) throws(APIProblem) -> Deferred<ConsultationView>
   {
     try context.require(.ask)
     let (call, prompt) = (try finalizing(), try input.prompt())
     let panel = try askablePanel(named: input.panel)
+    let isUpgraded = backend.protocolVersion >= PanelPolicy.protocolVersion
+    if input.compare != nil {
+      try backend.requireVersion(PanelPolicy.protocolVersion, "compare is available")
+    }
+    let bytes = prompt.json.merging([
+      "swarm": isUpgraded ? .present(["compare": input.compare.map { .strings($0) }]) : nil
+    ]).compact
+    guard bytes.count <= PanelLimits.promptBytesMax else {
+      throw APIProblem(promptBytes: bytes.count)
+    }
     var request = ConsultationRequest()
     (request.asker, request.panel, request.space) = (agent.agent, panel.name, panel.space)
     request.procedure = input.procedure.applied(to: panel.procedure)
-    let parameters: JSONValue = [
-      .string(panel.name), .text(input.procedure.decide), .number(input.procedure.rounds),
-      .number(input.procedure.seconds),
-    ]
-    request.fingerprint = keyedHash("request", parameters.compact + prompt)
+    request.fingerprint = keyedHash(
+      "request", input.parameters(for: panel).compact + prompt.json.compact)
+    let isSample = input.join == "never" && context.options.idempotencyKey == nil
     return try id(for: request.fingerprint, joining: input.join).then { id throws(APIProblem) in
-      request.id = id
-      let text = PrivateText(prompt, salt: keyedHash("prompt", id.bytes))
-      request.prompt = text.reference
-      return try call.open(request, text, panel)
+      // The salt of an independent sample tells it from a concurrent one with the same id.
+      let text = PrivateText(
+        bytes, salt: isSample ? Entropy.identifier() : keyedHash("prompt", id.bytes))
+      (request.id, request.prompt) = (id, text.reference)
+      request.options = input.options(
+        for: panel,
+        areRequired: text.reference.isLarge || isUpgraded && !prompt.callableTools.isEmpty)
+      try check(.consult(request))
+      return try call.open(request, text, panel, joins: !isSample)
     }.then { consultation throws(APIProblem) in
       try waitForProgress(consultation, milliseconds: input.waitMilliseconds)
     }.then { consultation throws(APIProblem) in try view(consultation) }
@@ -127,48 +87,101 @@ extension PanelHandler {
   private func id(
     for fingerprint: KeyedHash, joining: String
   ) throws(APIProblem) -> Deferred<ConsultationID> {
-    if let key = context.options.idempotencyKey { return .now(keyedHash("key", Array(key.utf8))) }
+    if let key = context.options.idempotencyKey {
+      return try id(
+        afterFailuresOf: keyedHash("key", Array(key.utf8)), fingerprint,
+        limit: joining == "recent" ? Self.retriesMax : 0)
+    }
     return try readFinal(.latestConsultation(of: agent.agent, fingerprint)).then(find).map { last in
       guard let last else { return keyedHash("id", fingerprint.bytes) }
       let joins =
         last.end.map {
-          joining == "recent" && backend.wallMilliseconds < $0 + Self.recentMilliseconds
+          joining == "recent" && !last.isRetryable
+            && backend.wallMilliseconds < $0 + Self.recentMilliseconds
         }
         ?? (joining != "never")
       return joins ? last.request.id : keyedHash("id", fingerprint.bytes + last.request.id.bytes)
     }
   }
 
-  /// Writes a request, unless the ledger has it.
+  /// Follows the replacements of failed consultations, so that a retry does not join a failure.
+  private func id(afterFailuresOf first: ConsultationID, _ fingerprint: KeyedHash, limit: Int)
+    throws(APIProblem) -> Deferred<ConsultationID>
+  {
+    try find(limit > 0 ? first : nil).then { existing throws(APIProblem) in
+      guard let existing, existing.isRetryable, existing.request.fingerprint == fingerprint else {
+        return .now(first)
+      }
+      return try id(afterFailuresOf: keyedHash("retry", first.bytes), fingerprint, limit: limit - 1)
+    }
+  }
+
+  /// Writes a request. If the ledger has another with its id, it `joins` that or takes a new id.
   private func open(
-    _ request: ConsultationRequest, _ prompt: PrivateText, _ panel: PanelDefinition
+    _ request: ConsultationRequest, _ prompt: PrivateText, _ panel: PanelDefinition, joins: Bool
   ) throws(APIProblem) -> Deferred<Consultation> {
     try find(request.id).then { existing throws(APIProblem) in
-      if let existing {
-        guard existing.request.fingerprint == request.fingerprint else {
-          return try eraseUnlessRecorded(prompt, in: existing).map { () throws(APIProblem) in
-            throw APIProblem(
-              .idempotencyMismatch,
-              "this Idempotency-Key was used for another question; repeat that, or use a new key")
+      guard let existing else {
+        return try requireMembers(of: panel, under: request.procedure.rule).then {
+          () throws(APIProblem) in
+          try admit(request, to: panel) { () throws(APIProblem) in
+            try submit(request, prompt, panel, joins: joins)
           }
         }
-        return .now(existing)
       }
-      let overloadError = APIProblem.overloaded(
-        5, "panel \(panel.name) has \(PanelLimits.openMax) open consultations")
-      let isFull = { directory.openIDs(of: panel.name).count >= PanelLimits.openMax }
-      guard !isFull() else { throw overloadError }
-      if let refusal = writing.admit(prompt.parts.count + 1).refusal { throw refusal }
-      return try memory.store(prompt, for: panel).then { cards throws(APIProblem) in
-        Deferred.attempt { () throws(APIProblem) in
-          try write(
-            cards + [.panel(.consult(request))], to: [.consultation(request.id)],
-            retry: { call throws(APIProblem) in try call.open(request, prompt, panel) },
-            done: { _ throws(APIProblem) in try load(request.id) })
+      if !joins, existing.request.prompt != request.prompt, !context.isDisconnected() {
+        var sample = request
+        sample.id = keyedHash("sample", prompt.salt.bytes)
+        return try open(sample, prompt, panel, joins: true)
+      }
+      return try eraseUnlessRecorded(prompt, in: existing).map { () throws(APIProblem) in
+        guard existing.request.fingerprint == request.fingerprint else {
+          throw APIProblem(
+            .idempotencyMismatch,
+            "this Idempotency-Key was used for another question; repeat that, or use a new key")
         }
-      }.map { result throws(APIProblem) in
-        try result.mapError { $0.kind == .refusedFinally && isFull() ? overloadError : $0 }.get()
+        return existing
       }
     }
+  }
+
+  private func submit(
+    _ request: ConsultationRequest, _ prompt: PrivateText, _ panel: PanelDefinition, joins: Bool
+  ) throws(APIProblem) -> Deferred<Consultation> {
+    // The parts of a large prompt could exceed any allowance.
+    if let refusal = writing.admit(min(Int(prompt.reference.partCount), 4) + 1).refusal {
+      throw refusal
+    }
+    return try store(prompt, for: request, to: panel).then { cards throws(APIProblem) in
+      Deferred.attempt { () throws(APIProblem) in
+        try write(
+          cards + [.panel(.consult(request))], to: [.consultation(request.id)],
+          isLimited: !prompt.reference.isLarge,
+          retry: { call throws(APIProblem) in try call.open(request, prompt, panel, joins: joins) },
+          done: { _ throws(APIProblem) in try load(request.id) })
+      }
+    }.map { result throws(APIProblem) in
+      try result.mapError {
+        $0.kind == .refusedFinally ? refusal(of: request, by: panel) ?? $0 : $0
+      }.get()
+    }
+  }
+}
+
+extension Consultation {
+  /// Whether it ended without a result, and not at its asker's request.
+  fileprivate var isRetryable: Bool {
+    end != nil && winner == nil && cancellation?.isAutomatic != false
+  }
+}
+
+extension APIProblem {
+  /// The start of the message by which gateways such as LiteLLM recognize a context overflow.
+  package static let contextOverflow = "This model's maximum context length is"
+
+  init(promptBytes: Int) {
+    self.init(
+      .payloadTooLarge,
+      "\(Self.contextOverflow) \(PanelLimits.promptBytesMax) bytes; the prompt has \(promptBytes)")
   }
 }

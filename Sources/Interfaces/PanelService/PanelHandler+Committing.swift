@@ -25,7 +25,7 @@ extension PanelHandler {
       try checkRecorded(before).then { isKnown throws(APIProblem) in
         if isKnown { return .now(before) }
         let cards = try text.map { text throws(APIProblem) in
-          try memory.store(text, for: before.panel)
+          try store(text, for: before.request, to: before.panel)
         }
         return try (cards ?? .now([])).then { cards throws(APIProblem) in
           try finalize(cards + [.panel(operation)])

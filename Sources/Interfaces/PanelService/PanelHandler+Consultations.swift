@@ -43,7 +43,7 @@ private struct TruthRequest: Request {
   static let fields: [Field<TruthRequest>] = [
     Field(
       "value", .scalar(OperationLimits.resolution, allowsLines: true), \.value, isRequired: true,
-      "The correct short answer.")
+      "The correct short answer, or structured output or tool arguments as JSON text.")
   ]
 }
 
@@ -99,6 +99,7 @@ extension PanelHandler {
   ) throws(APIProblem) -> Deferred<Consultation> {
     guard consultation.end == nil, milliseconds > 0 else { return .now(consultation) }
     let id = consultation.request.id
+    keepAlive(consultation, milliseconds: milliseconds)
     // The rows can be slightly ahead of the directory.
     var wasOpen = false
     let initialVersion = directory.version
@@ -144,7 +145,7 @@ extension PanelHandler {
     let references = consultation.texts.filter {
       withTranscript || resultTexts.contains($0) || $0 == consultation.resolution?.text
     }
-    return try memory.read(references, in: consultation.panel.space).map { transcripts in
+    return try read(references, of: consultation).map { transcripts in
       view.texts = transcripts.texts.mapValues(\.json)
       if references.contains(where: { transcripts.texts[$0] == nil }) {
         view.access = transcripts.isIncomplete ? .unavailable : .erased
@@ -184,7 +185,7 @@ extension PanelHandler {
   private func listViews(
     _ consultations: [Consultation], promptsFrom space: SpaceID?
   ) throws(APIProblem) -> Deferred<[ConsultationView]> {
-    let prompts = consultations.filter { $0.panel.space == space && mayRead($0) }
+    let prompts = consultations.filter { $0.panel.space == space && mayRead($0) && !hasExpired($0) }
       .map(\.request.prompt).filter { $0.partCount == 1 }
     var texts = Deferred.now(Transcripts())
     if let space, !prompts.isEmpty { texts = try memory.read(prompts, in: space) }
@@ -209,14 +210,14 @@ extension PanelHandler {
     return (-time, id)
   }
 
-  /// Returns the consultation in the path, if it has ended and the caller controls it.
-  private func loadControlled() throws(APIProblem) -> Deferred<Consultation> {
+  /// Returns the consultation in the path, if the caller controls it.
+  func loadControlled(mayBeOpen: Bool = false) throws(APIProblem) -> Deferred<Consultation> {
     try context.require(.ask)
     return try load().map { consultation throws(APIProblem) in
       guard consultation.isControlled(by: agent.agent) else {
         throw APIProblem(.forbidden, "only the asker or the panel's owner can do this")
       }
-      guard consultation.end != nil else { throw .stillOpen }
+      guard mayBeOpen || consultation.end != nil else { throw .stillOpen }
       return consultation
     }
   }
@@ -226,14 +227,19 @@ extension PanelHandler {
   > {
     let call = try finalizing()
     return try loadControlled().then { consultation throws(APIProblem) in
-      guard consultation.winner != nil else {
+      guard consultation.isResolvable else {
         throw APIProblem(.questionClosed, "the consultation failed, so it has no answer to judge")
       }
       let id = consultation.request.id
-      return try require([consultation.request.prompt], of: consultation).then {
+      return try require(
+        [consultation.request.prompt, (consultation.winner ?? consultation.drafts.first)?.text]
+          .compactMap(\.self), of: consultation
+      ).then {
         texts throws(APIProblem) in
-        let (displayText, canonical) = try PanelPrompt(json: texts[0].json).read(
-          value: request.value)
+        let prompt = PanelPrompt(json: texts[0].json)
+        let displayText = try prompt.read(value: request.value).shown
+        let canonical = try prompt.key(
+          ofTruth: request.value, beside: texts.dropFirst().first?.json ?? [:])
         let json: JSONValue = ["value": .string(displayText), "comparedAs": .string(canonical)]
         let text = PrivateText(json.compact, salt: keyedHash("truth", id.bytes))
         var truth = ConsultationResolution()

@@ -7,39 +7,13 @@ internal import Records
 internal import ServiceKit
 internal import SwarmState
 
-/// The fields that override a procedure.
-struct RequestedProcedure: Request {
-  var decide: String?
-  var rounds: UInt32?
-  var seconds: UInt32?
-
-  static let fields: [Field<RequestedProcedure>] = [
-    Field(
-      "decide", .choice(PanelRule.allCases.map(\.name)), \.decide,
-      "The decision rule. A panel's default is vote."),
-    Field(
-      "rounds", .integer(0...Int64(OperationLimits.rounds.upperBound)), \.rounds,
-      "The most debate rounds if drafts disagree. A panel's default is 0."),
-    Field(
-      "seconds", .integer(1...Int64(PanelLimits.seconds.upperBound)), \.seconds,
-      "The time limit of each step. A panel's default is 120."),
-  ]
-
-  func applied(to defaults: PanelProcedure) -> PanelProcedure {
-    var procedure = defaults
-    procedure.rule = PanelRule.allCases.first { $0.name == decide } ?? defaults.rule
-    procedure.rounds = rounds.map { UInt8($0) } ?? defaults.rounds
-    procedure.seconds = seconds ?? defaults.seconds
-    return procedure
-  }
-}
-
 private struct PanelRequest: Request {
   var members: [String] = []
   var askers: [String]?
   var minimumAnswers: Int?
   var space: SpaceID?
   var procedure = RequestedProcedure()
+  var policy = RequestedPolicy()
 
   static var title: String? { "PanelRequest" }
   static var acceptsNull: Bool { true }
@@ -53,16 +27,19 @@ private struct PanelRequest: Request {
         "The IDs of the agents that may ask, besides the owner."),
       Field(
         "minimumAnswers", .integer(1...Int64(PanelLimits.members.upperBound)), \.minimumAnswers,
-        "The drafts that a result needs. Defaults to a majority of the members."),
+        "The drafts that a result needs. Defaults to a majority, or to two if adaptive."),
       Field(
         "space", .identifier, \.space,
         "A memory space of the owner for the texts. Defaults to the current one, or a new one."),
     ] + Field.all(RequestedProcedure.fields, in: \.procedure)
+    + Field.all(RequestedPolicy.fields, in: \.policy)
 }
 
 private struct PanelView: DescribedObject, Listed {
   let panel: PanelDefinition
   let names: [String]
+
+  private var policy: PanelPolicy { panel.policy ?? PanelPolicy() }
 
   static var title: String? { "PanelEntry" }
   static var standaloneTitle: String? { "Panel" }
@@ -81,6 +58,14 @@ private struct PanelView: DescribedObject, Listed {
     Property("space", note: "The memory space of its texts. Erase it to destroy them all.") {
       $0.panel.space
     },
+    Property("graceSeconds") { $0.policy.options.graceSeconds },
+    Property("minConfidence") { Millionths(Int64($0.policy.options.minConfidence)) },
+    Property("samplePercent") { Int($0.policy.samplePercent) },
+    Property("textSeconds") { $0.policy.textSeconds },
+    Property("onDisconnect") { $0.policy.cancelsAbandoned ? "cancel" : "continue" },
+    Property("onTruncation") { $0.policy.failsTruncated ? "error" : "finish" },
+    Property("usage") { $0.policy.reportsDraftUsage ? "draft" : "total" },
+    Property("heartbeatNodes") { Int($0.policy.heartbeatNodes) },
   ]
 }
 
@@ -152,9 +137,13 @@ extension PanelHandler {
     (panel.name, panel.owner) = (context.pathParameters[0], agent.agent)
     panel.members = try agents(request.members, field: "members")
     panel.askers = try agents(request.askers ?? [], field: "askers")
-    panel.minimumAnswers = UInt8(request.minimumAnswers ?? panel.members.count / 2 + 1)
     panel.procedure = request.procedure.applied(to: PanelProcedure())
-    try Self.check(.panel(.define(panel)))
+    let majority = panel.members.count / 2 + 1
+    panel.minimumAnswers = UInt8(
+      request.minimumAnswers ?? (panel.procedure.rule == .adaptive ? min(majority, 2) : majority))
+    panel.policy = request.policy.applied(
+      to: directory.panels[panel.name]?.policy, with: request.procedure)
+    try check(.define(panel))
     return try finalizing().once("putPanel", about: Array(panel.name.utf8)) {
       call throws(APIProblem) in
       try call.define(panel, in: request.space)

@@ -51,7 +51,7 @@ extension PanelHandler {
       guard consultation.end != nil else { throw .stillOpen }
       return try proof(of: consultation).then { proof, record throws(APIProblem) in
         guard mayRead(record) else { return .now(ConsultationReceipt(proof: proof)) }
-        return try memory.read(record.texts, in: record.panel.space).map { transcripts in
+        return try read(record.texts, of: record).map { transcripts in
           ConsultationReceipt(
             proof: proof, texts: record.texts.compactMap { transcripts.texts[$0] })
         }

@@ -43,6 +43,13 @@ extension PanelHandler {
     return call
   }
 
+  /// Rejects an operation that is invalid, or that some node could not execute yet.
+  func check(_ operation: PanelOperation) throws(APIProblem) {
+    try Self.check(.panel(operation))
+    try backend.requireVersion(
+      SwarmOperation.panel(operation).protocolVersion, "this use of panels is available")
+  }
+
   /// Returns a hash keyed with the caller's secret. It is the same on every node, so a retry writes
   /// the same operation.
   func keyedHash<Kind>(_ purpose: String, _ bytes: [UInt8]) -> Identifier<Kind> {
@@ -72,11 +79,37 @@ extension PanelHandler {
     }
   }
 
+  /// Whether the texts are past their panel's lifetime, though replicas may still hold them.
+  func hasExpired(_ consultation: Consultation) -> Bool {
+    guard let end = consultation.end, let lifetime = consultation.panel.textMilliseconds else {
+      return false
+    }
+    return backend.wallMilliseconds > end + lifetime
+  }
+
+  func read(_ references: [TextReference], of consultation: Consultation) throws(APIProblem)
+    -> Deferred<Transcripts>
+  {
+    hasExpired(consultation)
+      ? .now(Transcripts()) : try memory.read(references, in: consultation.panel.space)
+  }
+
+  /// Stores a text so that it outlasts the longest possible consultation by the panel's lifetime.
+  func store(_ text: PrivateText, for request: ConsultationRequest, to panel: PanelDefinition)
+    throws(APIProblem) -> Deferred<[SwarmOperation]>
+  {
+    let procedure = request.procedure
+    let stepCount =
+      procedure.rule == .adaptive ? UInt64(panel.members.count) + 1 : UInt64(procedure.rounds) + 4
+    let lifetime = panel.textMilliseconds.map { $0 + stepCount * UInt64(procedure.seconds) * 1_000 }
+    return try memory.store(text, for: panel, lifetimeMilliseconds: lifetime)
+  }
+
   /// Reads texts, and fails if any is missing.
   func require(
     _ references: [TextReference], of consultation: Consultation
   ) throws(APIProblem) -> Deferred<[PrivateText]> {
-    try memory.read(references, in: consultation.panel.space).map {
+    try read(references, of: consultation).map {
       transcripts throws(APIProblem) in
       let texts = references.compactMap { transcripts.texts[$0] }
       if texts.count == references.count { return texts }
@@ -110,5 +143,12 @@ extension PanelHandler {
         done(.failure(APIProblem(.notReady, reason, retryAfterSeconds: 1)))
       }
     }
+  }
+}
+
+extension PanelDefinition {
+  /// The lifetime of texts after a consultation. The asker needs a moment to read the answer.
+  fileprivate var textMilliseconds: UInt64? {
+    policy.flatMap { $0.textSeconds == 0 ? nil : UInt64(max($0.textSeconds, 5)) * 1_000 }
   }
 }

@@ -1,8 +1,8 @@
 internal import HandlerKit
-internal import JSONText
+package import JSONText
 internal import MemoryService
-internal import Operations
-internal import PanelCore
+package import Operations
+package import PanelCore
 internal import Primitives
 internal import Records
 internal import ServiceKit
@@ -11,12 +11,22 @@ internal import SwarmState
 private struct TasksRequest: Request {
   var after: UInt64 = 0
   var waitMilliseconds: UInt64 = 0
+  var load = PanelActivity.Load()
 
   static let fields: [Field<TasksRequest>] = [
     Field(
       "after", .integer(0...(1 << 53) - 1), \.after, defaultValue: "0",
       "The cursor of an earlier response, from any node. Only newer tasks end the wait."),
     .wait(\.waitMilliseconds, for: "for a task"),
+    Field(
+      "concurrency", .integer(1...65_536), \.load.concurrency,
+      "For admission control, the number of tasks that the member works on at once."),
+    Field(
+      "latencyMilliseconds", .integer(0...3_600_000), \.load.latencyMilliseconds,
+      "The usual duration of one task."),
+    Field(
+      "pausedMilliseconds", .integer(0...3_600_000), \.load.pausedMilliseconds,
+      "The time for which the member's provider has asked it to wait."),
   ]
 }
 
@@ -63,8 +73,9 @@ extension PanelHandler {
         "agent \(member) is not a member of panel \(panel.name) yet;"
           + " its owner can add it, as with panel up --member \(member)")
     }
+    shared.panels.record(request.load, of: member, in: panel.name, at: backend.now)
     return try wait(milliseconds: request.waitMilliseconds, asMember: true) {
-      tasks($0).contains { $0.step.start > request.after }
+      tasks($0).contains { $0.step.changedAt > request.after }
     }.map {
       let openTasks = tasks(directory)
       // Finishing the oldest task first keeps an overloaded panel from timing out on every task.
@@ -73,7 +84,8 @@ extension PanelHandler {
       }
       return TaskList(
         tasks: sortedTasks.map { TaskEntry(consultation: $0, now: backend.wallMilliseconds) },
-        cursor: openTasks.map(\.step.start).reduce(request.after, max))
+        cursor: openTasks.map(\.step.changedAt).reduce(request.after, max),
+        asOf: directory.changedAt)
     }
   }
 
@@ -101,7 +113,8 @@ extension PanelHandler {
           "step", contribution.consultation.bytes + [contribution.step])
         let text = json == [:] ? nil : PrivateText(json.compact, salt: salt)
         contribution.text = text?.reference ?? TextReference()
-        try Self.check(.panel(.contribute(contribution)))
+        if contribution.text.isLarge, contribution.keys == nil { contribution.keys = .init() }
+        try check(.contribute(contribution))
         return try call.submit(contribution, text).map {
           AcceptedContribution(contribution: contribution)
         }
@@ -145,7 +158,7 @@ extension PanelHandler {
     )
     if let pass = Contribution.Kind.passes.first(where: { $0.name == request.pass }) {
       result.kind = pass
-      return .now((result, .present(["reasoning": reasoning, "cause": .text(request.cause)])))
+      return .now((result, request.storedPass))
     }
     if phase == .ranking || phase == .reviewing {
       (result.kind, result.scores) = (.ballot, try request.ballot(candidates: candidates.count))
@@ -163,6 +176,7 @@ extension PanelHandler {
       }
       result.kind = kind
       result.value = texts[0].value(of: (draft["comparedAs"] ?? draft["content"])?.string ?? "")
+      if consultation.request.options != nil { result.keys = texts[0].keys(of: draft) }
       let against = JSONValue.text(target.map { candidates[$0].member.description })
       return (
         result,
@@ -186,5 +200,17 @@ extension PanelHandler {
       try requirePending(in: consultation, step)
       return false
     }.map { _ in }
+  }
+}
+
+extension PrivateText {
+  /// Returns the keys of a stored draft that answers this prompt.
+  package func keys(of draft: JSONValue) -> Contribution.Keys {
+    let tools = Set((draft["toolCalls"]?.array ?? []).compactMap { $0["name"]?.string })
+    var keys = Contribution.Keys()
+    keys.action = value(of: JSONValue.strings(tools.sorted()).compactText)
+    keys.wording = value(
+      of: (draft["toolCalls"]?.normalized ?? draft["content"])?.compactText ?? "")
+    return keys
   }
 }

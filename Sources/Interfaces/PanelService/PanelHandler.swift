@@ -19,12 +19,18 @@ package struct PanelHandler: TableHandler {
   var root: String { shared.path("/v1") }
   var directory: PanelDirectory { shared.backend.finalSummary.panels }
 
-  /// The store of the texts, with a timeout that starts now, since the request may have waited.
+  /// The handler with a timeout that starts now, for a request that may have waited.
+  var renewed: PanelHandler {
+    PanelHandler(
+      shared: shared,
+      context: RequestContext(
+        by: context.credentials, after: context.position, context.options, path: [], bytes: [],
+        since: backend.now, isDisconnected: context.isDisconnected))
+  }
+
+  /// The store of the texts.
   var memory: MemoryHandler {
-    let newContext = RequestContext(
-      by: context.credentials, after: context.position, context.options, path: [], bytes: [],
-      since: backend.now, isDisconnected: context.isDisconnected)
-    return MemoryHandler(shared.backend, shared.memories, writer, shared.control, newContext)
+    MemoryHandler(shared.backend, shared.memories, writer, shared.control, renewed.context)
   }
 
   func requireFinality() throws(APIProblem) { _ = try shared.runningFinality() }
@@ -33,5 +39,5 @@ package struct PanelHandler: TableHandler {
 extension Endpoint<PanelHandler> {
   /// The endpoints, in the order of the API description.
   package static let all =
-    panels + [TypedEndpoint.consult.erased] + consultations + [receipt] + tasks
+    panels + [trackRecord, TypedEndpoint.consult.erased] + consultations + [cancel, receipt] + tasks
 }

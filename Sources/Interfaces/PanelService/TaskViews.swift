@@ -20,17 +20,26 @@ struct TaskEntry: DescribedObject {
     Property("remainingMilliseconds", note: "The time until the step's deadline.") {
       max($0.consultation.deadline, $0.now) - $0.now
     },
+    Property("isNeeded", note: "Whether the result depends on the members that are missing.") {
+      $0.consultation.needsMissing
+    },
+    Property("isHurried", note: "Whether the asker has set a shorter time limit than the panel's.")
+    { $0.consultation.request.procedure.seconds < $0.consultation.panel.procedure.seconds },
   ]
 }
 
 struct TaskList: DescribedObject {
   let tasks: [TaskEntry]
   let cursor: UInt64
+  let asOf: UInt64
 
   static var title: String? { "TaskList" }
   static let properties: [Property<TaskList>] = [
     Property("tasks") { $0.tasks },
     Property("cursor", note: "The value of after that waits for further tasks.") { $0.cursor },
+    Property("asOf", note: "A missing task has ended if it was listed with a cursor below this.") {
+      $0.asOf
+    },
   ]
 }
 
@@ -106,7 +115,9 @@ struct TaskView: DescribedObject {
   static let properties: [Property<TaskView>] = [
     Property(all: TaskEntry.properties) { $0.entry },
     Property("prompt", note: "A chat completion request, with choices or type if it has them.") {
-      StoredJSON(($0.texts[$0.entry.consultation.request.prompt] ?? .null).compactText)
+      StoredJSON(
+        ($0.texts[$0.entry.consultation.request.prompt]?.merging(["swarm": nil]) ?? .null)
+          .compactText)
     },
     Property(optional: "own", note: "The member's draft, in a debate or synthesis.") { view in
       view.ownDraft.map { DraftView(json: view.texts[$0.text]) }

@@ -22,7 +22,7 @@ package enum ProofFile {
   package static let limits: JSONLimits = {
     var limits = JSONLimits()
     limits.bytesMax = 64 << 20
-    limits.stringBytesMax = 4 << 20
+    limits.stringBytesMax = limits.bytesMax
     limits.membersMax = 1 << 21
     return limits
   }()

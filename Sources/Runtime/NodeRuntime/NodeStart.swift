@@ -1,3 +1,4 @@
+internal import AgentAPI
 internal import HandlerKit
 internal import AgentService
 internal import BFTCore
@@ -130,8 +131,8 @@ enum NodeStart {
     var quic = QUICConfiguration(
       identitySeed: configuration.nodeKey.signingKey.seed.bytes, bindAddresses: addresses,
       jitterSeed: seed)
-    // The largest response is the manifest of a snapshot; a swarm bounds its pulls itself.
-    quic.responseBytesMax = SnapshotResponse.encodedBytesMax + 4_096
+    // The largest responses are a snapshot's manifest and a forwarded receipt with its texts.
+    quic.responseBytesMax = max(quic.responseBytesMax, SnapshotResponse.encodedBytesMax + 4_096)
     quic.frameBytesMax = max(
       quic.frameBytesMax, FinalityMessage.bytesMax + 1, RequestForwarder.bytesMax + 16)
     quic.requestsMax = PeerCalls.callsMax + 64
@@ -159,6 +160,10 @@ enum NodeStart {
     server.port = configuration.settings.apiListen.port
     server.connectionsMax = apiConnections
     server.bodyBytesMax = configuration.settings.limits.requestBodyBytes
+    // An operator who has lowered the limit means it for prompts too.
+    if server.bodyBytesMax >= HTTPServerConfiguration().bodyBytesMax {
+      server.largeBodies = .ofPanels
+    }
     server.parkedMax = apiConnections
     // All events of a revision are sent together, such as a lease's expiry with all its keys.
     server.streamBytesMax = 8 << 20

@@ -63,4 +63,19 @@ struct PanelFixture {
     while fixture.http.node.hasPending { fixture.http.node.runNext() }
     return sent
   }
+
+  /// Changes settings of the panel.
+  func configure(_ settings: JSONValue) {
+    let fields = (JSONValue(parsing: definition)?.object ?? []) + (settings.object ?? [])
+    fixture.must(.put, "/v1/panels/swarm", JSONValue.object(fields).compactText)
+  }
+
+  /// Starts a chat completion with further fields.
+  func chat(_ fields: JSONValue = [:], attempt: Int = 0) -> TestClient.SentRequest {
+    start(
+      "/v1/chat/completions",
+      fields.merging([
+        "model": "swarm", "messages": fields["messages"] ?? [["role": "user", "content": "?"]],
+      ]), HTTPField("X-Stainless-Retry-Count", "\(attempt)"))
+  }
 }

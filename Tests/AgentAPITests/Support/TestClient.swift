@@ -183,7 +183,8 @@ extension JSONLimits {
   /// Limits that fit the largest page of a list.
   static let page: JSONLimits = {
     var limits = JSONLimits()
-    limits.bytesMax = 4 << 20
+    limits.bytesMax = 16 << 20
+    limits.stringBytesMax = 8 << 20
     return limits
   }()
 }

@@ -16,6 +16,8 @@ package struct ConsultationRequest: Hashable, Sendable {
   package var prompt = TextReference()
   /// The hash of the request under the asker's key, by which a retry finds it.
   package var fingerprint = KeyedHash(high: 0, low: 0)
+  /// `nil` if it is counted and recorded as in protocol version 7.
+  package var options: ConsultationOptions?
 
   package init() {}
 
@@ -25,8 +27,9 @@ package struct ConsultationRequest: Hashable, Sendable {
     try visitor.visit(&panel, "panel", CollectionDefinition.nameRule)
     try visitor.visit(&space)
     try procedure.visit(&visitor)
-    try prompt.visit(&visitor)
+    try prompt.visit(&visitor, allowsLarge: options != nil)
     try visitor.visit(&fingerprint)
+    try options?.visit(&visitor)
   }
 }
 
@@ -47,7 +50,24 @@ package struct ConsultationResolution: Hashable, Sendable {
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
     try visitor.visit(&resolver)
     try visitor.visit(&value)
-    try text.visit(&visitor)
+    try text.visit(&visitor, allowsLarge: false)
     try visitor.visit(&witness, limit: PanelLimits.recordBytesMax)
+  }
+}
+
+/// The end of an open consultation without a result.
+package struct ConsultationCancellation: Hashable, Sendable {
+  package var consultation = ConsultationID(high: 0, low: 0)
+  /// The asker, or the panel's owner.
+  package var agent = AgentID(high: 0, low: 0)
+  /// Whether a node issued it because its clients had disconnected.
+  package var isAutomatic = false
+
+  package init() {}
+
+  mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+    try visitor.visit(&consultation)
+    try visitor.visit(&agent)
+    try visitor.visit(&isAutomatic)
   }
 }

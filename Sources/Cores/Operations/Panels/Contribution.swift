@@ -27,6 +27,21 @@ package struct Contribution: Hashable, Sendable {
     package var isDraft: Bool { self == .answer || self == .prose || self == .toolCall }
   }
 
+  /// The hashes that compare drafts more coarsely and more finely than `value`.
+  package struct Keys: Hashable, Sendable {
+    /// The hash of the names of the called tools.
+    package var action = KeyedHash(high: 0, low: 0)
+    /// The hash of the exact reply.
+    package var wording = KeyedHash(high: 0, low: 0)
+
+    package init() {}
+
+    mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+      try visitor.visit(&action)
+      try visitor.visit(&wording)
+    }
+  }
+
   package var consultation = ConsultationID(high: 0, low: 0)
   /// The author.
   package var member = AgentID(high: 0, low: 0)
@@ -43,6 +58,8 @@ package struct Contribution: Hashable, Sendable {
   package var inputTokens: UInt32 = 0
   /// The output tokens that the member reports.
   package var outputTokens: UInt32 = 0
+  /// Needs protocol version 8, and also allows a large text.
+  package var keys: Keys?
 
   package init() {}
 
@@ -53,8 +70,9 @@ package struct Contribution: Hashable, Sendable {
     try visitor.visit(&kind)
     if kind.isDraft { try visitor.visit(&value) }
     if kind == .ballot { try visitor.visit(&scores, limit: PanelLimits.members.upperBound) }
-    try text.visit(&visitor)
+    try text.visit(&visitor, allowsLarge: keys != nil)
     try visitor.visit(&inputTokens, "inputTokens", PanelLimits.tokens)
     try visitor.visit(&outputTokens, "outputTokens", PanelLimits.tokens)
+    try keys?.visit(&visitor)
   }
 }

@@ -9,6 +9,8 @@ package enum PanelRule: UInt8, CaseIterable, Sendable {
   case rank = 2
   /// As `rank`; then the winner's author merges the drafts, and the others review the result.
   case synthesize = 3
+  /// Members are asked in the order of their track records, until two support the heaviest answer.
+  case adaptive = 4
 
   /// The rule's name in the API.
   package var name: String { "\(self)" }
@@ -51,6 +53,8 @@ package struct PanelDefinition: Hashable, Sendable {
   package var minimumAnswers: UInt8 = 1
   /// The default settings for requests.
   package var procedure = PanelProcedure()
+  /// `nil` if it uses no setting of protocol version 8.
+  package var policy: PanelPolicy?
 
   package init() {}
 
@@ -58,6 +62,12 @@ package struct PanelDefinition: Hashable, Sendable {
   package static func isName(_ text: String) -> Bool {
     OperationLimits.collection.contains(text.utf8.count) && text.first != "."
       && text.utf8.allSatisfy(\.isPortableNameByte)
+  }
+
+  /// Returns the drafts that a result needs. A minimum meant for another rule does not keep an
+  /// adaptive request from stopping at two.
+  package func minimumAnswers(under rule: PanelRule) -> Int {
+    Int(rule == .adaptive && procedure.rule != .adaptive ? min(minimumAnswers, 2) : minimumAnswers)
   }
 
   /// Whether an agent may ask the panel.
@@ -73,5 +83,6 @@ package struct PanelDefinition: Hashable, Sendable {
     try visitor.visit(distinct: &askers, "askers", limit: PanelLimits.askersMax)
     try visitor.visit(&minimumAnswers, "minimumAnswers", 1...UInt64(max(1, members.count)))
     try procedure.visit(&visitor)
+    try policy?.visit(&visitor)
   }
 }

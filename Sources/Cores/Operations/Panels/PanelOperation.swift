@@ -24,24 +24,38 @@ package enum PanelOperation: OperationBody {
   case contribute(Contribution)
   /// The ground truth of a consultation is declared.
   case resolve(ConsultationResolution)
+  /// An open consultation is ended.
+  case cancel(ConsultationCancellation)
 
   /// The first protocol version with panels.
   package static let protocolVersion: UInt16 = 7
 
-  static let blanks: [PanelOperation] = [
-    .define(PanelDefinition()), .consult(ConsultationRequest()), .contribute(Contribution()),
-    .resolve(ConsultationResolution()),
-  ]
+  static let blanks: [PanelOperation] = {
+    var (panel, request, contribution) = (PanelDefinition(), ConsultationRequest(), Contribution())
+    let original: [PanelOperation] = [
+      .define(panel), .consult(request), .contribute(contribution),
+      .resolve(ConsultationResolution()),
+    ]
+    // order: `keys` is a struct.
+    (panel.policy, request.options, contribution.keys) = (.init(), .init(), .init())
+    return original + [
+      .define(panel), .consult(request), .contribute(contribution),
+      .cancel(ConsultationCancellation()),
+    ]
+  }()
 
   var header: OperationHeader {
-    let (tag, author): (UInt8, AgentID) =
+    let (tag, author, rule): (UInt8, AgentID, PanelRule?) =
       switch self {
-      case .define(let body): (38, body.owner)
-      case .consult(let body): (39, body.asker)
-      case .contribute(let body): (40, body.member)
-      case .resolve(let body): (41, body.resolver)
+      case .define(let body): (body.policy == nil ? 38 : 42, body.owner, body.procedure.rule)
+      case .consult(let body): (body.options == nil ? 39 : 43, body.asker, body.procedure.rule)
+      // order: `keys` is a struct.
+      case .contribute(let body): (body.keys == nil ? 40 : 44, body.member, nil)
+      case .resolve(let body): (41, body.resolver, nil)
+      case .cancel(let body): (45, body.agent, nil)
       }
-    return OperationHeader(tag: tag, protocolVersion: Self.protocolVersion, author: author)
+    let version = tag > 41 || rule == .adaptive ? PanelPolicy.protocolVersion : Self.protocolVersion
+    return OperationHeader(tag: tag, protocolVersion: version, author: author)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -58,6 +72,9 @@ package enum PanelOperation: OperationBody {
     case .resolve(var body):
       try body.visit(&visitor)
       self = .resolve(body)
+    case .cancel(var body):
+      try body.visit(&visitor)
+      self = .cancel(body)
     }
   }
 }
@@ -70,11 +87,19 @@ package enum PanelLimits {
   package static let askersMax = 256
   /// The valid time limits of a step.
   package static let seconds: ClosedRange<UInt64> = 1...3_600
+  /// The valid lifetimes of texts: up to ten years.
+  package static let textSeconds: ClosedRange<UInt64> = 0...315_360_000
+  /// The size limit of a prompt as JSON: 8 MiB, and room for its structure and escapes.
+  package static let promptBytesMax = 17 << 19
+  /// The size limit of a request with a prompt. Escaping all but ASCII triples a text.
+  package static let requestBytesMax = 3 * promptBytesMax
+  /// The size limit of a draft.
+  package static let draftBytesMax = 1 << 20
   /// The highest score on a ballot.
   package static let scoreMax: UInt8 = 10
   /// The valid token counts of a contribution.
   package static let tokens: ClosedRange<UInt64> = 0...100_000_000
-  /// The size limit of a consultation's record. The largest possible record is about 20,000 bytes.
+  /// The size limit of a consultation's record. The largest possible record is about 25,000 bytes.
   package static let recordBytesMax = 32 << 10
   /// The maximum number of open consultations per panel.
   package static let openMax = 256
@@ -93,8 +118,13 @@ package struct TextReference: Hashable, Sendable {
 
   package init() {}
 
-  mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+  /// Whether it has more parts than protocol version 7 allows.
+  package var isLarge: Bool { partCount > 4 }
+
+  mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor, allowsLarge: Bool)
+    throws(Visitor.Failure)
+  {
     try visitor.visit(&digest)
-    try visitor.visit(&partCount, "partCount", 0...4)
+    try visitor.visit(&partCount, "partCount", 0...(allowsLarge ? 128 : 4))
   }
 }

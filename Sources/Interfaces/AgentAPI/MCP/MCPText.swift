@@ -48,7 +48,8 @@ enum MCPText {
 
   /// Renders a panel's answer, or instructions to wait for it.
   static func consultationSummary(_ view: JSONValue) -> String {
-    let fields = ["answer", "summary", "decidedBy", "dissent", "receipt"].compactMap { key in
+    let fields = ["answer", "drafts", "summary", "decidedBy", "dissent", "receipt"].compactMap {
+      key in
       view[key].map { JSONMember(key: key, value: $0) }
     }
     guard view["receipt"] == nil else { return lines(.object(fields)) }

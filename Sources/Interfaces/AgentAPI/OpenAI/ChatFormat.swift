@@ -1,3 +1,4 @@
+internal import Operations
 internal import PanelService
 internal import JSONText
 internal import ServiceKit
@@ -15,7 +16,7 @@ struct ChatFormat: CompletionFormat {
 
   func response(_ reply: ConsultationView) -> JSONValue {
     let message: JSONValue = [
-      "role": "assistant", "content": reply.content ?? .null, "refusal": .null,
+      "role": "assistant", "content": reply.content ?? .null, "refusal": .text(reply.refusal),
       "reasoning_content": .string(reply.summary),
     ]
     let choice: JSONValue = [
@@ -37,6 +38,7 @@ struct ChatFormat: CompletionFormat {
     // Some clients read only one field of a delta.
     let deltas: [JSONValue] = [
       ["reasoning_content": .string(reply.summary)], .present(["content": reply.content]),
+      .present(["refusal": .text(reply.refusal)]),
       .present(["tool_calls": calls(reply, areIndexed: true)]),
     ]
     var chunks = deltas.filter { $0 != [:] }.map { chunk(reply, $0) }
@@ -69,7 +71,8 @@ struct ChatFormat: CompletionFormat {
   }
 
   private func finishReason(_ reply: ConsultationView) -> JSONValue {
-    reply.calls.isEmpty ? "stop" : "tool_calls"
+    if let cause = reply.interruption { return cause == .filtered ? "content_filter" : "length" }
+    return reply.calls.isEmpty ? "stop" : "tool_calls"
   }
 
   private func calls(_ reply: ConsultationView, areIndexed: Bool) -> JSONValue? {

@@ -28,13 +28,34 @@ protocol CompletionFormat: SendableMetatype {
 extension ConsultationView {
   var id: String { consultation.request.id.description }
   var isFinished: Bool { consultation.end != nil }
-  var content: JSONValue? { answer?["content"] }
+  var content: JSONValue? {
+    guard refusal == nil else { return nil }
+    return failure.map { .string($0.content ?? "") } ?? answer?["content"]
+  }
+
+  var refusal: String? {
+    if consultation.isBelowMinConfidence { return summary }
+    return failure.flatMap { $0.cause == .refused ? $0.content ?? summary : nil }
+  }
+
+  /// The reason why the reply is incomplete, if it is: `tokenLimit` or `filtered`.
+  var interruption: PassCause? { refusal == nil ? failure?.cause : nil }
 
   /// The time of the question in Unix seconds.
   var created: JSONValue { .number(consultation.steps[0].start / 1_000) }
 
   var tokens: (input: JSONValue, output: JSONValue, total: JSONValue) {
-    (.number(inputTokens), .number(outputTokens), .number(inputTokens + outputTokens))
+    var (input, output) = (inputTokens, outputTokens)
+    if consultation.panel.policy?.reportsDraftUsage == true {
+      let firstDraft =
+        consultation.winner.flatMap { consultation.steps[0][$0.member] }
+        ?? consultation.contributions.first
+      (input, output) = (
+        Int(firstDraft?.inputTokens ?? 0),
+        Int((consultation.winner ?? firstDraft)?.outputTokens ?? 0)
+      )
+    }
+    return (.number(input), .number(output), .number(input + output))
   }
 
   /// The tool calls. Their IDs are sent to every panel member in the next chat turn, so they have
@@ -50,18 +71,40 @@ extension ConsultationView {
 
   /// The extension object of a response.
   var swarm: JSONValue {
-    let others = dissent.map { group -> JSONValue in
-      ["value": .text(group.value), "agents": .strings(group.agents), "text": .text(group.text)]
+    let usage = members.map { member -> JSONValue in
+      [
+        "name": .string(member.name), "prompt_tokens": .number(member.inputTokens),
+        "completion_tokens": .number(member.outputTokens),
+      ]
     }
-    return .present([
+    let fields = JSONValue.present([
       "question": .string(id), "decidedBy": .text(consultation.basis?.rawValue),
-      "asked": .number(names.count),
+      "asked": .number(askedCount), "askedEveryone": .bool(consultation.askedEveryone),
       "answered": .number(consultation.drafts.count),
       "agreeing": .number(consultation.agreeingCount),
       "author": .text(author),
       "final": .bool(true), "value": answer?["value"], "summary": .string(summary),
       "reasoning": answer?["reasoning"],
-      "dissent": .array(others), "receipt": .text(receiptPath),
+      "dissent": Self.json(dissent), "receipt": .text(receiptPath), "fields": fieldAgreement,
+      "usage": .array(usage),
+      "drafts": abstains ? Self.json(answers) : nil,
+      "confidenceCount": .number(consultation.confidence?.count),
     ])
+    let confidence = consultation.confidence.map {
+      JSONValue.fixedPoint(Int64($0.probability), scale: 6)
+    }
+    return .object(
+      (fields.object ?? []) + [JSONMember(key: "confidence", value: confidence ?? .null)])
+  }
+
+  /// Long texts are cut so that a stream's last events fit its buffer. The consultation has them.
+  private static func json(_ answers: [DissentView]) -> JSONValue {
+    .array(
+      answers.map {
+        [
+          "value": .text($0.value), "agents": .strings($0.agents),
+          "text": .text($0.text.map { String($0.unicodeScalars.prefix(65_536)) }),
+        ]
+      })
   }
 }

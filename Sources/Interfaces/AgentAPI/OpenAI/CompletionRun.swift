@@ -1,3 +1,5 @@
+internal import PanelCore
+internal import Operations
 internal import PanelService
 internal import AgentService
 internal import HTTPServer
@@ -63,6 +65,7 @@ final class CompletionRun {
       return done(OpenAIError(lastView).map { .failure($0) } ?? .success(lastView))
     }
     guard sink?.isOpen ?? !isDisconnected() else {
+      handler(for: lastView).abandon(lastView.consultation)
       return done(.failure(OpenAIError(status: 408, code: "cancelled", message: "the client left")))
     }
     let receive = { [self] (result: Result<ConsultationView, APIProblem>) in
@@ -86,9 +89,15 @@ final class CompletionRun {
     let service = api.service
     if let refusal = service.access.refusal(of: caller) { throw refusal }
     var query = ConsultationQuery()
-    query.waitMilliseconds = Self.pollMilliseconds
+    // A disconnect is noticed only between polls.
+    query.waitMilliseconds =
+      lastView.consultation.panel.policy?.cancelsAbandoned == true ? 1_000 : Self.pollMilliseconds
     query.after = sink == nil ? nil : lastView.consultation.version
-    let context = RequestContext(by: caller, path: [lastView.id], since: service.backend.now)
-    return try service.pipeline.call(.getConsultation, query, on: service.panelHandler(context))
+    return try service.pipeline.call(.getConsultation, query, on: handler(for: lastView))
+  }
+
+  private func handler(for view: ConsultationView) -> PanelHandler {
+    api.service.panelHandler(
+      RequestContext(by: caller, path: [view.id], since: api.service.backend.now))
   }
 }

@@ -1,3 +1,4 @@
+internal import PanelCore
 internal import Operations
 internal import PanelService
 internal import HTTPServer
@@ -36,7 +37,7 @@ extension OpenAIError {
       case .notFound: (404, "model_not_found")
       case .payloadTooLarge: (400, "context_length_exceeded")
       case .invalid: (400, "invalid_value")
-      case .tooManyWrites: (429, "rate_limit_exceeded")
+      case .tooManyWrites, .panelBusy: (429, "rate_limit_exceeded")
       default: (problem.kind.status, problem.kind.rawValue.replacing("-", with: "_"))
       }
     let hint = status == 401 ? "use the key in the file that panel up prints: " : ""
@@ -46,28 +47,44 @@ extension OpenAIError {
       headers: problem.retryAfterSeconds.map { [HTTPField("Retry-After", "\($0)")] } ?? [])
   }
 
-  /// The error of a finished consultation; `nil` if it has an answer.
+  /// The error of a finished consultation; `nil` if it has a reply, which may be a refusal or
+  /// incomplete.
   init?(_ reply: ConsultationView) {
-    guard reply.answer == nil else { return nil }
+    guard reply.answer == nil, !reply.abstains else { return nil }
     let (name, noRetry) = ("consultation \(reply.id)", [HTTPField("X-Should-Retry", "false")])
-    if let cause = reply.failure {
-      let (status, code) =
-        switch cause {
-        case .contextLength: (400, "context_length_exceeded")
-        case .tokenLimit: (400, "max_tokens_reached")
-        case .other: (504, "too_few_answers")
-        }
+    if reply.consultation.cancellation?.isAutomatic == false {
+      self.init(status: 409, code: "cancelled", message: "\(name) was cancelled", headers: noRetry)
+    } else if reply.consultation.cancellation != nil {
       self.init(
-        status: status, code: code,
-        message: "\(name) failed: \(reply.summary)", headers: noRetry)
+        APIProblem(
+          .notReady, "\(name) was cancelled when its client left; retry", retryAfterSeconds: 1))
     } else if reply.access == .erased {
       self.init(
         status: 410, code: "erased", message: "the texts of \(name) were erased", headers: noRetry)
+    } else if let failure = reply.failure, reply.access != .unavailable {
+      guard let (status, code) = Self.status(of: failure, reply.consultation.panel) else {
+        return nil
+      }
+      let prefix = failure.cause == .contextLength ? "\(APIProblem.contextOverflow) exceeded: " : ""
+      self.init(
+        status: status, code: code, message: "\(prefix)\(name) failed: \(reply.summary)",
+        headers: failure.cause.isTemporary
+          ? [HTTPField("Retry-After", "\(failure.retryAfterSeconds ?? 1)")] : noRetry)
     } else {
       self.init(
         APIProblem(
-          .notReady, "no reachable node has the answer of \(name); retry", retryAfterSeconds: 1)
-      )
+          .notReady, "no reachable node has the answer of \(name); retry", retryAfterSeconds: 1))
+    }
+  }
+
+  private static func status(of failure: PassResult, _ panel: PanelDefinition) -> (Int, String)? {
+    switch failure.cause {
+    case .refused, .filtered: nil
+    case .tokenLimit: panel.policy?.failsTruncated == true ? (400, "max_tokens_reached") : nil
+    case .contextLength: (400, "context_length_exceeded")
+    case .invalid: (400, failure.code ?? "invalid_request")
+    case .rateLimited: (429, "rate_limit_exceeded")
+    case .unavailable, .timeout, .blocked, .other: (504, "too_few_answers")
     }
   }
 }

@@ -1,6 +1,6 @@
 internal import PanelService
 internal import AgentService
-internal import HTTPServer
+package import HTTPServer
 internal import JSONText
 internal import Operations
 internal import Primitives
@@ -34,7 +34,10 @@ enum OpenAIHandler: ProtocolHandler {
   case completion(any CompletionFormat.Type)
 
   /// The fields of the extension object `swarm`.
-  private static let options = ["choices", "type", "decide", "rounds", "seconds"]
+  private static let options = [
+    "choices", "type", "decide", "rounds", "seconds", "compare", "graceSeconds", "minConfidence",
+    "askEveryone",
+  ]
 
   func reply(to incoming: IncomingRequest, at api: AgentAPI) -> Deferred<Reply> {
     .attempt { () throws(APIProblem) in
@@ -88,7 +91,7 @@ enum OpenAIHandler: ProtocolHandler {
     var call = OperationCall(
       token: try incoming.token(), position: try incoming.position(),
       idempotencyKey: headers["Idempotency-Key"].flatMap { $0.isEmpty ? nil : $0 },
-      entry: incoming.entry)
+      isDisconnected: incoming.isDisconnected, entry: incoming.entry)
     call.body = extras.merging([
       "panel": .string(panel), "decide": rule.map { .string($0) } ?? extras["decide"],
       "chat": try format.chat(of: body), "join": attempt.map { $0 > 0 ? "recent" : "never" },
@@ -102,10 +105,10 @@ enum OpenAIHandler: ProtocolHandler {
 
   private static func parse(_ incoming: IncomingRequest) throws(APIProblem) -> JSONValue {
     do throws(JSONError) {
-      return try JSONValue.parse(incoming.request.body, limits: .request)
+      return try JSONValue.parse(incoming.request.body, limits: .document)
     } catch {
-      guard case .stringTooLong = error.reason else { throw incoming.problem(for: error) }
-      throw APIProblem(.payloadTooLarge, "\(error); shorten the messages")
+      guard case .tooManyMembers = error.reason else { throw incoming.problem(for: error) }
+      throw APIProblem(.payloadTooLarge, "\(APIProblem.contextOverflow) exceeded: \(error)")
     }
   }
 
@@ -121,6 +124,17 @@ enum OpenAIHandler: ProtocolHandler {
     APIProblem(
       .notFound,
       "model \"\(model.prefix(80))\" is not a panel of this key; see GET /v1/models."
-        + " A name may end in :vote, :rank or :synthesize")
+        + " A name may end in :vote, :rank, :synthesize or :adaptive")
+  }
+}
+
+extension LargeBodies {
+  /// The requests that carry a prompt or a draft, in any swarm.
+  package static let ofPanels = LargeBodies(
+    bytesMax: PanelLimits.requestBytesMax, hint: "\(APIProblem.contextOverflow) exceeded"
+  ) { segments in
+    let path = Array(segments.dropFirst(segments.dropFirst().first == "swarms" ? 3 : 1))
+    return [["chat", "completions"], ["responses"], ["consultations"]].contains(path)
+      || path.count == 4 && path[0] == "consultations" && path[2] == "steps"
   }
 }

@@ -1,3 +1,4 @@
+internal import Operations
 internal import PanelService
 internal import JSONText
 internal import ServiceKit
@@ -28,6 +29,7 @@ struct ResponsesFormat: CompletionFormat {
       "parallel_tool_calls": request["parallel_tool_calls"],
       "response_format": format.map { nested($0, "json_schema") },
       "max_tokens": request["max_output_tokens"],
+      "reasoning_effort": request["reasoning"]?["effort"],
     ])
   }
 
@@ -84,16 +86,32 @@ struct ResponsesFormat: CompletionFormat {
       "input_tokens_details": ["cached_tokens": .integer(0), "cache_write_tokens": .integer(0)],
       "output_tokens_details": ["reasoning_tokens": .integer(0)],
     ]
-    return pendingResponse(reply).merging([
-      "status": "completed", "output": .array(output(reply)), "usage": usage, "swarm": reply.swarm,
+    let response = pendingResponse(reply).merging([
+      "status": .string(status(reply)), "output": .array(output(reply)), "usage": usage,
+      "swarm": reply.swarm,
     ])
+    guard let cause = reply.interruption else { return response }
+    return response.merging([
+      "incomplete_details": ["reason": cause == .filtered ? "content_filter" : "max_output_tokens"]
+    ])
+  }
+
+  private func status(_ reply: ConsultationView) -> String {
+    reply.interruption == nil ? "completed" : "incomplete"
+  }
+
+  /// A stream repeats the instructions three times, which must fit its buffer.
+  private var instructions: JSONValue {
+    let isLong = request["instructions"]?.string?.utf8.count ?? 0 > 256 << 10
+    return (isLong ? nil : request["instructions"]) ?? .null
   }
 
   private func pendingResponse(_ reply: ConsultationView) -> JSONValue {
     [
       "id": .string("resp_" + reply.id), "object": "response", "created_at": reply.created,
       "model": request["model"] ?? .null, "status": "in_progress", "error": .null,
-      "incomplete_details": .null, "instructions": request["instructions"] ?? .null,
+      "incomplete_details": .null, "instructions": instructions, "temperature": .null,
+      "top_p": .null,
       "metadata": request.nonNull("metadata") ?? [:], "store": .bool(false),
       "parallel_tool_calls": request.nonNull("parallel_tool_calls") ?? .bool(true),
       "text": ["format": request["text"]?.nonNull("format") ?? ["type": "text"]],
@@ -110,11 +128,16 @@ struct ResponsesFormat: CompletionFormat {
         "name": call.name, "arguments": call.arguments, "status": "completed",
       ]
     }
-    guard let text = reply.content else { return calls }
+    let refusal = reply.refusal.map {
+      JSONValue.present(["type": "refusal", "refusal": .string($0)])
+    }
+    let text = reply.content.map {
+      JSONValue.present(["type": "output_text", "text": $0, "annotations": [], "logprobs": []])
+    }
+    guard let part = refusal ?? text else { return calls }
     let message: JSONValue = [
       "type": "message", "id": .string("msg_" + reply.id), "role": "assistant",
-      "status": "completed",
-      "content": [["type": "output_text", "text": text, "annotations": [], "logprobs": []]],
+      "status": .string(status(reply)), "content": [part],
     ]
     return [message] + calls
   }
@@ -130,7 +153,8 @@ struct ResponsesFormat: CompletionFormat {
 
   mutating func finish(_ reply: ConsultationView) -> String {
     let events = output(reply).enumerated().flatMap { Self.events(of: $1, at: $0) }
-    return (events + [("completed", ["response": response(reply)])])
+    let last: (String, JSONValue) = (status(reply), ["response": response(reply)])
+    return (events + [last])
       .map { event("response." + $0, $1) }.joined()
   }
 
@@ -149,10 +173,13 @@ struct ResponsesFormat: CompletionFormat {
       (itemLocation, emptyItem) = (
         itemLocation.merging(["content_index": .integer(0)]), emptyItem.merging(["content": []])
       )
+      let (type, field) =
+        part["type"] == "refusal" ? ("refusal", "refusal") : ("output_text", "text")
+      let textLocation = itemLocation.merging(["logprobs": part["logprobs"]])
       body = [
-        ("content_part.added", itemLocation.merging(["part": part.merging(["text": ""])])),
-        ("output_text.delta", itemLocation.merging(["delta": part["text"], "logprobs": []])),
-        ("output_text.done", itemLocation.merging(["text": part["text"], "logprobs": []])),
+        ("content_part.added", itemLocation.merging(["part": part.merging([field: ""])])),
+        (type + ".delta", textLocation.merging(["delta": part[field]])),
+        (type + ".done", textLocation.merging([field: part[field]])),
         ("content_part.done", itemLocation.merging(["part": part])),
       ]
     } else {

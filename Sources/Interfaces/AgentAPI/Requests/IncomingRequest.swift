@@ -142,7 +142,10 @@ final class IncomingRequest {
     try MediaTypes.checkContentType(request.headers)
     let value: JSONValue
     do throws(JSONError) {
-      value = try JSONValue.parse(request.body, limits: .request)
+      value = try JSONValue.parse(
+        request.body,
+        limits: request.body.count > JSONLimits.request.stringBytesMax
+          && LargeBodies.ofPanels.includes(segments) ? .document : .request)
     } catch {
       throw problem(for: error)
     }

@@ -30,6 +30,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
   case invalid = "invalid"
   case idempotencyMismatch = "idempotency-mismatch"
   case tooManyWrites = "too-many-writes"
+  case panelBusy = "panel-busy"
   case storageFailed = "storage-failed"
   case overloaded = "overloaded"
   case notReady = "not-ready"
@@ -74,7 +75,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     case .unsupportedMediaType: 415
     case .readOnly, .wrongNode: 421
     case .invalid, .idempotencyMismatch: 422
-    case .tooManyWrites: 429
+    case .tooManyWrites, .panelBusy: 429
     case .storageFailed: 500
     case .overloaded, .notReady, .noLeader, .noFinality: 503
     case .outcomeUnknown: 504
@@ -118,7 +119,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     case .idempotencyMismatch: "The idempotency key was used for a different request"
     case .tooManyWrites: "The agent's write rate limit is exceeded"
     case .storageFailed: "Storage failure"
-    case .overloaded: "The node is overloaded"
+    case .overloaded, .panelBusy: "The node is overloaded"
     case .notReady: "The node is not ready"
     case .noLeader: "No Raft leader accepted the request in time"
     case .noFinality: "Finality is unavailable on this node"

@@ -27,6 +27,9 @@ struct ModelRun {
   ]
   static let summary = "Asks a language model."
   private static let requestsMax = 1_024
+  /// The pauses of a panel's provider that hangs. Each probe can cost an asker a whole step.
+  private static let hangBackoff = ModelRetryPolicy(
+    delayMilliseconds: 30_000, delayMillisecondsMax: 300_000)
 
   /// One agent, before it has a token.
   struct Member {
@@ -54,7 +57,9 @@ struct ModelRun {
     let members = try ModelRun.members(of: file, arguments, isPanel: panelName != nil, console)
     var breakers: [ChatModel.Source: ModelBreaker] = [:]
     agents = try members.map { member in
-      let breaker = breakers[member.model.source] ?? ModelBreaker()
+      let breaker =
+        breakers[member.model.source]
+        ?? (arguments.has("join") ? ModelBreaker(backoff: Self.hangBackoff) : ModelBreaker())
       breakers[member.model.source] = breaker
       return try ModelRun.agent(member, breaker, isOnlyAgent: members.count == 1, arguments)
     }
@@ -195,7 +200,10 @@ struct ModelRun {
     let key = try isWithheld ? nil : entry.key.read(for: address)
     var model = ChatModel(ChatModel.Source(address: address, model: String(name), key: key))
     model.keyHeader = entry.keyHeader?.lowercased() == "authorization" ? nil : entry.keyHeader
-    if isPanel { model.timeoutMilliseconds = Int(PanelLimits.seconds.upperBound) * 1_000 }
+    if isPanel {
+      model.timeoutMilliseconds = Int(PanelLimits.seconds.upperBound) * 1_000
+      model.replyBytesMax = 16 * PanelLimits.draftBytesMax
+    }
     model.temperature = entry.temperature
     model.instructions = entry.instructions
     model.options = entry.options

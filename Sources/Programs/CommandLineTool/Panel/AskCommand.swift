@@ -1,3 +1,5 @@
+internal import Operations
+internal import ModelAgents
 internal import AnswerCore
 internal import Configuration
 internal import JSONText
@@ -7,7 +9,7 @@ internal import ProgramKit
 /// The `ask` command, which sends one question to a panel: a group of agents that is queried like
 /// one LLM.
 enum AskCommand {
-  private static let waitMilliseconds = 10_000
+
   private static let excerptLength = 160
 
   static let command = Subcommand(
@@ -15,7 +17,7 @@ enum AskCommand {
     usage: "QUESTION",
     details: """
       Waits until the panel has decided, and fails over between its nodes. - reads the
-      question from standard input. Exits 1 if too few members answer.
+      question from standard input. Exits 1 if too few members answer, or it abstains.
       """,
     options: [
       .value("choice", "TEXT", "an allowed answer; may be repeated"),
@@ -23,8 +25,9 @@ enum AskCommand {
         "type", "TYPE", choices: AnswerFormat.Kind.allCases.map(\.name),
         "the answer type, such as integer or date"),
       .value("truth", "ANSWER", "afterwards declare this the correct answer, for panel report"),
+      .flag("everyone", "ask and await every member, so that the truth is learned from"),
       .value("receipt", "FILE", "save the receipt, with all texts, for verify-proof"),
-    ] + PanelCommands.procedureOptions + PanelHome.options, positionalMax: 1,
+    ] + PanelSetting.ofQuestions.map(\.option) + PanelHome.options, positionalMax: 1,
     examples: [
       .init("ask 'Which is the capital of Australia?'", "the panel in ./swarm"),
       .init("ask 'Is 91 prime?' --type boolean --rounds 2 --receipt receipt.json", "with a debate"),
@@ -32,7 +35,9 @@ enum AskCommand {
   ) { arguments, console in
     let argument = try arguments.argument(0, "QUESTION")
     let text =
-      argument == "-" ? String(decoding: try Files.readInputText(), as: UTF8.self) : argument
+      argument == "-"
+      ? String(decoding: try Files.readInputText(limit: PanelLimits.promptBytesMax), as: UTF8.self)
+      : argument
     guard !text.allSatisfy(\.isWhitespace) else { throw UsageError("the question is empty") }
     let home = try PanelHome(arguments)
     let client = try home.client(arguments)
@@ -48,11 +53,16 @@ enum AskCommand {
     {
       throw UsageError("--truth is '\(truth)': expected one of the choices")
     }
-    let request = try PanelCommands.procedure(arguments).merging([
+    let request = try PanelSetting.fields(arguments).merging([
       "text": .string(text), "panel": .text(isLocal ? home.name : arguments.value("name")),
       "choices": .strings(arguments.values("choice")), "type": .text(arguments.value("type")),
+      "askEveryone": arguments.has("everyone") ? .bool(true) : nil,
     ])
-    var consultation = try consult(request, client, console) {
+    let opened = try client.consult(request, key: APIClient.freshKey())
+    if console.isTerminal { console.error("consultation \(try opened.id(of: "the consultation"))") }
+    var consultation = try client.awaitConsultation(opened) {
+      if console.isTerminal { console.error(ScreenText.sanitized($0)) }
+    } afterError: {
       try home.requireRunning(try home.endpoints(arguments))
     }
     let path = "/v1/consultations/\(try consultation.id(of: "the consultation"))"
@@ -61,53 +71,22 @@ enum AskCommand {
     defer {
       console.write(
         arguments, consultation,
-        consultation["answer"] == nil ? "" : Self.text(consultation, at: node))
+        consultation["answer"] ?? consultation["drafts"] == nil
+          ? "" : Self.text(consultation, at: node))
     }
-    if let truth = arguments.value("truth"), consultation["answer"] != nil {
+    if let truth = arguments.value("truth"), consultation["phase"] == "decided" {
       consultation = try client.send("PUT", path + "/truth", ["value": .string(truth)])
     }
     if let file = arguments.value("receipt") {
       try Files.save(file, JSONLayout.bytes(try client.get(path + "/receipt")))
     }
     guard consultation["answer"] == nil else { return ExitStatus.success }
-    let reason = consultation["phase"] == "failed" ? consultation["summary"]?.string : nil
+    let reason =
+      consultation["phase"] == "failed" || consultation["drafts"] != nil
+      ? consultation["summary"]?.string : nil
     throw WorkFailure(
       ScreenText.sanitized(
         reason ?? "the answer is \(consultation["texts"]?.string ?? "missing"); see \(path)"))
-  }
-
-  private static func consult(
-    _ request: JSONValue, _ client: APIClient, _ console: Console,
-    afterError check: () throws -> Void
-  ) throws
-    -> JSONValue
-  {
-    var consultation = try client.send(
-      "POST", "/v1/consultations", request, key: APIClient.freshKey(),
-      retryPolicy: .standard(milliseconds: 10_000))
-    let id = try consultation.id(of: "the consultation")
-    let path = "/v1/consultations/\(id)?waitMilliseconds=\(waitMilliseconds)"
-    var backoff: Backoff?
-    while consultation["receipt"] == nil {
-      do {
-        let next = try client.send(
-          "GET", "\(path)&after=\(consultation["version"]?.integer ?? 0)",
-          retryPolicy: .probe(milliseconds: waitMilliseconds + 8_000))
-        // A partitioned node reports no progress.
-        if next["version"] == consultation["version"] {
-          client.failOver()
-        } else if console.isTerminal, next["receipt"] == nil {
-          console.error(ScreenText.sanitized(next["summary"]?.string ?? ""))
-        }
-        (consultation, backoff) = (next, nil)
-      } catch {
-        try check()
-        backoff = backoff ?? Backoff(milliseconds: 30_000)
-        guard !APICredentials.areRejected(error), backoff?.wait() == true else { throw error }
-        client.failOver()
-      }
-    }
-    return consultation
   }
 
   private static func text(_ consultation: JSONValue, at node: String) -> String {
@@ -115,7 +94,7 @@ enum AskCommand {
       let line = (value?.string ?? "").split(whereSeparator: \.isWhitespace).joined(separator: " ")
       return line.prefix(excerptLength) + (line.count > excerptLength ? "…" : "")
     }
-    let dissent = (consultation["dissent"]?.array ?? []).map { group in
+    let dissent = ((consultation["drafts"] ?? consultation["dissent"])?.array ?? []).map { group in
       (group["agents"]?.array ?? []).compactMap(\.string).joined(separator: ", ") + ": "
         + excerpt(group.nonNull("text") ?? group["value"])
     }
@@ -124,8 +103,11 @@ enum AskCommand {
         ("value", consultation["answer"]?["value"].map(excerpt)),
         ("reasoning", consultation["answer"]?["reasoning"].map(excerpt)),
         ("agreement", consultation["summary"]?.string),
+        ("confidence", consultation["confidence"].map { String($0.compactText.prefix(4)) }),
       ]
-      + (dissent.isEmpty ? ["none"] : dissent).map { ("dissent", $0) }
+      + (dissent.isEmpty ? ["none"] : dissent).map {
+        (consultation["drafts"] == nil ? "dissent" : "draft", $0)
+      }
       + [
         ("correct", consultation["correct"]?.bool.map { $0 ? "yes" : "no" }),
         ("id", consultation["id"]?.string),

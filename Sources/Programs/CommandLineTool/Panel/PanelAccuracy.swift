@@ -11,7 +11,12 @@ struct PanelAccuracy {
       first draft, before any debate, and no draft counts as wrong. ONLY PANEL and ONLY
       MEMBER count the questions that just one of the two got right; unless they differ by
       more than twice the square root of their sum, the difference may be chance.
-      Unanimous means that all members answered, and alike.
+      Unanimous means that all who were asked answered, and alike.
+
+      The charts show the track record that panel calibrate builds: accuracy against model
+      calls, cross-validated, and against the confidence that replies report. The strategies
+      are the best member alone, adaptive, everyone by WEIGHT (1,000 times its odds of being
+      right), and equal votes. Calibration itself decides adaptively, whatever the rule.
       """,
     options: [.value("limit", "N", "the last N resolved questions (default: 1000)")]
       + PanelHome.options,
@@ -20,14 +25,23 @@ struct PanelAccuracy {
     let home = try PanelHome(arguments)
     let limit = try arguments.integer("limit", in: 1...1_000_000, default: 1_000)
     var report = PanelAccuracy()
-    try home.client(arguments, needsToken: false).forEachPage(
+    let client = try home.client(arguments, needsToken: false)
+    try client.forEachPage(
       of: "consultations", at: "/v1/panels/\(home.name)/consultations?resolved=true",
       cursor: "after"
     ) { page in
       for consultation in page.prefix(limit - report.panel.questions) { report.add(consultation) }
       return report.panel.questions < limit
     }
-    console.write(arguments, report.json, report.text(console))
+    var record: TrackRecordReport?
+    do {
+      record = TrackRecordReport(json: try client.get("/v1/panels/\(home.name)/record"))
+    } catch let refusal as APIRefusal where refusal.status == 404 {
+      // Nodes of earlier releases keep none.
+    }
+    console.write(
+      arguments, report.json.merging(["record": record?.json]),
+      report.text(console) + (record.map { "\n" + $0.text(console) } ?? ""))
     return ExitStatus.success
   }
 
@@ -77,7 +91,7 @@ struct PanelAccuracy {
     )
     agreement[agreeing == consultation["asked"]?.integer ? 0 : agreeing > answered / 2 ? 1 : 2].add(
       isRight, panel: isRight)
-    for member in consultation["members"]?.array ?? [] {
+    for member in consultation["members"]?.array ?? [] where member["correct"] != nil {
       let index = members.firstIndex { $0.agent == member["agent"]?.string } ?? members.count
       if index == members.count {
         members.append(Tally(name: member["name"]?.string ?? "", agent: member["agent"]?.string))

@@ -9,32 +9,8 @@ enum PanelCommands {
   static func all(_ launcher: NodeLauncher) -> [Subcommand] {
     [
       PanelUp.command(launcher), AskCommand.command, downCommand(launcher), list, resolve,
-      PanelAccuracy.command,
+      cancel, PanelCalibration.command, PanelAccuracy.command,
     ]
-  }
-
-  static let procedureOptions: [Option] = [
-    .value(
-      "decide", "RULE", choices: PanelRule.allCases.map(\.name),
-      "vote (a panel's default), rank or synthesize"),
-    .value("rounds", "N", "debate rounds if drafts disagree (a panel's default: 0)"),
-    .value("seconds", "S", "time limit of each step (a panel's default: 120)"),
-  ]
-
-  /// Returns the request fields that `procedureOptions` set.
-  static func procedure(_ arguments: ArgumentList, defaults: JSONValue = [:]) throws -> JSONValue {
-    func number(_ name: String, _ range: ClosedRange<UInt64>) throws -> JSONValue? {
-      try arguments.value(name).map {
-        .number(
-          try ArgumentList.integer(
-            $0, "--\(name)", in: Int(range.lowerBound)...Int(range.upperBound)))
-      } ?? defaults[name]
-    }
-    return .present([
-      "decide": arguments.value("decide").map { .string($0) } ?? defaults["decide"],
-      "rounds": try number("rounds", OperationLimits.rounds),
-      "seconds": try number("seconds", PanelLimits.seconds),
-    ])
   }
 
   // MARK: panel down
@@ -116,7 +92,7 @@ enum PanelCommands {
     try Files.remove(home.clusterMarker)
   }
 
-  // MARK: panel list and panel resolve
+  // MARK: panel list, resolve and cancel
 
   private static let list = Subcommand(
     "panel list", group: .panel, summary: "List panels and their members",
@@ -178,6 +154,20 @@ enum PanelCommands {
       "PUT", "/v1/consultations/\(APIClient.escaped(id))/truth", body)
     console.write(
       arguments, view, "the panel was \(view["correct"]?.bool == true ? "right" : "wrong")\n")
+    return ExitStatus.success
+  }
+
+  private static let cancel = Subcommand(
+    "panel cancel", group: .panel, summary: "End a panel's question, and abort its model calls",
+    usage: "ID",
+    details: "ID is that of a consultation or a completion. One that has ended stays as it is.",
+    options: PanelHome.options, positionalMax: 1,
+    examples: [.init("panel cancel 0b5f6c1e-52d7-4c39-a1d4-6f0e8a7b9c21", "stop paying for it")]
+  ) { arguments, console in
+    let path = "/v1/consultations/\(APIClient.escaped(try arguments.argument(0, "ID")))/cancel"
+    let view = try PanelHome(arguments).client(arguments, asOwner: true).send("POST", path)
+    console.write(
+      arguments, view, view["cause"] == "cancelled" ? "cancelled\n" : "it had already ended\n")
     return ExitStatus.success
   }
 }

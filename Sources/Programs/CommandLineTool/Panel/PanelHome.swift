@@ -8,7 +8,7 @@ internal import ProgramKit
 /// The files of a panel that `panel up` runs on this host.
 ///
 /// ```
-/// D/panels/NAME/panel.json    its nodes, and the process of its members
+/// D/panels/NAME/panel.json    its options and nodes, and the process of its members
 ///               owner.token   the agent that defines it
 ///               api.key       the agent that asks it
 ///               members/      the members' tokens and budget counters
@@ -84,11 +84,14 @@ struct PanelHome {
     return process.isAlive ? process : nil
   }
 
-  func save(_ process: ProcessIdentity, nodes: [String], authorityFile: String?) throws {
+  func save(
+    _ process: ProcessIdentity, nodes: [String], authorityFile: String?, arguments: [String]
+  ) throws {
     let json = JSONValue.present([
       "path": .string(path), "pid": .number(process.pid),
       "startTicks": .number(process.startTicks),
-      "nodes": .strings(nodes), "caFile": .text(try authorityFile.map(Files.absolute)),
+      "nodes": .strings(nodes), "arguments": .strings(arguments),
+      "caFile": .text(try authorityFile.map(Files.absolute)),
     ])
     try Files.replace(path + "/panel.json", with: JSONLayout.bytes(json))
   }

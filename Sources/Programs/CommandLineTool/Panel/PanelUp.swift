@@ -18,6 +18,24 @@ struct PanelUp {
       .value("timeout", "MILLISECONDS", "limit per request (default: the step's time limit)"),
     ]
 
+  private static let options =
+    memberOptions + PanelSetting.all.map(\.option) + [
+      .value("name", "NAME", "the model name for clients (default: swarm)"),
+
+      .value("member", "ID", "also list an agent that runs elsewhere; may be repeated"),
+      .value("asker", "ID", "also admit this agent as an asker; may be repeated"),
+      .value("nodes", "N", "size of a new cluster (default: 1)"),
+      .value("base-port", "PORT", "node i of a new cluster uses PORT + i (default: any)"),
+      .flag("detach", "run the members in the background (the default)"),
+      .flag("foreground", "run the members until Ctrl-C, then as panel down"),
+      .flag("keep", "with --foreground, stop only the members: clients get 503, and retry"),
+      PanelHome.directory, APIOptions.api, APIOptions.caFile,
+      .value("token-file", "FILE", "the operator or admin token, if registration is closed"),
+      .output,
+    ]
+  /// The grace period of a new panel.
+  private static let graceSeconds: Int64 = 8
+
   static func command(_ launcher: NodeLauncher) -> Subcommand {
     Subcommand(
       "panel up", group: .panel, summary: "Serve several LLMs as one OpenAI-compatible model",
@@ -25,33 +43,24 @@ struct PanelUp {
       details: """
         Checks each model, starts a node unless one is named or running, and runs one
         member per model in the background. Prints the base URL and the file with the API
-        key. Run it again to change the panel; the key stays. FILE has per-member settings
-        in JSON. A model server gets only the key that is named for it, and OPENAI_API_KEY
-        goes only to api.openai.com.
+        key. Run it again to change the panel; the key stays. Without FILE or --model it
+        reuses the last options. FILE has per-member settings in JSON. A model server gets
+        only the key that is named for it, and OPENAI_API_KEY goes only to api.openai.com.
         """,
-      options: memberOptions + PanelCommands.procedureOptions + [
-        .value("name", "NAME", "the model name for clients (default: swarm)"),
-        .value("minimum", "N", "drafts that a result needs (default: a majority)"),
-        .value("member", "ID", "also list an agent that runs elsewhere; may be repeated"),
-        .value("asker", "ID", "also admit this agent as an asker; may be repeated"),
-        .value("nodes", "N", "size of a new cluster (default: 1)"),
-        .value("base-port", "PORT", "node i of a new cluster uses PORT + i (default: any)"),
-        .flag("detach", "run the members in the background (the default)"),
-        .flag("foreground", "run the members until Ctrl-C, then as panel down"),
-        PanelHome.directory, APIOptions.api, APIOptions.caFile,
-        .value("token-file", "FILE", "the operator or admin token, if registration is closed"),
-        .output,
-      ], positionalMax: 1,
+      options: options, positionalMax: 1,
       examples: [
         .init(
-          "panel up --openai-url http://127.0.0.1:11434 --model llama3.2 --model qwen3 --model"
-            + " phi4",
+          "panel up --openai-url http://127.0.0.1:11434 --model qwen3 --model granite4"
+            + " --model ministral-3",
           "three local models"),
         .init(
           "panel up panel.json --nodes 4 --decide synthesize", "members from a file, on four nodes"
         ),
       ]
-    ) { try PanelUp($0, $1, launcher).run() }
+    ) { given, console in
+      let restored = try SavedPanelOptions(options: options).restore(given)
+      return try PanelUp(restored ?? given, console, launcher).run(isRestart: restored != nil)
+    }
   }
 
   private let arguments: ArgumentList
@@ -84,15 +93,12 @@ struct PanelUp {
       throw UsageError(
         "a panel has at most \(PanelLimits.members.upperBound) members, not \(count)")
     }
-    let minimum = try arguments.value("minimum").map {
-      try ArgumentList.integer($0, "--minimum", in: 1...count)
-    }
-    procedure = try PanelCommands.procedure(arguments, defaults: file.procedure)
-      .merging(["minimumAnswers": minimum.map { .number($0) } ?? file.procedure["minimumAnswers"]])
+    _ = try arguments.integer("minimum", in: 1...count, default: 1)
+    procedure = try PanelSetting.fields(arguments, defaults: file.procedure)
   }
 
-  private func run() throws -> Int32 {
-    try probe()
+  private func run(isRestart: Bool) throws -> Int32 {
+    try probe(isRestart: isRestart)
     try Files.makeDirectory(home.root + "/panels")
     try Files.makeDirectory(home.path, mode: 0o700)
     var signals = SignalWaiter()
@@ -101,6 +107,10 @@ struct PanelUp {
     guard arguments.has("foreground") else { return ExitStatus.success }
     while process.isAlive {
       guard let signal = signals.wait(milliseconds: 1_000), signal != SIGCHLD else { continue }
+      if arguments.has("keep") {
+        try home.stopMembers()
+        return ExitStatus.success
+      }
       try PanelCommands.down(
         home, try ArgumentList([], options: [], positionalMax: 0), console, launcher)
       return ExitStatus.success
@@ -134,23 +144,30 @@ struct PanelUp {
     }
   }
 
-  /// Fails on a wrong URL, key or model before anything is started.
-  private func probe() throws {
+  /// Fails on a wrong URL, key or model before anything is started. A server that is down is only
+  /// a warning if most members remain, or in a restart, which it may not have finished yet.
+  private func probe(isRestart: Bool) throws {
     var sources: Set<ChatModel.Source> = []
     let distinctMembers = members.filter { sources.insert($0.model.source).inserted }
     let faults = try Threads.map(distinctMembers.map(\.model)) { model -> ModelFault? in
       do throws(ModelFault) {
-        try ModelSession(model, over: model.connection { false }, timeoutMilliseconds: 120_000)
-          .probe()
-        return nil
+        let session = ModelSession(
+          model, over: model.connection { false }, timeoutMilliseconds: isRestart ? 10_000 : 120_000
+        )
+        return try session.probe()
+          ? nil : .unreadable("it cannot call tools, and will pass on requests with them")
       } catch {
         return error
       }
     }
     var failures: [String] = []
+    let downSources = zip(distinctMembers, faults).filter { $1?.consequence == .unreachable }.map(
+      \.0.model.source)
+    let toleratesOutage =
+      isRestart || 2 * members.count { downSources.contains($0.model.source) } < members.count
     for case (let member, let fault?) in zip(distinctMembers, faults) {
       let text = "\(member.model.source.model) at \(member.model.source.address): \(fault)"
-      if fault.isMisconfiguration {
+      if fault.isMisconfiguration, fault.consequence != .unreachable || !toleratesOutage {
         failures.append(text)
       } else {
         console.error("warning: \(text)")
@@ -199,7 +216,25 @@ struct PanelUp {
       "members": .strings(ids + arguments.values("member")),
       "askers": .strings([asker.id] + arguments.values("asker")),
     ])
-    _ = try owner.client.send("PUT", "/v1/panels/\(home.name)", body, key: APIClient.freshKey())
+    let path = "/v1/panels/\(home.name)"
+    // Members on other hosts may poll fewer nodes.
+    var extended = body.merging([
+      "heartbeatNodes": .number(arguments.has("member") ? nil : min(Set(nodes).count, 255))
+    ])
+    do { _ = try owner.client.get(path) } catch let refusal as APIRefusal
+      where refusal.status == 404
+    {
+      // For an adaptive panel it must also exceed the usual latency, or everyone would be asked.
+      let seconds = max(
+        Self.graceSeconds, body["decide"] == "adaptive" ? (body["seconds"]?.integer ?? 120) / 4 : 0)
+      extended = extended.merging(["graceSeconds": body["graceSeconds"] ?? .integer(seconds)])
+    }
+    do { _ = try owner.client.send("PUT", path, extended, key: APIClient.freshKey()) } catch let
+      refusal as APIRefusal where refusal.status == 422 || refusal.kind == "not-ready"
+    {
+      // Until all nodes are upgraded, the panel does without the settings that nobody asked for.
+      _ = try owner.client.send("PUT", path, body, key: APIClient.freshKey())
+    }
   }
 
   /// Returns the agent whose key is in a file, and registers it if necessary.
@@ -254,7 +289,9 @@ struct PanelUp {
       errorOutput: isDetached ? .appending(home.logFile) : .inherited, relation: .session
     ).start()
     let process = ProcessIdentity(current: pid) ?? ProcessIdentity(pid: pid, startTicks: 0)
-    try home.save(process, nodes: nodes, authorityFile: credentials.authorityFile)
+    try home.save(
+      process, nodes: nodes, authorityFile: credentials.authorityFile,
+      arguments: SavedPanelOptions(options: Self.options).words(of: arguments))
     var backoff = Backoff(milliseconds: 30_000)
     let log = { String(decoding: Files.contents(of: home.logFile) ?? [], as: UTF8.self) }
     while isDetached, !log().contains(AgentRunLog.readyMessage) {
@@ -278,7 +315,9 @@ struct PanelUp {
     let directoryFlag =
       Files.areSame(home.root, LocalCluster.defaultDirectory)
       ? "" : " --dir \(ShellText.quoted(home.root))"
-    let name = home.name == PanelDefinition.defaultName ? "" : " --name \(home.name)"
+    let name =
+      (home.name == PanelDefinition.defaultName ? "" : " --name \(home.name)")
+      + (home.swarm.map { " --swarm \($0)" } ?? "")
     console.write(
       arguments, json,
       """

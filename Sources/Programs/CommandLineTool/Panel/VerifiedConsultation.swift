@@ -1,3 +1,4 @@
+internal import PanelService
 internal import ExecutionCore
 internal import JSONText
 internal import Operations
@@ -43,7 +44,9 @@ struct VerifiedConsultation {
     }
     for draft in recount.contributions where draft.kind.isDraft {
       guard let prompt, let text = texts[draft.text] else { continue }
-      guard (text["comparedAs"] ?? text["content"])?.string.map(prompt.value) == draft.value else {
+      guard (text["comparedAs"] ?? text["content"])?.string.map(prompt.value) == draft.value,
+        recount.request.options == nil || draft.keys == prompt.keys(of: text)
+      else {
         throw .receipt("the draft of \(draft.member) was counted as another answer")
       }
     }
@@ -57,7 +60,20 @@ struct VerifiedConsultation {
       ("consultation", "\(consultation.request.id)"), ("panel", consultation.panel.name),
       ("question", messages?.last { $0["role"] == "user" }?["content"]?.string),
       ("answer", answer?["toolCalls"]?.compactText ?? answer?["content"]?.string),
-      ("decided by", consultation.basis?.rawValue ?? "nothing: too few answers"),
+      (
+        "decided by",
+        consultation.basis?.rawValue
+          ?? (consultation.cancellation == nil ? "nothing: too few answers" : "nothing: cancelled")
+      ),
+      (
+        "confidence",
+        consultation.confidence.map { "\($0.right) of \($0.count) such answers were right" }
+      ),
+      (
+        "withheld",
+        consultation.winner != nil && consultation.isBelowMinConfidence
+          ? "for lack of confidence" : nil
+      ),
       ("author", consultation.winner?.member.description),
       ("agreement", "\(consultation.agreeingCount) of \(consultation.drafts.count) drafts"),
       ("texts", "\(texts.count) of \(Set(consultation.texts).count) included and verified"),

@@ -36,11 +36,45 @@ struct PanelFaults {
         return call
       }
     }
+    try checkAdaptive()
     panel.members.dropFirst().forEach(panel.kill)
     let reply = try ask("Who is left?", through: 0, seconds: 1).value()
     guard reply["error"]?["code"] == "too_few_answers" else {
       throw WorkFailure("with a majority of the members dead, the reply is \(reply.compactText)")
     }
+  }
+
+  /// Teaches the panel that its last member is right. After a node's crash that member must win
+  /// although another is dead, and a consultation that would wait for the dead one is cancelled.
+  private func checkAdaptive() throws {
+    driver.context.console.error("panel: learning, hedging and cancellation")
+    let client = APIClient(
+      endpoints: nodes.map(\.endpoint), token: panel.key, retryPolicy: .faultTolerant)
+    func open(_ options: JSONValue) throws -> String {
+      let request = options.merging([
+        "text": "Who is right?", "decide": "adaptive", "seconds": .number(3_600),
+      ])
+      return "/v1/consultations/"
+        + (try client.send("POST", "/v1/consultations", request, key: APIClient.freshKey()).id(
+          of: "the consultation"))
+    }
+    func expect(_ path: String, _ field: String, _ value: String) throws {
+      try driver.retry("\(field) of \(path) to be \(value)") {
+        let view = try client.get(path + "?waitMilliseconds=1000")
+        guard view[field]?.string == value else { throw WorkFailure(view.compactText) }
+      }
+    }
+    let sample = try open(["askEveryone": .bool(true)])
+    try expect(sample, "author", panel.members[0])
+    _ = try client.send("PUT", sample + "/truth", ["value": .string(panel.members[2])])
+    try driver.cluster.kill(nodes[0].node + 1)
+    try driver.cluster.start([nodes[0].node + 1])
+    panel.kill(panel.members[0])
+    try expect(open(["graceSeconds": .number(1)]), "author", panel.members[2])
+    let waiting = try open([:])
+    _ = try client.send("POST", waiting + "/cancel")
+    try expect(waiting, "cause", "cancelled")
+    try panel.start(panel.members[0])
   }
 
   /// Calls `kill` while a model is in `phase`. `kill` returns the call whose reply was lost, if

@@ -1,3 +1,5 @@
+internal import Primitives
+internal import Operations
 internal import JSONText
 
 /// A model's reply, and how it ended.
@@ -8,18 +10,19 @@ struct ChatCompletion {
   let toolCalls: [JSONValue]
   /// Whether a token limit truncated the reply.
   let isTruncated: Bool
+  /// A refusal or a filtered reply. It is thrown only after its tokens have been counted.
+  private(set) var fault: ModelFault?
   let inputTokens: Int?
+  /// The output tokens, reasoning included.
   let outputTokens: Int?
   /// The size of the message, reasoning included.
   let byteCount: Int
 
   /// Parses the body of a successful response.
   init(_ body: [UInt8], redacting secret: String?) throws(ModelFault) {
-    var limits = JSONLimits.request
-    (limits.bytesMax, limits.stringBytesMax) = (body.count, body.count)
     let json: JSONValue
     do throws(JSONError) {
-      json = try JSONValue.parse(body, limits: limits)
+      json = try JSONValue.parse(body, limits: .document)
     } catch {
       throw .malformed("the response is not JSON: \(error)")
     }
@@ -31,34 +34,60 @@ struct ChatCompletion {
       guard (400...599).contains(code) else { throw .malformed(message) }
       throw .refused(status: Int(code), message: message, retryMilliseconds: nil)
     }
-    guard let message = choice?["message"] else {
+    let reason = choice?["finish_reason"]?.string?.lowercased() ?? ""
+    let isFiltered = [
+      "content_filter", "safety", "recitation", "prohibited_content", "guardrail", "sensitive",
+      "blocklist", "spii",
+    ].contains(
+      where: reason.hasPrefix)
+    guard let message = choice?["message"] ?? (isFiltered ? [:] : nil) else {
       throw .malformed("the response has no choices with a message")
     }
-    if let refusal = message["refusal"]?.string, !refusal.isEmpty {
-      throw .unreadable("the model refused: \(ServerMessage.line(refusal))")
-    }
-    switch choice?["finish_reason"]?.string?.lowercased() {
-    case "content_filter": throw .unreadable("the server's content filter blocked the reply")
-    case "error", "abort", "insufficient_system_resource":
+    if ["error", "abort", "insufficient_system_resource", "cancelled", "timeout"].contains(
+      where: reason.hasSuffix)
+    {
       throw .malformed("the server aborted the reply")
-    case let reason: isTruncated = ["length", "max_tokens", "model_length"].contains(reason)
     }
+    isTruncated = ["length", "_tokens", "context_window_exceeded"].contains(where: reason.hasSuffix)
     let content = message["content"]
     text = content?.string ?? (content?.array ?? []).compactMap { $0["text"]?.string }.joined()
     toolCalls = (message["tool_calls"]?.array ?? []).compactMap { $0["function"] }
     // Under a schema a model cannot close its reasoning block, so some servers report all output as
     // reasoning.
     if text.isEmpty, toolCalls.isEmpty, !isTruncated,
-      let reasoning = message["reasoning_content"]?.string, ReplyText.isClosedJSON(reasoning[...])
+      let reasoning = message["reasoning_content"]?.string ?? message["reasoning"]?.string,
+      ReplyText.isClosedJSON(reasoning[...])
     {
       text = reasoning
     }
-    let count = { (key: String) in
-      json["usage"]?[key]?.integer.flatMap { $0 > 0 ? Int(min($0, 10_000_000)) : nil }
+    if case let refusal = message["refusal"]?.string ?? "", !refusal.isEmpty || reason == "refusal"
+    {
+      fault = .incomplete(
+        .refused, reason: "the model refused: \(ServerMessage.line(refusal))",
+        content: [refusal, text].first { !$0.isEmpty })
+    } else if text.isEmpty, reason.hasSuffix("context_window_exceeded") {
+      fault = .incomplete(.contextLength, reason: "the prompt fills the context window")
+    } else if isFiltered {
+      fault = .incomplete(
+        .filtered, reason: "the server's content filter blocked the reply", content: text)
     }
-    (inputTokens, outputTokens, byteCount) = (
-      count("prompt_tokens"), count("completion_tokens"), message.compact.count
-    )
+    (inputTokens, outputTokens) = Self.tokens(in: json["usage"])
+    byteCount = message.compact.count
+  }
+
+  /// Some servers count thinking only in the total, or cached input only beside the prompt.
+  private static func tokens(in usage: JSONValue?) -> (input: Int?, output: Int?) {
+    let count = { (value: JSONValue?) in Int(min(max(value?.integer ?? 0, 0), 10_000_000)) }
+    let (prompt, completion) = (count(usage?["prompt_tokens"]), count(usage?["completion_tokens"]))
+    let cached = count(
+      usage?["prompt_tokens_details"]?["cached_tokens"] ?? usage?["cache_read_input_tokens"])
+    let reasoning = count(
+      usage?["completion_tokens_details"]?["reasoning_tokens"] ?? usage?["reasoning_tokens"])
+    let input = cached > prompt ? cached + prompt : prompt
+    let output = max(
+      reasoning > completion ? reasoning + completion : completion,
+      count(usage?["total_tokens"]) - input)
+    return (input > 0 ? input : nil, output > 0 ? output : nil)
   }
 
   /// Applies a request's `stop` sequences, for servers that do not.
@@ -81,6 +110,11 @@ enum ServerMessage {
     // A body that is not JSON is shown verbatim.
     let json = (try? JSONValue.parse(body)).map { $0.array?.first ?? $0 }
     let (error, detail) = (json?["error"], json?["detail"]?.array?.first)
+    // OpenRouter wraps the provider's own response.
+    if let raw = error?["metadata"]?.nonNull("raw") {
+      return "\(line(error?["message"]?.string ?? "", redacting: secret)): "
+        + Self.text(raw.string.map { Array($0.utf8) } ?? raw.compact, redacting: secret)
+    }
     let candidates = [error?["message"], error, json?["message"], json?["detail"], detail?["msg"]]
       .compactMap { $0?.string }
     let text = line(
@@ -88,11 +122,21 @@ enum ServerMessage {
       redacting: secret
     )
     let code = [error?["code"], error?["type"]].compactMap(\.self).first {
-      ["insufficient_quota", "context_length_exceeded"].contains($0.string ?? "")
+      $0 == "insufficient_quota" || PassCause(describedBy: $0.string ?? "") == .contextLength
     }
     let tags = [error?["param"], detail?["loc"]?.array?.last, code].compactMap { $0?.string }
       .filter { !text.contains($0) }.map { " (\(line($0, redacting: secret)))" }
     return (text.hasPrefix("<") ? "a web page" : text.isEmpty ? "no message" : text) + tags.joined()
+  }
+
+  /// Extracts a machine-readable code, such as `content_filter`.
+  static func code(_ body: [UInt8]) -> String? {
+    let json = JSONValue(parsing: String(decoding: body.prefix(1 << 16), as: UTF8.self))
+    let error = (json?.array?.first ?? json)?["error"]
+    if let raw = error?["metadata"]?["raw"]?.string { return code(Array(raw.utf8)) }
+    return error?["code"]?.string.flatMap {
+      (1...64).contains($0.count) && $0.utf8.allSatisfy(\.isPortableNameByte) ? $0 : nil
+    }
   }
 
   /// Returns the text as a single line that is safe to print to a terminal.

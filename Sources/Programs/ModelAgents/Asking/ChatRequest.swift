@@ -6,6 +6,7 @@ package struct ChatRequest: Sendable {
   package private(set) var messages: [JSONValue]
   /// Additional fields in OpenAI's format, such as `tools` and `response_format`.
   package var fields: JSONValue = [:]
+  private var statesFormat = false
 
   package init(_ messages: [JSONValue]) { self.messages = messages }
 
@@ -26,6 +27,41 @@ package struct ChatRequest: Sendable {
   mutating func append(reply: String, then text: String) {
     messages.append(["role": "assistant", "content": .string(reply.isEmpty ? "…" : reply)])
     messages.append(["role": "user", "content": .string(text)])
+  }
+
+  /// Adds images to the last message.
+  mutating func attach(_ images: [JSONValue]) {
+    guard !images.isEmpty, let last = messages.popLast() else { return }
+    messages.append(last.merging(["content": .array((last["content"]?.parts ?? []) + images)]))
+  }
+
+  /// Adds `formatHint` to the system message, once.
+  mutating func stateFormat() {
+    guard let formatHint, !statesFormat else { return }
+    instruct(formatHint)
+    statesFormat = true
+  }
+
+  /// A high estimate of the input tokens.
+  var estimatedTokens: Int {
+    let images = messages.flatMap { $0["content"]?.images ?? [] }
+    let byteCount =
+      JSONValue.array(messages + [fields]).compact.count - JSONValue.array(images).compact.count
+    return byteCount / ModelSession.bytesPerToken + 1_500 * images.count
+  }
+
+  /// Whether a server that reports so many input tokens has dropped a part of the prompt. A word
+  /// is at least one token. No context is as small as the counts that a prompt cache can cause.
+  func isCutOff(at tokens: Int) -> Bool {
+    var (words, nonASCII, bytes, isInWord) = (0, 0, 0, false)
+    for part in messages.flatMap({ $0["content"]?.parts ?? [] }) {
+      for byte in (part["text"]?.string ?? "").utf8 {
+        let isLetter = (0x61...0x7A).contains(byte | 0x20) || (0x30...0x39).contains(byte)
+        if isLetter, !isInWord { words += 1 }
+        (nonASCII, bytes, isInWord) = (nonASCII + Int(byte >> 7), bytes + 1, isLetter)
+      }
+    }
+    return tokens >= 500 && 4 * tokens < 3 * min(words + nonASCII / 12, bytes / 5)
   }
 
   /// Requires a JSON object with exactly these fields. Models write them in this order.
@@ -57,8 +93,12 @@ package struct ChatRequest: Sendable {
         index >= keptCount && original["role"] == "system"
         ? original.merging(["role": "user"]) : original
       if message["role"] == folded.last?["role"], ["system", "user"].contains(message["role"]) {
-        let texts = [folded.removeLast(), message].compactMap { $0["content"]?.string }
-        message = message.merging(["content": .string(texts.joined(separator: "\n\n"))])
+        let contents = [folded.removeLast(), message].compactMap { $0["content"] }
+        let texts = contents.compactMap(\.string)
+        message = message.merging([
+          "content": texts.count == contents.count
+            ? .string(texts.joined(separator: "\n\n")) : .array(contents.flatMap(\.parts))
+        ])
       }
       folded.append(message)
     }
@@ -72,5 +112,16 @@ package struct ChatRequest: Sendable {
       areNeeded
       ? fields.merging(["tool_choice": "none"])
       : fields.merging(["tools": nil, "tool_choice": nil, "parallel_tool_calls": nil])
+  }
+}
+
+/// The content of a message: a string, or a list of texts and images.
+extension JSONValue {
+  var parts: [JSONValue] { array ?? [["type": "text", "text": self]] }
+
+  var images: [JSONValue] { (array ?? []).filter { $0["image_url"] != nil } }
+
+  var textWithoutImages: String {
+    parts.map { $0["text"]?.string ?? "[image]" }.joined(separator: "\n")
   }
 }

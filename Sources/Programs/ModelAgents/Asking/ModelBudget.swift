@@ -1,3 +1,4 @@
+internal import Operations
 internal import JSONText
 internal import Platform
 internal import Synchronization
@@ -31,8 +32,12 @@ package final class ModelBudget: Sendable {
     let day: Int
     var requests = 0
     var tokens = 0
+    /// The reservations that are not settled yet.
+    var pendingCount = 0
   }
 
+  static let reserved = ModelFault.incomplete(
+    .rateLimited, reason: "other requests have reserved the rest of the budget")
   /// The smallest useful output limit; with fewer tokens the reply would be truncated.
   private static let outputTokensMin = 64
 
@@ -50,8 +55,10 @@ package final class ModelBudget: Sendable {
     usage = Mutex(Usage(day: number("day"), requests: number("requests"), tokens: number("tokens")))
   }
 
-  /// Reserves a request with as many of its output tokens as are left.
-  package func reserve(input: Int, output: Int, atMilliseconds now: UInt64) throws(ModelFault)
+  /// Reserves a request with as many of its output tokens as are left. If it `mayWait`, it throws
+  /// `reserved` rather than take fewer because of requests in flight.
+  package func reserve(input: Int, output: Int, mayWait: Bool = false, atMilliseconds now: UInt64)
+    throws(ModelFault)
     -> Reservation
   {
     try usage.withLock { usage throws(ModelFault) in
@@ -61,11 +68,13 @@ package final class ModelBudget: Sendable {
         throw .overBudget("the daily budget of \(limit) requests is used up")
       }
       let outputLimit = min(output, limits.tokens.map { $0 - usage.tokens - input } ?? .max)
+      if mayWait, outputLimit < output, usage.pendingCount > 0 { throw Self.reserved }
       guard outputLimit >= min(output, Self.outputTokensMin) else {
         throw .overBudget("too little is left of the daily budget of \(limits.tokens ?? 0) tokens")
       }
       let next = Usage(
-        day: day, requests: usage.requests + 1, tokens: usage.tokens + input + outputLimit)
+        day: day, requests: usage.requests + 1, tokens: usage.tokens + input + outputLimit,
+        pendingCount: usage.pendingCount + 1)
       do { try save(next) } catch { throw .overBudget("the usage cannot be recorded: \(error)") }
       usage = next
       return Reservation(day: day, tokens: input + outputLimit, outputTokens: outputLimit)
@@ -76,6 +85,7 @@ package final class ModelBudget: Sendable {
   package func settle(_ reservation: Reservation, tokens: Int?) {
     usage.withLock { usage in
       guard usage.day == reservation.day else { return }
+      usage.pendingCount -= 1
       usage.tokens += (tokens ?? 0) - reservation.tokens
       if tokens == nil { usage.requests -= 1 }
       // On failure the file keeps the reservation, and the next reservation reports the error.

@@ -1,4 +1,4 @@
-internal import Operations
+package import Operations
 package import HTTPClient
 
 /// The reason that a model returned no answer.
@@ -22,6 +22,8 @@ package enum ModelFault: Error, Hashable, Sendable, CustomStringConvertible {
 
   /// The model's reply cannot be parsed as an answer.
   case unreadable(String)
+  /// The reply ended in a way that asking again would not change, with its text so far.
+  case incomplete(PassCause, reason: String, content: String? = nil)
   /// The server returned an error status, with a message and an optional retry delay.
   case refused(status: Int, message: String, retryMilliseconds: Int?)
   /// The response is not a valid chat completion.
@@ -33,6 +35,8 @@ package enum ModelFault: Error, Hashable, Sendable, CustomStringConvertible {
 
   /// The model does not know, or declines.
   static let noAnswer = ModelFault.unreadable("the reply contains no answer")
+  /// The reply is no longer needed.
+  static let cancelled = ModelFault.transport(.cancelled, message: "the request was cancelled")
   /// A token limit truncated the reply.
   static let truncated = ModelFault.unreadable("the token limit truncated the output")
 
@@ -43,7 +47,11 @@ package enum ModelFault: Error, Hashable, Sendable, CustomStringConvertible {
 
   package var consequence: Consequence {
     switch self {
-    case .unreadable, .overBudget: .unanswered
+    case .unreadable, .incomplete, .overBudget: .unanswered
+    // Some servers report a context overflow or an unsupported input as their own failure.
+    case .refused(500, let message, _)
+    where PassCause(describedBy: message) == .contextLength || message.contains("is not supported"):
+      .rejected
     case .malformed(let message):
       message.contains("insufficient_quota") ? .blocked : .transient(isCostly: true)
     case .refused(let status, let message, _):
@@ -70,10 +78,22 @@ package enum ModelFault: Error, Hashable, Sendable, CustomStringConvertible {
 
   var passCause: PassCause {
     switch self {
-    case .refused(_, let message, _), .malformed(let message): PassCause(describedBy: message)
-    case .unreadable, .transport, .overBudget: self == .truncated ? .tokenLimit : .other
+    case .incomplete(let cause, _, _): cause
+    case .refused(429, _, _) where consequence != .blocked: .rateLimited
+    case .refused(413, _, _): .contextLength
+    case .refused where PassCause(describedBy: description) == .contextLength,
+      .malformed where PassCause(describedBy: description) == .contextLength:
+      .contextLength
+    case .refused(let status, let message, _) where consequence == .rejected:
+      status != 403 || message.contains("flagged") ? .invalid : .blocked
+    case .refused, .malformed, .transport:
+      consequence == .blocked ? .blocked : consequence == .unanswered ? .other : .unavailable
+    case .overBudget: .blocked
+    case .unreadable: self == .truncated ? .tokenLimit : .other
     }
   }
+
+  var isTimeout: Bool { if case .transport(.timedOut, _) = self { true } else { false } }
 
   /// Whether it is a 403, which moderation returns for one question, and a firewall for all.
   var isForbidden: Bool { if case .refused(403, _, _) = self { true } else { false } }
@@ -105,7 +125,9 @@ package enum ModelFault: Error, Hashable, Sendable, CustomStringConvertible {
 
   package var description: String {
     switch self {
-    case .unreadable(let reason), .malformed(let reason), .overBudget(let reason): reason
+    case .unreadable(let reason), .malformed(let reason), .overBudget(let reason),
+      .incomplete(_, let reason, _):
+      reason
     case .refused(let status, let message, _): "the server returned \(status): \(message)"
     case .transport(_, let message): message
     }

@@ -1,3 +1,5 @@
+internal import Operations
+internal import Configuration
 package import HTTPClient
 internal import JSONText
 internal import Platform
@@ -6,10 +8,13 @@ internal import ProgramKit
 
 /// The requests that one task makes to a model: adapted to its server, and within its budget.
 package final class ModelSession {
-  /// The output limit unless the options or the asker set one.
+  /// The output limit of an ordinary agent, unless its options set one.
   private static let outputTokensDefault = 4_096
-  /// A conservative ratio for estimates.
-  private static let bytesPerToken = 3
+  /// The output that a panel member reserves from a budget, unless the asker sets a limit.
+  private static let outputTokensBudgeted = 16_384
+  /// Conservative ratios for estimates.
+  static let bytesPerToken = 3
+  private static let millisecondsPerToken = 4
 
   private let model: ChatModel
   private let connection: HTTPConnection
@@ -18,19 +23,51 @@ package final class ModelSession {
   var shouldRetry: (ModelFault) -> Bool = { _ in false }
   /// The tokens that the server has reported.
   private(set) var tokens = (input: 0, output: 0)
+  /// Whether the requests are those of a panel's askers. They get no default token limit, and what
+  /// they need from the server is not remembered, so that one never changes another.
+  var servesAskers = false
+  /// The workarounds that such requests have needed.
+  private(set) var unconfirmed: ServerDialect = []
+  /// The code of the server's last error.
+  private(set) var errorCode: String?
 
   package init(_ model: ChatModel, over connection: HTTPConnection, timeoutMilliseconds: Int) {
     (self.model, self.connection) = (model, connection)
     deadline = SystemClock.milliseconds + timeoutMilliseconds
   }
 
-  /// Checks that the server has the model and accepts the key, whatever the model replies.
-  package func probe() throws(ModelFault) {
+  /// Checks that the server has the model and accepts the key, whatever the model replies. Returns
+  /// `false` if the server says that the model cannot call tools.
+  @discardableResult
+  package func probe() throws(ModelFault) -> Bool {
+    let function: JSONValue = [
+      "name": "noop", "description": "Does nothing.",
+      "parameters": ["type": "object", "properties": [:]],
+    ]
     var request = ChatRequest(user: "Say OK.")
-    request.fields = ["max_tokens": .number(16)]
+    request.fields = ["tools": [["type": "function", "function": function]]]
+    guard let fault = fault(probing: request) else { return true }
+    if fault.isTimeout { throw fault }
+    if let other = self.fault(probing: ChatRequest(user: "Say OK.")) { throw other }
+    let text = fault.description.lowercased()
+    return !(text.contains("tool") && ["support", "require"].contains(where: text.contains))
+  }
+
+  /// Learns the server's dialect from a request that no asker has influenced.
+  func learnDialect() {
+    var request = ChatRequest(user: "Say OK.")
+    request.instruct("Reply in JSON.")
+    request.expect("probe", ["reply": ChatPrompt.text])
+    _ = fault(probing: request)
+  }
+
+  private func fault(probing request: ChatRequest) -> ModelFault? {
+    var request = request
+    request.fields = request.fields.merging(["max_tokens": .number(16)])
     do throws(ModelFault) { _ = try complete(request) } catch {
-      if error != .truncated { throw error }
+      return error == .truncated ? nil : error
     }
+    return nil
   }
 
   /// Sends a request and parses the reply. If the reply is unusable, retries once and states the
@@ -46,8 +83,11 @@ package final class ModelSession {
       var retry = request
       let advice =
         reply.isTruncated ? "Reply again, much more briefly." : "Reply again, without an apology."
+      let rejected =
+        reply.toolCalls.isEmpty
+        ? reply.text : "Tool calls: " + JSONValue.array(reply.toolCalls).compactText
       retry.append(
-        reply: String(ReplyText.withoutLeadingReasoning(reply.text).prefix(1_000)),
+        reply: String(ReplyText.withoutLeadingReasoning(rejected).trimmed.prefix(1_000)),
         then: ["That reply was rejected: \(reason).", advice, request.formatHint].compactMap(\.self)
           .joined(separator: " "))
       return try read(try complete(retry))
@@ -71,26 +111,53 @@ package final class ModelSession {
       "temperature": model.temperature, "model": .string(model.source.model),
       "stream": .bool(false),
     ])
+    let reply = try negotiate(request, limit: limit)
+    if let fault = reply.fault { throw fault }
+    if servesAskers, let count = reply.inputTokens, request.isCutOff(at: count) {
+      throw .incomplete(
+        .contextLength,
+        reason: "the server read only \(count) tokens of the prompt; raise its context length")
+    }
+    return reply
+  }
+
+  /// Sends a request, and again with a workaround for each feature that the server rejects.
+  private func negotiate(_ request: ChatRequest, limit: Int?) throws(ModelFault) -> ChatCompletion {
+    let isBudgeted = model.budget?.limits.tokens != nil
     var dialect = model.dialect.value.subtracting(limit == nil ? [] : .noTokenLimit)
-    if options.nonNull("max_completion_tokens") != nil { dialect.insert(.completionTokens) }
+    if JSONValue.object(model.options).nonNull("max_completion_tokens") != nil {
+      dialect.insert(.completionTokens)
+    }
     // A workaround that only this request's length or schema needs is not remembered.
     var workarounds: ServerDialect = []
     while true {
       var body = JSONValue.null
+      let outputLimit =
+        dialect.contains(.lowTokenLimit)
+        ? min(limit ?? .max, Self.outputTokensDefault)
+        : limit
+          ?? (servesAskers
+            ? (isBudgeted ? Self.outputTokensBudgeted : nil) : Self.outputTokensDefault)
       do throws(ModelFault) {
-        var completion = try metered(request, limit: limit ?? Self.outputTokensDefault) {
+        var completion = try metered(request, limit: outputLimit) {
           cappedRequest throws(ModelFault) in
           body = dialect.render(cappedRequest)
           return try send(body)
         }
-        model.dialect.update { [workarounds] in $0.formUnion(workarounds) }
+        if servesAskers {
+          unconfirmed.formUnion(workarounds)
+        } else {
+          model.dialect.update { [workarounds] in $0.formUnion(workarounds) }
+        }
         if dialect.contains(.noStop) { completion.stop(at: request.fields["stop"]) }
         return completion
       } catch {
         guard case .refused(let status, let message, _) = error, status == 400 || status == 422,
-          case let workaround = ServerDialect.workaround(for: message, to: body),
+          case let proposed = ServerDialect.workaround(for: message, to: body),
+          case let workaround = proposed == .noTokenLimit && isBudgeted ? .lowTokenLimit : proposed,
           !dialect.contains(workaround),
-          workaround != .noTokenLimit || model.budget?.limits.tokens == nil
+          workaround != .lowTokenLimit || outputLimit ?? 0 > Self.outputTokensDefault,
+          workaround != .noTokenLimit || outputLimit != nil
         else {
           if shouldRetry(error) { continue }
           throw error
@@ -105,15 +172,17 @@ package final class ModelSession {
 
   /// Sends a request with the token limit that the budget grants, and accounts for it.
   private func metered(
-    _ request: ChatRequest, limit: Int, _ send: (ChatRequest) throws(ModelFault) -> ChatCompletion
+    _ request: ChatRequest, limit: Int?, _ send: (ChatRequest) throws(ModelFault) -> ChatCompletion
   ) throws(ModelFault) -> ChatCompletion {
-    let input =
-      JSONValue.array(request.messages + [request.fields]).compact.count / Self.bytesPerToken
+    let (input, start) = (
+      model.budget == nil ? 0 : request.estimatedTokens, SystemClock.milliseconds
+    )
     let reservation = try model.budget?.reserve(
-      input: input, output: limit, atMilliseconds: SystemClock.wallMilliseconds)
+      input: input, output: limit ?? 0, mayWait: servesAskers,
+      atMilliseconds: SystemClock.wallMilliseconds)
     var cappedRequest = request
     cappedRequest.fields = request.fields.merging([
-      "max_tokens": .number(reservation?.outputTokens ?? limit)
+      "max_tokens": .number(limit.map { reservation?.outputTokens ?? $0 })
     ])
     do throws(ModelFault) {
       let reply = try send(cappedRequest)
@@ -123,12 +192,18 @@ package final class ModelSession {
       if let reservation { model.budget?.settle(reservation, tokens: usedTokens) }
       return reply
     } catch {
-      // After any other fault, the request may have run to its token limit.
+      // After any other fault, the model may have been writing all the time.
       let unbilledFaults: [ModelFault.Consequence] = [
         .rejected, .unreachable, .blocked, .transient(isCostly: false),
       ]
-      if let reservation, unbilledFaults.contains(error.consequence) {
-        model.budget?.settle(reservation, tokens: nil)
+      if let reservation {
+        let output =
+          error.consequence == .unanswered || !servesAskers
+          ? .max : (SystemClock.milliseconds - start) / Self.millisecondsPerToken
+        model.budget?.settle(
+          reservation,
+          tokens: unbilledFaults.contains(error.consequence)
+            ? nil : input + min(output, reservation.outputTokens))
       }
       throw error
     }
@@ -150,6 +225,7 @@ package final class ModelSession {
     guard !(200..<300).contains(response.status) else {
       return try ChatCompletion(response.body, redacting: secret)
     }
+    errorCode = ServerMessage.code(response.body).flatMap { $0 == secret ? nil : $0 }
     var message = ServerMessage.text(response.body, redacting: secret)
     // Reasoning models report a truncation as an error.
     if response.status == 400, message.contains("output limit was reached") { throw .truncated }
@@ -162,6 +238,6 @@ package final class ModelSession {
       status: response.status, message: message,
       retryMilliseconds: response.header("Retry-After").flatMap {
         RetryAfter.milliseconds($0, now: Int(SystemClock.wallMilliseconds))
-      })
+      } ?? response.header("Retry-After-Ms").flatMap { Int($0) }.map { min(max($0, 0), 3_600_000) })
   }
 }

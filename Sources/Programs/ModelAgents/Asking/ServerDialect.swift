@@ -18,6 +18,12 @@ struct ServerDialect: OptionSet, Sendable {
   static let signedCalls = ServerDialect(rawValue: 512)
   static let replayedReasoning = ServerDialect(rawValue: 1_024)
   static let shortCallIDs = ServerDialect(rawValue: 2_048)
+  static let noEffort = ServerDialect(rawValue: 4_096)
+  static let lowTokenLimit = ServerDialect(rawValue: 8_192)
+  /// The workarounds that `ModelSession.learnDialect` can find.
+  static let probed: ServerDialect = [
+    .completionTokens, .noTemperature, .noSchema, .noFormat, .noSystemRole,
+  ]
 
   /// The workaround for each phrase in an error message, regardless of the request.
   private static let phrases: KeyValuePairs<String, ServerDialect> = [
@@ -34,6 +40,11 @@ struct ServerDialect: OptionSet, Sendable {
       return .completionTokens
     }
     if request["temperature"] != nil, mentions(["temperature"]) { return .noTemperature }
+    if request["reasoning_effort"] != nil,
+      mentions(["effort", "support thinking", "support reasoning"])
+    {
+      return .noEffort
+    }
     if let match = phrases.first(where: { text.contains($0.key) }) { return match.value }
     if let format = request["response_format"],
       mentions([
@@ -56,7 +67,9 @@ struct ServerDialect: OptionSet, Sendable {
   /// or schema required it.
   func isPersistent(after message: String, hasOwnLimit: Bool) -> Bool {
     let text = message.lowercased()
-    if self == .noTokenLimit { return !hasOwnLimit && !text.contains("context") }
+    if self == .noTokenLimit || self == .lowTokenLimit {
+      return !hasOwnLimit && !text.contains("context")
+    }
     return isDisjoint(with: [.noSchema, .noFormat])
       || !["invalid schema", "the word 'json'", "tool"].contains(where: text.contains)
   }
@@ -66,7 +79,7 @@ struct ServerDialect: OptionSet, Sendable {
     var request = standard
     var format = request.fields["response_format"]
     if format != nil, !isDisjoint(with: [.noSchema, .noFormat]) {
-      request.instruct(request.formatHint)
+      request.stateFormat()
       format = contains(.noFormat) ? nil : ["type": "json_object"]
     }
     if !isDisjoint(with: [.noSystemRole, .oneSystemMessage]) {
@@ -77,6 +90,7 @@ struct ServerDialect: OptionSet, Sendable {
     return fields.merging([
       "messages": .array(request.messages.map(render)),
       "stop": contains(.noStop) ? nil : fields["stop"], "response_format": format,
+      "reasoning_effort": contains(.noEffort) ? nil : fields["reasoning_effort"],
       "temperature": contains(.noTemperature) ? nil : fields["temperature"],
       "max_tokens": contains(.completionTokens) ? nil : limit,
       "max_completion_tokens": contains(.completionTokens) ? limit : nil,

@@ -7,27 +7,15 @@ internal import ProgramKit
 /// One thread long-polls the nodes for tasks, and `concurrency` threads perform them. The ledger
 /// records the remaining work, so a restart repeats only requests whose replies it lost.
 package final class PanelMember: RunnableAgent {
-  /// A consultation step that is pending for this member.
-  struct Job: Sendable {
-    let consultation: String
-    let step: Int64
-    /// The step's deadline, in `SystemClock.milliseconds`.
-    let deadline: Int
-    /// The index of the node that listed the task.
-    let node: Int
-
-    var path: String { "/v1/consultations/\(consultation)/steps/\(step)" }
-  }
 
   /// The duration of one long poll. It bounds the time spent on a partitioned node.
   private static let pollMilliseconds = 5_000
-  /// The time after its deadline for which a lagging node may still list a finished task.
-  private static let retentionMilliseconds = 600_000
+  private static let heartbeatMilliseconds = 1_000
 
   private let settings: ModelAgent.Settings
   private let panel: String
   private let report: @Sendable (ModelAgent.Event) -> Void
-  private let queue = Monitor((jobs: [Job](), isClosed: false))
+  private let queue: TaskQueue
   private let isStopped = Monitor(false)
 
   package init(
@@ -35,29 +23,54 @@ package final class PanelMember: RunnableAgent {
     report: @escaping @Sendable (ModelAgent.Event) -> Void
   ) {
     (self.settings, self.panel, self.report) = (settings, panel, report)
+    queue = TaskQueue(concurrency: settings.concurrency)
   }
 
   package func stop() {
     isStopped.update { $0 = true }
-    queue.update { $0 = ([], true) }
+    queue.close(abortingJobs: true)
   }
 
   package func run(isOnce: Bool) throws {
     let threads = (0..<settings.concurrency).map { _ in WorkerThread { [self] in work() } }
+    let heartbeats = (isOnce ? [] : settings.nodes.endpoints).map { node in
+      WorkerThread { [self] in sendHeartbeats(to: node) }
+    }
     defer {
-      queue.update { $0.isClosed = true }
+      queue.close(abortingJobs: false)
       for thread in threads { thread.join() }
+      stop()
+      for thread in heartbeats { thread.join() }
     }
     do { try poll(isOnce: isOnce) } catch is Interruption { return }
   }
 
   private func work() {
-    let worker = TaskWorker(settings, isStopped, report)
-    while let job = queue.wait({
-      $0.jobs.isEmpty ? ($0.isClosed ? [] : nil) : [$0.jobs.removeFirst()]
-    }).first {
+    let worker = TaskWorker(settings, queue, isStopped, report)
+    while let job = queue.next() {
       worker.perform(job)
+      queue.finish(job)
     }
+  }
+
+  /// The query parameters from which a node decides what to admit.
+  private var load: String {
+    "concurrency=\(settings.concurrency)"
+      + "&latencyMilliseconds=\(min(queue.latencyMilliseconds, 3_600_000))"
+      + "&pausedMilliseconds=\(settings.breaker.pausedMilliseconds(at: SystemClock.milliseconds))"
+  }
+
+  /// Reports the load to one node, and learns from it which tasks have ended.
+  private func sendHeartbeats(to node: String) {
+    var nodes = settings.nodes
+    nodes.endpoints = [node]
+    let client = nodes.client(timeoutMilliseconds: 3_000) { [isStopped] in isStopped.value }
+    repeat {
+      // `poll` reports an outage. Nodes of earlier releases reject the parameters.
+      if let list = try? client.get("/v1/panels/\(panel)/tasks?\(load)") {
+        queue.reconcile(with: list)
+      }
+    } while isStopped.pause(milliseconds: Self.heartbeatMilliseconds)
   }
 
   private func poll(isOnce: Bool) throws {
@@ -66,7 +79,7 @@ package final class PanelMember: RunnableAgent {
       [isStopped] in isStopped.value
     }
     var memory = AgentMemory(settings.memory, client)
-    var (knownJobs, cursor) = ([String: Int](), Int64(0))
+    var cursor: Int64 = 0
     var (registration, isDisconnected) = (settings.registration, false)
     repeat {
       do {
@@ -79,7 +92,8 @@ package final class PanelMember: RunnableAgent {
           "/v1/panels/\(panel)/tasks?after=\(cursor)&waitMilliseconds=\(wait)")
         if isDisconnected { report(.nodesRecovered) }
         (cursor, isDisconnected) = (list["cursor"]?.integer ?? 0, false)
-        if !enqueue(list, from: client.preferredIndex, &knownJobs) { client.failOver() }
+        queue.reconcile(with: list)
+        if !queue.add(PanelJob.all(in: list, from: client.preferredIndex)) { client.failOver() }
         memory.learn(from: panel, report)
       } catch {
         let isUnknown = (error as? APIRefusal)?.status == 401
@@ -96,27 +110,6 @@ package final class PanelMember: RunnableAgent {
     } while !isOnce
   }
 
-  /// Queues the tasks not seen before, and returns whether there were any.
-  private func enqueue(_ list: JSONValue, from node: Int, _ knownJobs: inout [String: Int]) -> Bool
-  {
-    let now = SystemClock.milliseconds
-    let listedJobs = (list["tasks"]?.array ?? []).map { task in
-      Job(
-        consultation: APIClient.escaped(task["consultation"]?.string ?? ""),
-        step: task["step"]?.integer ?? 0,
-        deadline: now + Int(min(max(task["remainingMilliseconds"]?.integer ?? 0, 0), 1 << 32)),
-        node: node)
-    }
-    let newJobs = listedJobs.filter { knownJobs.updateValue($0.deadline, forKey: $0.path) == nil }
-    if newJobs.isEmpty || knownJobs.count % 1_024 < newJobs.count {
-      knownJobs = knownJobs.filter { now < $0.value + Self.retentionMilliseconds }
-    }
-    queue.update { queue in
-      // Later steps come first, since their consultations have already spent model calls.
-      queue.jobs = (queue.jobs.filter { $0.deadline > now } + newJobs).sorted { $0.step > $1.step }
-    }
-    return !newJobs.isEmpty
-  }
 }
 
 extension Monitor<Bool> {

@@ -1,3 +1,5 @@
+internal import Operations
+internal import Configuration
 internal import JSONText
 internal import ProgramKit
 
@@ -15,7 +17,9 @@ struct PanelTask {
   private var wantsJSON: Bool { prompt["response_format"] != nil }
 
   /// The last user message.
-  var question: String { messages.last { $0["role"] == "user" }?["content"]?.string ?? "" }
+  var question: String {
+    messages.last { $0["role"] == "user" }?["content"]?.textWithoutImages ?? ""
+  }
 
   private var typedQuestion: AskedQuestion? {
     let choices = prompt["choices"]?.array?.compactMap(\.string)
@@ -27,23 +31,31 @@ struct PanelTask {
   /// Whether a debater can only pick a draft, since the debate's schema cannot embed another
   /// schema.
   private var isStructured: Bool {
-    wantsJSON || (candidates + [ownDraft]).contains { $0["toolCalls"] != nil }
+    wantsJSON
+      || (candidates + [ownDraft]).contains {
+        $0["toolCalls"] != nil || ReplyText.isClosedJSON(($0["content"]?.string ?? "")[...])
+      }
   }
 
   /// The prompt as data for a judge.
   private var subject: JSONValue {
     .present([
-      "messages": prompt["messages"], "tools": prompt["tools"], "choices": prompt["choices"],
+      "messages": .array(
+        messages.map { $0.merging(["content": .text($0["content"]?.textWithoutImages)]) }),
+      "tools": prompt["tools"], "choices": prompt["choices"],
     ])
   }
 
   var request: ChatRequest {
+    var request: ChatRequest
     switch json["phase"]?.string {
-    case "debating": debateRequest
-    case "ranking", "reviewing": ballotRequest
-    case "synthesizing": synthesisRequest
-    default: draftRequest
+    case "debating": request = debateRequest
+    case "ranking", "reviewing": request = ballotRequest
+    case "synthesizing": return synthesisRequest
+    default: return draftRequest
     }
+    request.attach(messages.flatMap { $0["content"]?.images ?? [] })
+    return request
   }
 
   /// Converts a reply to the body of a contribution.
@@ -62,6 +74,7 @@ struct PanelTask {
     var request = ChatRequest(messages)
     let forwardedKeys = [
       "tools", "tool_choice", "parallel_tool_calls", "response_format", "stop", "max_tokens",
+      "reasoning_effort",
     ]
     request.fields = .object((prompt.object ?? []).filter { forwardedKeys.contains($0.key) })
     // Some servers ignore tool_choice.
@@ -71,20 +84,9 @@ struct PanelTask {
         "tools": .array(tools.filter { $0["function"]?["name"] == name })
       ])
     }
-    if wantsMarker {
-      request.instruct(
-        "If a short answer exists, end your reply with a line \"Final answer: \" followed by it.")
-    }
+    // Some servers ignore response_format. A model that may call a tool is not told to write JSON.
+    if request.fields["tools"] == nil { request.stateFormat() }
     return request
-  }
-
-  /// Whether to ask for a last line with the short answer. False if the caller's prompt mentions
-  /// that line, as ReAct prompts do, because the caller then parses it.
-  private var wantsMarker: Bool {
-    !wantsJSON && [nil, "auto", "none"].contains(prompt["tool_choice"])
-      && !messages.contains {
-        $0["content"]?.string?.lowercased().contains("final answer:") == true
-      }
   }
 
   private var synthesisRequest: ChatRequest {
@@ -99,20 +101,38 @@ struct PanelTask {
     return request
   }
 
+  /// Whether the asker wrote a tag, and so may expect it in the reply.
+  private func mentions(_ tag: String) -> Bool {
+    !wantsJSON
+      && messages.contains {
+        ["system", "user"].contains($0["role"])
+          && $0["content"]?.textWithoutImages.contains(tag) == true
+      }
+  }
+
   private func draft(_ reply: ChatCompletion) throws(ModelFault) -> JSONValue {
     if let typedQuestion {
       let answer = try ReplyReader(typedQuestion).read(reply.text, isTruncated: reply.isTruncated)
       return .present(["value": .string(answer.displayText), "reasoning": .text(answer.reasoning)])
     }
-    let text = try reply.completeText()
+    let text: String
+    do { text = try reply.completeText(keeping: mentions) } catch {
+      throw .incomplete(
+        .tokenLimit, reason: error.description,
+        content: String(ReplyText.withoutLeadingReasoning(reply.text, keeping: mentions)))
+    }
     guard reply.toolCalls.isEmpty else {
       let calls = reply.toolCalls.prefix(prompt["parallel_tool_calls"]?.bool == false ? 1 : .max)
       return ["content": .string(text), "toolCalls": .array(Array(calls))]
     }
-    guard !text.isEmpty else { throw .unreadable("the reply is empty") }
-    guard !wantsJSON else { return ["content": .string(String(ReplyText.withoutFence(text[...])))] }
-    let (content, value) = ReplyText.finalAnswer(in: text)
-    return .present(["content": .string(wantsMarker ? content : text), "value": .text(value)])
+    guard !text.allSatisfy(\.isWhitespace) else { throw .unreadable("the reply is empty") }
+    guard wantsJSON else {
+      return .present(["content": .string(text), "value": .text(ReplyText.finalAnswer(in: text))])
+    }
+    return [
+      "content": .string(
+        text.trimmed.hasPrefix("```") ? String(ReplyText.withoutFence(text[...])) : text)
+    ]
   }
 
   // MARK: Debates
@@ -131,9 +151,8 @@ struct PanelTask {
         ]
       )
       : (
-        "reply (your complete new reply to the question, without mentioning the others), then"
-          + " answer"
-          + " (its short answer, or null if there is none)",
+        "reply (your complete new reply, in the format that the question asks for and without"
+          + " mentioning the others), then answer (its short answer, or null if there is none)",
         ["reply": ChatPrompt.text, "answer": ChatPrompt.nullable(ChatPrompt.text)]
       )
     return ChatPrompt.debate(
@@ -158,7 +177,10 @@ struct PanelTask {
       ])
     } else {
       let fields = try reply.fields(with: "answer")
-      newDraft = .present(["content": .text(fields["reply"]), "value": .text(fields["answer"])])
+      newDraft = .present([
+        "content": .text(fields["reply"]),
+        "value": .text(fields["answer"].flatMap { ReplyText.isPlaceholder($0) ? nil : $0 }),
+      ])
     }
     let (critique, against) = reply.critique(labels: labels)
     return newDraft.merging(["critique": .text(critique), "against": .text(against)])

@@ -7,58 +7,52 @@ internal import Primitives
 internal import ProgramKit
 
 /// A worker that performs a panel member's tasks on one thread, with its own connections.
-///
-/// The asker waits for every member, so a failing model gets only a few quick retries. The member
-/// then passes: it skips the step and reports the reason. Submitting a reply fails over between
-/// nodes until the step ends.
+/// A member without a usable reply passes: it skips the step and reports the cause. Submitting
+/// fails over between nodes until the step ends.
 struct TaskWorker {
-  private static let retries = ModelRetryPolicy(delayMilliseconds: 500, delayMillisecondsMax: 4_000)
-  /// The longest `Retry-After` that is worth an asker's wait.
-  private static let retryDelayMillisecondsMax = 20_000
+  private static let overloaded = ModelFault.incomplete(
+    .rateLimited, reason: "the member has too many tasks to answer in time")
   /// Deadlines are block times, so a step outlasts its deadline while finality is stalled.
   private static let graceMilliseconds = 10_000
 
   private let settings: ModelAgent.Settings
+  private let queue: TaskQueue
+  private let currentJob = Monitor<PanelJob?>(nil)
   private let isStopped: Monitor<Bool>
   private let report: (ModelAgent.Event) -> Void
   private let client: APIClient
   private let connection: HTTPConnection
 
   init(
-    _ settings: ModelAgent.Settings, _ isStopped: Monitor<Bool>,
+    _ settings: ModelAgent.Settings, _ queue: TaskQueue, _ isStopped: Monitor<Bool>,
     _ report: @escaping (ModelAgent.Event) -> Void
   ) {
-    (self.settings, self.isStopped, self.report) = (settings, isStopped, report)
+    (self.settings, self.isStopped, self.report, self.queue) = (settings, isStopped, report, queue)
     client = settings.nodes.client(timeoutMilliseconds: 8_000) { isStopped.value }
-    connection = settings.model.connection { isStopped.value }
+    connection = settings.model.connection { [currentJob] in
+      isStopped.value || currentJob.value?.demand.value == .ended
+    }
   }
 
-  func perform(_ job: PanelMember.Job) {
+  func perform(_ job: PanelJob) {
     client.preferredIndex = job.node
-    let session = session(for: job)
+    let backoff = TaskBackoff(job, settings.breaker)
+    let session = ModelSession(
+      settings.model, over: connection, timeoutMilliseconds: backoff.end - SystemClock.milliseconds)
+    (session.servesAskers, session.shouldRetry) = (true, backoff.wait(after:))
     do {
-      let fault = try attempt(job, session)
-      guard let fault, fault.consequence != .abandoned else { return }
-      // The reason for an unusable reply can quote it, and logs are not encrypted.
-      let isQuoting =
-        if case .unreadable = fault { fault != .truncated && fault != .noAnswer } else { false }
-      report(
-        .failed(
-          question: job.consultation, isQuoting ? .unreadable("the reply was unusable") : fault))
-      let kind: JSONValue =
-        if case .overBudget = fault { "budget" } else {
-          fault == .noAnswer ? "abstained" : "failed"
-        }
-      let pass: JSONValue = [
-        "pass": kind, "reasoning": .string(ReplyText.prefix("\(fault)", 1_000)),
-      ]
-      do {
-        try submit(pass.merging(["cause": .string(fault.passCause.rawValue)]), job, session)
-      } catch let refusal as APIRefusal where refusal.status == 422 {
-        // Nodes of earlier releases reject the field.
-        try submit(pass, job, session)
+      if let fault = try schedule(job, session, backoff), job.demand.value != .ended {
+        try pass(job, fault, session)
+      }
+      if queue.claimProbe(for: session.unconfirmed) {
+        ModelSession(settings.model, over: connection, timeoutMilliseconds: 30_000).learnDialect()
       }
     } catch is Interruption {
+      return
+    } catch let refusal as APIRefusal
+      where refusal.kind == "question-closed" && refusal.detail.hasPrefix("step")
+    {
+      // The panel has decided without this member.
       return
     } catch {
       report(.refused(question: job.consultation, reason: "\(error)"))
@@ -67,8 +61,71 @@ struct TaskWorker {
     }
   }
 
+  /// Attempts a job if it can finish in time, and records what that shows about the provider.
+  private func schedule(_ job: PanelJob, _ session: ModelSession, _ backoff: TaskBackoff) throws
+    -> ModelFault?
+  {
+    let (start, breaker) = (SystemClock.milliseconds, settings.breaker)
+    guard !job.wasQueued || start + queue.latencyMilliseconds < backoff.end else {
+      return Self.overloaded
+    }
+    guard backoff.waitForProvider() else {
+      return .incomplete(.rateLimited, reason: "the provider has asked to wait")
+    }
+    guard breaker.admit(at: SystemClock.milliseconds) == nil else {
+      return .incomplete(.unavailable, reason: "the provider's last requests timed out")
+    }
+    // Only timeouts open the breaker: an error is quick, and one asker's request may cause it.
+    var evidence: ModelFault? = .cancelled
+    currentJob.update { $0 = job }
+    defer {
+      currentJob.update { $0 = nil }
+      _ = breaker.record(evidence, at: SystemClock.milliseconds)
+    }
+    let fault = try attempt(job, session)
+    queue.record(
+      milliseconds: SystemClock.milliseconds - start - backoff.waitedMilliseconds,
+      isComplete: fault == nil)
+    guard fault?.isTimeout == true else {
+      if fault?.consequence != .abandoned { evidence = nil }
+      return fault
+    }
+    if !job.wasQueued, !job.isHurried { evidence = fault }
+    return job.wasQueued ? Self.overloaded : fault
+  }
+
+  private func pass(_ job: PanelJob, _ fault: ModelFault, _ session: ModelSession) throws {
+    var (logged, kind, content): (ModelFault, JSONValue, String?) = (fault, "failed", nil)
+    // The reason for an unusable reply can quote it, and logs are not encrypted.
+    switch fault {
+    case .overBudget: kind = "budget"
+    case .unreadable where fault == .noAnswer: kind = "abstained"
+    case .unreadable where fault != .truncated: logged = .unreadable("the reply was unusable")
+    case .incomplete(let cause, _, let text):
+      (logged, content) = (cause == .refused ? .unreadable("the model refused") : fault, text)
+    case .unreadable, .refused, .malformed, .transport: break
+    }
+    report(.failed(question: job.consultation, logged))
+    let pass: JSONValue = ["pass": kind, "reasoning": .string(ReplyText.prefix("\(fault)", 1_000))]
+    let delay = max(
+      settings.breaker.pausedMilliseconds(at: SystemClock.milliseconds),
+      fault == Self.overloaded ? queue.latencyMilliseconds : 0)
+    let typed = pass.merging([
+      "cause": .string(fault.passCause.rawValue), "content": .text(content),
+      "code": .text(fault.passCause == .invalid ? session.errorCode : nil),
+      "retryAfterSeconds": .number(
+        fault.passCause.isTemporary ? min(delay / 1_000 + 1, 3_600) : nil),
+    ])
+    do { try submit(typed, job, session) } catch let refusal as APIRefusal
+      where refusal.status == 422
+    {
+      // Nodes of earlier releases reject these fields.
+      try submit(pass, job, session)
+    }
+  }
+
   /// Queries the model and submits its reply. Returns model faults, and throws node errors.
-  private func attempt(_ job: PanelMember.Job, _ session: ModelSession) throws -> ModelFault? {
+  private func attempt(_ job: PanelJob, _ session: ModelSession) throws -> ModelFault? {
     let task = PanelTask(json: try send("GET", nil, job))
     var request = task.request
     if job.step == 0 {
@@ -92,26 +149,7 @@ struct TaskWorker {
     return nil
   }
 
-  private func session(for job: PanelMember.Job) -> ModelSession {
-    let remaining = job.deadline - SystemClock.milliseconds
-    // Reserve time to submit a pass, which is more informative to the asker than a timeout.
-    let end = job.deadline - min(remaining / 10, 1_000)
-    let session = ModelSession(
-      settings.model, over: connection, timeoutMilliseconds: end - SystemClock.milliseconds)
-    var (failures, generator) = (0, Xoshiro256(seed: Entropy.seed()))
-    session.shouldRetry = { [isStopped] fault in
-      failures += 1
-      guard case .transient = fault.consequence, failures < Self.retries.attemptsMax else {
-        return false
-      }
-      let delay = max(fault.retryMilliseconds ?? 0, Self.retries.delay(after: failures, &generator))
-      return delay <= Self.retryDelayMillisecondsMax && SystemClock.milliseconds + delay < end
-        && isStopped.pause(milliseconds: delay)
-    }
-    return session
-  }
-
-  private func submit(_ body: JSONValue, _ job: PanelMember.Job, _ session: ModelSession) throws {
+  private func submit(_ body: JSONValue, _ job: PanelJob, _ session: ModelSession) throws {
     let tokens = session.tokens
     _ = try send(
       "PUT",
@@ -119,7 +157,7 @@ struct TaskWorker {
       job)
   }
 
-  private func send(_ method: String, _ body: JSONValue?, _ job: PanelMember.Job) throws
+  private func send(_ method: String, _ body: JSONValue?, _ job: PanelJob) throws
     -> JSONValue
   {
     while true {

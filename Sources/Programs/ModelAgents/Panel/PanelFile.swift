@@ -9,7 +9,7 @@ package struct PanelFile: Sendable {
   package let entries: [PanelEntry]
   /// The panel's name.
   package private(set) var name: String?
-  /// The fields `decide`, `rounds`, `seconds` and `minimumAnswers` of its definition.
+  /// The `PanelSetting`s that it has.
   package private(set) var procedure: JSONValue = [:]
 
   package init(_ entries: [PanelEntry]) { self.entries = entries }
@@ -25,19 +25,15 @@ package struct PanelFile: Sendable {
       baseEntry.keyHeader = defaults.keyHeader
     }
     name = try fields.optionalText("panel")
-    let rule = try fields.optionalText("decide")
-    if let rule, !PanelRule.allCases.map(\.name).contains(rule) {
-      throw fields.refusal("decide", rule, "expected vote, rank or synthesize")
+    for setting in PanelSetting.all {
+      guard let text = fields.optionalValue(setting.key).map({ $0.string ?? $0.compactText }) else {
+        continue
+      }
+      guard let value = setting.parse(text) else {
+        throw fields.refusal(setting.key, text, setting.expectation)
+      }
+      procedure = procedure.merging([setting.key: value])
     }
-    procedure = .present([
-      "decide": .text(rule),
-      "rounds": .number(
-        try fields.optionalInteger("rounds", in: 0...Int(OperationLimits.rounds.upperBound))),
-      "seconds": .number(
-        try fields.optionalInteger("seconds", in: 1...Int(PanelLimits.seconds.upperBound))),
-      "minimumAnswers": .number(
-        try fields.optionalInteger("minimumAnswers", in: PanelLimits.members)),
-    ])
     let agents = try fields.objects("agents", count: 1...PanelEntry.agentsMax)
     try fields.expectNoMore()
     entries = try agents.map { agent in

@@ -5,8 +5,10 @@ internal import JSONText
 extension ChatCompletion {
   /// Returns the text, or throws if it is truncated. A closed JSON value is complete even at the
   /// token limit.
-  func completeText() throws(ModelFault) -> String {
-    let content = ReplyText.withoutLeadingReasoning(text)
+  func completeText(keeping isRequested: (_ tag: String) -> Bool = { _ in false })
+    throws(ModelFault) -> String
+  {
+    let content = ReplyText.withoutLeadingReasoning(text, keeping: isRequested)
     guard !isTruncated || toolCalls.isEmpty && ReplyText.isClosedJSON(content) else {
       throw .truncated
     }
@@ -50,10 +52,14 @@ extension ReplyText {
 
   /// Strips the leading reasoning block from a user-facing reply. Tags elsewhere are kept, since
   /// the reply may be about them.
-  static func withoutLeadingReasoning(_ reply: String) -> Substring {
+  static func withoutLeadingReasoning(
+    _ reply: String, keeping isRequested: (_ tag: String) -> Bool = { _ in false }
+  ) -> Substring {
     let text = reply.trimmed
-    if text.hasPrefix("<|") { return withoutReasoning(reply) }
-    for (start, end) in reasoningTags {
+    if text.hasPrefix("<|"), text.contains("<|message|>") { return withoutReasoning(reply) }
+    for (start, end) in reasoningTags
+    where (text.hasPrefix(start) || text.contains(end)) && !isRequested(start) && !isRequested(end)
+    {
       let closings = text.ranges(of: end).filter {
         !"`\"'".contains(text[..<$0.lowerBound].last ?? " ")
           || text[$0.upperBound...].first?.isNewline == true
@@ -64,15 +70,14 @@ extension ReplyText {
       }
       // Some chat templates put the opening tag into the prompt.
       if let close = closings.first, case let before = text[..<close.lowerBound],
-        before.last != " ",
+        before.last != " ", !"`\"'".contains(text[close.upperBound...].first ?? " "),
         !before.contains(start), before.ranges(of: "```").count.isMultiple(of: 2),
         !isClosedJSON(text)
       {
         return text[close.upperBound...].trimmed
       }
     }
-    // The indentation of the first line can matter.
-    return text.isEmpty ? text : reply[..<text.endIndex].drop(while: \.isNewline)
+    return reply[...]
   }
 
   /// Strips a Markdown fence that encloses the entire text.

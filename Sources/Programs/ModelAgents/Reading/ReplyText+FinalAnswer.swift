@@ -8,32 +8,40 @@ extension ReplyText {
   /// The characters at the end of a reply that are searched.
   private static let tailLength = 400
 
-  /// Splits a reply into its content and its short answer. Removes the label from a last line
-  /// `Final answer: …`, and the answer too if the preceding sentence states it.
-  static func finalAnswer(in reply: String) -> (content: String, value: String?) {
+  /// Returns the short answer that a reply ends with. A last line does not stand for code above it.
+  static func finalAnswer(in reply: String) -> String? {
+    guard !reply.contains("```"), case let reply = String(reply.trimmed), !isClosedJSON(reply[...])
+    else { return nil }
+    // Several labels belong to several questions.
+    let labelled = reply.suffix(16 * tailLength).lowercased().split(whereSeparator: \.isNewline)
+      .count { $0.contains("answer is ") || $0.contains("answer: ") }
+    guard labelled <= 1, !reply.utf8.contains(where: { $0 < 0x20 && ![9, 10, 13].contains($0) })
+    else { return nil }
     let label = /(^|\n|[.!?] +)[ #*_]*final answer[*_]*[:：](?:\*\*|__)?\s*([^\n]*)$/.ignoresCase()
       .matchingSemantics(.unicodeScalar)
     guard let match = reply.suffix(tailLength).firstMatch(of: label) else {
-      return (reply, embeddedAnswer(in: reply))
+      return embeddedAnswer(in: reply)
     }
-    let before = reply[..<match.1.endIndex]
-    let (content, value) = (String(before[..<before.trimmed.endIndex]), value(of: match.2))
-    guard !content.trimmed.isEmpty else { return (value, value) }
-    guard !isPlaceholder(value) else { return (content, nil) }
-    return (ends(content, stating: value) ? content : content + "\n\n" + value, value)
+    let value = value(of: match.2)
+    return isPlaceholder(value) ? nil : value
   }
 
   /// Extracts the answer when a model uses its own format: a single `\boxed{}`, a heading, a
   /// sentence, or the label followed by a closing remark.
   private static func embeddedAnswer(in reply: String) -> String? {
     let tail = reply.suffix(tailLength)
-    if reply.ranges(of: "\\boxed{").count == 1, tail.contains("\\boxed{"), !tail.contains("```") {
+    if reply.ranges(of: "\\boxed{").count == 1, tail.contains("\\boxed{") {
       return answers(in: tail, isMultipleChoice: false).first
     }
     let label =
       /final answer(?:[*_]*[:：\r\n]| is\b:?)(?:\*\*|__)?\s*([^\n]+)(?:\n\r?\n[^\n]+[!?])?$/
       .ignoresCase().matchingSemantics(.unicodeScalar)
-    guard let candidate = tail.firstMatch(of: label).map({ value(of: $0.1) }), isShort(candidate),
+    let sentence = /(?:^|\n|[.!,] |\b(?:so|thus|hence|therefore) )the answer is:? ([^\n]+)$/
+      .ignoresCase().matchingSemantics(.unicodeScalar)
+    guard
+      let candidate = (tail.firstMatch(of: label) ?? tail.firstMatch(of: sentence)).map({
+        value(of: $0.1)
+      }), isShort(candidate),
       !candidate.hasSuffix(":"), !isPlaceholder(candidate)
     else { return nil }
     return candidate
@@ -47,23 +55,9 @@ extension ReplyText {
   }
 
   /// Whether a value is a placeholder, so that drafts that share it do not necessarily agree.
-  private static func isPlaceholder(_ value: String) -> Bool {
+  static func isPlaceholder(_ value: String) -> Bool {
     let text = value.lowercased().filter { !".()".contains($0) }
     return placeholders.contains(text) || text.hasPrefix("no short answer")
       || text.hasPrefix("see ") && text.contains("above")
-  }
-
-  /// Whether the last sentence asserts a value, and does not merely mention it.
-  private static func ends(_ content: String, stating value: String) -> Bool {
-    let plain = { (text: Substring) in
-      (text.last == "." || text.last == "!" ? text.dropLast() : text).lowercased().filter {
-        !"*`$".contains($0)
-      }
-    }
-    let line = content.suffix(tailLength).split(whereSeparator: \.isNewline).last ?? ""
-    let (sentence, value) = (plain(line.split(separator: ". ").last ?? ""), plain(value[...]))
-    return !value.isEmpty
-      && (sentence == value || [", ", " is the "].contains { sentence.hasPrefix(value + $0) }
-        || [" is ", " are ", " was ", " = "].contains { sentence.hasSuffix($0 + value) })
   }
 }

@@ -35,7 +35,7 @@ package struct CircuitBreaker: Sendable {
   /// The number of consecutive 403 responses.
   private var forbiddenCount = 0
   /// The end of the server's `Retry-After` delay.
-  private var throttledUntil = Int.min
+  var throttledUntil = Int.min
 
   /// Creates a closed breaker.
   package init(backoff: ModelRetryPolicy = ModelRetryPolicy(delayMilliseconds: 2_000), seed: UInt64)

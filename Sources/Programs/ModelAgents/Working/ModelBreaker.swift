@@ -41,6 +41,16 @@ package final class ModelBreaker: Sendable {
   /// result of an admitted request.
   func admit(at now: Int) -> Int? { state.withLock { $0.breaker.admit(at: now) } }
 
+  /// Returns the rest of the server's `Retry-After` delay.
+  func pausedMilliseconds(at now: Int) -> Int {
+    state.withLock { max($0.breaker.throttledUntil, now) - now }
+  }
+
+  /// Delays all requests without counting a failure.
+  func pause(until end: Int) {
+    state.withLock { $0.breaker.throttledUntil = max($0.breaker.throttledUntil, end) }
+  }
+
   /// Records the result of a request; `nil` means success.
   func record(_ fault: ModelFault?, at now: Int) -> Change? {
     state.withLock { state in
@@ -56,7 +66,9 @@ package final class ModelBreaker: Sendable {
           ?? (delay >= ModelBreaker.throttleMillisecondsMin ? .throttled(delay) : nil)
       }
       // Do not report repeated or stale faults.
-      guard state.breaker.openings > openings, !fault.isSimilar(state.reportedFault) else {
+      guard state.breaker.openings > openings || fault.consequence == .blocked,
+        !fault.isSimilar(state.reportedFault)
+      else {
         return nil
       }
       state.reportedFault = fault

@@ -1,3 +1,5 @@
+internal import Operations
+internal import Crypto
 internal import HandlerKit
 internal import CoreKit
 internal import SwarmRuntime
@@ -17,7 +19,7 @@ internal import Wire
 /// A response is a head and chunks of the body, each in a frame that begins with a `Part`. None of
 /// it touches the disk of the forwarding node.
 final class RequestForwarder {
-  /// The largest request that fits a frame; larger ones get 421.
+  /// The largest request that fits a frame; larger ones are sent in chunks.
   static let bytesMax = (1 << 20) + (64 << 10)
   /// Well below the transport's timeout for a silent request.
   private static let keepAlive = TimeSpan.seconds(2)
@@ -36,6 +38,7 @@ final class RequestForwarder {
 
   private unowned let fleet: SwarmFleet
   private var readOnlyUntil: [NodeID: Instant] = [:]
+  private var uploads = ForwardedUploads()
   /// The requests of other nodes that are being served.
   private(set) var openResponses: [RequestID: ForwardedResponse] = [:]
   private lazy var timer = fleet.node.loop.makeTimer { [unowned self] in sendKeepAlives() }
@@ -68,10 +71,13 @@ final class RequestForwarder {
         request.isHead ? "HEAD" : request.method.rawValue, request.target,
         fields + (hasChoice ? [RequestForwarder.preference] : []))
       let bytes = head.encoded + request.body
-      guard bytes.count <= RequestForwarder.bytesMax else {
+      guard
+        bytes.count <= RequestForwarder.bytesMax
+          || fleet.node.commandVersion >= PanelPolicy.protocolVersion
+      else {
         return reject(fleet.misdirection(for: swarm))
       }
-      send(bytes, swarm.number, to: host, responder) { [self] failure in
+      upload(bytes[...], swarm.number, to: host, responder) { [self] failure in
         if failure == .readOnly, hasChoice {
           readOnlyUntil[host] = fleet.node.moment.instant + RequestForwarder.readOnlyExpiry
           return attempt(hosts.dropFirst() + [host])
@@ -88,6 +94,31 @@ final class RequestForwarder {
     let hosts = fleet.reachableHosts(of: swarm)
     let isPreferred = { [links = fleet.node.links] in !isReadOnly($0) && links.isReachable($0) }
     attempt((hosts.filter(isPreferred) + hosts.filter { !isPreferred($0) })[...])
+  }
+
+  /// Sends one chunk at a time, so that a large request leaves room for replication.
+  private func upload(
+    _ rest: ArraySlice<UInt8>, as name: String? = nil, _ number: SwarmNumber, to host: NodeID,
+    _ responder: Responder, onFailure: @escaping (Failure) -> Void
+  ) {
+    if name == nil, rest.count <= RequestForwarder.bytesMax {
+      return send(Array(rest), number, to: host, responder, onFailure: onFailure)
+    }
+    let (name, chunk) = (
+      name ?? Entropy.digest().hexadecimal, rest.prefix(ForwardedUploads.chunkBytes)
+    )
+    let isLast = chunk.count == rest.count
+    let head = HTTPHead(
+      isLast ? ForwardedUploads.methods.last : ForwardedUploads.methods.more, name,
+      [HTTPField("Offset", "\(rest.startIndex)")])
+    if isLast {
+      return send(head.encoded + chunk, number, to: host, responder, onFailure: onFailure)
+    }
+    fleet.calls.call(.forward, number, head.encoded + chunk, to: host, within: .seconds(10)) {
+      [self] response in
+      guard response == [Part.keepAlive.rawValue] else { return onFailure(.declined) }
+      upload(rest[chunk.endIndex...], as: name, number, to: host, responder, onFailure: onFailure)
+    }
   }
 
   private func send(
@@ -137,6 +168,25 @@ final class RequestForwarder {
   func serve(_ bytes: [UInt8], _ id: RequestID, at api: AgentAPI?) throws(WireError) {
     var cursor = WireCursor()
     let head = try HTTPHead(from: bytes.span.bytes, at: &cursor)
+    let (name, isLast) = (head.targetOrType, head.methodOrStatus == ForwardedUploads.methods.last)
+    guard isLast || head.methodOrStatus == ForwardedUploads.methods.more else {
+      return try serve(whole: bytes, id, at: api)
+    }
+    if isIdle { arm(timer, after: RequestForwarder.keepAlive) }
+    let isStored =
+      api != nil
+      && uploads.append(
+        bytes[cursor.offset...], to: name, at: head.fields.first.flatMap { Int($0.value) },
+        fleet.node.moment.instant)
+    if isStored, isLast { return try serve(whole: uploads.take(name), id, at: api) }
+    fleet.node.links.respond(id, [(isStored ? Part.keepAlive : .declined).rawValue])
+  }
+
+  private var isIdle: Bool { openResponses.isEmpty && uploads.isEmpty }
+
+  private func serve(whole bytes: [UInt8], _ id: RequestID, at api: AgentAPI?) throws(WireError) {
+    var cursor = WireCursor()
+    let head = try HTTPHead(from: bytes.span.bytes, at: &cursor)
     guard
       let method = head.methodOrStatus == "HEAD" ? .get : HTTPMethod(rawValue: head.methodOrStatus),
       let request = HTTPRequest(
@@ -154,7 +204,7 @@ final class RequestForwarder {
     let response = ForwardedResponse(id, fleet.node.links) { [unowned self] in
       openResponses[id] = nil
     }
-    if openResponses.isEmpty { arm(timer, after: RequestForwarder.keepAlive) }
+    if isIdle { arm(timer, after: RequestForwarder.keepAlive) }
     openResponses[id] = response
     api.handle(
       request,
@@ -169,13 +219,15 @@ final class RequestForwarder {
 
   private func sendKeepAlives() {
     for response in openResponses.values { response.send(.keepAlive, []) }
-    if !openResponses.isEmpty { arm(timer, after: RequestForwarder.keepAlive) }
+    uploads.expire(at: fleet.node.moment.instant)
+    if !isIdle { arm(timer, after: RequestForwarder.keepAlive) }
   }
 }
 
 /// The response to a forwarded request, on its way back.
 final class ForwardedResponse: EventSink {
   private static let chunkBytes = 256 << 10
+  private static let backlogMax = 64
 
   private(set) var isOpen = true
   let pendingBytes = 0
@@ -184,6 +236,8 @@ final class ForwardedResponse: EventSink {
   private let id: RequestID
   private unowned let links: PeerLinks
   private let onEnd: () -> Void
+  /// The frames that did not fit the stream's window. They go with the next write or the end.
+  private var backlog: [[UInt8]] = []
 
   fileprivate init(_ id: RequestID, _ links: PeerLinks, onEnd: @escaping () -> Void) {
     self.id = id
@@ -210,8 +264,13 @@ final class ForwardedResponse: EventSink {
 
   fileprivate func send(_ part: RequestForwarder.Part, _ bytes: [UInt8]) {
     guard isOpen else { return }
-    let result = links.transport.respond(to: id, frame: [part.rawValue] + bytes, last: false)
-    if result == .notConnected || result == .full && part != .keepAlive { abandon() }
+    if part != .keepAlive || backlog.isEmpty { backlog.append([part.rawValue] + bytes) }
+    while let frame = backlog.first {
+      let result = links.transport.respond(to: id, frame: frame, last: false)
+      if result == .notConnected || backlog.count > Self.backlogMax { return abandon() }
+      if result == .full { return }
+      backlog.removeFirst()
+    }
   }
 
   func write(_ bytes: [UInt8]) -> Bool {
@@ -227,7 +286,7 @@ final class ForwardedResponse: EventSink {
     guard isOpen else { return }
     isOpen = false
     links.beginResponse(id)
-    _ = frames.map { links.finishResponse(id, $0) } ?? links.cancelResponse(id)
+    _ = frames.map { links.finishResponse(id, backlog + $0) } ?? links.cancelResponse(id)
     onEnd()
     links.loop.schedule(at: links.loop.now()) { [self] in
       onClosed?(frames == nil ? .clientLeft : .finished)

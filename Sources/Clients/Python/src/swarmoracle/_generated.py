@@ -12,7 +12,7 @@ from ._errors import SwarmOracleError
 from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, named, part
 from ._model import Timestamp, TypedEvent, camel_case
 
-ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "claim-lost", "closed", "collection-exists", "compacted", "cursor-expired", "forbidden", "hosts-swarms", "idempotency-mismatch", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "other-chain", "outcome-unknown", "overloaded", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
+ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "claim-lost", "closed", "collection-exists", "compacted", "cursor-expired", "forbidden", "hosts-swarms", "idempotency-mismatch", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "other-chain", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
 QuestionStatus = Literal["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"]
 Policy = Literal["lww", "siblings", "counter", "set", "priority"]
 
@@ -131,6 +131,10 @@ class OutcomeUnknown(SwarmOracleError, kind="outcome-unknown"):
 
 class Overloaded(SwarmOracleError, kind="overloaded"):
     """The node is overloaded."""
+
+
+class PanelBusy(SwarmOracleError, kind="panel-busy"):
+    """The panel is at its capacity."""
 
 
 class PayloadTooLarge(SwarmOracleError, kind="payload-too-large"):
@@ -2969,11 +2973,19 @@ class Panel(Model):
     member_names: list[str]
     askers: list[str]
     minimum_answers: int
-    decide: Literal["vote", "rank", "synthesize"]
+    decide: Literal["vote", "rank", "synthesize", "adaptive"]
     rounds: int
     seconds: int
     space: str
     """The memory space of its texts. Erase it to destroy them all."""
+    grace_seconds: int
+    min_confidence: float
+    sample_percent: int
+    text_seconds: int
+    on_disconnect: str
+    on_truncation: str
+    usage: str
+    heartbeat_nodes: int
     replayed: bool
     """Whether this is a retry of an earlier write."""
     operations: list[str]
@@ -3003,11 +3015,19 @@ class PanelEntry(Model):
     member_names: list[str]
     askers: list[str]
     minimum_answers: int
-    decide: Literal["vote", "rank", "synthesize"]
+    decide: Literal["vote", "rank", "synthesize", "adaptive"]
     rounds: int
     seconds: int
     space: str
     """The memory space of its texts. Erase it to destroy them all."""
+    grace_seconds: int
+    min_confidence: float
+    sample_percent: int
+    text_seconds: int
+    on_disconnect: str
+    on_truncation: str
+    usage: str
+    heartbeat_nodes: int
 
 
 class PanelDeleted(Model):
@@ -3025,6 +3045,43 @@ class PanelDeleted(Model):
     _shapes = {"receipts": "Receipt", "consistency": "Consistency"}
 
 
+class PanelTrackRecord(Model):
+    truths: int
+    """The resolved consultations that asked all current members."""
+    members: list[PanelMemberRecord]
+    strategies: list[PanelStrategyRecord]
+    """Five-fold cross-validated replays of ways to decide."""
+    levels: list[PanelAgreementRecord]
+    """The results by agreement: of adaptive if that is the rule, else of vote."""
+
+    _shapes = {"members": "PanelMemberRecord", "strategies": "PanelStrategyRecord", "levels": "PanelAgreementRecord"}
+
+
+class PanelMemberRecord(Model):
+    agent: str
+    name: str
+    questions: int
+    correct: int
+    weight: int
+    """Its weight in an adaptive vote."""
+
+
+class PanelStrategyRecord(Model):
+    name: Literal["best", "adaptive", "weighted", "vote"]
+    questions: int
+    correct: int
+    calls: int
+    """The drafts that all questions would have needed."""
+
+
+class PanelAgreementRecord(Model):
+    name: Literal["unanimous", "majority", "several", "single"]
+    questions: int
+    correct: int
+    confidence: float | None
+    """Null below 100 ground truths."""
+
+
 class Consultation(Model):
     id: str
     panel: str
@@ -3038,6 +3095,8 @@ class Consultation(Model):
     summary: str
     """The progress, or the agreement and dissent, in words."""
     asked: int
+    asked_everyone: bool
+    """Whether its truth counts in the panel's track record."""
     answered: int
     answer: Draft | None
     """The winning draft."""
@@ -3054,6 +3113,16 @@ class Consultation(Model):
     correct: bool | None
     """Whether the winning answer is the ground truth."""
     truth: str | None
+    confidence: float | None
+    """The share of past answers with this agreement that were right."""
+    confidence_count: int | None
+    """The number of those answers."""
+    fields: Any
+    """The number of drafts that share each compared field."""
+    drafts: list[Dissent] | None
+    """In place of an answer below minConfidence, all answers."""
+    cause: Literal["contextLength", "tokenLimit", "rateLimited", "unavailable", "refused", "filtered", "invalid", "timeout", "blocked", "other", "cancelled"] | None
+    """The reason why it failed."""
     members: list[PanelMemberResult]
     input_tokens: int
     output_tokens: int
@@ -3066,7 +3135,7 @@ class Consultation(Model):
     position: str | None
     """A consistency token for reading it on any node."""
 
-    _shapes = {"answer": "Draft", "dissent": "Dissent", "members": "PanelMemberResult", "steps": "ConsultationStep"}
+    _shapes = {"answer": "Draft", "dissent": "Dissent", "drafts": "Dissent", "members": "PanelMemberResult", "steps": "ConsultationStep"}
 
 
 class Draft(Model):
@@ -3096,6 +3165,10 @@ class PanelMemberResult(Model):
     """The share of pairwise comparisons that its draft won."""
     correct: bool | None
     """Whether its first draft is the ground truth."""
+    cause: Literal["contextLength", "tokenLimit", "rateLimited", "unavailable", "refused", "filtered", "invalid", "timeout", "blocked", "other"] | None
+    """The reason why it gave no draft."""
+    input_tokens: int
+    output_tokens: int
 
 
 class ConsultationStep(Model):
@@ -3160,6 +3233,8 @@ class TaskList(Model):
     tasks: list[TaskEntry]
     cursor: int
     """The value of after that waits for further tasks."""
+    as_of: int
+    """A missing task has ended if it was listed with a cursor below this."""
 
     _shapes = {"tasks": "TaskEntry"}
 
@@ -3170,6 +3245,10 @@ class TaskEntry(Model):
     phase: Literal["drafting", "debating", "ranking", "synthesizing", "reviewing"]
     remaining_milliseconds: int
     """The time until the step's deadline."""
+    is_needed: bool
+    """Whether the result depends on the members that are missing."""
+    is_hurried: bool
+    """Whether the asker has set a shorter time limit than the panel's."""
 
 
 class PanelTask(Model):
@@ -3178,6 +3257,10 @@ class PanelTask(Model):
     phase: Literal["drafting", "debating", "ranking", "synthesizing", "reviewing"]
     remaining_milliseconds: int
     """The time until the step's deadline."""
+    is_needed: bool
+    """Whether the result depends on the members that are missing."""
+    is_hurried: bool
+    """Whether the asker has set a shorter time limit than the panel's."""
     prompt: Any
     """A chat completion request, with choices or type if it has them."""
     own: Draft | None
@@ -3917,11 +4000,16 @@ __all__ = [
     "OutcomeUnknown",
     "Overloaded",
     "Panel",
+    "PanelAgreementRecord",
+    "PanelBusy",
     "PanelDeleted",
     "PanelEntry",
     "PanelList",
+    "PanelMemberRecord",
     "PanelMemberResult",
+    "PanelStrategyRecord",
     "PanelTask",
+    "PanelTrackRecord",
     "PatternPoint",
     "PayloadTooLarge",
     "Peer",
@@ -5801,7 +5889,7 @@ class LedgerResource(Resource):
 
     def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record"],
         key: str,
         *,
         format: int | None = None,
@@ -6688,9 +6776,17 @@ class PanelsResource(Resource):
         askers: Sequence[str] | None = None,
         minimum_answers: int | None = None,
         space: str | None = None,
-        decide: Literal["vote", "rank", "synthesize"] | None = None,
+        decide: Literal["vote", "rank", "synthesize", "adaptive"] | None = None,
         rounds: int | None = None,
         seconds: int | None = None,
+        grace_seconds: int | None = None,
+        min_confidence: float | None = None,
+        sample_percent: int | None = None,
+        text_seconds: int | None = None,
+        on_disconnect: Literal["continue", "cancel"] | None = None,
+        on_truncation: Literal["finish", "error"] | None = None,
+        usage: Literal["total", "draft"] | None = None,
+        heartbeat_nodes: int | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> Panel:
@@ -6700,18 +6796,26 @@ class PanelsResource(Resource):
         members: The IDs of the agents that answer, in the order that breaks ties.
         consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
         askers: The IDs of the agents that may ask, besides the owner.
-        minimum_answers: The drafts that a result needs. Defaults to a majority of the members.
+        minimum_answers: The drafts that a result needs. Defaults to a majority, or to two if adaptive.
         space: A memory space of the owner for the texts. Defaults to the current one, or a new one.
         decide: The decision rule. A panel's default is vote.
         rounds: The most debate rounds if drafts disagree. A panel's default is 0.
         seconds: The time limit of each step. A panel's default is 120.
+        grace_seconds: The wait for members that cannot change the result, and before an adaptive panel asks another. Initially 0, which waits for the whole step.
+        min_confidence: The measured confidence below which the panel abstains. Initially 0.
+        sample_percent: The share of consultations that ask everyone, so that their truths count. Initially 0.
+        text_seconds: The lifetime of texts after a consultation. Initially 0: that of the space, or 30 days.
+        on_disconnect: The fate of a completion whose clients have been gone for 10 s. Initially continue.
+        on_truncation: Whether truncated drafts give finish_reason length, or 400. Initially finish.
+        usage: Whether a completion's usage covers all model calls, or one draft. Initially total.
+        heartbeat_nodes: The number of nodes that each member polls. If that is all, offline members give 503. Default: 0.
         """
         return self._client.call(
             Panel,
             "PUT",
             f"/v1/panels/{part(panel)}",
             query=given({"consistency": consistency}),
-            body={"members": members, **given({"askers": askers, "minimumAnswers": minimum_answers, "space": space, "decide": decide, "rounds": rounds, "seconds": seconds})},
+            body={"members": members, **given({"askers": askers, "minimumAnswers": minimum_answers, "space": space, "decide": decide, "rounds": rounds, "seconds": seconds, "graceSeconds": grace_seconds, "minConfidence": min_confidence, "samplePercent": sample_percent, "textSeconds": text_seconds, "onDisconnect": on_disconnect, "onTruncation": on_truncation, "usage": usage, "heartbeatNodes": heartbeat_nodes})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -6768,12 +6872,32 @@ class PanelsResource(Resource):
             timeout=timeout,
         )
 
+    def record(
+        self,
+        panel: str,
+        *,
+        timeout: float | None = None,
+    ) -> PanelTrackRecord:
+        """Returns a panel's weights, and its accuracy against calls and against confidence.
+
+        panel: The panel's name.
+        """
+        return self._client.call(
+            PanelTrackRecord,
+            "GET",
+            f"/v1/panels/{part(panel)}/record",
+            timeout=timeout,
+        )
+
     def tasks(
         self,
         panel: str,
         *,
         after: int | None = None,
         wait_milliseconds: int | None = None,
+        concurrency: int | None = None,
+        latency_milliseconds: int | None = None,
+        paused_milliseconds: int | None = None,
         timeout: float | None = None,
     ) -> TaskList:
         """Lists the steps that wait for the calling member, oldest first.
@@ -6781,12 +6905,15 @@ class PanelsResource(Resource):
         panel: The panel's name.
         after: The cursor of an earlier response, from any node. Only newer tasks end the wait.
         wait_milliseconds: The time to wait for a task.
+        concurrency: For admission control, the number of tasks that the member works on at once.
+        latency_milliseconds: The usual duration of one task.
+        paused_milliseconds: The time for which the member's provider has asked it to wait.
         """
         return self._client.call(
             TaskList,
             "GET",
             f"/v1/panels/{part(panel)}/tasks",
-            query=given({"after": after, "waitMilliseconds": wait_milliseconds}),
+            query=given({"after": after, "waitMilliseconds": wait_milliseconds, "concurrency": concurrency, "latencyMilliseconds": latency_milliseconds, "pausedMilliseconds": paused_milliseconds}),
             timeout=timeout,
         )
 
@@ -6803,11 +6930,15 @@ class ConsultationsResource(Resource):
         chat: Any | None = None,
         choices: Sequence[str] | None = None,
         type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"] | None = None,
-        decide: Literal["vote", "rank", "synthesize"] | None = None,
+        decide: Literal["vote", "rank", "synthesize", "adaptive"] | None = None,
         rounds: int | None = None,
         seconds: int | None = None,
+        grace_seconds: int | None = None,
+        min_confidence: float | None = None,
         join: Literal["never", "open", "recent"] | None = None,
         wait_milliseconds: int | None = None,
+        compare: Sequence[str] | None = None,
+        ask_everyone: bool | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> Consultation:
@@ -6822,15 +6953,19 @@ class ConsultationsResource(Resource):
         decide: The decision rule. A panel's default is vote.
         rounds: The most debate rounds if drafts disagree. A panel's default is 0.
         seconds: The time limit of each step. A panel's default is 120.
+        grace_seconds: The wait for members that cannot change the result, and before an adaptive panel asks another. Initially 0, which waits for the whole step.
+        min_confidence: The measured confidence below which the panel abstains. Initially 0.
         join: Without an Idempotency-Key, whether to return the agent's last identical consultation: while it is open, or also for ten minutes afterwards. Default: open.
         wait_milliseconds: The time to wait for the result. Default: 0.
+        compare: JSON pointers to the fields of structured output or tool arguments that are compared.
+        ask_everyone: Asks and awaits every member, so that the truth counts in the panel's track record.
         """
         return self._client.call(
             Consultation,
             "POST",
             "/v1/consultations",
             query=given({"consistency": consistency}),
-            body=given({"text": text, "panel": panel, "chat": chat, "choices": choices, "type": type, "decide": decide, "rounds": rounds, "seconds": seconds, "join": join, "waitMilliseconds": wait_milliseconds}),
+            body=given({"text": text, "panel": panel, "chat": chat, "choices": choices, "type": type, "decide": decide, "rounds": rounds, "seconds": seconds, "graceSeconds": grace_seconds, "minConfidence": min_confidence, "join": join, "waitMilliseconds": wait_milliseconds, "compare": compare, "askEveryone": ask_everyone}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -6913,7 +7048,7 @@ class ConsultationsResource(Resource):
         """Declares the ground truth of a decided consultation, as its asker or the panel's owner.
 
         consultation_id: The resource's UUID.
-        value: The correct short answer.
+        value: The correct short answer, or structured output or tool arguments as JSON text.
         consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
         """
         return self._client.call(
@@ -6922,6 +7057,28 @@ class ConsultationsResource(Resource):
             f"/v1/consultations/{part(consultation_id)}/truth",
             query=given({"consistency": consistency}),
             body={"value": value},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def cancel(
+        self,
+        consultation_id: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> Consultation:
+        """Ends a consultation and aborts its model calls, as its asker or the panel's owner. One that has ended stays as it is.
+
+        consultation_id: The resource's UUID.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        """
+        return self._client.call(
+            Consultation,
+            "POST",
+            f"/v1/consultations/{part(consultation_id)}/cancel",
+            query=given({"consistency": consistency}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -6978,7 +7135,9 @@ class ConsultationsResource(Resource):
         pass_: Literal["abstained", "failed", "budget"] | None = None,
         input_tokens: int | None = None,
         output_tokens: int | None = None,
-        cause: Literal["contextLength", "tokenLimit", "other"] | None = None,
+        cause: Literal["contextLength", "tokenLimit", "rateLimited", "unavailable", "refused", "filtered", "invalid", "timeout", "blocked", "other"] | None = None,
+        code: str | None = None,
+        retry_after_seconds: int | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> AcceptedContribution:
@@ -6987,7 +7146,7 @@ class ConsultationsResource(Resource):
         consultation_id: The resource's UUID.
         step: The number of the step, from 0.
         consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
-        content: A draft's text, as the asker receives it.
+        content: The reply, as the asker receives it. With a pass, the truncated reply or the refusal.
         tool_calls: A draft's tool calls: a list of objects with name and arguments.
         value: A draft's short answer, which is compared with the others.
         reasoning: The reason for a draft, ballot or pass.
@@ -6998,13 +7157,15 @@ class ConsultationsResource(Resource):
         input_tokens: The input tokens that the model used. Default: 0.
         output_tokens: The output tokens that the model used. Default: 0.
         cause: The cause of a pass. Inferred from reasoning if omitted.
+        code: With the cause invalid, the provider's error code.
+        retry_after_seconds: With a temporary cause, the time until the member can answer again.
         """
         return self._client.call(
             AcceptedContribution,
             "PUT",
             f"/v1/consultations/{part(consultation_id)}/steps/{part(step)}",
             query=given({"consistency": consistency}),
-            body=given({"content": content, "toolCalls": tool_calls, "value": value, "reasoning": reasoning, "critique": critique, "against": against, "scores": scores, "pass": pass_, "inputTokens": input_tokens, "outputTokens": output_tokens, "cause": cause}),
+            body=given({"content": content, "toolCalls": tool_calls, "value": value, "reasoning": reasoning, "critique": critique, "against": against, "scores": scores, "pass": pass_, "inputTokens": input_tokens, "outputTokens": output_tokens, "cause": cause, "code": code, "retryAfterSeconds": retry_after_seconds}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -9384,7 +9545,7 @@ class AsyncLedgerResource(AsyncResource):
 
     async def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record"],
         key: str,
         *,
         format: int | None = None,
@@ -10271,9 +10432,17 @@ class AsyncPanelsResource(AsyncResource):
         askers: Sequence[str] | None = None,
         minimum_answers: int | None = None,
         space: str | None = None,
-        decide: Literal["vote", "rank", "synthesize"] | None = None,
+        decide: Literal["vote", "rank", "synthesize", "adaptive"] | None = None,
         rounds: int | None = None,
         seconds: int | None = None,
+        grace_seconds: int | None = None,
+        min_confidence: float | None = None,
+        sample_percent: int | None = None,
+        text_seconds: int | None = None,
+        on_disconnect: Literal["continue", "cancel"] | None = None,
+        on_truncation: Literal["finish", "error"] | None = None,
+        usage: Literal["total", "draft"] | None = None,
+        heartbeat_nodes: int | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> Panel:
@@ -10283,18 +10452,26 @@ class AsyncPanelsResource(AsyncResource):
         members: The IDs of the agents that answer, in the order that breaks ties.
         consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
         askers: The IDs of the agents that may ask, besides the owner.
-        minimum_answers: The drafts that a result needs. Defaults to a majority of the members.
+        minimum_answers: The drafts that a result needs. Defaults to a majority, or to two if adaptive.
         space: A memory space of the owner for the texts. Defaults to the current one, or a new one.
         decide: The decision rule. A panel's default is vote.
         rounds: The most debate rounds if drafts disagree. A panel's default is 0.
         seconds: The time limit of each step. A panel's default is 120.
+        grace_seconds: The wait for members that cannot change the result, and before an adaptive panel asks another. Initially 0, which waits for the whole step.
+        min_confidence: The measured confidence below which the panel abstains. Initially 0.
+        sample_percent: The share of consultations that ask everyone, so that their truths count. Initially 0.
+        text_seconds: The lifetime of texts after a consultation. Initially 0: that of the space, or 30 days.
+        on_disconnect: The fate of a completion whose clients have been gone for 10 s. Initially continue.
+        on_truncation: Whether truncated drafts give finish_reason length, or 400. Initially finish.
+        usage: Whether a completion's usage covers all model calls, or one draft. Initially total.
+        heartbeat_nodes: The number of nodes that each member polls. If that is all, offline members give 503. Default: 0.
         """
         return await self._client.call(
             Panel,
             "PUT",
             f"/v1/panels/{part(panel)}",
             query=given({"consistency": consistency}),
-            body={"members": members, **given({"askers": askers, "minimumAnswers": minimum_answers, "space": space, "decide": decide, "rounds": rounds, "seconds": seconds})},
+            body={"members": members, **given({"askers": askers, "minimumAnswers": minimum_answers, "space": space, "decide": decide, "rounds": rounds, "seconds": seconds, "graceSeconds": grace_seconds, "minConfidence": min_confidence, "samplePercent": sample_percent, "textSeconds": text_seconds, "onDisconnect": on_disconnect, "onTruncation": on_truncation, "usage": usage, "heartbeatNodes": heartbeat_nodes})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -10351,12 +10528,32 @@ class AsyncPanelsResource(AsyncResource):
             timeout=timeout,
         )
 
+    async def record(
+        self,
+        panel: str,
+        *,
+        timeout: float | None = None,
+    ) -> PanelTrackRecord:
+        """Returns a panel's weights, and its accuracy against calls and against confidence.
+
+        panel: The panel's name.
+        """
+        return await self._client.call(
+            PanelTrackRecord,
+            "GET",
+            f"/v1/panels/{part(panel)}/record",
+            timeout=timeout,
+        )
+
     async def tasks(
         self,
         panel: str,
         *,
         after: int | None = None,
         wait_milliseconds: int | None = None,
+        concurrency: int | None = None,
+        latency_milliseconds: int | None = None,
+        paused_milliseconds: int | None = None,
         timeout: float | None = None,
     ) -> TaskList:
         """Lists the steps that wait for the calling member, oldest first.
@@ -10364,12 +10561,15 @@ class AsyncPanelsResource(AsyncResource):
         panel: The panel's name.
         after: The cursor of an earlier response, from any node. Only newer tasks end the wait.
         wait_milliseconds: The time to wait for a task.
+        concurrency: For admission control, the number of tasks that the member works on at once.
+        latency_milliseconds: The usual duration of one task.
+        paused_milliseconds: The time for which the member's provider has asked it to wait.
         """
         return await self._client.call(
             TaskList,
             "GET",
             f"/v1/panels/{part(panel)}/tasks",
-            query=given({"after": after, "waitMilliseconds": wait_milliseconds}),
+            query=given({"after": after, "waitMilliseconds": wait_milliseconds, "concurrency": concurrency, "latencyMilliseconds": latency_milliseconds, "pausedMilliseconds": paused_milliseconds}),
             timeout=timeout,
         )
 
@@ -10386,11 +10586,15 @@ class AsyncConsultationsResource(AsyncResource):
         chat: Any | None = None,
         choices: Sequence[str] | None = None,
         type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"] | None = None,
-        decide: Literal["vote", "rank", "synthesize"] | None = None,
+        decide: Literal["vote", "rank", "synthesize", "adaptive"] | None = None,
         rounds: int | None = None,
         seconds: int | None = None,
+        grace_seconds: int | None = None,
+        min_confidence: float | None = None,
         join: Literal["never", "open", "recent"] | None = None,
         wait_milliseconds: int | None = None,
+        compare: Sequence[str] | None = None,
+        ask_everyone: bool | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> Consultation:
@@ -10405,15 +10609,19 @@ class AsyncConsultationsResource(AsyncResource):
         decide: The decision rule. A panel's default is vote.
         rounds: The most debate rounds if drafts disagree. A panel's default is 0.
         seconds: The time limit of each step. A panel's default is 120.
+        grace_seconds: The wait for members that cannot change the result, and before an adaptive panel asks another. Initially 0, which waits for the whole step.
+        min_confidence: The measured confidence below which the panel abstains. Initially 0.
         join: Without an Idempotency-Key, whether to return the agent's last identical consultation: while it is open, or also for ten minutes afterwards. Default: open.
         wait_milliseconds: The time to wait for the result. Default: 0.
+        compare: JSON pointers to the fields of structured output or tool arguments that are compared.
+        ask_everyone: Asks and awaits every member, so that the truth counts in the panel's track record.
         """
         return await self._client.call(
             Consultation,
             "POST",
             "/v1/consultations",
             query=given({"consistency": consistency}),
-            body=given({"text": text, "panel": panel, "chat": chat, "choices": choices, "type": type, "decide": decide, "rounds": rounds, "seconds": seconds, "join": join, "waitMilliseconds": wait_milliseconds}),
+            body=given({"text": text, "panel": panel, "chat": chat, "choices": choices, "type": type, "decide": decide, "rounds": rounds, "seconds": seconds, "graceSeconds": grace_seconds, "minConfidence": min_confidence, "join": join, "waitMilliseconds": wait_milliseconds, "compare": compare, "askEveryone": ask_everyone}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -10496,7 +10704,7 @@ class AsyncConsultationsResource(AsyncResource):
         """Declares the ground truth of a decided consultation, as its asker or the panel's owner.
 
         consultation_id: The resource's UUID.
-        value: The correct short answer.
+        value: The correct short answer, or structured output or tool arguments as JSON text.
         consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
         """
         return await self._client.call(
@@ -10505,6 +10713,28 @@ class AsyncConsultationsResource(AsyncResource):
             f"/v1/consultations/{part(consultation_id)}/truth",
             query=given({"consistency": consistency}),
             body={"value": value},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def cancel(
+        self,
+        consultation_id: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> Consultation:
+        """Ends a consultation and aborts its model calls, as its asker or the panel's owner. One that has ended stays as it is.
+
+        consultation_id: The resource's UUID.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        """
+        return await self._client.call(
+            Consultation,
+            "POST",
+            f"/v1/consultations/{part(consultation_id)}/cancel",
+            query=given({"consistency": consistency}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -10561,7 +10791,9 @@ class AsyncConsultationsResource(AsyncResource):
         pass_: Literal["abstained", "failed", "budget"] | None = None,
         input_tokens: int | None = None,
         output_tokens: int | None = None,
-        cause: Literal["contextLength", "tokenLimit", "other"] | None = None,
+        cause: Literal["contextLength", "tokenLimit", "rateLimited", "unavailable", "refused", "filtered", "invalid", "timeout", "blocked", "other"] | None = None,
+        code: str | None = None,
+        retry_after_seconds: int | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> AcceptedContribution:
@@ -10570,7 +10802,7 @@ class AsyncConsultationsResource(AsyncResource):
         consultation_id: The resource's UUID.
         step: The number of the step, from 0.
         consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
-        content: A draft's text, as the asker receives it.
+        content: The reply, as the asker receives it. With a pass, the truncated reply or the refusal.
         tool_calls: A draft's tool calls: a list of objects with name and arguments.
         value: A draft's short answer, which is compared with the others.
         reasoning: The reason for a draft, ballot or pass.
@@ -10581,13 +10813,15 @@ class AsyncConsultationsResource(AsyncResource):
         input_tokens: The input tokens that the model used. Default: 0.
         output_tokens: The output tokens that the model used. Default: 0.
         cause: The cause of a pass. Inferred from reasoning if omitted.
+        code: With the cause invalid, the provider's error code.
+        retry_after_seconds: With a temporary cause, the time until the member can answer again.
         """
         return await self._client.call(
             AcceptedContribution,
             "PUT",
             f"/v1/consultations/{part(consultation_id)}/steps/{part(step)}",
             query=given({"consistency": consistency}),
-            body=given({"content": content, "toolCalls": tool_calls, "value": value, "reasoning": reasoning, "critique": critique, "against": against, "scores": scores, "pass": pass_, "inputTokens": input_tokens, "outputTokens": output_tokens, "cause": cause}),
+            body=given({"content": content, "toolCalls": tool_calls, "value": value, "reasoning": reasoning, "critique": critique, "against": against, "scores": scores, "pass": pass_, "inputTokens": input_tokens, "outputTokens": output_tokens, "cause": cause, "code": code, "retryAfterSeconds": retry_after_seconds}),
             key=named(idempotency_key),
             timeout=timeout,
         )

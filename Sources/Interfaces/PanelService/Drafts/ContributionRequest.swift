@@ -7,7 +7,9 @@ internal import ServiceKit
 struct ContributionRequest: Request {
   /// A draft without a value is its own short answer if it has at most this many words.
   private static let shortWordsMax = 5
-  private static let draftBytes = 0...65_536
+  private static let draftBytes = 0...PanelLimits.draftBytesMax
+  /// The size limit of a decision whose agreement is reported per field.
+  private static let fieldsBytesMax = 16 << 10
 
   var content: String?
   var toolCalls: String?
@@ -18,13 +20,17 @@ struct ContributionRequest: Request {
   var scores: String?
   var pass: String?
   var cause: String?
+  var code: String?
+  var retryAfterSeconds: Int?
   var inputTokens: UInt32 = 0
   var outputTokens: UInt32 = 0
 
   static var title: String? { "ContributionRequest" }
   static var acceptsNull: Bool { true }
   static let fields: [Field<ContributionRequest>] = [
-    Field("content", .bytes(draftBytes), \.content, "A draft's text, as the asker receives it."),
+    Field(
+      "content", .bytes(draftBytes), \.content,
+      "The reply, as the asker receives it. With a pass, the truncated reply or the refusal."),
     Field(
       "toolCalls", .json(draftBytes, depth: JSONLimits.schemaDepth), \.toolCalls,
       "A draft's tool calls: a list of objects with name and arguments."),
@@ -49,6 +55,10 @@ struct ContributionRequest: Request {
     Field(
       "cause", .choice(PassCause.allCases.map(\.rawValue)), \.cause,
       "The cause of a pass. Inferred from reasoning if omitted."),
+    Field("code", .token(1...64), \.code, "With the cause invalid, the provider's error code."),
+    Field(
+      "retryAfterSeconds", .integer(1...3_600), \.retryAfterSeconds,
+      "With a temporary cause, the time until the member can answer again."),
   ]
 
   /// The anonymous name of a candidate: A to Z, then AA and so on.
@@ -70,42 +80,74 @@ struct ContributionRequest: Request {
     return values
   }
 
+  /// The stored form of a pass.
+  var storedPass: JSONValue {
+    .present([
+      "reasoning": .text(reasoning == "" ? nil : reasoning), "cause": .text(cause),
+      "content": .text(cause == nil ? nil : content), "code": .text(code),
+      "retryAfterSeconds": .number(retryAfterSeconds),
+    ])
+  }
+
   /// Checks a draft against its prompt, and returns its stored form. Drafts are compared by the
   /// field `comparedAs`, or else by `content`.
   func draft(for prompt: PanelPrompt) throws(APIProblem) -> (Contribution.Kind, JSONValue) {
     let content = content.flatMap { $0.allSatisfy(\.isWhitespace) ? nil : $0 }
     let value = value == "" ? nil : value
     if let calls = try calls(for: prompt) {
-      let forms = calls.map {
-        "\($0["name"]?.string ?? "")(\($0["arguments"]?.normalized.compactText ?? ""))"
-      }
-      let canonical = JSONValue.string(forms.sorted().joined(separator: " "))
+      let fields =
+        calls.count == 1 ? Self.storedFields(prompt.decision(inCall: calls[0]), prompt) : nil
       return (
         .toolCall,
-        .present(["content": .text(content), "toolCalls": .array(calls), "comparedAs": canonical])
+        .present([
+          "content": .text(content), "toolCalls": .array(calls),
+          "comparedAs": .string(prompt.key(ofCalls: calls)), "fields": fields,
+        ])
       )
     }
     guard let text = content ?? value else {
       throw APIProblem(field: "content", rule: "required", "is required in a draft")
     }
     if prompt.wantsJSON {
-      let schema = prompt.json["response_format"]?["json_schema"]?["schema"]
-      let data = try Self.data(JSONValue(parsing: text), of: schema, field: "content")
+      _ = try Self.data(JSONValue(parsing: text), of: prompt.outputSchema, field: "content")
+    }
+    if value == nil || prompt.wantsJSON, let decision = prompt.decision(inText: text) {
       return (
-        .answer, ["content": .string(text), "comparedAs": .string(data.normalized.compactText)]
+        .answer,
+        .present([
+          "content": .string(text), "comparedAs": .string(decision.compactText),
+          "fields": Self.storedFields(decision, prompt),
+        ])
       )
     }
+    return try Self.draft(text, value: value, hasContent: content != nil, for: prompt)
+  }
+
+  /// Returns the stored form of a short answer or of prose.
+  private static func draft(
+    _ text: String, value: String?, hasContent: Bool, for prompt: PanelPrompt
+  ) throws(APIProblem) -> (Contribution.Kind, JSONValue) {
+    let bare = prompt.comparesDecisions ? PanelPrompt.withoutFence(text) : text
     let isShort =
-      text.utf8.count <= 48
-      && text.split(whereSeparator: \.isWhitespace).count <= Self.shortWordsMax
+      bare.utf8.count <= 48
+      && bare.split(whereSeparator: \.isWhitespace).count <= Self.shortWordsMax
     guard let shortAnswer = value ?? (isShort || prompt.form != nil ? text.trimmed : nil) else {
-      return (.prose, ["content": .string(text)])
+      return (
+        .prose,
+        .present([
+          "content": .string(text),
+          "comparedAs": bare.utf8.count == text.utf8.count ? nil : .string(bare),
+        ])
+      )
+    }
+    guard shortAnswer.utf8.count <= 65_536 else {
+      throw APIProblem(field: "value", rule: "required", "is required beside so long a content")
     }
     let (displayText, canonical) = try prompt.read(value: shortAnswer)
     return (
       .answer,
       [
-        "content": .string(content ?? displayText), "value": .string(displayText),
+        "content": .string(hasContent ? text : displayText), "value": .string(displayText),
         "comparedAs": .string(canonical),
       ]
     )
@@ -127,19 +169,31 @@ struct ContributionRequest: Request {
       }
       // OpenAI's protocol sends arguments as a JSON string, which some servers leave empty.
       var arguments: JSONValue? = call.nonNull("arguments") ?? [:]
-      if let text = arguments?.string { arguments = text.isEmpty ? [:] : JSONValue(parsing: text) }
-      let data = try Self.data(arguments, of: tool["parameters"], field: "toolCalls.arguments")
+      if let text = arguments?.string {
+        arguments = ["", "null"].contains(text.trimmed) ? [:] : JSONValue(parsing: text)
+      }
+      var schema = SchemaCheck(tool["parameters"], isStrict: tool["strict"]?.bool == true)
+      schema.budget /= calls.count
+      var coercion = schema
+      let data = try Self.data(
+        arguments.map { coercion.coerced($0, schema.root) }, of: schema,
+        field: "toolCalls.arguments")
       return .present(["name": call["name"], "arguments": data])
     }
   }
 
+  private static func storedFields(_ decision: JSONValue, _ prompt: PanelPrompt) -> JSONValue? {
+    prompt.comparesDecisions && decision.object != nil && decision.compact.count <= fieldsBytesMax
+      ? decision : nil
+  }
+
   private static func data(
-    _ value: JSONValue?, of schema: JSONValue?, field: String
+    _ value: JSONValue?, of schema: SchemaCheck, field: String
   ) throws(APIProblem) -> JSONValue {
     guard let value, value.depth <= JSONLimits.valueDepth else {
       throw APIProblem(field: field, rule: "format", "must be valid JSON and nothing else")
     }
-    if let fault = SchemaCheck.violation(by: value, of: schema ?? ["type": "object"]) {
+    if let fault = schema.violation(by: value) {
       throw APIProblem(field: field, rule: "format", "does not match the schema: \(fault)")
     }
     return value

@@ -4,15 +4,14 @@ internal import ServiceKit
 
 /// A validated question to a panel: a chat request in OpenAI's form, and optionally an answer type.
 struct PanelPrompt {
-  /// The size limit of a prompt as JSON.
-  static let bytesMax = 256 << 10
-
-  /// The stored form, which members receive.
+  /// The stored form. Members receive it without the field `swarm`.
   let json: JSONValue
 
   /// The last message of the user.
   var question: String? {
-    json["messages"]?.array?.last { $0["role"] == "user" }?["content"]?.string
+    let content = json["messages"]?.array?.last { $0["role"] == "user" }?["content"]
+    return content?.string
+      ?? content?.array?.map { $0["text"]?.string ?? "[image]" }.joined(separator: "\n")
   }
 
   var choices: [String] { json["choices"]?.array?.compactMap(\.string) ?? [] }
@@ -36,25 +35,6 @@ struct PanelPrompt {
 
   var requiresTool: Bool { json["tool_choice"] == "required" || json["tool_choice"]?.object != nil }
 
-  /// Returns the display form and the canonical form of a short answer.
-  func read(value: String) throws(APIProblem) -> (shown: String, canonical: String) {
-    guard let form else {
-      let data = wantsJSON ? JSONValue(parsing: value)?.normalized.compactText : nil
-      return (value, data ?? AnswerFormat(.short).lenient.text(of: value))
-    }
-    guard choices.isEmpty else {
-      guard let index = form.choice(named: value, among: choices) else {
-        throw APIProblem(field: "value", rule: "choice", "must be one of the choices")
-      }
-      return (choices[index], choices[index])
-    }
-    guard form.fault(in: value) == nil else {
-      throw APIProblem(field: "value", rule: "format", "must be of type \(form.kind.name)")
-    }
-    // The canonical text of a number lacks its unit, which only its key has.
-    let (text, key) = (form.text(of: value), form.key(of: value))
-    return (value, form.kind.isNumber && key != form.key(of: text) ? "\(text) \(key)" : text)
-  }
 }
 
 // MARK: - Validation
@@ -76,8 +56,16 @@ extension PanelPrompt {
       "response_format": try Self.format(chat), "stop": chat["stop"] == [] ? nil : chat["stop"],
       "max_tokens": try Self.tokenLimit(chat), "choices": choices.map { .strings($0) },
       "type": .text(choices == nil ? type : nil),
+      "reasoning_effort": .text(chat["reasoning_effort"]?.string),
     ])
     try checkCombination()
+    try outputSchema.requireSupported(field: "response_format")
+    let strictTools = callableTools.filter { $0["strict"]?.bool == true }
+    for tool in strictTools {
+      var schema = SchemaCheck(tool["parameters"], isStrict: true)
+      schema.budget /= strictTools.count
+      try schema.requireSupported(field: "tools")
+    }
   }
 
   private func checkCombination() throws(APIProblem) {
@@ -107,14 +95,10 @@ extension PanelPrompt {
         field: path + ".role", rule: "choice", "must be one of: " + roles.joined(separator: ", "))
     }
     let content = input.nonNull("content") ?? (role == "assistant" || role == "tool" ? "" : .null)
-    let texts = try (content.array ?? [content]).map { part throws(APIProblem) in
-      guard let text = (part["text"] ?? part["refusal"] ?? part).string else {
-        throw APIProblem(
-          field: path + ".content", rule: "type",
-          "must be text; panels do not accept images, audio or files")
-      }
-      return text
+    let parts = try (content.array ?? [content]).map { part throws(APIProblem) in
+      try Self.part(part, allowsImage: role == "user" || role == "tool", at: path + ".content")
     }
+    let texts = parts.compactMap { $0["text"]?.string }
     let calls = (input["tool_calls"]?.array ?? []).map { call -> JSONValue in
       let function = call["function"]
       let arguments = function?.nonNull("arguments") ?? ""
@@ -127,9 +111,31 @@ extension PanelPrompt {
     }
     return .present([
       "role": .string(role == "developer" ? "system" : role),
-      "content": .string(texts.joined(separator: "\n")), "name": input["name"],
+      "content": texts.count == parts.count
+        ? .string(texts.joined(separator: "\n")) : .array(parts), "name": input["name"],
       "tool_calls": calls.isEmpty ? nil : .array(calls), "tool_call_id": input["tool_call_id"],
     ])
+  }
+
+  private static func part(_ part: JSONValue, allowsImage: Bool, at path: String) throws(APIProblem)
+    -> JSONValue
+  {
+    if let text = (part.nonNull("text") ?? part["refusal"] ?? part).string {
+      return ["type": "text", "text": .string(text)]
+    }
+    let image = part["image_url"]
+    guard allowsImage, let url = (image?["url"] ?? image)?.string,
+      url.prefix(11).lowercased() == "data:image/"
+    else {
+      throw APIProblem(
+        field: path, rule: "type",
+        "must be text, or a user's or tool's image as a data:image/ URL; panels fetch no URL,"
+          + " and accept no audio or files")
+    }
+    return [
+      "type": "image_url",
+      "image_url": .present(["url": .string(url), "detail": image?["detail"] ?? part["detail"]]),
+    ]
   }
 
   private static func tools(_ chat: JSONValue) throws(APIProblem) -> JSONValue? {

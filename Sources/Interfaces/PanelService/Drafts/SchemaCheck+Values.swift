@@ -1,0 +1,129 @@
+internal import JSONText
+
+/// Values derived with the help of a schema.
+extension SchemaCheck {
+  /// The last words of the names of fields that explain a decision.
+  private static let explanatoryWords: Set<String> = [
+    "reason", "reasons", "reasoning", "explanation", "explanations", "rationale", "justification",
+    "thought", "thoughts", "thinking", "scratchpad",
+  ]
+
+  /// Repairs what small models get wrong in tool arguments, where that loses nothing: quoted
+  /// numbers and lists, unquoted strings, and `null` for an omitted argument.
+  mutating func coerced(_ value: JSONValue, _ schema: JSONValue?, depth: Int = 0) -> JSONValue {
+    guard let schema, !accepts(value, schema, depth: depth) else { return value }
+    for branch in branches(of: schema) {
+      let result = coerced(value, branch, depth: depth + 1)
+      if accepts(result, schema, depth: depth) { return result }
+    }
+    let allowsString =
+      schema["type"] == "string" || schema["type"]?.array?.contains("string") == true
+    switch value {
+    case .null: return value
+    case .bool, .integer, .decimal: return allowsString ? .string(value.compactText) : value
+    case .string(let text):
+      budget -= text.utf8.count / 16
+      guard !allowsString, let parsed = JSONValue(parsing: text), parsed.string == nil
+      else { return value }
+      return coerced(parsed, schema, depth: depth + 1)
+    case .array(let items):
+      return .array(items.map { [rule = schema["items"]] in coerced($0, rule, depth: depth + 1) })
+    case .object(let fields):
+      return .object(
+        fields.compactMap { [properties = schema["properties"]] member in
+          let rule = field(member.key, of: properties)
+          if member.value.isNull, !accepts(.null, rule, depth: depth + 1) { return nil }
+          return JSONMember(key: member.key, value: coerced(member.value, rule, depth: depth + 1))
+        })
+    }
+  }
+
+  /// Fills in defaults and, if asked, leaves out free text that only explains the other fields.
+  mutating func decision(
+    in value: JSONValue, _ schema: JSONValue?, omitsReasons: Bool, depth: Int = 0
+  ) -> JSONValue {
+    guard value.object != nil || value.array != nil else { return value }
+    let schemas = applicable(schema, to: value, depth: depth)
+    guard var fields = value.object else {
+      let rule = schemas.compactMap { $0["items"] }.first
+      return .array(
+        (value.array ?? []).map {
+          decision(in: $0, rule, omitsReasons: omitsReasons, depth: depth + 1)
+        })
+    }
+    let properties = schemas.flatMap { $0["properties"]?.object ?? [] }
+    budget -= properties.count
+    for property in properties {
+      guard let fallback = property.value["default"],
+        field(property.key, of: .object(fields)) == nil, budget >= 0
+      else { continue }
+      budget -= fallback.compact.count
+      fields.append(JSONMember(key: property.key, value: fallback))
+    }
+    let hasAnswer = fields.contains { Self.words(of: $0.key).last == "answer" }
+    let decisions = fields.compactMap { member -> JSONMember? in
+      let rule = field(member.key, of: .object(properties))
+      if omitsReasons, isReason(member, rule, besideAnswer: hasAnswer) { return nil }
+      return JSONMember(
+        key: member.key,
+        value: decision(in: member.value, rule, omitsReasons: omitsReasons, depth: depth + 1))
+    }
+    // If there are only reasons, they are what was asked for.
+    return .object(decisions.isEmpty ? fields : decisions)
+  }
+
+  private mutating func isReason(_ member: JSONMember, _ rule: JSONValue?, besideAnswer: Bool)
+    -> Bool
+  {
+    let words = Self.words(of: member.key)
+    if words.last == "steps" {
+      return member.value.array != nil && (besideAnswer || words.first == "reasoning")
+    }
+    guard Self.explanatoryWords.contains(words.last ?? "") || words == ["thought", "process"],
+      member.value.isNull || (member.value.array ?? [member.value]).allSatisfy({ $0.string != nil })
+    else { return false }
+    // `return_reason: "damaged"` is a label.
+    if words.count > 1, words.last == "reason",
+      member.value.string?.split(separator: " ", maxSplits: 2).count ?? 3 < 3
+    {
+      return false
+    }
+    return !isEnumerated(rule, depth: 0)
+  }
+
+  private mutating func isEnumerated(_ schema: JSONValue?, depth: Int) -> Bool {
+    guard let schema, depth < 8 else { return false }
+    return ["enum", "const", "pattern"].contains { schema[$0] != nil }
+      || (branches(of: schema) + [schema["items"]]).contains { isEnumerated($0, depth: depth + 1) }
+  }
+
+  /// Returns a schema, and those of its branches that the value satisfies.
+  private mutating func applicable(_ schema: JSONValue?, to value: JSONValue, depth: Int)
+    -> [JSONValue]
+  {
+    guard let schema, budget >= 0 else { return [] }
+    return [schema]
+      + branches(of: schema).flatMap {
+        accepts(value, $0, depth: depth + 1) ? applicable($0, to: value, depth: depth + 1) : []
+      }
+  }
+
+  private mutating func branches(of schema: JSONValue) -> [JSONValue] {
+    guard budget >= 0 else { return [] }
+    let branches =
+      [resolve(schema["$ref"])].compactMap(\.self)
+      + ["allOf", "anyOf", "oneOf"].flatMap { schema[$0]?.array ?? [] }
+    budget -= 1 + branches.count
+    return branches
+  }
+
+  /// Splits a name in snake, kebab or camel case.
+  private static func words(of name: String) -> [String] {
+    var spaced = ""
+    for character in name.suffix(64) {
+      if character.isUppercase, spaced.last?.isLowercase == true { spaced += " " }
+      spaced.append(character)
+    }
+    return spaced.split { !$0.isLetter }.map { $0.lowercased() }
+  }
+}

@@ -1,0 +1,161 @@
+internal import Primitives
+internal import AnswerCore
+internal import Crypto
+internal import JSONText
+internal import Operations
+internal import PanelCore
+internal import Platform
+internal import ProgramKit
+
+/// `panel calibrate`: asks every member questions whose answers are known. Each question has an
+/// idempotency key, so the ledger holds the progress and a rerun continues from it.
+struct PanelCalibration: Sendable {
+  static let command = Subcommand(
+    "panel calibrate", group: .panel, summary: "Learn weights and confidence from known answers",
+    usage: "FILE",
+    details: """
+      FILE is CSV or JSON Lines with the columns question and truth, and optionally type
+      or choices. Every member answers each question once. A confidence needs 100 truths,
+      and the last 1,000 count. Run it again to resume. Exits 1 if questions are left.
+      """,
+    options: [
+      .value(
+        "type", "TYPE", choices: AnswerFormat.Kind.allCases.map(\.name) + ["chat"],
+        "the answer type (default: short); chat adds no instruction"),
+      .value("choice", "TEXT", "an allowed answer to every question; may be repeated"),
+      .value("concurrency", "N", "questions at once (default: 4)"),
+      .value("limit", "N", "only the first N questions (default: 1000)"),
+    ] + PanelHome.options,
+    positionalMax: 1, examples: [.init("panel calibrate questions.csv", "the panel in ./swarm")]
+  ) { try PanelCalibration($0, $1).run() }
+
+  /// The number of consecutive failures after which it stops spending.
+  private static let failuresMax = 8
+  private static let attemptsMax = 100
+
+  private struct Progress {
+    var started = 0
+    var learned = 0
+    var resumed = 0
+    var failuresInRow = 0
+  }
+
+  private let arguments: ArgumentList
+  private let console: Console
+  private let home: PanelHome
+  private let questions: [CalibrationFile.Question]
+  private let members: JSONValue
+  private let progress = Monitor(Progress())
+
+  private init(_ arguments: ArgumentList, _ console: Console) throws {
+    (self.arguments, self.console, home) = (arguments, console, try PanelHome(arguments))
+    let file = try CalibrationFile(
+      arguments.argument(0, "FILE"), type: arguments.value("type") ?? "short",
+      choices: arguments.values("choice"))
+    questions = Array(
+      file.questions.prefix(
+        try arguments.integer("limit", in: 1...1_000_000, default: TrackRecord.samplesMax)))
+    if questions.count < file.questions.count {
+      console.error("using the first \(questions.count) of \(file.questions.count) questions")
+    }
+    let ids = try home.client(arguments).get("/v1/panels/\(home.name)")["members"]?.array ?? []
+    members = .strings(ids.compactMap(\.string).sorted())
+  }
+
+  private func run() throws -> Int32 {
+    _ = try Threads.map(Array(0..<arguments.integer("concurrency", in: 1...64, default: 4))) { _ in
+      try work(home.client(arguments))
+    }
+    let (done, record) = (
+      progress.value,
+      TrackRecordReport(json: try home.client(arguments).get("/v1/panels/\(home.name)/record"))
+    )
+    let left = questions.count - done.learned - done.resumed
+    console.write(
+      arguments,
+      [
+        "learned": .number(done.learned), "resumed": .number(done.resumed), "left": .number(left),
+        "record": record.json,
+      ],
+      "\(done.learned) questions asked, \(done.resumed) known from earlier runs\n\n"
+        + record.text(console))
+    if record.json["truths"]?.integer ?? 0 < min(questions.count - left, TrackRecord.samplesMax) {
+      console.error(
+        "warning: questions that got only prose are not counted; use --type, or ask for a "
+          + "final answer"
+      )
+    }
+    guard left == 0 else {
+      throw WorkFailure("\(left) questions are left; fix the causes above, and run it again")
+    }
+    return ExitStatus.success
+  }
+
+  private func work(_ client: APIClient) {
+    while let question = next() {
+      let result = Result { try learn(question, client) }
+      progress.update { progress in
+        do {
+          if try result.get() { progress.learned += 1 } else { progress.resumed += 1 }
+          progress.failuresInRow = 0
+          let count = progress.learned + progress.resumed
+          if count == 1 || count == questions.count
+            || count.isMultiple(of: max(1, questions.count / 20))
+          {
+            console.error("\(count) of \(questions.count) questions")
+          }
+        } catch {
+          progress.failuresInRow += 1
+          console.error(ScreenText.sanitized("line \(question.line): \(error)"))
+        }
+      }
+    }
+  }
+
+  private func next() -> CalibrationFile.Question? {
+    progress.update { progress in
+      progress.started += 1
+      return progress.failuresInRow < Self.failuresMax
+        ? questions.dropFirst(progress.started - 1).first : nil
+    }
+  }
+
+  /// Asks a question and declares its truth. Returns `false` if an earlier run has done so.
+  private func learn(_ question: CalibrationFile.Question, _ client: APIClient) throws -> Bool {
+    let request = question.request.merging([
+      "panel": .string(home.name), "decide": "adaptive", "askEveryone": .bool(true),
+      "minConfidence": .number(0),
+    ])
+    let key =
+      "calibrate-" + Blake2b.hash(members.compact + request.compact, .idempotency).hexadecimal
+    for attempt in 0..<Self.attemptsMax {
+      let opened = try client.consult(request, key: "\(key)-\(attempt)")
+      let view = try client.awaitConsultation(opened)
+      let isResolved = view["correct"] != nil
+      if isResolved, let truth = view["truth"]?.string, truth != question.truth {
+        console.error(
+          ScreenText.sanitized(
+            "warning: line \(question.line): the truth stays '\(truth)'; a truth cannot be changed")
+        )
+      }
+      if isResolved { return false }
+      if Self.isGradable(view) {
+        _ = try client.send(
+          "PUT", "/v1/consultations/\(try view.id(of: "the consultation"))/truth",
+          ["value": .string(question.truth)], retryPolicy: .standard(milliseconds: 15_000))
+        return true
+      }
+      // A consultation that had already ended is an earlier run's failure.
+      guard opened["receipt"] != nil else { throw WorkFailure(view["summary"]?.string ?? "") }
+    }
+    throw WorkFailure("it has failed \(Self.attemptsMax) times")
+  }
+
+  /// An outage must not count as a wrong answer.
+  private static func isGradable(_ view: JSONValue) -> Bool {
+    view["texts"] == "readable" && view["cause"] != "cancelled"
+      && view["members"]?.array?.contains {
+        $0["cause"]?.string.flatMap(PassCause.init(rawValue:))?.isOutage == true
+      } == false
+  }
+}

@@ -1,0 +1,48 @@
+internal import Configuration
+internal import JSONText
+internal import Platform
+internal import ProgramKit
+
+/// The command line of a panel's last `panel up`, with absolute paths. It names keys, but has none.
+struct SavedPanelOptions {
+  /// The options that concern one run, or the cluster, which saves its own.
+  private static let unsaved: Set = [
+    "nodes", "base-port", "detach", "foreground", "keep", "dir", "output",
+  ]
+  private static let paths: Set = ["key-file", "ca-file", "token-file"]
+  private static let keySources: Set = ["key-file", "key-variable"]
+
+  let options: [Option]
+
+  /// Completes a command line that names no model with the saved one; `nil` if it names one, or
+  /// nothing is saved.
+  func restore(_ given: ArgumentList) throws -> ArgumentList? {
+    guard given.positional.isEmpty, !given.has("model"), case let home = try PanelHome(given),
+      let saved = home.state?["arguments"]?.array?.compactMap(\.string)
+    else { return nil }
+    let all = options + [.value("swarm", "NAME", "")]
+    let earlier = try ArgumentList(saved, options: all, positionalMax: 1)
+    // A key is never sent to a server that it was not named for.
+    let dropsKey =
+      Self.keySources.contains(where: given.has)
+      || given.value("openai-url") ?? earlier.value("openai-url") != earlier.value("openai-url")
+    let words = all.flatMap { option in
+      let isReplaced = given.has(option.name) || dropsKey && Self.keySources.contains(option.name)
+      return (isReplaced ? given : earlier).values(option.name).map {
+        "--\(option.name)" + (option.placeholder == nil ? "" : "=\($0)")
+      }
+    }
+    return try ArgumentList(
+      words + ["--name=\(home.name)"] + earlier.positional, options: all, positionalMax: 1)
+  }
+
+  /// Returns the arguments to save.
+  func words(of arguments: ArgumentList) throws -> [String] {
+    let api = arguments.has("api") ? nil : Environment.value("SWARMORACLE_API")
+    return try options.map(\.name).filter { !Self.unsaved.contains($0) }.flatMap { name in
+      try arguments.values(name).map {
+        "--\(name)=\(Self.paths.contains(name) ? try Files.absolute($0) : $0)"
+      }
+    } + (api.map { ["--api=\($0)"] } ?? []) + arguments.positional.map(Files.absolute)
+  }
+}

@@ -1,0 +1,58 @@
+internal import JSONText
+internal import PanelCore
+internal import ProgramKit
+
+/// A panel's track record as bar charts: accuracy by member, by model calls and by confidence.
+struct TrackRecordReport {
+  private static let barWidth = 25.0
+  private static let accuracy: [ReportField<JSONValue>] = [
+    ReportField("percent", "% RIGHT") { .decimal(ratio($0, "correct").map { 100 * $0 }, 1) },
+    ReportField("bar", "", .left) {
+      .text(String(repeating: "█", count: Int((barWidth * (ratio($0, "correct") ?? 0)).rounded())))
+    },
+  ]
+
+  /// The response of the node.
+  let json: JSONValue
+
+  func text(_ console: Console) -> String {
+    let truths = Int(json["truths"]?.integer ?? 0)
+    guard truths > 0 else { return "no track record for these members; see panel calibrate\n" }
+    let questions = ReportField<JSONValue>("questions", "QUESTIONS") {
+      .number($0["questions"]?.integer)
+    }
+    let tables: [(key: String, title: String, columns: [ReportField<JSONValue>])] = [
+      (
+        "members", "MEMBER",
+        [questions, ReportField("weight", "WEIGHT") { .number($0["weight"]?.integer) }]
+      ),
+      (
+        "strategies", "STRATEGY",
+        [ReportField("calls", "CALLS") { .decimal(Self.ratio($0, "calls"), 1) }]
+      ),
+      (
+        "levels", "AGREEMENT BY THE RULE",
+        [
+          questions,
+          ReportField("confidence", "CONFIDENCE") {
+            .decimal($0["confidence"]?.fixedPoint(scale: 6).map { Double($0 / 10_000) / 100 }, 2)
+          },
+        ]
+      ),
+    ]
+    let missing =
+      truths < Calibration.truthsMin ? "; a confidence needs \(Calibration.truthsMin)" : ""
+    return "track record: \(truths) truths for which everyone was asked\(missing)\n"
+      + tables.map { key, title, columns in
+        let name = ReportField<JSONValue>("name", title, .left) {
+          .text(ScreenText.sanitized($0["name"]?.string ?? ""))
+        }
+        return "\n"
+          + ([name] + columns + Self.accuracy).table(of: json[key]?.array ?? []).text(console)
+      }.joined()
+  }
+
+  private static func ratio(_ row: JSONValue, _ key: String) -> Double? {
+    row["questions"]?.integer.flatMap { $0 > 0 ? Double(row[key]?.integer ?? 0) / Double($0) : nil }
+  }
+}

@@ -1,0 +1,60 @@
+internal import Crypto
+internal import Operations
+internal import Platform
+internal import Primitives
+
+/// The waits of one job for its model. An asker is waiting too, so a failing model gets a few quick
+/// retries, and a rate limit is waited out only while the result depends on this member.
+final class TaskBackoff {
+  private static let retries = ModelRetryPolicy(delayMilliseconds: 500, delayMillisecondsMax: 4_000)
+  /// The total wait that is worth it for a draft that the result does not depend on.
+  private static let optionalMillisecondsMax = 4_000
+  private static let budgetPollMilliseconds = 50
+
+  /// The end of the time for the model. The rest of the step is left to submit a pass, which tells
+  /// the asker more than a timeout.
+  let end: Int
+  private(set) var waitedMilliseconds = 0
+  private let job: PanelJob
+  private let breaker: ModelBreaker
+  private var failures = 0
+  private var generator = Xoshiro256(seed: Entropy.seed())
+
+  init(_ job: PanelJob, _ breaker: ModelBreaker) {
+    (self.job, self.breaker) = (job, breaker)
+    end = job.deadline - min((job.deadline - SystemClock.milliseconds) / 10, 1_000)
+  }
+
+  /// Waits for the end of the provider's `Retry-After`; returns `false` to give up.
+  func waitForProvider() -> Bool {
+    while case let delay = breaker.pausedMilliseconds(at: SystemClock.milliseconds), delay > 0 {
+      guard wait(delay) else { return false }
+    }
+    return true
+  }
+
+  /// Waits before a retry; returns `false` to give up.
+  func wait(after fault: ModelFault) -> Bool {
+    if fault == ModelBudget.reserved { return wait(Self.budgetPollMilliseconds) }
+    failures += 1
+    guard case .transient = fault.consequence else { return false }
+    if let delay = fault.retryMilliseconds {
+      breaker.pause(until: SystemClock.milliseconds + delay)
+    }
+    guard fault.passCause == .rateLimited || failures < Self.retries.attemptsMax else {
+      return false
+    }
+    return wait(max(fault.retryMilliseconds ?? 0, Self.retries.delay(after: failures, &generator)))
+  }
+
+  private func wait(_ milliseconds: Int) -> Bool {
+    let (start, isLong) = (
+      SystemClock.milliseconds, waitedMilliseconds + milliseconds > Self.optionalMillisecondsMax
+    )
+    defer { waitedMilliseconds += SystemClock.milliseconds - start }
+    return start + milliseconds < end
+      && job.demand.wait(nanoseconds: UInt64(milliseconds) * 1_000_000) {
+        $0 == .ended || $0 == .optional && isLong ? true : nil
+      } == nil
+  }
+}
