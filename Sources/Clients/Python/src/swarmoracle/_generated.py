@@ -134,7 +134,7 @@ class Overloaded(SwarmOracleError, kind="overloaded"):
 
 
 class PanelBusy(SwarmOracleError, kind="panel-busy"):
-    """The panel is at its capacity."""
+    """The node is overloaded."""
 
 
 class PayloadTooLarge(SwarmOracleError, kind="payload-too-large"):
