@@ -263,7 +263,15 @@ class Llama(Case):
                          "length")
         schema["properties"]["city"]["enum"] = ["Paris", "Rome"]
         chat["tools"] = [{"type": "function", "function": {"name": "weather", "parameters": schema}}]
-        for _ in range(2):
+        # So small a model needs examples, or it rambles up to its token limit before the call.
+        chat["messages"] = []
+        for city in "Paris", "Rome":
+            example = {"id": city, "function": {"name": "weather", "arguments": json.dumps({"city": city})}}
+            chat["messages"] += [{"role": "user", "content": f"Weather in {city} as JSON?"},
+                                 {"role": "assistant", "tool_calls": [example]},
+                                 {"role": "tool", "tool_call_id": city, "content": "It is sunny."}]
+        for city in "Paris", "Rome":
+            chat["messages"].append({"role": "user", "content": f"Weather in {city} as JSON?"})
             required = chat | {"tool_choice": "required", "parallel_tool_calls": False}
             message = panel.call("POST", "/v1/chat/completions", required)["choices"][0]["message"]
             [call] = message["tool_calls"]
