@@ -31,7 +31,9 @@ def table():
         return list(csv.reader(Path(os.environ["ANSWERS"]).read_text().splitlines()))[1:]
     source = random.Random(0)
     skills = 0.85, 0.7, 0.5, 0.45, 0.4, 0.35, 0.3
-    return [["B", *("B" if source.random() < p else source.choice([*"CCCDDE", ""]) for p in skills)] for _ in range(600)]
+    return [
+        ["B", *("B" if source.random() < p else source.choice([*"CCCDDE", ""]) for p in skills)] for _ in range(600)
+    ]
 
 
 def sample(rows, seed):
@@ -76,8 +78,16 @@ class Replay(unittest.TestCase):
                 winner, calls, level = decide(answers, weights)
                 if level not in levels:
                     levels[level] = confidence(known, weights, level) >= 0.8
-                scores.append((decide(answers, [1] * SIZE, False)[0] == truth, answers[weights.index(max(weights))] == truth,
-                               winner == truth, calls, levels[level], levels[level] and winner == truth))
+                scores.append(
+                    (
+                        decide(answers, [1] * SIZE, False)[0] == truth,
+                        answers[weights.index(max(weights))] == truth,
+                        winner == truth,
+                        calls,
+                        levels[level],
+                        levels[level] and winner == truth,
+                    )
+                )
         equal, best, adaptive, calls, sure, right = map(statistics.fmean, zip(*scores, strict=True))
         print(f"equal {equal:.1%}, best member {best:.1%}, adaptive {adaptive:.1%} with {calls:.2f} calls;",
               f"confidence 0.8 or more: {sure:.1%}, right {right / sure:.1%}")
@@ -102,9 +112,14 @@ class Replay(unittest.TestCase):
         models = self.enterContext(Models(names=[f"model-{member}" for member in range(SIZE)], script=script))
         self.addCleanup(models.shutdown)
         panel = self.enterContext(Panel(PROGRAM, work / "swarm", *models.options, "--decide=adaptive", "--minimum=1"))
-        (work / "known.csv").write_text("question,truth\n" + "".join(f"Question {n},{c[0]}\n" for n, c in enumerate(known)))
+        (work / "known.csv").write_text(
+            "question,truth\n" + "".join(f"Question {n},{c[0]}\n" for n, c in enumerate(known))
+        )
         panel.run("panel", "calibrate", work / "known.csv", "--limit=30")
-        report, weights = json.loads(panel.run("panel", "calibrate", work / "known.csv", "-o", "json").stdout), learn(known)
+        report, weights = (
+            json.loads(panel.run("panel", "calibrate", work / "known.csv", "-o", "json").stdout),
+            learn(known),
+        )
         self.assertEqual((report["resumed"], len(calls)), (30, SIZE * TRUTHS))
         self.assertEqual([member["weight"] for member in report["record"]["members"]], weights)
         self.assertRegex(panel.run("panel", "report").stdout, r"(?s)adaptive .*█.*unanimous .*█")

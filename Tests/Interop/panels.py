@@ -100,7 +100,13 @@ class Mocks(Case):
         self.assertTrue(response["output"][0]["content"][0]["text"] == draft)
         self.assertTrue(self.models.requests[-1][0]["messages"][0]["content"][1]["image_url"] == {"url": image})
         self.receipt.write_text(json.dumps(panel.follow(response["swarm"]["receipt"])))
-        run(PROGRAM, "verify-proof", self.receipt, "--genesis", next(self.swarm.glob("node-2/data/swarms/*/genesis.json")))
+        run(
+            PROGRAM,
+            "verify-proof",
+            self.receipt,
+            "--genesis",
+            next(self.swarm.glob("node-2/data/swarms/*/genesis.json")),
+        )
         for mebibytes in 9, 30:
             with self.assertRaises(urllib.error.HTTPError) as refusal:
                 respond({"type": "input_text", "text": "x" * (mebibytes << 20)})
@@ -259,8 +265,10 @@ class Llama(Case):
         reply = panel.call("POST", "/v1/chat/completions", chat)
         self.assertIsInstance(json.loads(reply["choices"][0]["message"]["content"])["city"], str)
         del chat["response_format"]
-        self.assertEqual(panel.call("POST", "/v1/chat/completions", chat | {"max_tokens": 1})["choices"][0]["finish_reason"],
-                         "length")
+        self.assertEqual(
+            panel.call("POST", "/v1/chat/completions", chat | {"max_tokens": 1})["choices"][0]["finish_reason"],
+            "length",
+        )
         schema["properties"]["city"]["enum"] = ["Paris", "Rome"]
         chat["tools"] = [{"type": "function", "function": {"name": "weather", "parameters": schema}}]
         # So small a model needs examples, or it rambles up to its token limit before the call.

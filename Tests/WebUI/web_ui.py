@@ -508,7 +508,9 @@ def test_panels(ui, cluster):
         expect(ui.main).to_contain_text("The texts were erased")
         expect(ui.main).not_to_contain_text("Canberra")
         known = panel.home / "known.csv"
-        known.write_text("question,truth\n" + "".join(f"City {n}?,{'Canberra' if n % 5 else 'Sydney'}\n" for n in range(99)))
+        known.write_text(
+            "question,truth\n" + "".join(f"City {n}?,{'Canberra' if n % 5 else 'Sydney'}\n" for n in range(99))
+        )
         panel.run("panel", "calibrate", known)
         ui.open("panels/swarm")
         expect(ui.main.get_by_label("Track record")).to_contain_text(re.compile(r"100 questions.*Adaptive2\.0.*0\.79"))

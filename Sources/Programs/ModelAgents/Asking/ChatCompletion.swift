@@ -18,6 +18,11 @@ struct ChatCompletion {
   /// The size of the message, reasoning included.
   let byteCount: Int
 
+  private static let filterReasons = [
+    "content_filter", "safety", "recitation", "prohibited_content", "guardrail", "sensitive",
+    "blocklist", "spii",
+  ]
+
   /// Parses the body of a successful response.
   init(_ body: [UInt8], redacting secret: String?) throws(ModelFault) {
     let json: JSONValue
@@ -35,11 +40,7 @@ struct ChatCompletion {
       throw .refused(status: Int(code), message: message, retryMilliseconds: nil)
     }
     let reason = choice?["finish_reason"]?.string?.lowercased() ?? ""
-    let isFiltered = [
-      "content_filter", "safety", "recitation", "prohibited_content", "guardrail", "sensitive",
-      "blocklist", "spii",
-    ].contains(
-      where: reason.hasPrefix)
+    let isFiltered = Self.filterReasons.contains(where: reason.hasPrefix)
     guard let message = choice?["message"] ?? (isFiltered ? [:] : nil) else {
       throw .malformed("the response has no choices with a message")
     }
