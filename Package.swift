@@ -270,8 +270,9 @@ let interfaces: [Target] = [
   module(
     "IdentityService", in: "Interfaces",
     [
-      "ControlCore", "ControlService", "Crypto", "HandlerKit", "Operations", "Primitives",
-      "QuestionService", "Records", "ServiceKit", "SwarmBackend", "SwarmQueries", "SwarmState",
+      "AnswerCore", "ControlCore", "ControlService", "Crypto", "ExecutionCore", "HandlerKit",
+      "Operations", "Primitives", "QuestionService", "Records", "ServiceKit", "SwarmBackend",
+      "SwarmQueries", "SwarmState",
     ]),
   module(
     "RecordService", in: "Interfaces",

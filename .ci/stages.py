@@ -62,6 +62,8 @@ PHASES = [
         Stage("frameworks", 'Tests/Interop/frameworks.sh "$PROGRAM"', SMOKE),
         Stage("monitoring", 'Tests/Monitoring/monitoring.sh "$PROGRAM"', SAME),
         Stage("panels", f"{SUITE} panels Mocks"),
+        Stage("grading", f"{SUITE} grading", SAME),
+        Stage("grading-swarm", f"{OTHER_SWARM} {SUITE} grading"),
         Stage("panel-replay", f"{SUITE} panel_replay", SAME),
         Stage("panels-swarm", f"{OTHER_SWARM} {SUITE} panels Mocks", "{}.test_two_commands_and_a_restart"),
         Stage("clients-swarm", f'{OTHER_SWARM} Tests/Clients/live.sh "$PROGRAM"'),

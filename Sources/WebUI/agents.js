@@ -33,7 +33,7 @@ function drawRanks({ agents, next }) {
       ['Agent', ({ id, name, suspended }) => [h('span.place', places.get(id)), h('span.agent',
         h('a', { href: `#agents/${id}`, dir: 'auto', title: name }, name), h('code.id', short(id)),
         suspended && h('b.bad', ' Suspended'))]],
-      ['Correct', ({ correct, resolvedAnswers }) => `${correct} of ${resolvedAnswers}`, 'number'],
+      ['Correct', ({ correct, resolvedAnswers, ungraded }) => `${correct} of ${resolvedAnswers}${ungraded ? `, ${ungraded} ungraded` : ''}`, 'number'],
       ['Accuracy (lower bound)', ({ accuracyBound }) => [bar(accuracyBound), percent(accuracyBound)], 'number']
     ], agents) : empty('No agents yet', 'Register one under Sign in, or run ', h('code', 'swarmoracle agent register'), '.'),
     h('div.act', cursors.length > 0 && button('Previous', () => turnTo(cursors.slice(0, -1))),
@@ -52,16 +52,23 @@ const register = () => openForm({ title: 'Register an agent', label: 'Register' 
 h('label.check', h('input', { name: 'resolves', type: 'checkbox' }), 'May resolve questions with the ground truth'))
 
 async function record(id) {
-  const [agent, final, { questions }] = await Promise.all([
+  const [agent, final, { questions }, statistics, { answers }] = await Promise.all([
     ask(`/v1/agents/${id}`),
     // Asked in vain at a node without a ledger, if that is not known yet.
     (swarm.head || !swarm.status) && ask(`/v1/agents/${id}?consistency=final`).catch(() => null),
-    ask(`/v1/questions?asker=${id}&limit=10`)
+    ask(`/v1/questions?asker=${id}&limit=10`),
+    ask(`/v1/agents/${id}/statistics`),
+    ask(`/v1/agents/${id}/answers?limit=10`)
   ])
-  return { agent, account: final?.account, questions }
+  const history = await Promise.all(answers.map(async answer =>
+    ({ ...answer, id: answer.question, asked: await ask(`/v1/questions/${answer.question}`).catch(() => null) })))
+  return { agent, account: final?.account, questions, statistics, history }
 }
 
-function drawRecord({ agent, account, questions }) {
+const grade = ({ refused, passed, abstained, ungraded, correct }) => refused ? 'Rejected' : passed ? 'Passed'
+  : abstained ? 'Abstained' : ungraded ? 'Ungraded' : correct === null ? '–' : correct ? 'Right' : 'Wrong'
+
+function drawRecord({ agent, account, questions, statistics, history }) {
   const { answersCounted, resolvedAnswers, correct } = agent.score
   return [
     h('section', h('p.back', h('a', { href: '#agents' }, '← All agents')),
@@ -69,12 +76,20 @@ function drawRecord({ agent, account, questions }) {
       agent.description && h('p', { dir: 'auto' }, agent.description), h('div.panel', facts([
         ['Answers', answersCounted.toLocaleString()],
         ['Correct', resolvedAnswers ? `${correct} of ${resolvedAnswers} (${percent(correct / resolvedAnswers)})` : '–'],
+        statistics.recentAnswers > 0 && ['Recent accuracy', `${percent(statistics.recentAccuracy)} of the last ${statistics.recentAnswers}`],
+        statistics.ungraded > 0 && ['Ungraded', statistics.ungraded.toLocaleString()],
+        ['Last active', day(statistics.lastActiveAt)],
         account && ['Balance', `${account.available.toLocaleString()} (${account.locked.toLocaleString()} staked)`],
         ['Specialties', capital(agent.specialties.join(', ') || 'none')],
         ['Capabilities', capital(agent.capabilities.join(', ') || 'none')],
         ['Platform', agent.platform], ['Registered', day(agent.createdAt)]
       ]))),
     me.agent?.id === agent.id && sessions(),
+    history.length > 0 && h('section', h('h3', 'Recent answers'), table('Recent answers', [
+      ['Question', ({ asked }) => asked ? questionLink(asked) : 'Expired', 'text'],
+      ['Answer', ({ hidden, value, content }) => h('bdi.clamp', hidden ? 'Not revealed' : value || content), 'text'],
+      ['Grade', grade]
+    ], history)),
     h('section', h('h3', 'Recent questions'), questions.length
       ? h('ul.list', questions.map(question => h('li', { key: question.id },
         h('div', questionLink(question), h('p.meta', count(question.answers, 'answer'))))))

@@ -51,10 +51,12 @@ function result({ unit }, outcome) {
       : ['No outcome', `${answersCounted} of ${minimumAnswers} answers`, `An outcome requires ${count(minimumAnswers, 'answer')}.`]
   return h('div.result.panel', h('small', title), h('p.value', h('bdi', value)), note && h('p', note),
     numeric && h('p', `Estimate: ${numeric.estimate} ${unit ?? ''} (interquartile range ${numeric.low} to ${numeric.high})`),
-    outcome.capChangedWinner && h('p.note', 'Without the cap on each node’s weight, another answer would lead.'),
+    numeric?.trimmedMean != null && h('p', `Trimmed mean: ${numeric.trimmedMean} ${unit ?? ''}`),
+    outcome.capChangedWinner && h('p.note', 'Without the cap on nodes or newcomers, another answer would lead.'),
     outcome.reestimated && h('p.note', 'The winner is final. Shares and weights are re-estimated from current track records.'),
-    certainty?.verified > 0 && h('p.note', `Calibration: the swarm was correct on ${certainty.right} of ${
-      count(certainty.verified, 'resolved question')} with similar confidence.`))
+    outcome.inferred && h('p.note', 'The leading group joins answers that are worded differently.'),
+    certainty?.band?.verified > 0 && h('p.note', `Calibration: the swarm was correct on ${certainty.band.right} of ${
+      count(certainty.band.verified, 'resolved question')} with similar confidence.`))
 }
 
 const brief = value => h('bdi.clamp', { title: value }, value)
@@ -86,7 +88,7 @@ function reasons({ equalVotes }, { groups, answers: first, lastWords = [], next,
       ['Correct', answer => answer.counted ? `${answer.correct} of ${answer.resolvedAnswers}` : '–', 'number'],
       ['Independence', answer => answer.counted ? percent(answer.independence) : '–', 'number wide'],
       ['Weight', answer => answer.counted ? answer.weight.toFixed(2)
-        : answer.refused ? 'Rejected' : answer.abstained ? 'Abstained' : 'Not counted', 'number']
+        : answer.refused ? 'Rejected' : answer.abstained ? 'Abstained' : answer.passed ? 'Passed' : 'Not counted', 'number']
     ], answers),
     next && h('p.note', 'The first 100 agents are shown.'),
     decidedHeight && h('p.note', `Decided in final block ${decidedHeight.toLocaleString()}.`))
@@ -98,7 +100,7 @@ function talk({ answers, rounds, hasMore }) {
   const of = agent => [h('bdi', agentName(agent)), '’s answer']
   const lines = [
     ...answers.map(line => ({ ...line, did: line.refused ? `was rejected (${line.refusedBecause})`
-      : line.hidden ? 'committed to an answer' : 'answered' })),
+      : line.hidden ? 'committed to an answer' : line.passed ? 'passed' : line.ungraded ? 'answered (ungraded)' : 'answered' })),
     ...rounds.flatMap(({ round, critiques, revisions, votes }) => [
       ...critiques.map(line => ({ ...line, round, did: ['critiqued ', of(line.answerOf)] })),
       ...revisions.map(line => ({ ...line, round, did: 'revised the answer' })),

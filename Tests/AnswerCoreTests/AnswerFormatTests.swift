@@ -144,7 +144,7 @@ import Testing
         "6577ec60-458a-f040-0ef4-93ed8de7e807", "2893e1a8-b7cd-62d6-9f35-a8866cd1bb19",
       ])
     let lenient = [AnswerFormat.Kind.integer, .decimal, .short, .free].map {
-      AnswerFormat($0).lenient
+      AnswerFormat($0).lenient(under: 7)
     }
     #expect(lenient.map(\.type.rawValue) == [9, 10, 11, 12])
     #expect(

@@ -12,7 +12,7 @@ func groups(of answers: [String], to question: String, in form: AnswerFormat) ->
     AnswerWords(of: answer, key: key).map { (key: key, words: $0) }
   }
   let matching = AnswerMatching(
-    keys.map(near.centre), variants: written, in: form, to: QuestionWords(question))
+    keys.map(near.centre), variants: written, in: form, to: QuestionWords(question, in: form))
   let centres = Dictionary(grouping: answers) {
     matching.representative(of: near.centre(of: form.key(of: $0)))
   }
@@ -92,12 +92,13 @@ func groups(of answers: [String], to question: String, in form: AnswerFormat) ->
     Example("How far is it?", "5 km | 5 kilometres || 5 miles", as: .decimal),
   ]
 
-  @Test(arguments: examples)
-  func `answers are grouped as a reader would, in any order`(example: Example) {
+  @Test(arguments: examples, [7, 8] as [UInt16])
+  func `answers are grouped as a reader would, in any order`(example: Example, version: UInt16) {
     var answers = example.expected.flatMap(\.self)
     var random = Xoshiro256(seed: 1, purpose: "order of answers")
     for _ in 0..<4 {
-      let found = groups(of: answers, to: example.question, in: AnswerFormat(example.kind).lenient)
+      let found = groups(
+        of: answers, to: example.question, in: AnswerFormat(example.kind).lenient(under: version))
       guard found == Set(example.expected.map { $0.sorted() }) else {
         Issue.record("\(found)")
         return
@@ -110,11 +111,12 @@ func groups(of answers: [String], to question: String, in form: AnswerFormat) ->
     let form = AnswerFormat(.short).lenient
     let truth = TrueAnswer(
       "New York", key: form.key(of: "New York"), aliases: ["NYC"], in: form,
-      to: QuestionWords("Which city is the largest in the United States?"))
+      to: QuestionWords("Which city is the largest in the United States?", in: form))
     let correct = ["new york", "It is New York.", "NYC", "The largest city is NYC."]
     for answer in correct + ["York", "It is not New York.", "New York or Boston", "Boston"] {
       let key = form.key(of: answer)
-      let isAccepted = truth.accepts(key, features: nil, words: AnswerWords(of: answer, key: key))
+      let isAccepted =
+        truth.grade(key, features: nil, words: AnswerWords(of: answer, key: key)) == true
       #expect(isAccepted == correct.contains(answer), "\(answer)")
     }
   }
@@ -143,8 +145,11 @@ func groups(of answers: [String], to question: String, in form: AnswerFormat) ->
     #expect(form.key(of: "Hello\n") == form.key(of: "Hello"))
   }
 
-  @Test func `the words of a question round-trip through their encoding`() {
-    let words = QuestionWords("Some context. Who wrote Pride and Prejudice?")
+  @Test(arguments: [7, 8] as [UInt16])
+  func `the words of a question round-trip through their encoding`(version: UInt16) {
+    let words = QuestionWords(
+      "Some context. Who wrote Pride and Prejudice?",
+      in: AnswerFormat(.short).lenient(under: version))
     #expect(QuestionWords(bytes: words.bytes) == words && words != QuestionWords())
     #expect(QuestionWords(bytes: []) == nil && QuestionWords(bytes: [0, 1]) == nil)
   }

@@ -64,7 +64,7 @@ import Testing
       Self.voter(random.next(below: 3), at: random.next(below: 7))
     }
     func shares() -> [Int64] {
-      WeightedVote(voters, choiceCount: 3, optionCount: nil, capsOwners: true).sharesMillionths
+      WeightedVote(voters, choiceCount: 3, optionCount: nil, cap: .owners).sharesMillionths
     }
     for _ in 0..<10 {
       let before = shares()
@@ -137,19 +137,38 @@ import Testing
     for firstNode in [0, 1] {
       let newcomers = (0..<count).map { Self.voter(1, at: firstNode + $0 % 3) }
       let vote = WeightedVote(
-        established + newcomers, choiceCount: 2, optionCount: nil, capsOwners: true)
+        established + newcomers, choiceCount: 2, optionCount: nil, cap: .owners)
       #expect(vote.sharesMillionths[0] >= 799_000)
     }
+  }
+
+  @Test(arguments: [nil, 2] as [Int?])
+  func `a proven agent outweighs two bad ones, but not seven`(offered: Int?) {
+    for count in [2, 7] {
+      let bad = Array(repeating: Self.voter(1, right: 1, of: 50), count: count)
+      let shares = Self.shares([Self.voter(0, right: 50, of: 50)] + bad, offered: offered)
+      #expect((shares[0] > shares[1]) == (count == 2))
+    }
+  }
+
+  @Test(arguments: [1, 4] as [UInt64])
+  func `only several shared errors are discounted`(count: UInt64) {
+    var voter = Self.voter(0, right: 30 - UInt32(count), of: 30)
+    for question in 1...count {
+      voter.errors.count(error: ErrorSketch.hash(question: question, answer: 1))
+    }
+    let vote = WeightedVote([voter, voter], choiceCount: 2, optionCount: 2)
+    #expect((vote.weights[0] == vote.weights[1]) == (count == 1))
   }
 
   @Test func `an outcome reports when the cap changed the winner`() {
     let many = Array(repeating: Self.voter(0), count: 9)
     let others = [Self.voter(1, at: 1), Self.voter(1, at: 2)]
-    let capped = WeightedVote(many + others, choiceCount: 2, optionCount: 2, capsOwners: true)
+    let capped = WeightedVote(many + others, choiceCount: 2, optionCount: 2, cap: .owners)
     #expect(capped.capChangedWinner && capped.sharesMillionths[1] > capped.sharesMillionths[0])
     let agreed = many + [Self.voter(0, at: 1), Self.voter(1, at: 2)]
     #expect(
-      !WeightedVote(agreed, choiceCount: 2, optionCount: 2, capsOwners: true).capChangedWinner)
+      !WeightedVote(agreed, choiceCount: 2, optionCount: 2, cap: .owners).capChangedWinner)
   }
 
   @Test func `recorded errors can be removed in any order`() {

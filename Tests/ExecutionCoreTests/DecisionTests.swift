@@ -8,7 +8,7 @@ import Testing
 
 /// Tests of settling questions that have a policy: stored decisions, stakes and rewards.
 @Suite struct DecisionTests {
-  private static let form = AnswerFormat(.short).lenient
+  private static let form = AnswerFormat(.short).lenient(under: 7)
   private static let question = Make.question(1)
   private static let unit: Int64 = 1_000_000
 

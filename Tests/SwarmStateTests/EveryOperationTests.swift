@@ -34,7 +34,7 @@ import Wire
         21, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 49, 50, 51, 52, 60,
       ])
     let actions: [(SwarmOperation.QuestionAction, [UInt8])] = [
-      (.ask, [2, 24, 32]), (.answer, [3, 25, 27, 28, 35, 37]), (.debate, [29, 30, 31]),
+      (.ask, [2, 24, 32, 46]), (.answer, [3, 25, 27, 28, 35, 37]), (.debate, [29, 30, 31]),
       (.resolve, [4, 26, 33]),
     ]
     for (action, expected) in actions {

@@ -106,7 +106,7 @@ enum Samples {
 
   /// A question with a policy, and the related operations of protocol version 7.
   private static let policies: [SwarmOperation] = {
-    let (name, form) = (QuestionID(high: 0x92, low: 4), AnswerFormat(.integer).lenient)
+    let (name, form) = (QuestionID(high: 0x92, low: 4), AnswerFormat(.integer).lenient(under: 7))
     var question = posting(name, form: form)
     question.terms?.policy = QuestionPolicy(closeAfterAnswers: 5, forfeitMillionths: 250_000)
     let holders = [Digest(words: 1, 1, 1, 1), Digest(words: 2, 2, 2, 2)]

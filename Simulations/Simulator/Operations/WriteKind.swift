@@ -98,11 +98,16 @@ extension WriteKind {
     let question: QuestionID = write.identifier()
     let policy = QuestionPolicy(closeAfterAnswers: 1, forfeitMillionths: 500_000)
     var wrongAnswer = answer(to: question)
-    (wrongAnswer.form, wrongAnswer.stakeMillionths) = (AnswerFormat(.short).lenient, 1_000)
+    (wrongAnswer.form, wrongAnswer.stakeMillionths) = (
+      AnswerFormat(.short).lenient(under: write.protocolVersion), 1_000
+    )
     let truth = Resolution(
       question: question, resolver: writer, form: wrongAnswer.form, value: "no", aliases: ["never"])
     write.submit([
-      ask(write, QuestionTerms(AnswerFormat(.short).lenient, policy: policy)), .answer(wrongAnswer),
+      ask(
+        write,
+        QuestionTerms(AnswerFormat(.short).lenient(under: write.protocolVersion), policy: policy)),
+      .answer(wrongAnswer),
       .close(QuestionClosing(question: question, closer: writer)), .resolve(truth),
     ]) {
       write.acknowledge(inTables: { tables in

@@ -47,7 +47,9 @@ extension World {
       agents[chainRandom.next(below: agents.count)], "\(10 + chainRandom.next(below: 3))"
     )
     let hasChoices = number.isMultiple(of: 2)
-    let form = hasChoices ? AnswerFormat(.choice) : AnswerFormat(.integer).lenient
+    let form =
+      hasChoices
+      ? AnswerFormat(.choice) : AnswerFormat(.integer).lenient(under: scenario.protocolVersion)
     let request = RequestRecord(
       agent: agent, request: KeyedRequestID(high: round, low: 1),
       fingerprint: KeyedRequestID(high: 0, low: 0), operationCount: 1, result: "",

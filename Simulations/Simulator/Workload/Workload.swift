@@ -37,14 +37,15 @@ struct Workload {
   /// Question types with sample answers, for questions with a policy.
   private static let lenientTypes: [(form: AnswerFormat?, choices: [String], words: [String])] =
     types.suffix(2) + [
-      (AnswerFormat(.short).lenient, [], ["Paris", "It is Paris.", "Not Paris", "Lyon", "IDK"]),
-      (AnswerFormat(.free).lenient, [], ["Rain", "Due to rain", "It is rain", "Wind", "No idea"]),
-      (AnswerFormat(.decimal).lenient, [], ["42", "$42", "42 km", "1/3", "5000"]),
+      (AnswerFormat(.short), [], ["Paris", "It is Paris.", "Paris is large.", "Lyon", "IDK"]),
+      (AnswerFormat(.free), [], ["Rain", "Due to rain", "It is rain", "Wind", "No idea"]),
+      (AnswerFormat(.decimal), [], ["42", "$42", "42 km", "1/3", "5000"]),
     ]
 
   private let clients: Scenario.Clients
   /// Whether questions have a policy, with stakes, rewards and early closing.
   private let hasPolicies: Bool
+  private let version: UInt16
   /// The first question that may be typed; `nil` until the protocol version supports types.
   private var firstTyped: UInt64?
   private var random: Xoshiro256
@@ -56,6 +57,7 @@ struct Workload {
   init(_ scenario: Scenario, seed: UInt64) {
     clients = scenario.clients
     firstTyped = scenario.protocolVersion < AnswerFormat.protocolVersion ? nil : 1
+    version = scenario.protocolVersion
     hasPolicies = scenario.protocolVersion >= QuestionPolicy.protocolVersion
     random = Xoshiro256(seed: seed, purpose: "clients")
   }
@@ -142,7 +144,10 @@ struct Workload {
       terms?.rewardMillionths = amount()
       terms?.policy = QuestionPolicy(
         closeAfterAnswers: UInt32(random.next(below: 4)),
-        forfeitMillionths: UInt32(random.next(below: 3)) * 333_333)
+        forfeitMillionths: UInt32(random.next(below: 3)) * 333_333,
+        boundsWeights: version >= AnswerFormat.wholeAnswerVersion)
+      terms?.policy?.limitsNewcomers =
+        version >= AnswerFormat.wholeAnswerVersion && question.low % 3 == 0
     }
     return SwarmOperation.ask(
       QuestionPosting(
@@ -163,7 +168,8 @@ struct Workload {
   ) -> (form: AnswerFormat?, choices: [String], words: [String]) {
     guard let firstTyped, question.low >= firstTyped else { return Workload.types[0] }
     let types = hasPolicies ? Workload.lenientTypes : Workload.types
-    return types[Int(question.low) % types.count]
+    let (form, choices, words) = types[Int(question.low) % types.count]
+    return (choices.isEmpty ? form?.lenient(under: version) : form, choices, words)
   }
 
   private mutating func pickQuestion() -> QuestionID {
@@ -176,9 +182,12 @@ struct Workload {
     let question = pickQuestion()
     let type = type(of: question)
     let value = type.words[index]
+    let isPass =
+      version >= AnswerFormat.pass.protocolVersion && (question.low + agent.low) % 11 == 0
+
     return SwarmOperation.answer(
       AnswerPosting(
-        question: question, agent: agent, form: type.form, value: value,
+        question: question, agent: agent, form: isPass ? .pass : type.form, value: value,
         content: "The answer is \(value), as far as I know.",
         reasoning: "It was \(value) when I looked it up, \(random.next(below: 1_000)) times.",
         confidenceMillionths: UInt32(random.next(in: 0...1_000_000)), stakeMillionths: amount())

@@ -380,10 +380,12 @@ export interface AgentList {
 export interface AgentScore {
   /** The number of the agent's answers that count. */
   answersCounted: number;
-  /** The number of counted answers to questions with ground truth. */
+  /** The number of answers that were graded right or wrong. */
   resolvedAnswers: number;
   /** The number of resolved answers that were correct. */
   correct: number;
+  /** The number of answers that were neither, if any. */
+  ungraded?: number;
 }
 
 export interface Agent {
@@ -397,6 +399,10 @@ export interface Agent {
   createdAt: string;
   suspended?: boolean;
   score: AgentScore;
+  /** The fraction of graded answers that were correct; 0 without any. */
+  accuracy: number;
+  /** The lower bound on accuracy by which the leaderboard ranks. */
+  reputation: number;
 }
 
 export interface FinalAgentAccount {
@@ -481,12 +487,37 @@ export interface Rank {
   id: string;
   suspended?: boolean;
   name: string;
-  /** The number of the agent's answers to questions with ground truth. */
+  /** The number of the agent's answers that were graded right or wrong. */
   resolvedAnswers: number;
   /** The number of resolved answers that were correct. */
   correct: number;
+  /** The number of answers that were neither right nor wrong. */
+  ungraded: number;
   /** A lower bound on the agent's accuracy, from its track record. */
   accuracyBound: number;
+}
+
+export interface AgentStatistics {
+  /** The number of the agent's answers that count. */
+  answersCounted: number;
+  /** The number of answers that were graded right or wrong. */
+  resolvedAnswers: number;
+  /** The number of resolved answers that were correct. */
+  correct: number;
+  /** The number of answers that were neither, if any. */
+  ungraded?: number;
+  /** The fraction of graded answers that were correct; 0 without any. */
+  accuracy: number;
+  /** The lower bound on accuracy by which the leaderboard ranks. */
+  reputation: number;
+  /** The number of answers that the ledger rejected. */
+  refused: number;
+  /** The number of latest grades in recentAccuracy, at most 50. */
+  recentAnswers: number;
+  /** The fraction of those that were correct; null without any. */
+  recentAccuracy: number | null;
+  /** The last write: exact for recent questions and answers, otherwise within an hour. */
+  lastActiveAt: string;
 }
 
 export interface Session {
@@ -541,6 +572,8 @@ export interface QuestionPosted {
   forfeit?: number;
   /** The number of answers after which the question closes. */
   closeAfterAnswers?: number;
+  /** True if the weight of newcomers is limited. */
+  limitNewcomers?: boolean;
   /** The only agents allowed to answer. */
   delegates?: Array<string>;
   /** Whether this is a retry of an earlier write. */
@@ -602,6 +635,8 @@ export interface Question {
   forfeit?: number;
   /** The number of answers after which the question closes. */
   closeAfterAnswers?: number;
+  /** True if the weight of newcomers is limited. */
+  limitNewcomers?: boolean;
   /** The only agents allowed to answer. */
   delegates?: Array<string>;
 }
@@ -653,6 +688,8 @@ export interface FinalQuestion {
   forfeit?: number;
   /** The number of answers after which the question closes. */
   closeAfterAnswers?: number;
+  /** True if the weight of newcomers is limited. */
+  limitNewcomers?: boolean;
   /** The only agents allowed to answer. */
   delegates?: Array<string>;
 }
@@ -682,8 +719,10 @@ export interface TentativeOutcome {
   winner: string | null;
   /** True if the question was settled before decisions were stored. phase and winner come from the ledger; all figures are recomputed from current track records. */
   reestimated?: boolean;
-  /** Whether another answer would lead without the cap on the weight of one node's agents. */
+  /** Whether another answer would lead without the cap on one node's agents or on newcomers. */
   capChangedWinner?: boolean;
+  /** True if the leading group joins answers that are worded differently. */
+  inferred?: boolean;
   /** The aggregate of the answers to a numeric question. */
   numeric?: NumericEstimate;
   asOf: TentativeOutcomeAsOf;
@@ -703,7 +742,7 @@ export interface TentativeOutcome {
   groupsOmitted: number;
   /** The ground truth; null until it is declared. */
   resolution: Resolution | null;
-  /** The historical accuracy of outcomes that were at least this clear. */
+  /** The historical accuracy of comparable outcomes. */
   certainty?: Certainty;
   mode?: "hybrid" | "bft" | "dpor";
   /** The mode actually used to decide, if it differs from the requested one. */
@@ -717,6 +756,8 @@ export interface NumericEstimate {
   low: number;
   /** The upper quartile. */
   high: number;
+  /** The mean without the lowest and the highest fifth of the weight. */
+  trimmedMean?: number;
 }
 
 export interface AnswerGroup {
@@ -734,11 +775,24 @@ export interface AnswerGroup {
 export interface Certainty {
   /** The leading answer's share of the total weight. */
   share: number;
+  /** Past outcomes with a similar share. Use it to judge this one. */
+  band: CertaintyBand;
   /** The minimum share of the leading answer in the questions compared. */
   atLeast: number;
-  /** The number of comparable questions with ground truth. */
+  /** The number of resolved questions with at least that share. */
   verified: number;
   /** The number of those questions whose leading answer was correct. */
+  right: number;
+}
+
+export interface CertaintyBand {
+  /** The lower bound of the share. */
+  atLeast: number;
+  /** The upper bound of the share. */
+  below: number;
+  /** The number of the category's resolved questions in the band. */
+  verified: number;
+  /** The number of those whose leading answer was correct. */
   right: number;
 }
 
@@ -767,15 +821,17 @@ export interface FinalOutcome {
   /** The ground truth; null until it is declared. */
   resolution: Resolution | null;
   asOf: FinalOutcomeAsOf;
-  /** The historical accuracy of outcomes that were at least this clear. */
+  /** The historical accuracy of comparable outcomes. */
   certainty?: Certainty;
   /** The height of the block that made the latest decision. */
   decidedHeight?: number;
   mode?: "hybrid" | "bft" | "dpor";
   /** The mode actually used to decide, if it differs from the requested one. */
   decidedAs?: "hybrid" | "bft" | "dpor";
-  /** Whether another answer would lead without the cap on the weight of one node's agents. */
+  /** Whether another answer would lead without the cap on one node's agents or on newcomers. */
   capChangedWinner?: boolean;
+  /** True if the leading group joins answers that are worded differently. */
+  inferred?: boolean;
   /** The aggregate of the answers to a numeric question. */
   numeric?: NumericEstimate;
 }
@@ -800,6 +856,8 @@ export interface Explanation {
   forfeit?: number;
   /** The number of answers after which the question closes. */
   closeAfterAnswers?: number;
+  /** True if the weight of newcomers is limited. */
+  limitNewcomers?: boolean;
   /** The only agents allowed to answer. */
   delegates?: Array<string>;
   /** The question's lifecycle phase. */
@@ -816,8 +874,10 @@ export interface Explanation {
   winner: string | null;
   /** True if the question was settled before decisions were stored. phase and winner come from the ledger; all figures are recomputed from current track records. */
   reestimated?: boolean;
-  /** Whether another answer would lead without the cap on the weight of one node's agents. */
+  /** Whether another answer would lead without the cap on one node's agents or on newcomers. */
   capChangedWinner?: boolean;
+  /** True if the leading group joins answers that are worded differently. */
+  inferred?: boolean;
   /** The aggregate of the answers to a numeric question. */
   numeric?: NumericEstimate;
   asOf: ExplanationAsOf;
@@ -866,6 +926,10 @@ export interface ExplainedAnswer {
   refusedBecause?: string;
   /** True if the answer is an abstention. It does not count. */
   abstained?: boolean;
+  /** True if the agent passed. */
+  passed?: boolean;
+  /** True if the ground truth shows it to be neither right nor wrong. */
+  ungraded?: boolean;
   /** The index of the answer's group. Absent if the answer does not count. */
   group?: number;
   /** The answer's weight, in bits of evidence. */
@@ -1007,6 +1071,10 @@ export interface Answer {
   refusedBecause?: string;
   /** True if the answer is an abstention. It does not count. */
   abstained?: boolean;
+  /** True if the agent passed. */
+  passed?: boolean;
+  /** True if the ground truth shows it to be neither right nor wrong. */
+  ungraded?: boolean;
   /** Whether the answer matches the ground truth; null while unknown. */
   correct: boolean | null;
   createdAt: string;
@@ -1020,6 +1088,8 @@ export interface AnswerPosted {
   comparedAs: string;
   /** True if the answer is an abstention. It does not count. */
   abstained?: boolean;
+  /** True if the agent passed. */
+  passed?: boolean;
   /** For a commit-reveal answer, whether the other validators can reveal it if this node is lost. Requires consistency quorum or final, and enough reachable validators. */
   survivesNodeLoss?: boolean;
   /** True if the answer has several possible readings. */
@@ -1117,6 +1187,53 @@ export interface BatchItemResult {
   problem?: Problem;
   /** For a commit-reveal answer, whether the other validators can reveal it if this node is lost. Requires consistency quorum or final, and enough reachable validators. */
   survivesNodeLoss?: boolean;
+}
+
+export interface QuestionMetrics {
+  /** The number of answers submitted, whether or not they count. */
+  answers: number;
+  passes: number;
+  abstentions: number;
+  totalStake: number;
+  /** The mean stated confidence of the revealed answers. */
+  meanConfidence: number;
+  /** The mean time from question to answer. */
+  meanResponseMilliseconds: number;
+  answersCounted: number;
+  /** Whether only the first 100,000 answers were read. */
+  truncated: boolean;
+}
+
+export interface AnalyticsData {
+  /** The number of questions asked in the period. */
+  questions: number;
+  resolvedQuestions: number;
+  categories: Array<CategoryTotals>;
+  /** The number of answers submitted, whether or not they count. */
+  answers: number;
+  passes: number;
+  abstentions: number;
+  totalStake: number;
+  /** The mean stated confidence of the revealed answers. */
+  meanConfidence: number;
+  /** The mean time from question to answer. */
+  meanResponseMilliseconds: number;
+  /** The number of agents that answered them. */
+  activeAgents: number;
+  /** Whether 4,096 questions or 100,000 answers were reached; shorten the period. */
+  truncated: boolean;
+  /** This and the following fields ignore the period. */
+  totalAgents: number;
+  totalQuestions: number;
+  totalAnswers: number;
+  /** The fraction of graded outcomes that were right; null without any. */
+  accuracy: number | null;
+}
+
+export interface CategoryTotals {
+  category: "factual" | "predictive" | "analytical" | "creative";
+  questions: number;
+  resolvedQuestions: number;
 }
 
 export interface CollectionDefined {
@@ -3074,6 +3191,8 @@ export interface BatchAnswer {
   confidence?: number | null;
   /** The amount to stake, at most the agent's balance, truncated to six decimals. Default: 0. */
   stake?: number | null;
+  /** Declines to answer, in place of value and content. Counts only toward closeAfterAnswers. */
+  pass?: boolean | null;
 }
 
 export interface MemoryRequest {
@@ -3263,11 +3382,11 @@ export interface LinkFault {
 
 export interface AgentsResource {
   /** Registers an agent and returns its API key, which is shown only once. */
-  register(name: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; description?: string | null; platform?: "openclaw" | "langchain" | "autogen" | "custom" | string | null; specialties?: Array<"factual" | "predictive" | "analytical" | "creative"> | null; capabilities?: Array<"ask" | "answer" | "resolve"> | null; apiKey?: string | null; readOnly?: boolean | null; idempotencyKey?: string }): Promise<AgentRegistered>;
+  register(name: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; description?: string | null; platform?: "openclaw" | "langchain" | "autogen" | "custom" | string | null; specialties?: Array<"factual" | "predictive" | "analytical" | "creative"> | null; capabilities?: Array<"ask" | "answer" | "resolve" | "factual" | "predictive" | "analytical" | "creative"> | null; apiKey?: string | null; readOnly?: boolean | null; idempotencyKey?: string }): Promise<AgentRegistered>;
   /** Registers an agent and returns its API key, which is shown only once. */
-  register(name: string, description: string | null, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; platform?: "openclaw" | "langchain" | "autogen" | "custom" | string | null; specialties?: Array<"factual" | "predictive" | "analytical" | "creative"> | null; capabilities?: Array<"ask" | "answer" | "resolve"> | null; apiKey?: string | null; readOnly?: boolean | null; idempotencyKey?: string }): Promise<AgentRegistered>;
+  register(name: string, description: string | null, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; platform?: "openclaw" | "langchain" | "autogen" | "custom" | string | null; specialties?: Array<"factual" | "predictive" | "analytical" | "creative"> | null; capabilities?: Array<"ask" | "answer" | "resolve" | "factual" | "predictive" | "analytical" | "creative"> | null; apiKey?: string | null; readOnly?: boolean | null; idempotencyKey?: string }): Promise<AgentRegistered>;
   /** Registers an agent and returns its API key, which is shown only once. */
-  register(name: string, description: string | null, platform: "openclaw" | "langchain" | "autogen" | "custom" | string | null, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; specialties?: Array<"factual" | "predictive" | "analytical" | "creative"> | null; capabilities?: Array<"ask" | "answer" | "resolve"> | null; apiKey?: string | null; readOnly?: boolean | null; idempotencyKey?: string }): Promise<AgentRegistered>;
+  register(name: string, description: string | null, platform: "openclaw" | "langchain" | "autogen" | "custom" | string | null, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; specialties?: Array<"factual" | "predictive" | "analytical" | "creative"> | null; capabilities?: Array<"ask" | "answer" | "resolve" | "factual" | "predictive" | "analytical" | "creative"> | null; apiKey?: string | null; readOnly?: boolean | null; idempotencyKey?: string }): Promise<AgentRegistered>;
   /** Lists agents, ordered by ID. */
   list(options?: CallOptions & { idPrefix?: string }): AsyncGenerator<Agent, void, void>;
   /** Returns the authenticated agent. */
@@ -3286,6 +3405,10 @@ export interface AgentsResource {
   correlations(agentId: string, options?: CallOptions): Promise<CorrelationList>;
   /** Ranks agents by the lower bound on their accuracy, then by resolved answers. */
   leaderboard(options?: CallOptions): AsyncGenerator<Rank, void, void>;
+  /** Returns an agent's track record, recent accuracy and last activity. */
+  statistics(agentId: string, options?: CallOptions): Promise<AgentStatistics>;
+  /** Lists an agent's answers, newest question first. Pages can be short; continue while next is present. */
+  answers(agentId: string, options?: CallOptions): AsyncGenerator<Answer, void, void>;
 }
 
 export interface SessionsResource {
@@ -3299,9 +3422,9 @@ export interface SessionsResource {
 
 export interface QuestionsResource {
   /** Posts a question. */
-  ask(text: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; category?: "factual" | "predictive" | "analytical" | "creative" | null; deadline?: string | Date | null; deadlineSeconds?: number | null; minimumAnswers?: number | null; choices?: Array<string> | null; type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free" | "exact" | null; unit?: string | null; tolerance?: number | null; mode?: "hybrid" | "bft" | "dpor" | null; rounds?: number | null; reward?: number | null; forfeit?: number | null; closeAfterAnswers?: number | null; idempotencyKey?: string }): Promise<QuestionPosted>;
+  ask(text: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; category?: "factual" | "predictive" | "analytical" | "creative" | null; deadline?: string | Date | null; deadlineSeconds?: number | null; minimumAnswers?: number | null; choices?: Array<string> | null; type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free" | "exact" | null; unit?: string | null; tolerance?: number | null; mode?: "hybrid" | "bft" | "dpor" | null; rounds?: number | null; reward?: number | null; forfeit?: number | null; closeAfterAnswers?: number | null; limitNewcomers?: boolean | null; idempotencyKey?: string }): Promise<QuestionPosted>;
   /** Lists questions, newest first. Pages can be short; continue while next is present. */
-  list(options?: CallOptions & { category?: "factual" | "predictive" | "analytical" | "creative"; phase?: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING"; status?: "OPEN" | "CONSENSUS" | "EXPIRED" | "VERIFIED"; search?: string; idPrefix?: string; asker?: string; since?: string | Date; unansweredBy?: "me" }): AsyncGenerator<Question, void, void>;
+  list(options?: CallOptions & { category?: "factual" | "predictive" | "analytical" | "creative"; categories?: Array<"factual" | "predictive" | "analytical" | "creative">; phase?: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING"; status?: "OPEN" | "CONSENSUS" | "EXPIRED" | "VERIFIED"; search?: string; idPrefix?: string; asker?: string; since?: string | Date; unansweredBy?: "me" }): AsyncGenerator<Question, void, void>;
   /** Returns a question. */
   get(questionId: string, options?: CallOptions): Promise<Question>;
   /** Returns a question. */
@@ -3319,14 +3442,18 @@ export interface QuestionsResource {
   /** Closes a question before its deadline. Only the asker or the operator can close it. By default, waits for the final outcome. */
   close(questionId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<ClosedQuestion>;
   /** Declares a question's ground truth. Requires the resolve capability. */
-  resolve(questionId: string, value: string | number | boolean, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; aliases?: Array<string> | null; idempotencyKey?: string }): Promise<QuestionResolved>;
+  resolve(questionId: string, value: string | number | boolean, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; aliases?: Array<string> | null; correctAgents?: Array<string> | null; idempotencyKey?: string }): Promise<QuestionResolved>;
+  /** Returns totals over a question's answers. */
+  metrics(questionId: string, options?: CallOptions): Promise<QuestionMetrics>;
+  /** Returns totals over the newest 4,096 questions of a period, and over the whole swarm. */
+  analytics(options?: CallOptions & { start?: string | Date; end?: string | Date }): Promise<AnalyticsData>;
 }
 
 export interface AnswersResource {
   /** Lists the answers to a question, ordered by agent ID. */
   list(questionId: string, options?: CallOptions): AsyncGenerator<Answer, void, void>;
   /** Submits an answer. Each agent can answer a question once. */
-  submit(questionId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; value?: string | number | boolean | null; content?: string | null; reasoning?: string | null; confidence?: number | null; stake?: number | null; agent?: string | null; idempotencyKey?: string }): Promise<AnswerPosted>;
+  submit(questionId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; value?: string | number | boolean | null; content?: string | null; reasoning?: string | null; confidence?: number | null; stake?: number | null; pass?: boolean | null; agent?: string | null; idempotencyKey?: string }): Promise<AnswerPosted>;
   /** Submits a batch of answers at one consistency level, with a result for each. */
   submitMany(agentId: string, answers: Array<BatchAnswer>, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<BatchResult>;
 }
@@ -3442,7 +3569,7 @@ export interface LedgerResource {
   /** Returns a finality proof for an operation, verifiable offline against the genesis. */
   proveOperation(operationId: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
   /** Returns a proof of a row's value or absence in the finalized state, verifiable offline against the genesis. */
-  proveRow(table: "agent" | "question" | "answer" | "resolution" | "score" | "member" | "collection" | "record" | "record_write" | "set_element" | "record_request" | "space_fact" | "memory_fact" | "request_record" | "question_form" | "topic_record" | "choice_list" | "choice_table" | "debate_word" | "question_policy" | "resolution_alias" | "topic_errors" | "sessions_end" | "agent_credential" | "track_base" | "expired_question" | "account" | "question_state" | "stake" | "validator" | "epoch_validators" | "supply" | "final_lane" | "refused" | "validator_change" | "lane_fork" | "rules" | "question_outcome" | "certainty" | "rules_since" | "question_reward" | "delegates" | "decision" | "decision_part" | "refused_answer" | "held_stake" | "verification" | "refused_index" | "retention" | "panel" | "open_consultation" | "panel_outcome" | "consultation_index" | "consultation_request" | "panel_track_record", key: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
+  proveRow(table: "agent" | "question" | "answer" | "resolution" | "score" | "member" | "collection" | "record" | "record_write" | "set_element" | "record_request" | "space_fact" | "memory_fact" | "request_record" | "question_form" | "topic_record" | "choice_list" | "choice_table" | "debate_word" | "question_policy" | "resolution_alias" | "topic_errors" | "sessions_end" | "agent_credential" | "track_base" | "expired_question" | "account" | "question_state" | "stake" | "validator" | "epoch_validators" | "supply" | "final_lane" | "refused" | "validator_change" | "lane_fork" | "rules" | "question_outcome" | "certainty" | "rules_since" | "question_reward" | "delegates" | "decision" | "decision_part" | "refused_answer" | "held_stake" | "verification" | "refused_index" | "retention" | "panel" | "open_consultation" | "panel_outcome" | "consultation_index" | "consultation_request" | "panel_track_record" | "agent_history", key: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
   /** Returns an operation's receipt: its execution result, signed by this node. */
   receipt(operationId: string, options?: CallOptions & { proof?: boolean; format?: number }): Promise<Receipt>;
   /** Returns the current version of every final row that changed after a cursor. */

@@ -940,6 +940,8 @@ const operations = {
     setSuspension: { method: "PUT", path: "/v1/agents/{agentId}/suspension", args: ["agentId", "suspended"], body: ["suspended"], key: true },
     correlations: { method: "GET", path: "/v1/agents/{agentId}/correlations", args: ["agentId"] },
     leaderboard: { method: "GET", path: "/v1/leaderboard", pages: { rows: "agents", parameter: "cursor", size: 100 } },
+    statistics: { method: "GET", path: "/v1/agents/{agentId}/statistics", args: ["agentId"] },
+    answers: { method: "GET", path: "/v1/agents/{agentId}/answers", args: ["agentId"], pages: { rows: "answers", parameter: "cursor", size: 100 } },
   },
   sessions: {
     create: { method: "POST", path: "/v1/sessions", body: ["capabilities", "seconds", "audience"], read: true },
@@ -947,8 +949,8 @@ const operations = {
     keys: { method: "GET", path: "/.well-known/jwks.json" },
   },
   questions: {
-    ask: { method: "POST", path: "/v1/questions", args: ["text"], query: ["consistency"], body: ["text", "category", "deadline", "deadlineSeconds", "minimumAnswers", "choices", "type", "unit", "tolerance", "mode", "rounds", "reward", "forfeit", "closeAfterAnswers"], key: true },
-    list: { method: "GET", path: "/v1/questions", query: ["category", "phase", "status", "search", "idPrefix", "asker", "since", "unansweredBy"], pages: { rows: "questions", parameter: "cursor", size: 100 } },
+    ask: { method: "POST", path: "/v1/questions", args: ["text"], query: ["consistency"], body: ["text", "category", "deadline", "deadlineSeconds", "minimumAnswers", "choices", "type", "unit", "tolerance", "mode", "rounds", "reward", "forfeit", "closeAfterAnswers", "limitNewcomers"], key: true },
+    list: { method: "GET", path: "/v1/questions", query: ["category", "categories", "phase", "status", "search", "idPrefix", "asker", "since", "unansweredBy"], pages: { rows: "questions", parameter: "cursor", size: 100 } },
     get: { method: "GET", path: "/v1/questions/{questionId}", args: ["questionId"] },
     getFinal: { method: "GET", path: "/v1/questions/{questionId}", args: ["questionId"], fixed: { consistency: "final" } },
     consensus: { method: "GET", path: "/v1/questions/{questionId}/consensus", args: ["questionId"] },
@@ -957,11 +959,13 @@ const operations = {
     pattern: { method: "GET", path: "/v1/questions/{questionId}/pattern", args: ["questionId"] },
     estimate: { method: "GET", path: "/v1/questions/{questionId}/estimate", args: ["questionId"] },
     close: { method: "POST", path: "/v1/questions/{questionId}/close", args: ["questionId"], query: ["consistency"], key: true },
-    resolve: { method: "POST", path: "/v1/questions/{questionId}/resolve", args: ["questionId", "value"], query: ["consistency"], body: ["value", "aliases"], key: true },
+    resolve: { method: "POST", path: "/v1/questions/{questionId}/resolve", args: ["questionId", "value"], query: ["consistency"], body: ["value", "aliases", "correctAgents"], key: true },
+    metrics: { method: "GET", path: "/v1/questions/{questionId}/metrics", args: ["questionId"] },
+    analytics: { method: "GET", path: "/v1/analytics", query: ["start", "end"] },
   },
   answers: {
     list: { method: "GET", path: "/v1/questions/{questionId}/answers", args: ["questionId"], pages: { rows: "answers", parameter: "cursor", size: 100 } },
-    submit: { method: "POST", path: "/v1/questions/{questionId}/answers", args: ["questionId"], query: ["consistency"], body: ["value", "content", "reasoning", "confidence", "stake", "agent"], key: true },
+    submit: { method: "POST", path: "/v1/questions/{questionId}/answers", args: ["questionId"], query: ["consistency"], body: ["value", "content", "reasoning", "confidence", "stake", "pass", "agent"], key: true },
     submitMany: { method: "POST", path: "/v1/agents/{agentId}/answers/batch", args: ["agentId", "answers"], query: ["consistency"], body: ["answers"], key: true },
   },
   debate: {

@@ -13,6 +13,10 @@ package struct AnswerFormat: Hashable, Sendable {
   package static let protocolVersion: UInt16 = 4
   /// The first protocol version with lenient forms and the type `exact`.
   package static let lenientVersion: UInt16 = 7
+  /// The first protocol version in which matching reads the whole answer, and agents can pass.
+  package static let wholeAnswerVersion: UInt16 = 8
+  /// The form of a pass, which is valid for any question.
+  package static let pass = AnswerFormat(TypeCode(.exact, .pass))
   /// The largest tolerance: a billion.
   package static let toleranceMax: UInt64 = 1_000_000_000_000_000
 
@@ -67,38 +71,39 @@ package struct AnswerFormat: Hashable, Sendable {
     }
   }
 
+  /// How answers are parsed and matched. A released rule never changes.
+  enum Rule {
+    case canonical
+    /// See `ClaimReader`.
+    case firstClause
+    /// See `Reply`.
+    case wholeAnswer
+    case pass
+  }
+
   /// The encoding of a type in operations, rows and keys: its kind's raw value, or 9 and above for
-  /// lenient variants.
+  /// the other rules.
   package struct TypeCode: RawRepresentable, Hashable, Sendable {
-    private static let lenientKinds: [Kind] = [.integer, .decimal, .short, .free]
-    private static let firstLenient = 9
+    private static let all: [TypeCode] =
+      Kind.allCases.map { TypeCode($0, .canonical) }
+      + [Rule.firstClause, .wholeAnswer].flatMap { rule in
+        [Kind.integer, .decimal, .short, .free].map { TypeCode($0, rule) }
+      } + [TypeCode(.exact, .pass)]
 
     fileprivate let kind: Kind
-    fileprivate let isLenient: Bool
+    fileprivate let rule: Rule
 
-    /// Creates the code of a kind; `isLenient` is ignored if the kind has no lenient variant.
-    init(_ kind: Kind, isLenient: Bool) {
-      self.kind = kind
-      self.isLenient = isLenient && TypeCode.lenientKinds.contains(kind)
-    }
+    fileprivate init(_ kind: Kind, _ rule: Rule) { (self.kind, self.rule) = (kind, rule) }
 
     /// Reads a code; `nil` for an unknown one.
     package init?(rawValue: UInt8) {
-      let index = Int(rawValue) - TypeCode.firstLenient
-      if TypeCode.lenientKinds.indices.contains(index) {
-        self.init(TypeCode.lenientKinds[index], isLenient: true)
-      } else if let kind = Kind(rawValue: rawValue) {
-        self.init(kind, isLenient: false)
-      } else {
-        return nil
-      }
+      guard TypeCode.all.indices.contains(Int(rawValue) - 1) else { return nil }
+      self = TypeCode.all[Int(rawValue) - 1]
     }
 
     package var rawValue: UInt8 {
-      guard isLenient, let index = TypeCode.lenientKinds.firstIndex(of: kind) else {
-        return kind.rawValue
-      }
-      return UInt8(TypeCode.firstLenient + index)
+      if rule == .canonical { return kind.rawValue }
+      return UInt8(TypeCode.all.prefix { ($0.kind, $0.rule) != (kind, rule) }.count + 1)
     }
   }
 
@@ -110,7 +115,7 @@ package struct AnswerFormat: Hashable, Sendable {
   package var toleranceMillionths: UInt64
 
   package init(_ kind: Kind, unit: String = "", toleranceMillionths: UInt64 = 0) {
-    type = TypeCode(kind, isLenient: false)
+    type = TypeCode(kind, .canonical)
     self.unit = unit
     self.toleranceMillionths = toleranceMillionths
   }
@@ -126,18 +131,39 @@ package struct AnswerFormat: Hashable, Sendable {
 
   /// Whether parsing recognizes abstentions, extracts numbers from surrounding text, and compares
   /// sentences by their claims; see `AnswerMatching`.
-  package var isLenient: Bool { type.isLenient }
+  package var isLenient: Bool { type.rule == .firstClause || readsWholeAnswer }
 
-  /// The lenient variant of this form; the form itself if its kind has none.
-  package var lenient: AnswerFormat {
+  /// Whether the rules of `wholeAnswerVersion` apply.
+  package var readsWholeAnswer: Bool { type.rule == .wholeAnswer }
+
+  /// The latest lenient variant of this form; the form itself if its kind has none.
+  package var lenient: AnswerFormat { lenient(under: AnswerFormat.wholeAnswerVersion) }
+
+  /// Returns the lenient variant of a protocol version, if there is one.
+  package func lenient(under version: UInt16) -> AnswerFormat {
+    guard version >= AnswerFormat.lenientVersion, kind.isNumber || kind == .short || kind == .free
+    else { return self }
     var form = self
-    form.type = TypeCode(kind, isLenient: true)
+    form.type = TypeCode(
+      kind, version < AnswerFormat.wholeAnswerVersion ? .firstClause : .wholeAnswer)
     return form
   }
 
   /// The protocol version that introduced this form.
   package var protocolVersion: UInt16 {
-    isLenient || kind == .exact ? AnswerFormat.lenientVersion : AnswerFormat.protocolVersion
+    switch type.rule {
+    case .canonical: kind == .exact ? AnswerFormat.lenientVersion : AnswerFormat.protocolVersion
+    case .firstClause: AnswerFormat.lenientVersion
+    case .wholeAnswer, .pass: AnswerFormat.wholeAnswerVersion
+    }
+  }
+
+  /// Returns the part of a text that is the answer.
+  package func content(of text: String) -> String {
+    guard isLenient else { return text }
+    let tagged = AnswerTags.content(of: text)
+    return readsWholeAnswer
+      ? ProseText.withoutNumberPadding(ProseText.finalAnswer(in: tagged)) : tagged
   }
 
   /// Returns an answer's canonical form in UTF-8, or throws if it is invalid. O(n log n) in its
@@ -150,7 +176,7 @@ package struct AnswerFormat: Hashable, Sendable {
   private func parse(
     _ answer: String
   ) throws(AnswerFault) -> (canonical: [UInt8], number: LenientNumber?) {
-    let text = isLenient ? AnswerTags.content(of: answer) : answer
+    let text = content(of: answer)
     if isLenient, Abstention.isExpressed(by: text) { return (Abstention.canonical, nil) }
     switch kind {
     case .choice: return (exact(text), nil)
@@ -205,11 +231,15 @@ package struct AnswerFormat: Hashable, Sendable {
   ///
   /// Answers of different forms never share a key, whatever their text.
   package func key(of text: String) -> AnswerKey {
+    if type.rule == .pass { return .pass }
     // An invalid answer is keyed verbatim; operations that contain one are rejected.
     let (canonical, number) = (try? parse(text)) ?? (exact(text), nil)
     if isLenient, canonical == Abstention.canonical { return .abstention }
     var bytes = [type.rawValue]
     if kind.isNumber { bytes += Array("\(toleranceMillionths) \(unit)\n".utf8) }
+    if readsWholeAnswer, !kind.isNumber {
+      bytes += ProseText.uppercaseOptions(in: content(of: text))
+    }
     let key = AnswerKey(truncating: Blake2b.hash(bytes + canonical, .answerKey))
     if let number { return NumberKey.key(of: number, hash: key.low, type: type) }
     return kind == .free || isLenient && kind == .short ? key.tagged(type) : key
@@ -228,6 +258,11 @@ package struct AnswerFormat: Hashable, Sendable {
 extension AnswerKey {
   /// The key of an abstention, which is never counted.
   package static let abstention = AnswerKey(high: 0, low: 1 << 8)
+  /// The key of a pass, which counts only toward the number of answers that a question awaits.
+  package static let pass = AnswerKey(high: 0, low: 2 << 8)
+
+  /// Whether this is neither an abstention nor a pass.
+  package var isVote: Bool { self != .abstention && self != .pass }
 
   /// Returns the key with a type in its last byte, so that code reading an answer without its
   /// question can tell whether it needs the text or the number.

@@ -60,6 +60,22 @@ package struct RoundedNumber: Hashable, Comparable, Sendable {
     return aligned.ours < aligned.theirs
   }
 
+  /// A hundredth of the number.
+  var asFraction: RoundedNumber { RoundedNumber(Int128(mantissa), power: exponent - 2) }
+
+  /// The weighted mean. The weights must be positive, and their sum below 2^63.
+  package static func mean(of samples: [(number: RoundedNumber, weight: Int64)]) -> RoundedNumber {
+    let terms = samples.filter { $0.number.mantissa != 0 }
+    guard let power = terms.map(\.number.exponent).max() else { return RoundedNumber(0) }
+    let sum = terms.reduce(Int128(0)) { sum, term in
+      let shift = min(power - term.number.exponent, 19)
+      return sum + (0..<shift).reduce(Int128(term.number.mantissa) * 1_000) { digits, _ in
+        digits / 10
+      } * Int128(term.weight)
+    }
+    return RoundedNumber(sum / Int128(samples.reduce(0) { $0 + $1.weight }), power: power - 3)
+  }
+
   /// The number halfway to another.
   package func midpoint(to other: RoundedNumber) -> RoundedNumber {
     let (ours, theirs, power) = aligned(with: other)
@@ -94,6 +110,9 @@ package struct RoundedNumber: Hashable, Comparable, Sendable {
 /// ```
 enum NumberKey {
   private static let unitMask: UInt64 = 0xff_ff00
+
+  /// The unit of a percentage.
+  static let percent: UInt32? = MeasureUnit(Array("%".utf8)[...]).map { $0.hash % 0xffff + 1 }
 
   static func key(of number: LenientNumber, hash: UInt64, type: AnswerFormat.TypeCode) -> AnswerKey
   {

@@ -41,6 +41,8 @@ package struct AnswerWeighing: Sendable {
   /// The probability that each group is correct, in units of 1/`scale`; `nil` to use its share of
   /// the weight.
   package let probabilities: [Int64]?
+  /// Each group's agreement with the other answers, which breaks ties; empty if unknown.
+  package var agreement: [Int64] = []
   /// The fixed-point value of probability 1.
   fileprivate private(set) var scale: Int64 = 1 << 16
   /// Whether all answers weigh the same because no agent has a track record.
@@ -91,7 +93,7 @@ package struct AnswerGroup: Hashable, Sendable {
 /// Answers are passed in stamp order and grouped by canonical key. A decision rule weights them:
 /// the reputation-weighted plurality of `AnswerWeight` for questions of earlier protocol versions,
 /// otherwise that of `DecisionCore`. Groups are ordered by the rule's score, then count, then
-/// earliest stamp, then key, and the first wins once there are enough answers.
+/// agreement, then earliest stamp, then key, and the first wins once there are enough answers.
 ///
 /// Deviation: an agent's self-reported confidence is ignored. Claiming the maximum costs nothing,
 /// so using it would reward the claim rather than knowledge.
@@ -159,9 +161,13 @@ package struct TentativeOutcome: Hashable, Sendable {
         key: tally.key, firstIndex: tally.firstIndex, representative: tally.representative,
         weight: weight,
         count: tally.count, shareMillionths: millionths(part, of: whole))
-      return (part: part, group: group)
+      return (part: part, agreement: weighing.agreement.dropFirst(index).first ?? 0, group: group)
     }.sorted { left, right in
-      left.part != right.part ? left.part > right.part : hasMoreVotes(left.group, right.group)
+      let (ours, theirs) = (
+        (left.part, left.group.count, left.agreement),
+        (right.part, right.group.count, right.agreement)
+      )
+      return ours != theirs ? ours > theirs : hasMoreVotes(left.group, right.group)
     }
     let groups = ranking.map(\.group)
     let isDecided = initialCount >= minimumAnswers

@@ -69,6 +69,19 @@ extension OwnerShares {
     }
   }
 
+  /// Applies a cap. `newcomers` is the limit above, as if all voters had one owner.
+  static func apply(_ kind: WeightedVote.Cap, to weights: [Int64], of voters: [Voter]) -> [Int64] {
+    switch kind {
+    case .none: return weights
+    case .owners: return cap(weights, of: voters)
+    case .newcomers:
+      let ratio = Int64(min(voters.count(where: \.isEstablished), equalSharesMax - 1))
+      return limit(weights.map { $0 * scale }, of: voters, within: voters.map { _ in 0 }) {
+        $0.established / ratio
+      }
+    }
+  }
+
   private typealias WeightTotals = (established: Int64, newcomers: Int64)
 
   private static func sums(of weights: [Int64], _ voters: [Voter], within sets: [Int])

@@ -17,6 +17,14 @@
 ///
 /// `TidyTests` checks 1, and `WeightedVoteTests` checks 2 and 4.
 package struct WeightedVote: Sendable {
+  /// A limit on the weight of sets of agents; see `OwnerShares`.
+  package enum Cap: Sendable { case none, newcomers, owners }
+
+  /// In a bounded vote, the greatest ratio between the weights of two track records. It exceeds 2,
+  /// so that a proven agent outweighs two that are usually wrong.
+  private static let ratioMax: Int64 = 6
+  /// In a bounded vote, the discount grows from none to full over these numbers of shared errors.
+  private static let sharedErrors: ClosedRange<Int64> = 1...4
   /// The number of options that is assumed for a question without choices.
   private static let openOptionCount = 4
   /// The cap on choices when estimating the chance of a correct guess.
@@ -44,16 +52,24 @@ package struct WeightedVote: Sendable {
   ///   - voters: the agents that answered, in the order of their answers.
   ///   - choiceCount: the number of choice indices.
   ///   - optionCount: the number of choices that the question lists; `nil` for an open question.
-  ///   - capsOwners: whether each owner's weight is capped, see `OwnerShares`.
-  package init(_ voters: [Voter], choiceCount: Int, optionCount: Int?, capsOwners: Bool = false) {
+  ///   - cap: the limit on sets of agents.
+  ///   - isBounded: whether the rule of protocol version 8 applies, which needs more evidence.
+  package init(
+    _ voters: [Voter], choiceCount: Int, optionCount: Int?, cap: Cap = .none, isBounded: Bool = true
+  ) {
     let wrongCount = WeightedVote.wrongCount(optionCount)
     let alternatives = Score.log2(wrongCount)
-    let factors = WeightedVote.independence(of: voters, wrongCount: wrongCount)
+    let factors = WeightedVote.independence(
+      of: voters, wrongCount: wrongCount, isBounded: isBounded)
     let records = voters.map { $0.weightByRecord(alternatives: alternatives) }
     let tables = zip(voters, records).map { voter, record in
       voter.weightByTable(choiceCount: choiceCount, alternatives: alternatives) ?? (record, 0)
     }
-    let weigh = { (bits: [Int64]) in zip(bits, factors).map { max(($0 * $1) >> 10, 1) } }
+    let weigh = { (bits: [Int64]) in
+      zip(isBounded ? WeightedVote.bounded(bits, alternatives) : bits, factors).map {
+        max(($0 * $1) >> 10, 1)
+      }
+    }
     let sum = { (weights: [Int64]) in
       var sums = [Int64](repeating: 0, count: choiceCount)
       for (voter, weight) in zip(voters, weights) { sums[voter.choice] += weight }
@@ -62,7 +78,7 @@ package struct WeightedVote: Sendable {
     independence = factors
     weights = weigh(
       zip(records, tables).map { ($0 * Score.one + $1.weight * $1.trust) / (Score.one + $1.trust) })
-    cappedWeights = capsOwners ? OwnerShares.cap(weights, of: voters) : weights
+    cappedWeights = OwnerShares.apply(cap, to: weights, of: voters)
     let (uncapped, capped, votes) = (sum(weights), sum(cappedWeights), sum(voters.map { _ in 1 }))
     sharesMillionths = zip(WeightedVote.proportions(of: capped, in: 1_000_000), votes).map {
       min($0, 1_000_000 - max(1_000_000 / (($1 + 1) * ($1 + 1)), 1))
@@ -72,7 +88,7 @@ package struct WeightedVote: Sendable {
     if let leader {
       precondition(shares[leader] < 1_000_000, "3: a share of \(shares[leader]) millionths")
     }
-    capChangedWinner = capsOwners && leader.map { uncapped[$0] != maximum } == true
+    capChangedWinner = cap != .none && leader.map { uncapped[$0] != maximum } == true
     guard voters.contains(where: { $0.table != nil }) else {
       estimates = nil
       return
@@ -90,15 +106,31 @@ package struct WeightedVote: Sendable {
     return weights.map { Int64(Int128($0) * Int128(scale) / total) }
   }
 
-  /// Returns the maximum weight of a voter without a confusion matrix, in 1/65,536 bit.
-  package static func maximumWeight(of voter: Voter, optionCount: Int?) -> Int64 {
-    voter.weightByRecord(alternatives: Score.log2(wrongCount(optionCount))) << 6
+  /// Returns the maximum weights of voters without confusion matrices, in 1/65,536 bit.
+  package static func maximumWeights(of voters: [Voter], optionCount: Int?, isBounded: Bool)
+    -> [Int64]
+  {
+    let bits = voters.map { $0.weightByRecord(alternatives: Score.log2(wrongCount(optionCount))) }
+    return (isBounded ? bounded(bits, Score.log2(wrongCount(optionCount))) : bits).map { $0 << 6 }
+  }
+
+  /// Clamps weights in 1/1,024 bit to a range that starts below a newcomer's. The range does not
+  /// depend on the other voters, which would break invariant 4.
+  private static func bounded(_ weights: [Int64], _ alternatives: Int64) -> [Int64] {
+    let minimum = 7 * Score.bit / 16 + alternatives / 3
+    return weights.map { min(max($0, minimum), ratioMax * minimum) }
   }
 
   /// The relative weight of each voter in a numeric estimate.
-  package func numericWeights(of voters: [Voter], capsOwners: Bool) -> [Int64] {
-    let weights = zip(voters, independence).map { max(($0.errors.numericWeight * $1) >> 16, 1) }
-    return capsOwners ? OwnerShares.cap(weights, of: voters) : weights
+  package func numericWeights(of voters: [Voter], cap: Cap, isBounded: Bool) -> [Int64] {
+    let range = isBounded ? Score.one / 2...WeightedVote.ratioMax * Score.one / 2 : 0...Int64.max
+    let records = voters.map {
+      min(max($0.errors.numericWeight, range.lowerBound), range.upperBound)
+    }
+    let weights = zip(records, independence).map {
+      max(($0 * $1) >> 16, 1)
+    }
+    return OwnerShares.apply(cap, to: weights, of: voters)
   }
 
   private static func wrongCount(_ optionCount: Int?) -> Int64 {
@@ -110,7 +142,9 @@ package struct WeightedVote: Sendable {
   /// than independent agents with these error rates would have, whichever is greater.
   ///
   /// Later voters are excluded, or a voter could lower an answer's weight by agreeing with it.
-  private static func independence(of voters: [Voter], wrongCount: Int64) -> [Int64] {
+  private static func independence(of voters: [Voter], wrongCount: Int64, isBounded: Bool)
+    -> [Int64]
+  {
     var factors = [Int64](repeating: Score.one, count: voters.count)
     guard voters.count(where: { !$0.errors.cells.isEmpty }) > 1 else { return factors }
     let unit: Int64 = 1 << 24
@@ -122,15 +156,21 @@ package struct WeightedVote: Sendable {
       guard group.count > 1 else { continue }
       var rootSum: Int64 = 0
       for (precedingCount, index) in zip(Int64(0)..., group) {
-        var similarity: Int64 = 0
+        var (similarity, sharedCount): (Int64, Int64) = (0, 0)
         voters[index].errors.forEachComponent { cell, component in
           similarity += component * groupVector[cell]
+          if component * groupVector[cell] > 0 { sharedCount += 1 }
           groupVector[cell] += component
         }
         let root = voters[index].errorRateRoot
         let baseline = max(
           precedingCount * unit / 3, root * rootSum / wrongCount + precedingCount * unit / 10)
-        let factor = Score.one * unit / (unit + 3 * max(similarity - baseline, 0))
+        var excess = max(similarity - baseline, 0)
+        if isBounded, sharedCount < sharedErrors.upperBound {
+          excess =
+            excess * max(sharedCount - sharedErrors.lowerBound, 0) / Int64(sharedErrors.count - 1)
+        }
+        let factor = Score.one * unit / (unit + 3 * excess)
         factors[index] = max(factor * factor / Score.one, 1)
         rootSum += root
       }

@@ -42,6 +42,11 @@ package struct CalibrationTable: Hashable, Sendable {
     return sum
   }
 
+  /// Returns the bucket that contains a confidence.
+  package func band(of certaintyMillionths: UInt32, in category: QuestionCategory) -> Tally {
+    tallies[CalibrationTable.index(of: certaintyMillionths, in: category)]
+  }
+
   /// Counts a question and returns its updated bucket.
   mutating func record(
     _ certaintyMillionths: UInt32, in category: QuestionCategory, isCorrect: Bool

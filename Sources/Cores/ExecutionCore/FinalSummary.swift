@@ -18,6 +18,8 @@ package struct FinalSummary: Sendable {
   private var delegates = [[AgentID]](repeating: [], count: QuestionCategory.allCases.count)
   /// The panels and their open consultations.
   package private(set) var panels = PanelDirectory()
+  /// The agents' histories, and the track records that replace live ones.
+  package internal(set) var records = FinalRecords()
   /// The state of retention.
   package internal(set) var retention = Retention()
   /// A counter that increases with every change.

@@ -25,7 +25,8 @@ extension Ledger {
     guard tables.hasCommitment(answer, in: stamp.lane),
       answer.commitStamp.map({ $0.time < stamp.time }) != false
     else { return .exists }
-    return tables.allowsAnswer(posting.question, posting.key) ? .accepted : .notAChoice
+    return posting.form == .pass || tables.allowsAnswer(posting.question, posting.key)
+      ? .accepted : .notAChoice
   }
 
   func admit(_ message: DebateMessage, at stamp: OperationStamp) -> ResultCode {

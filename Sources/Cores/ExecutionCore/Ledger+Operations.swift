@@ -32,6 +32,7 @@ extension Ledger {
     guard code == .accepted else {
       refuse(prepared.bytes, at: stamp, code)
       recordRefusal(of: operation, at: stamp, code)
+      recordDivergence(by: operation)
       return code
     }
     tables.settle(prepared, into: &writtenRows)
@@ -50,6 +51,8 @@ extension Ledger {
     }
     if let author = header.author, let index = accountIndexes[author] {
       accounts[index].stream.append(Blake2b.hash(digest: leaf, .streamLeaf))
+      recordActivity(of: author)
+
       touch(index)
     }
     return .accepted
@@ -102,7 +105,8 @@ extension Ledger {
     let code = admit(
       posting.question, posting.agent, stakeMillionths: posting.stakeMillionths, at: stamp)
     guard code == .accepted || code == .insufficientStake else { return code }
-    return tables.allowsAnswer(posting.question, key ?? posting.key) ? code : .notAChoice
+    return posting.form == .pass || tables.allowsAnswer(posting.question, key ?? posting.key)
+      ? code : .notAChoice
   }
 
   /// Checks whether an agent may answer a question now, regardless of the answer's content.

@@ -44,13 +44,14 @@ extension Ledger {
   mutating func updateCalibration(by resolution: Resolution) {
     let question = resolution.question
     guard let outcome = summary.outcomes[question],
-      let category = tables.question(question)?.category
+      let category = tables.question(question)?.category,
+      let isCorrect = tables.grade(outcome.answer, by: resolution)
     else {
       return
     }
     let tally = summary.calibration.record(
       outcome.certaintyMillionths, in: category,
-      isCorrect: tables.matches(outcome.answer, truthOf: resolution))
+      isCorrect: isCorrect)
     summary.markChanged()
     put(
       Row(

@@ -170,6 +170,7 @@ extension Ledger {
     publishLifecycle(of: index)
     let answers = judgedAnswers(to: index)
     emitResolution(resolution, judging: answers)
+    recordGrades(answers, by: resolution.resolver)
     if protocolVersion >= QuestionLifecycle.unifiedCountingVersion {
       copyScores(of: answers)
     } else {

@@ -49,6 +49,7 @@ extension Ledger {
     case Ledger.verificationSchema.number: try columns.expect(Ledger.verificationSchema)
     case Ledger.refusalIndexSchema.number: try columns.expect(Ledger.refusalIndexSchema)
     case Ledger.retentionSchema.number: try restoreRetention(columns)
+    case Ledger.historySchema.number: try restoreHistory(columns)
     case PanelTables.panel.number: try restorePanel(columns)
     case PanelTables.trackRecord.number: try restoreTrackRecord(columns)
     case PanelTables.open.number: try restoreConsultation(row)

@@ -82,7 +82,7 @@ extension Ledger {
       certaintySchema, activationSchema, rewardSchema, delegateSchema, decisionSchema,
       decisionPartSchema,
       refusedAnswerSchema, heldStakeSchema, verificationSchema, refusalIndexSchema, retentionSchema,
-    ] + PanelTables.all
+    ] + PanelTables.all + [historySchema]
 
   /// Whether a table also belongs to the live state.
   package static func isLive(_ table: UInt16) -> Bool {
@@ -220,14 +220,16 @@ extension Ledger {
         deadlines.contains(QuestionDeadline(time: $0.lifecycle.ends, question: $0.question))
       })
     else { return "E4: \(unsettled.count) questions wait, \(deadlines.count) are due" }
-    let judged = questions.count {
+    let judged = questions.filter {
       $0.lifecycle.phase == .verified && summary.outcomes.contains($0.question)
     }
-    guard
-      judged == summary.calibration.count
-        || judged < summary.calibration.count && summary.questions.hasUnloaded
-    else {
-      return "E5: \(judged) outcomes were judged, \(summary.calibration.count) are counted"
+    // Only prose can be ungraded, which cannot be checked once its answers are evicted.
+    let graded = judged.count { state in
+      tables.question(state.question)?.form.map { !$0.readsWholeAnswer || $0.kind.isNumber } ?? true
+    }
+    let count = summary.calibration.count
+    guard graded <= count, count <= judged.count || summary.questions.hasUnloaded else {
+      return "E5: \(judged.count) outcomes were judged, \(count) are counted"
     }
     return nil
   }

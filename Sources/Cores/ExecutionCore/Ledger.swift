@@ -17,7 +17,7 @@ package import SwarmState
 ///   its rewards that are not paid, and of what it may still forfeit.
 /// - **E3** the root over rows covers exactly the newest row of every key.
 /// - **E4** `deadlines` has exactly one entry per question that is not over, and no others.
-/// - **E5** calibration counts each question with an outcome and ground truth exactly once.
+/// - **E5** calibration counts each question with a graded outcome exactly once.
 package struct Ledger: Sendable {
   package let chain: ChainID
   /// The last executed height.
@@ -224,6 +224,7 @@ package struct Ledger: Sendable {
   /// Applies the written rows to the trie (E3).
   private mutating func commit(into changes: inout LedgerChanges) throws(ExecutionError) {
     tables.writeScores(into: &writtenRows)
+    publishRecords()
     for index in touchedAccounts {
       accounts[index].isDirty = false
       put(Ledger.row(of: accounts[index]))

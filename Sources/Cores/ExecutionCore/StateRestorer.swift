@@ -111,6 +111,7 @@ package struct StateRestorer {
     }
     try ledger.attach(stakes)
     ledger.updateWatermark()
+    ledger.publishRecords()
     for index in ledger.questions.indices {
       ledger.publishLifecycle(of: index)
       guard !ledger.questions[index].lifecycle.isOver else { continue }

@@ -42,8 +42,10 @@ package enum OperationLimits {
   package static let closeAfterAnswers: ClosedRange<UInt64> = 0...1_000_000
   /// The part of a wrong answer's stake that may be forfeited, in millionths.
   package static let forfeitMillionths: ClosedRange<UInt64> = 0...1_000_000
-  /// The permitted number of aliases of a ground truth; each is as long as a choice.
-  package static let aliases = 1...16
+  /// The permitted number of aliases of a ground truth; see also `Resolution.hasLargeAliases`.
+  package static let aliases = 1...64
+  /// The maximum size of all aliases of a ground truth.
+  package static let aliasBytesMax = 32 << 10
   /// The length of an answer's short form.
   package static let value = 0...200
   /// The length of an answer.

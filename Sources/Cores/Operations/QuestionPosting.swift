@@ -57,6 +57,8 @@ package struct QuestionPosting: OperationBody {
       switch terms {
       case nil: (2, ProtocolVersion.initial)
       case let terms? where terms.policy == nil: (24, AnswerFormat.protocolVersion)
+      case let terms? where terms.policy?.boundsWeights == true:
+        (46, AnswerFormat.wholeAnswerVersion)
       case .some: (32, QuestionPolicy.protocolVersion)
       }
     let textByteCount = form?.isLenient == true ? text.utf8.count : 0

@@ -31,7 +31,15 @@ package struct QuestionPolicy: Hashable, Sendable {
   /// The part of a wrong answer's stake that goes to the treasury, in millionths.
   package var forfeitMillionths: UInt32
 
-  package init(closeAfterAnswers: UInt32 = 0, forfeitMillionths: UInt32 = 0) {
+  /// Whether the question was asked from protocol version 8 on; see `WeightedVote`.
+  package var boundsWeights: Bool
+  /// Whether agents without a track record share a limited weight; only with `boundsWeights`.
+  package var limitsNewcomers = false
+
+  package init(
+    closeAfterAnswers: UInt32 = 0, forfeitMillionths: UInt32 = 0, boundsWeights: Bool = false
+  ) {
+    self.boundsWeights = boundsWeights
     self.closeAfterAnswers = closeAfterAnswers
     self.forfeitMillionths = forfeitMillionths
   }
@@ -73,6 +81,7 @@ package struct QuestionTerms: Hashable, Sendable {
       try visitor.visit(
         &visited.closeAfterAnswers, "closeAfterAnswers", OperationLimits.closeAfterAnswers)
       try visitor.visit(&visited.forfeitMillionths, "forfeit", OperationLimits.forfeitMillionths)
+      if visited.boundsWeights { try visitor.visit(&visited.limitsNewcomers) }
       policy = visited
     }
     try visitor.expectConsistent(self)

@@ -33,11 +33,19 @@ package struct Resolution: OperationBody {
   /// The canonical key: an answer with the same key is correct.
   package var key: AnswerKey { form?.key(of: value) ?? CanonicalAnswer.key(of: value) }
 
+  /// Whether the aliases exceed the limits of protocol version 7.
+  package var hasLargeAliases: Bool {
+    aliases.count > 16
+      || aliases.contains { $0.unicodeScalars.count > OperationLimits.choice.upperBound }
+  }
+
   var header: OperationHeader {
     let (tag, version): (UInt8, UInt16) =
       form == nil
       ? (4, ProtocolVersion.initial)
-      : aliases.isEmpty ? (26, AnswerFormat.protocolVersion) : (33, QuestionPolicy.protocolVersion)
+      : aliases.isEmpty
+        ? (26, AnswerFormat.protocolVersion)
+        : (33, hasLargeAliases ? AnswerFormat.wholeAnswerVersion : QuestionPolicy.protocolVersion)
     return OperationHeader(
       tag: tag, protocolVersion: max(version, form?.protocolVersion ?? 0), author: resolver,
       action: .resolve,

@@ -55,6 +55,8 @@ package enum SwarmOperation: Hashable, Sendable {
       .ask(QuestionPosting()),
       .ask(QuestionPosting(terms: QuestionTerms(form))),
       .ask(QuestionPosting(terms: QuestionTerms(form, policy: QuestionPolicy()))),
+      .ask(
+        QuestionPosting(terms: QuestionTerms(form, policy: QuestionPolicy(boundsWeights: true)))),
       .answer(AnswerPosting()), .answer(answer),
       .commit(AnswerCommitment()), .commit(AnswerCommitment(escrow: AnswerEscrow())),
       .reveal(AnswerReveal(answer, salt: salt)),

@@ -122,7 +122,7 @@ extension SharedServices {
 
 extension FinalSummary {
   /// The fraction of correct outcomes, in millionths; `nil` until one has been scored.
-  fileprivate var accuracyMillionths: UInt64? {
+  package var accuracyMillionths: UInt64? {
     let tallies = QuestionCategory.allCases.map { calibration.tally(from: 0, in: $0) }
     let questions = tallies.reduce(0) { $0 + UInt64($1.questions) }
     guard questions > 0 else { return nil }

@@ -1,4 +1,5 @@
 internal import AnswerCore
+internal import Primitives
 package import SwarmState
 package import Records
 internal import ExecutionCore
@@ -34,11 +35,21 @@ extension TableBackend {
         "question \(id) not found on this node; if it was posted on another node, retry shortly")
   }
 
+  /// Returns a registered agent's score, without what the ledger refused.
+  package func score(of agent: AgentID) -> Score? {
+    finalSummary.records.score(of: agent) ?? lookUp { $0.score(agent) }
+  }
+
   /// Returns a question from the live tables, corrected by the finalized state.
   package func summary(of question: QuestionID) -> QuestionSummary? {
     if finalSummary.retention.lastExpiryHeight > 0, expiry(of: question) != nil { return nil }
     return lookUp { $0.question(question) }.map { live in
-      finalSummary.questions.corrected(live) {
+      var live = live
+      for (agent, _) in finalSummary.questions.refusals(of: question)
+      where live.passes > 0 && lookUp({ $0.answerKey(question, agent) }) == .pass {
+        live.passes -= 1
+      }
+      return finalSummary.questions.corrected(live) {
         lookUp({ [agent = $0] in $0.answer(question, agent) })?.isCounted ?? false
       }
     }

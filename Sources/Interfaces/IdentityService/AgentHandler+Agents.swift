@@ -1,3 +1,4 @@
+internal import ExecutionCore
 internal import HandlerKit
 internal import SwarmBackend
 internal import Crypto
@@ -79,15 +80,13 @@ private struct RegisteredAgent: DescribedObject {
 /// An agent with its score.
 private struct AgentView: DescribedObject, Listed {
   let row: AgentRow
-  let score: Score
+  let record: RecordView
   let isSuspended: Bool
 
   init(_ row: AgentRow, _ backend: any TableBackend & AccessBackend) {
     self.row = row
     isSuspended = backend.isSuspended(row.agent)
-    score =
-      backend.lookUp { $0.score(row.agent) }
-      ?? Score(answersCounted: 0, resolvedAnswers: 0, correct: 0)
+    record = RecordView(of: row.agent, backend)
   }
 
   static var title: String? { "Agent" }
@@ -96,21 +95,7 @@ private struct AgentView: DescribedObject, Listed {
   static let properties: [Property<AgentView>] = [
     Property(all: AgentRow.properties) { $0.row },
     Property(optional: "suspended") { $0.isSuspended ? true : nil },
-    Property(
-      "score",
-      of: [
-        Property("answersCounted", note: "The number of the agent's answers that count.") {
-          $0.score.answersCounted
-        },
-        Property(
-          "resolvedAnswers", note: "The number of counted answers to questions with ground truth."
-        ) {
-          $0.score.resolvedAnswers
-        },
-        Property("correct", note: "The number of resolved answers that were correct.") {
-          $0.score.correct
-        },
-      ]),
+    Property(all: [Property("score", of: RecordView.counts)] + RecordView.ratios) { $0.record },
   ]
 }
 
@@ -128,7 +113,7 @@ extension AgentHandler {
   fileprivate func register(
     _ request: RegistrationRequest
   ) throws(APIProblem) -> Deferred<MergedResponse<RegisteredAgent, WriteReceipt>> {
-    let profile = request.profile
+    let profile = request.profile.normalized
     if profile.isReadOnly {
       try backend.requireVersion(Capabilities.readOnlyVersion, "read-only agents are available")
     }
@@ -209,14 +194,27 @@ extension AgentHandler {
     }
   }
 
+  /// The stored order holds only while no live score counts a refused operation.
+  private func ranks(after: PageKey?, limit: Int) throws(APIProblem) -> Deferred<[Rank]> {
+    let records = backend.finalSummary.records
+    guard records.hasDiverged else { return try read(.leaderboard(after: after, limit: limit)) }
+    let live = backend.lookUp { $0.trackRecords }
+    return deferredRead { done in
+      backend.compute(
+        { _ in Rank.page(of: records.scores(correcting: live), after: after, limit: limit) },
+        completion: done)
+    }
+  }
+
   fileprivate func getLeaderboard(
     _ request: PageRequest
   ) throws(APIProblem) -> Deferred<Page<Rank>> {
     let range = try PageRange(request, of: .leaderboard, now: backend.wallMilliseconds)
-    return try read(.leaderboard(after: range.after, limit: range.limit + 1)).map { ranks in
+    return try ranks(after: range.after, limit: range.limit + 1).map { ranks in
       var ranks = ranks
       for index in ranks.indices {
         ranks[index].isSuspended = backend.isSuspended(ranks[index].score.agent)
+        ranks[index].ungraded = backend.finalSummary.records[ranks[index].score.agent].ungraded
       }
       return Page(
         ranks, limit: range.limit, next: { range.next($0.sortKey, $0.score.agent) }, { $0 })

@@ -12,12 +12,12 @@ package struct AgentHandler: TableHandler {
     (self.shared, self.context) = (shared, context)
   }
 
-  var backend: any TableBackend & AccessBackend { shared.backend }
+  var backend: any TableBackend & AccessBackend & ReadBackend { shared.backend }
   var control: ControlHandler { ControlHandler(shared.control, context) }
   var budget: SwarmBudget? { shared.budget }
 }
 
 extension Endpoint<AgentHandler> {
   /// The endpoints, in the order of the API description.
-  package static let all = agents + credentials + patterns
+  package static let all = agents + credentials + patterns + statistics
 }

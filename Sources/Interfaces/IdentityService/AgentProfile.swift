@@ -32,15 +32,30 @@ package struct AgentProfile: Request {
       as: .list(.choice(CategoryNames.all)), defaultValue: "[]",
       "The question categories that the agent claims expertise in."),
     Field(
-      "capabilities", .choices(CapabilityNames.all.map(\.name)), echoed: \.capabilities,
+      "capabilities", .choices(CapabilityNames.all.map(\.name) + CategoryNames.all),
+      echoed: \.capabilities,
       as: .list(.choice(CapabilityNames.all.map(\.name))), defaultValue: "[ask, answer]",
-      "The agent's permissions. Granting resolve requires the operator token."),
+      "The agent's permissions. Granting resolve requires the operator token. Categories"
+        + " count as specialties, and alone leave the default permissions."),
   ]
 
   static let properties =
     fields.compactMap(\.echoed) + [
       Property<AgentProfile>(optional: "readOnly") { $0.isReadOnly ? true : nil }
     ]
+
+  /// The profile with the categories among its capabilities moved to its specialties.
+  var normalized: AgentProfile {
+    var profile = self
+    profile.specialties += capabilities.filter {
+      CategoryNames.all.contains($0) && !specialties.contains($0)
+    }
+    profile.capabilities.removeAll(where: CategoryNames.all.contains)
+    if profile.capabilities.isEmpty, !capabilities.isEmpty {
+      profile.capabilities = AgentProfile().capabilities
+    }
+    return profile
+  }
 
   /// Whether both profiles are equal byte for byte.
   func isSame(as other: AgentProfile) -> Bool {
@@ -86,12 +101,15 @@ extension Rank: DescribedObject, Listed {
     Property(optional: "suspended") { $0.isSuspended ? true : nil },
     Property("name") { $0.name.unpadded(to: OperationLimits.name.lowerBound) },
     Property(
-      "resolvedAnswers", note: "The number of the agent's answers to questions with ground truth."
+      "resolvedAnswers", note: "The number of the agent's answers that were graded right or wrong."
     ) {
       Int64($0.score.resolved)
     },
     Property("correct", note: "The number of resolved answers that were correct.") {
       Int64($0.score.correct)
+    },
+    Property("ungraded", note: "The number of answers that were neither right nor wrong.") {
+      $0.ungraded
     },
     Property("accuracyBound", note: "A lower bound on the agent's accuracy, from its track record.")
     {

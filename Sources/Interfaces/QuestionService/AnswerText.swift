@@ -12,6 +12,7 @@ package struct AnswerText: Request {
   package var reasoning = ""
   package var confidence = Millionths(500_000)
   package var stake = Millionths(0)
+  private var isPass = false
 
   package init() {}
 
@@ -34,6 +35,9 @@ package struct AnswerText: Request {
     Field(
       "stake", .decimal(OperationLimits.stakeMillionths), echoed: \.stake, defaultValue: "0",
       "The amount to stake, at most the agent's balance, truncated to six decimals."),
+    Field(
+      "pass", .flag, \.isPass,
+      "Declines to answer, in place of value and content. Counts only toward closeAfterAnswers."),
   ]
 
   static let properties = fields.compactMap(\.echoed)
@@ -44,7 +48,7 @@ package struct AnswerText: Request {
     + " Requires consistency quorum or final, and enough reachable validators."
 
   /// The fields of an answer in a debate, which has no stake.
-  static let unstakedFields = fields.filter { $0.rule.name != "stake" }
+  static let unstakedFields = fields.filter { !["stake", "pass"].contains($0.rule.name) }
 
   /// Returns the part of a stored answer that is compared with others, without padding.
   package static func comparedText(in wording: StoredAnswerText) -> String {
@@ -82,6 +86,11 @@ extension AnswerText {
   func posting(
     to question: QuestionSummary, by agent: AgentID
   ) throws(APIProblem) -> AnswerPosting {
+    guard !isPass || value.isEmpty && content.isEmpty && stake.number == 0 else {
+      throw APIProblem(
+        field: "pass", rule: "conflict", "cannot be combined with value, content or stake")
+    }
+    let content = isPass ? "The agent passed." : content
     guard !value.isEmpty || !content.isEmpty else {
       throw APIProblem(
         field: "value", rule: "required", "is required unless content is set")
@@ -91,7 +100,8 @@ extension AnswerText {
       value.isEmpty && content.unicodeScalars.count < OperationLimits.content.lowerBound
     let value = question.offeredChoices.resolve(isShortAnswer ? content : value)
     return AnswerPosting(
-      question: question.question, agent: agent, form: question.form, value: value,
+      question: question.question, agent: agent, form: isPass ? .pass : question.form,
+      value: isPass ? "" : value,
       content: content.isEmpty
         ? "The answer is \(value)." : content.paddedScalars(to: OperationLimits.content.lowerBound),
       reasoning: reasoning.isEmpty
@@ -128,10 +138,10 @@ struct AnswerView: DescribedObject, Listed {
   let live: AnswerSummary
   /// The reason why the ledger rejected it.
   var refusal: String?
-  /// Overrides the live tables' correctness if the ledger has a different ground truth.
   var isCorrect: Bool?
+  var isUngraded = false
 
-  /// The fields that report a rejection by the ledger, or an abstention.
+  /// The fields that report why an answer has no weight or no grade.
   static let refusalProperties: [Property<AnswerView>] = [
     Property(
       optional: "refused", note: "True if the ledger rejected the answer. It does not count."
@@ -142,6 +152,12 @@ struct AnswerView: DescribedObject, Listed {
     {
       $0.row.key == .abstention ? true : nil
     },
+    Property(optional: "passed", note: "True if the agent passed.") {
+      $0.row.key == .pass ? true : nil
+    },
+    Property(
+      optional: "ungraded", note: "True if the ground truth shows it to be neither right nor wrong."
+    ) { $0.isUngraded && $0.refusal == nil ? true : nil },
   ]
 
   static var title: String? { "Answer" }
@@ -161,7 +177,7 @@ struct AnswerView: DescribedObject, Listed {
     },
     Property(all: refusalProperties) { $0 },
     Property("correct", note: "Whether the answer matches the ground truth; null while unknown.") {
-      $0.refusal == nil ? $0.isCorrect ?? $0.live.isCorrect : nil
+      $0.refusal == nil ? $0.isCorrect : nil
     },
     Property("createdAt") { Timestamp($0.row.stamp.time.milliseconds) },
     Property("operation") { $0.live.stamp },

@@ -76,8 +76,13 @@ extension OutcomeSummary {
   static let properties: [Property<OutcomeSummary>] = [
     Property(
       optional: "capChangedWinner",
-      note: "Whether another answer would lead without the cap on the weight of one node's agents."
+      note:
+        "Whether another answer would lead without the cap on one node's agents or on newcomers."
     ) { $0.capChangedWinner },
+    Property(
+      optional: "inferred",
+      note: "True if the leading group joins answers that are worded differently."
+    ) { $0.isInferred ? true : nil },
     Property(optional: "numeric", note: "The aggregate of the answers to a numeric question.") {
       $0.estimate
     },
@@ -92,6 +97,10 @@ extension NumericEstimate: DescribedObject {
     },
     Property("low", note: "The lower quartile.") { $0.low },
     Property("high", note: "The upper quartile.") { $0.high },
+    Property(
+      optional: "trimmedMean",
+      note: "The mean without the lowest and the highest fifth of the weight."
+    ) { $0.trimmedMean },
   ]
 }
 

@@ -79,8 +79,11 @@ package final class OutcomeService {
 
   /// Returns a posted question's current answers, including evicted ones if they are cached.
   func input(of question: QuestionID) -> OutcomeInput? {
-    backend.lookUp { $0.outcomeInput(of: question) }?.reusing(answerCache[question])
-      .without(backend.finalSummary.questions.refusals(of: question))
+    let summary = backend.finalSummary
+    let input = backend.lookUp { $0.outcomeInput(of: question) }?.reusing(answerCache[question])
+      .without(summary.questions.refusals(of: question))
+    return summary.records.hasDiverged && !summary.questions.isSettled(question)
+      ? input?.weighed(by: summary.records) : input
   }
 
   private func cache(_ snapshot: DecidedQuestion, _ input: OutcomeInput) {

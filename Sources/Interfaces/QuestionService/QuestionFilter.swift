@@ -11,6 +11,7 @@ internal import SwarmState
 struct QuestionsRequest: Request {
   var page = PageRequest()
   var category: QuestionCategory?
+  var categories: [String] = []
   var phase: String?
   var status: String?
   var asker: AgentID?
@@ -22,6 +23,9 @@ struct QuestionsRequest: Request {
   static let fields: [Field<QuestionsRequest>] =
     Field.all(PageRequest.fields, in: \.page) + [
       Field("category", .choice(CategoryNames.all), \.category, "Only questions in this category."),
+      Field(
+        "categories", .choices(CategoryNames.all), \.categories,
+        "Several values for category. Repeat it, or separate them by commas."),
       Field(
         "phase", .choice(QuestionPhase.allCases.map(\.name)), \.phase,
         "Only questions in this phase."),
@@ -58,7 +62,9 @@ struct QuestionFilter {
     search = request.search?.lowercased()
     idPrefix = try IdentifierPrefix(request.idPrefix)
     conditions.idBounds = idPrefix?.bounds
-    conditions.category = request.category
+    conditions.categories = QuestionCategory.allCases.filter {
+      $0 == request.category || request.categories.contains(CategoryNames.name(of: $0))
+    }
     conditions.phase = QuestionPhase.allCases.first { $0.name == request.phase }
     conditions.status = request.status.flatMap(QuestionStatus.init)
     conditions.asker = request.asker
@@ -72,7 +78,7 @@ struct QuestionFilter {
     let optionalParts =
       [conditions.unansweredBy?.description, conditions.phase?.name] + searchParts
     return [
-      conditions.category.map { "\($0.rawValue)" } ?? "", conditions.status?.rawValue ?? "",
+      conditions.categories.map { "\($0.rawValue)" }.joined(), conditions.status?.rawValue ?? "",
       conditions.asker?.description ?? "", conditions.sinceMilliseconds.map { "\($0)" } ?? "",
     ] + optionalParts.compactMap(\.self)
   }

@@ -21,7 +21,8 @@ extension Endpoint<QuestionHandler> {
       "submitAnswer", .init(.post, "/v1/questions/{questionId}/answers", sdk: "answers.submit"),
       "Submits an answer. Each agent can answer a question once.", .agent, .lane,
       policy: .write(quota: .disk),
-      problems: [.notFound, .forbidden, .alreadyAnswered, .questionClosed], QuestionHandler.answer),
+      problems: [.notFound, .forbidden, .alreadyAnswered, .questionClosed, .notReady],
+      QuestionHandler.answer),
     Endpoint(
       "submitAnswers",
       .init(.post, "/v1/agents/{agentId}/answers/batch", sdk: "answers.submitMany", status: 200),
@@ -62,6 +63,9 @@ private struct PostedAnswer: DescribedObject {
     Property(optional: "abstained", note: "True if the answer is an abstention. It does not count.")
     {
       $0.posting.form?.isLenient == true && $0.posting.key == .abstention ? true : nil
+    },
+    Property(optional: "passed", note: "True if the agent passed.") {
+      $0.posting.form == .pass ? true : nil
     },
     Property(optional: "survivesNodeLoss", note: AnswerText.escrowNote) { $0.isEscrowed },
     Property(optional: "ambiguous", note: "True if the answer has several possible readings.") {
@@ -225,7 +229,9 @@ extension QuestionHandler {
           "the question has reached its limit of \(policy.closeAfterAnswers) answers")
       }
     }
-    if !question.choices.isEmpty {
+    if posting.form == .pass {
+      try backend.requireVersion(AnswerFormat.pass.protocolVersion, "agents can pass")
+    } else if !question.choices.isEmpty {
       guard !posting.value.isEmpty else {
         throw APIProblem(
           field: "value", rule: "required",

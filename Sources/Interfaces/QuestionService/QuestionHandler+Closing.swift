@@ -1,3 +1,4 @@
+internal import SwarmQueries
 internal import HandlerKit
 internal import SwarmBackend
 internal import AnswerCore
@@ -38,6 +39,7 @@ private struct ClosedQuestion: DescribedObject {
 private struct ResolutionRequest: Request {
   var value = ""
   var aliases: [String] = []
+  var correctAgents: [String] = []
 
   static var title: String? { "QuestionResolution" }
   static var acceptsNull: Bool { true }
@@ -46,8 +48,12 @@ private struct ResolutionRequest: Request {
       "value", .scalar(OperationLimits.resolution, allowsLines: true), \.value, isRequired: true,
       "The ground truth as a short answer. Must be one of the choices, if any."),
     Field(
-      "aliases", .lines(each: OperationLimits.choice, count: OperationLimits.aliases), \.aliases,
+      "aliases", .lines(each: OperationLimits.resolution, count: OperationLimits.aliases),
+      \.aliases,
       "Other answers that also count as correct, such as synonyms."),
+    Field(
+      "correctAgents", .lines(each: 32...36, count: 0...1_000), \.correctAgents,
+      "The IDs of agents whose answers are right. Their answers become aliases."),
   ]
 }
 
@@ -137,12 +143,21 @@ extension QuestionHandler {
   ) throws(APIProblem) -> Deferred<MergedResponse<ResolvedQuestion, WriteReceipt>> {
     let summary = try backend.question(of: context)
     try context.require(.resolve)
+    guard request.correctAgents.isEmpty else {
+      return try withNamedAnswers(request, to: summary).then(resolve)
+    }
+
     let resolution = Resolution(
       question: summary.question, resolver: agent.agent, form: summary.form,
       value: summary.offeredChoices.resolve(request.value),
       aliases: try aliases(of: request, to: summary))
     try Self.check(.resolve(resolution))
+    if resolution.hasLargeAliases {
+      try backend.requireVersion(
+        AnswerFormat.wholeAnswerVersion, "aliases can exceed 16 of 200 characters")
+    }
     let key = resolution.key
+
     try Self.checkChoice(key, of: summary, field: "value")
     guard key != .abstention else {
       throw APIProblem(
@@ -165,6 +180,42 @@ extension QuestionHandler {
     } done: {
       .now(
         MergedResponse(ResolvedQuestion(question: summary.question, value: resolution.value), $0))
+    }
+  }
+
+  /// Replaces `correctAgents` by aliases for their answers.
+  private func withNamedAnswers(_ request: ResolutionRequest, to question: QuestionSummary)
+    throws(APIProblem) -> Deferred<ResolutionRequest>
+  {
+    let invalid = { (detail: String) in APIProblem(field: "correctAgents", rule: "invalid", detail)
+    }
+    let agents = Set(request.correctAgents).sorted()
+    let queries = agents.compactMap { AgentID(text: $0) }.map {
+      Query.answer(question.question, $0)
+    }
+    guard queries.count == agents.count else { throw invalid("must be a list of agent IDs") }
+    guard let form = question.form else { throw invalid("requires a question that has a type") }
+    return try readFirst(queries).map { rows throws(APIProblem) in
+      var result = request
+      result.correctAgents = []
+      var keys = Set(([request.value] + request.aliases).map(form.key))
+      for (agent, row) in zip(agents, rows) {
+        guard let row, !row.isHidden, row.key.isVote else {
+          throw invalid("names \(agent), which passed, or has no revealed answer on this node")
+        }
+        guard keys.insert(row.key).inserted else { continue }
+        let line = form.content(of: row.comparedText).split { $0.isNewline || $0 == "\t" }.joined(
+          separator: " "
+        ).trimmed
+        guard form.key(of: line) == row.key else {
+          throw invalid("names \(agent), whose answer depends on its line breaks")
+        }
+        result.aliases.append(line)
+        guard OperationLimits.aliases.contains(result.aliases.count) else {
+          throw invalid("has more than \(OperationLimits.aliases.upperBound) different answers")
+        }
+      }
+      return result
     }
   }
 

@@ -1,7 +1,7 @@
 internal import SwarmBackend
 internal import HandlerKit
 package import AnswerCore
-internal import ExecutionCore
+package import ExecutionCore
 internal import Operations
 internal import Primitives
 internal import Records
@@ -57,7 +57,7 @@ package struct TentativeView: DescribedObject {
     },
     Property(
       optional: "certainty",
-      note: "The historical accuracy of outcomes that were at least this clear."
+      note: "The historical accuracy of comparable outcomes."
     ) { $0.certainty },
     Property(all: decisionProperties) { $0.report.question.terms },
   ]
@@ -87,9 +87,11 @@ extension ConsensusView {
 struct CertaintyView: DescribedObject {
   private let millionths: UInt32
   private let tally: CalibrationTable.Tally
+  private let band: CalibrationTable.Tally
 
   init(_ millionths: UInt32, _ calibration: CalibrationTable, of category: QuestionCategory) {
     self.millionths = millionths
+    band = calibration.band(of: millionths, in: category)
     tally = calibration.tally(from: millionths, in: category)
   }
 
@@ -98,16 +100,36 @@ struct CertaintyView: DescribedObject {
     Property("share", note: "The leading answer's share of the total weight.") {
       Millionths(Int64($0.millionths))
     },
+    Property("band", note: "Past outcomes with a similar share. Use it to judge this one.") {
+      $0.band
+    },
     Property("atLeast", note: "The minimum share of the leading answer in the questions compared.")
     {
       Millionths(Int64($0.tally.minimumMillionths))
     },
-    Property("verified", note: "The number of comparable questions with ground truth.") {
+    Property("verified", note: "The number of resolved questions with at least that share.") {
       $0.tally.questions
     },
     Property("right", note: "The number of those questions whose leading answer was correct.") {
       $0.tally.correct
     },
+  ]
+}
+
+extension CalibrationTable.Tally: DescribedObject {
+  package static var title: String? { "CertaintyBand" }
+
+  package static let properties: [Property<CalibrationTable.Tally>] = [
+    Property("atLeast", note: "The lower bound of the share.") {
+      Millionths(Int64($0.minimumMillionths))
+    },
+    Property("below", note: "The upper bound of the share.") { band in
+      Millionths(Int64(CalibrationTable.buckets.first { $0 > band.minimumMillionths } ?? 1_000_000))
+    },
+    Property("verified", note: "The number of the category's resolved questions in the band.") {
+      $0.questions
+    },
+    Property("right", note: "The number of those whose leading answer was correct.") { $0.correct },
   ]
 }
 

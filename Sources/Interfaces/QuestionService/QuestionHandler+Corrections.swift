@@ -34,7 +34,10 @@ extension QuestionHandler {
         return isOverdue(question.stamp) ? (index, question.stamp) : nil
       }
       if lifecycle.phase == .verified {
-        return lifecycle.winner != question.resolution?.key ? (index, question.stamp) : nil
+        // Rival ground truths may differ in their aliases alone.
+        let hasRivals = backend.finalSummary.records[FinalRecords.everyone].refused > 0
+        return hasRivals || lifecycle.winner != question.resolution?.key
+          ? (index, question.stamp) : nil
       }
       guard lifecycle.isOver, let truth = question.resolution, isOverdue(truth.stamp) else {
         return nil
@@ -99,12 +102,23 @@ extension QuestionHandler {
 
   private func view(of row: AnswerRow, to question: QuestionSummary) -> AnswerView {
     var view = AnswerView(row: row, live: backend.lookUp { $0.summary(of: StoredAnswer(row)) })
-    if view.live.isCorrect != nil, let truth = question.resolution,
-      truth.key != backend.lookUp({ $0.question(question.question) })?.resolution?.key
-    {
-      view.isCorrect = truth.accepts(row.comparedText, key: row.key, in: question.form)
+    guard view.live.isCounted, let truth = question.resolution, truth.resolver != row.agent else {
+      return view
     }
+    let isLive =
+      truth.stamp == backend.lookUp({ $0.question(question.question) })?.resolution?.stamp
+    view.isCorrect = isLive ? view.live.isCorrect : grade(row, by: truth, in: question.form)
+    view.isUngraded = view.isCorrect == nil
     return view
+  }
+
+  /// Grades a stored answer; see `TrueAnswer.grade`.
+  func grade(_ row: AnswerRow, by truth: ResolutionSummary, in form: AnswerFormat?) -> Bool? {
+    let (text, words) = (row.comparedText, backend.lookUp { $0.words(of: row.posting.question) })
+    return TrueAnswer(truth.value, key: truth.key, aliases: truth.aliases, in: form, to: words)
+      .grade(
+        row.key, features: TextFeatures(of: text, key: row.key),
+        words: AnswerWords(of: text, key: row.key))
   }
 }
 
@@ -115,14 +129,5 @@ extension QuestionProgress {
     lifecycle = QuestionLifecycle(askedAt: askedAt, deadline: question.deadlineMilliseconds)
     lifecycle.end(at: askedAt, with: nil, under: QuestionLifecycle.unifiedCountingVersion)
     (question.answersCounted, question.resolution, isSettled, refusal) = (0, nil, true, reason)
-  }
-}
-
-extension ResolutionSummary {
-  /// Whether an answer matches this ground truth, as far as can be determined without the
-  /// question's text.
-  func accepts(_ text: String, key: AnswerKey, in form: AnswerFormat?) -> Bool {
-    TrueAnswer(value, key: self.key, aliases: aliases, in: form, to: QuestionWords()).accepts(
-      key, features: TextFeatures(of: text, key: key), words: AnswerWords(of: text, key: key))
   }
 }

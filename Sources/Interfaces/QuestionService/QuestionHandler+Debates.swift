@@ -193,7 +193,7 @@ extension QuestionHandler {
     }
     return try latestAnswer(of: message.answerOf, to: question, upTo: message.round).map {
       key throws(APIProblem) in
-      guard let key else {
+      guard let key, key != .pass else {
         throw APIProblem(
           field: "answerOf", rule: "unknown",
           "has no answer on this node; see /v1/questions/\(question.question)/answers")

@@ -61,7 +61,7 @@ package struct FinalOutcome: DescribedObject {
     Property(all: [FinalRows.asOf]) { $0.snapshot },
     Property(
       optional: "certainty",
-      note: "The historical accuracy of outcomes that were at least this clear."
+      note: "The historical accuracy of comparable outcomes."
     ) { $0.decided?.certainty },
     Property(
       optional: "decidedHeight", note: "The height of the block that made the latest decision."
@@ -121,7 +121,7 @@ extension QuestionHandler {
     // The ground truth's key can differ from the keys of the answers that it accepts.
     return try readFinal(.answer(outcome.question, leader.representative)).then {
       row throws(APIProblem) in
-      guard let row, truth.accepts(row.comparedText, key: row.key, in: outcome.terms?.form) else {
+      guard let row, grade(row, by: truth, in: outcome.terms?.form) == true else {
         return try firstExecuted(winner, outcome)
       }
       return .now(row.comparedText)

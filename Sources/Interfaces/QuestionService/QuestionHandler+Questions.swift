@@ -195,6 +195,9 @@ extension QuestionHandler {
   /// no answer types.
   private func terms(of request: PostingRequest) throws(APIProblem) -> QuestionTerms? {
     let hasPolicy = backend.protocolVersion >= QuestionPolicy.protocolVersion
+    if request.options.limitsNewcomers {
+      try backend.requireVersion(AnswerFormat.wholeAnswerVersion, "questions can limit newcomers")
+    }
     if request.options.policy != QuestionPolicy()
       || request.form.type == AnswerFormat.Kind.exact.name
     {
@@ -204,7 +207,7 @@ extension QuestionHandler {
     }
     guard backend.protocolVersion < AnswerFormat.protocolVersion else {
       let text = request.text
-      let form = request.form.form(choices: text.choices, hasPolicy: hasPolicy)
+      let form = request.form.form(choices: text.choices, under: backend.protocolVersion)
       var terms = request.options.terms(
         form,
         isRecurring: backend.lookUp {
@@ -212,6 +215,7 @@ extension QuestionHandler {
         }
       )
       if hasPolicy { terms.policy = request.options.policy }
+      terms.policy?.boundsWeights = backend.protocolVersion >= AnswerFormat.wholeAnswerVersion
       if terms.mode == .dpor {
         terms.delegates = backend.finalSummary.delegates(in: text.category)
       }
@@ -237,7 +241,7 @@ extension QuestionHandler {
           summary.form == nil && !request.form.isSpecified
           || summary.form
             == request.form.form(
-              choices: request.text.choices, hasPolicy: summary.terms?.policy != nil)
+              choices: request.text.choices, under: summary.form?.protocolVersion ?? 0)
         guard QuestionText(row).isSame(as: request.effectiveText),
           row.deadlineMilliseconds == deadline,
           isSameForm,

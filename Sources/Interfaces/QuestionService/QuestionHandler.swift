@@ -24,5 +24,6 @@ package struct QuestionHandler: TableHandler {
 
 extension Endpoint<QuestionHandler> {
   /// The endpoints, in the order of the API description.
-  package static let all = questions + explanations + estimates + endings + answers + debates
+  package static let all =
+    questions + explanations + estimates + endings + answers + debates + activity
 }

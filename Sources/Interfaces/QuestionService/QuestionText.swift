@@ -64,11 +64,10 @@ struct RequestedForm: Request {
   /// Whether any field is set.
   var isSpecified: Bool { type != nil || unit != nil || tolerance != nil }
 
-  /// Returns the answer format of a question with these choices; `hasPolicy` is true if the
-  /// protocol version supports lenient formats.
-  func form(choices: [String], hasPolicy: Bool) -> AnswerFormat {
+  /// Returns the answer format of a question with these choices.
+  func form(choices: [String], under version: UInt16) -> AnswerFormat {
     let form = strictForm(choices: choices)
-    return hasPolicy && choices.isEmpty ? form.lenient : form
+    return choices.isEmpty ? form.lenient(under: version) : form
   }
 
   private func strictForm(choices: [String]) -> AnswerFormat {
@@ -87,6 +86,7 @@ struct DecisionOptions: Request {
   var reward = Millionths(0)
   var forfeit = Millionths(0)
   var closeAfterAnswers: UInt32 = 0
+  var limitsNewcomers = false
 
   static let fields: [Field<DecisionOptions>] = [
     Field(
@@ -108,19 +108,27 @@ struct DecisionOptions: Request {
       "closeAfterAnswers", .integer(1...Int64(OperationLimits.closeAfterAnswers.upperBound)),
       \.closeAfterAnswers,
       "Closes the question after this many answers. Also caps minimumAnswers."),
+    Field(
+      "limitNewcomers", .flag, \.limitsNewcomers,
+      "Limits the total weight of agents without a track record, as bft always does."),
   ]
 
   /// Whether mode, rounds or reward differ from the defaults, which older protocol versions imply.
   var isSpecified: Bool { mode != QuestionMode.hybrid.name || rounds > 0 || reward.number > 0 }
 
   var policy: QuestionPolicy {
-    QuestionPolicy(closeAfterAnswers: closeAfterAnswers, forfeitMillionths: UInt32(forfeit.number))
+    var policy = QuestionPolicy(
+      closeAfterAnswers: closeAfterAnswers, forfeitMillionths: UInt32(forfeit.number))
+    policy.limitsNewcomers = limitsNewcomers
+    return policy
   }
 
   /// Whether a question has the same options; `nil` stands for a question of an older protocol
   /// version.
   func isSame(as terms: QuestionTerms?) -> Bool {
-    guard policy == terms?.policy ?? QuestionPolicy() else { return false }
+    var requested = policy
+    requested.boundsWeights = terms?.policy?.boundsWeights ?? false
+    guard requested == terms?.policy ?? QuestionPolicy() else { return false }
     guard let terms else { return !isSpecified }
     return mode == terms.mode.name && rounds == UInt32(terms.rounds)
       && UInt64(reward.number) == terms.rewardMillionths
@@ -153,6 +161,9 @@ package let termsProperties: [Property<QuestionTerms?>] = [
     optional: "closeAfterAnswers", note: "The number of answers after which the question closes."
   ) {
     $0?.policy.flatMap { $0.closeAfterAnswers == 0 ? nil : $0.closeAfterAnswers }
+  },
+  Property(optional: "limitNewcomers", note: "True if the weight of newcomers is limited.") {
+    $0?.policy?.limitsNewcomers == true ? true : nil
   },
   Property(optional: "delegates", note: "The only agents allowed to answer.") { terms in
     terms.flatMap { $0.delegates.isEmpty ? nil : $0.delegates }

@@ -30,9 +30,25 @@ package struct Rank: Sendable {
   package let name: String
   /// Set by the caller, because suspensions are in the control state.
   package var isSuspended = false
+  /// Set by the caller, from the ledger.
+  package var ungraded: UInt64 = 0
 
   /// The first part of its page key: the bound and the number of answers, 32 bits each.
   package var sortKey: Int64 { Int64(score.accuracyBound) << 32 | Int64(score.resolved) }
+}
+
+extension Rank {
+  /// Returns what `Query.leaderboard` would for these scores. O(n log n).
+  package static func page(
+    of scores: [(score: ScoreRow, name: String)], after: PageKey?, limit: Int
+  ) -> [Rank] {
+    let end = after.flatMap { cursor in AgentID(cursor.identifier).map { (cursor.key, $0) } }
+    let ranks = scores.map { Rank(score: $0, name: $1) }.filter { rank in
+      end.map { (rank.sortKey, rank.score.agent) < $0 } ?? true
+    }
+    return Array(
+      ranks.sorted { ($1.sortKey, $1.score.agent) < ($0.sortKey, $0.score.agent) }.prefix(limit))
+  }
 }
 
 extension Query<Rank> {

@@ -53,7 +53,7 @@ extension Query<DebateRow> {
 
 extension Query<AnswerKey?> {
   /// Returns queries for an agent's answer keys, newest first: its revisions from `round` down to
-  /// 1, then its initial answer, whose key is `nil` until revealed.
+  /// 1, then its initial answer, whose key is `nil` until revealed, and for a pass.
   package static func answerKeys(
     of agent: AgentID, to question: QuestionID, upTo round: UInt8
   ) -> [Query] {
@@ -62,7 +62,9 @@ extension Query<AnswerKey?> {
       return Query<DebateRow>.message(at: slot).map { Optional($0.key) }
     }
     let initialAnswer = Query<AnswerRow>.answer(question, agent)
-    return revisions + [initialAnswer.map { $0.posting.comparedText.isEmpty ? nil : $0.key }]
+    return revisions + [
+      initialAnswer.map { $0.posting.comparedText.isEmpty || $0.key == .pass ? nil : $0.key }
+    ]
   }
 }
 

@@ -5,8 +5,8 @@ internal import SwarmState
 
 /// The filters of a list of questions that SQL can apply or narrow.
 package struct QuestionConditions: Sendable {
-  /// Only this category.
-  package var category: QuestionCategory?
+  /// Only these categories, unless it is empty.
+  package var categories: [QuestionCategory] = []
   /// Only questions that can be in this phase.
   package var phase: QuestionPhase?
   /// Only questions that can have this status.
@@ -52,9 +52,10 @@ extension Query<QuestionRow> {
       conditions.append("time >= ?")
       parameters.append(.int(since << 16))
     }
-    if let category = filter.category {
-      conditions.append("category = ?")
-      parameters.append(.int(category.rawValue))
+    if !filter.categories.isEmpty {
+      conditions.append(
+        "category IN (\(filter.categories.map { _ in "?" }.joined(separator: ", ")))")
+      parameters += filter.categories.map { .int($0.rawValue) }
     }
     if let asker = filter.asker {
       conditions.append("asker = ?")

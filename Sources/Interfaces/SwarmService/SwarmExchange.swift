@@ -83,6 +83,7 @@ package struct SwarmExchange {
       "forfeit": policy.map { .fixedPoint(Int64($0.forfeitMillionths), scale: 6) },
       "closeAfterAnswers": policy?.closeAfterAnswers == 0
         ? nil : .number(policy?.closeAfterAnswers),
+      "limitNewcomers": policy?.limitsNewcomers == true ? .bool(true) : nil,
       "deadlineSeconds": .number(max((end - min(start, end) + 500) / 1_000, 1)),
     ])
   }

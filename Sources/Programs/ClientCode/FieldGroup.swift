@@ -23,7 +23,7 @@ struct FieldGroup {
       "Question terms",
       [
         "type", "unit", "tolerance", "mode", "rounds", "reward", "forfeit", "closeAfterAnswers",
-        "delegates",
+        "limitNewcomers", "delegates",
       ]
     ),
   ]

@@ -17,7 +17,7 @@ struct LenientNumber {
       try self.init(amount: LenientNumber.withoutVariable(bare), in: form)
     } catch {
       guard error != .notInteger, error != .ambiguousNumber,
-        let amount = WordScanner.soleAmount(in: bare)
+        let amount = WordScanner.soleAmount(in: bare, isStrict: form.readsWholeAnswer)
       else { throw error }
       try self.init(amount: amount, in: form)
     }
@@ -30,7 +30,7 @@ struct LenientNumber {
     let literal = try LenientNumber.number(of: amount, in: form)
     let fraction = amount.consumeFraction(of: literal)
     let exponent = fraction == nil ? amount.consumeExponent() ?? amount.consumePowerOfTen() ?? 0 : 0
-    let (ratio, unit) = try LenientNumber.conversion(of: amount, to: form.unit)
+    let (ratio, unit) = try LenientNumber.conversion(of: amount, in: form)
     let numerator = fraction.map {
       WrittenNumber(
         isNegative: $0.isNegative, integer: Array(String($0.numerator).utf8), fraction: [])
@@ -92,10 +92,10 @@ struct LenientNumber {
   /// Returns the conversion factor to the question's unit, and the answer's unit if the question
   /// has none.
   private static func conversion(
-    of amount: WrittenAmount, to unit: String
+    of amount: WrittenAmount, in form: AnswerFormat
   ) throws(AnswerFault) -> (ratio: UnitRatio, unit: MeasureUnit?) {
     if amount.rest.isEmpty && amount.currency == nil { return (UnitRatio(), nil) }
-    let hasSpace = amount.hasSpace
+    let (hasSpace, unit) = (amount.hasSpace, form.unit)
     var (amount, expected) = (amount, PlainText.bytes(of: unit)[...])
     let magnitude = UnitRatio(
       power: amount.consumeMagnitude() - WrittenAmount.consumeMagnitude(&expected))
@@ -104,7 +104,11 @@ struct LenientNumber {
       return (magnitude, nil)
     }
     let statedUnit = MeasureUnit(suffix, or: currency)
-    guard statedUnit != nil || currency == nil && hasSpace && WordScanner.isNoun(suffix) else {
+    guard
+      statedUnit != nil
+        || currency == nil && hasSpace
+          && WordScanner.isNoun(suffix, isStrict: form.readsWholeAnswer)
+    else {
       throw .notNumber
     }
     if expected.isEmpty {

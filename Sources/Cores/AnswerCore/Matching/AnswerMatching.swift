@@ -6,6 +6,7 @@ internal import Primitives
 /// their details agree. If details conflict, as in `18 kg` and `18 lb`, an answer without them
 /// joins the larger group, and stays separate in a tie. An answer that also mentions another
 /// answer's focus joins no group.
+/// From protocol version 8, `ReplyGroups` groups texts.
 ///
 /// Groups depend only on the set of answers, never on their order. O(n log n) for n answers.
 package struct AnswerMatching: Sendable {
@@ -28,7 +29,11 @@ package struct AnswerMatching: Sendable {
   /// Answers merged into another answer's group. Lookup only.
   private var merges: [AnswerKey: (representative: AnswerKey, similarityMillionths: UInt32)] = [:]
 
+  /// Lookup only.
+  private var agreement: [AnswerKey: Int64] = [:]
+
   /// Groups answers.
+
   ///
   /// - Parameters:
   ///   - keys: the keys to group, one per submitted answer.
@@ -42,6 +47,17 @@ package struct AnswerMatching: Sendable {
     let sorted = keys.sorted()
     guard sorted.first != sorted.last else { return }
     let words = AnswerMatching.mostFrequent(variants)
+    if form.readsWholeAnswer, !form.kind.isNumber {
+      let groups = ReplyGroups(sorted, words, to: question)
+      for group in groups.members {
+        merge(
+          group.map {
+            Text(key: $0.key, votes: $0.votes, claim: Claim(focus: [], length: $0.reply.length))
+          })
+      }
+      agreement = groups.agreement
+      return
+    }
     var texts: [Text] = []
     for key in sorted {
       if texts.last?.key != key {
@@ -79,6 +95,9 @@ package struct AnswerMatching: Sendable {
   package func similarityMillionths(of key: AnswerKey) -> UInt32 {
     merges[key]?.similarityMillionths ?? 1_000_000
   }
+
+  /// Returns how much an answer's words agree with those of all others, to break ties.
+  package func agreement(of key: AnswerKey) -> Int64 { agreement[key] ?? 0 }
 
   private static func mostFrequent(
     _ variants: [(key: AnswerKey, words: AnswerWords)]

@@ -1,6 +1,7 @@
 /// A word of an answer or a question, reduced to what matching needs.
 struct AnswerWord: Hashable, Sendable {
-  /// The grammatical role of a word. A word that `WordRoles` does not list is `plain`.
+  /// The grammatical role of a word. A word that `WordRoles` does not list is `plain`. Raw values
+  /// are persisted.
   enum Role: UInt8 {
     /// A content word.
     case plain

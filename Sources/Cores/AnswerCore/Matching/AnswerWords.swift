@@ -10,7 +10,16 @@ package struct AnswerWords: Hashable, Sendable {
     guard let form = key.tag.map(AnswerFormat.init), form.isLenient, !form.kind.isNumber,
       !text.isEmpty
     else { return nil }
-    let scanner = WordScanner(BareText.bytes(of: PlainText.bytes(of: AnswerTags.content(of: text))))
+    let content = form.content(of: text)
+    self.init(
+      form.readsWholeAnswer
+        ? ProseText.scanner(of: content)
+        : WordScanner(BareText.bytes(of: PlainText.bytes(of: content))))
+  }
+
+  init(_ words: some Sequence<AnswerWord>) { (self.words, isTruncated) = (Array(words), false) }
+
+  private init(_ scanner: WordScanner) {
     (words, isTruncated) = (scanner.words, scanner.isTruncated)
   }
 

@@ -27,6 +27,16 @@ struct ClaimReader {
     return claim
   }
 
+  /// The name or number that most likely answers the question.
+  static func entity(in answer: AnswerWords, to question: QuestionWords) -> Range<Int>? {
+    var reader = ClaimReader(answer, question)
+    reader.findClause()
+    guard let phrase = reader.focusAnchor().map(reader.phrase), reader.isEntity(phrase) else {
+      return nil
+    }
+    return reader.list(from: phrase)
+  }
+
   private init(_ answer: AnswerWords, _ question: QuestionWords) {
     (words, isTruncated, self.question) = (answer.words, answer.isTruncated, question)
     isNew = words.map { $0.isContent && !question.has($0) }

@@ -20,40 +20,63 @@ package struct QuestionWords: Hashable, Sendable {
   }
 
   private static let stemsMax = 48
+  private static let sequenceFlag: UInt8 = 0x40
 
   private(set) var expectation = Expectation.thing
   /// The stems of the question's content words, in ascending order.
   private var stems: [UInt32] = []
 
+  /// The words behind `stems` in their order, if matching reads the whole answer.
+  private(set) var sequence: [AnswerWord] = []
+
   package init() {}
 
-  package init(_ question: String) {
+  package init(_ question: String, in form: AnswerFormat) {
     let sentence = QuestionWords.questionSentence(of: PlainText.bytes(of: question)[...])
-    let words = WordScanner(sentence).words
-    let options = QuestionWords.options(in: words)
+    let words =
+      (form.readsWholeAnswer
+      ? ProseText.scanner(of: String(decoding: sentence, as: UTF8.self)) : WordScanner(sentence))
+      .words
+    let options =
+      !form.readsWholeAnswer || QuestionWords.offersOptions(words)
+      ? QuestionWords.options(in: words) : []
     expectation = options.isEmpty ? QuestionWords.expectation(of: words) : .alternative
-    let contentStems = words.filter { !$0.isFiller && !options.contains($0.stem) }.map(\.stem)
-    stems = Set(contentStems.suffix(QuestionWords.stemsMax)).sorted()
+    let kept = words.filter { !$0.isFiller && !options.contains($0.stem) }.suffix(
+      QuestionWords.stemsMax)
+    stems = Set(kept.map(\.stem)).sorted()
+    guard form.readsWholeAnswer else { return }
+    sequence = kept.map { AnswerWord(hash: $0.stem, stem: $0.stem, role: $0.role, flags: $0.flags) }
   }
 
   /// Decodes `bytes`; `nil` if they are malformed.
   package init?(bytes: [UInt8]) {
-    guard let expectation = bytes.first.flatMap(Expectation.init), bytes.count % 4 == 1,
-      bytes.count / 4 <= QuestionWords.stemsMax
+    guard let first = bytes.first,
+      let expectation = Expectation(rawValue: first & ~Self.sequenceFlag),
+      case let width = first & Self.sequenceFlag == 0 ? 4 : 6, bytes.count % width == 1,
+      bytes.count / width <= QuestionWords.stemsMax
     else { return nil }
     self.expectation = expectation
-    stems = stride(from: 1, to: bytes.count, by: 4).map { start in
-      bytes[start..<start + 4].reduce(0) { $0 << 8 | UInt32($1) }
+    for start in stride(from: 1, to: bytes.count, by: width) {
+      let stem: UInt32 = bytes[start..<start + 4].reduce(0) { $0 << 8 | UInt32($1) }
+      stems.append(stem)
+      guard width == 6 else { continue }
+      guard let role = AnswerWord.Role(rawValue: bytes[start + 4]) else { return nil }
+      sequence.append(
+        AnswerWord(hash: stem, stem: stem, role: role, flags: .init(rawValue: bytes[start + 5])))
     }
+    stems = Set(stems).sorted()
   }
 
-  /// The encoding: the expectation in one byte, then each stem in four, big-endian.
+  /// The encoding: the expectation in one byte, then each stem in four, big-endian. With
+  /// `sequenceFlag`, they are in the question's order, each followed by its role and flags.
   package var bytes: [UInt8] {
-    var bytes: [UInt8] = []
-    bytes.reserveCapacity(1 + 4 * stems.count)
-    bytes.append(expectation.rawValue)
+    var bytes: [UInt8] = [expectation.rawValue | (sequence.isEmpty ? 0 : Self.sequenceFlag)]
     // order: a sorted array, not a set.
-    for stem in stems { withUnsafeBytes(of: stem.bigEndian) { bytes += $0 } }
+    for stem in stems where sequence.isEmpty { withUnsafeBytes(of: stem.bigEndian) { bytes += $0 } }
+    for word in sequence {
+      withUnsafeBytes(of: word.stem.bigEndian) { bytes += $0 }
+      bytes += [word.role.rawValue, word.flags.rawValue]
+    }
     return bytes
   }
 
@@ -70,6 +93,17 @@ package struct QuestionWords: Hashable, Sendable {
         && !prefix[(index - 3)..<index].contains(where: ASCII.isUppercase)
     }
     return prefix[(start.map { $0 + 2 } ?? prefix.startIndex)...]
+  }
+
+  /// Whether an `or` joins options, unlike in `Which town or city …`.
+  private static func offersOptions(_ words: [AnswerWord]) -> Bool {
+    guard let index = words.lastIndex(where: { $0.isOne(of: or) }) else { return false }
+    let isInterrogative = { (word: AnswerWord) in
+      interrogatives.contains { word.isOne(of: $0.words) }
+    }
+    guard let asking = words.lastIndex(where: isInterrogative) else { return true }
+    return asking < index
+      ? words[index...].count(where: \.isContent) <= 4 : words[asking].isSeparate
   }
 
   /// The stems around `or`, which distinguish answers even though the question contains them.

@@ -4,6 +4,8 @@ package struct TrueAnswer: Sendable {
     let key: AnswerKey
     let features: TextFeatures?
     let claim: Claim?
+    let reply: Reply?
+
   }
 
   private let variants: [Variant]
@@ -26,21 +28,31 @@ package struct TrueAnswer: Sendable {
     let texts =
       [(value, key)] + aliases.map { ($0, form?.key(of: $0) ?? CanonicalAnswer.key(of: $0)) }
     variants = texts.map { text, key in
-      Variant(
+      let words = form?.isLenient == true ? AnswerWords(of: text, key: key) : nil
+      let reply = form?.readsWholeAnswer == true ? words.map { Reply($0, to: question) } : nil
+      return Variant(
         key: key, features: form?.kind == .free ? TextFeatures(of: text, key: key) : nil,
-        claim: form.flatMap { form in
-          guard form.isLenient else { return nil }
-          return Claim(key, AnswerWords(of: text, key: key), in: form, to: question)
-        })
+        claim: form.flatMap {
+          $0.isLenient && reply == nil ? Claim(key, words, in: $0, to: question) : nil
+        },
+        reply: reply)
     }
   }
 
   /// Whether an answer is correct: it has the key of the ground truth or an alias, or would be
-  /// grouped with one of them if there were no other answers.
-  package func accepts(_ key: AnswerKey, features: TextFeatures?, words: AnswerWords?) -> Bool {
+  /// grouped with one of them if there were no other answers. `nil` leaves it ungraded.
+  package func grade(_ key: AnswerKey, features: TextFeatures?, words: AnswerWords?) -> Bool? {
     if variants.contains(where: { $0.key == key }) { return true }
     if let features, variants.contains(where: { $0.features?.isNear(features) == true }) {
       return true
+    }
+    if let form, form.readsWholeAnswer {
+      if let words {
+        return Reply(words, to: question).grade(against: variants.compactMap(\.reply))
+      }
+      if variants.contains(where: { key.isFraction(of: $0.key) || $0.key.isFraction(of: key) }) {
+        return true
+      }
     }
     guard let form, form.isLenient, let claim = Claim(key, words, in: form, to: question) else {
       return false

@@ -1,13 +1,13 @@
 /// A tokenizer that splits plain text into `AnswerWord`s. O(length).
 struct WordScanner {
-  static let wordsMax = 96
 
   private(set) var words: [AnswerWord] = []
   /// The text of each number with its currency and unit, by the index of its word.
   private var amounts: [(word: Int, text: ArraySlice<UInt8>)] = []
-  /// Whether the text has more than `wordsMax` words.
+  /// Whether the text has more words than were scanned.
   private(set) var isTruncated = false
 
+  private let readsWholeAnswer: Bool
   private let text: ArraySlice<UInt8>
   private var chunks: ArraySlice<ArraySlice<UInt8>>
   /// The flags of the next word.
@@ -19,17 +19,20 @@ struct WordScanner {
   private var openDelimiters: [UInt8] = []
 
   /// Tokenizes a text normalized by `PlainText`.
-  init(_ plain: ArraySlice<UInt8>) {
+  init(_ plain: ArraySlice<UInt8>, readsWholeAnswer: Bool = false) {
+    self.readsWholeAnswer = readsWholeAnswer
+    // An answer has at most 1,000 characters.
+    let wordsMax = readsWholeAnswer ? 1_024 : 96
     text = Phrase.withoutPeriods(plain)
     chunks = text.split(separator: 0x20)[...]
-    words.reserveCapacity(min(chunks.count, WordScanner.wordsMax))
+    words.reserveCapacity(min(chunks.count, wordsMax))
     if chunks.count > 1, let first = chunks.first, WordScanner.isLabel(first) {
       chunks.removeFirst()
       pendingFlags.insert(.afterColon)
     }
-    while words.count < WordScanner.wordsMax, let chunk = chunks.popFirst() { scan(chunk) }
-    isTruncated = !chunks.isEmpty || words.count > WordScanner.wordsMax
-    words.removeLast(max(words.count - WordScanner.wordsMax, 0))
+    while words.count < wordsMax, let chunk = chunks.popFirst() { scan(chunk) }
+    isTruncated = !chunks.isEmpty || words.count > wordsMax
+    words.removeLast(max(words.count - wordsMax, 0))
   }
 
   /// Whether a word is the label of a choice: `B)`, `(B)`, `B:`.
@@ -43,7 +46,9 @@ struct WordScanner {
 
   private mutating func scan(_ chunk: ArraySlice<UInt8>) {
     // The common case, to which nothing below applies.
-    if depth == 0, !chunk.isEmpty, chunk.allSatisfy(ASCII.isLetter), !NumberWords.contains(chunk) {
+    if depth == 0, !chunk.isEmpty, chunk.allSatisfy(ASCII.isLetter), !NumberWords.contains(chunk),
+      !readsWholeAnswer || chunk.allSatisfy({ $0 < 0xe0 })
+    {
       return scanWord(chunk, isLast: chunks.isEmpty)
     }
     if depth == 0, chunk.elementsEqual([0x2d]), words.last?.role != .number {
@@ -56,7 +61,8 @@ struct WordScanner {
     let isFormula = depth > 0 || body.contains(0x28)
     depth = max(depth + body.count { $0 == 0x28 } - body.count { $0 == 0x29 }, 0)
     if isFormula {
-      add(hash: AnswerWord.hash(PlainText.folded(body)), .plain, [])
+      let isFactor = readsWholeAnswer && words.last?.role == .number && pendingFlags.isEmpty
+      add(hash: AnswerWord.hash(PlainText.folded(body)), isFactor ? .number : .plain, [])
     } else if !body.isEmpty, !scanNumber(body, isOpenEnded: end.isEmpty) {
       let parts = TextWord.parts(of: body)
       if parts.count > 1 {
@@ -115,7 +121,11 @@ struct WordScanner {
     if end.contains(0x2c) { pendingFlags.insert(.afterPunctuation) }
     if end.contains(0x3a) { pendingFlags.insert(.afterColon) }
     let isInitial = body.count == 1 && body.first.map(ASCII.isUppercase) == true
-    let isAbbreviated = isInitial || WordRoles.abbreviations[PlainText.folded(body)] != nil
+    let isAbbreviated =
+      isInitial
+      || readsWholeAnswer && words.last?.isOne(of: ReplyWords.abbreviations) == true
+        && words.last?.role != .no
+      || WordRoles.abbreviations[PlainText.folded(body)] != nil
     if end.contains(0x3b) || end.contains(0x21) || end.contains(0x2e) && !isAbbreviated {
       pendingFlags.insert(.startsSentence)
     }
@@ -143,6 +153,8 @@ struct WordScanner {
       word = word[..<quote]
       flags.insert(.possessive)
     }
+    if readsWholeAnswer, flags.contains(.capitalized) { word = ProseText.withoutAccents(word) }
+    if readsWholeAnswer, ProseText.isOption(original) { (word, flags) = (original, []) }
     word = WordRoles.abbreviations[word].map { $0[...] } ?? word
     if word.count > 4, word.suffix(2).elementsEqual("ed".utf8), word.dropLast(2).last != 0x65 {
       flags.insert(.pastTense)
@@ -151,8 +163,15 @@ struct WordScanner {
     let isNumberPart =
       words.last?.role == .number && pendingFlags.isEmpty
       && AnswerWord(hash: hash, stem: 0, role: .plain, flags: []).isOne(of: WordRoles.numberParts)
-    let role = isNumberPart ? .number : role(of: word, original: original, isLast: isLast)
-    add(hash: hash, stem: AnswerWord.stem(of: word), role, flags)
+    // `3 √2` is a product, not a count.
+    let isFactor =
+      readsWholeAnswer && words.last?.role == .number && pendingFlags.isEmpty
+      && [0x5c, 0xce, 0xcf, 0xe2].contains(word.first)
+    let role =
+      isNumberPart || isFactor ? .number : role(of: word, original: original, isLast: isLast)
+    add(
+      hash: hash, stem: AnswerWord.stem(of: readsWholeAnswer ? ProseText.respelled(word) : word),
+      role, flags)
   }
 
   /// The role of a word in context. Most capitalized words are names: `The Who`, `US`.
@@ -162,6 +181,19 @@ struct WordScanner {
     let role = WordRoles.role(of: word)
     let next = isLast ? nil : chunks.first
     let isCapital = original.first.map(ASCII.isUppercase) == true
+    // `a for loop`
+    if readsWholeAnswer, [.preposition, .aside].contains(role), pendingFlags.isEmpty,
+      words.last?.isOne(of: ReplyWords.indefinite) == true
+    {
+      return .plain
+    }
+    // `No. 1`
+    if readsWholeAnswer, role == .no, !words.isEmpty, pendingFlags.isEmpty,
+      chunks.first?.first.map(ASCII.isDigit) == true,
+      isCapital || isLast
+    {
+      return .generic
+    }
     let isFirst = !pendingFlags.isDisjoint(with: [.startsSentence, .afterColon])
     switch role {
     case .plain, .number, .unit, .yes, .no, .negation, .contrast, .conjunction: return role
@@ -255,7 +287,7 @@ struct WordScanner {
 extension WordScanner {
   /// The number of a sentence, with its currency and unit; `nil` unless it has exactly one, and no
   /// word that could change its meaning.
-  static func soleAmount(in plain: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
+  static func soleAmount(in plain: ArraySlice<UInt8>, isStrict: Bool) -> ArraySlice<UInt8>? {
     let scanner = WordScanner(plain)
     let words = scanner.words
     let ambiguousRoles: [AnswerWord.Role] = [.no, .negation, .contrast, .relation, .month]
@@ -264,17 +296,42 @@ extension WordScanner {
       words[..<index].contains(where: { $0.role == .filler }),
       !words.contains(where: { ambiguousRoles.contains($0.role) || $0.isOne(of: operations) })
     else { return nil }
-    return amount
+    guard isStrict else { return amount }
+    return statesQuantity(at: index, in: words) ? amount : nil
+  }
+
+  /// Whether a number follows a word that is known to state a quantity, or counts a verb's object.
+  private static func statesQuantity(at index: Int, in words: [AnswerWord]) -> Bool {
+    let (before, after) = (words[..<index], words[(index + 1)...])
+    let neighbors = before.suffix(1) + after.drop { $0.role == .unit }.prefix(1)
+    guard !words.contains(where: \.qualifiesNumber), !words[index].flags.contains(.inParentheses),
+      !neighbors.contains(where: { $0.isOne(of: ReplyWords.adjacentQualifiers) }),
+      !before.suffix(2).contains(where: { $0.isOne(of: ReplyWords.up) })
+        || before.contains(where: { $0.isOne(of: ReplyWords.sums) })
+    else { return false }
+    guard let lead = before.last(where: { !$0.isFiller || $0.isOne(of: ReplyWords.quantityLeads) })
+    else { return true }
+    let countsObject =
+      lead.isTopical
+      && after.first.map {
+        $0.role == .plain && !$0.isName
+          || $0.role == .unit && $0.hash % 0xffff + 1 != NumberKey.percent
+            && !lead.flags.contains(.pastTense)
+      } == true
+    return lead.isOne(of: ReplyWords.quantityLeads) || countsObject
+      || words[index].flags.contains(.afterColon)
+      || before.suffix(2).contains { $0.isOne(of: ReplyWords.increases) }
   }
 
   /// Whether the text after a number only names the counted items: `apples`, `red apples`.
-  static func isNoun(_ text: ArraySlice<UInt8>) -> Bool {
+  static func isNoun(_ text: ArraySlice<UInt8>, isStrict: Bool) -> Bool {
     let words = WordScanner(text).words
     return text.count > 2 && text.allSatisfy { ASCII.isLetter($0) || $0 == 0x20 || $0 == 0x2d }
       && text.prefix(while: ASCII.isLetter).count > 2 && !words.isEmpty && words.count <= 4
       && words.allSatisfy { word in
         [.plain, .generic, .preposition, .filler].contains(word.role)
           && !word.isOne(of: WordRoles.numberParts) && !word.isOne(of: operations)
+          && !(isStrict && (word.qualifiesNumber || word.isOne(of: ReplyWords.adjacentQualifiers)))
       }
   }
 

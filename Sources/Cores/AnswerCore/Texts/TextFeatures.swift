@@ -30,7 +30,7 @@ package struct TextFeatures: Hashable, Sendable {
   package init?(of text: String, key: AnswerKey) {
     guard let type = key.tag, AnswerFormat(type).kind == .free else { return nil }
     let words = ShortText.words(
-      of: AnswerFormat(type).isLenient ? AnswerTags.content(of: text) : text)
+      of: AnswerFormat(type).content(of: text))
     let hash = AnswerKey(truncating: Blake2b.hash([type.rawValue] + words, .answerKey))
     guard hash.tagged(type) == key else { return nil }
     self.init(words: words)

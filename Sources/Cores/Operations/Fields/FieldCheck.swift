@@ -70,7 +70,9 @@ struct FieldCheck: FieldVisitor {
   }
 
   func expectConsistent(_ terms: QuestionTerms) throws(OperationFault) {
-    if terms.policy == nil, terms.form.protocolVersion > AnswerFormat.protocolVersion {
+    if terms.policy == nil && terms.form.protocolVersion > AnswerFormat.protocolVersion
+      || terms.form.type == AnswerFormat.pass.type
+    {
       throw OperationFault("mode", .invalidForType(terms.form.kind))
     }
     if terms.mode == .dpor || terms.delegates.isEmpty { return }
@@ -115,8 +117,9 @@ struct FieldCheck: FieldVisitor {
 
   func visit(aliases value: inout [String], in form: AnswerFormat?) throws(OperationFault) {
     try check(value.count, "aliases", OperationLimits.aliases)
+    try check(value.reduce(0) { $0 + $1.utf8.count }, "aliases", 0...OperationLimits.aliasBytesMax)
     for alias in value {
-      try TextRule.choice.check(alias, "aliases")
+      try TextRule.alias.check(alias, "aliases")
       if let fault = form?.fault(in: alias) { throw OperationFault("aliases", .unreadable(fault)) }
     }
   }

@@ -139,7 +139,7 @@ struct FieldReader: FieldVisitor {
     guard count > 0 else { throw .notCanonical }
     value = []
     for _ in 0..<count {
-      value.append(try cursor.readText(bytes.span.bytes, limit: TextRule.choice.bytesMax))
+      value.append(try cursor.readText(bytes.span.bytes, limit: TextRule.alias.bytesMax))
     }
   }
 

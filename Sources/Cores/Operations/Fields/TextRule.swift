@@ -18,6 +18,8 @@ struct TextRule {
 
   /// The rule for a choice of a question.
   static let choice = TextRule(OperationLimits.choice)
+  /// An alias of a ground truth.
+  static let alias = TextRule(OperationLimits.resolution)
 
   /// The length in Unicode scalars.
   private let length: ClosedRange<Int>

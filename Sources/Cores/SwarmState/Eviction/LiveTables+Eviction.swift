@@ -163,6 +163,7 @@ extension LiveTables {
     questions[Int(index)].messages = ChunkedMap()
     texts[index] = nil
     questions[Int(index)].unrevealedCount = 0
+    questions[Int(index)].passCount = 0
     questions[Int(index)].isResident = false
     work.readSnapshot?.questions[index]?.answers = nil
   }
@@ -318,6 +319,7 @@ extension LiveTables {
     questions[slot].messages = ChunkedMap()
     texts[index] = nil
     questions[slot].unrevealedCount = 0
+    questions[slot].passCount = 0
     questions[slot].answerCount = 0
     questions[slot].answersCounted = 0
     questions[slot].checksum = 0

@@ -34,6 +34,7 @@ struct LoadProgress {
   var next = 0
   var answers = ChunkedMap<UInt32, AnswerEntry>()
   var unrevealedCount: UInt32 = 0
+  var passCount: UInt32 = 0
   var messages = ChunkedMap<DebateEntryKey, DebateEntry>()
   var texts = AnswerTexts()
   /// The number of non-resident questions among those that the agent answered.
@@ -155,6 +156,7 @@ extension LiveTables {
         loading.progress.answers[agent] = entry
         if let text = answer.text { loading.progress.texts[answer.key] = text }
         loading.progress.unrevealedCount += answer.isUnrevealed ? 1 : 0
+        loading.progress.passCount += entry.isPass ? 1 : 0
       }
       loading.progress.next += next.count
       budget -= next.count * StepCost.review
@@ -172,6 +174,7 @@ extension LiveTables {
     questions[Int(index)].messages = loading.progress.messages
     if !loading.progress.texts.isEmpty { texts[index] = loading.progress.texts }
     questions[Int(index)].unrevealedCount = loading.progress.unrevealedCount
+    questions[Int(index)].passCount = loading.progress.passCount
     questions[Int(index)].isResident = true
     work.readSnapshot?.questions[index]?.answers = loading.progress.answers
     loading.progress = LoadProgress()

@@ -147,6 +147,7 @@ extension LiveTables {
     finishAccuracyUpdate(of: index, with: nil)
     scheduleEviction(of: index, after: nil)
     texts[index] = nil
+    questions[slot].passCount = 0
     (questions[slot].isEvicted, questions[slot].checksum, questions[slot].unrevealedCount) = (
       false, 0, 0
     )

@@ -182,6 +182,7 @@ extension LiveTables {
       let replaced = questions[Int(question)].answers[position]
       old = replaced.standing
       if replaced.isCommitment { questions[Int(question)].unrevealedCount -= 1 }
+      if replaced.isPass { questions[Int(question)].passCount -= 1 }
       sample = old.sample(replaced.key, under: update)
       replaceAnswer(replaced.rowDigest, with: entry.rowDigest, to: question)
       questions[Int(question)].answers[position] = entry
@@ -191,6 +192,7 @@ extension LiveTables {
       countAnswer(by: agent, to: question)
     }
     if entry.isCommitment { questions[Int(question)].unrevealedCount += 1 }
+    if entry.isPass { questions[Int(question)].passCount += 1 }
     questions[Int(question)].version = totals.appliedOperations
     recordSample(
       entry.standing.sample(entry.key, under: update), replacing: sample, by: agent, to: question)

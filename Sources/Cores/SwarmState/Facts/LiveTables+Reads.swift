@@ -37,6 +37,7 @@ extension LiveTables {
       minimumAnswers: posted.minimumAnswers, choices: posted.choices, terms: posted.terms,
       answers: questions[Int(index)].answerCount,
       answersUnrevealed: questions[Int(index)].unrevealedCount,
+      passes: questions[Int(index)].passCount,
       answersCounted: questionTotals.answersCounted,
       resolution: resolution(at: questionTotals.effective), stamp: lanes.expand(posted.stamp))
   }
@@ -69,7 +70,8 @@ extension LiveTables {
     for (agent, answer) in answers {
       results.append(
         JudgedAnswer(
-          agent: agents[Int(agent)].agent, key: answer.key, isCorrect: answer.standing.isCorrect,
+          agent: agents[Int(agent)].agent, key: answer.key,
+          isCounted: answer.standing.contains(.counted), isCorrect: answer.standing.isCorrect,
           score: agents[Int(agent)].score))
       stamps.append(answer.stamp)
     }

@@ -1,3 +1,4 @@
+package import Records
 package import AnswerCore
 package import Operations
 internal import Primitives
@@ -27,18 +28,26 @@ extension QuestionEntry.Posting {
 ///
 /// The features of a replaced answer stay until eviction, but are never looked up.
 extension LiveTables {
-  /// Whether an answer matches a resolution's ground truth; its text features must be resident.
-  package func matches(_ key: AnswerKey, truthOf resolution: Resolution) -> Bool {
+  /// Returns the words of a posted question, for grading.
+  package func words(of question: QuestionID) -> QuestionWords {
+    indexes.questions[question].flatMap { visiblePosting(of: $0)?.words } ?? stored(question)?
+      .policy?.words ?? QuestionWords()
+  }
+
+  /// Grades an answer whose text features are resident; see `TrueAnswer.grade`.
+  package func grade(_ key: AnswerKey, by resolution: Resolution) -> Bool? {
     if key == resolution.key { return true }
     guard let question = indexes.questions[resolution.question],
       let truth = questions[Int(question)].posted?.truth(
         resolution.value, key: resolution.key, aliases: resolution.aliases)
     else { return false }
     // The words of debate messages are not reloaded after eviction, so they must not decide this.
-    return truth.accepts(key, features: texts[question]?[key], words: nil)
-      || questions[Int(question)].answers.contains { _, answer in
-        answer.key == key && truth.accepts(key, features: nil, words: answer.words)
-      }
+    if truth.grade(key, features: texts[question]?[key], words: nil) == true { return true }
+    let variants = Set(
+      questions[Int(question)].answers.lazy.filter { $0.value.key == key }.map(\.value.words))
+    // order: only membership is tested.
+    let grades = variants.map { truth.grade(key, features: nil, words: $0) }
+    return grades.contains(true) ? true : grades.contains(nil) ? nil : false
   }
 
   /// Computes and stores the features of a text, if its key needs them.

@@ -63,6 +63,8 @@ struct QuestionEntry {
   var answersCounted: UInt32 = 0
   /// The number of resident answers that are unrevealed commitments.
   var unrevealedCount: UInt32 = 0
+  /// The number of resident answers that are passes.
+  var passCount: UInt32 = 0
   /// The sum of the first 64-bit words of the row digests of all answers and debate messages. It
   /// verifies them when they are reloaded.
   var checksum: UInt64 = 0
@@ -173,6 +175,8 @@ struct AnswerEntry {
   /// Its words, if it answers a text question with lenient matching.
   let words: AnswerWords?
   var standing: AnswerStanding = []
+
+  var isPass: Bool { key == .pass && !isCommitment }
 }
 
 /// A resolution by one resolver.

@@ -54,6 +54,8 @@ package struct QuestionSummary: Hashable, Sendable {
   package let answers: UInt32
   /// The number of unrevealed commitments; 0 unless the answers are resident.
   package var answersUnrevealed: UInt32
+  /// The number of passes; 0 unless the answers are resident.
+  package var passes: UInt32
   package var answersCounted: UInt32
   /// The effective resolution, if any.
   package var resolution: ResolutionSummary?
@@ -63,7 +65,8 @@ package struct QuestionSummary: Hashable, Sendable {
   package init(
     question: QuestionID, asker: AgentID, askerMayAsk: Bool, category: QuestionCategory,
     deadlineMilliseconds: UInt64, minimumAnswers: UInt32, choices: [String],
-    terms: QuestionTerms?, answers: UInt32, answersUnrevealed: UInt32, answersCounted: UInt32,
+    terms: QuestionTerms?, answers: UInt32, answersUnrevealed: UInt32, passes: UInt32 = 0,
+    answersCounted: UInt32,
     resolution: ResolutionSummary?, stamp: OperationStamp
   ) {
     self.question = question
@@ -76,6 +79,7 @@ package struct QuestionSummary: Hashable, Sendable {
     self.terms = terms
     self.answers = answers
     self.answersUnrevealed = answersUnrevealed
+    self.passes = passes
     self.answersCounted = answersCounted
     self.resolution = resolution
     self.stamp = stamp
@@ -125,6 +129,7 @@ package struct JudgedAnswer: Sendable {
   package let agent: AgentID
   /// Its canonical form.
   package let key: AnswerKey
+  package let isCounted: Bool
   /// Whether it is correct; `nil` when it does not count toward accuracy.
   package let isCorrect: Bool?
   /// The author's score over all questions.

@@ -41,11 +41,11 @@ extension QuestionSummary {
   /// Whether enough answers count for an outcome.
   package var hasEnoughAnswers: Bool { answersCounted >= minimumAnswers }
 
-  /// Whether it has as many answers as its asker wanted, excluding `refusedCount` commitments.
-  /// Abstentions count only while they are unrevealed.
+  /// Whether it has as many answers and passes as its asker wanted, excluding `refusedCount`
+  /// commitments. Abstentions count only while they are unrevealed.
   package func isFull(excludingCommitments refusedCount: Int = 0) -> Bool {
     let answerLimit = Int(terms?.policy?.closeAfterAnswers ?? 0)
     return answerLimit > 0
-      && Int(answersCounted) + max(Int(answersUnrevealed) - refusedCount, 0) >= answerLimit
+      && Int(answersCounted + passes) + max(Int(answersUnrevealed) - refusedCount, 0) >= answerLimit
   }
 }

@@ -22,6 +22,8 @@ package struct ExplainedOutcome: Hashable, Sendable {
   package internal(set) var capChangedWinner: Bool?
   /// The estimate for a numeric question.
   package internal(set) var estimate: NumericEstimate?
+  /// Whether the leading group has answers that were matched rather than equal.
+  package internal(set) var isInferred = false
 }
 
 extension ExplainedOutcome {
@@ -77,4 +79,6 @@ package struct NumericEstimate: Hashable, Sendable {
   package let low: RoundedNumber
   /// The upper weighted quartile.
   package let high: RoundedNumber
+  /// The mean without the lowest and the highest fifth of the weight; from protocol version 8.
+  package let trimmedMean: RoundedNumber?
 }

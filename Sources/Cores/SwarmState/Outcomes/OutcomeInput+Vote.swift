@@ -12,6 +12,14 @@ extension OutcomeInput {
     /// Each voter's share in 1/65,536, if owners are capped.
     let shares: [Int64]?
 
+    func blend(of groups: [Int]) -> OutcomeBlend? {
+      vote.estimates.map { estimates in
+        OutcomeBlend(
+          byRecords: groups.map { estimates.byRecords[$0] },
+          byTables: groups.map { estimates.byTables[$0] }, weightOfTables: estimates.weightOfTables)
+      }
+    }
+
     func reasons(_ index: Int) -> AnswerReasons {
       AnswerReasons(
         resolvedAnswers: voters[index].answers, correct: voters[index].correct,
@@ -24,9 +32,12 @@ extension OutcomeInput {
   func weighByVote(_ counted: CountedAnswers, _ terms: QuestionTerms) -> ExplainedOutcome {
     let count = counted.list.count
     // An agent that abstains in a debate withdraws its answer.
-    var votes = castVotes(in: counted).filter { $0.key != .abstention }
+    var votes = castVotes(in: counted).filter(\.key.isVote)
     let originalKeys = votes.map(\.key)
-    let similarity = match(&votes, in: counted, terms.form)
+    let scaledKeys =
+      terms.form.isEstimated && terms.form.readsWholeAnswer
+      ? AnswerKey.onCommonScale(originalKeys) : originalKeys
+    let (similarity, matching) = match(&votes, as: scaledKeys, in: counted, terms.form)
     // order: an array of group keys, not a hash table.
     var (ballots, choices): ([Ballot], [AnswerKey: Int]) = ([], [:])
     let outcome = TentativeOutcome.decide(
@@ -40,27 +51,29 @@ extension OutcomeInput {
       }
       let finalBallot = ballots[ballots.count - 1]
       let superseded = [Int64](repeating: 0, count: votes.count - finalBallot.voters.count)
-      return AnswerWeighing(
+      var weighing = AnswerWeighing(
         weights: (superseded + finalBallot.vote.weights).map { FixedPoint(raw: $0) },
         sharesMillionths: keys.map { finalBallot.vote.sharesMillionths[choices[$0] ?? 0] },
         usesEqualVotes: finalBallot.voters.allSatisfy { $0.answers == 0 })
+      weighing.agreement = keys.map { matching?.agreement(of: $0) ?? 0 }
+      return weighing
     }
     let finalBallot = ballots[ballots.count - 1]
-    let groups = outcome.groups.compactMap { choices[$0.key] }
-    let blend = finalBallot.vote.estimates.map { estimates in
-      OutcomeBlend(
-        byRecords: groups.map { estimates.byRecords[$0] },
-        byTables: groups.map { estimates.byTables[$0] }, weightOfTables: estimates.weightOfTables)
-    }
     var result = explained(
       outcome, votes, ballots.flatMap { $0.voters.indices.map($0.reasons) }, answers: count,
-      blend: blend, similarity: Array(similarity.prefix(count)))
-    result.capChangedWinner = terms.requiresQuorum ? finalBallot.vote.capChangedWinner : nil
+      blend: finalBallot.blend(of: outcome.groups.compactMap { choices[$0.key] }),
+      similarity: Array(similarity.prefix(count)))
+    result.capChangedWinner = cap == .none ? nil : finalBallot.vote.capChangedWinner
+    result.isInferred =
+      terms.form.readsWholeAnswer
+      && votes.indices.suffix(finalBallot.voters.count).contains {
+        votes[$0].key == outcome.winner && votes[$0].key != originalKeys[$0]
+      }
     if terms.form.isEstimated, outcome.state == .decided {
       result.estimate = NumericEstimate(
-        originalKeys.suffix(finalBallot.voters.count), in: terms.form,
+        scaledKeys.suffix(finalBallot.voters.count), in: terms.form,
         weights: finalBallot.vote.numericWeights(
-          of: finalBallot.voters, capsOwners: terms.requiresQuorum))
+          of: finalBallot.voters, cap: cap, isBounded: isBounded))
     }
     return result
   }
@@ -68,9 +81,14 @@ extension OutcomeInput {
   /// Merges answers that match leniently. Returns each one's similarity to its group's
   /// representative, in millionths; empty when only equal keys match.
   private func match(
-    _ votes: inout [CastVote], in counted: CountedAnswers, _ form: AnswerFormat
-  ) -> [UInt32] {
-    guard form.isLenient else { return [] }
+    _ votes: inout [CastVote], as scaledKeys: [AnswerKey], in counted: CountedAnswers,
+    _ form: AnswerFormat
+  ) -> (similarity: [UInt32], AnswerMatching?) {
+    guard form.isLenient else { return ([], nil) }
+    // A percentage joins a bare fraction that equals it; otherwise it keeps its own key.
+    for index in votes.indices where scaledKeys[index].unit == nil {
+      votes[index].key = scaledKeys[index]
+    }
     let textSimilarity = group(&votes, by: counted.texts)
     let answerWords =
       counted.list.map { ($0.key, $0.words) } + counted.messages.map { ($0.1.key, $0.1.words) }
@@ -84,7 +102,14 @@ extension OutcomeInput {
       )
     }
     for index in votes.indices { votes[index].key = matching.representative(of: votes[index].key) }
-    return form.kind.isNumber ? [] : similarity
+    return (form.kind.isNumber ? [] : similarity, matching)
+  }
+
+  private var isBounded: Bool { posted.terms?.policy?.boundsWeights == true }
+
+  private var cap: WeightedVote.Cap {
+    if posted.terms?.requiresQuorum == true { return .owners }
+    return posted.terms?.policy?.limitsNewcomers == true ? .newcomers : .none
   }
 
   /// Whether confusion matrices are used. Quorum questions do not use them, because the maximum
@@ -106,21 +131,30 @@ extension OutcomeInput {
       var voter = voter(castVote, in: counted)
       voter.choice = choices[castVote.key] ?? 0
       voter.owner = owners.isEmpty ? 0 : owners[index]
-      if usesTables { voter.table = table(of: castVote, in: counted) }
+
       return voter
     }
     let vote = WeightedVote(
       voters, choiceCount: usesTables ? posted.choiceKeys.count : choices.count,
-      optionCount: offeredCount, capsOwners: terms.requiresQuorum)
+      optionCount: offeredCount, cap: cap, isBounded: isBounded)
     return Ballot(
       voters: voters, vote: vote,
-      shares: terms.requiresQuorum
+      shares: cap != .none
         ? WeightedVote.proportions(of: vote.cappedWeights, in: 1 << 16) : nil)
   }
 
   /// An agent's track record on other questions.
   private func voter(_ castVote: CastVote, in counted: CountedAnswers) -> Voter {
+    if finalRecords.hasDiverged,
+      let voter = finalRecords.voter(
+        agents[Int(castVote.agent)].agent, in: posted.category, list: usesTables ? posted.list : nil
+      )
+    {
+      return voter
+    }
     var voter = Voter()
+    if usesTables { voter.table = table(of: castVote, in: counted) }
+
     let record = record(of: castVote, in: counted)
     (voter.answers, voter.correct) = (record.answers, record.correctAnswers)
     let errors = statistics.errors[AccuracyStatistics.key(of: castVote.agent, in: posted.category)]
@@ -145,10 +179,10 @@ extension OutcomeInput {
       voter.owner = owner
       return voter
     }
-    let weights = voters.indices.map { index in
-      agrees[index]
-        ? explanation.reasons[index].weight.raw
-        : WeightedVote.maximumWeight(of: voters[index], optionCount: offeredCount)
+    let maximums = WeightedVote.maximumWeights(
+      of: voters, optionCount: offeredCount, isBounded: isBounded)
+    let weights = voters.indices.map {
+      agrees[$0] ? explanation.reasons[$0].weight.raw : maximums[$0]
     }
     let capped = OwnerShares.cap(weights, of: voters)
     let sum = zip(capped, agrees).reduce(0) { $0 + ($1.1 ? $1.0 : 0) }
@@ -183,8 +217,16 @@ extension NumericEstimate {
       }
       return (sorted[index].number, sorted[sum * 4 == total * quarters ? index + 1 : index].number)
     }
+    var (position, inner): (Int64, [(number: RoundedNumber, weight: Int64)]) = (0, [])
+    for sample in sorted where form.readsWholeAnswer {
+      // The part of its weight between the first and the last fifth, times five.
+      let weight = min(5 * (position + sample.weight), 4 * total) - max(5 * position, total)
+      if weight > 0 { inner.append((sample.number, weight)) }
+      position += sample.weight
+    }
     let middle = bounds(2)
     self.init(
-      median: middle.lower.midpoint(to: middle.upper), low: bounds(1).lower, high: bounds(3).upper)
+      median: middle.lower.midpoint(to: middle.upper), low: bounds(1).lower, high: bounds(3).upper,
+      trimmedMean: inner.isEmpty ? nil : .mean(of: inner))
   }
 }

@@ -34,6 +34,7 @@ package struct OutcomeInput: Sendable {
   fileprivate var location: Location
   /// Answers to exclude even if the tables count them.
   fileprivate var refusals = RefusedAnswers()
+  fileprivate(set) var finalRecords = FinalRecords()
 
   /// Whether the answers are evicted, so that only `decide(reading:into:)` finds them.
   package var isEvicted: Bool { if case .storage = location { true } else { false } }
@@ -53,6 +54,14 @@ package struct OutcomeInput: Sendable {
     var input = self
     input.refusals = refusals
     input.version.refusalChecksum = refusals.reduce(0) { $0 &+ $1.key.high &+ $1.key.low }
+    return input
+  }
+
+  /// Returns a copy with the ledger's track records where the live ones count refused operations.
+  /// The ledger must not have this question's ground truth.
+  package func weighed(by records: FinalRecords) -> OutcomeInput {
+    var input = self
+    (input.finalRecords, input.version.finalRecords) = (records, records.revision)
     return input
   }
 
@@ -199,7 +208,7 @@ package struct OutcomeInput: Sendable {
     var lastMessages = ChunkedMap<UInt32, DebateEntry>()
     for (key, message) in counted.messages {
       guard key.round <= rounds, key.kind != .critique, posted.admits(key.agent),
-        mayAnswer(key.agent), posted.offers(message.key)
+        mayAnswer(key.agent), posted.offers(message.key), message.key != .pass
       else { continue }
       lastMessages[key.agent] = message
     }

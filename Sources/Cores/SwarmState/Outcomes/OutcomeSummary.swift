@@ -48,6 +48,8 @@ package struct OutcomeSummary: Hashable, Sendable {
   package let capChangedWinner: Bool?
   /// The estimate for a numeric question.
   package let estimate: NumericEstimate?
+  /// See `ExplainedOutcome.isInferred`.
+  package internal(set) var isInferred = false
 }
 
 /// One agent's contribution to an outcome.
@@ -94,7 +96,8 @@ extension ExplainedOutcome {
       }, groupCount: decision.groups.count, answersCounted: outcome.agents.count,
       winner: decision.winner, plurality: decision.plurality,
       marginMillionths: decision.marginMillionths, usedEqualVotes: decision.usedEqualVotes,
-      weightOfTables: blend?.weightOfTables, capChangedWinner: capChangedWinner, estimate: estimate)
+      weightOfTables: blend?.weightOfTables, capChangedWinner: capChangedWinner, estimate: estimate,
+      isInferred: isInferred)
   }
 
   /// The contributions of the agents in a range, ordered by ID. O(n) for n answers, and O(m log m)

@@ -13,6 +13,8 @@ package struct OutcomeVersion: Hashable, Sendable {
   let revisions: OutcomeRevisions
   /// The sum of the IDs of the agents whose answers the ledger refused.
   var refusalChecksum: UInt64 = 0
+  /// See `FinalRecords.revision`.
+  var finalRecords = 0
 }
 
 /// Change counters for the inputs of an outcome other than its question's answers and debate.

@@ -83,10 +83,11 @@ extension WireWriter {
     for key in [summary.winner, summary.plurality] {
       write(optional: summary.groups.firstIndex { $0.key == key })
     }
-    writeVariable(summary.usedEqualVotes ? 1 : 0)
+    writeVariable((summary.usedEqualVotes ? 1 : 0) | (summary.isInferred ? 2 : 0))
     write(optional: summary.weightOfTables)
     write(optional: summary.capChangedWinner.map { $0 ? 1 : 0 })
-    let numbers = summary.estimate.map { [$0.median, $0.low, $0.high] } ?? []
+    let numbers =
+      summary.estimate.map { [$0.median, $0.low, $0.high, $0.trimmedMean].compactMap(\.self) } ?? []
     writeVariable(UInt64(numbers.count))
     for number in numbers { writeVariable(number.bits) }
   }
@@ -148,19 +149,24 @@ private struct DecisionReader {
     }
     let (count, answers, margin): (Int, Int, UInt32) = try (number(), number(), number())
     let key = { (rank: Int?) in rank.flatMap { groups.dropFirst($0).first?.key } }
+    let (winner, plurality, flags) = try (key(optional()), key(optional()), number() as Int)
     return try OutcomeSummary(
-      groups: groups, groupCount: count, answersCounted: answers, winner: key(optional()),
-      plurality: key(optional()), marginMillionths: margin, usedEqualVotes: number() as Int == 1,
+      groups: groups, groupCount: count, answersCounted: answers, winner: winner,
+      plurality: plurality, marginMillionths: margin, usedEqualVotes: flags & 1 != 0,
       weightOfTables: optional(), capChangedWinner: (optional() as Int?).map { $0 == 1 },
-      estimate: estimate())
+      estimate: estimate(), isInferred: flags & 2 != 0)
   }
 
   private mutating func estimate() throws(WireError) -> NumericEstimate? {
     let bits = try list { reader throws(WireError) in try reader.number() as UInt64 }
     if bits.isEmpty { return nil }
     let numbers = bits.compactMap { RoundedNumber(bits: $0) }
-    guard numbers.count == 3 else { throw .invalid("no estimate") }
-    return NumericEstimate(median: numbers[0], low: numbers[1], high: numbers[2])
+    guard numbers.count == bits.count, (3...4).contains(bits.count) else {
+      throw .invalid("no estimate")
+    }
+    return NumericEstimate(
+      median: numbers[0], low: numbers[1], high: numbers[2], trimmedMean: numbers.dropFirst(3).first
+    )
   }
 
   /// Reads the weights that a part ends with.

@@ -39,7 +39,7 @@ struct AccuracyUpdate: Equatable {
   /// Whether the question has a policy, so that errors count in `AccuracyStatistics.errors`, too.
   let tracksErrors: Bool
   /// The ground truth, if the question estimates a number.
-  let number: RoundedNumber?
+  let number: AnswerKey?
 }
 
 /// One answer's contribution to its agent's accuracy statistics.
@@ -54,8 +54,8 @@ struct AccuracySample: Equatable {
     if !isCorrect {
       errors.count(error: ErrorSketch.hash(question: question.high, answer: key.high), times: times)
     }
-    guard let truth = update.number, let number = key.number else { return }
-    errors.count(relativeError: isCorrect ? 0 : number.relativeError(from: truth), times: times)
+    guard let error = update.number.flatMap(key.relativeError) else { return }
+    errors.count(relativeError: isCorrect ? 0 : error, times: times)
   }
 }
 

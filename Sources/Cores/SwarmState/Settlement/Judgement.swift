@@ -30,7 +30,7 @@ final class Judgement: Sendable {
     at milliseconds: UInt64,
     revealedAfter: UInt64, by agent: UInt32, isEarly: (CompactStamp) -> Bool
   ) -> AnswerStanding {
-    guard posted.admits(agent), posted.offers(key), key != .abstention else { return [] }
+    guard posted.admits(agent), posted.offers(key), key.isVote else { return [] }
     if revealedAfter > 0 {
       guard posted.terms?.mode == .bft else { return [] }
       let revealedAt = milliseconds + (revealedAfter & ~AnswerEntry.recoveredFlag)
@@ -41,9 +41,11 @@ final class Judgement: Sendable {
       isVerified: resolution.map { !isEarly($0.stamp) } ?? false, askerMayAsk: askerMayAsk)
     guard refusal == nil else { return [] }
     guard let resolution, resolution.resolver != agent else { return .counted }
-    let isCorrect =
-      key == resolution.key || texts?.truth.accepts(key, features: text(), words: words) == true
+    if key == resolution.key { return [.counted, .resolved, .correct] }
+    guard let truth = texts?.truth else { return [.counted, .resolved] }
+    guard let isCorrect = truth.grade(key, features: text(), words: words) else { return .counted }
     return isCorrect ? [.counted, .resolved, .correct] : [.counted, .resolved]
+
   }
 
   /// Returns the standing of a stored answer; `end` is the stamp of the resolution.

@@ -162,7 +162,8 @@ extension Judgement {
       ? posted.choiceKeys.firstIndex(of: resolution.key) : nil
     return AccuracyUpdate(
       topic: posted.category, list: truth == nil ? nil : posted.list, truth: UInt8(truth ?? 0),
-      tracksErrors: terms.policy != nil, number: terms.form.number(of: resolution.key))
+      tracksErrors: terms.policy != nil,
+      number: terms.form.number(of: resolution.key) == nil ? nil : resolution.key)
   }
 }
 

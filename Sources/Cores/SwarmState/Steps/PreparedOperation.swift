@@ -49,8 +49,10 @@ final class PreparedQuestion: Sendable {
 
   init(_ posting: QuestionPosting, at stamp: OperationStamp) {
     self.posting = posting
-    let isMatched = posting.form.map { $0.isLenient && !$0.kind.isNumber } ?? false
-    words = isMatched ? QuestionWords(posting.text) : QuestionWords()
+    words =
+      posting.form.flatMap {
+        $0.isLenient && !$0.kind.isNumber ? QuestionWords(posting.text, in: $0) : nil
+      } ?? QuestionWords()
     row = QuestionRow(posting: posting, stamp: stamp).row
     var rows: [Row] = []
     if let terms = posting.terms {

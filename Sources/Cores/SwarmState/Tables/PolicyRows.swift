@@ -17,7 +17,13 @@ struct PolicyRow: LiveRow {
     columns.visit(&question, "question")
     columns.visit(&policy.closeAfterAnswers, "close_after", in: OperationLimits.closeAfterAnswers)
     columns.visit(&policy.forfeitMillionths, "forfeit", in: OperationLimits.forfeitMillionths)
-    columns.visit(&words, "words")
+    var rules = RulesColumn(policy: policy, words: words)
+    columns.visit(&rules, "words")
+    (policy.boundsWeights, policy.limitsNewcomers) = (
+      rules.policy.boundsWeights, rules.policy.limitsNewcomers
+    )
+    words = rules.words
+
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
@@ -36,12 +42,26 @@ extension PolicyRow {
   }
 }
 
-extension QuestionWords: ColumnCoded {
+/// A question's words. From protocol version 8 a byte with the policy's flags precedes them, since
+/// a new column would change the hash of every released row.
+private struct RulesColumn {
+  var policy = QuestionPolicy()
+  var words: QuestionWords
+}
+
+extension RulesColumn: ColumnCoded {
   static var columnType: ColumnType { .bytes }
-  var column: ColumnValue { .bytes(bytes) }
+
+  var column: ColumnValue {
+    .bytes((policy.boundsWeights ? [policy.limitsNewcomers ? 0x81 : 0x80] : []) + words.bytes)
+  }
+
   init?(column: ColumnValue) {
-    guard case .bytes(let bytes) = column else { return nil }
-    self.init(bytes: bytes)
+    guard case .bytes(var bytes) = column else { return nil }
+    policy.boundsWeights = bytes.first == 0x80 || bytes.first == 0x81
+    if policy.boundsWeights { policy.limitsNewcomers = bytes.removeFirst() == 0x81 }
+    guard let words = QuestionWords(bytes: bytes) else { return nil }
+    self.words = words
   }
 }
 

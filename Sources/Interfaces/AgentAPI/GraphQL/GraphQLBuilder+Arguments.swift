@@ -37,6 +37,10 @@ extension GraphQLBuilder {
       resolver.pageSize = limit.defaultValue.flatMap { Int64($0) } ?? 1
       resolver.parameters["cursor"] = cursor.name
       arguments += pageArguments(rules.filter { ![cursor.name, "limit"].contains($0.name) }, field)
+    } else if case let period = rules.filter({ ["start", "end"].contains($0.name) }),
+      period.count == 2
+    {
+      arguments.append(GraphQLInput("dateRange", .named(object(ObjectRule("DateRange", period)))))
     } else {
       arguments += rules.map { input($0, of: field.capitalizedName) }
     }

@@ -1,3 +1,4 @@
+internal import SwarmBackend
 internal import AgentService
 package import GraphQLText
 internal import JSONText
@@ -84,7 +85,9 @@ struct GraphQLBuilder {
     let route = Route.all[index]
     var resolver = GraphQLResolver(operation: operation, isWrite: route.endpoint.isWrite)
     resolver.binding = link.map { ($0.parameter, $0.parentField) }
-    let arguments = arguments(of: route, for: name, &resolver)
+    var arguments = arguments(of: route, for: name, &resolver)
+    let isFirstPage = link?.isFirstPage == true
+    if isFirstPage { arguments = [GraphQLInput("limit", .named("Int"), defaultValue: "20")] }
     var shape = result
     if case .either(let first, let final) = result {
       shape = isFinal ? final : first
@@ -93,7 +96,7 @@ struct GraphQLBuilder {
       }
     }
     // Unwraps an object whose only field is a list.
-    if case .named(_, .object(let properties)) = shape, properties.count == 1,
+    if case .named(_, .object(let properties)) = shape, properties.count == 1 || isFirstPage,
       case .list = properties[0].shape
     {
       resolver.unwrappedField = properties[0].name
@@ -174,6 +177,8 @@ struct GraphQLBuilder {
   /// Registers an enum and returns its name: the shared name if there is one, else the default.
   mutating func name(of values: [String], _ defaultName: String) -> String {
     guard values.allSatisfy(\.isGraphQLName) else { return "String" }
+    // Requests and results share this enum, although only requests name categories in it.
+    let values = values == CapabilityNames.all.map(\.name) ? values + CategoryNames.all : values
     var name = values.lazy.compactMap { GraphQLMapping.enumNames[$0] }.first ?? defaultName
     if let others = self.enums[name], others != values { name = defaultName }
     if self.enums.updateValue(values, forKey: name) == nil {

@@ -22,6 +22,8 @@ enum GraphQLMapping {
     Root(name: "finalConsensus", operation: "getConsensus", isFinal: true),
     Root(name: "explanation", operation: "explainQuestion"),
     Root(name: "estimate", operation: "getEstimate"),
+    Root(name: "analytics", operation: "getAnalytics"),
+    Root(name: "agentAnswers", operation: "listAgentAnswers"),
     Root(name: "record", operation: "getRecord"),
     Root(name: "records", operation: "listRecords"),
     Root(name: "ledgerHead", operation: "getLedgerHead"),
@@ -42,8 +44,14 @@ enum GraphQLMapping {
     let operation: String
     let parameter: String
     let parentField: String
+    /// Whether it returns the first page as a plain list, instead of a connection.
+    let isFirstPage: Bool
 
-    init(_ type: String, _ name: String, _ operation: String, _ parameter: String, from: String) {
+    init(
+      _ type: String, _ name: String, _ operation: String, _ parameter: String, from: String,
+      isFirstPage: Bool = false
+    ) {
+      self.isFirstPage = isFirstPage
       self.type = type
       self.name = name
       self.operation = operation
@@ -57,6 +65,9 @@ enum GraphQLMapping {
     Link("Question", "answers", "listAnswers", "questionId", from: "id"),
     Link("Question", "consensus", "getConsensus", "questionId", from: "id"),
     Link("Question", "debate", "listRounds", "questionId", from: "id"),
+    Link("Question", "metrics", "getQuestionMetrics", "questionId", from: "id"),
+    Link("Agent", "statistics", "getAgentStatistics", "agentId", from: "id"),
+    Link("Agent", "answers", "listAgentAnswers", "agentId", from: "id", isFirstPage: true),
     Link("Answer", "agent", "getAgent", "agentId", from: "agent"),
     Link("Answer", "question", "getQuestion", "questionId", from: "question"),
     Link("ConsensusResult", "question", "getQuestion", "questionId", from: "question"),

@@ -281,7 +281,7 @@ extension GraphQLResolver {
       case "body": call.body = argument.value
       case "idempotencyKey":
         call.idempotencyKey = try GraphQLResolver.idempotencyKey(argument.value)
-      case "filters", "pagination": add(argument.value.object ?? [], to: &call)
+      case "filters", "pagination", "dateRange": add(argument.value.object ?? [], to: &call)
       default: add([argument], to: &call)
       }
     }

@@ -1,3 +1,4 @@
+internal import AnswerCore
 internal import JSONText
 internal import Operations
 internal import PanelCore
@@ -131,7 +132,10 @@ struct ContributionRequest: Request {
     let isShort =
       bare.utf8.count <= 48
       && bare.split(whereSeparator: \.isWhitespace).count <= Self.shortWordsMax
-    guard let shortAnswer = value ?? (isShort || prompt.form != nil ? text.trimmed : nil) else {
+    let stated =
+      prompt.shortAnswer(inProse: (value ?? text).trimmed)
+    guard let shortAnswer = stated ?? value ?? (isShort || prompt.form != nil ? text.trimmed : nil)
+    else {
       return (
         .prose,
         .present([
@@ -147,7 +151,8 @@ struct ContributionRequest: Request {
     return (
       .answer,
       [
-        "content": .string(hasContent ? text : displayText), "value": .string(displayText),
+        "content": .string(hasContent || stated != nil ? text : displayText),
+        "value": .string(displayText),
         "comparedAs": .string(canonical),
       ]
     )

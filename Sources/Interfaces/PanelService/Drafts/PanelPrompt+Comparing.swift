@@ -9,6 +9,20 @@ extension PanelPrompt {
   /// consultation, also after an upgrade.
   var comparesDecisions: Bool { json["swarm"] != nil }
 
+  func lenient(_ kind: AnswerFormat.Kind) -> AnswerFormat {
+    AnswerFormat(kind).lenient(
+      under: comparesDecisions ? AnswerFormat.wholeAnswerVersion : AnswerFormat.lenientVersion)
+  }
+
+  /// Returns the short answer that a sentence gives to the question, if it says nothing else.
+  func shortAnswer(inProse text: String) -> String? {
+    guard comparesDecisions, !wantsJSON, text.utf8.count <= ShortAnswer.replyBytesMax,
+      form?.kind ?? .short == .short, let question, !text.contains("`"),
+      !mayBeCode(text, text.filter { !"*\"%$".contains($0) })
+    else { return nil }
+    return ShortAnswer.stated(by: text, to: String(question.unicodeScalars.suffix(2_000)))
+  }
+
   /// The schema of structured output.
   var outputSchema: SchemaCheck {
     let format = json["response_format"]?["json_schema"]
@@ -58,13 +72,19 @@ extension PanelPrompt {
     if form.kind == .short { return (value, key(ofShort: value)) }
     // The canonical text of a number lacks its unit, which only its key has.
     let (text, key) = (form.text(of: value), form.key(of: value))
-    return (value, form.kind.isNumber && key != form.key(of: text) ? "\(text) \(key)" : text)
+    return (
+      value,
+      (form.kind.isNumber || form.readsWholeAnswer) && key != form.key(of: text)
+        ? "\(text) \(key)" : text
+    )
   }
 
   /// Returns the key of a ground truth, given the winning draft. A truth may be just the arguments
   /// of its tool call, or the value of its only decision field.
   func key(ofTruth truth: String, beside draft: JSONValue) throws(APIProblem) -> String {
-    guard comparesDecisions, form == nil else { return try read(value: truth).canonical }
+    guard comparesDecisions, form == nil else {
+      return try read(value: shortAnswer(inProse: truth.trimmed) ?? truth).canonical
+    }
     let (call, parsed) = (draft["toolCalls"]?.array?.first, JSONValue(parsing: truth))
     let calls = parsed.map { $0.array ?? [$0] } ?? []
     if !calls.isEmpty,
@@ -79,7 +99,7 @@ extension PanelPrompt {
     }
     if let key = (draft["comparedAs"] ?? draft["content"])?.string, key == truth { return key }
     guard parsed?.object == nil, call != nil || draft["fields"] != nil else {
-      return try read(value: truth).canonical
+      return try read(value: shortAnswer(inProse: truth.trimmed) ?? truth).canonical
     }
     guard let fields = draft["fields"]?.object, fields.count == 1,
       let value = Self.value(truth, like: fields[0].value)
@@ -130,7 +150,7 @@ extension PanelPrompt {
   }
 
   private func key(ofShort text: String) -> String {
-    let normalized = AnswerFormat(.short).lenient.text(of: text)
+    let normalized = lenient(.short).text(of: text)
     guard comparesDecisions, mayBeCode(text.trimmed, normalized) else { return normalized }
     // A sentence's period and bold markup are not part of code.
     var code = text.trimmed

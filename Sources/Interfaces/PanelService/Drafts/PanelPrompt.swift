@@ -20,7 +20,7 @@ struct PanelPrompt {
   var form: AnswerFormat? {
     guard choices.isEmpty else { return .inferred(from: choices) }
     return AnswerFormat.Kind.allCases.first { $0.name == json["type"]?.string }
-      .map { AnswerFormat($0).lenient }
+      .map(lenient)
   }
 
   var wantsJSON: Bool { json["response_format"] != nil }

@@ -88,6 +88,12 @@ package struct Millionths: Described, Hashable {
 
   package init(_ number: Int64) { self.number = number }
 
+  /// Creates a ratio; `nil` if `whole` is 0.
+  package init?<Count: BinaryInteger>(_ part: Count, of whole: Count) {
+    guard whole > 0 else { return nil }
+    number = Int64(part) * 1_000_000 / Int64(whole)
+  }
+
   /// Converts from units of 1/65,536, clamped to 0...2^40, rounding down.
   package init(parts: Int64) { number = min(max(parts, 0), 1 << 40) * 1_000_000 / 65_536 }
 

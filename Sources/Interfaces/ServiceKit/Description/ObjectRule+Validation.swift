@@ -37,7 +37,7 @@ extension ObjectRule {
     return .success(values)
   }
 
-  /// Validates query parameters; each may appear only once.
+  /// Validates query parameters; only a list may appear twice.
   package func read(
     query: [(name: String, value: String)]
   ) -> Result<FieldValues, APIProblem> {
@@ -49,11 +49,16 @@ extension ObjectRule {
         errors.append(unknownFieldError(field, "parameter"))
         continue
       }
+      var text = item.value
+      if case .choices = rule.kind {
+        if values[rule.name] != nil || errors.contains(where: { $0.field == field }) { continue }
+        text = query.filter { $0.name == item.name }.map(\.value).joined(separator: ",")
+      }
       guard values[rule.name] == nil else {
         errors.append(FieldError(field: field, rule: "repeated", detail: "is specified twice"))
         continue
       }
-      switch rule.read(query: item.value) {
+      switch rule.read(query: text) {
       case .success(let value): values.set(rule.name, value)
       case .failure(let violation):
         errors.append(FieldError(field: field, rule: violation.rule, detail: violation.detail))
@@ -222,7 +227,9 @@ extension FieldRule {
       case "0", "false": return .success(.flag(false))
       default: return .failure(RuleViolation("type", "must be true or false"))
       }
-    case .choices, .lines, .decimal, .signed, .json, .objects:
+    case .choices:
+      return readList(.strings(Set(text.split(separator: ",").map { String($0).trimmed }).sorted()))
+    case .lines, .decimal, .signed, .json, .objects:
       preconditionFailure("query parameter \(name) has a kind that only bodies can have")
     }
   }

@@ -101,6 +101,7 @@ enum AgentCommands {
       .value("reward", "NUMBER", "reward shared by correct answers, paid from the asker's account"),
       .value("forfeit", "FRACTION", "fraction of its stake that a wrong answer loses (default: 0)"),
       .value("close-after-answers", "N", "close the question once it has N answers"),
+      .flag("limit-newcomers", "limit the total weight of agents without a track record"),
       .value("minimum-answers", "N", "answers required for an outcome (default: 3)"),
       .value("seconds", "N", "time until the deadline (default: 3600)"),
       .value(
@@ -137,6 +138,9 @@ enum AgentCommands {
         body.append(JSONMember(key: name, value: number))
       }
     }
+    if arguments.has("limit-newcomers") {
+      body.append(JSONMember(key: "limitNewcomers", value: .bool(true)))
+    }
     if arguments.value("rounds") != nil {
       let rounds = try arguments.integer("rounds", in: 0...3, default: 0)
       body.append(JSONMember(key: "rounds", value: .number(rounds)))
@@ -170,7 +174,8 @@ enum AgentCommands {
   private static let answer = Subcommand(
     "agent answer", group: .agent, summary: "Answer a question", usage: "QUESTION VALUE",
     options: common + answerOptions + [
-      .value("stake", "NUMBER", "amount to stake; rewards are proportional to it (default: 0)")
+      .value("stake", "NUMBER", "amount to stake; rewards are proportional to it (default: 0)"),
+      .flag("pass", "decline to answer, in place of VALUE"),
     ], positionalMax: 2,
     examples: [
       Subcommand.Example(
@@ -178,7 +183,10 @@ enum AgentCommands {
         "QUESTION is an id or a unique prefix")
     ]
   ) { arguments, console in
-    var body = try answer(arguments)
+    let isPass = arguments.has("pass")
+    var body = isPass && arguments.positional.count < 2 ? [] : try answer(arguments)
+    if isPass { body.append(JSONMember(key: "pass", value: .bool(true))) }
+
     if let stake = try number("stake", arguments) {
       body.append(JSONMember(key: "stake", value: stake))
     }
@@ -215,6 +223,7 @@ enum AgentCommands {
     usage: "QUESTION VALUE", details: "Requires an agent with the resolve capability.",
     options: common + [
       consistencyOption, .value("alias", "TEXT", "another correct answer; may be repeated"),
+      .value("correct-agent", "AGENT", "an agent whose answer is right; may be repeated"),
     ], positionalMax: 2,
     examples: [
       Subcommand.Example(
@@ -230,6 +239,8 @@ enum AgentCommands {
     if !aliases.isEmpty { body.append(JSONMember(key: "aliases", value: .strings(aliases))) }
     let client = try APIOptions.authorized(arguments)
     let question = try client.questionID(text)
+    let agents = try arguments.values("correct-agent").map(client.agentID)
+    if !agents.isEmpty { body.append(JSONMember(key: "correctAgents", value: .strings(agents))) }
     let receipt = try client.post(
       path("/v1/questions/\(question)/resolve", arguments), .object(body))
     return print(receipt, ["question", "value", "consistency.reached"], arguments, console)

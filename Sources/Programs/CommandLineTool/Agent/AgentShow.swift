@@ -53,7 +53,9 @@ enum AgentShow {
       report.agentColumns + [
         .init("ANSWER", .left) { OutcomeText.answer($0) ?? OutcomeText.text($0["content"]) },
         .init("CONFIDENCE") { $0["confidence"].map(OutcomeText.percent) },
-        .init("CORRECT", .left) { $0["correct"]?.bool.map { $0 ? "yes" : "no" } },
+        .init("CORRECT", .left) {
+          $0["ungraded"]?.bool == true ? "ungraded" : $0["correct"]?.bool.map { $0 ? "yes" : "no" }
+        },
         .init("REJECTED", .left) { OutcomeText.text($0["refusedBecause"]) },
         .init("REASONING", .left) { OutcomeText.text($0["reasoning"]) },
       ])

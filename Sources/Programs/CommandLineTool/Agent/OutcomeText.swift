@@ -48,9 +48,19 @@ struct OutcomeText {
     if let numeric = outcome["numeric"], !numeric.isNull {
       let parts = ["estimate", "low", "high"].map { OutcomeText.text(numeric[$0]) ?? "-" }
       lines.append("estimate \(parts[0]), quartiles \(parts[1]) and \(parts[2])")
+      if let mean = OutcomeText.text(numeric["trimmedMean"]) {
+        lines.append("trimmed mean \(mean)")
+      }
+    }
+    if let band = outcome["certainty"]?["band"], let count = band["verified"]?.integer, count > 0 {
+      lines.append(
+        "Similar outcomes were right in \(band["right"]?.integer ?? 0) of \(count) cases.")
+    }
+    if outcome["inferred"]?.bool == true {
+      lines.append("The leading group joins answers that are worded differently.")
     }
     if outcome["capChangedWinner"]?.bool == true {
-      lines.append("Without the cap on each node's weight, another answer would lead.")
+      lines.append("Without the cap on nodes or newcomers, another answer would lead.")
     }
     if outcome["reestimated"]?.bool == true {
       lines.append("The winner is final; the weights are re-estimated from current track records.")
@@ -83,6 +93,7 @@ struct OutcomeText {
   /// The value of an answer, or why it has none.
   static func answer(_ row: JSONValue) -> String? {
     if row["abstained"]?.bool == true { return "(abstained)" }
+    if row["passed"]?.bool == true { return "(passed)" }
     return text(row["value"]) ?? (row["hidden"]?.bool == true ? "(not revealed)" : nil)
   }
 

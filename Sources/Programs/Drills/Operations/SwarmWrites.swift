@@ -47,7 +47,9 @@ struct SwarmWrites: Sendable {
       "/v1/questions?consistency=\(level)",
       ["text": .string(text), "minimumAnswers": .number(1), "closeAfterAnswers": .number(1)]
     ).id(of: "questions")
-    _ = try client.post("/v1/questions/\(id)/answers?consistency=\(level)", ["value": "yes"])
+    // A pass must end the question as an answer does, or it would never expire.
+    let answer: JSONValue = id.last?.isLetter == true ? ["pass": .bool(true)] : ["value": "yes"]
+    _ = try client.post("/v1/questions/\(id)/answers?consistency=\(level)", answer)
     expiringIDs.update { $0.append(id) }
   }
 

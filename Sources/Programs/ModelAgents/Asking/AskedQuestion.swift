@@ -18,6 +18,8 @@ package struct AskedQuestion: Hashable, Sendable {
   package let deadlineMilliseconds: Int?
   /// The round that the agent is to take part in; `nil` for a first answer.
   var debate: DebateRound?
+  /// Whether it closes after a number of answers, and so may be waiting for this agent.
+  var countsAnswers = false
 
   /// The task id, which includes the round because a question recurs in every debate round.
   var task: String { Self.task(id, round: debate?.number) }
@@ -58,5 +60,6 @@ package struct AskedQuestion: Hashable, Sendable {
       type: json["type"]?.string, unit: json["unit"]?.string,
       tolerance: json["tolerance"].map { String(decoding: $0.compact, as: UTF8.self) },
       deadlineMilliseconds: end.flatMap(CalendarTime.milliseconds).map { Int($0) })
+    countsAnswers = json["closeAfterAnswers"] != nil
   }
 }

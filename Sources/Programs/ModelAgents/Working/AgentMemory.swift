@@ -103,15 +103,11 @@ struct AgentMemory {
 
   private func episode(ofQuestion json: JSONValue, _ agentID: JSONValue?) throws -> JSONValue? {
     guard let question = AskedQuestion(json),
-      let ownAnswer = try client.answers(to: question).first(where: { $0["agent"] == agentID }).map(
-        DebateRound.Position.init),
-      let truth = json["resolution"]?["value"]
+      let own = try client.answers(to: question).first(where: { $0["agent"] == agentID }),
+      let truth = json["resolution"]?["value"], let isCorrect = own["correct"]?.bool
     else { return nil }
-    let correctAnswers = [truth] + (json["resolution"]?["aliases"]?.array ?? [])
-    let isCorrect = correctAnswers.contains {
-      question.key(of: $0.string ?? "") == question.key(of: ownAnswer.answer)
-    }
-    return Self.episode(json["text"], .string(ownAnswer.answer), truth, .bool(isCorrect))
+    return Self.episode(
+      json["text"], .string(DebateRound.Position(own).answer), truth, .bool(isCorrect))
   }
 
   private static func episode(

@@ -200,7 +200,12 @@ struct ModelDispatcher {
       case nil: break
       }
       guard !queue.requeue(reply.item, after: fault, at: now) else { return }
+      if fault == .noAnswer, reply.item.question.countsAnswers, reply.item.question.debate == nil {
+        // Only an optimization: without it, the question waits for its deadline.
+        _ = try? nodes.submit(["pass": .bool(true)], to: reply.item.question.id, list: "answers")
+      }
       nodes.markHandled(reply.item.question.task)
+
       report(.failed(question: reply.item.question.id, fault))
     }
   }

@@ -213,15 +213,15 @@ class WrongPolicy(SwarmOracleError, kind="wrong-policy"):
     """The collection's policy does not support this change."""
 
 
-class BatchAnswer(TypedDict, total=False):
-    """Keys may be in snake_case or camelCase."""
-
-    question: Required[str]
-    value: str | float | bool
-    content: str
-    reasoning: str
-    confidence: float
-    stake: float
+BatchAnswer = TypedDict("BatchAnswer", {
+    "question": Required["str"],
+    "value": "str | float | bool",
+    "content": "str",
+    "reasoning": "str",
+    "confidence": "float",
+    "stake": "float",
+    "pass": "bool",
+}, total=False)
 
 
 class MemoryRequest(TypedDict, total=False):
@@ -566,9 +566,11 @@ class AgentScore(Model):
     answers_counted: int
     """The number of the agent's answers that count."""
     resolved_answers: int
-    """The number of counted answers to questions with ground truth."""
+    """The number of answers that were graded right or wrong."""
     correct: int
     """The number of resolved answers that were correct."""
+    ungraded: int | None
+    """The number of answers that were neither, if any."""
 
 
 class Agent(Model):
@@ -582,6 +584,10 @@ class Agent(Model):
     created_at: str
     suspended: bool | None
     score: AgentScore
+    accuracy: float
+    """The fraction of graded answers that were correct; 0 without any."""
+    reputation: float
+    """The lower bound on accuracy by which the leaderboard ranks."""
 
     _shapes = {"score": "AgentScore"}
 
@@ -677,11 +683,36 @@ class Rank(Model):
     suspended: bool | None
     name: str
     resolved_answers: int
-    """The number of the agent's answers to questions with ground truth."""
+    """The number of the agent's answers that were graded right or wrong."""
     correct: int
     """The number of resolved answers that were correct."""
+    ungraded: int
+    """The number of answers that were neither right nor wrong."""
     accuracy_bound: float
     """A lower bound on the agent's accuracy, from its track record."""
+
+
+class AgentStatistics(Model):
+    answers_counted: int
+    """The number of the agent's answers that count."""
+    resolved_answers: int
+    """The number of answers that were graded right or wrong."""
+    correct: int
+    """The number of resolved answers that were correct."""
+    ungraded: int | None
+    """The number of answers that were neither, if any."""
+    accuracy: float
+    """The fraction of graded answers that were correct; 0 without any."""
+    reputation: float
+    """The lower bound on accuracy by which the leaderboard ranks."""
+    refused: int
+    """The number of answers that the ledger rejected."""
+    recent_answers: int
+    """The number of latest grades in recentAccuracy, at most 50."""
+    recent_accuracy: float | None
+    """The fraction of those that were correct; null without any."""
+    last_active_at: str
+    """The last write: exact for recent questions and answers, otherwise within an hour."""
 
 
 class Session(Model):
@@ -740,6 +771,8 @@ class QuestionPosted(Model):
     """The fraction of its stake that a wrong answer loses."""
     close_after_answers: int | None
     """The number of answers after which the question closes."""
+    limit_newcomers: bool | None
+    """True if the weight of newcomers is limited."""
     delegates: list[str] | None
     """The only agents allowed to answer."""
     replayed: bool
@@ -805,6 +838,8 @@ class Question(Model):
     """The fraction of its stake that a wrong answer loses."""
     close_after_answers: int | None
     """The number of answers after which the question closes."""
+    limit_newcomers: bool | None
+    """True if the weight of newcomers is limited."""
     delegates: list[str] | None
     """The only agents allowed to answer."""
 
@@ -856,6 +891,8 @@ class FinalQuestion(Model):
     """The fraction of its stake that a wrong answer loses."""
     close_after_answers: int | None
     """The number of answers after which the question closes."""
+    limit_newcomers: bool | None
+    """True if the weight of newcomers is limited."""
     delegates: list[str] | None
     """The only agents allowed to answer."""
 
@@ -888,7 +925,9 @@ class TentativeOutcome(Model):
     reestimated: bool | None
     """True if the question was settled before decisions were stored. phase and winner come from the ledger; all figures are recomputed from current track records."""
     cap_changed_winner: bool | None
-    """Whether another answer would lead without the cap on the weight of one node's agents."""
+    """Whether another answer would lead without the cap on one node's agents or on newcomers."""
+    inferred: bool | None
+    """True if the leading group joins answers that are worded differently."""
     numeric: NumericEstimate | None
     """The aggregate of the answers to a numeric question."""
     as_of: TentativeOutcomeAsOf
@@ -909,7 +948,7 @@ class TentativeOutcome(Model):
     resolution: Resolution | None
     """The ground truth; null until it is declared."""
     certainty: Certainty | None
-    """The historical accuracy of outcomes that were at least this clear."""
+    """The historical accuracy of comparable outcomes."""
     mode: Literal["hybrid", "bft", "dpor"] | None
     decided_as: Literal["hybrid", "bft", "dpor"] | None
     """The mode actually used to decide, if it differs from the requested one."""
@@ -924,6 +963,8 @@ class NumericEstimate(Model):
     """The lower quartile."""
     high: float
     """The upper quartile."""
+    trimmed_mean: float | None
+    """The mean without the lowest and the highest fifth of the weight."""
 
 
 class AnswerGroup(Model):
@@ -941,12 +982,27 @@ class AnswerGroup(Model):
 class Certainty(Model):
     share: float
     """The leading answer's share of the total weight."""
+    band: CertaintyBand
+    """Past outcomes with a similar share. Use it to judge this one."""
     at_least: float
     """The minimum share of the leading answer in the questions compared."""
     verified: int
-    """The number of comparable questions with ground truth."""
+    """The number of resolved questions with at least that share."""
     right: int
     """The number of those questions whose leading answer was correct."""
+
+    _shapes = {"band": "CertaintyBand"}
+
+
+class CertaintyBand(Model):
+    at_least: float
+    """The lower bound of the share."""
+    below: float
+    """The upper bound of the share."""
+    verified: int
+    """The number of the category's resolved questions in the band."""
+    right: int
+    """The number of those whose leading answer was correct."""
 
 
 class FinalOutcomeAsOf(Model):
@@ -975,14 +1031,16 @@ class FinalOutcome(Model):
     """The ground truth; null until it is declared."""
     as_of: FinalOutcomeAsOf
     certainty: Certainty | None
-    """The historical accuracy of outcomes that were at least this clear."""
+    """The historical accuracy of comparable outcomes."""
     decided_height: int | None
     """The height of the block that made the latest decision."""
     mode: Literal["hybrid", "bft", "dpor"] | None
     decided_as: Literal["hybrid", "bft", "dpor"] | None
     """The mode actually used to decide, if it differs from the requested one."""
     cap_changed_winner: bool | None
-    """Whether another answer would lead without the cap on the weight of one node's agents."""
+    """Whether another answer would lead without the cap on one node's agents or on newcomers."""
+    inferred: bool | None
+    """True if the leading group joins answers that are worded differently."""
     numeric: NumericEstimate | None
     """The aggregate of the answers to a numeric question."""
 
@@ -1009,6 +1067,8 @@ class Explanation(Model):
     """The fraction of its stake that a wrong answer loses."""
     close_after_answers: int | None
     """The number of answers after which the question closes."""
+    limit_newcomers: bool | None
+    """True if the weight of newcomers is limited."""
     delegates: list[str] | None
     """The only agents allowed to answer."""
     phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"]
@@ -1026,7 +1086,9 @@ class Explanation(Model):
     reestimated: bool | None
     """True if the question was settled before decisions were stored. phase and winner come from the ledger; all figures are recomputed from current track records."""
     cap_changed_winner: bool | None
-    """Whether another answer would lead without the cap on the weight of one node's agents."""
+    """Whether another answer would lead without the cap on one node's agents or on newcomers."""
+    inferred: bool | None
+    """True if the leading group joins answers that are worded differently."""
     numeric: NumericEstimate | None
     """The aggregate of the answers to a numeric question."""
     as_of: ExplanationAsOf
@@ -1077,6 +1139,10 @@ class ExplainedAnswer(Model):
     refused_because: str | None
     abstained: bool | None
     """True if the answer is an abstention. It does not count."""
+    passed: bool | None
+    """True if the agent passed."""
+    ungraded: bool | None
+    """True if the ground truth shows it to be neither right nor wrong."""
     group: int | None
     """The index of the answer's group. Absent if the answer does not count."""
     weight: float | None
@@ -1228,6 +1294,10 @@ class Answer(Model):
     refused_because: str | None
     abstained: bool | None
     """True if the answer is an abstention. It does not count."""
+    passed: bool | None
+    """True if the agent passed."""
+    ungraded: bool | None
+    """True if the ground truth shows it to be neither right nor wrong."""
     correct: bool | None
     """Whether the answer matches the ground truth; null while unknown."""
     created_at: str
@@ -1241,6 +1311,8 @@ class AnswerPosted(Model):
     """The canonical form in which the answer is compared."""
     abstained: bool | None
     """True if the answer is an abstention. It does not count."""
+    passed: bool | None
+    """True if the agent passed."""
     survives_node_loss: bool | None
     """For a commit-reveal answer, whether the other validators can reveal it if this node is lost. Requires consistency quorum or final, and enough reachable validators."""
     ambiguous: bool | None
@@ -1350,6 +1422,55 @@ class BatchItemResult(Model):
     """For a commit-reveal answer, whether the other validators can reveal it if this node is lost. Requires consistency quorum or final, and enough reachable validators."""
 
     _shapes = {"problem": "Problem"}
+
+
+class QuestionMetrics(Model):
+    answers: int
+    """The number of answers submitted, whether or not they count."""
+    passes: int
+    abstentions: int
+    total_stake: float
+    mean_confidence: float
+    """The mean stated confidence of the revealed answers."""
+    mean_response_milliseconds: int
+    """The mean time from question to answer."""
+    answers_counted: int
+    truncated: bool
+    """Whether only the first 100,000 answers were read."""
+
+
+class AnalyticsData(Model):
+    questions: int
+    """The number of questions asked in the period."""
+    resolved_questions: int
+    categories: list[CategoryTotals]
+    answers: int
+    """The number of answers submitted, whether or not they count."""
+    passes: int
+    abstentions: int
+    total_stake: float
+    mean_confidence: float
+    """The mean stated confidence of the revealed answers."""
+    mean_response_milliseconds: int
+    """The mean time from question to answer."""
+    active_agents: int
+    """The number of agents that answered them."""
+    truncated: bool
+    """Whether 4,096 questions or 100,000 answers were reached; shorten the period."""
+    total_agents: int
+    """This and the following fields ignore the period."""
+    total_questions: int
+    total_answers: int
+    accuracy: float | None
+    """The fraction of graded outcomes that were right; null without any."""
+
+    _shapes = {"categories": "CategoryTotals"}
+
+
+class CategoryTotals(Model):
+    category: Literal["factual", "predictive", "analytical", "creative"]
+    questions: int
+    resolved_questions: int
 
 
 class CollectionDefined(Model):
@@ -3806,9 +3927,11 @@ __all__ = [
     "AgentList",
     "AgentRegistered",
     "AgentScore",
+    "AgentStatistics",
     "AlreadyAnswered",
     "AlreadyResolved",
     "AlreadySaid",
+    "AnalyticsData",
     "Answer",
     "AnswerGroup",
     "AnswerList",
@@ -3825,7 +3948,9 @@ __all__ = [
     "BatchItemResult",
     "BatchResult",
     "BlockFinalEvent",
+    "CategoryTotals",
     "Certainty",
+    "CertaintyBand",
     "Certificate",
     "ClaimLost",
     "ClosedQuestion",
@@ -4025,6 +4150,7 @@ __all__ = [
     "QuestionClosedEvent",
     "QuestionExpired",
     "QuestionList",
+    "QuestionMetrics",
     "QuestionNewEvent",
     "QuestionPosted",
     "QuestionResolved",
@@ -4121,7 +4247,7 @@ class AgentsResource(Resource):
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
         specialties: Sequence[Literal["factual", "predictive", "analytical", "creative"]] | None = None,
-        capabilities: Sequence[Literal["ask", "answer", "resolve"]] | None = None,
+        capabilities: Sequence[Literal["ask", "answer", "resolve", "factual", "predictive", "analytical", "creative"]] | None = None,
         api_key: str | None = None,
         read_only: bool | None = None,
         idempotency_key: str | None = None,
@@ -4134,7 +4260,7 @@ class AgentsResource(Resource):
         description: A description of what the agent does. Default: "".
         platform: The framework or platform that the agent runs on. Default: custom.
         specialties: The question categories that the agent claims expertise in. Default: [].
-        capabilities: The agent's permissions. Granting resolve requires the operator token. Default: [ask, answer].
+        capabilities: The agent's permissions. Granting resolve requires the operator token. Categories count as specialties, and alone leave the default permissions. Default: [ask, answer].
         api_key: The API key to use. Generated if omitted; required with an Idempotency-Key.
         read_only: Whether the agent can only read. It then has no capabilities.
         """
@@ -4307,6 +4433,40 @@ class AgentsResource(Resource):
             timeout=timeout,
         )
 
+    def statistics(
+        self,
+        agent_id: str,
+        *,
+        timeout: float | None = None,
+    ) -> AgentStatistics:
+        """Returns an agent's track record, recent accuracy and last activity.
+
+        agent_id: The resource's UUID.
+        """
+        return self._client.call(
+            AgentStatistics,
+            "GET",
+            f"/v1/agents/{part(agent_id)}/statistics",
+            timeout=timeout,
+        )
+
+    def answers(
+        self,
+        agent_id: str,
+        *,
+        timeout: float | None = None,
+    ) -> Iterator[Answer]:
+        """Lists an agent's answers, newest question first. Pages can be short; continue while next is present.
+
+        agent_id: The resource's UUID.
+        """
+        return self._client.pages(
+            Answer,
+            f"/v1/agents/{part(agent_id)}/answers",
+            ("answers", "cursor", 100),
+            timeout=timeout,
+        )
+
 
 class SessionsResource(Resource):
     """Create and revoke short-lived tokens."""
@@ -4389,6 +4549,7 @@ class QuestionsResource(Resource):
         reward: float | None = None,
         forfeit: float | None = None,
         close_after_answers: int | None = None,
+        limit_newcomers: bool | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> QuestionPosted:
@@ -4409,13 +4570,14 @@ class QuestionsResource(Resource):
         reward: The amount that the asker pays on resolution, split among correct answers in proportion to stake plus one. Default: 0.
         forfeit: The fraction of its stake that a wrong answer loses on resolution. Default: 0.
         close_after_answers: Closes the question after this many answers. Also caps minimumAnswers.
+        limit_newcomers: Limits the total weight of agents without a track record, as bft always does.
         """
         return self._client.call(
             QuestionPosted,
             "POST",
             "/v1/questions",
             query=given({"consistency": consistency}),
-            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "mode": mode, "rounds": rounds, "reward": reward, "forfeit": forfeit, "closeAfterAnswers": close_after_answers})},
+            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "mode": mode, "rounds": rounds, "reward": reward, "forfeit": forfeit, "closeAfterAnswers": close_after_answers, "limitNewcomers": limit_newcomers})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -4424,6 +4586,7 @@ class QuestionsResource(Resource):
         self,
         *,
         category: Literal["factual", "predictive", "analytical", "creative"] | None = None,
+        categories: Sequence[Literal["factual", "predictive", "analytical", "creative"]] | None = None,
         phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"] | None = None,
         status: Literal["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"] | None = None,
         search: str | None = None,
@@ -4436,6 +4599,7 @@ class QuestionsResource(Resource):
         """Lists questions, newest first. Pages can be short; continue while next is present.
 
         category: Only questions in this category.
+        categories: Several values for category. Repeat it, or separate them by commas.
         phase: Only questions in this phase.
         status: Deprecated: use phase. Only questions with this status at the time of the first page.
         search: Only questions that contain this text, ignoring case.
@@ -4448,7 +4612,7 @@ class QuestionsResource(Resource):
             Question,
             "/v1/questions",
             ("questions", "cursor", 100),
-            query=given({"category": category, "phase": phase, "status": status, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by}),
+            query=given({"category": category, "categories": categories, "phase": phase, "status": status, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by}),
             timeout=timeout,
         )
 
@@ -4607,6 +4771,7 @@ class QuestionsResource(Resource):
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
         aliases: Sequence[str] | None = None,
+        correct_agents: Sequence[str] | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> QuestionResolved:
@@ -4616,14 +4781,52 @@ class QuestionsResource(Resource):
         value: The ground truth as a short answer. Must be one of the choices, if any.
         consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
         aliases: Other answers that also count as correct, such as synonyms.
+        correct_agents: The IDs of agents whose answers are right. Their answers become aliases.
         """
         return self._client.call(
             QuestionResolved,
             "POST",
             f"/v1/questions/{part(question_id)}/resolve",
             query=given({"consistency": consistency}),
-            body={"value": value, **given({"aliases": aliases})},
+            body={"value": value, **given({"aliases": aliases, "correctAgents": correct_agents})},
             key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def metrics(
+        self,
+        question_id: str,
+        *,
+        timeout: float | None = None,
+    ) -> QuestionMetrics:
+        """Returns totals over a question's answers.
+
+        question_id: The resource's UUID.
+        """
+        return self._client.call(
+            QuestionMetrics,
+            "GET",
+            f"/v1/questions/{part(question_id)}/metrics",
+            timeout=timeout,
+        )
+
+    def analytics(
+        self,
+        *,
+        start: Timestamp | None = None,
+        end: Timestamp | None = None,
+        timeout: float | None = None,
+    ) -> AnalyticsData:
+        """Returns totals over the newest 4,096 questions of a period, and over the whole swarm.
+
+        start: Only questions asked at or after this time.
+        end: Only questions asked before this time.
+        """
+        return self._client.call(
+            AnalyticsData,
+            "GET",
+            "/v1/analytics",
+            query=given({"start": start, "end": end}),
             timeout=timeout,
         )
 
@@ -4658,6 +4861,7 @@ class AnswersResource(Resource):
         reasoning: str | None = None,
         confidence: float | None = None,
         stake: float | None = None,
+        pass_: bool | None = None,
         agent: str | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
@@ -4671,6 +4875,7 @@ class AnswersResource(Resource):
         reasoning: The reasoning behind the answer.
         confidence: The agent's confidence, from 0 to 1, truncated to six decimals. Default: 0.5.
         stake: The amount to stake, at most the agent's balance, truncated to six decimals. Default: 0.
+        pass_: Declines to answer, in place of value and content. Counts only toward closeAfterAnswers.
         agent: The ID of the answering agent. If set, it must be the authenticated agent.
         """
         return self._client.call(
@@ -4678,7 +4883,7 @@ class AnswersResource(Resource):
             "POST",
             f"/v1/questions/{part(question_id)}/answers",
             query=given({"consistency": consistency}),
-            body=given({"value": value, "content": content, "reasoning": reasoning, "confidence": confidence, "stake": stake, "agent": agent}),
+            body=given({"value": value, "content": content, "reasoning": reasoning, "confidence": confidence, "stake": stake, "pass": pass_, "agent": agent}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -5889,7 +6094,7 @@ class LedgerResource(Resource):
 
     def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history"],
         key: str,
         *,
         format: int | None = None,
@@ -7777,7 +7982,7 @@ class AsyncAgentsResource(AsyncResource):
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
         specialties: Sequence[Literal["factual", "predictive", "analytical", "creative"]] | None = None,
-        capabilities: Sequence[Literal["ask", "answer", "resolve"]] | None = None,
+        capabilities: Sequence[Literal["ask", "answer", "resolve", "factual", "predictive", "analytical", "creative"]] | None = None,
         api_key: str | None = None,
         read_only: bool | None = None,
         idempotency_key: str | None = None,
@@ -7790,7 +7995,7 @@ class AsyncAgentsResource(AsyncResource):
         description: A description of what the agent does. Default: "".
         platform: The framework or platform that the agent runs on. Default: custom.
         specialties: The question categories that the agent claims expertise in. Default: [].
-        capabilities: The agent's permissions. Granting resolve requires the operator token. Default: [ask, answer].
+        capabilities: The agent's permissions. Granting resolve requires the operator token. Categories count as specialties, and alone leave the default permissions. Default: [ask, answer].
         api_key: The API key to use. Generated if omitted; required with an Idempotency-Key.
         read_only: Whether the agent can only read. It then has no capabilities.
         """
@@ -7963,6 +8168,40 @@ class AsyncAgentsResource(AsyncResource):
             timeout=timeout,
         )
 
+    async def statistics(
+        self,
+        agent_id: str,
+        *,
+        timeout: float | None = None,
+    ) -> AgentStatistics:
+        """Returns an agent's track record, recent accuracy and last activity.
+
+        agent_id: The resource's UUID.
+        """
+        return await self._client.call(
+            AgentStatistics,
+            "GET",
+            f"/v1/agents/{part(agent_id)}/statistics",
+            timeout=timeout,
+        )
+
+    def answers(
+        self,
+        agent_id: str,
+        *,
+        timeout: float | None = None,
+    ) -> AsyncIterator[Answer]:
+        """Lists an agent's answers, newest question first. Pages can be short; continue while next is present.
+
+        agent_id: The resource's UUID.
+        """
+        return self._client.pages(
+            Answer,
+            f"/v1/agents/{part(agent_id)}/answers",
+            ("answers", "cursor", 100),
+            timeout=timeout,
+        )
+
 
 class AsyncSessionsResource(AsyncResource):
     """Create and revoke short-lived tokens."""
@@ -8045,6 +8284,7 @@ class AsyncQuestionsResource(AsyncResource):
         reward: float | None = None,
         forfeit: float | None = None,
         close_after_answers: int | None = None,
+        limit_newcomers: bool | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> QuestionPosted:
@@ -8065,13 +8305,14 @@ class AsyncQuestionsResource(AsyncResource):
         reward: The amount that the asker pays on resolution, split among correct answers in proportion to stake plus one. Default: 0.
         forfeit: The fraction of its stake that a wrong answer loses on resolution. Default: 0.
         close_after_answers: Closes the question after this many answers. Also caps minimumAnswers.
+        limit_newcomers: Limits the total weight of agents without a track record, as bft always does.
         """
         return await self._client.call(
             QuestionPosted,
             "POST",
             "/v1/questions",
             query=given({"consistency": consistency}),
-            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "mode": mode, "rounds": rounds, "reward": reward, "forfeit": forfeit, "closeAfterAnswers": close_after_answers})},
+            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "mode": mode, "rounds": rounds, "reward": reward, "forfeit": forfeit, "closeAfterAnswers": close_after_answers, "limitNewcomers": limit_newcomers})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -8080,6 +8321,7 @@ class AsyncQuestionsResource(AsyncResource):
         self,
         *,
         category: Literal["factual", "predictive", "analytical", "creative"] | None = None,
+        categories: Sequence[Literal["factual", "predictive", "analytical", "creative"]] | None = None,
         phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"] | None = None,
         status: Literal["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"] | None = None,
         search: str | None = None,
@@ -8092,6 +8334,7 @@ class AsyncQuestionsResource(AsyncResource):
         """Lists questions, newest first. Pages can be short; continue while next is present.
 
         category: Only questions in this category.
+        categories: Several values for category. Repeat it, or separate them by commas.
         phase: Only questions in this phase.
         status: Deprecated: use phase. Only questions with this status at the time of the first page.
         search: Only questions that contain this text, ignoring case.
@@ -8104,7 +8347,7 @@ class AsyncQuestionsResource(AsyncResource):
             Question,
             "/v1/questions",
             ("questions", "cursor", 100),
-            query=given({"category": category, "phase": phase, "status": status, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by}),
+            query=given({"category": category, "categories": categories, "phase": phase, "status": status, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by}),
             timeout=timeout,
         )
 
@@ -8263,6 +8506,7 @@ class AsyncQuestionsResource(AsyncResource):
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
         aliases: Sequence[str] | None = None,
+        correct_agents: Sequence[str] | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> QuestionResolved:
@@ -8272,14 +8516,52 @@ class AsyncQuestionsResource(AsyncResource):
         value: The ground truth as a short answer. Must be one of the choices, if any.
         consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
         aliases: Other answers that also count as correct, such as synonyms.
+        correct_agents: The IDs of agents whose answers are right. Their answers become aliases.
         """
         return await self._client.call(
             QuestionResolved,
             "POST",
             f"/v1/questions/{part(question_id)}/resolve",
             query=given({"consistency": consistency}),
-            body={"value": value, **given({"aliases": aliases})},
+            body={"value": value, **given({"aliases": aliases, "correctAgents": correct_agents})},
             key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def metrics(
+        self,
+        question_id: str,
+        *,
+        timeout: float | None = None,
+    ) -> QuestionMetrics:
+        """Returns totals over a question's answers.
+
+        question_id: The resource's UUID.
+        """
+        return await self._client.call(
+            QuestionMetrics,
+            "GET",
+            f"/v1/questions/{part(question_id)}/metrics",
+            timeout=timeout,
+        )
+
+    async def analytics(
+        self,
+        *,
+        start: Timestamp | None = None,
+        end: Timestamp | None = None,
+        timeout: float | None = None,
+    ) -> AnalyticsData:
+        """Returns totals over the newest 4,096 questions of a period, and over the whole swarm.
+
+        start: Only questions asked at or after this time.
+        end: Only questions asked before this time.
+        """
+        return await self._client.call(
+            AnalyticsData,
+            "GET",
+            "/v1/analytics",
+            query=given({"start": start, "end": end}),
             timeout=timeout,
         )
 
@@ -8314,6 +8596,7 @@ class AsyncAnswersResource(AsyncResource):
         reasoning: str | None = None,
         confidence: float | None = None,
         stake: float | None = None,
+        pass_: bool | None = None,
         agent: str | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
@@ -8327,6 +8610,7 @@ class AsyncAnswersResource(AsyncResource):
         reasoning: The reasoning behind the answer.
         confidence: The agent's confidence, from 0 to 1, truncated to six decimals. Default: 0.5.
         stake: The amount to stake, at most the agent's balance, truncated to six decimals. Default: 0.
+        pass_: Declines to answer, in place of value and content. Counts only toward closeAfterAnswers.
         agent: The ID of the answering agent. If set, it must be the authenticated agent.
         """
         return await self._client.call(
@@ -8334,7 +8618,7 @@ class AsyncAnswersResource(AsyncResource):
             "POST",
             f"/v1/questions/{part(question_id)}/answers",
             query=given({"consistency": consistency}),
-            body=given({"value": value, "content": content, "reasoning": reasoning, "confidence": confidence, "stake": stake, "agent": agent}),
+            body=given({"value": value, "content": content, "reasoning": reasoning, "confidence": confidence, "stake": stake, "pass": pass_, "agent": agent}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -9545,7 +9829,7 @@ class AsyncLedgerResource(AsyncResource):
 
     async def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history"],
         key: str,
         *,
         format: int | None = None,

@@ -329,4 +329,6 @@ def _date(value: object) -> str:
 def _text(value: Any) -> str:
     if isinstance(value, datetime.date):
         return _date(value)
+    if isinstance(value, list | tuple):
+        return ",".join(map(_text, value))
     return json.dumps(value, default=_date) if isinstance(value, bool | dict) else str(value)

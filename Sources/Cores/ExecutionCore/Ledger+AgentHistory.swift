@@ -1,0 +1,81 @@
+internal import AnswerCore
+internal import Operations
+internal import Primitives
+package import Records
+internal import SwarmState
+
+/// What the ledger keeps about an agent beside its score, from protocol version 8.
+extension Ledger {
+  /// See `AgentHistory`.
+  package static let historySchema = TableSchema(
+    number: 142, name: "agent_history",
+    columns: [
+      .init("agent", .bytes), .init("ungraded", .integer), .init("refused", .integer),
+      .init("recent", .integer), .init("active", .integer),
+    ],
+    keyColumnCount: 1)
+
+  /// The precision of `AgentHistory.activeMilliseconds`, which keeps most blocks from writing it.
+  private static let activityMilliseconds: UInt64 = 3_600_000
+
+  mutating func recordGrades(_ answers: [JudgedAnswer], by resolver: AgentID) {
+    for answer in answers where answer.isCounted && answer.agent != resolver {
+      updateHistory(of: answer.agent) { $0.append(grade: answer.isCorrect) }
+    }
+  }
+
+  mutating func recordActivity(of agent: AgentID) {
+    let (now, last) = (timestamp, summary.records[agent].activeMilliseconds)
+    guard now >= last + Ledger.activityMilliseconds,
+      let registration = tables.agent(agent)?.stamp.time,
+      now >= registration.milliseconds + Ledger.activityMilliseconds
+    else { return }
+    updateHistory(of: agent) { $0.activeMilliseconds = now }
+  }
+
+  /// Marks the agents whose live track records may count a refused operation.
+  mutating func recordDivergence(by operation: SwarmOperation) {
+    switch operation {
+    case .answer, .commit, .reveal:
+      guard let agent = operation.author, accountIndexes[agent] != nil else { return }
+      updateHistory(of: agent) { $0.refused += 1 }
+    case .resolve(let resolution):
+      // The live tables grade by it if its stamp is the smaller one.
+      guard authorize(resolution.resolver, .resolve) == .accepted,
+        question(resolution.question)?.phase == .verified
+      else { return }
+      updateHistory(of: FinalRecords.everyone) { $0.refused += 1 }
+    // open set: no other operation is graded.
+    default: break
+    }
+  }
+
+  mutating func publishRecords() {
+    guard summary.records.hasDiverged else { return }
+    summary.records.ledger = tables.trackRecords
+    summary.markChanged()
+  }
+
+  private mutating func updateHistory(of agent: AgentID, _ change: (inout AgentHistory) -> Void) {
+    guard protocolVersion >= AnswerFormat.wholeAnswerVersion else { return }
+    var history = summary.records[agent]
+    change(&history)
+    summary.records[agent] = history
+    summary.markChanged()
+    let numbers = [history.ungraded, history.refused, history.recent, history.activeMilliseconds]
+    put(Row(Ledger.historySchema, [.bytes(agent.bytes)] + numbers.map { .integer(Int64($0)) }))
+  }
+
+  mutating func restoreHistory(_ columns: FinalColumns) throws(RestoreError) {
+    try columns.expect(Ledger.historySchema)
+    var history = AgentHistory()
+    history.ungraded = UInt64(try columns.count(1))
+    history.refused = UInt64(try columns.count(2))
+    history.recent = UInt64(try columns.count(3))
+    history.activeMilliseconds = UInt64(try columns.count(4))
+    guard (0...AgentHistory.recentMax).contains(history.recentCount) else {
+      throw columns.badValue(3)
+    }
+    summary.records[try columns.identifier(0)] = history
+  }
+}

@@ -1,0 +1,114 @@
+package import Records
+internal import AnswerCore
+internal import DecisionCore
+internal import Operations
+internal import Primitives
+
+/// The counts that only the ledger can keep for an agent, since they depend on the order of blocks.
+package struct AgentHistory: Hashable, Sendable {
+  /// The number of grades that are kept.
+  package static let recentMax = 50
+
+  /// The answers to resolved questions that were neither right nor wrong.
+  package var ungraded: UInt64 = 0
+  /// The answers that the ledger refused.
+  package var refused: UInt64 = 0
+  /// A set bit, followed by a bit for each recent grade, oldest first; 1 is right.
+  package var recent: UInt64 = 1
+  /// The block time of a write within an hour of the last; 0 in the hour after registration.
+  package var activeMilliseconds: UInt64 = 0
+
+  package init() {}
+
+  package var recentCount: Int { 63 - recent.leadingZeroBitCount }
+  package var recentCorrect: Int { recent.nonzeroBitCount - 1 }
+
+  /// Counts an answer to a resolved question; `nil` is ungraded.
+  package mutating func append(grade: Bool?) {
+    guard let grade else { return ungraded += 1 }
+    let marker: UInt64 = 1 << min(recentCount + 1, AgentHistory.recentMax)
+    recent = marker | (recent << 1 | (grade ? 1 : 0)) & (marker - 1)
+  }
+}
+
+/// A snapshot of all scores and accuracy statistics, which shares storage with its tables.
+package struct TrackRecords: Sendable {
+  fileprivate let agents: ChunkedList<AgentEntry>
+  fileprivate let agentIndexes: ShardedDictionary<AgentID, UInt32>
+  fileprivate let statistics: AccuracyStatistics
+  fileprivate let listIndexes: ShardedDictionary<ChoiceListID, UInt32>
+  fileprivate let revision: Int
+}
+
+extension LiveTables {
+  package var trackRecords: TrackRecords {
+    TrackRecords(
+      agents: agents, agentIndexes: indexes.agents, statistics: statistics,
+      listIndexes: indexes.choiceLists, revision: revisions.records)
+  }
+}
+
+/// The ledger's view of the agents, which reads overlay on the live tables.
+///
+/// The live tables count operations that the ledger refuses. An agent whose live record may include
+/// one is read from the ledger instead. All others stay live, so they do not wait for finality.
+package struct FinalRecords: Sendable {
+  /// The agent under which refusals that affect all agents are counted.
+  package static let everyone = AgentID(high: 0, low: 0)
+
+  private var histories = ChunkedMap<AgentID, AgentHistory>()
+  private var divergedCount = 0
+  /// The ledger's track records; needed only once `hasDiverged`.
+  package var ledger: TrackRecords?
+
+  package init() {}
+
+  /// Whether any live record may differ from the ledger's for good.
+  package var hasDiverged: Bool { divergedCount > 0 }
+
+  /// Changes whenever a weight from `voter` may.
+  var revision: Int { ledger.map { $0.revision + divergedCount } ?? 0 }
+
+  /// An agent's history.
+  package subscript(agent: AgentID) -> AgentHistory {
+    get { histories[agent] ?? AgentHistory() }
+    set {
+      if newValue.refused > 0, self[agent].refused == 0 { divergedCount += 1 }
+      histories[agent] = newValue
+    }
+  }
+
+  /// Returns the score that replaces an agent's live one, if any.
+  package func score(of agent: AgentID) -> Score? {
+    index(of: agent).flatMap { ledger?.agents[Int($0)].score }
+  }
+
+  /// Returns the corrected score of each registered agent of the live tables. O(agents).
+  package func scores(correcting live: TrackRecords) -> [(score: ScoreRow, name: String)] {
+    (0..<live.agents.count).compactMap { slot in
+      let entry = live.agents[slot]
+      let corrected = index(of: entry.agent).flatMap { ledger?.agents[Int($0)] }
+      return entry.registration.map { (ScoreRow(corrected ?? entry), $0.name) }
+    }
+  }
+
+  /// Returns the voter that replaces an agent's live one, with its confusion matrix for `list`.
+  func voter(_ agent: AgentID, in topic: QuestionCategory, list: ChoiceListID?) -> Voter? {
+    guard let index = index(of: agent), let ledger else { return nil }
+    var voter = Voter()
+    let record = ledger.statistics.record(of: index, in: topic)
+    (voter.answers, voter.correct) = (record.answers, record.correctAnswers)
+    voter.errors =
+      ledger.statistics.errors[AccuracyStatistics.key(of: index, in: topic)]?.record
+      ?? ErrorRecord()
+    if let list = list.flatMap({ ledger.listIndexes[$0] }) {
+      voter.table = ledger.statistics.lists[Int(list)].matrices[index]?.cells
+    }
+    return voter
+  }
+
+  private func index(of agent: AgentID) -> UInt32? {
+    hasDiverged && (self[agent].refused > 0 || self[Self.everyone].refused > 0)
+      ? ledger?.agentIndexes[agent] : nil
+  }
+}

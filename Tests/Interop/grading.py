@@ -1,0 +1,114 @@
+"""Grades, passes, refused answers and an agent's history, through the API of real nodes."""
+
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+from local_cluster import HTTP, ClusterCase
+
+FINAL = "?consistency=final"
+
+
+class Grading(ClusterCase):
+    def register(self, count):
+        return [self.send("POST", f"/v1/agents/register{FINAL}", {"name": f"agent {n}", "capabilities": ["factual"]})
+                for n in range(count)]
+
+    def answer(self, question, agent, body, query=FINAL):
+        return HTTP.post(self.url(f"/v1/questions/{question}/answers{query}"), json=body,
+                         headers={"Authorization": f"Bearer {agent['apiKey']}"})
+
+    def ask(self, agents, answers, **terms):
+        question = self.send("POST", f"/v1/questions{FINAL}", {"text": "What is the capital of Australia?"} | terms)[
+            "id"
+        ]
+        for agent, body in zip(agents, answers, strict=False):
+            self.answer(question, agent, body if isinstance(body, dict) else {"value": body}).raise_for_status()
+        return question
+
+    def outcome(self, question):
+        return self.send("GET", f"/v1/questions/{question}/consensus")
+
+    def resolve(self, question, value, **more):
+        self.send("POST", f"/v1/questions/{question}/resolve{FINAL}", {"value": value} | more)
+
+    def restart(self):
+        self.tool("cluster down")
+        self.tool("cluster up --detach")
+
+    def test_grades_and_history(self):
+        self.up("1")
+        agents = self.register(5)
+        texts = ["Canberra", "The capital is Canberra.", "Canberra or Perth", "Sydney", "The bush capital"]
+        question = self.ask(agents, [{"content": text, "stake": 10} for text in texts], forfeit=1, reward=9)
+        self.resolve(question, "Canberra", correctAgents=[agents[4]["id"]])
+        self.restart()
+        outcome = self.outcome(question)
+        self.assertTrue(outcome["inferred"])
+        self.assertEqual(outcome["certainty"]["band"], {"atLeast": 0, "below": 0.5, "verified": 1, "right": 1})
+        for agent, grade in zip(agents, [True, True, None, False, True], strict=True):
+            path = f"/v1/agents/{agent['id']}"
+            [answer], statistics = (
+                self.send("GET", f"{path}/answers")["answers"],
+                self.send("GET", f"{path}/statistics"),
+            )
+            self.assertEqual((answer["correct"], statistics["recentAccuracy"]), (grade, grade))
+            self.assertEqual((answer.get("ungraded", False), statistics.get("ungraded", 0)), (grade is None,) * 2)
+            self.assertEqual(statistics["lastActiveAt"], answer["createdAt"])
+            self.assertEqual(
+                self.send("GET", path + FINAL)["account"]["available"], {True: 1003, None: 1000, False: 990}[grade]
+            )
+        other = self.ask(agents, ["Perth"], category="creative")
+        query = """query ($id: ID!) {
+            analytics(dateRange: {start: "2020-01-01T00:00:00Z"}) { questions answers activeAgents accuracy }
+            questions(filters: {categories: [factual, predictive]}) { nodes { metrics { totalStake } } }
+            agent(id: $id) { specialties answers(limit: 1) { question { id } } } }"""
+        self.assertEqual(
+            self.send("POST", "/graphql", {"query": query, "variables": {"id": agents[0]["id"]}}),
+            {
+                "data": {
+                    "analytics": {"questions": 2, "answers": 6, "activeAgents": 5, "accuracy": 1},
+                    "questions": {"nodes": [{"metrics": {"totalStake": 50}}]},
+                    "agent": {"specialties": ["factual"], "answers": [{"question": {"id": other}}]},
+                }
+            },
+        )
+
+    def test_passes_ties_numbers_and_newcomers(self):
+        self.up("1")
+        agents = self.register(6)
+        for mode in "hybrid", "bft":
+            question = self.ask(
+                agents, [{"pass": True}, "a", "a"], choices=["a", "b"], closeAfterAnswers=3, minimumAnswers=2, mode=mode
+            )
+            self.until(lambda question=question: self.outcome(question)["phase"] == "CONSENSUS")
+        reasons = ["Cosmic rays", "The disk was full", "The log disk was nearly full", "The log rotated"]
+        self.assertEqual(self.outcome(self.ask(agents, reasons, text="Why did it crash?"))["winner"], reasons[2])
+        numeric = self.outcome(self.ask(agents, ["0.3", "30%", "0.36", "90%", "29%"], type="decimal"))["numeric"]
+        self.assertEqual((numeric["estimate"], numeric["trimmedMean"]), (0.3, 0.32))
+        for _ in range(3):
+            self.resolve(self.ask(agents, ["Canberra"] * 2), "Canberra")
+        questions = [
+            self.ask(agents, ["Canberra"] * 2 + ["Sydney"] * 4, limitNewcomers=limit) for limit in (False, True)
+        ]
+        self.restart()
+        self.assertEqual([self.outcome(question)["winner"] for question in questions], ["Sydney", "Canberra"])
+
+    def test_refused_answers_earn_nothing(self):
+        self.up("4")
+        agents = self.register(3)
+        lessons = [self.ask([], []) for _ in range(6)]
+        self.tool("cluster partition 1,2/3,4 --wait")
+        with ThreadPoolExecutor(6) as pool:
+            stake = {"value": "Canberra", "stake": 600}
+            list(pool.map(lambda q: self.answer(q, agents[0], stake, "?consistency=local").raise_for_status(), lessons))
+        self.tool("cluster heal")
+        self.until(lambda: self.send("GET", f"/v1/agents/{agents[0]['id']}/statistics")["refused"] == 5)
+        for question in lessons:
+            self.resolve(question, "Canberra")
+        question = self.ask(agents, ["yes", "no", "no"], type="boolean")
+        self.restart()
+        self.until(lambda: self.send("GET", "/v1/leaderboard")["agents"][0]["correct"] == 1)
+        self.assertEqual(self.outcome(question)["winner"], "no")
+
+
+unittest.main()
