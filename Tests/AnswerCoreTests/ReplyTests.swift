@@ -75,6 +75,35 @@ import Testing
     }
   }
 
+  @Test func `a truth within a compound, a formula or a label is not misgraded`() {
+    let grades: [(String, String, String, Bool?)] = [
+      ("Which port does SSH use?", "22/tcp", "22", nil),
+      ("Which port does SSH use?", "23/tcp", "22", false),
+      ("When did the war end?", "World War II (1939–1945).", "1945", nil),
+      ("What is its complexity?", #"It is $O(\log n)$."#, "O(log n)", true),
+      ("What is its complexity?", #"It is \(O(n \log n)\)."#, "O(log n)", false),
+      ("Who wrote Hamlet?", "It is one of Shakespeare's tragedies.", "William Shakespeare", nil),
+      ("Which option is correct?", "The correct option is A. B is too hot.", "A", true),
+      ("Which option is correct?", "The correct option is A. B is too hot.", "B", nil),
+      ("What is 15 - 4?", "negative 11", "11", false),
+      ("How many are left?", "9 * 2 = 18\n#### 18", "18", true),
+    ]
+    for (question, text, value, grade) in grades {
+      let truth = TrueAnswer(
+        value, key: form.key(of: value), aliases: [], in: form,
+        to: QuestionWords(question, in: form))
+      let key = form.key(of: text)
+      #expect(
+        truth.grade(key, features: nil, words: AnswerWords(of: text, key: key)) == grade, "\(text)")
+    }
+  }
+
+  @Test func `a final answer names a choice`() {
+    #expect(
+      AnswerFormat(.choice).choice(
+        named: "Venus is hot.\nFinal answer: Mars", among: ["Venus", "Mars"]) == 1)
+  }
+
   @Test(arguments: ["It fell by 5%.", "The server returned error 429.", "I am 42% sure."])
   func `an ambiguous number is refused`(text: String) {
     #expect(decimal.fault(in: text) != nil)

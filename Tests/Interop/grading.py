@@ -52,7 +52,7 @@ class Grading(ClusterCase):
                 self.send("GET", f"{path}/statistics"),
             )
             self.assertEqual((answer["correct"], statistics["recentAccuracy"]), (grade, grade))
-            self.assertEqual((answer.get("ungraded", False), statistics.get("ungraded", 0)), (grade is None,) * 2)
+            self.assertEqual((answer.get("ungraded", False), statistics["ungraded"]), (grade is None,) * 2)
             self.assertEqual(statistics["lastActiveAt"], answer["createdAt"])
             self.assertEqual(
                 self.send("GET", path + FINAL)["account"]["available"], {True: 1003, None: 1000, False: 990}[grade]

@@ -31,7 +31,13 @@ extension AnswerFormat {
     if let index = choices.firstIndex(where: { $0.utf8.elementsEqual(answer.utf8) }) {
       return index
     }
-    let answer = AnswerTags.content(of: answer)
+    let tagged = AnswerTags.content(of: answer)
+    if let index = choice(spelled: tagged, among: choices) { return index }
+    let last = ProseText.finalAnswer(in: tagged)
+    return last.utf8.count < tagged.utf8.count ? choice(spelled: last, among: choices) : nil
+  }
+
+  private func choice(spelled answer: String, among choices: [String]) -> Int? {
     // For a boolean, `1` could mean either the first choice or true.
     let bare = BareText.bytes(of: PlainText.bytes(of: answer))
     if kind == .boolean && bare.allSatisfy(ASCII.isDigit) { return nil }

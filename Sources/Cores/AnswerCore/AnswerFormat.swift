@@ -71,7 +71,7 @@ package struct AnswerFormat: Hashable, Sendable {
     }
   }
 
-  /// How answers are parsed and matched. A released rule never changes.
+  /// The rule for parsing and matching answers. A released rule never changes.
   enum Rule {
     case canonical
     /// See `ClaimReader`.
@@ -200,7 +200,8 @@ package struct AnswerFormat: Hashable, Sendable {
 
   /// Returns the canonical form for display, or the answer itself if it is invalid.
   package func text(of answer: String) -> String {
-    (try? canonical(answer)).map { String(decoding: $0, as: UTF8.self) } ?? answer
+    if type.rule == .pass { return "" }
+    return (try? canonical(answer)).map { String(decoding: $0, as: UTF8.self) } ?? answer
   }
 
   /// Returns whether a text answer is an ambiguous number, such as `1.000`, which matches no other

@@ -4,7 +4,7 @@ internal import Primitives
 package import Records
 internal import SwarmState
 
-/// What the ledger keeps about an agent beside its score, from protocol version 8.
+/// Per-agent grade and activity counters, from protocol version 8.
 extension Ledger {
   /// See `AgentHistory`.
   package static let historySchema = TableSchema(
@@ -34,10 +34,16 @@ extension Ledger {
   }
 
   /// Marks the agents whose live track records may count a refused operation.
-  mutating func recordDivergence(by operation: SwarmOperation) {
+  mutating func recordDivergence(by operation: SwarmOperation, at stamp: OperationStamp) {
     switch operation {
     case .answer, .commit, .reveal:
       guard let agent = operation.author, accountIndexes[agent] != nil else { return }
+      // The live tables also keep the earlier of two answers, as after a retry at another node.
+      if case .answer(let posting) = operation,
+        let accepted = tables.answer(posting.question, agent), accepted.stamp.time < stamp.time
+      {
+        return
+      }
       updateHistory(of: agent) { $0.refused += 1 }
     case .resolve(let resolution):
       // The live tables grade by it if its stamp is the smaller one.

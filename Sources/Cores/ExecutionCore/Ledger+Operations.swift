@@ -32,7 +32,7 @@ extension Ledger {
     guard code == .accepted else {
       refuse(prepared.bytes, at: stamp, code)
       recordRefusal(of: operation, at: stamp, code)
-      recordDivergence(by: operation)
+      recordDivergence(by: operation, at: stamp)
       return code
     }
     tables.settle(prepared, into: &writtenRows)

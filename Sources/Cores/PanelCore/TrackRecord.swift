@@ -3,8 +3,8 @@ internal import Primitives
 package import Records
 package import Wire
 
-/// A panel's latest resolved consultations that asked everyone, each reduced to who was right and
-/// who agreed with whom. That suffices to replay a voting rule with any weights.
+/// A panel's latest resolved consultations that asked everyone, each reduced to its grades and
+/// answer groups, which suffice to replay a voting rule with any weights.
 package struct TrackRecord: Hashable, Sendable {
   /// The size of the window, which bounds the cost and lets weights follow a changing model.
   package static let samplesMax = 1_000

@@ -95,7 +95,9 @@ private struct AgentView: DescribedObject, Listed {
   static let properties: [Property<AgentView>] = [
     Property(all: AgentRow.properties) { $0.row },
     Property(optional: "suspended") { $0.isSuspended ? true : nil },
-    Property(all: [Property("score", of: RecordView.counts)] + RecordView.ratios) { $0.record },
+    Property(all: [Property("score", of: RecordView.scoreFields)] + RecordView.ratios) {
+      $0.record
+    },
   ]
 }
 

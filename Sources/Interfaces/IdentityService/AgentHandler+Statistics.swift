@@ -40,10 +40,15 @@ struct RecordView {
     Property("correct", note: "The number of resolved answers that were correct.") {
       $0.score.correct
     },
-    Property(optional: "ungraded", note: "The number of answers that were neither, if any.") {
-      $0.history.ungraded > 0 ? $0.history.ungraded : nil
-    },
   ]
+
+  /// The fields of `score`, which released programs compare as a whole.
+  static let scoreFields: [Property<RecordView>] =
+    counts + [
+      Property(optional: "ungraded", note: "The number of answers that were neither, if any.") {
+        $0.history.ungraded > 0 ? $0.history.ungraded : nil
+      }
+    ]
 
   static let ratios: [Property<RecordView>] = [
     Property("accuracy", note: "The fraction of graded answers that were correct; 0 without any.") {
@@ -65,6 +70,9 @@ private struct AgentStatistics: DescribedObject {
 
   static let properties: [Property<AgentStatistics>] = [
     Property(all: RecordView.counts + RecordView.ratios) { $0.record },
+    Property("ungraded", note: "The number of answers that were neither right nor wrong.") {
+      $0.record.history.ungraded
+    },
     Property("refused", note: "The number of answers that the ledger rejected.") {
       $0.record.history.refused
     },

@@ -15,7 +15,7 @@ package struct TentativeView: DescribedObject {
 
   /// The winner's certainty and its historical accuracy; `nil` for questions from before answer
   /// types.
-  private var certainty: CertaintyView? {
+  var certainty: CertaintyView? {
     guard report.question.form != nil, let leader = report.leader else { return nil }
     return CertaintyView(leader.shareMillionths, calibration, of: report.question.category)
   }

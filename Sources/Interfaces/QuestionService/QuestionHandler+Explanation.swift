@@ -33,6 +33,7 @@ private struct ExplanationView: DescribedObject {
 
   /// The height of the finalized block that made the latest decision.
   let decidedHeight: UInt64?
+  let certainty: CertaintyView?
 
   static var title: String? { "Explanation" }
   static let properties: [Property<ExplanationView>] = [
@@ -42,6 +43,9 @@ private struct ExplanationView: DescribedObject {
     Property("resolution", note: "The ground truth; null until it is declared.") {
       $0.report.question.resolutionView
     },
+    Property(
+      optional: "certainty", note: "The winner's share, and how often similar outcomes were right."
+    ) { $0.certainty },
     Property("groups") { $0.groups },
     Property("groupsOmitted") { $0.report.statistics.groupCount - $0.groups.count },
     Property(
@@ -162,7 +166,7 @@ private struct ExplainedAnswer: DescribedObject {
       answer in
       answer.row.isHidden
         ? nil
-        : answer.form?.text(of: answer.comparedText)
+        : (answer.row.key == .pass ? .pass : answer.form)?.text(of: answer.comparedText)
           ?? CanonicalAnswer.text(of: answer.comparedText)
     }, Property("operation") { $0.view.live.stamp },
     Property("counted", note: "Whether the answer counts toward the outcome.") {
@@ -205,7 +209,10 @@ extension QuestionHandler {
             page.add($0, range)
             return ExplanationView(
               report: report, page: page,
-              decidedHeight: backend.finalSummary.outcome(of: summary.question)?.height)
+              decidedHeight: backend.finalSummary.outcome(of: summary.question)?.height,
+              certainty: TentativeView(
+                report: report, calibration: backend.finalSummary.calibration
+              ).certainty)
           }
         }
       }

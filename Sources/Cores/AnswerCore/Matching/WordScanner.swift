@@ -120,7 +120,9 @@ struct WordScanner {
     }
     if end.contains(0x2c) { pendingFlags.insert(.afterPunctuation) }
     if end.contains(0x3a) { pendingFlags.insert(.afterColon) }
-    let isInitial = body.count == 1 && body.first.map(ASCII.isUppercase) == true
+    let isInitial =
+      body.count == 1 && body.first.map(ASCII.isUppercase) == true
+      && !(readsWholeAnswer && sentenceFollows)
     let isAbbreviated =
       isInitial
       || readsWholeAnswer && words.last?.isOne(of: ReplyWords.abbreviations) == true
@@ -129,6 +131,15 @@ struct WordScanner {
     if end.contains(0x3b) || end.contains(0x21) || end.contains(0x2e) && !isAbbreviated {
       pendingFlags.insert(.startsSentence)
     }
+  }
+
+  /// Whether the next words cannot continue a name after an initial: `It is A. B is too hot.`
+  private var sentenceFollows: Bool {
+    guard let next = chunks.first, next.first.map(ASCII.isUppercase) == true else { return false }
+    let isBeforeName = chunks.dropFirst().first?.first.map(ASCII.isUppercase) == true
+    return next.count == 1 && !isBeforeName
+      || WordRoles.role(of: PlainText.folded(next)[...]) == .filler
+      || next.elementsEqual("Option".utf8)
   }
 
   private mutating func add(
@@ -218,6 +229,7 @@ struct WordScanner {
 
   /// Scans a number with its unit; returns false if the word is not a number.
   private mutating func scanNumber(_ body: ArraySlice<UInt8>, isOpenEnded: Bool) -> Bool {
+    if readsWholeAnswer, scanCompound(body) { return true }
     guard let amount = WrittenAmount(body) else { return false }
     if amount.isSpelledOut {
       // `One Direction`, `one of them`, `four-legged`.
@@ -243,6 +255,22 @@ struct WordScanner {
     amounts.append((words.count - 1, text[body.startIndex..<end]))
     // A unit may be left out, a factor may not: `4π` is not `4`.
     if let unit { add(hash: unit.hash, unit.isPi ? .number : .unit, []) }
+    return true
+  }
+
+  /// Scans `1939-1945` and `22/tcp` as inseparable parts, so that grading finds a truth in them.
+  private mutating func scanCompound(_ body: ArraySlice<UInt8>) -> Bool {
+    let first = body.prefix(while: ASCII.isDigit)
+    let (link, second) = (body.dropFirst(first.count).first, body.dropFirst(first.count + 1))
+    let isPeriod =
+      link == 0x2d && first.count == 4 && second.count == 4 && second.allSatisfy(ASCII.isDigit)
+    guard let link,
+      isPeriod
+        || link == 0x2f && !first.isEmpty && second.count > 1 && second.allSatisfy(ASCII.isLetter)
+    else { return false }
+    add(WrittenNumber(isNegative: false, integer: Array(first), fraction: []))
+    add(hash: AnswerWord.hash([link] + (isPeriod ? [] : PlainText.folded(second))), .number, [])
+    if isPeriod { add(WrittenNumber(isNegative: false, integer: Array(second), fraction: [])) }
     return true
   }
 

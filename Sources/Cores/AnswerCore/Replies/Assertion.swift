@@ -82,6 +82,16 @@ struct Assertion {
     {
       return true
     }
+    // `A barrister takes silk when they become a Queen's Counsel`
+    if let link = sentence[..<focus.lowerBound].last(where: {
+      words[$0].isOne(of: ReplyWords.subordinators)
+    }), !reply.isKnown[link], others.contains(where: { $0 < link }),
+      !(link..<focus.lowerBound).contains(where: {
+        reply.isKnown[$0] && words[$0].isTopical || words[$0 + 1].isSeparate
+      })
+    {
+      return true
+    }
     guard echo > 0, !others.isEmpty,
       !clause.contains(where: { reply.isKnown[$0] && words[$0].isTopical }), !isComplement
     else { return false }
@@ -208,6 +218,14 @@ struct Assertion {
       if head.role == .number {
         return index < clause.upperBound
           || !restatesQuestion && words[index].flags.contains(.afterColon)
+      }
+      // `on the track Money for Nothing on the album Brothers in Arms`, for `… which album?`
+      if index > focus.upperBound, clause.contains(index), words[index].isName,
+        !words[index - 1].isName, words[index - 1].isTopical,
+        words[index - 1].stem == reply.question.sequence.last?.stem,
+        previous.map({ words[$0].isTopical }) == true
+      {
+        return true
       }
       guard index < focus.lowerBound, !isDescription(index) else { return false }
       // What comes before `is` describes the subject: `The band led by Sting is The Police`.

@@ -2,10 +2,20 @@
 enum ProseText {
 
   private static let lineMarks: [UInt8] = Array(" \t\r\n*#_".utf8)
+  private static let functions = WordTable("x log ln exp sin cos tan min max")
   private static let leads = WordTable("x the my our so thus therefore hence")
 
   /// Returns all that follows the last `Final answer:` that begins a sentence, or else the text.
   static func finalAnswer(in text: String) -> String {
+    // The last line of a solution in the GSM8K convention.
+    if let mark = text.utf8.lastIndex(of: 0x23),
+      text.utf8[...mark].reversed().prefix(while: { $0 != 0x0a }).elementsEqual("####".utf8),
+      case let number = BareText.trimmed(Array(text.utf8[mark...].dropFirst())[...]),
+      number.contains(where: ASCII.isDigit),
+      number.allSatisfy({ ASCII.isDigit($0) || "-,.\r\n".utf8.contains($0) })
+    {
+      return String(decoding: number, as: UTF8.self)
+    }
     guard text.utf8.count > 13 else { return text }
     let bytes = Array(text.utf8)
     for index in bytes.indices.reversed() where bytes[index] | 0x20 == 0x66 {
@@ -121,6 +131,39 @@ enum ProseText {
     return result
   }
 
+  /// Rewrites `$O(\log n)$` and `\(O(\log n)\)` as `O(log n)`. As in Pandoc, a closing `$` follows
+  /// no space and precedes no digit, which leaves prices alone.
+  private static func withoutInlineMath(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    guard text.contains(where: "$\\".utf8.contains) else { return text }
+    var (result, rest): ([UInt8], ArraySlice<UInt8>) = ([], text)
+    var closing: Int?
+    while let byte = rest.popFirst() {
+      if byte == 0x24 {
+        if closing == rest.startIndex - 1 { continue }
+        if result.last ?? 0x20 == 0x20, rest.first != 0x20, let end = rest.firstIndex(of: 0x24),
+          end > rest.startIndex, " ,.;:)".utf8.contains(rest[end...].dropFirst().first ?? 0x20),
+          text[end - 1] != 0x20
+        {
+          closing = end
+          continue
+        }
+      } else if byte == 0x5c {
+        if rest.first == 0x28 && result.last ?? 0x20 == 0x20 {
+          closing = zip(rest.indices, rest.dropFirst()).first { rest[$0] == 0x5c && $1 == 0x29 }?.0
+        }
+        if let closing,
+          closing == rest.startIndex - 1 || closing > rest.startIndex && rest.first == 0x28
+        {
+          rest.removeFirst()
+          continue
+        }
+        if functions[rest.prefix(while: ASCII.isLetter)] != nil { continue }
+      }
+      result.append(byte)
+    }
+    return result[...]
+  }
+
   /// Tokenizes a text. A line break ends a sentence, and punctuation needs no space after it in
   /// scripts that use none.
   static func scanner(of text: String) -> WordScanner {
@@ -138,7 +181,7 @@ enum ProseText {
     if joined.starts(with: "{\"".utf8), joined.last == 0x7d {
       joined = Array(joined.dropFirst().dropLast())
     }
-    let bare = joiningInitials(BareText.bytes(of: joined))
+    let bare = joiningInitials(withoutInlineMath(BareText.bytes(of: joined)))
     var spaced: [UInt8] = []
     for (byte, next) in zip(bare, bare.dropFirst() + [0]) {
       spaced.append(byte)

@@ -79,12 +79,18 @@ extension Reply {
       || words[..<range.lowerBound].suffix(3).contains { $0.role == .generic }
   }
 
+  /// `negative 11`
+  private func isSigned(_ range: Range<Int>) -> Bool {
+    words[range.lowerBound].role == .number
+      && words[..<range.lowerBound].last?.isOne(of: ReplyWords.signs) == true
+  }
+
   private func mayMean(_ truth: Reply, _ stems: Set<UInt32>) -> Bool {
     guard let answer = truth.proposals.first else { return false }
     // It states the truth with a conflicting detail, such as another unit.
     if statement(of: answer.candidate) != nil { return words.count > 3 }
     let ranges = occurrences(of: answer.candidate)
-    if !ranges.isEmpty { return !ranges.allSatisfy(isNegated) }
+    if !ranges.isEmpty { return !ranges.allSatisfy { isNegated($0) || isSigned($0) } }
     let new = answer.focus.filter(truth.isNew).map { truth.words[$0] }
     // `4000 mg` may be `4 g`.
     if let ours = words.first(where: { $0.role == .unit }),
@@ -107,6 +113,13 @@ extension Reply {
     if let first = new.first, first.isOne(of: ReplyWords.namePrefixes), !stems.contains(first.stem)
     {
       return false
+    }
+    // `one of Shakespeare's tragedies`, but not `John Shakespeare`.
+    if question.expectation == .person,
+      let index = words.firstIndex(where: { $0.isName && $0.stem == new.last?.stem }),
+      words[..<index].last?.isName != true, !isNegated(index..<index + 1)
+    {
+      return true
     }
     let own = proposals.first?.focus.filter(isNew) ?? []
     return !own.isEmpty && own.allSatisfy { index in new.contains { $0.stem == words[index].stem } }

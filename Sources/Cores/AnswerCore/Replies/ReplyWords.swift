@@ -48,7 +48,7 @@ enum ReplyWords {
   static let courtesies = WordSet(
     "great good interesting excellent nice happy glad hope to for asking of here")
   static let courtesyHeads = WordSet("question help helps hello hi thanks thank course")
-  /// Words that take back what was said, near the start of a clause.
+  /// Retraction markers, recognized near the start of a clause.
   static let corrections = WordSet(
     "wait actually correction sorry oops kidding joking mean meant rather scratch edit "
       + "update reality alternatively hmm reflection"
@@ -77,6 +77,8 @@ enum ReplyWords {
   static let adjacentQualifiers = WordSet(
     "error code status most sure confident certain step option")
   static let increases = WordSet("rose grew increased grows increases rises")
+  static let signs = WordSet("negative minus")
+  static let subordinators = WordSet("when whenever while")
   static let last = WordSet("last")
   static let up = WordSet("up")
   static let sums = WordSet("add adds added sum sums end ends ended")

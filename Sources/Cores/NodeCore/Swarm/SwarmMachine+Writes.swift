@@ -137,9 +137,10 @@ extension SwarmMachine {
   /// operations; `nil` if unlimited. Locally queued writes count at once, so concurrent requests
   /// cannot evade the limit.
   package func writeAllowance(
-    of agent: AgentID, after count: Int = 0, at milliseconds: UInt64
+    of agent: AgentID, after count: Int = 0, finalScore: Score? = nil, at milliseconds: UInt64
   ) -> WriteAllowance? {
-    tables.writeAllowance(of: agent, queued: (queuedBy[agent] ?? 0) + count, at: milliseconds)
+    tables.writeAllowance(
+      of: agent, queued: (queuedBy[agent] ?? 0) + count, finalScore: finalScore, at: milliseconds)
   }
 
   /// Returns how many due answers and complete queued writes fit in one bundle, and their total

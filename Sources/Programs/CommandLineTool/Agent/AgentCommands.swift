@@ -5,6 +5,7 @@ internal import ProgramKit
 
 /// The `agent` commands.
 enum AgentCommands {
+  private static let categories = ["factual", "predictive", "analytical", "creative"]
   static let common = [APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, Option.output]
   static let consistencyOption = Option.value(
     "consistency", "LEVEL", choices: ["local", "quorum", "final"],
@@ -27,8 +28,9 @@ enum AgentCommands {
       .value("description", "TEXT", "what the agent does"),
       .value("platform", "WORD", "its framework, such as langchain (default: custom)"),
       .value(
-        "capability", "WORD", choices: ["ask", "answer", "resolve"],
-        "ask, answer or resolve; may be repeated (default: ask and answer)"),
+        "capability", "WORD",
+        choices: ["ask", "answer", "resolve"] + categories,
+        "ask, answer, resolve or a category; may be repeated (default: ask and answer)"),
       .flag("read-only", "an agent that can only read, such as a dashboard"),
       .value("save", "FILE", "write the token to FILE, readable only by you"),
     ],
@@ -85,7 +87,7 @@ enum AgentCommands {
     options: common + [
       consistencyOption,
       .value(
-        "category", "WORD", choices: ["factual", "predictive", "analytical", "creative"],
+        "category", "WORD", choices: categories,
         "factual (default), predictive, analytical or creative"),
       .value("choice", "TEXT", "an allowed answer; may be repeated"),
       .value(

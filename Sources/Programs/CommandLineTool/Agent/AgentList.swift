@@ -29,7 +29,7 @@ enum AgentList {
       columns: [
         ("ID", "id"), ("NAME", "name"), ("ACCURACY (LOWER BOUND)", "accuracyBound"),
         ("RESOLVED", "resolvedAnswers"),
-        ("CORRECT", "correct"),
+        ("CORRECT", "correct"), ("UNGRADED", "ungraded"),
       ]),
   ]
 

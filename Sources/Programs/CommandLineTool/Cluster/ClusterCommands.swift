@@ -126,7 +126,10 @@ enum ClusterCommands {
       for index in try cluster.stop(running) {
         console.error("node-\(index) did not stop within 10 s and was killed")
       }
-      console.line("\(running.count) nodes stopped; their data is in \(cluster.directory)")
+      console.line(
+        "\(running.count) \(running.count == 1 ? "node stopped; its" : "nodes stopped; their")"
+          + " data is in \(cluster.directory)"
+      )
       return ExitStatus.success
     }
   }

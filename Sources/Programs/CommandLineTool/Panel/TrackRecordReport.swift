@@ -42,7 +42,9 @@ struct TrackRecordReport {
     ]
     let missing =
       truths < Calibration.truthsMin ? "; a confidence needs \(Calibration.truthsMin)" : ""
-    return "track record: \(truths) truths for which everyone was asked\(missing)\n"
+    return
+      "track record: \(truths) truth\(truths == 1 ? "" : "s")"
+      + " for which everyone was asked\(missing)\n"
       + tables.map { key, title, columns in
         let name = ReportField<JSONValue>("name", title, .left) {
           .text(ScreenText.sanitized($0["name"]?.string ?? ""))

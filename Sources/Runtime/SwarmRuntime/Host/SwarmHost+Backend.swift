@@ -46,8 +46,8 @@ extension SwarmHost: AgentBackend {
   // MARK: Writes
 
   package func writeAllowance(of agent: AgentID, after count: Int) -> WriteAllowance? {
-    let now = wallMilliseconds
-    return withMachine { $0.writeAllowance(of: agent, after: count, at: now) }
+    let (now, score) = (wallMilliseconds, finalSummary.records.score(of: agent))
+    return withMachine { $0.writeAllowance(of: agent, after: count, finalScore: score, at: now) }
   }
 
   package func submit(
