@@ -39,7 +39,9 @@ extension Ledger {
     case .answer, .commit, .reveal:
       guard let agent = operation.author, accountIndexes[agent] != nil else { return }
       // The live tables also keep the earlier of two answers, as after a retry at another node.
-      if case .answer(let posting) = operation,
+      // Only an open question's answers are resident on every node.
+      if case .answer(let posting) = operation, let index = questionIndexes[posting.question],
+        !questions[index].lifecycle.isOver,
         let accepted = tables.answer(posting.question, agent), accepted.stamp.time < stamp.time
       {
         return
