@@ -216,8 +216,8 @@ let interfaces: [Target] = [
   module(
     "Configuration", in: "Interfaces",
     [
-      "Primitives", "Wire", "Crypto", "Records", "Telemetry",
-      "JSONText", "Platform", "Encryption",
+      "ControlCore", "Crypto", "Encryption", "JSONText", "Platform", "Primitives", "Records",
+      "Telemetry", "Wire",
     ]),
   module(
     "ProofFiles", in: "Interfaces",
@@ -298,9 +298,9 @@ let interfaces: [Target] = [
   module(
     "SwarmService", in: "Interfaces",
     [
-      "AnswerCore", "ControlCore", "ControlService", "Crypto", "HandlerKit", "JSONText",
+      "AnswerCore", "ControlCore", "ControlService", "Crypto", "HandlerKit", "JSONText", "NodeCore",
       "Operations", "Primitives", "QuestionService", "RecordService", "Records", "ServiceKit",
-      "SwarmBackend", "SwarmQueries", "SwarmState",
+      "SwarmBackend", "SwarmQueries", "SwarmState", "Wire",
     ]),
   module(
     "AgentService", in: "Interfaces",
@@ -458,7 +458,7 @@ let programs: [Target] = [
       "LaneStorage", "LedgerStorage", "MemoryStorage", "ModelAgents", "NodeCore", "NodeRuntime",
       "OfflineTools", "Operations", "PanelCore", "PanelService", "Platform", "Primitives",
       "ProgramKit", "ProofFiles", "Reactor", "Records", "ScenarioKit", "ServiceKit", "SwarmRuntime",
-      "SwarmState", "Telemetry", "VoteStorage",
+      "SwarmState", "Telemetry", "VoteStorage", "Wire",
     ]),
   .executableTarget(
     name: "swarmoracle",

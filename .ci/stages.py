@@ -77,6 +77,8 @@ PHASES = [
         Stage("swarms", f"{SUITE} swarms"),
         Stage("policies", f"{SUITE} policies", SAME),
         Stage("recovery", f"{SUITE} recovery", SAME),
+        Stage("membership", f"{SUITE} membership", SAME),
+        Stage("growth", 'Tests/Hosts/growth.sh "$PROGRAM"', SAME),
         Stage("encryption", f"{SUITE} encryption"),
         Stage("write-path", f"{SUITE} write_path"),
         Stage("disks", f"{SUITE} disks"),

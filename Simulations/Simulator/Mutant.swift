@@ -46,6 +46,8 @@ package enum Mutant: String, CaseIterable, Sendable {
   case readyAtOnce = "ready-at-once"
   /// Nodes accept connections only from the initial members.
   case refuseJoiners = "refuse-joiners"
+  /// Validators consent to membership changes without checking the operator's signature.
+  case trustControlState = "trust-control-state"
   /// Hosts confirm a host change as soon as they learn of it.
   case confirmAtOnce = "confirm-at-once"
   /// `local` writes are acknowledged when their batch is submitted to the disk.

@@ -23,13 +23,16 @@ package struct MutantCase: Sendable, CustomStringConvertible {
   /// Returns the first run with a violation; `nil` if the mutant survives all seeds. `load` looks
   /// up a scenario by name.
   package func run(_ load: (String) throws -> Scenario) rethrows -> Verdict? {
-    let file = scenario == OperationsPlan.name ? nil : try load(scenario)
+    let file =
+      [OperationsPlan.name, Simulation.membershipName].contains(scenario) ? nil : try load(scenario)
     var options = Simulation.Options()
     options.mutant = mutant
     for seed in seeds {
       let verdict =
         file.map { Simulation.run($0, seed: seed, options: options) }
-        ?? Simulation.run(OperationsPlan(seed: seed), options: options)
+        ?? (scenario == OperationsPlan.name
+          ? Simulation.run(OperationsPlan(seed: seed), options: options)
+          : Simulation.runMembership(seed: seed, options: options))
       if verdict.violation != nil { return verdict }
     }
     return nil
@@ -66,6 +69,9 @@ package struct MutantCase: Sendable, CustomStringConvertible {
     .init(.ignoreWatermark, in: "questions-partition", seeds: 1...20, by: [.deadlinesHold]),
     .init(.ignoreBrokenLinks, in: "broken-link", by: [.expectationsHold]),
     .init(.readyAtOnce, in: OperationsPlan.name, seeds: 1...20, by: [.writesSucceed]),
+    .init(
+      .trustControlState, in: Simulation.membershipName, seeds: 1...2,
+      by: [.validatorsAreAuthorized]),
     .init(.refuseJoiners, in: OperationsPlan.name, seeds: 1...20, by: [.proceduresComplete]),
   ]
 }

@@ -24,10 +24,13 @@ struct IdempotencyTests {
   ]
 
   /// The mutating routes, except swarm routes: they need real nodes, so `Tests/Clients/swarms.py`
-  /// retries them.
+  /// retries them. `MemberChangeTests` retries the commands that the operator key signs.
   private static let writes = TestClient.contract.operations.filter { $0.method != "get" }
     .filter {
-      !["/v1/swarms", "/v1/outbox", "/v1/inbox", "/v1/pool"].contains(where: $0.template.hasPrefix)
+      ![
+        "/v1/swarms", "/v1/outbox", "/v1/inbox", "/v1/pool", "/v1/member-changes",
+        "/v1/access-policy",
+      ].contains(where: $0.template.hasPrefix)
     }
     .compactMap { $0.value["operationId"]?.string }.filter { readOnly[$0] == nil }
 

@@ -140,6 +140,7 @@ private final class ProbedService {
 
 extension ProbedService: SwarmDirectory {
   var protection: [SwarmProtection] { [] }
+  var membership: (any MembershipBackend)? { nil }
   var hostMemoryBytes: UInt64 { 0 }
 
   func genesis(of _: SwarmRecord) -> [UInt8] { [] }

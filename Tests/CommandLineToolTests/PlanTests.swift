@@ -40,7 +40,8 @@ import Testing
     #expect(second.transportListen.map(\.description) == ["192.0.2.2:4100"])
     #expect(second.apiURL == "http://192.0.2.2:80")
     #expect(second.transportSeeds.map(\.description).contains("192.0.2.1:4001"))
-    #expect(members[1].genesis.voter(members[1].node)?.transport == second.transportAdvertise)
+    #expect(
+      members[1].genesis.voter(members[1].node)?.transport == second.transportAdvertise.numeric)
     for member in members {
       #expect(try Files.status(of: member.directory).mode == 0o700)
       for secret in ["node.key", "operator.token"] {

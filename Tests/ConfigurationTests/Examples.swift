@@ -31,7 +31,7 @@ enum Examples {
 
   static func joinToken() throws -> JoinToken {
     JoinToken(
-      genesis: try genesis([1]), address: try address("127.0.0.1:4001"),
+      genesis: try genesis([1]), address: AdvertisedAddress(try address("127.0.0.1:4001")),
       guestSeed: Digest(words: 7, 7, 7, 7), expiresMilliseconds: created + 3_600_000,
       signedWith: key(1))
   }

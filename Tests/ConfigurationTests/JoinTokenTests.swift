@@ -93,7 +93,8 @@ import Testing
   @Test func `cannot be issued for a wildcard address`() async {
     await #expect(processExitsWith: .failure) {
       _ = JoinToken(
-        genesis: try Examples.genesis([1]), address: try Examples.address("0.0.0.0:1"),
+        genesis: try Examples.genesis([1]),
+        address: AdvertisedAddress(try Examples.address("0.0.0.0:1")),
         guestSeed: .zero, expiresMilliseconds: 1, signedWith: Examples.key(1))
     }
   }

@@ -23,7 +23,7 @@ import Testing
     var settings = try NodeSettings(json: Array(Self.minimal.utf8))
     #expect(try NodeSettings(json: settings.json) == settings)
     settings.transportListen = [try Examples.address("[::]:1"), try Examples.address("0.0.0.0:1")]
-    settings.transportAdvertise = try Examples.address("[2001:db8::1]:1")
+    settings.transportAdvertise = AdvertisedAddress(try Examples.address("[2001:db8::1]:1"))
     settings.transportSeeds = try SeedAddress.list("node-2:1,192.0.2.1:2,[2001:db8::2]:3")
     settings.apiTLS = NodeSettings.TLSFiles(certificate: "a.pem", privateKey: "/k.pem")
     settings.transportPacketBytes = 8_952
@@ -135,7 +135,7 @@ import Testing
   ) throws -> NodeKey {
     let key = try NodeKey.create(at: directory.file("node.key"))
     let voter = Voter(
-      node: key.node, transport: settings.transportAdvertise, api: settings.apiAdvertise)
+      node: key.node, transport: settings.transportListen[0], api: settings.apiListen)
     let genesis = try Genesis(
       name: "example", createdMilliseconds: Examples.created,
       voters: isVoter ? [voter] : [try Examples.voter(1)])

@@ -161,6 +161,7 @@ extension ReferenceState {
       case .rules: value >= settings[setting] ?? 1 && value <= 65_535
       case .writesPerMinute: value <= 1_000_000
       case .swarmsMax: value <= 64
+      case .failureTolerance: value <= 3
       case .retentionSeconds: value <= 3_200_000_000
       case .registration, .reads, .ownership: value <= 1
       }
@@ -178,6 +179,7 @@ extension ReferenceState {
     case .rules: 1
     case .swarmsMax: 64
     case .retentionSeconds: 0
+    case .failureTolerance: 1
     case .writesPerMinute, .registration, .reads, .ownership: 0
     }
   }

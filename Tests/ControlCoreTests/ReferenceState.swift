@@ -161,7 +161,7 @@ struct ReferenceState {
       forget(through: last)
     case .setWebhook, .deleteWebhook, .updateWebhooks, .setBackupRecipients, .setSuspension,
       .asAgent,
-      .createSwarm, .swarm, .inSwarm, .expireSwarmTimers:
+      .createSwarm, .swarm, .inSwarm, .expireSwarmTimers, .member:
       preconditionFailure("random commands omit webhooks and swarms, which have their own tests")
     }
   }

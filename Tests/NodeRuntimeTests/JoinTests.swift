@@ -142,8 +142,8 @@ struct JoinTests {
     let rejected = try NodeChild(["node", "start", "--dir", second.directory])
     #expect(rejected.waitForExit() == 1)
     #expect(
-      rejected.line(containing: "did not admit this node", "another node has used") != nil)
-    #expect(voter.line(containing: "the join token was used by another node") != nil)
+      rejected.line(containing: "did not admit this node", "used by another node") != nil)
+    #expect(voter.line(containing: "was used by another node") != nil)
     let members = try swarm.get("/v1/members")["members"]?.array
     #expect(members?.count == 2)
   }
@@ -167,7 +167,7 @@ struct JoinTests {
     defer { voter.crash() }
     func makeToken(expires: UInt64) -> JoinToken {
       JoinToken(
-        genesis: swarm.genesis, address: swarm.members[0].transport,
+        genesis: swarm.genesis, address: AdvertisedAddress(swarm.members[0].transport),
         guestSeed: Digest(words: 5, 5, 5, 5), expiresMilliseconds: expires,
         signedWith: swarm.members[0].key)
     }

@@ -55,9 +55,9 @@ struct RestartTests {
     }
     var settings = try NodeConfiguration(loading: copy).settings
     settings.transportListen = [try swarm.freeAddress()]
-    settings.transportAdvertise = settings.transportListen[0]
+    settings.transportAdvertise = AdvertisedAddress(settings.transportListen[0])
     settings.apiListen = try swarm.freeAddress()
-    settings.apiAdvertise = settings.apiListen
+    settings.apiAdvertise = AdvertisedAddress(settings.apiListen)
     try Files.replace("\(copy)/\(NodeSettings.fileName)", with: settings.json)
     swarm.releasePorts()
     let second = try NodeChild(["node", "start", "--dir", copy])

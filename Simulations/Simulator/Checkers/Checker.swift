@@ -92,6 +92,8 @@ package enum Checker: String, CaseIterable, Sendable {
   case erasedStaysErased = "erased-stays-erased"
   /// Every step of a documented procedure ends, and the node that it started becomes ready.
   case proceduresComplete = "procedures-complete"
+  /// The validators change only as the operator key has authorized, and once per authorization.
+  case validatorsAreAuthorized = "validators-are-authorized"
   /// After a procedure every kind of write succeeds on every member, at every level.
   case writesSucceed = "writes-succeed"
   /// A consultation ends despite a crash or a dead member, and no retry asks its members again.

@@ -179,7 +179,7 @@ extension World {
     case .storeFull, .leaseUnknown, .leaseOutOfRange, .tooManyLeases, .leaseFull,
       .tooManyWaiters, .memberRemoved, .tooManyMembers, .lastVoter, .settingOutOfRange,
       .idempotencyReused, .tooManyUnacknowledged, .tooManyNames, .tooManyWebhooks, .notOwner,
-      .suspended, .tooManySuspensions, .swarm:
+      .suspended, .tooManySuspensions, .swarm, .member:
       .refused
     }
   }

@@ -33,7 +33,7 @@ extension World {
       .voteBeforePersist, .pruneAbsent, .overstateVersion, .publishBeforeDurable,
       .confirmUnsyncedContent,
       .skipErasure, .denyContent, .readyAtOnce, .ignoreWatermark, .ignoreBrokenLinks,
-      .refuseJoiners, .confirmAtOnce, nil:
+      .refuseJoiners, .trustControlState, .confirmAtOnce, nil:
       break
     }
   }

@@ -102,7 +102,13 @@ extension SimulatedOperator {
   }
 
   private func command(_ operation: ControlOperation, _ step: OperationsPlan.Step) throws(Stopped) {
-    try retry(on: "'\(step)'", avoiding: step.node) { node, completion in
+    try command(operation, label: "'\(step)'", avoiding: step.node)
+  }
+
+  func command(_ operation: ControlOperation, label: String, avoiding excludedNode: Int? = nil)
+    throws(Stopped)
+  {
+    try retry(on: label, avoiding: excludedNode) { node, completion in
       world.submitCommand(operation, within: .seconds(5), at: node) { reply in
         if case .result(let result) = reply, !result.isRefused {
           completion(nil)

@@ -22,6 +22,8 @@ final class SimulatedOperator {
   /// Members whose host is lost and that are not removed yet.
   var lostMembers: [NodeID] = []
   var random: Xoshiro256
+  /// Called whenever time has passed.
+  var onAdvance: (() -> Void)?
   /// The number of episodes started.
   private(set) var episodeCount = 0
   /// The fault that overlaps the current episode, and its end.
@@ -58,7 +60,7 @@ final class SimulatedOperator {
   }
 
   /// Starts the cluster as `cluster up` does: it waits until the protocol version is upgraded.
-  private func bootstrap() throws(Stopped) {
+  func bootstrap() throws(Stopped) {
     world.begin()
     try waitForConvergence()
     try write(WriteKind.prerequisites, .final, "the first write")
@@ -85,7 +87,7 @@ final class SimulatedOperator {
 
   // MARK: Faults
 
-  private func begin(_ fault: OperationsPlan.Disturbance) throws(Stopped) {
+  func begin(_ fault: OperationsPlan.Disturbance) throws(Stopped) {
     let duration = TimeSpan.milliseconds(fault.milliseconds)
     switch fault.kind {
     case .crash(let node): world.injectFault(.crashFor(node, duration))
@@ -98,7 +100,7 @@ final class SimulatedOperator {
     try advance(.milliseconds(fault.leadMilliseconds))
   }
 
-  private func endDisturbance() throws(Stopped) {
+  func endDisturbance() throws(Stopped) {
     guard let end = disturbance.take()?.until, end > world.now else { return }
     try advance(end.since(world.now))
   }
@@ -107,7 +109,12 @@ final class SimulatedOperator {
 
   /// Advances the world by a duration.
   func advance(_ duration: TimeSpan) throws(Stopped) {
-    world.run(until: world.now + duration)
+    let end = world.now + duration
+    while let onAdvance, world.now < end, world.violation == nil {
+      world.run(until: min(end, world.now + Self.pollInterval))
+      onAdvance()
+    }
+    if onAdvance == nil { world.run(until: end) }
     if world.violation != nil { throw Stopped() }
   }
 
@@ -164,11 +171,11 @@ final class SimulatedOperator {
 extension Scenario {
   /// Creates the scenario for a plan's episodes after the first `count`, up to the next restore.
   init(_ plan: OperationsPlan, after count: Int, founders: Int) {
-    self.init(name: OperationsPlan.name)
+
     let episodes = plan.episodes.dropFirst(count).prefix { $0.procedure != .restore }
-    founderCount = founders
-    nodeCount = episodes.last?.roster.nodeCount ?? founders
-    isOperated = true
+    self.init(
+      operated: OperationsPlan.name, founders: founders,
+      nodes: episodes.last?.roster.nodeCount ?? founders)
     // A new cluster may have no snapshot, so that an empty node replays everything. A restored one
     // needs a snapshot.
     makesSnapshots = count > 0 || plan.seed.isMultiple(of: 2)
@@ -176,6 +183,12 @@ extension Scenario {
     if plan.seed.isMultiple(of: 7) {
       (protocolVersion, outdated) = (MemoryOperation.protocolVersion, Array(0..<nodeCount))
     }
+  }
+
+  /// Creates the scenario of a cluster that an operator drives, under a light load.
+  init(operated name: String, founders: Int, nodes: Int) {
+    self.init(name: name)
+    (founderCount, nodeCount, isOperated) = (founders, nodes, true)
     epochLength = 10_000
     clients.writesPerSecond = 5
     clients.finalMillionths = 300_000

@@ -40,6 +40,8 @@ package struct QUICConfiguration: Sendable {
   package var connectionsMax = 512
   /// Inbound handshakes in progress; further ones are refused.
   package var handshakesMax = 128
+  /// Whether inbound handshakes are answered; if not, they are dropped silently.
+  package var acceptsConnections = true
   /// The number of inbound handshakes in progress at which a Retry round trip is required.
   package var handshakesBeforeRetry = 32
   /// Bytes of frames waiting or unacknowledged on a connection, over all streams, above which

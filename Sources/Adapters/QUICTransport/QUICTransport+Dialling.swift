@@ -23,6 +23,11 @@ extension QUICTransport {
     dial(key)
   }
 
+  /// Changes the address of later attempts to dial a peer, and keeps their backoff.
+  package func retarget(_ key: PeerKey, to address: SocketAddress) {
+    targets[key]?.address = address
+  }
+
   /// Closes any connection to a peer and stops dialling it.
   package func forget(_ key: PeerKey) {
     cancelRedial(key)

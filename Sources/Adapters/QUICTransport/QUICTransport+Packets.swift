@@ -111,7 +111,7 @@ extension QUICTransport {
     at now: UInt64
   ) {
     var header = routingHeader
-    guard packet.count >= QUICTransport.initialDatagramBytesMin,
+    guard configuration.acceptsConnections, packet.count >= QUICTransport.initialDatagramBytesMin,
       cquic_accept(packet.baseAddress, packet.count, &header),
       let address = SocketAddress(kernelBytes: path.remote)
     else {
@@ -127,7 +127,8 @@ extension QUICTransport {
         .warning, "connection refused",
         [
           ("address", "\(address)"), ("connections", "\(connections.count)"),
-          ("handshakes", "\(handshakesInbound)"), ("reason", "a limit was reached"),
+          ("handshakes", "\(handshakesInbound)"),
+          ("reason", isShuttingDown ? "this node is shutting down" : "a limit was reached"),
         ])
       refuse(header, code: CQUIC_REFUSE_CONNECTION, path)
       return

@@ -47,6 +47,10 @@ extension QUICTransport {
     // A peer that has migrated since it connected needs a linear search.
     guard matches.isEmpty, searches < QUICTransport.searchesPerDrain else { return matches }
     searches += 1
+    // An error of this host's own device, such as its MTU, names no port.
+    if address.port == 0 {
+      return byAddress.filter { $0.key.withPort(0) == address }.flatMap(\.value)
+    }
     return byKey.values.filter { currentAddress(of: $0) == address }
   }
 

@@ -149,6 +149,21 @@ export class SwarmOracle {
     }
   }
 
+  /** Adds the cluster's other members to the nodes that the client fails over to, and returns all their
+   * URLs. Call it again after members have changed. */
+  async discover(options) {
+    const { members } = await this.call("GET", "/v1/members", options);
+    this.#addHosts(members.filter((member) => member.role).map((member) => member.apiAddress), this.#preferred);
+    return [...this.#nodes];
+  }
+
+  // With the scheme of the node that names them, so that TLS is never dropped.
+  #addHosts(hosts, source) {
+    const { protocol } = new URL(this.#nodes[source]);
+    const urls = hosts.map((host) => nodeURL(`${protocol}//${host.split("://").at(-1)}`));
+    this.#nodes = [...new Set([...this.#nodes, ...urls])];
+  }
+
   /** Waits until a question is settled. After `timeout` milliseconds it returns the tentative
    * outcome instead, so check `settled` and `phase`. */
   async outcome(questionId, { timeout = 60_000, signal } = {}) {
@@ -197,10 +212,7 @@ export class SwarmOracle {
       return 0;
     }
     if (error.kind === "wrong-node") {
-      // With the scheme of the node that names them, so that TLS is never dropped.
-      const { protocol } = new URL(this.#nodes[tries.node]);
-      const hosts = error.problem.hosts.map((host) => nodeURL(`${protocol}//${host.split("://").at(-1)}`));
-      this.#nodes = [...new Set([...this.#nodes, ...hosts])];
+      this.#addHosts(error.problem.hosts, tries.node);
       for (const node of this.#nodes.keys()) {
         tries.ready[node] ??= 0;
         tries.failures[node] ??= 0;
@@ -1055,6 +1067,8 @@ const operations = {
   settings: {
     list: { method: "GET", path: "/v1/settings", query: ["consistency"] },
     put: { method: "PUT", path: "/v1/settings/{setting}", args: ["setting", "value"], body: ["value"], key: true },
+    accessPolicy: { method: "GET", path: "/v1/access-policy", query: ["consistency"] },
+    putAccessPolicy: { method: "PUT", path: "/v1/access-policy", args: ["policy"], body: ["policy"], key: true },
   },
   node: {
     injectFaults: { method: "PUT", path: "/v1/control/faults", args: ["holder", "seconds"], body: ["holder", "seconds", "seed", "faults"], read: true },
@@ -1083,6 +1097,11 @@ const operations = {
     setRole: { method: "PUT", path: "/v1/members/{nodeId}/role", args: ["nodeId", "role"], body: ["role"], key: true },
     remove: { method: "DELETE", path: "/v1/members/{nodeId}", args: ["nodeId"], key: true },
     restore: { method: "POST", path: "/v1/members/{nodeId}/restore", args: ["nodeId", "role"], body: ["role"], key: true },
+    changes: { method: "GET", path: "/v1/member-changes", query: ["consistency"] },
+    beginChange: { method: "POST", path: "/v1/member-changes", args: ["change"], body: ["change"], key: true },
+    plan: { method: "GET", path: "/v1/member-plan", query: ["leaver", "replace", "successor", "consistency"] },
+    declareLost: { method: "PUT", path: "/v1/member-changes/{changeId}/lost", args: ["changeId"], key: true },
+    revokeChange: { method: "DELETE", path: "/v1/member-changes/{changeId}", args: ["changeId"], key: true },
   },
   panels: {
     put: { method: "PUT", path: "/v1/panels/{panel}", args: ["panel", "members"], query: ["consistency"], body: ["members", "askers", "minimumAnswers", "space", "decide", "rounds", "seconds", "graceSeconds", "minConfidence", "samplePercent", "textSeconds", "onDisconnect", "onTruncation", "usage", "heartbeatNodes"], key: true },

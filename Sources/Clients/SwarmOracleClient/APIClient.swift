@@ -138,13 +138,16 @@ package final class APIClient {
     return position.take() != nil
   }
 
-  /// Adds the hosts that a refusal names, with the current scheme, so that TLS is never dropped.
-  func addHosts(_ refusal: APIRefusal) {
+  /// Adds the hosts that a refusal names.
+  func addHosts(_ refusal: APIRefusal) { addHosts(refusal.hosts) }
+
+  /// Adds hosts with the current scheme, so that TLS is never dropped.
+  func addHosts(_ hosts: [String]) {
     let (scheme, swarm) = (
       endpoints[preferredIndex].prefix { $0 != ":" },
       APIClient.split(endpoints[preferredIndex]).swarm
     )
-    for host in refusal.hosts {
+    for host in hosts {
       let url = "\(scheme)://\(host.split(separator: "://").last ?? "")\(swarm)"
       if !endpoints.contains(url) { endpoints.append(url) }
     }

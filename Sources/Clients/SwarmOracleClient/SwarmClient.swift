@@ -69,6 +69,16 @@ public final class SwarmClient {
     try call("GET", path, nil, key: nil)
   }
 
+  /// Adds the cluster's other members to the nodes that the client fails over to, and returns all
+  /// their URLs. Call it again after members have changed.
+  @discardableResult
+  public func discover() throws -> [String] {
+    let members = try mappingErrors { try client.get("/v1/members") }["members"]?.array ?? []
+    client.addHosts(
+      members.filter { $0["role"]?.string != nil }.compactMap { $0["apiAddress"]?.string })
+    return client.endpoints.map { String(APIClient.split($0).node) }
+  }
+
   /// Sends a body and returns the response. Throws ``APIRefusal`` or ``SwarmUnreachable``, after
   /// which you can safely retry with the same idempotency `key`.
   public func send<Answer: Decodable>(

@@ -17,7 +17,7 @@ extension ControlOperation: ControlTagged {
     .setWebhook(.blank, after: ""), .deleteWebhook(.blank, by: nil), .updateWebhooks([]),
     .setBackupRecipients([]), .setSuspension(.blank, isSuspended: false),
     .asAgent(.blank, .renewLease(.blank)), .createSwarm(.blank), .swarm(0, .blank),
-    .inSwarm(0, .renewLease(.blank)), .expireSwarmTimers(at: 0),
+    .inSwarm(0, .renewLease(.blank)), .expireSwarmTimers(at: 0), .member(.blank),
   ])
 
   func tagged<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
@@ -49,6 +49,7 @@ extension ControlOperation: ControlTagged {
       try (coder.byte(16, span), .pruneIdempotency(through: coder.number(index, span)))
     case .asAgent(let agent, let operation):
       try (coder.byte(65, span), .asAgent(coder.id(agent, span), coder.delegated(operation, span)))
+    case .member(let command): try (coder.byte(96, span), .member(coder.nested(command, span)))
     case .acquireLock, .cancelWait, .releaseLock, .awaitLock, .endWait:
       try taggedLock(by: &coder, span)
     case .createSwarm, .swarm, .inSwarm, .expireSwarmTimers: try taggedSwarms(by: &coder, span)

@@ -41,6 +41,8 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   case swarmsMax = 16
   /// The time after which settled questions are removed; 0: never.
   case retentionSeconds = 17
+  /// The number of node failures for which invited nodes are promoted.
+  case failureTolerance = 18
 
   /// The settings that each swarm has for itself.
   package static let perSwarm: [ControlSetting] = [
@@ -62,13 +64,15 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .ownership: "keys"
     case .swarmsMax: "swarmsMax"
     case .retentionSeconds: "retentionSeconds"
+    case .failureTolerance: "failureTolerance"
     }
   }
 
   /// The names of its values, from 0 on; `nil` for a setting that is a number.
   package var valueNames: [String]? {
     switch self {
-    case .votersMax, .egressBytesPerSecond, .rules, .writesPerMinute, .swarmsMax, .retentionSeconds:
+    case .votersMax, .egressBytesPerSecond, .rules, .writesPerMinute, .swarmsMax, .retentionSeconds,
+      .failureTolerance:
       nil
     case .registration: ["open", "operator"]
     case .reads: ["open", "token"]
@@ -81,6 +85,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     switch self {
     case .votersMax, .egressBytesPerSecond, .rules: ProtocolVersion.initial
     case .writesPerMinute: 4
+    case .failureTolerance: ChangeTerms.protocolVersion
     case .swarmsMax, .retentionSeconds: SwarmGenesis.minimumVersion
     case .registration, .reads, .ownership: ControlOperation.accessVersion
     }
@@ -90,6 +95,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   package var range: ClosedRange<UInt64> {
     switch self {
     case .votersMax: 1...7
+    case .failureTolerance: 0...3
     case .retentionSeconds: 0...3_200_000_000
     case .swarmsMax: 0...UInt64(ControlLimits.swarmsMax)
     case .egressBytesPerSecond: 65_536...1_000_000_000_000
@@ -102,6 +108,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   package var defaultValue: UInt64 {
     switch self {
     case .votersMax: 5
+    case .failureTolerance: 1
     case .swarmsMax: UInt64(ControlLimits.swarmsMax)
     case .egressBytesPerSecond: 25_000_000
     case .rules: UInt64(ProtocolVersion.initial)
@@ -175,6 +182,8 @@ package enum ControlOperation: Hashable, Sendable {
   indirect case inSwarm(SwarmNumber, ControlOperation)
   /// Ends the claims, backoffs, messages, loans and draining that are due by the leader's clock.
   case expireSwarmTimers(at: UInt64)
+  /// Updates a membership change, or the access policy.
+  indirect case member(MemberCommand)
 
   /// The protocol version that must be active before the operation is proposed.
   package var requiredVersion: UInt16 {
@@ -186,6 +195,7 @@ package enum ControlOperation: Hashable, Sendable {
       ProtocolVersion.initial
     case .awaitLock, .endWait, .pruneIdempotency: 2
     case .setWebhook, .deleteWebhook, .updateWebhooks: WebhookSpec.protocolVersion
+    case .member: ChangeTerms.protocolVersion
     case .setBackupRecipients: RecipientSetting.protocolVersion
     case .setSuspension, .asAgent: ControlOperation.accessVersion
     case .swarm(_, .cancelTermination), .swarm(_, .setReplicas), .swarm(_, .requeue):

@@ -150,6 +150,7 @@ package struct ControlSettings: Hashable, Sendable {
   private var ownership = ControlSetting.ownership.defaultValue
   private var swarmsMax = ControlSetting.swarmsMax.defaultValue
   private var retentionSeconds = ControlSetting.retentionSeconds.defaultValue
+  private var failureTolerance = ControlSetting.failureTolerance.defaultValue
   /// The public keys that backups and the keys of spaces in them are encrypted to, ascending.
   package internal(set) var backupRecipients: [Digest] = []
 
@@ -178,6 +179,7 @@ package struct ControlSettings: Hashable, Sendable {
       case .reads: reads
       case .retentionSeconds: retentionSeconds
       case .swarmsMax: swarmsMax
+      case .failureTolerance: failureTolerance
       case .ownership: ownership
       }
     }
@@ -192,6 +194,7 @@ package struct ControlSettings: Hashable, Sendable {
       case .reads: reads = newValue
       case .retentionSeconds: retentionSeconds = newValue
       case .swarmsMax: swarmsMax = newValue
+      case .failureTolerance: failureTolerance = newValue
       case .ownership: ownership = newValue
       }
     }

@@ -72,6 +72,7 @@ extension ControlRefusal: ControlTagged {
     .sessionExpired, .tooManyUnacknowledged, .leaseOutOfRange, .tooManyNames, .tooManyWebhooks,
     .notOwner, .suspended, .tooManySuspensions, .conditionFailed(version: 0),
     .lockTaken(holder: .blank, token: 0), .staleToken(token: 0), .swarm(.unknownSwarm),
+    .member(.unknown),
   ])
 
   func tagged<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
@@ -105,6 +106,7 @@ extension ControlRefusal: ControlTagged {
     case .tooManyNames: try (coder.byte(19, span), self)
     case .tooManyWebhooks: try (coder.byte(20, span), self)
     case .swarm(let refusal): try (coder.byte(32, span), .swarm(coder.choice(refusal, span)))
+    case .member(let refusal): try (coder.byte(96, span), .member(coder.choice(refusal, span)))
     case .notOwner: try (coder.byte(64, span), self)
     case .suspended: try (coder.byte(65, span), self)
     case .tooManySuspensions: try (coder.byte(66, span), self)

@@ -31,7 +31,8 @@ package struct ControlResult: Hashable, Sendable {
       (.settingChanged, .setBackupRecipients), (.unchanged, .setBackupRecipients),
       (.settingChanged, .setSuspension), (.unchanged, .setSuspension),
       (.swarmsChanged, .createSwarm), (.unchanged, .createSwarm), (.swarmsChanged, .swarm),
-      (.unchanged, .swarm), (.swarmsChanged, .expireSwarmTimers), (.unchanged, .expireSwarmTimers):
+      (.unchanged, .swarm), (.swarmsChanged, .expireSwarmTimers), (.unchanged, .expireSwarmTimers),
+      (.memberChanged, .member), (.unchanged, .member):
       true
     // open set: every other pair
     default: false
@@ -124,4 +125,6 @@ package enum ControlRefusal: Hashable, Sendable {
   case tooManySuspensions
   /// A swarm-specific refusal.
   case swarm(SwarmRefusal)
+  /// A refusal of a `MemberCommand`.
+  case member(MemberRefusal)
 }

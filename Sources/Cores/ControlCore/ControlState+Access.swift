@@ -55,7 +55,7 @@ extension ControlOperation {
       (nil, lease)
     case .expireLease, .setMember, .removeMember, .restoreMember, .setSetting, .pruneIdempotency,
       .setWebhook, .deleteWebhook, .updateWebhooks, .setBackupRecipients, .setSuspension, .asAgent,
-      .createSwarm, .swarm, .inSwarm, .expireSwarmTimers:
+      .createSwarm, .swarm, .inSwarm, .expireSwarmTimers, .member:
       nil
     }
   }

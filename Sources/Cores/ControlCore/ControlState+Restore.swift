@@ -14,7 +14,7 @@ extension ControlState {
     var cursor = WireCursor()
     let span = bytes.span.bytes
     let format = try cursor.readUInt8(span)
-    guard (1...ControlState.recoveryFormat).contains(format) else { throw .unknownTag(format) }
+    guard (1...ControlState.membershipFormat).contains(format) else { throw .unknownTag(format) }
     appliedIndex = try cursor.readVariable(span, limit: index)
     revision = try cursor.readVariable(span, limit: appliedIndex)
     settings = try ControlSettings(from: span, at: &cursor)
@@ -33,6 +33,7 @@ extension ControlState {
     if format > 3 { try readSuspensions(span, &cursor) }
     if format > 4 { try readSwarms(span, &cursor) }
     if format > 5 { try readRecovery(span, &cursor) }
+    if format > 6 { try readMemberChanges(span, &cursor) }
     swarmsChanged = revision
     guard format == self.format else { throw .notCanonical }
     try cursor.expectEnd(span)

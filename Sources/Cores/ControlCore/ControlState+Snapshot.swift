@@ -7,15 +7,18 @@ internal import Wire
 /// Format 3 appends webhooks; a state without any uses format 1 or 2. Format 4 appends suspended
 /// agents, and allows an empty list of webhooks. Format 5 appends swarms and their messages. Format
 /// 6 appends their intended sizes, and tombstones.
+/// Format 7 appends membership changes and the access policy.
 ///
 /// The encoding is canonical: maps are written in key order, regardless of how they were built. The
 /// event history is not included.
 extension ControlState {
   static let swarmsFormat: UInt8 = 5
   static let recoveryFormat: UInt8 = 6
+  static let membershipFormat: UInt8 = 7
 
   /// The snapshot format required by the active protocol version and the state's contents.
   var format: UInt8 {
+    if !memberChanges.isEmpty || accessPolicy != nil { return ControlState.membershipFormat }
     if !tombstones.isEmpty || swarmTable.contains(where: { $0.value.replicas > 0 }) {
       return ControlState.recoveryFormat
     }
@@ -51,6 +54,7 @@ extension ControlState {
     }
     if format > 4 { writeSwarms(into: &writer) }
     if format > 5 { writeRecovery(into: &writer) }
+    if format > 6 { writeMemberChanges(into: &writer) }
     return writer.bytes
   }
 

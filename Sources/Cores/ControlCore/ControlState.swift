@@ -55,6 +55,10 @@ package struct ControlState: Sendable {
   package internal(set) var tombstones: [SwarmID] = []
   /// The last states of the swarms that this process saw terminated; not replicated state.
   var lastStates: [(swarm: SwarmID, state: ControlState)] = []
+  /// The open and the most recent membership changes, oldest first.
+  package internal(set) var memberChanges: [MemberChange] = []
+  /// The access policy that was distributed last.
+  package internal(set) var accessPolicy: AccessPolicy?
   /// The messages between swarms.
   package internal(set) var queue = MessageQueue()
   /// The revision at which a swarm's record or settings last changed; a hint like
@@ -209,6 +213,7 @@ package struct ControlState: Sendable {
     case .asAgent(let agent, let operation):
       refusal(of: operation, by: agent).map { .refused($0) }
         ?? perform(operation, by: agent, &notices)
+    case .member(let command): perform(command)
     case .inSwarm(let number, let operation): execute(operation, in: number, &notices)
     case .createSwarm(let plan):
       withRevision { state throws(SwarmRefusal) in try state.createSwarm(plan) }

@@ -87,11 +87,15 @@ extension Ledger {
       Verified(checking: change.consent, in: set, cache: &cache) != nil
     else { return .invalid }
     for node in change.added where (validators[node]?.status ?? .left) != .left { return .exists }
-    for node in change.removed {
+    // A key that never validated is the one-time key of an operator's authorization. Retiring it
+    // fails every later change that names it.
+    let retired = protocolVersion >= 8 ? change.removed.filter { validators[$0] == nil } : []
+    for node in change.removed where !retired.contains(node) {
       guard let status = validators[node]?.status, status == .active || status == .jailed else {
         return .notAllowed
       }
     }
+    for key in retired { self.set(key, ValidatorEntry(status: .left, bond: 0)) }
     for node in change.added { bond(node, as: .joining) }
     for node in change.removed {
       // A jailed validator leaves anyway, and before the others.

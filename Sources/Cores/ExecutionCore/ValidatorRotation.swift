@@ -16,7 +16,7 @@ package struct ValidatorRotation: Hashable, Sendable {
 
   /// Returns the limit on joins. From protocol version 8 a sole validator may add a whole set: it
   /// is already trusted with everything, and sets of two or three tolerate no failure.
-  static func joinsMax(after set: ValidatorSet, under version: UInt16) -> Int {
+  package static func joinsMax(after set: ValidatorSet, under version: UInt16) -> Int {
     set.count == 1 && version >= 8 ? SwarmGenesis.hostsMax - 1 : countMax(after: set)
   }
 

@@ -27,6 +27,12 @@ package enum SignatureDomain: String, CaseIterable, Sendable {
   case join = "swarmoracle.join.v1"
   /// A node's statement of an operation's result.
   case receipt = "swarmoracle.receipt.v1"
+  /// A membership change, by the operator key.
+  case memberChange = "swarmoracle.member-change.v1"
+  /// A node key, by the one-time key of its invitation.
+  case enrollment = "swarmoracle.enrollment.v1"
+  /// A cluster's access policy, by the operator key.
+  case accessPolicy = "swarmoracle.access-policy.v1"
 }
 
 /// An Ed25519 signing key, derived from its 32-byte seed.

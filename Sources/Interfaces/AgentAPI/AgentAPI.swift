@@ -361,7 +361,11 @@ package final class AgentAPI {
   }
 
   private func response(of problem: APIProblem) -> HTTPResponse {
-    let problem = service.withRetryDelay(problem)
+    Self.response(of: service.withRetryDelay(problem))
+  }
+
+  /// Renders a problem.
+  package static func response(of problem: APIProblem) -> HTTPResponse {
     var headers = problem.headers.map { HTTPField($0.name, $0.value) }
     if problem.kind == .unauthenticated, headers.isEmpty {
       headers = [IncomingRequest.challenge(error: "invalid_token")]

@@ -64,6 +64,10 @@ package struct RequestPipeline: EndpointCaller {
           backend.swarmID == nil || backend.isMember($0.node)
         })
     }
+    if endpoint.kind == .lane, backend.isLeavingCluster {
+      throw APIProblem(
+        .notReady, "this node is leaving the cluster; use another node", retryAfterSeconds: 1)
+    }
     guard let agent = context.credentials.agent else { return }
     service.shared.metrics.agents.record(agent.agent, at: backend.now)
     // For compatibility with earlier releases, agents without capabilities may write in `main`.

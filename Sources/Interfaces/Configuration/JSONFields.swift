@@ -4,6 +4,7 @@ internal import Primitives
 /// The fields of one JSON object in a configuration file, consumed by key.
 ///
 /// Any field left over is unknown, so a misspelled key is rejected instead of ignored.
+/// Numbers and Booleans may be quoted, and keywords may be in any case.
 package struct JSONFields {
   /// The file's path.
   package let source: String
@@ -15,7 +16,7 @@ package struct JSONFields {
   package init(parsing bytes: [UInt8], source: String) throws {
     let value: JSONValue
     do {
-      value = try JSONValue.parse(bytes)
+      value = try JSONValue.parse(HandwrittenJSON.strict(bytes))
     } catch {
       throw ConfigurationError(source: source, reason: "not valid JSON: \(error)")
     }
@@ -45,10 +46,27 @@ package struct JSONFields {
     return text
   }
 
+  /// Reads one of several words; `nil` if the key is absent.
+  mutating func optionalKeyword(_ key: String) throws -> String? {
+    try optionalText(key)?.trimmed.lowercased()
+  }
+
+  /// Reads a number or a Boolean, without any quotes; other values are returned as they are.
+  package mutating func optionalScalar(_ key: String) -> JSONValue? {
+    take(key).map { value in
+      // The caller rejects a string that is no scalar.
+      switch try? JSONValue.parse(Array((value.string ?? "").lowercased().utf8)) {
+      case let scalar? where scalar.string == nil && !scalar.isNull: scalar
+      default: value
+      }
+    }
+  }
+
   /// Reads an integer in `range`; `nil` if the key is absent.
   package mutating func optionalInteger(_ key: String, in range: ClosedRange<Int>) throws -> Int? {
-    guard let value = take(key) else { return nil }
-    guard let number = value.integer, range.contains(Int(number)) else {
+    guard let value = optionalScalar(key) else { return nil }
+    guard let number = value.integer ?? value.fixedPoint(scale: 0), range.contains(Int(number))
+    else {
       throw refusal(
         key, value, "expected an integer from \(range.lowerBound) to \(range.upperBound)")
     }
@@ -62,8 +80,8 @@ package struct JSONFields {
   }
 
   /// Reads a Boolean; `nil` if the key is absent.
-  mutating func optionalFlag(_ key: String) throws -> Bool? {
-    guard let value = take(key) else { return nil }
+  package mutating func optionalFlag(_ key: String) throws -> Bool? {
+    guard let value = optionalScalar(key) else { return nil }
     guard case .bool(let flag) = value else {
       throw refusal(key, value, "expected true or false")
     }
@@ -72,12 +90,6 @@ package struct JSONFields {
 
   /// Reads any value; `nil` when the key is absent.
   package mutating func optionalValue(_ key: String) -> JSONValue? { take(key) }
-
-  /// Reads an address; `nil` when the key is absent.
-  mutating func optionalAddress(_ key: String) throws -> NetworkAddress? {
-    guard let text = try optionalText(key) else { return nil }
-    return try address(text, key)
-  }
 
   /// Reads a required address.
   mutating func address(_ key: String) throws -> NetworkAddress {
@@ -150,7 +162,7 @@ package struct JSONFields {
   }
 
   /// Reads a required nested object.
-  mutating func object(_ key: String) throws -> JSONFields {
+  package mutating func object(_ key: String) throws -> JSONFields {
     guard let fields = try optionalObject(key) else { throw missing(key) }
     return fields
   }

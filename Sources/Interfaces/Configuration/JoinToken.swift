@@ -23,7 +23,7 @@ package struct JoinToken: Hashable, SignedValue {
   /// The node that issued the token and admits its bearer.
   package let introducer: NodeID
   /// The introducer's QUIC address.
-  package let address: NetworkAddress
+  package let address: AdvertisedAddress
   /// The seed of the key with which the bearer connects before it is a member.
   package let guestSeed: Digest
   /// The expiry time, in Unix milliseconds.
@@ -35,13 +35,16 @@ package struct JoinToken: Hashable, SignedValue {
   package var cluster: ClusterID { genesis.cluster }
   /// The key with which the bearer connects before it is a member.
   package var guestKey: SigningKey { SigningKey(seed: guestSeed) }
+  /// Whether it is part of an invitation. No member knows that guest key's secret, so the token is
+  /// self-signed, and its address is the new node's.
+  package var isInvitation: Bool { introducer.key == guestKey.publicKey }
   package var signer: Digest { introducer.key }
   package var signedDigest: Digest { Blake2b.hash(body, .joinToken) }
   package var isConsistent: Bool { address.port != 0 && !address.isUnspecified }
 
   /// Issues a join token, signed with the introducer's `key`.
   package init(
-    genesis: Genesis, address: NetworkAddress, guestSeed: Digest, expiresMilliseconds: UInt64,
+    genesis: Genesis, address: AdvertisedAddress, guestSeed: Digest, expiresMilliseconds: UInt64,
     checkpoint: EpochCheckpoint? = nil, signedWith key: SigningKey
   ) {
     precondition(
@@ -79,7 +82,7 @@ package struct JoinToken: Hashable, SignedValue {
   }
 
   private static func body(
-    _ genesis: Genesis, _ introducer: NodeID, _ address: NetworkAddress, _ guestSeed: Digest,
+    _ genesis: Genesis, _ introducer: NodeID, _ address: AdvertisedAddress, _ guestSeed: Digest,
     _ expiresMilliseconds: UInt64, _ checkpoint: EpochCheckpoint?
   ) -> [UInt8] {
     var writer = WireWriter()
@@ -131,7 +134,11 @@ extension JoinToken {
     guard JoinToken.versions.contains(version) else { throw .unknownTag(version) }
     genesis = try Genesis(from: span, at: &cursor)
     introducer = NodeID(key: try cursor.readDigest(span))
-    address = try cursor.readAddress(span)
+    let text = try cursor.readText(span, limit: AdvertisedAddress.bytesMax)
+    guard let parsed = AdvertisedAddress(text), parsed.description == text else {
+      throw .notCanonical
+    }
+    address = parsed
     guestSeed = try cursor.readDigest(span)
     expiresMilliseconds = try cursor.readUInt64(span)
     checkpoint = version == 1 ? nil : try EpochCheckpoint(from: span, at: &cursor)

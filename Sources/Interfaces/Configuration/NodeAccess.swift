@@ -1,4 +1,4 @@
-internal import JSONText
+package import JSONText
 
 /// The `access` object of `node.json`: restrictions that this node enforces regardless of the
 /// cluster's settings, so that they hold from the first boot and after a lost disk.
@@ -18,10 +18,11 @@ package struct NodeAccess: Hashable, Sendable {
     self.closesReads = closesReads
   }
 
-  init(_ object: JSONFields) throws {
+  /// Reads the JSON form.
+  package init(_ object: JSONFields) throws {
     var fields = object
     func closes(_ key: String, with keyword: String) throws -> Bool {
-      guard let text = try fields.optionalText(key), text != "open" else { return false }
+      guard let text = try fields.optionalKeyword(key), text != "open" else { return false }
       guard text == keyword else { throw fields.refusal(key, text, "expected open or \(keyword)") }
       return true
     }
@@ -30,7 +31,7 @@ package struct NodeAccess: Hashable, Sendable {
     try fields.expectNoMore()
   }
 
-  var json: JSONValue {
+  package var json: JSONValue {
     [
       "registration": .string(closesRegistration ? "operator" : "open"),
       "reads": .string(closesReads ? "token" : "open"),

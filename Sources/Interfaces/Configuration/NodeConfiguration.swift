@@ -1,3 +1,4 @@
+package import ControlCore
 package import Encryption
 internal import Platform
 package import Primitives
@@ -9,6 +10,8 @@ package struct NodeConfiguration: Sendable {
   package static let joinTokenFileName = "join.ticket"
   /// The marker file of a node that has been admitted and no longer needs its join token.
   package static let joinedFileName = "joined"
+  /// The file with the reason why the cluster has refused the node for good.
+  package static let refusedFileName = "join.refused"
   /// The marker file of an initial member whose Raft log has been initialized.
   package static let foundedFileName = "founded"
   /// The file of the last known members, one per line.
@@ -33,6 +36,10 @@ package struct NodeConfiguration: Sendable {
   package let operatorTokenDigest: Digest
   /// The join token; `nil` for an initial voter, and after admission.
   package let joinToken: JoinToken?
+  /// The pinned public half of the operator key, at startup.
+  package let operatorKey: Digest?
+  /// The access policy at startup, whose token replaces that of `operatorTokenDigest`.
+  package var accessPolicy: AccessPolicy?
   private var swarmLocation: String?
 
   package var node: NodeID { nodeKey.node }
@@ -50,7 +57,7 @@ package struct NodeConfiguration: Sendable {
   /// Loads a node's directory and checks that its files are consistent. `seeds` are added to those
   /// of `node.json`, and `host` overrides its advertised host.
   package init(
-    loading directory: String, seeds: [SeedAddress] = [], advertising host: NetworkAddress? = nil
+    loading directory: String, seeds: [SeedAddress] = [], advertising host: AdvertisedAddress? = nil
   ) throws {
     let directory = try Files.absolute(directory)
     let path = Files.resolve(NodeSettings.fileName, in: directory)
@@ -58,7 +65,10 @@ package struct NodeConfiguration: Sendable {
     settings.transportSeeds += seeds.filter { !settings.transportSeeds.contains($0) }
     if let host {
       settings.transportAdvertise = host.withPort(settings.transportAdvertise.port)
-      settings.apiAdvertise = host.withPort(settings.apiAdvertise.port)
+      // A name stays valid when the address changes, and the certificate may cover nothing else.
+      if settings.apiAdvertise.numeric != nil || host.numeric == nil {
+        settings.apiAdvertise = host.withPort(settings.apiAdvertise.port)
+      }
     }
     self.directory = directory
     self.settings = settings
@@ -74,6 +84,8 @@ package struct NodeConfiguration: Sendable {
     nodeKey = try NodeKey(contentsOf: keyFile)
     operatorTokenDigest = try OperatorToken.digest(contentsOf: tokenFile)
     joinToken = try joinTokenFile.map { try JoinToken(text: try SecretFile.read($0)) }
+    operatorKey = try OperatorKey.pinned(in: directory)
+    accessPolicy = try AccessPolicy.stored(in: directory, of: cluster)
     if !isAdmitted { try checkMembership(path) }
     try checkTLSFiles(path)
     try checkBackup(path)
@@ -81,8 +93,14 @@ package struct NodeConfiguration: Sendable {
 
   /// Rejects a backup directory inside the data directory, which a repair deletes.
   private func checkBackup(_ path: String) throws {
+    func components(_ path: String) -> [Substring] {
+      path.split(separator: "/").filter { $0 != "." }.reduce(into: []) {
+        if $1 == ".." { _ = $0.popLast() } else { $0.append($1) }
+      }
+    }
     guard let backupDirectory = settings.backup?.directory,
-      "\(Files.resolve(backupDirectory, in: directory))/".hasPrefix("\(dataDirectory)/")
+      components(Files.resolve(backupDirectory, in: directory)).starts(
+        with: components(dataDirectory))
     else { return }
     throw ConfigurationError(
       source: path, key: "backup.directory", value: backupDirectory,

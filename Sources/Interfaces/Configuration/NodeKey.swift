@@ -52,7 +52,12 @@ package struct OperatorToken: Sendable {
   package var digest: Digest { Blake2b.hash(Array(text.utf8), .bearerToken) }
 
   /// The content of a file with which a node recognizes the token, but cannot present it.
-  package var hashFile: [UInt8] { Array("\(OperatorToken.hashPrefix)\(digest.hexadecimal)\n".utf8) }
+  package var hashFile: [UInt8] { Self.hashFile(of: text) }
+
+  /// Returns that content for the text of a token.
+  package static func hashFile(of text: String) -> [UInt8] {
+    Array("\(hashPrefix)\(Blake2b.hash(Array(text.utf8), .bearerToken).hexadecimal)\n".utf8)
+  }
 
   /// Loads the hash from a secret file that has either the token or only its hash.
   package static func digest(contentsOf path: String) throws -> Digest {

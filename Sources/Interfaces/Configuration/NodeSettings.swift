@@ -37,7 +37,7 @@ package struct NodeSettings: Hashable, Sendable {
   /// The QUIC listen addresses for peers.
   package var transportListen: [NetworkAddress]
   /// The address advertised to peers; defaults to the first listen address.
-  package var transportAdvertise: NetworkAddress
+  package var transportAdvertise: AdvertisedAddress
   /// The addresses to try while no member is reachable.
   package var transportSeeds: [SeedAddress] = []
   /// The maximum size of a packet to a peer; `nil` for a size that is safe on every path.
@@ -45,7 +45,7 @@ package struct NodeSettings: Hashable, Sendable {
   /// The listen address of the API.
   package var apiListen: NetworkAddress
   /// The address advertised to agents; defaults to the listen address.
-  package var apiAdvertise: NetworkAddress
+  package var apiAdvertise: AdvertisedAddress
   /// The browser origins that may use the API, besides the node's own.
   package var apiOrigins: [String] = []
   /// The hosts and networks that webhooks may target, besides public addresses.
@@ -54,6 +54,12 @@ package struct NodeSettings: Hashable, Sendable {
   package var apiTLS: TLSFiles?
   /// The advertised API address, with its scheme.
   package var apiURL: String { "\(apiTLS == nil ? "http" : "https")://\(apiAdvertise)" }
+  /// The API's address from the node's own host, which needs no name resolution.
+  package var localAPIURL: String {
+    let loopback = "\(apiListen.isIPv6 ? "[::1]" : "127.0.0.1"):\(apiListen.port)"
+    return
+      "\(apiTLS == nil ? "http" : "https")://\(apiListen.isUnspecified ? loopback : "\(apiListen)")"
+  }
   /// The node's region; empty in a single-region cluster.
   package var region = ""
   /// The failure domain within the region.
@@ -103,9 +109,9 @@ package struct NodeSettings: Hashable, Sendable {
   package init(name: String, transport: NetworkAddress, api: NetworkAddress) {
     self.name = name
     transportListen = [transport]
-    transportAdvertise = transport
+    transportAdvertise = AdvertisedAddress(transport)
     apiListen = api
-    apiAdvertise = api
+    apiAdvertise = AdvertisedAddress(api)
   }
 
   /// Reads `node.json`.
@@ -130,7 +136,7 @@ package struct NodeSettings: Hashable, Sendable {
     apiOrigins = api.origins
     webhookHosts = api.webhookHosts
     apiTLS = api.tls
-    if let text = try fields.optionalText("logLevel") {
+    if let text = try fields.optionalKeyword("logLevel") {
       guard let level = LogLevel(name: text) else {
         let levelNames = LogLevel.allCases.map(\.name).joined(separator: ", ")
         throw fields.refusal("logLevel", text, "expected one of \(levelNames)")
@@ -150,7 +156,7 @@ package struct NodeSettings: Hashable, Sendable {
     let range = NodeSettings.historySecondsRange
     historySeconds = try fields.optionalInteger("historySeconds", in: range) ?? historySeconds
     absenceSeconds = try fields.optionalInteger("absenceSeconds", in: range) ?? absenceSeconds
-    if let text = try fields.optionalText("bootstrap") {
+    if let text = try fields.optionalKeyword("bootstrap") {
       guard let mode = Bootstrap(rawValue: text) else {
         throw fields.refusal("bootstrap", text, "expected snapshot or replay")
       }
@@ -187,7 +193,7 @@ package struct NodeSettings: Hashable, Sendable {
   /// The `transport` object.
   private struct Transport {
     let listen: [NetworkAddress]
-    let advertise: NetworkAddress
+    let advertise: AdvertisedAddress
     let seeds: [SeedAddress]
     let packetBytes: Int?
 
@@ -204,7 +210,7 @@ package struct NodeSettings: Hashable, Sendable {
   /// The `api` object.
   private struct API {
     let listen: NetworkAddress
-    let advertise: NetworkAddress
+    let advertise: AdvertisedAddress
     let origins: [String]
     let webhookHosts: [String]
     let tls: TLSFiles?
@@ -232,8 +238,11 @@ package struct NodeSettings: Hashable, Sendable {
 
   private static func advertisedAddress(
     _ fields: inout JSONFields, default listen: NetworkAddress
-  ) throws -> NetworkAddress {
-    let advertise = try fields.optionalAddress("advertise") ?? listen
+  ) throws -> AdvertisedAddress {
+    let text = try fields.optionalText("advertise") ?? listen.description
+    guard let advertise = AdvertisedAddress(text, defaultPort: listen.port) else {
+      throw fields.refusal("advertise", text, AdvertisedAddress.expectation)
+    }
     guard !advertise.isUnspecified else {
       throw fields.refusal(
         "advertise", advertise.description,

@@ -77,6 +77,8 @@ extension APIProblem {
         "the Idempotency-Key was used for a different command; retry that one or use a new key")
     case .notOwner: return .notOwner
     case .swarm(let refusal): return APIProblem(refusal)
+    case .member(let refusal):
+      return APIProblem(refusal == .unknown ? .notFound : .changeRefused, "\(refusal)")
     case .suspended: return .suspended
     case .stale, .sessionExpired: return commandUnknown
     case .tooManyNames:
@@ -104,7 +106,7 @@ extension APIProblem {
       case .tooManySuspensions: "the maximum number of suspended agents is reached"
       case .conditionFailed, .lockTaken, .leaseUnknown, .notHolder, .staleToken, .memberRemoved,
         .lastVoter, .leaseOutOfRange, .settingOutOfRange, .idempotencyReused, .stale,
-        .sessionExpired, .tooManyNames, .notOwner, .suspended, .swarm:
+        .sessionExpired, .tooManyNames, .notOwner, .suspended, .swarm, .member:
         preconditionFailure("\(refusal) is no bound")
       }
     return APIProblem(.limitReached, detail)
@@ -138,7 +140,8 @@ extension APIProblem {
       case .hostsSwarms:
         (
           .hostsSwarms,
-          "first run 'swarmoracle swarm hosts NAME --remove NODE' for each swarm, "
+          "first run 'swarmoracle member drain NODE', or 'swarmoracle swarm hosts NAME "
+            + "--remove NODE' for each swarm, "
             + "or terminate a swarm that has no other host"
         )
       case .isolation:

@@ -14,14 +14,18 @@ extension ControlHandler {
 
   /// Waits until a member can be removed without losing memories. `isEdge` means that this request
   /// has already made it an edge.
-  func awaitHandover(of node: NodeID, isEdge: Bool) throws(APIProblem) -> Deferred<Void> {
+  func awaitHandover(of node: NodeID, isEdge: Bool, isRemoval: Bool) throws(APIProblem) -> Deferred<
+    Void
+  > {
     let role = backend.members.first { $0.node == node }?.role
     // If the member is not an edge despite `isEdge`, the command was a replay and changed nothing.
     guard let memories = plane.memories, role != nil, !isEdge || role == "edge" else {
       return .now(())
     }
     let state: Deferred<HandoverState> = .later { done in
-      memories.handover(of: node, until: context.deadline) { done(.success($0)) }
+      memories.handover(of: node, isRemoval: isRemoval, until: context.deadline) {
+        done(.success($0))
+      }
     }
     return try state.then { state throws(APIProblem) in
       switch state {
@@ -41,16 +45,17 @@ extension ControlHandler {
         return try submit(
           .setMember(node, role: .edge), commandID: commandID, until: context.deadline
         ).then {
-          _ throws(APIProblem) in try awaitHandover(of: node, isEdge: true)
+          _ throws(APIProblem) in try awaitHandover(of: node, isEdge: true, isRemoval: isRemoval)
         }
       case .pending, .unknown:
-        return try pollAgain(node, isEdge: isEdge, hasResponded: state == .pending)
+        return try pollAgain(
+          node, isEdge: isEdge, isRemoval: isRemoval, hasResponded: state == .pending)
       }
     }
   }
 
   private func pollAgain(
-    _ node: NodeID, isEdge: Bool, hasResponded: Bool
+    _ node: NodeID, isEdge: Bool, isRemoval: Bool, hasResponded: Bool
   ) throws(APIProblem) -> Deferred<Void> {
     let next = clock.now + Self.handoverPollInterval
     guard next + Self.handoverPollInterval < context.deadline else {
@@ -70,6 +75,8 @@ extension ControlHandler {
         done(.success(()))
       }
     }
-    return try delay.then { _ throws(APIProblem) in try awaitHandover(of: node, isEdge: isEdge) }
+    return try delay.then { _ throws(APIProblem) in
+      try awaitHandover(of: node, isEdge: isEdge, isRemoval: isRemoval)
+    }
   }
 }

@@ -137,13 +137,14 @@ extension ControlHandler {
     let response = try order(.setMember(member.node, role: request.role)) { _ in member }
     guard request.role == .edge else { return response }
     return try response.then { result throws(APIProblem) in
-      try awaitHandover(of: member.node, isEdge: true).map { _ in result }
+      try awaitHandover(of: member.node, isEdge: true, isRemoval: false).map { _ in result }
     }
   }
 
   fileprivate func removeMember() throws(APIProblem) -> Deferred<Ordered<ChangedMember>> {
     let member = ChangedMember(node: try context.nodeID(), role: nil)
-    return try awaitHandover(of: member.node, isEdge: false).then { _ throws(APIProblem) in
+    return try awaitHandover(of: member.node, isEdge: false, isRemoval: true).then {
+      _ throws(APIProblem) in
       try order(.removeMember(member.node)) { _ in member }
     }
   }

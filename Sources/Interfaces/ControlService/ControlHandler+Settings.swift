@@ -57,7 +57,7 @@ private struct SettingsView: DescribedObject {
       of: ControlSetting.clientVisible.map { setting in
         guard let keywords = setting.valueNames else {
           // Optional, since released nodes lack it.
-          if setting == .swarmsMax || setting == .retentionSeconds {
+          if [.swarmsMax, .retentionSeconds, .failureTolerance].contains(setting) {
             return Property(optional: setting.name) { $0.settings[setting] }
           }
           return Property(setting.name) { $0.settings[setting] }
@@ -72,7 +72,9 @@ private struct SettingsView: DescribedObject {
       ]),
     Property(
       optional: "closedAtNode",
-      note: "The access restrictions that node.json enforces on this node regardless."
+      note:
+        "The access restrictions that node.json or the access policy enforces on this node "
+        + "regardless."
     ) {
       $0.forcedSettings.isEmpty ? nil : $0.forcedSettings.map(\.name).sorted()
     },
@@ -142,7 +144,9 @@ extension ControlHandler {
       guard keyword != keywords[0] || !plane.access.forcedSettings.contains(setting) else {
         throw APIProblem(
           field: "value", rule: "conflict",
-          "cannot be \(keyword) while access.\(name) in this node's node.json is \(keywords[1])")
+          "cannot be \(keyword) while access.\(name) in this node's node.json or access "
+            + "policy is \(keywords[1])"
+        )
       }
       return (.setSetting(setting, value: keyword == keywords[0] ? 0 : 1), .keyword(keyword))
     }

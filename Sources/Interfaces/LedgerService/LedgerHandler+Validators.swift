@@ -38,7 +38,14 @@ struct ValidatorList: DescribedObject {
       $0.head.validators.quorum
     },
     Property("validators") { $0.validators },
-    Property("changes", note: "Proposed changes to the validator set.") { $0.head.changes },
+    Property("changes", note: "Proposed changes to the validator set.") { list in
+      // The other removed keys are one-time keys, not nodes.
+      list.head.changes.map {
+        ProposedChange(
+          added: $0.added, removed: $0.removed.filter(list.head.validators.members.contains),
+          supporters: $0.supporters)
+      }
+    },
     Property(all: [FinalRows.asOf]) { $0.snapshot },
   ]
 }

@@ -125,9 +125,11 @@ package protocol RequestHistory: AnyObject {
 
 /// The replicas of memories, which a member hands over before it leaves.
 package protocol HandoverBackend: AnyObject {
-  /// Checks whether a member can leave without losing memories.
+  /// Checks whether a member can leave without losing memories. With `isRemoval`, an edge node also
+  /// stops accepting writes.
   func handover(
-    of member: NodeID, until deadline: Instant, completion: @escaping (HandoverState) -> Void)
+    of member: NodeID, isRemoval: Bool, until deadline: Instant,
+    completion: @escaping (HandoverState) -> Void)
 }
 
 /// The progress of a member's memory handover.

@@ -1,4 +1,4 @@
-internal import Primitives
+package import Primitives
 package import Records
 package import Wire
 
@@ -30,6 +30,11 @@ package struct ProtectionReport: Hashable, Sendable {
   private static let countMax = 256
 
   package var makesBackups = false
+  package var hasMasterKey = false
+  /// The pinned operator key; zero if there is none.
+  package var operatorKey = Digest.zero
+  /// The serial of the enforced access policy; 0 if there is none.
+  package var policySerial: UInt64 = 0
   /// The replicas by swarm number, which is 0 for `main`.
   package var replicas: [UInt64: Replica] = [:]
 
@@ -38,7 +43,9 @@ package struct ProtectionReport: Hashable, Sendable {
 
 extension ProtectionReport: WireCodable {
   package func encode(into writer: inout WireWriter) {
-    writer.write(UInt8(makesBackups ? 1 : 0))
+    writer.write(UInt8((makesBackups ? 1 : 0) | (hasMasterKey ? 2 : 0)))
+    writer.write(operatorKey)
+    writer.writeVariable(policySerial)
     writer.writeVariable(UInt64(replicas.count))
     for (number, replica) in replicas.sorted(by: { $0.key < $1.key }) {
       writer.writeVariable(number)
@@ -56,7 +63,9 @@ extension ProtectionReport: WireCodable {
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
-    makesBackups = try cursor.readUInt8(span) == 1
+    let features = try cursor.readUInt8(span)
+    (makesBackups, hasMasterKey) = (features & 1 != 0, features & 2 != 0)
+    (operatorKey, policySerial) = (try cursor.readDigest(span), try cursor.readVariable(span))
     for _ in 0..<(try cursor.readCount(span, limit: Self.countMax)) {
       let (number, flags) = (try cursor.readVariable(span), try cursor.readUInt8(span))
       var replica = Replica()

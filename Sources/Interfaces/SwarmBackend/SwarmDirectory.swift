@@ -8,6 +8,8 @@ internal import Primitives
 package protocol SwarmDirectory: AnyObject {
   /// The control state of the whole cluster. Retaining a copy slows down updates (copy-on-write).
   var controlState: ControlState { get }
+  /// The operator key and what depends on it.
+  var membership: (any MembershipBackend)? { get }
   /// The RAM of this node.
   var hostMemoryBytes: UInt64 { get }
   /// The protection of every swarm, `main` first. Other hosts' parts are a few seconds old.

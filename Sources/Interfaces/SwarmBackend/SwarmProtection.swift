@@ -92,7 +92,7 @@ package struct SwarmProtection: Sendable {
     addProblems(of: hosts, number, cluster)
     addWarnings(
       hasValidatorGap: swarm?.changingHost == nil
-        && (validators.count - 1) / 3 < (min(size, hostCount) - 1) / 3)
+        && (validators.count - 1) / 3 < (min(max(size, swarm == nil ? 4 : 0), hostCount) - 1) / 3)
   }
 
   private mutating func addProblems(of hosts: [NodeID], _ number: SwarmNumber, _ cluster: Cluster) {
@@ -142,6 +142,7 @@ package struct SwarmProtection: Sendable {
   /// Returns the warning that too few hosts validate.
   package static func describeGap(validators: Int, hosts: Int, of name: String) -> String {
     "the validators are only \(validators) of its \(hosts) hosts; add the others with "
+      + "'swarmoracle member role NODE validator --swarm \(name)', or on each host with "
       + "'swarmoracle validators change --swarm \(name)'"
   }
 }

@@ -261,7 +261,7 @@ extension ManagementHandler {
     return try submit(.setAdminDigest(token.digest), showing: token.shown)
   }
 
-  private func member(_ text: String) throws(APIProblem) -> NodeID {
+  func member(_ text: String) throws(APIProblem) -> NodeID {
     guard let member = members.first(where: { $0.node.key == Digest(hexadecimal: text) }) else {
       throw APIProblem(
         .noHosts, "\(text.prefix(64)) is not the ID of a member; see GET /v1/members")

@@ -3,7 +3,7 @@ package import HandlerKit
 internal import ControlService
 package import ServiceKit
 
-/// The handler of the lifecycle, health and peerings of swarms.
+/// The handler of the lifecycle, health and peerings of swarms, and of changes that move them.
 package struct ManagementHandler: SwarmHandler {
   package let shared: SharedServices
   package var context: RequestContext
@@ -21,5 +21,5 @@ package struct ManagementHandler: SwarmHandler {
 
 extension Endpoint<ManagementHandler> {
   /// The endpoints, in the order of the API description.
-  package static let all = lifecycle + health + peerings
+  package static let all = lifecycle + health + peerings + memberChanges + accessPolicy
 }

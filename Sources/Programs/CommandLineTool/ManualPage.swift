@@ -99,6 +99,7 @@ enum ManualPage {
         "ENVIRONMENT",
         [
           ("SWARMORACLE_API", "Comma-separated node URLs, used when --api is not given."),
+          ("SWARMORACLE_CONTEXT", "The saved context, used when no cluster is named."),
           (
             "SWARMORACLE_TOKEN", "The agent or operator token, used when --token-file is not given."
           ),

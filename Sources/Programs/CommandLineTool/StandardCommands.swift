@@ -25,7 +25,8 @@ extension Tool {
       SwarmCommands.all,
       AgentCommands.all,
       [ExplainCommand.command, MCPCommand.command],
-      MemoryCommands.all, KeyValueCommands.all, [LockCommand.command], MemberCommands.all,
+      MemoryCommands.all, KeyValueCommands.all, [LockCommand.command], ContextCommands.all,
+      MemberCommands.all, OperatorCommands.all,
       NodeCommands.all(runNode),
       [PlanCommand.command, CredentialsCommand.command].map { $0.listed(under: .node) },
       [BackupCreateCommand.command], BackupCommands.all, [ExportCommand.command],
@@ -38,7 +39,10 @@ extension Tool {
       [DescribeCommand.command(openAPI), versionCommand],
       development.joined().map { $0.listed(under: .development) },
     ]
-    return Tool(commands: commands.joined().map { addressesSwarm($0) ? $0.withSwarmOption : $0 })
+    return Tool(
+      commands: commands.joined().map(\.withTargetOptions).map {
+        addressesSwarm($0) ? $0.withSwarmOption : $0
+      })
   }
 
   private static func addressesSwarm(_ command: Subcommand) -> Bool {

@@ -44,9 +44,12 @@ package struct Tool: Sendable {
       return show(HelpText.page(command), console)
     }
     do {
-      let list = try ArgumentList(
+      var list = try ArgumentList(
         rest, options: command.allOptions, positionalMax: command.positionalMax,
         remainder: command.remainder)
+      if command.options.contains(SavedContext.option) {
+        try ContextCommands.load(into: &list, console)
+      }
       let status = try command.run(list, list.has("no-color") ? console.withoutColor : console)
       try console.checkWritten()
       return status
@@ -73,6 +76,11 @@ package struct Tool: Sendable {
       Environment.value("SWARMORACLE_TOKEN") == nil
     {
       return "this command requires a token: pass --token-file FILE or set SWARMORACLE_TOKEN"
+    }
+    if let failure = error as? HTTPClientError, failure.reason == .connectionLost,
+      failure.url.hasPrefix("http://")
+    {
+      return "if the node serves TLS, begin its address with https://"
     }
     if (error as? HTTPClientError)?.reason == .tls, lacks("ca-file") {
       return "for nodes with a private CA, pass --ca-file FILE or set SSL_CERT_FILE"

@@ -32,7 +32,7 @@ extension Drill {
           try drill.run(&$0, context)
         }
       }
-      console.write(drill.text(of: verdict, console))
+      console.write(arguments, verdict.json, drill.text(of: verdict, console))
       if let path = arguments.value("json") { try Files.save(path, JSONLayout.bytes(verdict.json)) }
       report?.publish(
         String(help.name.trimmingPrefix("drill ")), isPassed: verdict.isPassed,
@@ -46,6 +46,7 @@ extension Drill {
 struct DrillContext {
   static let reportOptions = [
     Option.value("json", "FILE", "also write the verdict to FILE as JSON"), DrillReport.option,
+    .output,
   ]
   static let directoryOption = Option.value(
     "dir", letter: "d", "DIR", "working directory; must not exist yet (default: under /tmp)")

@@ -32,6 +32,7 @@ extension DrillCommands {
           .value("picture", "FILE", "write a timeline to FILE.html and FILE.svg"),
           DrillContext.directoryOption,
           .value("api", "URL", "run against the deployed cluster of these nodes, comma-separated"),
+          .value("context", "NAME", "run against the deployed cluster of this context"),
           APIOptions.tokenFile, APIOptions.caFile,
         ], positionalMax: 1,
       examples: [
@@ -48,7 +49,9 @@ extension DrillCommands {
   ) throws -> Int32 {
     let file = try ScenarioFile(try arguments.argument(0, "SCENARIO"))
     // Never read from the environment, so that a cluster cannot be partitioned by accident.
-    let api = arguments.value("api")
+    let api = arguments.value("api") ?? arguments.value("context")
+    var arguments = arguments
+    if arguments.has("context") { try arguments.loadContext() }
     let refusals = ScenarioPlan.refusals(of: file.scenario, isDeployed: api != nil)
     guard refusals.isEmpty else {
       throw UsageError(
@@ -57,7 +60,7 @@ extension DrillCommands {
           + (api == nil ? "" : ", or kill and pause nodes in a drill without --api"))
     }
     let seed = UInt64(try arguments.integer("seed", in: 0...Int.max, default: 1))
-    let targetOptions = ["api", "token-file", "ca-file"].compactMap { name in
+    let targetOptions = ["api", "context", "token-file", "ca-file"].compactMap { name in
       arguments.value(name).map { " --\(name) \($0)" }
     }
     let command = "\(ThisProgram.name) drill \(file.path) --seed \(seed)" + targetOptions.joined()
@@ -68,7 +71,9 @@ extension DrillCommands {
       return try drill.run(
         on: DeployedCluster(arguments, nodeCount: file.scenario.nodeCount, console))
     }
-    console.line(result.verdict.text)
+    console.line(
+      arguments.wantsJSON
+        ? String(decoding: result.verdict.json, as: UTF8.self) : result.verdict.text)
     try write(result, arguments)
     try publish(result.verdict, report, console)
     return result.verdict.outcome == .pass ? ExitStatus.success : ExitStatus.failure

@@ -10,8 +10,8 @@ extension DrillContext {
 
   /// Runs a command that must succeed; returns its standard output.
   @discardableResult
-  func command(_ arguments: [String]) throws -> String {
-    let (isSuccess, output, errors) = try execute(arguments)
+  func command(_ arguments: [String], meanwhile: () throws -> Void = {}) throws -> String {
+    let (isSuccess, output, errors) = try execute(arguments, meanwhile: meanwhile)
     guard isSuccess else {
       let name = arguments.prefix(2).joined(separator: " ")
       throw WorkFailure("\(name) failed: \((output + "\n" + errors).suffix(4_096))")
@@ -20,9 +20,11 @@ extension DrillContext {
   }
 
   /// Runs a command, and returns whether it succeeded and its output without the trailing newline.
-  func execute(_ arguments: [String], program: String? = nil) throws -> (
-    isSuccess: Bool, output: String, errors: String
-  ) {
+  func execute(_ arguments: [String], program: String? = nil, meanwhile: () throws -> Void = {})
+    throws -> (
+      isSuccess: Bool, output: String, errors: String
+    )
+  {
     let files = ["command.out", "command.err"].map { Files.resolve($0, in: directory) }
     for file in files where Files.exists(file) { try Files.remove(file) }
     let process = try ProcessLaunch(
@@ -33,7 +35,8 @@ extension DrillContext {
     do {
       let name = arguments.prefix(2).joined(separator: " ")
       try signals.wait(for: name, milliseconds: DrillContext.commandMilliseconds) {
-        waitpid(process, &status, WNOHANG) == process
+        try meanwhile()
+        return waitpid(process, &status, WNOHANG) == process
       }
     } catch {
       kill(-process, SIGKILL)

@@ -22,7 +22,10 @@ package struct DrillReport {
   init?(_ arguments: ArgumentList) throws {
     guard let endpoint = arguments.value("report") else { return nil }
     // With a deployed cluster, the token is the operator's, which cannot write records.
-    try self.init(to: endpoint, token: arguments.has("api") ? nil : try APIOptions.token(arguments))
+    try self.init(
+      to: endpoint,
+      token: arguments.has("api") || arguments.has("context")
+        ? nil : try APIOptions.token(arguments))
   }
 
   /// Prepares to write through `endpoint`, registering a new agent if there is no token.

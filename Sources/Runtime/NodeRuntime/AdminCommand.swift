@@ -30,6 +30,8 @@ package enum AdminCommand: Equatable, Sendable {
   case scrub
   /// Clear the health condition `data-lost`.
   case acknowledgeLoss
+  /// Read the pinned operator key again.
+  case trust
   /// Report the node's status.
   case status
   /// Transfer Raft leadership to the given node, or to the best candidate.
@@ -85,9 +87,9 @@ package enum AdminCommand: Equatable, Sendable {
       try object.expect(["command", "swarm", "wait"])
       self = try .rotateKeys(
         swarm: object.has("swarm") ? object.text("swarm") : nil, waits: object.flag("wait"))
-    case "scrub":
+    case "scrub", "trust":
       try object.expect(["command"])
-      self = .scrub
+      self = name == "scrub" ? .scrub : .trust
     case "acknowledge-loss":
       try object.expect(["command"])
       self = .acknowledgeLoss
@@ -102,7 +104,7 @@ package enum AdminCommand: Equatable, Sendable {
       throw AdminCommandError(
         "unknown command '\(name)'; expected acknowledge-loss, backup, backup-elsewhere, "
           + "consent, faults, grow, heal, purge, restore, resume-voting, rotate-keys, scrub, "
-          + "status or transfer")
+          + "status, transfer or trust")
     }
   }
 

@@ -28,9 +28,20 @@ final class KeyCheck: OutboundOnlyDelegate {
 
   /// Throws when the node's key is in use at another address that is known for it.
   static func run(_ configuration: NodeConfiguration) throws {
-    let addresses = addresses(of: configuration).compactMap { SocketAddress($0) }
-    guard !addresses.isEmpty else { return }
-    let key = configuration.node.key
+    // Names are left to the peers, which report a duplicate key: a start must not wait for DNS.
+    guard
+      let conflict = try find(
+        configuration.node.key, at: addresses(of: configuration).compactMap { SocketAddress($0) })
+    else { return }
+    throw StartError(
+      "the key of this node is in use by another process at \(conflict). If you copied "
+        + "the directory to add a node, create that node with: swarmoracle node init --join "
+        + "TICKET. If you moved the node here, stop the old process first")
+  }
+
+  /// Returns the address at which a process presents a key, if any. Blocks for up to a second.
+  static func find(_ key: PeerKey, at addresses: [SocketAddress]) throws -> SocketAddress? {
+    guard !addresses.isEmpty else { return nil }
     let loop = try EventLoop()
     let seed = Entropy.digest().bytes
     var checks: [(check: KeyCheck, transport: QUICTransport)] = []
@@ -56,11 +67,7 @@ final class KeyCheck: OutboundOnlyDelegate {
     {
       try loop.runOnce(until: deadline)
     }
-    guard let conflict = checks.first(where: \.check.isKeyInUse)?.check else { return }
-    throw StartError(
-      "the key of this node is in use by another process at \(conflict.address). If you copied "
-        + "the directory to add a node, create that node with: swarmoracle node init --join "
-        + "TICKET. If you moved the node here, stop the old process first")
+    return checks.first(where: \.check.isKeyInUse)?.check.address
   }
 
   /// Returns the key's known addresses, except those that this process will listen on.

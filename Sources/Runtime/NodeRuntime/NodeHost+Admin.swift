@@ -73,7 +73,7 @@ extension NodeHost {
         consent(
           to: ValidatorChange(added: added, removed: removed), in: try swarm(named: name),
           reply: reply)
-      case .faults, .scrub, .status, .transfer: reply(try execute(command))
+      case .faults, .scrub, .status, .transfer, .trust: reply(try execute(command))
       }
     } catch {
       reply(NodeHost.refusal(error))
@@ -166,6 +166,9 @@ extension NodeHost {
         writer.key("scrubbing")
         writer.bool(true)
       }
+    case .trust:
+      do { try trust.reloadPin() } catch { throw AdminCommandError("\(error)") }
+      return adminStatus
     case .status: return adminStatus
     case .transfer(let node):
       let control = core.control
@@ -208,6 +211,19 @@ extension NodeHost {
     return raft.configuration.members.filter { raft.configuration.isVoter($0.id) }.map(\.node)
   }
 
+  /// The progress of the change that invited this node.
+  private var ownChange: JSONValue {
+    guard let change = memberDuties.ownChange else { return .null }
+    let reconciler = memberDuties.reconciler
+    return [
+      "removed": .bool(isRemoved), "phase": .string("\(change.phase)"),
+      "step": .string(reconciler.step(of: change).text),
+      "votes": .bool(logVoters.contains(configuration.node)),
+      "validates": .bool(
+        reconciler.validators[reconciler.main]?.contains(configuration.node) == true),
+    ]
+  }
+
   private var adminStatus: String {
     let status = controlStatus
     return NodeHost.object { writer in
@@ -243,6 +259,14 @@ extension NodeHost {
 
       writer.key("hosted")
       writer.value(.strings(fleet.tenants.filter { $0.servingAPI != nil }.map(\.record.name)))
+      writer.key("members")
+      writer.value(
+        .array(
+          members.prefix(256).map {
+            ["node": .string($0.node.key.hexadecimal), "name": .string($0.name)]
+          }))
+      writer.key("change")
+      writer.value(ownChange)
       writer.key("troubles")
       writer.write(conditions)
     }

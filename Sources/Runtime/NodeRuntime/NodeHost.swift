@@ -46,6 +46,8 @@ final class NodeHost {
   /// The connections to other nodes.
   private(set) lazy var links = PeerLinks(of: self)
   private(set) lazy var fleet = SwarmFleet(of: self)
+  private(set) lazy var trust = OperatorTrust(of: self)
+  private(set) lazy var memberDuties = MemberDuties(of: self)
   /// The swarms that have a core, `main` first.
   var swarms: [SwarmHost] = []
   private lazy var deallocator = BackgroundDeallocator(weightMax: 4)
@@ -65,6 +67,8 @@ final class NodeHost {
 
   /// The outstanding join tokens, by guest key.
   var guests = SortedMap<NodeID, Guest>()
+  /// The guests whose join requests are being processed.
+  var admissions: Set<NodeID> = []
   /// The reserved disk space, on which writes wait when the disk is full.
   var reserve: DiskReserve?
   /// Whether the disk is full, so that new writes are rejected.
@@ -205,6 +209,7 @@ final class NodeHost {
     // Reconcile before sending the replies, so that a client's next request sees the effects of its
     // command.
     fleet.reconcile()
+    trust.adoptPolicy()
     perform(batch.control)
     if batch.isClockSkewed != nil { fleet.main.checkHealth(force: true) }
     return hasEvents

@@ -30,16 +30,13 @@ package enum NodeProgram {
     _ configuration: NodeConfiguration, _ output: LogOutput, _ logger: Logger,
     _ service: ServiceNotifier?
   ) -> Int32 {
-    var isUp = false
+    var (configuration, isUp) = (configuration, false)
     do {
       try Files.checkWritable(configuration.dataDirectory)
       try KeyCheck.run(configuration)
       let capacity = try NodeProcess.clientCapacity(configuration)
       if let joinToken = configuration.joinToken, !NodeStart.hasJoined(configuration) {
-        try Joiner.join(configuration, joinToken, logger)
-        // Before the marker, since no later startup reads the join token.
-        try KnownPeers.addIntroducer(of: joinToken, configuration)
-        try NodeStart.markJoined(configuration)
+        configuration.accessPolicy = try Joiner(configuration, joinToken, logger).join()
       }
       let process = try NodeProcess(configuration, logger, capacity)
       process.attach(output, service)

@@ -189,8 +189,7 @@ enum NodeStart {
     service.shared.swarm = swarm.setup.name
     service.shared.memories = swarm.memoryBackend
     service.isReadOnly = settings.isReadOnly
-    if settings.access.closesRegistration { service.access.forcedSettings.insert(.registration) }
-    if settings.access.closesReads { service.access.forcedSettings.insert(.reads) }
+
     service.onTraced = { trace, operation, status, milliseconds in
       logger.log(
         status >= 400 || milliseconds >= 1_000 ? .info : .debug, "served a traced request",

@@ -19,7 +19,7 @@ final class SnapshotClient: OutboundOnlyDelegate {
   private let loop: EventLoop
   private var timer: TimerToken?
   private var transport: QUICTransport?
-  private var connections: [(key: PeerKey, id: PeerConnectionID?)] = []
+  private var dialler: StartupDialler?
   private var requests = SnapshotRequests()
   private var failure: (any Error)?
 
@@ -35,10 +35,9 @@ final class SnapshotClient: OutboundOnlyDelegate {
   /// Runs the download to completion; throws `SnapshotDownload.Stopped` after a signal.
   func run() throws {
     var quic = try NodeStart.transportConfiguration(configuration, seed: loop.now())
-    // Use ephemeral ports, so that peers that dial the node do not reach this client.
-    quic.bindAddresses = configuration.settings.transportListen.compactMap {
-      SocketAddress($0.isIPv6 ? "[::]:0" : "0.0.0.0:0")
-    }
+    // A firewall may admit only the node's own port, but peers that dial it must not reach this
+    // client.
+    quic.acceptsConnections = false
     let transport = try QUICTransport(
       configuration: quic, loop: loop, delegate: self, log: TransportLog.sink(logger))
     self.transport = transport
@@ -50,37 +49,17 @@ final class SnapshotClient: OutboundOnlyDelegate {
       loop.stop()
     }
     defer { loop.deregister(signals) }
-    dial(transport)
-    let seeds = SeedLookup(configuration.settings.transportSeeds, loop) { addresses in
-      for address in addresses { transport.discover(at: address) }
-    }
-    dialSeeds(seeds, after: SeedSearch.initialDelay)
+    dialler = StartupDialler(configuration, transport, loop)
+    // The node binds the same port next.
+    defer { (self.transport, dialler) = (nil, nil) }
     try loop.run()
     transport.shutdown { [loop] in loop.stop() }
     try loop.run()
     if let failure { throw failure }
   }
 
-  /// Dials the seeds periodically while no member is connected.
-  private func dialSeeds(_ seeds: SeedLookup, after delay: TimeSpan) {
-    loop.schedule(at: loop.now() + delay.nanoseconds) { [weak self] in
-      guard let self, !isFinished else { return }
-      if connections.allSatisfy({ $0.id == nil }) { seeds.begin() }
-      dialSeeds(seeds, after: SeedSearch.isolatedDelayMax)
-    }
-  }
-
-  private func dial(_ transport: QUICTransport) {
-    var targets = configuration.genesis.voters.filter { $0.node != configuration.node }
-      .map { ($0.node.key, $0.transport.description) }
-    targets += KnownPeers.read(configuration).entries.map { ($0.key.key, $0.value) }
-    for (key, address) in targets where address != NetworkAddress.placeholder.description {
-      guard let target = SocketAddress(address),
-        !connections.contains(where: { $0.key == key })
-      else { continue }
-      connections.append((key, nil))
-      transport.connect(to: target, expecting: key)
-    }
+  private func connection(to peer: PeerIndex) -> PeerConnectionID? {
+    dialler.flatMap { $0.connections[$0.contacts[Int(peer.value)].key] }
   }
 
   private func handle(_ event: SnapshotFetch.Event) {
@@ -97,7 +76,7 @@ final class SnapshotClient: OutboundOnlyDelegate {
   private func perform(_ effects: SnapshotFetch.Effects) {
     for request in requests.remove(effects.cancelled) { transport?.cancel(request) }
     for outgoing in effects.requests {
-      if let id = connections[Int(outgoing.peer.value)].id,
+      if let id = connection(to: outgoing.peer),
         case .sent(let request) = transport?.request(outgoing.frame, to: id)
       {
         requests.add(request, for: outgoing.identifier)
@@ -107,17 +86,22 @@ final class SnapshotClient: OutboundOnlyDelegate {
       }
     }
     for ban in effects.banned {
-      let peer = connections[Int(ban.peer.value)]
+      let peer = dialler?.contacts[Int(ban.peer.value)].key
       logger.log(
         .warning, "a peer sent an invalid snapshot",
-        ["peer": peer.key.description, "how": "\(ban.violation)"])
-      if let id = peer.id { transport?.disconnect(id) }
+        ["peer": peer?.description ?? "", "how": "\(ban.violation)"])
+      if let id = connection(to: ban.peer) { transport?.disconnect(id) }
     }
   }
 
   // MARK: The transport
 
-  private func index(of key: PeerKey) -> Int? { connections.firstIndex { $0.key == key } }
+  private func index(of key: PeerKey) -> Int? { dialler?.index(of: key) }
+
+  func transport(
+    _ transport: QUICTransport, failedToConnect key: PeerKey, address: SocketAddress,
+    reason: DisconnectReason
+  ) { dialler?.failed(key, at: address) }
 
   func transport(
     _ transport: QUICTransport, shouldAccept key: PeerKey, role: ConnectionRole
@@ -130,7 +114,7 @@ final class SnapshotClient: OutboundOnlyDelegate {
     address: SocketAddress, role: ConnectionRole
   ) {
     guard let index = index(of: key) else { return }
-    connections[index].id = id
+    dialler?.connected(key, id)
     handle(.connected(PeerIndex(UInt16(index))))
   }
 
@@ -138,8 +122,7 @@ final class SnapshotClient: OutboundOnlyDelegate {
     _ transport: QUICTransport, disconnected id: PeerConnectionID, key: PeerKey,
     reason: DisconnectReason
   ) {
-    guard let index = index(of: key), connections[index].id == id else { return }
-    connections[index].id = nil
+    guard let index = index(of: key), dialler?.disconnected(key, id) == true else { return }
     handle(.disconnected(PeerIndex(UInt16(index))))
   }
 

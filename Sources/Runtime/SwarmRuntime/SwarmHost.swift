@@ -62,6 +62,7 @@ package final class SwarmHost {
   var counters = SwarmCounters()
   var retention = RetentionDriver()
   var arrivals = BundleArrivals()
+  var fence = WriteFence()
   private var inlineBudget = InlineBudget()
   /// The durable heads of all lanes, and the hash of the matching rows.
   private(set) var durableHeads = SortedMap<LaneID, LaneHead>()

@@ -21,6 +21,8 @@ package protocol SwarmNode: NodeServices {
   var swarmRecord: SwarmRecord? { get }
   /// Whether the node has handed the swarm over, and must write nothing more.
   var isDeparting: Bool { get }
+  /// The digest of the token that administers the cluster.
+  var operatorTokenDigest: Digest { get }
 
   /// Reads the node's core in place. `body` must not call the node.
   func withMachine<Output>(_ body: (borrowing NodeMachine) -> Output) -> Output
@@ -149,4 +151,6 @@ package enum RequestKind: UInt8 {
   case protection = 26
   /// A swarm's number; the host backs it up to its own directory. Response: the result as JSON.
   case backUpSwarm = 27
+  /// A `JoinRequest` and its `Enrollment`. Response: one `AdmissionReply` frame.
+  case enroll = 28
 }

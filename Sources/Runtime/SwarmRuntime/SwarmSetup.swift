@@ -38,7 +38,7 @@ package struct SwarmSetup: Sendable {
 
   /// The swarm's identifier in the cluster.
   package let id: SwarmID
-  var chain: ChainID { ChainID(cluster: configuration.cluster, swarm: id) }
+  package var chain: ChainID { ChainID(cluster: configuration.cluster, swarm: id) }
 
   /// The state of another cluster that the chain began with.
   var base: GenesisBase? { configuration.genesis.chainBase }

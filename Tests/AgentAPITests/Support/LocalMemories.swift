@@ -100,7 +100,8 @@ final class LocalMemories: MemoryBackend {
   }
 
   func handover(
-    of member: NodeID, until deadline: Instant, completion: @escaping (HandoverState) -> Void
+    of member: NodeID, isRemoval: Bool, until deadline: Instant,
+    completion: @escaping (HandoverState) -> Void
   ) {
     let state = handovers.isEmpty ? .complete : handovers.removeFirst()
     node.later { completion(state) }

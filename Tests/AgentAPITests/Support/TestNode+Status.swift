@@ -26,6 +26,7 @@ struct SampleHost {
 /// The status of a node: lanes and rows from its machine, everything else from samples.
 extension TestNode {
   var conditions: [ConditionReport] { host.conditions }
+  var isLeavingCluster: Bool { false }
   var history: NodeHistory { host.history }
   var backups: BackupStatus { BackupStatus() }
   var lanesRoot: Digest { LanesTree.root(of: machine.gossip.heads) }

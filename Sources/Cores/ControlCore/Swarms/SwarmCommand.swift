@@ -97,6 +97,9 @@ extension ControlOperation {
   /// agent, which a first attempt from before protocol version 7 lacks.
   var retryForm: ControlOperation {
     if case .swarm(let number, let command) = self { return .swarm(number, command.withoutTime) }
+    if case .member(.begin(let change)) = self {
+      return .member(.begin(MemberChange(change.terms, signature: change.signature)))
+    }
     guard case .createSwarm(let plan) = self else { return unwrapped }
     var form = SwarmPlan.blank
     (form.genesis.name, form.isOpen) = (plan.genesis.name, plan.isOpen)

@@ -109,7 +109,7 @@ extension ControlPlane {
     case .put, .delete, .grantLease, .renewLease, .revokeLease, .expireLease, .acquireLock,
       .cancelWait, .releaseLock, .setSetting, .awaitLock, .endWait, .pruneIdempotency, .setWebhook,
       .deleteWebhook, .updateWebhooks, .setBackupRecipients, .setSuspension, .asAgent, .createSwarm,
-      .swarm, .inSwarm, .expireSwarmTimers:
+      .swarm, .inSwarm, .expireSwarmTimers, .member:
       return []
     }
     guard raft.leader != nil, desiredRole(of: leavingNode) == .voter else { return [] }

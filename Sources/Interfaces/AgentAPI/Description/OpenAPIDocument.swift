@@ -283,6 +283,7 @@ struct OpenAPIDocument {
     case "other": ("The name of the other swarm.", .rule(.token(1...32)))
     case "messageId": ("The message ID.", .rule(.integer(1...Int64.max)))
     case "leaseId": ("The lease ID.", .rule(.integer(1...Int64.max)))
+    case "changeId": ("The ID of the membership change.", .shape(.hexadecimal(64)))
     case "nodeId": ("The node ID (its public key).", .shape(.hexadecimal(64)))
     case "exporter": ("The name of the exporter.", .rule(.line(1...64)))
     case "setting": ("The setting name.", .rule(.choice(ControlSetting.clientNames)))

@@ -89,7 +89,8 @@ package final class AccessControl {
         .unauthenticated,
         swarmID != nil
           ? "invalid admin token for this swarm"
-          : "invalid operator token; a node that joined later has its own operator.token")
+          : "invalid operator token; it was rotated, or this node has its own operator.token"
+      )
     }
   }
 

@@ -8,6 +8,7 @@ package enum HealthCondition: String, CaseIterable, Sendable {
   case removed
   case diskFull = "disk-full"
   case diskStalled = "disk-stalled"
+  case notAdmitted = "not-admitted"
   case joining
   case repairing
   case restoring
@@ -91,6 +92,9 @@ package enum HealthCondition: String, CaseIterable, Sendable {
       #"readmit it with POST /v1/members/{nodeId}/restore and {"role":"voter"} on a member, or "#
         + "shut it down permanently",
       .notReady, retryAfter: 600...600),
+    .notAdmitted: Row(
+      "no member has admitted this node yet", "it retries until its invitation expires", .notReady,
+      retryAfter: 1...10),
     .diskFull: Row(
       "the disk is full",
       "free some disk space; the node rejects writes until then and resumes automatically",

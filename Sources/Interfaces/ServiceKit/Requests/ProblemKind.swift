@@ -46,6 +46,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
   case swarmTerminating = "swarm-terminating"
   case noHosts = "no-hosts"
   case hostsSwarms = "hosts-swarms"
+  case changeRefused = "change-refused"
   case claimLost = "claim-lost"
   case isolation = "isolation"
   case wrongNode = "wrong-node"
@@ -69,7 +70,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
       409
     case .versionConflict, .lockTaken, .notHolder, .memberRemoved, .lastVoter, .notLeader: 409
     case .votersMissing, .swarmExists, .swarmTerminating, .noHosts, .hostsSwarms, .claimLost: 409
-    case .notFinal, .refusedFinally, .otherChain: 409
+    case .notFinal, .refusedFinally, .otherChain, .changeRefused: 409
     case .cursorExpired, .questionExpired: 410
     case .payloadTooLarge: 413
     case .unsupportedMediaType: 415
@@ -130,6 +131,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     case .swarmTerminating: "The swarm is being terminated"
     case .noHosts: "The swarm's hosts cannot be set as requested"
     case .hostsSwarms: "The node still hosts swarms"
+    case .changeRefused: "The cluster cannot make this change"
     case .claimLost: "The claim on the message has ended"
     case .isolation: "Isolation between the swarms forbids this"
     case .wrongNode: "This node does not host the swarm"

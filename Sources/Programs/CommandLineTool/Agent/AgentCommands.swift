@@ -53,7 +53,7 @@ enum AgentCommands {
     }
     let token = body.token
     let client = try APIOptions.client(
-      arguments, token: try APIOptions.token(arguments),
+      arguments, token: try APIOptions.tokenOrOperator(arguments),
       positions: APIOptions.positions(arguments, tokenFile: arguments.value("save")))
     // A token that cannot be saved or printed must not be registered.
     let tokenPath = arguments.value("save")

@@ -179,7 +179,9 @@ struct HostTarget {
     let data = Files.resolve(settings.dataDirectory, in: node)
     let initialMembers = try Genesis(contentsOf: Files.resolve(settings.genesisFile, in: node))
       .voters
-      .filter { $0.api != settings.apiAdvertise }.compactMap { SeedAddress("\($0.api)") }
+      .filter { $0.api != settings.apiAdvertise.numeric ?? settings.apiListen }.compactMap {
+        SeedAddress("\($0.api)")
+      }
     self.init(
       data: Files.isDirectory(data) ? data : node, peers: peers.isEmpty ? initialMembers : peers)
   }

@@ -4,15 +4,13 @@ internal import Telemetry
 
 /// The commands for a multi-node cluster on this host.
 enum ClusterCommands {
-  static let directoryOption = Option.value(
-    "dir", letter: "d", "DIR",
-    "cluster directory (default: ./\(LocalCluster.defaultDirectory))")
+  static let directoryOption = ClusterTarget.directoryOption
 
   static func all(_ launcher: NodeLauncher) -> [Subcommand] {
     [
-      up(launcher), status(launcher), ClusterLogs.command(launcher), kill(launcher), stop(launcher),
+      up(launcher), status, ClusterLogs.command(launcher), kill(launcher), stop(launcher),
       start(launcher), down(launcher), ValidatorCommands.cluster(launcher),
-    ] + ClusterFaultCommands.all(launcher)
+    ] + ClusterFaultCommands.all(launcher) + LeaderCommands.all
   }
 
   private static func up(_ launcher: NodeLauncher) -> Subcommand {
@@ -47,7 +45,7 @@ enum ClusterCommands {
     ) { try ClusterUp($0, $1, launcher, size: $0.positional.first).run() }
   }
 
-  private static func status(_ launcher: NodeLauncher) -> Subcommand {
+  private static var status: Subcommand {
     Subcommand(
       "cluster status", group: .cluster,
       summary: "Show each node's role, health and replication lag",
@@ -61,7 +59,7 @@ enum ClusterCommands {
         """,
       options: [
         directoryOption, .output, .flag("watch", letter: "w", "refresh every second"),
-        .value("api", "URL", "show the cluster of this node instead of a directory"),
+        APIOptions.api,
         APIOptions.tokenFile, APIOptions.caFile,
       ],
       examples: [
@@ -70,7 +68,7 @@ enum ClusterCommands {
         Subcommand.Example(
           "cluster status --api 192.0.2.1:8001 -o json", "a remote cluster, as JSON"),
       ]
-    ) { try ClusterStatus($0, $1, launcher).run() }
+    ) { try ClusterStatus($0, $1).run() }
   }
 
   private static func kill(_ launcher: NodeLauncher) -> Subcommand {

@@ -4,12 +4,12 @@ internal import Platform
 package import Primitives
 internal import ProgramKit
 
-/// The commands that inject faults into a cluster, and show or transfer its leadership.
+/// The commands that inject faults into a cluster.
 package enum ClusterFaultCommands {
   static func all(_ launcher: NodeLauncher) -> [Subcommand] {
     [
       partition(launcher), slow(launcher), heal(launcher), pause(launcher), resume(launcher),
-      leader(launcher), transfer(launcher),
+
     ]
   }
 
@@ -61,85 +61,6 @@ package enum ClusterFaultCommands {
       console.line("node-\(index) resumed")
       return ExitStatus.success
     }
-  }
-
-  // MARK: Leadership
-
-  private static func leader(_ launcher: NodeLauncher) -> Subcommand {
-    Subcommand(
-      "cluster leader", group: .cluster, summary: "Show the Raft leader",
-      details: "Exits 1 if there is no leader.", options: [ClusterCommands.directoryOption],
-      examples: [Subcommand.Example("cluster leader", "print its number, term and id")]
-    ) { arguments, console in
-      guard let (node, term) = try findLeader(try open(arguments, launcher)) else {
-        console.error("no leader")
-        return ExitStatus.failure
-      }
-      // Scripts parse the number from this line.
-      console.line("node \(node.index) leads in term \(term): \(node.id)")
-      return ExitStatus.success
-    }
-  }
-
-  private static func transfer(_ launcher: NodeLauncher) -> Subcommand {
-    Subcommand(
-      "cluster transfer", group: .cluster,
-      summary: "Transfer Raft leadership, optionally to a given node",
-      usage: "[NODE]",
-      details: "Returns once another node is the leader. Exits 1 if that takes more than 5 s.",
-      options: [ClusterCommands.directoryOption], positionalMax: 1,
-      examples: [
-        Subcommand.Example("cluster transfer", "to the best candidate"),
-        Subcommand.Example("cluster transfer 3", "to node 3"),
-      ]
-    ) { arguments, console in
-      let cluster = try open(arguments, launcher)
-      let target = try arguments.positional.first.map {
-        try cluster.node(named: $0)
-      }
-      guard let (node, _) = try findLeader(cluster) else {
-        console.error("no leader")
-        return ExitStatus.failure
-      }
-      if target?.index != node.index {
-        try AdminRequests.send(AdminRequests.transfer(to: target?.id), to: node)
-        var backoff = Backoff(milliseconds: 5_000)
-        while true {
-          if try hasMoved(from: node.index, to: target?.index, cluster) { break }
-          guard backoff.wait() else {
-            console.error("\(node.name) did not transfer leadership")
-            return ExitStatus.failure
-          }
-        }
-      }
-      guard let (current, term) = try findLeader(cluster) else { return ExitStatus.failure }
-      console.line("node \(current.index) leads in term \(term)")
-      return ExitStatus.success
-    }
-  }
-
-  private static func hasMoved(
-    from old: Int, to target: Int?, _ cluster: LocalCluster
-  ) throws -> Bool {
-    guard let current = try findLeader(cluster)?.node.index else { return false }
-    return target.map { $0 == current } ?? (current != old)
-  }
-
-  /// Returns the node that claims leadership in the highest term.
-  private static func findLeader(
-    _ cluster: LocalCluster
-  ) throws -> (node: ClusterFile.Node, term: Int64)? {
-    var best: (node: ClusterFile.Node, term: Int64)?
-    for index in cluster.running {
-      let node = try cluster.node(index)
-      guard
-        let view = ControlView(
-          querying: cluster.credentials.client(polling: node.api, milliseconds: 500)),
-        view.role == "leader", best.map({ view.term > $0.term }) ?? true
-      else { continue }
-      best = (node, view.term)
-    }
-    return best
   }
 
   // MARK: Arguments

@@ -26,6 +26,7 @@ extension ClusterReport {
   private func conditions(of entry: Node) -> [String] {
     guard let status = entry.status else {
       guard entry.isAlive else { return [] }
+      if isRemoved(entry) { return ["was removed from the cluster; stop it"] }
       let log = Files.resolve(LocalCluster.logName, in: entry.node.dir)
       return ["is running but does not respond; see the end of \(log)"]
     }

@@ -72,8 +72,9 @@ package struct ClusterReport: Sendable {
     self.removed = removed
   }
 
-  /// Queries every running node, on this host or another.
-  init(querying cluster: LocalCluster) throws {
+  /// Queries every running node of a directory, on this host or another. With `endpoints`, it adds
+  /// the members that have joined since.
+  init(querying cluster: LocalCluster, orElse endpoints: [String]? = nil) throws {
     let storedFile = try ClusterFile(in: cluster.directory)
     let candidates = try cluster.file.nodes.map { node in
       let isAlive = try cluster.process(node.index).isAlive
@@ -82,6 +83,25 @@ package struct ClusterReport: Sendable {
       return (Node(node: node, isAlive: isAlive, status: nil), isAlive || isRemote)
     }
     try self.init(cluster: cluster.file.cluster, querying: candidates, cluster.credentials)
+    guard let endpoints else { return }
+    let responding = nodes.filter { $0.status != nil && !isRemoved($0) }.map(\.node.api)
+    let sources = responding + endpoints.filter { !cluster.endpoints.contains($0) }
+    // If no member responds, the report says so already.
+    guard !sources.isEmpty, let listing = try? Self.discover(sources, cluster.credentials),
+      listing.cluster == self.cluster
+    else { return }
+    let known = cluster.file.nodes.map(\.id)
+    let joined = zip((known.count + 1)..., listing.nodes.filter { !known.contains($0.node.id) }).map
+    { index, entry in
+      var node = entry.node
+      node.index = index
+      return (Node(node: node, isAlive: false, status: nil, name: entry.name), true)
+    }
+    guard !joined.isEmpty else { return }
+    var credentials = cluster.credentials
+    if sources[0].hasPrefix("https://") { credentials.requiresPrivateChannel = true }
+    self = try Self(
+      cluster: self.cluster, querying: nodes.map { ($0, $0.status != nil) } + joined, credentials)
   }
 
   /// Queries the members that one of `endpoints` lists, falling back to the previous report's
@@ -177,7 +197,7 @@ package struct ClusterReport: Sendable {
 
   /// Whether all responding nodes have the same roots; `nil` if none responded.
   package var areRootsEqual: Bool? {
-    let statuses = nodes.compactMap(\.status)
+    let statuses = nodes.filter { !isRemoved($0) }.compactMap(\.status)
     guard let first = statuses.first else { return nil }
     return statuses.allSatisfy { status in
       ["lanesRoot", "rowsDigest"].allSatisfy { key in
@@ -202,6 +222,9 @@ package struct ClusterReport: Sendable {
         < (rank(right), -(right.term ?? 0), right.node.index)
     }
   }
+
+  /// The node that claims leadership in the highest term.
+  var leader: Node? { nodes.filter { $0.role == "leader" }.max { $0.term ?? 0 < $1.term ?? 0 } }
 
   /// Whether a leader responded: only it knows which nodes were removed.
   var hasLeader: Bool { nodes.contains { $0.role == "leader" } }
@@ -262,6 +285,7 @@ package struct ClusterReport: Sendable {
   }
 
   private func verdict(_ console: Console) -> String {
+    let nodes = nodes.filter { !isRemoved($0) }
     let responding = nodes.filter { $0.status != nil }.count
     let subject =
       responding == nodes.count

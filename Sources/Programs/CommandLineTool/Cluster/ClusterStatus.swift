@@ -3,37 +3,24 @@ internal import ProgramKit
 
 /// The `cluster status` command, which shows every node's self-reported status in one table.
 struct ClusterStatus {
-  let directory: String
-  /// The API addresses passed instead of a directory.
-  let endpoints: [String]?
+  private let source: ReportSource
   let isWatching: Bool
   let wantsJSON: Bool
-  let credentials: APICredentials
-  let launcher: NodeLauncher
+
   let console: Console
 
-  init(_ arguments: ArgumentList, _ console: Console, _ launcher: NodeLauncher) throws {
-    directory = arguments.value("dir") ?? LocalCluster.defaultDirectory
+  init(_ arguments: ArgumentList, _ console: Console) throws {
+    source = try ReportSource(arguments)
     isWatching = arguments.has("watch")
     wantsJSON = arguments.wantsJSON
-    guard !arguments.has("dir") || !arguments.has("api") else {
-      throw UsageError("use either --dir or --api")
-    }
-    let isRemote =
-      arguments.has("api")
-      || !arguments.has("dir") && Environment.value("SWARMORACLE_API") != nil
-        && !LocalCluster.exists(in: directory)
-    endpoints = isRemote ? try APIOptions.endpoints(arguments).map(APIClient.address) : nil
-    let explicitCredentials = try APIOptions.explicitCredentials(arguments)
-    credentials = isRemote ? explicitCredentials : explicitCredentials.completed(from: directory)
-    self.launcher = launcher
+
     self.console = console
   }
 
   func run() throws -> Int32 {
     var previous: ClusterReport?
     while true {
-      let report = try query(after: previous)
+      let report = try source.query(after: previous)
       // In later rounds the error may be only a failed handshake with a stopping node.
       if previous == nil, let refusal = report.refusal { throw refusal }
       previous = report
@@ -55,12 +42,36 @@ struct ClusterStatus {
     }
   }
 
-  private func query(after previous: ClusterReport?) throws -> ClusterReport {
-    guard let endpoints else {
-      var cluster = try LocalCluster(opening: directory, launcher: launcher)
-      cluster.credentials = credentials
-      return try ClusterReport(querying: cluster)
+}
+
+/// The nodes that a `ClusterReport` is about: those of a directory, and all that any of them lists.
+struct ReportSource {
+  let credentials: APICredentials
+  /// The directory of the initial members, if the cluster is named by one.
+  private let directory: String?
+  private let endpoints: [String]
+
+  init(_ given: ArgumentList) throws {
+    var arguments = given
+    // These commands have always preferred a local cluster to the environment.
+    let fallback =
+      LocalCluster.exists(in: LocalCluster.defaultDirectory)
+      || Environment.value("SWARMORACLE_API") == nil
+        && !LocalCluster.exists(in: ClusterTarget.planDirectory)
+    if fallback, given.context == nil, !given.has("api"), !given.has("dir") {
+      try arguments.append(LocalCluster.defaultDirectory, for: ClusterTarget.directoryOption)
     }
-    return try ClusterReport(querying: endpoints, credentials, after: previous)
+    let target = try ControlTarget(arguments)
+    directory = given.context?.nodes.isEmpty == false ? nil : target.directory
+    (credentials, endpoints) = (target.credentials, target.endpoints.map(APIClient.address))
+  }
+
+  func query(after previous: ClusterReport? = nil) throws -> ClusterReport {
+    guard let directory else {
+      return try ClusterReport(querying: endpoints, credentials, after: previous)
+    }
+    var cluster = try LocalCluster(opening: directory, launcher: .thisProgram())
+    cluster.credentials = credentials
+    return try ClusterReport(querying: cluster, orElse: endpoints)
   }
 }

@@ -95,6 +95,10 @@ enum ValidatorCommands {
   ) throws -> [String] {
     try arguments.values(option).map { text in
       if Digest(hexadecimal: text) != nil { return text }
+      if let members = try AdminRequests.status(of: directory)["members"]?.array {
+        return try NodeNames(members: members).id(of: text)
+      }
+      // A node of an earlier release lists its members only in the API.
       let settings = try NodeSettings(
         contentsOf: Files.resolve(NodeSettings.fileName, in: directory))
       let credentials = try APIOptions.explicitCredentials(arguments).completed(from: directory)
@@ -131,6 +135,13 @@ enum ValidatorCommands {
       let change = ClusterChange(
         cluster: cluster, added: try ids("add"), removed: try ids("remove"), swarm: arguments.swarm,
         token: try APIOptions.token(arguments))
+      if cluster.running.isEmpty, try !ClusterTarget(arguments).isLocal, arguments.has("dir") {
+        guard change.isEmpty else {
+          throw WorkFailure(
+            "no nodes are running on this host; see \(ThisProgram.name) member role --help")
+        }
+        return try list.run(arguments, console)
+      }
       if !change.isEmpty {
         if let failure = try change.run(console) {
           console.error(failure)

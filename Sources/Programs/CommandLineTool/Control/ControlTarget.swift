@@ -12,32 +12,19 @@ struct ControlTarget {
   /// Long enough for a leader election and for one node that hangs.
   private static let retryMilliseconds = 10_000
 
+  let cluster: ClusterTarget
   let endpoints: [String]
-  let credentials: APICredentials
+  var credentials: APICredentials
   /// The nodes of the directory; none for URLs.
   let localNodes: [ClusterFile.Node]
   /// The local cluster's directory; `nil` for URLs.
-  let directory: String?
+  var directory: String? { localNodes.isEmpty ? nil : cluster.directory }
 
   init(_ arguments: ArgumentList, swarm: String? = nil) throws {
     let swarm = swarm ?? arguments.swarm
-    guard !arguments.has("dir") || !arguments.has("api") else {
-      throw UsageError("use either --dir or --api")
-    }
-    let baseCredentials = try APIOptions.explicitCredentials(arguments)
-    let hasAPI = arguments.has("api") || Environment.value("SWARMORACLE_API") != nil
-    let directory = arguments.value("dir") ?? LocalCluster.defaultDirectory
-    if arguments.has("dir") || !hasAPI && LocalCluster.exists(in: directory) {
-      localNodes = try LocalCluster(opening: directory, launcher: .thisProgram()).file.nodes
-      (endpoints, credentials) = (
-        localNodes.map { APIClient.address($0.api, swarm: swarm) },
-        baseCredentials.completed(from: directory, swarm: swarm)
-      )
-      self.directory = directory
-    } else {
-      endpoints = try APIOptions.endpoints(arguments).map { APIClient.address($0, swarm: swarm) }
-      (credentials, localNodes, self.directory) = (baseCredentials, [], nil)
-    }
+    cluster = try ClusterTarget(arguments)
+    (localNodes, credentials) = try (cluster.localNodes, cluster.credentials(swarm: swarm))
+    endpoints = try cluster.nodes().map { APIClient.address($0, swarm: swarm) }
   }
 
   /// Makes a client that fails over between the nodes.
@@ -56,7 +43,7 @@ extension ArgumentList {
   func milliseconds(_ name: String, in range: ClosedRange<Int>) throws -> Int? {
     guard let text = value(name) else { return nil }
     let digits = text.prefix { $0.isASCII && $0.isNumber }
-    let units = ["ms": 1, "": 1_000, "s": 1_000, "m": 60_000, "h": 3_600_000]
+    let units = ["ms": 1, "": 1_000, "s": 1_000, "m": 60_000, "h": 3_600_000, "d": 86_400_000]
     guard let count = Int32(digits), let unit = units[String(text[digits.endIndex...])],
       range.contains(Int(count) * unit)
     else {

@@ -40,7 +40,9 @@ enum DoctorCommand {
     var downNodes: [String] = []
     for (index, path) in paths.enumerated() {
       guard Files.exists(Files.resolve(NodeSettings.fileName, in: path)) else {
-        throw ConfigurationError(source: path, reason: "not a node directory")
+        throw ConfigurationError(
+          source: path,
+          reason: "not a node directory; run doctor on a node's host, or cluster status anywhere")
       }
       let doctor = Result {
         try NodeDoctor(path, credentials.completed(from: path), local: localNodes)

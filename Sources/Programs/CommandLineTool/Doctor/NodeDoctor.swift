@@ -40,8 +40,10 @@ struct NodeDoctor {
     // A load error is reported by the configuration check.
     let localConfiguration = try? loaded.get()
     let node = localConfiguration?.node.key.hexadecimal
+    // A host may resolve its own name to a loopback address, on which the node does not listen.
     let api = credentials.client(
-      polling: settings.apiURL, milliseconds: NodeDoctor.timeoutMilliseconds)
+      [settings.apiURL, settings.localAPIURL],
+      retryPolicy: .probe(milliseconds: NodeDoctor.timeoutMilliseconds))
     var response: JSONValue?
     do {
       if process != nil { response = try api.get("/v1/status") }
@@ -71,9 +73,14 @@ struct NodeDoctor {
   /// Runs all checks; the stored data check is slow.
   func examine(storedData: Bool) -> [CheckResult] {
     var results = [configurationCheck, processCheck, permissions, disk, clock, descriptors]
-    if process == nil { results.append(ports) } else { results.append(peers) }
+    if process != nil {
+      results.append(peers)
+    } else if admissionStatus == nil {
+      results.append(ports)
+    }
     if let certificate { results.append(certificate) }
     results.append(versions)
+    if case .success(let loaded) = configuration { results.append(access(loaded)) }
     results += swarms
     if storedData { results.append(dataCheck) }
     return results
@@ -95,6 +102,9 @@ struct NodeDoctor {
   private var processCheck: CheckResult {
     let log = Files.resolve(LocalCluster.logName, in: directory)
     guard let process else {
+      if let reason = admissionStatus {
+        return CheckResult("process", "not a member yet", [reason])
+      }
       let last = NodeLog(log).lastError.map { "; last logged error: \($0)" } ?? ""
       return CheckResult("process", "the node is down\(last)")
     }
@@ -140,6 +150,38 @@ struct NodeDoctor {
             + "recover \($0.name) --from \(ShellText.quoted(directory))'"
         ])
     }
+  }
+
+  /// The reason why a node that has tried to join is not admitted.
+  private var admissionStatus: String? {
+    guard case .success(let loaded) = configuration, loaded.joinToken != nil else { return nil }
+    return JoinProgress.refusal(in: directory) ?? JoinProgress.obstacle(in: directory)
+  }
+
+  /// The advice is no finding, so that a cluster of an earlier release still passes.
+  private func access(_ node: NodeConfiguration) -> CheckResult {
+    let remedy =
+      node.operatorKey == nil
+      ? "'\(ThisProgram.name) operator init' once, 'node trust' on each host,"
+        + " and 'operator rotate-token'"
+      : "'\(ThisProgram.name) operator rotate-token'"
+    let policy =
+      node.accessPolicy.map {
+        "\($0.isClosed ? "closed" : "open"), with one operator token for the cluster"
+      }
+      ?? "set per node, so a node that joins with a ticket has its own operator token"
+      + " and can open the cluster; to prevent that, run \(remedy)"
+    let key =
+      node.operatorKey.map { "operator key \($0.short)" }
+      ?? "no operator key is pinned (see node trust)"
+    let holdsKey = Files.exists("\(directory)/\(OperatorKey.fileName)")
+    return CheckResult(
+      "access", "\(key); \(policy)",
+      holdsKey
+        ? [
+          "move \(OperatorKey.fileName) off this host: with it, this node could change the "
+            + "validators"
+        ] : [])
   }
 
   private var versions: CheckResult {

@@ -212,11 +212,11 @@ enum EncryptionCommands {
 
   /// Records the master key's path in `node.json`.
   private static func record(_ path: String, in node: NodeEncryption) throws {
-    var settings = node.settings
-    guard !Files.areSame(Files.resolve(settings.masterKeyFile ?? "", in: node.directory), path)
+    guard !Files.areSame(Files.resolve(node.settings.masterKeyFile ?? "", in: node.directory), path)
     else { return }
-    settings.masterKeyFile = path
     let file = Files.resolve(NodeSettings.fileName, in: node.directory)
-    try Files.replace(file, with: settings.json, mode: Files.status(of: file).mode)
+    try Files.replace(
+      file, with: HandwrittenJSON.setting("masterKeyFile", to: path, in: Files.readText(file)),
+      mode: Files.status(of: file).mode)
   }
 }

@@ -24,7 +24,7 @@ enum HealthCommand {
     options: [
       .value("dir", letter: "d", "DIR", "node directory"),
       .value("api", "URL", "node API URL, instead of --dir"),
-      APIOptions.caFile,
+      SavedContext.option, APIOptions.caFile, .output,
       .flag("live", "check liveness only: whether the process responds"),
     ],
     examples: [
@@ -33,7 +33,9 @@ enum HealthCommand {
         "node health --api https://192.0.2.1:8001 --live", "check liveness from another host"),
     ]
   ) { arguments, console in
-    let endpoint = try HealthEndpoint(arguments)
+    let endpoint =
+      try arguments.has("dir") && !arguments.has("api")
+      ? HealthEndpoint(ofNodeIn: arguments.required("dir")) : HealthEndpoint(arguments)
     let isLive = arguments.has("live")
     let (isHealthy, text) = endpoint.probe(isLive: isLive, milliseconds: timeoutMilliseconds) {
       warning in
@@ -41,40 +43,36 @@ enum HealthCommand {
     }
     let state = isLive ? "alive" : "ready"
     let line = "\(isHealthy ? state : "not \(state)")\(text)"
-    console.line(
-      ScreenText.sanitized(line.split(whereSeparator: \.isNewline).joined(separator: " ")))
+    console.write(
+      arguments, ["healthy": .bool(isHealthy), "status": .string(line)],
+      ScreenText.sanitized(line.split(whereSeparator: \.isNewline).joined(separator: " ")) + "\n")
     return isHealthy ? ExitStatus.success : ExitStatus.failure
   }
 }
 
 /// The API endpoint to probe.
-private struct HealthEndpoint {
+struct HealthEndpoint {
   private let url: String
   /// The certificate to trust; `nil` for the system's trust store.
   private let certificate: String?
   /// Whether `certificate` is the node's own, which need not name the loopback address.
   private let isNodeCertificate: Bool
 
+  init(ofNodeIn directory: String) throws {
+    let directory = try Files.absolute(directory)
+    let settings = try NodeSettings(contentsOf: Files.resolve(NodeSettings.fileName, in: directory))
+    (url, isNodeCertificate) = (settings.localAPIURL, true)
+    certificate = settings.apiTLS.map { Files.resolve($0.certificate, in: directory) }
+  }
+
   init(_ arguments: ArgumentList) throws {
-    switch (arguments.value("dir"), arguments.value("api")) {
-    case (let directory?, nil):
-      let path = Files.resolve(NodeSettings.fileName, in: try Files.absolute(directory))
-      let settings = try NodeSettings(contentsOf: path)
-      isNodeCertificate = true
-      let listen = settings.apiListen
-      let loopback = listen.isIPv6 ? "[::1]" : "127.0.0.1"
-      let address = listen.isUnspecified ? "\(loopback):\(listen.port)" : "\(listen)"
-      url = "\(settings.apiTLS == nil ? "http" : "https")://\(address)"
-      certificate = try settings.apiTLS.map {
-        Files.resolve($0.certificate, in: try Files.absolute(directory))
-      }
-    case (nil, let url?):
-      self.url = APIClient.address(url)
-      certificate =
-        APICredentials(authorityFile: try APIOptions.authorityFile(arguments)).trustedFile
-      isNodeCertificate = false
-    case (nil, nil), (_?, _?): throw UsageError("pass either --dir or --api")
+    guard arguments.has("dir") != arguments.has("api") || arguments.context != nil else {
+      throw UsageError("pass either --dir or --api")
     }
+    (url, isNodeCertificate) = (
+      APIClient.address(try arguments.value("api") ?? APIOptions.endpoints(arguments)[0]), false
+    )
+    certificate = try APIOptions.trustedAuthority(arguments)
   }
 
   /// Sends one request, and returns whether the node is healthy, with details. `warning` receives

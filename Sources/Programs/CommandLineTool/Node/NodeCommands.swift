@@ -11,7 +11,8 @@ enum NodeCommands {
   /// Returns all node commands; `runNode` is the entry point of `node start`.
   static func all(_ runNode: @escaping Tool.NodeProgram) -> [Subcommand] {
     [
-      initialize, start(runNode), HealthCommand.command, TopCommand.command, joinToken,
+      JoinCommand.command(runNode), initialize, start(runNode), HealthCommand.command,
+      TopCommand.command, joinToken,
       SettingsCommand.command,
       ValidatorCommands.list, ValidatorCommands.change, ValidatorCommands.resume,
       AcknowledgeLossCommand.command,
@@ -80,8 +81,15 @@ enum NodeCommands {
           at: Files.resolve(settings.keyFile, in: staging), under: master)
         let genesis = try joinToken?.genesis ?? makeGenesis(settings, key, arguments)
         try credentials.write(in: staging)
+        if !credentials.hasTokenHash {
+          try OperatorToken.generate().create(
+            at: "\(staging)/\(settings.operatorTokenFile)", under: master)
+        }
+        if joinToken == nil, arguments.has("secure") {
+          try close(genesis, tokenFile: settings.operatorTokenFile, in: staging)
+        }
         try NodeConfiguration.write(
-          settings, genesis: genesis, operatorToken: credentials.hasTokenHash ? nil : .generate(),
+          settings, genesis: genesis, operatorToken: nil,
           joinToken: joinToken, under: master, in: staging)
       }
     }
@@ -104,8 +112,8 @@ enum NodeCommands {
     let api = try address("api", arguments) ?? address("127.0.0.1:8001", "--api")
     var settings = NodeSettings(
       name: arguments.value("name") ?? "node", transport: listen, api: api)
-    settings.transportAdvertise = try address("advertise", arguments) ?? listen
-    settings.apiAdvertise = try address("api-advertise", arguments) ?? api
+    settings.transportAdvertise = try advertised("advertise", arguments, listen)
+    settings.apiAdvertise = try advertised("api-advertise", arguments, api)
     settings.transportSeeds = try seeds(arguments)
     settings.masterKeyFile = try arguments.value("master-key").map(Files.absolute)
     if arguments.has("secure") { settings.access = .closed }
@@ -120,8 +128,30 @@ enum NodeCommands {
       name: arguments.value("cluster") ?? "swarm",
       createdMilliseconds: SystemClock.wallMilliseconds,
       voters: [
-        Voter(node: key.node, transport: settings.transportAdvertise, api: settings.apiAdvertise)
+        Voter(
+          node: key.node, transport: settings.transportAdvertise.numeric ?? .placeholder,
+          api: settings.apiAdvertise.numeric ?? .placeholder)
       ])
+  }
+
+  private static func advertised(
+    _ name: String, _ arguments: ArgumentList, _ listen: NetworkAddress
+  ) throws -> AdvertisedAddress {
+    let text = arguments.value(name) ?? listen.description
+    guard let address = AdvertisedAddress(text, defaultPort: listen.port) else {
+      throw UsageError("--\(name) is '\(text)': \(AdvertisedAddress.expectation)")
+    }
+    return address
+  }
+
+  /// Closes a new cluster to joiners too. No node may hold an operator key, so this one is
+  /// discarded;
+  /// `operator init` and `node trust` replace it.
+  private static func close(_ genesis: Genesis, tokenFile: String, in directory: String) throws {
+    try OperatorKey(for: genesis.cluster).policy(
+      serial: 1, tokenDigest: OperatorToken.digest(contentsOf: "\(directory)/\(tokenFile)"),
+      isClosed: true
+    ).store(in: directory)
   }
 
   private static func parseJoinToken(_ text: String) throws -> JoinToken {
@@ -166,12 +196,13 @@ enum NodeCommands {
     }
   }
 
-  /// Parses the host of `--advertise`; the port is left 0.
-  private static func host(_ arguments: ArgumentList) throws -> NetworkAddress? {
+  /// Parses the host of `--advertise`; the port is a placeholder.
+  private static func host(_ arguments: ArgumentList) throws -> AdvertisedAddress? {
     try arguments.value("advertise").map { text in
-      guard let host = NetworkAddress(host: text, port: 0), !host.isUnspecified else {
+      guard let host = AdvertisedAddress(text, defaultPort: 1), host.port == 1, !host.isUnspecified
+      else {
         throw UsageError(
-          "--advertise is '\(text)': expected the address of this host, such as 192.0.2.1")
+          "--advertise is '\(text)': expected the name or address of this host, such as 192.0.2.1")
       }
       return host
     }

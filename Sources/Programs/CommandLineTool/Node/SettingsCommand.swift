@@ -15,7 +15,8 @@ enum SettingsCommand {
       backupRecipients lists who can decrypt backups and the memories in them (see backup
       key); none clears the list. registration is open or operator, reads is open or
       token, and keys is shared or owned. Pass the operator token with --token-file; it
-      is operator.token in the node or cluster directory.
+      is operator.token in the node or cluster directory. failureTolerance is the number
+      of node failures for which invited nodes become voters and validators.
       """,
     options: [APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output],
     positionalMax: .max,

@@ -110,7 +110,7 @@ struct PanelHome {
   /// Returns the nodes from `--api`, the panel's state, the environment or the cluster, in that
   /// order.
   func endpoints(_ arguments: ArgumentList) throws -> [String] {
-    if arguments.value("api") == nil,
+    if !arguments.has("api"), !arguments.has("context"),
       let savedNodes = state?["nodes"]?.array?.compactMap(\.string),
       !savedNodes.isEmpty
     {
@@ -123,6 +123,7 @@ struct PanelHome {
 
   static func hasExplicitNodes(_ arguments: ArgumentList) -> Bool {
     arguments.value("api") ?? Environment.value("SWARMORACLE_API") != nil
+      || arguments.context != nil
   }
 
   /// Returns a client. Without `--token-file`, it uses the panel's saved token, but only for the
@@ -136,10 +137,12 @@ struct PanelHome {
     let file = asOwner ? ownerFile : keyFile
     let token =
       try usesPanelNodes && arguments.value("token-file") == nil
-      ? APIOptions.validatedSecret(SecretFile.read(file), from: file) : APIOptions.token(arguments)
+      ? APIOptions.validatedSecret(SecretFile.read(file), from: file)
+      : needsToken ? APIOptions.token(arguments) : APIOptions.tokenOrOperator(arguments)
     guard token != nil || !needsToken else { throw notFoundError }
     let authority =
-      try APIOptions.authorityFile(arguments) ?? (usesPanelNodes ? state?["caFile"]?.string : nil)
+      try (usesPanelNodes && !arguments.has("ca-file") ? state?["caFile"]?.string : nil)
+      ?? APIOptions.trustedAuthority(arguments)
     return APICredentials(token: token, authorityFile: authority).client(nodes)
   }
 

@@ -127,6 +127,7 @@ struct PanelUp {
     let nodes: [String]
     if PanelHome.hasExplicitNodes(arguments) {
       nodes = try APIOptions.endpoints(arguments).map(APIClient.address)
+      credentials = try APIOptions.credentials(arguments)
 
     } else {
       nodes = try startCluster().map { APIClient.address($0, swarm: home.swarm) }

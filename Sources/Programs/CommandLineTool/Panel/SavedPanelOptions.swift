@@ -20,7 +20,7 @@ struct SavedPanelOptions {
     guard given.positional.isEmpty, !given.has("model"), case let home = try PanelHome(given),
       let saved = home.state?["arguments"]?.array?.compactMap(\.string)
     else { return nil }
-    let all = options + [.value("swarm", "NAME", "")]
+    let all = options + [.value("swarm", "NAME", ""), SavedContext.option]
     let earlier = try ArgumentList(saved, options: all, positionalMax: 1)
     // A key is never sent to a server that it was not named for.
     let dropsKey =
@@ -32,17 +32,21 @@ struct SavedPanelOptions {
         "--\(option.name)" + (option.placeholder == nil ? "" : "=\($0)")
       }
     }
-    return try ArgumentList(
+    var restored = try ArgumentList(
       words + ["--name=\(home.name)"] + earlier.positional, options: all, positionalMax: 1)
+    if restored.has("context") { try restored.loadContext() }
+    return restored
   }
 
   /// Returns the arguments to save.
   func words(of arguments: ArgumentList) throws -> [String] {
     let api = arguments.has("api") ? nil : Environment.value("SWARMORACLE_API")
+    let target =
+      arguments.context.map { ["--context=\($0.name)"] } ?? api.map { ["--api=\($0)"] } ?? []
     return try options.map(\.name).filter { !Self.unsaved.contains($0) }.flatMap { name in
       try arguments.values(name).map {
         "--\(name)=\(Self.paths.contains(name) ? try Files.absolute($0) : $0)"
       }
-    } + (api.map { ["--api=\($0)"] } ?? []) + arguments.positional.map(Files.absolute)
+    } + target + arguments.positional.map(Files.absolute)
   }
 }

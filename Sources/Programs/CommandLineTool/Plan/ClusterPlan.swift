@@ -37,8 +37,10 @@ struct ClusterPlan {
       let listen = wildcard.flatMap { NetworkAddress(host: $0, port: address.port) } ?? address
       var settings = NodeSettings(
         name: "node-\(index)", transport: listen, api: listen.withPort(apiPort))
-      settings.transportAdvertise = address
-      settings.apiAdvertise = address.withPort(apiPort)
+      let named = AdvertisedAddress("\(hosts[index - 1].seed)") ?? AdvertisedAddress(address)
+      (settings.transportAdvertise, settings.apiAdvertise) = (
+        isByName ? AdvertisedAddress(address) : named, named.withPort(apiPort)
+      )
       settings.transportSeeds = hosts.map(\.seed)
       settings.apiTLS = files.isEmpty ? nil : PrivateAuthority.tlsFiles
       if isSecure || arguments.has("encrypt") {
@@ -55,7 +57,9 @@ struct ClusterPlan {
     )
     let name = arguments.value("cluster") ?? "swarm"
     try Name.check(name, key: "", source: "--cluster")
-    bootstrap = ClusterBootstrap(cluster: name, settings, usesHostNames: isByName, files: files)
+    bootstrap = ClusterBootstrap(
+      cluster: name, settings, addresses: endpoints.map { isByName ? .placeholder : $0 },
+      files: files)
   }
 
   /// Creates all node directories in `location`, and `cluster.json` last; with `archives`, packs
@@ -107,11 +111,7 @@ struct ClusterPlan {
 
   /// The API and peer addresses of each member.
   private var endpoints: [(api: String, quic: String)] {
-    zip(hosts, bootstrap.settings).map { host, settings in
-      guard isByName else { return (settings.apiURL, settings.transportAdvertise.description) }
-      let scheme = settings.apiTLS == nil ? "http" : "https"
-      return ("\(scheme)://\(host.name):\(settings.apiListen.port)", host.seed.description)
-    }
+    zip(hosts, bootstrap.settings).map { ($1.apiURL, "\($0.seed)") }
   }
 
   private static func hosts(_ names: [String], port: UInt16, isByName: Bool) throws -> [PlannedHost]
@@ -190,7 +190,7 @@ struct ClusterPlan {
         + "address; use one that other hosts can reach")
   }
 
-  private static func readTLS(
+  static func readTLS(
     _ arguments: ArgumentList
   ) throws -> ClusterBootstrap.ExtraFiles {
     let tlsFiles = PrivateAuthority.tlsFiles

@@ -1,3 +1,4 @@
+internal import JSONText
 internal import Platform
 internal import Configuration
 internal import ProgramKit
@@ -16,7 +17,7 @@ enum CredentialsCommand {
       """,
     options: [
       .value("dir", letter: "d", "DIR", "plan directory (default: ./plan)"),
-      .value("to", "DIR", "output directory to create"),
+      .value("to", "DIR", "output directory to create"), .output,
     ], positionalMax: .max,
     examples: [
       Subcommand.Example(
@@ -36,7 +37,9 @@ enum CredentialsCommand {
     for (name, bytes) in files + [(OperatorToken.hashFileName, token.hashFile)] {
       try Files.create(Files.resolve(name, in: target), bytes, mode: 0o600)
     }
-    console.line("\(target) contains the credentials for \(hosts.joined(separator: ", "))")
+    console.write(
+      arguments, ["dir": .string(target)],
+      "\(target) contains the credentials for \(hosts.joined(separator: ", "))\n")
     return ExitStatus.success
   }
 }

@@ -4,7 +4,7 @@ internal import ProgramKit
 
 /// The `cluster plan` command, which creates the node directories of a multi-host cluster.
 enum PlanCommand {
-  static let defaultDirectory = "plan"
+  static let defaultDirectory = ClusterTarget.planDirectory
   static let memberOptions: [Option] = [
     .value("cluster", "NAME", "display name of the new cluster (default: swarm)"),
     .value("port", "P", "UDP port for peers (default: 4001)"),

@@ -28,6 +28,9 @@ struct PlanInstructions {
 
       Then delete the node keys from this host: rm -r \(path)/node-*
       From any host that can reach the nodes: \(ThisProgram.name) cluster status --dir \(path)
+      To save it for all commands: \
+       \(ThisProgram.name) context add \(plan.bootstrap.cluster) --dir \(path)
+      Keep \(OperatorKey.fileName) off the nodes: member add and member replace sign with it.
       \(plan.isSecure ? secureSteps : "")
       """
   }

@@ -45,7 +45,7 @@ struct PlannedHost {
   }
 
   /// Returns the reason that an address is unusable for a node, if any.
-  private static func problem(_ address: NetworkAddress) -> String? {
+  static func problem(_ address: NetworkAddress) -> String? {
     guard address.port > 0 else { return "port 0 is not reachable" }
     guard !address.isUnspecified else {
       return "peers cannot connect to this address: use one that other hosts can reach; to listen "

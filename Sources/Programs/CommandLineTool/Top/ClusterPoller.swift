@@ -28,8 +28,8 @@ package struct NodeSample: Sendable {
   }
 
   /// Queries a node; `nil` if another kind of server responds.
-  init?(at endpoint: String, _ credentials: APICredentials) throws {
-    let client = credentials.client(polling: endpoint, milliseconds: NodeSample.timeoutMilliseconds)
+  init?(at endpoint: String, _ credentials: APICredentials, milliseconds: Int) throws {
+    let client = credentials.client(polling: endpoint, milliseconds: milliseconds)
     let (status, text) = (try client.get("/v1/status"), try client.text("/metrics"))
     self.init(
       endpoint: endpoint, nanoseconds: SystemClock.nanoseconds, status: status, metrics: text)
@@ -86,9 +86,15 @@ package struct ClusterPoller {
   /// Samples all known nodes, keeping the previous observer as long as it responds. Returns `nil`
   /// if none responds. Throws if the credentials are rejected from the start.
   package mutating func sample() throws -> ClusterSample? {
+    // A TLS handshake with a busy node can outlast the refresh interval.
+    try sample(milliseconds: NodeSample.timeoutMilliseconds)
+      ?? (lastEndpoint == nil ? sample(milliseconds: 5_000) : nil)
+  }
+
+  private mutating func sample(milliseconds: Int) throws -> ClusterSample? {
     var nodes: [NodeSample] = []
     let results = try Threads.map(seeds + discoveredEndpoints) { [credentials] endpoint in
-      Result { try NodeSample(at: endpoint, credentials) }
+      Result { try NodeSample(at: endpoint, credentials, milliseconds: milliseconds) }
     }
     // An unresponsive node is retried in the next round.
     for case .success(let sample?) in results
@@ -106,7 +112,7 @@ package struct ClusterPoller {
     lastEndpoint = observer.endpoint
     // If the observer has gone down since its last response, some fields are missing for one round.
     let client = credentials.client(
-      polling: observer.endpoint, milliseconds: NodeSample.timeoutMilliseconds)
+      polling: observer.endpoint, milliseconds: milliseconds)
     let members = (try? client.get("/v1/members"))?["members"]?.array ?? []
     if questionsDue <= SystemClock.milliseconds {
       questionsDue = SystemClock.milliseconds + ClusterPoller.questionsInterval

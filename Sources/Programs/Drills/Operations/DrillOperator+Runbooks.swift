@@ -82,9 +82,7 @@ extension DrillOperator {
   private func addAndRemoveEdge() throws {
     let node = roster.nodeCount
     try take(.join(node, asVoter: false))
-    _ = try callAnyMember("the edge role") {
-      try $0.send("PUT", "/v1/members/\(self[node].id)/role", ["role": "edge"])
-    }
+    try member("role", self[node].id, "edge")
     for writes in standingSwarms {
       var throughEdge = writes
       throughEdge.swarm.nodes = [self[node].api]

@@ -60,28 +60,18 @@ extension DrillOperator {
     return cluster.file.nodes.indices.filter { ids.contains(self[$0].id) }
   }
 
-  /// Moves the swarms off a node that is to be removed, or recovers those that its loss has
-  /// stalled.
-  func evacuate(_ node: Int) throws {
+  /// Recovers the swarms that a lost host has left without a validator quorum.
+  func recoverSwarms(stalledBy node: Int) throws {
     for swarm in standingSwarms.map(\.swarm) {
-      let (old, isLost) = (try hosts(of: swarm), lostNodes.contains(node))
-      guard old.contains(node) else { continue }
-      if isLost, old.count < 4 {
-        let survivors = old.filter { $0 != node }.map { self[$0].dir }
-        try asOperator("swarm", "terminate", swarm.name, "--force")
-        try context.command(
-          ["swarm", "recover", swarm.name, "--dir", survivors[0], "--apply", "--timeout", "2m"]
-            + survivors.flatMap { ["--from", $0] })
+      guard case let hosts = try hosts(of: swarm), hosts.contains(node), hosts.count < 4 else {
         continue
       }
-      let added = Array(roster.members.filter { !old.contains($0) }.prefix(1))
-      for host in added { try changeHost("PUT", host, of: swarm) }
-      if swarm.name == "strict" { try changeValidators(added, [node], of: old, in: swarm.name) }
-      if isLost {
-        try evict([node], from: swarm)
-      } else {
-        try changeHost("DELETE", node, of: swarm)
-      }
+      try waitForEndOfFault()
+      let survivors = hosts.filter { $0 != node }.map { self[$0].dir }
+      try asOperator("swarm", "terminate", swarm.name, "--force")
+      try context.command(
+        ["swarm", "recover", swarm.name, "--dir", survivors[0], "--apply", "--timeout", "2m"]
+          + survivors.flatMap { ["--from", $0] })
     }
   }
 
@@ -91,11 +81,11 @@ extension DrillOperator {
       "--force", "--timeout", "1m")
   }
 
-  /// Runs a command against the first member, with its operator token.
+  /// Runs a command against the first member.
   @discardableResult
   func asOperator(_ arguments: String...) throws -> String {
     let node = self[roster.members[0]]
     return try context.command(
-      arguments + ["--api", node.api, "--token-file", "\(node.dir)/\(OperatorToken.fileName)"])
+      arguments + ["--api", node.api, "--token-file", cluster.file.operatorTokenFile])
   }
 }

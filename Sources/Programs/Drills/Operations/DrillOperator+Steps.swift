@@ -19,13 +19,15 @@ extension DrillOperator {
       try loseDisk(of: node)
       try start(node)
     case .join(let node, let asVoter): try join(node, role: asVoter ? "voter" : "learner")
+    // `member replace` has made that change.
+    case .changeValidators where !lostNodes.isEmpty: break
+    case .changeValidators(let added, let removed) where added.count + removed.count == 1:
+      try member(
+        "role", self[(added + removed)[0]].id, added.isEmpty ? "non-validator" : "validator")
     case .changeValidators(let added, let removed):
       try changeValidators(added, removed, of: roster.validators)
     case .setRole(let node, let isVoter):
-      let body: JSONValue = ["role": isVoter ? "voter" : "learner"]
-      _ = try callAnyMember("the role") {
-        try $0.send("PUT", "/v1/members/\(self[node].id)/role", body)
-      }
+      try member("role", self[node].id, isVoter ? "voter" : "learner")
     case .loseHost(let node):
       try cluster.kill(node + 1)
       try loseDisk(of: node)
@@ -48,9 +50,7 @@ extension DrillOperator {
 
   private func join(_ node: Int, role: String) throws {
     precondition(node == cluster.file.nodes.count, "node \(node) joins out of turn")
-    let joinToken = try callAnyMember("a join token") {
-      try $0.post("/v1/tickets", ["role": .string(role)])
-    }
+
     let directory = Files.resolve("node-\(node + 1)", in: cluster.directory)
     let (api, quic) = try {
       // The ports of stopped nodes must not be reused.
@@ -62,11 +62,16 @@ extension DrillOperator {
       }
       return (try address(.tcp), try address(.udp))
     }()
-    try context.command(
-      [
-        "node", "init", "--dir", directory, "--name", "node-\(node + 1)", "--listen", quic, "--api",
-        api, "--join", joinToken["ticket"]?.string ?? "",
-      ] + (isEncrypted ? ["--master-key", "\(directory).master.key"] : []))
+    let invitation = "\(directory).invitation"
+    let invite =
+      (lostNodes.first.map { ["replace", self[$0].id] } ?? ["add", "--role", role]) + [
+        quic, "--name", "node-\(node + 1)", "--api-port", String(api.trimmingPrefix("127.0.0.1:")),
+        "--to", invitation,
+      ]
+    try member(invite)
+    let join = ["node", "join", invitation, "--dir", directory, "--timeout", "3m"]
+    // The drill starts the process itself, so that it ends with the drill.
+    try context.command(join + ["--no-start"])
     var file = cluster.file
     file.nodes.append(
       ClusterFile.Node(
@@ -74,7 +79,22 @@ extension DrillOperator {
         startTicks: 0, api: "http://\(api)", quic: quic, dir: directory))
     try file.write(in: cluster.directory)
     cluster = try LocalCluster(opening: cluster.directory, launcher: context.launcher)
-    try start(node)
+    try cluster.start([node + 1])
+    try context.command(join, meanwhile: endFaultIfDue)
+    try waitUntilReady(node)
+  }
+
+  func member(_ arguments: String...) throws { try member(arguments) }
+
+  /// Runs a `member` command until it succeeds: a fault can get it refused.
+  private func member(_ arguments: [String]) throws {
+    let target = [
+      "--api", roster.members.map { self[$0].api }.joined(separator: ","), "--token-file",
+      cluster.file.operatorTokenFile, "--timeout", "2m",
+    ]
+    _ = try retry("member \(arguments[0])") {
+      try context.command(["member"] + arguments + target, meanwhile: endFaultIfDue)
+    }
   }
 
   /// Pending consent expires at the end of an epoch, so it is resent.

@@ -39,6 +39,8 @@ final class DrillOperator {
     clients = OperationsClients(
       fixture: try WriteFixture(cluster.file.nodes.map(\.api), operatorToken: token))
     try publishMembers()
+    // The plan decides who votes and validates.
+    try asOperator("settings", "failureTolerance", "0")
     try createStandingSwarms()
   }
 
@@ -47,8 +49,9 @@ final class DrillOperator {
     for (index, step) in episode.steps.enumerated() {
       if case .remove(let node) = step {
         try waitForEndOfFault()
-        try evacuate(node)
+        if !lostNodes.contains(node) { try member("drain", self[node].id) }
       }
+      if case .join = step, let lost = lostNodes.first { try recoverSwarms(stalledBy: lost) }
       if isEncrypted, fault == nil { try beginRotations() }
       if let disturbance = episode.disturbance, disturbance.step == index { try begin(disturbance) }
       if let node = step.node, fault?.kind == .crash(node) || fault?.kind == .pause(node) {
@@ -74,19 +77,18 @@ final class DrillOperator {
   /// Returns a client of one node, with the operator token and no retries.
   func client(of node: Int) throws -> APIClient {
     APIClient(
-      endpoints: [self[node].api], token: try operatorToken(of: node),
+      endpoints: [self[node].api], token: try operatorToken,
       retryPolicy: .probe(milliseconds: 3_000))
   }
 
-  /// A node that joined has a token of its own.
-  private func operatorToken(of node: Int) throws -> String {
-    try OperatorToken(contentsOf: Files.resolve(OperatorToken.fileName, in: self[node].dir)).text
+  private var operatorToken: String {
+    get throws { try OperatorToken(contentsOf: cluster.file.operatorTokenFile).text }
   }
 
   func publishMembers() throws {
     let members = try roster.members.map { node in
       OperationsClients.Member(
-        node: node, endpoint: self[node].api, operatorToken: try operatorToken(of: node))
+        node: node, endpoint: self[node].api, operatorToken: try operatorToken)
     }
     clients.members.update { $0 = members }
     for index in standingSwarms.indices {
@@ -154,6 +156,10 @@ final class DrillOperator {
 
   private func pause() throws {
     try context.signals.pause(milliseconds: Self.pollMilliseconds)
+    try endFaultIfDue()
+  }
+
+  func endFaultIfDue() throws {
     guard let fault, SystemClock.milliseconds >= fault.endMilliseconds else { return }
     self.fault = nil
     switch fault.kind {
@@ -179,7 +185,7 @@ final class DrillOperator {
     while SystemClock.milliseconds < start + Int(disturbance.leadMilliseconds) { try pause() }
   }
 
-  private func waitForEndOfFault() throws {
+  func waitForEndOfFault() throws {
     while fault != nil { try pause() }
   }
 

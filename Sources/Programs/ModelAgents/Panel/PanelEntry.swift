@@ -55,9 +55,10 @@ package struct PanelEntry: Sendable {
   mutating func parse(_ fields: inout JSONFields) throws {
     if let text = try fields.optionalText("name") {
       guard OperationLimits.name.contains(text.unicodeScalars.count),
-        !text.contains(where: \.isNewline)
+        !text.contains(where: { $0.isNewline || $0 < " " })
       else {
-        throw fields.refusal("name", text, "expected 3 to 50 characters on one line")
+        throw fields.refusal(
+          "name", text, "expected 3 to 50 characters on one line, without control characters")
       }
       name = text
     }
@@ -69,7 +70,7 @@ package struct PanelEntry: Sendable {
     model = try fields.optionalText("model") ?? model
     count = try fields.optionalInteger("count", in: 1...PanelEntry.agentsMax) ?? count
     instructions = try fields.optionalText("instructions") ?? instructions
-    if let value = fields.optionalValue("temperature") {
+    if let value = fields.optionalScalar("temperature") {
       temperature = PanelEntry.temperature(value)
       if temperature == nil { throw fields.refusal("temperature", value, "expected a number") }
     }
@@ -87,7 +88,7 @@ package struct PanelEntry: Sendable {
   private static func memory(_ fields: inout JSONFields) throws -> MemorySettings {
     var memory = MemorySettings()
     if let value = fields.optionalValue("spaces") {
-      memory.spaces = (value.array ?? []).map { $0.string ?? "" }
+      memory.spaces = (value.array ?? []).map { $0.string?.lowercased() ?? "" }
       guard (1...8).contains(memory.spaces.count),
         memory.spaces.allSatisfy({ $0 == "own" || $0 == "common" || SpaceID(text: $0) != nil })
       else {
@@ -95,12 +96,7 @@ package struct PanelEntry: Sendable {
       }
     }
     memory.limit = try fields.optionalInteger("limit", in: 1...20) ?? memory.limit
-    if let value = fields.optionalValue("learn") {
-      guard let learns = value.bool else {
-        throw fields.refusal("learn", value, "expected true or false")
-      }
-      memory.learns = learns
-    }
+    memory.learns = try fields.optionalFlag("learn") ?? memory.learns
     try fields.expectNoMore()
     return memory
   }

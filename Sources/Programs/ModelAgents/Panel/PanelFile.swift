@@ -26,7 +26,11 @@ package struct PanelFile: Sendable {
     }
     name = try fields.optionalText("panel")
     for setting in PanelSetting.all {
-      guard let text = fields.optionalValue(setting.key).map({ $0.string ?? $0.compactText }) else {
+      guard
+        let text = fields.optionalValue(setting.key).map({
+          String(($0.string ?? $0.compactText).trimmed)
+        })
+      else {
         continue
       }
       guard let value = setting.parse(text) else {

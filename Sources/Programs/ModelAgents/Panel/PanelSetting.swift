@@ -78,7 +78,7 @@ package struct PanelSetting: Sendable {
 
   func parse(_ text: String) -> JSONValue? {
     switch kind {
-    case .choice: option.choices.contains(text) ? .string(text) : nil
+    case .choice: option.choices.first { $0 == text.lowercased() }.map(JSONValue.string)
     case .integer(let range):
       (Int64(text) ?? JSONValue(parsing: text)?.fixedPoint(scale: 0)).flatMap(UInt64.init(exactly:))
         .flatMap { range.contains($0) ? .number($0) : nil }

@@ -10,14 +10,15 @@ extension NightlyCampaign {
   static func all(
     _ files: [ScenarioFile], seeds: ClosedRange<UInt64>, threads: Int
   ) -> [NightlyCampaign] {
-    let clusters = (files.map(SimulationSubject.scenario) + [.defaultOperations, .generated]).map {
-      subject in
-      NightlyCampaign(name: "\(subject.name), \(text(seeds))") {
-        SimulationRuns.run(
-          subject, seeds: seeds, options: Simulation.Options(), threads: threads
-        ).failures
+    let clusters =
+      (files.map(SimulationSubject.scenario) + [.defaultOperations, .generated, .membership]).map {
+        subject in
+        NightlyCampaign(name: "\(subject.name), \(text(seeds))") {
+          SimulationRuns.run(
+            subject, seeds: seeds, options: Simulation.Options(), threads: threads
+          ).failures
+        }
       }
-    }
     return [mutants(files, threads: threads)] + clusters + finality(seeds, threads: threads)
   }
 

@@ -8,7 +8,7 @@ package enum SimulateCommand {
   package static let command = Subcommand(
     "simulate", group: .check,
     summary: "Simulate clusters in virtual time and check all invariants",
-    usage: "[SCENARIO | generated | operations]",
+    usage: "[SCENARIO | generated | operations | membership]",
     details: """
       SCENARIO is a file or the name of a built-in scenario; an unknown name lists them.
       Nodes run the production state machines; network, disks, clocks and clients are
@@ -23,6 +23,9 @@ package enum SimulateCommand {
       backup and restore, mixed with crashes, pauses and partitions. After each episode,
       every kind of write must succeed on every node, and every acknowledged write must be
       readable. A failure prints its sequence.
+
+      `membership` grows one node to four, replaces one and drains one, under faults. Then a
+      Byzantine member tries to change the validators without the operator key.
 
       `--nightly` runs the campaigns that are too slow for every commit: all scenarios and
       `operations` over many seeds, the scenarios and campaigns of `simulate-finality`,
@@ -143,6 +146,7 @@ package enum SimulateCommand {
     }
     guard all == nil else { return try ScenarioFile.all().map(SimulationSubject.scenario) }
     if arguments.positional.first == ScenarioGenerator.name { return [.generated] }
+    if arguments.positional.first == Simulation.membershipName { return [.membership] }
     return [.scenario(try ScenarioFile(try arguments.argument(0, "SCENARIO")))]
   }
 

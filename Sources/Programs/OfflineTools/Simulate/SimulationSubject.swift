@@ -10,6 +10,8 @@ enum SimulationSubject: Sendable {
   case operations(nodes: Int?, episodes: Int)
   /// The scenario that the seed generates.
   case generated
+  /// Signed membership changes against a Byzantine member.
+  case membership
 
   /// Operations plans with the default options.
   static let defaultOperations = operations(
@@ -20,6 +22,7 @@ enum SimulationSubject: Sendable {
     case .scenario(let file): file.scenario.name
     case .operations: OperationsPlan.name
     case .generated: ScenarioGenerator.name
+    case .membership: Simulation.membershipName
     }
   }
 
@@ -28,6 +31,7 @@ enum SimulationSubject: Sendable {
     if case .scenario(let file) = self { options.path = file.path }
     return switch self {
     case .scenario(let file): Simulation.run(file.scenario, seed: seed, options: options)
+    case .membership: Simulation.runMembership(seed: seed, options: options)
     case .generated:
       Simulation.run(ScenarioGenerator.scenario(seed: seed), seed: seed, options: options)
     case .operations(let nodes, let episodes):
@@ -47,7 +51,7 @@ enum SimulationSubject: Sendable {
   func arguments(of verdict: Verdict) -> String {
     switch self {
     case .scenario(let file): "\(file.path) --seed \(verdict.seed)"
-    case .generated: "\(name) --seed \(verdict.seed)"
+    case .generated, .membership: "\(name) --seed \(verdict.seed)"
     case .operations:
       "\(name) \(plan(of: verdict)?.arguments(through: max(1, verdict.episodeCount)) ?? "")"
     }

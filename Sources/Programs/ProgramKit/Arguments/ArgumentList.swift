@@ -1,3 +1,5 @@
+internal import Platform
+
 /// An invalid command line; the exit status is 64.
 package struct UsageError: Error, Hashable, Sendable, CustomStringConvertible {
   /// A message that states the mistake and how to fix it.
@@ -16,7 +18,10 @@ package struct ArgumentList: Sendable {
   package private(set) var rest: [String] = []
   /// Whether `--` ended the options.
   package private(set) var hasSeparator = false
+  /// The context that applies, once `loadContext` has run.
+  package private(set) var context: SavedContext?
   private let acceptsSwarm: Bool
+  private let acceptsClusterDirectory: Bool
   private var values: [(name: String, value: String)] = []
 
   /// Parses `arguments`.
@@ -28,6 +33,7 @@ package struct ArgumentList: Sendable {
     _ arguments: [String], options: [Option], positionalMax: Int, remainder: String? = nil
   ) throws {
     acceptsSwarm = options.contains { $0.name == "swarm" }
+    acceptsClusterDirectory = options.contains(ClusterTarget.directoryOption)
     var index = 0
     while index < arguments.count {
       let argument = arguments[index]
@@ -109,8 +115,24 @@ package struct ArgumentList: Sendable {
 
   /// The swarm that a command with `--swarm` addresses; `nil` for `main`.
   package var swarm: String? {
-    let name = acceptsSwarm ? value("swarm") ?? ClientEnvironment().swarm : nil
+    let name = acceptsSwarm ? value("swarm") ?? ClientEnvironment().swarm ?? context?.swarm : nil
     return name == "main" ? nil : name
+  }
+
+  /// The value of `--dir`, where it names a cluster.
+  var clusterDirectory: String? { acceptsClusterDirectory ? value("dir") : nil }
+
+  /// Loads the context, unless the cluster is named in another way: its token is for its own nodes.
+  package mutating func loadContext() throws {
+    let isNamed = has("api") || has("dir")
+    guard !isNamed || !has("context") else {
+      throw UsageError("use either --context, --api or --dir")
+    }
+    guard has("context") || !isNamed && Environment.value("SWARMORACLE_API") == nil,
+      let name = value("context") ?? Environment.value("SWARMORACLE_CONTEXT")
+        ?? SavedContext.currentName, name != SavedContext.noneName
+    else { return }
+    context = try SavedContext(loading: name)
   }
 
   /// Whether JSON output was requested.
@@ -137,7 +159,8 @@ package struct ArgumentList: Sendable {
     }
   }
 
-  private mutating func append(_ value: String, for option: Option) throws {
+  /// Adds a value, as if it had been given last.
+  package mutating func append(_ value: String, for option: Option) throws {
     guard option.choices.isEmpty || option.choices.contains(value) else {
       throw UsageError(
         "--\(option.name) is '\(value)': expected \(option.choices.joined(separator: " or "))")

@@ -1,5 +1,5 @@
 /// The declaration of a command-line option.
-package struct Option: Sendable {
+package struct Option: Equatable, Sendable {
   /// The long name without its dashes.
   package let name: String
   /// The one-letter name, if it has one.

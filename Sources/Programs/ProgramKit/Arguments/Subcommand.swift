@@ -98,6 +98,15 @@ package struct Subcommand: Sendable {
     return command
   }
 
+  /// A copy that accepts every way to name a cluster, if it accepts `APIOptions.api`.
+  package var withTargetOptions: Subcommand {
+    guard let index = options.firstIndex(of: APIOptions.api) else { return self }
+    var command = self
+    let directory = options.contains { $0.name == "dir" } ? [] : [ClusterTarget.directoryOption]
+    command.options.insert(contentsOf: [SavedContext.option] + directory, at: index + 1)
+    return command
+  }
+
   /// Every option that the command accepts.
   package var allOptions: [Option] { options + [.noColor, .help] }
 }

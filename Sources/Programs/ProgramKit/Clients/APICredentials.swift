@@ -90,6 +90,6 @@ package struct APICredentials: Sendable {
   private static func isPrivate(_ endpoint: String) -> Bool {
     let url = APIClient.split(APIClient.address(endpoint)).node
     return url.hasPrefix("https://")
-      || NetworkAddress(String(url.trimmingPrefix("http://")))?.isLoopback == true
+      || AdvertisedAddress(String(url.trimmingPrefix("http://")))?.isLoopback == true
   }
 }

@@ -13,40 +13,36 @@ package enum APIOptions {
   package static let caFile = Option.value(
     "ca-file", "FILE", "CA certificate for nodes with TLS (default: $SSL_CERT_FILE)")
 
-  /// Returns the endpoints from `--api`, the environment, or the cluster in `./swarm`.
+  /// Returns the endpoints of the `ClusterTarget`, within the command's swarm.
   package static func endpoints(_ arguments: ArgumentList) throws -> [String] {
-    try nodes(arguments).map { APIClient.address($0, swarm: arguments.swarm) }
+    try ClusterTarget(arguments).nodes().map { APIClient.address($0, swarm: arguments.swarm) }
   }
 
-  private static func nodes(_ arguments: ArgumentList) throws -> [String] {
-    if let text = arguments.value("api") ?? Environment.value("SWARMORACLE_API") {
-      let list = text.split(separator: ",").map { String($0.trimmed) }.filter { !$0.isEmpty }
-      guard !list.isEmpty else { throw UsageError("--api is empty") }
-      return list
-    }
-    guard LocalCluster.exists(in: LocalCluster.defaultDirectory) else {
-      throw UsageError(
-        "no node specified: pass --api URL, set SWARMORACLE_API, or run in the directory that "
-          + "contains ./swarm")
-    }
-    return try ClusterFile(in: LocalCluster.defaultDirectory).nodes.map(\.api)
-  }
-
-  /// Returns the token from `--token-file` or the environment, if any.
+  /// Returns the token from `--token-file`, the environment or the context, if any.
   package static func token(_ arguments: ArgumentList) throws -> String? {
     if let path = arguments.value("token-file") {
       return try validatedSecret(SecretFile.read(path), from: path)
     }
     // An empty variable counts as unset.
     guard let text = Environment.value("SWARMORACLE_TOKEN")?.trimmed, !text.isEmpty else {
-      return nil
+      return try arguments.context?.tokenFile.map {
+        try validatedSecret(SecretFile.read($0), from: $0)
+      }
     }
     return try validatedSecret(String(text), from: "SWARMORACLE_TOKEN")
   }
 
-  /// Returns the token from `--token-file` or the environment, or throws if there is none.
+  /// Returns the given token, or else that of a directory that the user has named.
+  package static func tokenOrOperator(_ arguments: ArgumentList) throws -> String? {
+    let target = try ClusterTarget(arguments)
+    return try token(arguments)
+      ?? (target.isNamed
+        ? target.credentials(swarm: arguments.swarm).token(for: target.localNodes.map(\.api)) : nil)
+  }
+
+  /// Returns that token, or throws if there is none.
   package static func requiredToken(_ arguments: ArgumentList) throws -> String {
-    guard let token = try token(arguments) else {
+    guard let token = try tokenOrOperator(arguments) else {
       throw UsageError("no token: pass --token-file FILE or set SWARMORACLE_TOKEN")
     }
     return token
@@ -74,7 +70,7 @@ package enum APIOptions {
 
   /// Returns the path from `--ca-file`, if any.
   package static func authorityFile(_ arguments: ArgumentList) throws -> String? {
-    let path = arguments.value("ca-file")
+    let path = arguments.value("ca-file") ?? arguments.context?.authorityFile
     if let path, !Files.exists(path) {
       throw ConfigurationError(source: path, reason: "no such file; expected a CA certificate")
     }
@@ -89,9 +85,7 @@ package enum APIOptions {
   /// Returns the credentials for reading from ``endpoints(_:)``: the explicit ones, or else those
   /// in `./swarm` if that cluster is the target.
   package static func credentials(_ arguments: ArgumentList) throws -> APICredentials {
-    let explicit = try explicitCredentials(arguments)
-    return directory(arguments).map { explicit.completed(from: $0, swarm: arguments.swarm) }
-      ?? explicit
+    try ClusterTarget(arguments).credentials(swarm: arguments.swarm)
   }
 
   /// The CA to verify ``endpoints(_:)`` with; `nil` for the system's CAs.
@@ -123,7 +117,7 @@ package enum APIOptions {
 
   /// Returns the target cluster's directory, or `nil` if nodes were specified explicitly.
   private static func directory(_ arguments: ArgumentList) -> String? {
-    let isNamed = arguments.value("api") != nil || Environment.value("SWARMORACLE_API") != nil
-    return isNamed ? nil : LocalCluster.defaultDirectory
+    // Conflicting options are reported where the endpoints are needed.
+    (try? ClusterTarget(arguments))?.directory
   }
 }

@@ -27,6 +27,11 @@ package enum AdminRequests {
       != nil
   }
 
+  /// Returns the status of the node that runs in a directory.
+  package static func status(of directory: String) throws -> JSONValue {
+    try send(line(["command": "status"]), toNodeIn: directory)
+  }
+
   /// Encodes a request as a single line for the admin socket.
   package static func line(_ request: JSONValue) -> String {
     String(decoding: request.compact, as: UTF8.self)

@@ -1,3 +1,4 @@
+internal import Crypto
 package import Encryption
 package import Configuration
 internal import Platform
@@ -9,6 +10,7 @@ package import Records
 ///
 /// ```
 /// operator.token   the operator's token; every node has it, or its hash
+/// operator.key     the operator key; every node pins its public half
 /// node-1/ …        one directory per initial member
 /// ```
 package struct ClusterBootstrap: Sendable {
@@ -23,15 +25,15 @@ package struct ClusterBootstrap: Sendable {
   package let cluster: String
   /// The contents of each `node.json`, ordered by node number.
   package let settings: [NodeSettings]
-  /// Whether members are reachable only by host name, because their addresses are assigned at
-  /// startup.
-  package let usesHostNames: Bool
+  /// The addresses to record in the genesis for members that advertise a name; `.placeholder` if
+  /// they are assigned at startup.
+  package let addresses: [NetworkAddress]?
   /// Extra files, readable only by their owner: one list per member, or empty.
   package let files: [ExtraFiles]
 
   /// Writes nothing to disk.
   package init(
-    cluster: String, _ settings: [NodeSettings], usesHostNames: Bool = false,
+    cluster: String, _ settings: [NodeSettings], addresses: [NetworkAddress]? = nil,
     files: [ExtraFiles] = []
   ) {
     precondition(
@@ -39,7 +41,7 @@ package struct ClusterBootstrap: Sendable {
       "files for \(files.count) of \(settings.count) initial members")
     self.cluster = cluster
     self.settings = settings
-    self.usesHostNames = usesHostNames
+    self.addresses = addresses
     self.files = files
   }
 
@@ -106,6 +108,9 @@ package struct ClusterBootstrap: Sendable {
     let token = OperatorToken.generate()
     let tokenFile = Files.resolve(OperatorToken.fileName, in: root)
     try token.create(at: tokenFile)
+    let operatorKey = OperatorKey(for: genesis.cluster)
+    try operatorKey.create(in: root)
+    try Files.create(Files.resolve(Genesis.fileName, in: root), genesis.json)
     var file = ClusterFile(
       cluster: genesis.cluster.digest.hexadecimal, operatorTokenFile: tokenFile, nodes: [])
     for (index, (settings, directory)) in zip(settings, directories).enumerated() {
@@ -114,6 +119,11 @@ package struct ClusterBootstrap: Sendable {
       if isHashed { extra.append((OperatorToken.hashFileName, token.hashFile)) }
       for (name, bytes) in extra {
         try Files.create(Files.resolve(name, in: directory), bytes, mode: 0o600)
+      }
+      try OperatorKey.pin(operatorKey.signingKey.publicKey, in: directory)
+      if settings.access == .closed {
+        try operatorKey.policy(serial: 1, tokenDigest: token.digest, isClosed: true).store(
+          in: directory)
       }
       try NodeConfiguration.write(
         settings, genesis: genesis, operatorToken: isHashed ? nil : token, under: masterKeys[index],
@@ -165,9 +175,12 @@ package struct ClusterBootstrap: Sendable {
       name: cluster, createdMilliseconds: SystemClock.wallMilliseconds,
       voters: zip(1..., zip(nodes, settings)).map { index, member in
         let (node, settings) = member
+        let transport = addresses?[index - 1] ?? settings.transportAdvertise.numeric ?? .placeholder
         return Voter(
-          node: node, transport: usesHostNames ? .placeholder : settings.transportAdvertise,
-          api: usesHostNames ? .placeholder : settings.apiAdvertise,
+          node: node, transport: transport,
+          api: transport == .placeholder
+            ? transport
+            : settings.apiAdvertise.numeric ?? transport.withPort(settings.apiAdvertise.port),
           validates: validators.contains(index))
       })
   }

@@ -30,18 +30,26 @@ package final class PortReservation {
 
   /// Whether an address is already bound, so that a node could not listen on it.
   package static func isInUse(_ address: NetworkAddress, _ kind: Kind) -> Bool {
-    guard address.port > 0 else { return false }
+    address.port > 0 && bindError(address, kind) == EADDRINUSE
+  }
+
+  /// Whether an address belongs to this host.
+  package static func isLocal(_ address: NetworkAddress) -> Bool {
+    bindError(address.withPort(0), .udp) == nil
+  }
+
+  private static func bindError(_ address: NetworkAddress, _ kind: Kind) -> Int32? {
     var hints = addrinfo()
     hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV
     hints.ai_socktype = kind.socketType
     var info: UnsafeMutablePointer<addrinfo>?
     guard getaddrinfo(address.host, "\(address.port)", &hints, &info) == 0, let info else {
-      return false
+      return EINVAL
     }
     defer { freeaddrinfo(info) }
     let descriptor = socket(
       info.pointee.ai_family, kind.socketType | Int32(SOCK_CLOEXEC.rawValue), 0)
-    guard descriptor >= 0 else { return false }
+    guard descriptor >= 0 else { return errno }
     defer { close(descriptor) }
     var yes: Int32 = 1
     let size = socklen_t(MemoryLayout<Int32>.size)
@@ -50,8 +58,7 @@ package final class PortReservation {
     if address.isIPv6 {
       setsockopt(descriptor, Int32(IPPROTO_IPV6), IPV6_V6ONLY, &yes, size)
     }
-    return bind(descriptor, info.pointee.ai_addr, info.pointee.ai_addrlen) != 0
-      && errno == EADDRINUSE
+    return bind(descriptor, info.pointee.ai_addr, info.pointee.ai_addrlen) == 0 ? nil : errno
   }
 
   /// Binds `port`, or any free port if it is 0, and returns its number.

@@ -31,6 +31,9 @@ extension NodeHost {
       checkDisk(at: moment.instant)
       fleet.main.checkHealth()
       fleet.protectionMonitor.poll()
+      memberDuties.perform()
+      trust.preservePolicy()
+      links.resolveNames()
       notifyServiceManager()
       scheduleHealthCheck()
     }

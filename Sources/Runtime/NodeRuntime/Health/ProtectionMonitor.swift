@@ -23,7 +23,7 @@ final class ProtectionMonitor {
   private static let pollsMax = 4
 
   private unowned let fleet: SwarmFleet
-  private var reports: [NodeID: ProtectionReport] = [:]
+  private(set) var reports: [NodeID: ProtectionReport] = [:]
   private var polledAt: [NodeID: Instant] = [:]
   private var cache: (swarms: [SwarmProtection], revision: UInt64, until: Instant)?
 
@@ -51,6 +51,10 @@ final class ProtectionMonitor {
   var localReport: ProtectionReport {
     var report = ProtectionReport()
     report.makesBackups = node.configuration.settings.backup != nil
+    report.hasMasterKey = node.configuration.masterKey != nil
+    (report.operatorKey, report.policySerial) = (
+      node.trust.pinnedKey ?? .zero, node.trust.policy?.serial ?? 0
+    )
     for hosted in fleet.hosted {
       report.replicas[hosted.swarmRecord?.number ?? 0] = replica(of: hosted)
     }
@@ -68,14 +72,31 @@ final class ProtectionMonitor {
     }
     for peer in due.sorted(by: { polledAt[$0] ?? .origin < polledAt[$1] ?? .origin }).prefix(
       Self.pollsMax)
-    {
-      polledAt[peer] = now
-      fleet.calls.call(.protection, 0, [], to: peer, within: .seconds(2)) { [self] bytes in
-        // The last report stays, because a node's backups outlive it.
-        if let report = bytes.flatMap({ try? ProtectionReport(decoding: $0) }) {
-          reports[peer] = report
-        }
+    { request(of: peer) { _ in } }
+  }
+
+  /// Requests the reports of all connected peers, and completes with those that did not respond.
+  func refresh(completion: @escaping (_ silent: Set<NodeID>) -> Void) {
+    let peers = node.links.connectedPeers.map(\.node)
+    guard !peers.isEmpty else { return node.main.later { completion([]) } }
+    var (pendingCount, silent) = (peers.count, Set<NodeID>())
+    for peer in peers {
+      request(of: peer) { hasResponded in
+        if !hasResponded { silent.insert(peer) }
+        pendingCount -= 1
+        if pendingCount == 0 { completion(silent) }
       }
+    }
+  }
+
+  private func request(of peer: NodeID, completion: @escaping (Bool) -> Void) {
+    polledAt[peer] = node.moment.instant
+    fleet.calls.call(.protection, 0, [], to: peer, within: .seconds(2)) { [self] bytes in
+      // The last report stays, because a node's backups outlive it.
+      if let report = bytes.flatMap({ try? ProtectionReport(decoding: $0) }) {
+        reports[peer] = report
+      }
+      completion(bytes != nil)
     }
   }
 

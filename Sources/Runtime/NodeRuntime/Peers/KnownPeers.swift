@@ -24,7 +24,25 @@ enum KnownPeers {
     try Files.replacePrivate(Files.resolve(fileName, in: configuration.directory), with: contents)
   }
 
-  /// Adds the member that admitted this node, which may be the only one that it knows.
+  /// The members that a node without data contacts, each with its known addresses.
+  static func contacts(_ configuration: NodeConfiguration) -> [(
+    key: Digest, addresses: [SeedAddress]
+  )] {
+    var all =
+      read(configuration).entries.map { ($0.key, $0.value) }
+      + configuration.genesis.voters.map { ($0.node, $0.transport.description) }
+    if let token = configuration.joinToken, !token.isInvitation {
+      all.insert((token.introducer, token.address.description), at: 0)
+    }
+    return all.filter { $0.0 != configuration.node }.reduce(into: []) { contacts, entry in
+      guard !contacts.contains(where: { $0.key == entry.0.key }) else { return }
+      contacts.append(
+        (entry.0.key, all.filter { $0.0 == entry.0 }.compactMap { SeedAddress($0.1) }))
+    }
+  }
+
+  /// Adds the member that issued the join token of this node, which may be the only one that it
+  /// knows.
   static func addIntroducer(
     of joinToken: JoinToken, _ configuration: NodeConfiguration
   ) throws(IOError) {

@@ -1,3 +1,4 @@
+internal import CoreKit
 internal import Configuration
 internal import NodeCore
 internal import Platform
@@ -19,7 +20,7 @@ extension PeerLinks {
     savePeers(addresses)
     addresses[configuration.node] = nil
     for (member, _) in dialTargets.entries where addresses[member] == nil {
-      dialTargets[member] = nil
+      (dialTargets[member], resolvedAddresses[member]) = (nil, nil)
       transport.forget(member.key)
     }
     let families = transport.boundAddresses.map(\.family)
@@ -33,7 +34,16 @@ extension PeerLinks {
       // A member without a usable address may still be found through seeds.
       dialTargets[member] = address
       guard address != NetworkAddress.placeholder.description else { continue }
-      // An announced address is untrusted input: it may be a host name, or of a family that this
+      resolvedAddresses[member] = nil
+      if SocketAddress(address) == nil, let name = SeedAddress(address) {
+        nameLookup.resolve([name])
+        // An initial member stays reachable while DNS is down.
+        if let target = candidates(of: member).first {
+          transport.connect(to: target, expecting: member.key)
+        }
+        continue
+      }
+      // An announced address is untrusted input: it may be malformed, or of a family that this
       // node has no socket for.
       guard let target = SocketAddress(address), families.contains(target.family) else {
         logger.log(
@@ -86,16 +96,47 @@ extension PeerLinks {
     }
   }
 
-  /// Alternates between a voter's address in the genesis document and the one that was announced
-  /// since: any member can announce a wrong one, and a voter may have moved.
+  /// Resolves the names of the members that are disconnected, every two seconds.
+  func resolveNames() {
+    guard isUp, moment.instant >= namesDue else { return }
+    namesDue = moment.instant + .seconds(2)
+    nameLookup.resolve(
+      dialTargets.entries.filter { !isReachable($0.key) && SocketAddress($0.value) == nil }
+        .compactMap { SeedAddress($0.value) })
+  }
+
+  /// Dials the members that advertise a name at its new addresses. A failed lookup keeps the old
+  /// ones.
+  func dial(_ name: SeedAddress, at addresses: [SocketAddress]) {
+    for (member, address) in dialTargets.entries
+    where address == name.description && !addresses.isEmpty
+      && Set(resolvedAddresses[member] ?? []) != Set(addresses)
+    {
+      resolvedAddresses[member] = addresses
+      if let target = candidates(of: member).first {
+        transport.connect(to: target, expecting: member.key)
+      }
+    }
+  }
+
+  /// Cycles through a member's addresses.
   func tryOtherAddress(of key: PeerKey, than address: SocketAddress) {
-    guard let voter = configuration.genesis.voter(NodeID(key: key)) else { return }
-    let announced = dialTargets[voter.node].flatMap { SocketAddress($0) }
-    let genesisAddress =
-      voter.isDiscoveredBySeed ? announced : SocketAddress(voter.transport.description)
-    guard let other = address == genesisAddress ? announced : genesisAddress, other != address,
-      transport.boundAddresses.contains(where: { $0.family == other.family })
+    let all = candidates(of: NodeID(key: key))
+    guard let other = all.drop(while: { $0 != address }).dropFirst().first ?? all.first,
+      other != address
     else { return }
-    transport.connect(to: other, expecting: key)
+    transport.retarget(key, to: other)
+  }
+
+  /// Returns the announced addresses of a member, and that in the genesis: any member can announce
+  /// a wrong one, and a voter may have moved.
+  private func candidates(of member: NodeID) -> [SocketAddress] {
+    let texts = [dialTargets[member], configuration.genesis.voter(member)?.transport.description]
+    let families = transport.boundAddresses.map(\.family)
+    return
+      (resolvedAddresses[member, default: []] + texts.compactMap { $0.flatMap(SocketAddress.init) })
+      .reduce(into: []) {
+        if $1.port > 0, families.contains($1.family), !$0.contains($1) { $0.append($1) }
+      }
   }
 }

@@ -39,13 +39,16 @@ extension PeerLinks {
       return
     }
     let member = peer(of: id.connection).map { peers[Int($0.value)].node }
-    guard kind == .join || member != nil else {
+    let body = Array(frame.dropFirst())
+    if kind == .join || kind == .enroll {
+      return node.admit(body, hasEnrollment: kind == .enroll, id)
+    }
+    guard let member else {
       rejectRequest(id, "a non-member may only request to join")
       return
     }
-    let body = Array(frame.dropFirst())
     if kind == .name { return respond(id, Array(configuration.settings.name.utf8)) }
-    guard kind != .join, let member else { return node.admit(body, id) }
+
     do throws(WireError) {
       if [.scoped, .forward, .content, .usage, .credentials, .protection, .backUpSwarm].contains(
         kind)
@@ -65,9 +68,6 @@ extension PeerLinks {
     logger.log(.warning, "rejected a request", ["reason": reason])
     transport.cancel(id)
   }
-
-  /// Returns the requester's key.
-  func key(of id: RequestID) -> PeerKey? { transport.statistics(id.connection)?.key }
 
   /// Responds with one frame.
   func respond(_ id: RequestID, _ frame: [UInt8]) {

@@ -9,7 +9,7 @@ struct SeedDialling {
   var search = SeedSearch()
   /// Fires when the next step is due.
   var timer: TimerToken?
-  var lookup: SeedLookup?
+  var lookup: NameLookup?
 }
 
 /// Finding members whose addresses are no longer those that they announced.
@@ -33,10 +33,10 @@ extension PeerLinks {
   private func lookUpSeeds() {
     let lookup =
       seeds.lookup
-      ?? SeedLookup(configuration.settings.transportSeeds, loop) { [unowned self] addresses in
+      ?? NameLookup(loop) { [unowned self] _, addresses in
         for address in addresses { transport.discover(at: address) }
       }
     seeds.lookup = lookup
-    lookup.begin()
+    lookup.resolve(configuration.settings.transportSeeds)
   }
 }

@@ -40,6 +40,10 @@ final class PeerLinks: PeerNetwork {
   /// The time at which a member last connected or disconnected.
   private(set) var changedAt = Instant.origin
   var seeds = SeedDialling()
+  /// The last addresses of the members that advertise a name.
+  var resolvedAddresses: [NodeID: [SocketAddress]] = [:]
+  var namesDue = Instant.origin
+  private(set) lazy var nameLookup = NameLookup(loop) { [unowned self] in dial($0, at: $1) }
   /// Whether backpressure has paused peers' pushes.
   private(set) var arePaused = false
   /// Members that have reported another process using this node's key.

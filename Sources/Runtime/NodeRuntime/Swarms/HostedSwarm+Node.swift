@@ -1,3 +1,4 @@
+internal import Configuration
 internal import SwarmBackend
 internal import Reactor
 internal import Crypto
@@ -16,6 +17,9 @@ extension HostedSwarm: SwarmNode {
   var swarmRecord: SwarmRecord? { tenant?.record }
   var isDeparting: Bool { tenant?.isDeparting ?? false }
   var settings: ControlSettings { tenant?.settings ?? node.settings }
+  var operatorTokenDigest: Digest {
+    node.trust.policy?.tokenDigest ?? node.configuration.operatorTokenDigest
+  }
   var fatal: String? { node.fatal }
   var leaderKnownSince: Instant? { node.leaderKnownSince }
   var wallMilliseconds: UInt64 { node.wallMilliseconds }

@@ -71,6 +71,7 @@ final class HostedSwarm {
       return api
     }
     let service = NodeStart.makeService(of: swarm, node.configuration.settings, logger)
+    service.access.forcedSettings = node.trust.forcedSettings
     service.shared.directory = node.fleet
     service.shared.restoredHeight =
       (tenant?.configuration ?? node.configuration).genesis.chainBase?.height

@@ -18,6 +18,7 @@ internal import QUICTransport
 /// Requests between nodes about swarms.
 extension SwarmFleet: SwarmDirectory {
   var controlState: ControlState { node.withMachine { $0.control.state } }
+  var membership: (any MembershipBackend)? { node.memberDuties }
   var hostMemoryBytes: UInt64 { ProcessUsage.memoryLimitBytes }
   var protection: [SwarmProtection] { protectionMonitor.swarms }
 

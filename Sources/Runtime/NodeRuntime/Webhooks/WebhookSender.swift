@@ -52,7 +52,8 @@ final class WebhookSender: WebhookBackend {
   /// Returns the destination policy, from the operator's allowlist and this node's own addresses.
   private static func policy(_ settings: NodeSettings) -> EgressPolicy {
     let localAddresses =
-      [settings.apiListen, settings.apiAdvertise, settings.transportAdvertise]
+      [settings.apiListen, settings.apiAdvertise.numeric, settings.transportAdvertise.numeric]
+      .compactMap(\.self)
       + settings.transportListen
     let addresses = localAddresses.compactMap { InternetAddress($0.host) }
     guard let policy = EgressPolicy(allowing: settings.webhookHosts, ownAddresses: addresses) else {

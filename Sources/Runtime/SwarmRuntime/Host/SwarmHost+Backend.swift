@@ -64,7 +64,7 @@ extension SwarmHost: AgentBackend {
       return
     }
     // A host that has confirmed its removal may lose its files at any moment.
-    guard !node.isDeparting else {
+    guard !node.isDeparting, !hasConfirmedDeparture else {
       return completeLater(
         .overloaded(retryAfterSeconds: 1, reason: "this node is leaving the swarm"), completion)
     }
@@ -279,7 +279,7 @@ extension SwarmHost: AgentBackend {
   package var lanesRoot: Digest { LanesTree.root(of: reportedHeads) }
 
   package var operatorTokenDigest: Digest? {
-    node.swarmRecord?.adminDigest ?? configuration.operatorTokenDigest
+    node.swarmRecord?.adminDigest ?? node.operatorTokenDigest
   }
 
   package var lanes: [LaneStatus] {

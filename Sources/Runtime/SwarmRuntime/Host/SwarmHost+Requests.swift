@@ -93,9 +93,11 @@ extension SwarmHost {
     case .backup: backup?.serve(try BackupRequest(decoding: body), id)
     case .arrival: try serveArrival(body, id)
     case .recall: memories.serveQuery(body, id)
-    case .handover: links.respond(id, [memories.isHandedOver ? 1 : 0])
+    case .handover:
+      links.respond(id, [(body == [1] ? prepareForRemoval() : memories.isHandedOver) ? 1 : 0])
     case .keep, .fetch: memories.serve(kind == .keep ? .keep : .fetch, body, id, of: member)
-    case .join, .name, .scoped, .forward, .content, .usage, .credentials, .protection, .backUpSwarm:
+    case .join, .name, .scoped, .forward, .content, .usage, .credentials, .protection, .backUpSwarm,
+      .enroll:
       throw .unknownTag(kind.rawValue)
     }
   }

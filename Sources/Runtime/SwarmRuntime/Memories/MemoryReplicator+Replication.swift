@@ -83,6 +83,12 @@ extension MemoryReplicator {
       isCaughtUp: node.catchUp.isCaughtUp, completeAsOf: node.catchUp.completeAsOf)
   }
 
+  /// Marks the status as unchecked until the engine has seen every earlier write.
+  func invalidateStatus() {
+    driver.firstCurrentStep = driver.submittedStep + 1
+    step(nil)
+  }
+
   private func refreshView() {
     var (old, new) = (driver.view, MemoryReplicator.view(of: swarm))
     (driver.view, driver.viewRefreshedAt) = (new, moment.instant)
@@ -228,7 +234,8 @@ extension MemoryReplicator {
   // MARK: Members that leave
 
   func handover(
-    of member: NodeID, until deadline: Instant, completion: @escaping (HandoverState) -> Void
+    of member: NodeID, isRemoval: Bool, until deadline: Instant,
+    completion: @escaping (HandoverState) -> Void
   ) {
     let canQuery = swarm.protocolVersion >= SpaceKey.protocolVersion
     let isEdge = node.withMachine { $0.control.desiredRole(of: member) } == .edge
@@ -241,13 +248,20 @@ extension MemoryReplicator {
       guard let self else { return }
       if isDown(member) { return completion(.complete) }
       guard case .success(let placement) = result else { return completion(.unknown) }
-      guard placement.hasSpaces, canQuery || placement.isSole else { return completion(.complete) }
+      let needsFence = isRemoval && isEdge && swarm.links.isReachable(member)
+      guard placement.hasSpaces || needsFence, canQuery || placement.isSole else {
+        return completion(.complete)
+      }
       guard swarm.links.isReachable(member) else { return completion(.unknown) }
       guard canQuery else { return completion(.unsupported) }
       if member == swarm.configuration.node {
-        return completion(isHandedOver ? .complete : .pending)
+        return completion(
+          (isRemoval ? swarm.prepareForRemoval() : isHandedOver) ? .complete : .pending)
       }
-      sendRequest(.handover, [], of: member, until: min(deadline, moment.instant + .seconds(1))) {
+      sendRequest(
+        .handover, isRemoval ? [1] : [], of: member,
+        until: min(deadline, moment.instant + .seconds(1))
+      ) {
         guard case .success(let response) = $0 else { return completion(.unknown) }
         completion(response == [1] ? .complete : .pending)
       }

@@ -75,6 +75,11 @@ class _Client:
     def position(self, position: str | None) -> None:
         self._nodes.position = position
 
+    def _add_members(self, reply: Mapping[str, Any]) -> list[str]:
+        addresses = [member["apiAddress"] for member in reply["members"] if member["role"]]
+        self._nodes.follow(addresses, self._nodes.urls[self._nodes.preferred])
+        return list(self._nodes.urls)
+
     def _begin(
         self,
         method: str,
@@ -297,6 +302,11 @@ class SwarmOracle(_Client, Resources):
                 return
             query[pages[1]] = after
 
+    def discover(self) -> list[str]:
+        """Adds the cluster's other members to the nodes that the client fails over to, and returns all
+        their URLs. Call it again after members have changed."""
+        return self._add_members(self.call(dict, "GET", "/v1/members"))
+
     def outcome(self, question_id: str, *, timeout: float = 60.0) -> TentativeOutcome:
         """Waits until a question is settled. After `timeout` seconds it returns the tentative
         outcome instead, so check `settled` and `phase`."""
@@ -453,6 +463,10 @@ class AsyncSwarmOracle(_Client, AsyncResources):
             if after is None:
                 return
             query[pages[1]] = after
+
+    async def discover(self) -> list[str]:
+        """See `SwarmOracle.discover`."""
+        return self._add_members(await self.call(dict, "GET", "/v1/members"))
 
     async def outcome(self, question_id: str, *, timeout: float = 60.0) -> TentativeOutcome:
         """Waits until a question is settled. After `timeout` seconds it returns the tentative

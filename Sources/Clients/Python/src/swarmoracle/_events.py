@@ -198,6 +198,7 @@ class _Rounds:
         self._following = following
         self._tries = Tries(nodes, time.monotonic(), patience)
         self._was_open = False
+        self._failure: str | None = None
 
     def request(self, http: httpx2.Client | httpx2.AsyncClient) -> httpx2.Request:
         path, headers = self._following.request()
@@ -233,14 +234,19 @@ class _Rounds:
         """Gives the seconds until the next try."""
         self._following.broke()
         node = self._nodes.urls[self._tries.node]
+        self._failure = f"{node}: {str(trouble) or type(trouble).__name__}"
         pause = self._tries.failed(time.monotonic(), trouble)
         if pause is None:
             if isinstance(trouble, SwarmOracleError) and trouble.kind == "unknown-swarm":
                 raise trouble
             patience = f"no node was streaming for {self._tries.timeout:g} s"
-            text = str(trouble) or type(trouble).__name__
-            raise Unreachable(f"{patience}; {node}: {text}; resume with after=stream.cursor")
+            raise Unreachable(f"{patience}; {self._failure}; resume with after=stream.cursor")
         return pause
+
+    def timed_out(self) -> None:
+        """Raises if the stream's seconds were spent on failed attempts, which is not the same as no events."""
+        if self._failure is not None and not self._was_open:
+            raise Unreachable(f"no node was streaming; {self._failure}") from None
 
 
 def _check_process(process: int) -> None:
@@ -294,6 +300,7 @@ def _follow(
     patience: float,
 ) -> Iterator[Event]:
     rounds = _Rounds(nodes, following, patience)
+    started = time.monotonic()
     timer = None if seconds is None else threading.Timer(max(seconds, 0), stop.set)
     if timer is not None:
         timer.daemon = True
@@ -327,7 +334,9 @@ def _follow(
                 if not stop.flag.is_set():  # Otherwise the client was closed.
                     raise
             if stop.flag.is_set() or stop.flag.wait(rounds.failed(trouble)):
-                return
+                break
+        if seconds is not None and time.monotonic() - started >= seconds:
+            rounds.timed_out()
     finally:
         if timer is not None:
             timer.cancel()
@@ -409,4 +418,4 @@ async def _follow_async(
             async with asyncio.timeout_at(end):
                 await asyncio.sleep(pause)
     except TimeoutError:
-        return  # The seconds are over.
+        rounds.timed_out()

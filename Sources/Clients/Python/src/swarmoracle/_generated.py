@@ -12,7 +12,7 @@ from ._errors import SwarmOracleError
 from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, named, part
 from ._model import Timestamp, TypedEvent, camel_case
 
-ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "claim-lost", "closed", "collection-exists", "compacted", "cursor-expired", "forbidden", "hosts-swarms", "idempotency-mismatch", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "other-chain", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
+ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "change-refused", "claim-lost", "closed", "collection-exists", "compacted", "cursor-expired", "forbidden", "hosts-swarms", "idempotency-mismatch", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "other-chain", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
 QuestionStatus = Literal["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"]
 Policy = Literal["lww", "siblings", "counter", "set", "priority"]
 
@@ -27,6 +27,10 @@ class AlreadyResolved(SwarmOracleError, kind="already-resolved"):
 
 class AlreadySaid(SwarmOracleError, kind="already-said"):
     """The agent has already made a different submission in this round."""
+
+
+class ChangeRefused(SwarmOracleError, kind="change-refused"):
+    """The cluster cannot make this change."""
 
 
 class ClaimLost(SwarmOracleError, kind="claim-lost"):
@@ -699,12 +703,12 @@ class AgentStatistics(Model):
     """The number of answers that were graded right or wrong."""
     correct: int
     """The number of resolved answers that were correct."""
-    ungraded: int | None
-    """The number of answers that were neither, if any."""
     accuracy: float
     """The fraction of graded answers that were correct; 0 without any."""
     reputation: float
     """The lower bound on accuracy by which the leaderboard ranks."""
+    ungraded: int
+    """The number of answers that were neither right nor wrong."""
     refused: int
     """The number of answers that the ledger rejected."""
     recent_answers: int
@@ -1094,6 +1098,8 @@ class Explanation(Model):
     as_of: ExplanationAsOf
     resolution: Resolution | None
     """The ground truth; null until it is declared."""
+    certainty: Certainty | None
+    """The winner's share, and how often similar outcomes were right."""
     groups: list[ExplainedGroup]
     groups_omitted: int
     tables: float | None
@@ -1105,7 +1111,7 @@ class Explanation(Model):
     decided_height: int | None
     """The height of the finalized block that made the latest decision."""
 
-    _shapes = {"numeric": "NumericEstimate", "asOf": "ExplanationAsOf", "resolution": "Resolution", "groups": "ExplainedGroup", "answers": "ExplainedAnswer", "lastWords": "LastWord"}
+    _shapes = {"numeric": "NumericEstimate", "asOf": "ExplanationAsOf", "resolution": "Resolution", "certainty": "Certainty", "groups": "ExplainedGroup", "answers": "ExplainedAnswer", "lastWords": "LastWord"}
 
 
 class ExplainedGroup(Model):
@@ -2568,13 +2574,14 @@ class SettingsSettings(Model):
     keys: Literal["shared", "owned"] | None
     swarms_max: int | None
     retention_seconds: int | None
+    failure_tolerance: int | None
     backup_recipients: list[str]
 
 
 class Settings(Model):
     settings: SettingsSettings
     closed_at_node: list[str] | None
-    """The access restrictions that node.json enforces on this node regardless."""
+    """The access restrictions that node.json or the access policy enforces on this node regardless."""
     revision: int
     """The control plane revision that this read reflects."""
     consistency: Literal["linearizable", "local"]
@@ -2587,7 +2594,7 @@ class Settings(Model):
 
 
 class SettingSet(Model):
-    setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "backupRecipients"]
+    setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "backupRecipients"]
     value: Any
     revision: int
     """The control plane revision after this request."""
@@ -3521,6 +3528,65 @@ class Peering(Model):
     agent: str | None
 
 
+class MemberChangeList(Model):
+    changes: list[MemberChange]
+    """Oldest first."""
+
+    _shapes = {"changes": "MemberChange"}
+
+
+class MemberChange(Model):
+    id: str
+    kind: Literal["add", "replace", "drain", "validators", "ticket"]
+    phase: Literal["invited", "joined", "running", "standby", "done", "cancelled", "expired"]
+    step: str
+    """The current step, or why the change waits."""
+    name: str
+    """The invited node's name."""
+    address: str
+    """The invited node's peer address."""
+    node: str | None
+    """The node that has joined, or is promoted."""
+    leaver: str | None
+    """The node that is emptied or demoted."""
+    leaver_lost: bool
+    """Whether it is evicted while it is down."""
+    chains: list[str]
+    """The chains that the signature covers."""
+    expires_at: str
+    """The time until which an invitation can be used."""
+
+
+class MemberPlan(Model):
+    genesis: str
+    """The encoded genesis, in hexadecimal."""
+    checkpoint: str | None
+    """The encoded epoch and validators of main, in hexadecimal."""
+    seats: list[MemberPlanSeat]
+    """The chains that the change affects, main first."""
+    encrypted: bool
+    """Whether any member is encrypted at rest."""
+    leaver_makes_backups: bool
+
+    _shapes = {"seats": "MemberPlanSeat"}
+
+
+class MemberPlanSeat(Model):
+    swarm: str
+    chain: str
+    successor: str | None
+    """The member that takes over; null for the invited node, or for none."""
+
+
+class AccessPolicy(Model):
+    serial: int
+    """The policy's version; 0 if each node has a token of its own."""
+    closed: bool
+    """Whether it restricts registration and reads."""
+    outdated: list[str] | None
+    """The names of the members that are not known to enforce it."""
+
+
 class QueueMessage(Model):
     id: int
     source: str | None
@@ -3923,6 +3989,7 @@ WatchEvent = KeyPutEvent | KeyDeleteEvent | LeaseGoneEvent | LockGrantedEvent | 
 
 __all__ = [
     "AcceptedContribution",
+    "AccessPolicy",
     "Agent",
     "AgentList",
     "AgentRegistered",
@@ -3952,6 +4019,7 @@ __all__ = [
     "Certainty",
     "CertaintyBand",
     "Certificate",
+    "ChangeRefused",
     "ClaimLost",
     "ClosedQuestion",
     "ClusterUpdatedEvent",
@@ -4084,8 +4152,12 @@ __all__ = [
     "LockTaken",
     "MalformedJson",
     "Member",
+    "MemberChange",
+    "MemberChangeList",
     "MemberChangedEvent",
     "MemberList",
+    "MemberPlan",
+    "MemberPlanSeat",
     "MemberRemoved",
     "MemberSet",
     "MemoriesForgotten",
@@ -6551,7 +6623,7 @@ class SettingsResource(Resource):
 
     def put(
         self,
-        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "backupRecipients"],
+        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "backupRecipients"],
         value: Any,
         *,
         idempotency_key: str | None = None,
@@ -6567,6 +6639,44 @@ class SettingsResource(Resource):
             "PUT",
             f"/v1/settings/{part(setting)}",
             body={"value": value},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def access_policy(
+        self,
+        *,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> AccessPolicy:
+        """Returns the access policy, and the members that do not enforce it.
+
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return self._client.call(
+            AccessPolicy,
+            "GET",
+            "/v1/access-policy",
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
+    def put_access_policy(
+        self,
+        policy: str,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> AccessPolicy:
+        """Replaces the operator token on all nodes. Takes a signature of the operator key, and no token.
+
+        policy: The signed policy, in hexadecimal.
+        """
+        return self._client.call(
+            AccessPolicy,
+            "PUT",
+            "/v1/access-policy",
+            body={"policy": policy},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -6964,6 +7074,106 @@ class MembersResource(Resource):
             "POST",
             f"/v1/members/{part(node_id)}/restore",
             body={"role": role},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def changes(
+        self,
+        *,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> MemberChangeList:
+        """Lists invitations and other membership changes, with their progress.
+
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return self._client.call(
+            MemberChangeList,
+            "GET",
+            "/v1/member-changes",
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
+    def begin_change(
+        self,
+        change: str,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> MemberChange:
+        """Begins a membership change that is signed with the operator key.
+
+        change: The signed change, in hexadecimal.
+        """
+        return self._client.call(
+            MemberChange,
+            "POST",
+            "/v1/member-changes",
+            body={"change": change},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def plan(
+        self,
+        *,
+        leaver: str | None = None,
+        replace: bool | None = None,
+        successor: str | None = None,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> MemberPlan:
+        """Returns what the operator needs to sign a membership change.
+
+        leaver: The ID of the node to empty. Without it, all chains are listed.
+        replace: Whether an invited node takes its place.
+        successor: The ID of its preferred successor.
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return self._client.call(
+            MemberPlan,
+            "GET",
+            "/v1/member-plan",
+            query=given({"leaver": leaver, "replace": replace, "successor": successor, "consistency": consistency}),
+            timeout=timeout,
+        )
+
+    def declare_lost(
+        self,
+        change_id: str,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> MemberChange:
+        """Lets a change evict the node that it empties while that node is down.
+
+        change_id: The ID of the membership change.
+        """
+        return self._client.call(
+            MemberChange,
+            "PUT",
+            f"/v1/member-changes/{part(change_id)}/lost",
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def revoke_change(
+        self,
+        change_id: str,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> MemberChange:
+        """Revokes an invitation, or stops a change after its current step.
+
+        change_id: The ID of the membership change.
+        """
+        return self._client.call(
+            MemberChange,
+            "DELETE",
+            f"/v1/member-changes/{part(change_id)}",
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -10286,7 +10496,7 @@ class AsyncSettingsResource(AsyncResource):
 
     async def put(
         self,
-        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "backupRecipients"],
+        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "backupRecipients"],
         value: Any,
         *,
         idempotency_key: str | None = None,
@@ -10302,6 +10512,44 @@ class AsyncSettingsResource(AsyncResource):
             "PUT",
             f"/v1/settings/{part(setting)}",
             body={"value": value},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def access_policy(
+        self,
+        *,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> AccessPolicy:
+        """Returns the access policy, and the members that do not enforce it.
+
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return await self._client.call(
+            AccessPolicy,
+            "GET",
+            "/v1/access-policy",
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
+    async def put_access_policy(
+        self,
+        policy: str,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> AccessPolicy:
+        """Replaces the operator token on all nodes. Takes a signature of the operator key, and no token.
+
+        policy: The signed policy, in hexadecimal.
+        """
+        return await self._client.call(
+            AccessPolicy,
+            "PUT",
+            "/v1/access-policy",
+            body={"policy": policy},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -10699,6 +10947,106 @@ class AsyncMembersResource(AsyncResource):
             "POST",
             f"/v1/members/{part(node_id)}/restore",
             body={"role": role},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def changes(
+        self,
+        *,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> MemberChangeList:
+        """Lists invitations and other membership changes, with their progress.
+
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return await self._client.call(
+            MemberChangeList,
+            "GET",
+            "/v1/member-changes",
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
+    async def begin_change(
+        self,
+        change: str,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> MemberChange:
+        """Begins a membership change that is signed with the operator key.
+
+        change: The signed change, in hexadecimal.
+        """
+        return await self._client.call(
+            MemberChange,
+            "POST",
+            "/v1/member-changes",
+            body={"change": change},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def plan(
+        self,
+        *,
+        leaver: str | None = None,
+        replace: bool | None = None,
+        successor: str | None = None,
+        consistency: Literal["linearizable", "local"] | None = None,
+        timeout: float | None = None,
+    ) -> MemberPlan:
+        """Returns what the operator needs to sign a membership change.
+
+        leaver: The ID of the node to empty. Without it, all chains are listed.
+        replace: Whether an invited node takes its place.
+        successor: The ID of its preferred successor.
+        consistency: linearizable reflects all acknowledged writes; local reads this node and may be stale.
+        """
+        return await self._client.call(
+            MemberPlan,
+            "GET",
+            "/v1/member-plan",
+            query=given({"leaver": leaver, "replace": replace, "successor": successor, "consistency": consistency}),
+            timeout=timeout,
+        )
+
+    async def declare_lost(
+        self,
+        change_id: str,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> MemberChange:
+        """Lets a change evict the node that it empties while that node is down.
+
+        change_id: The ID of the membership change.
+        """
+        return await self._client.call(
+            MemberChange,
+            "PUT",
+            f"/v1/member-changes/{part(change_id)}/lost",
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def revoke_change(
+        self,
+        change_id: str,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> MemberChange:
+        """Revokes an invitation, or stops a change after its current step.
+
+        change_id: The ID of the membership change.
+        """
+        return await self._client.call(
+            MemberChange,
+            "DELETE",
+            f"/v1/member-changes/{part(change_id)}",
             key=named(idempotency_key),
             timeout=timeout,
         )

@@ -5,7 +5,7 @@ internal import ProgramKit
 
 /// The commands for cluster membership.
 enum MemberCommands {
-  static let all = [list, remove]
+  static let all = [list] + InviteCommands.all + MemberChangeCommands.all + [remove]
 
   private static let list = Subcommand(
     "member list", group: .node, summary: "List the members of the cluster",
@@ -89,10 +89,14 @@ enum MemberCommands {
     if !arguments.has("force"), isValidator(id, client) {
       throw WorkFailure(
         "\(ScreenText.sanitized(names[id])) is a BFT validator, so removing it may halt finality:"
-          + " remove it from the validators first (see validators change), or pass --force")
+          + " remove it from the validators first (see member drain, or validators change), "
+          + "or pass --force"
+      )
     }
     // A node may not see the response to its own removal.
-    if target.localNodes.count > 1, target.localNodes[client.preferredIndex].id == id {
+    if target.localNodes.contains(where: {
+      $0.id == id && $0.api == target.endpoints[client.preferredIndex]
+    }) {
       client.failOver()
     }
     let reply = try client.send(

@@ -1,3 +1,5 @@
+internal import CoreKit
+internal import ControlCore
 internal import SwarmBackend
 internal import AgentService
 internal import BFTCore
@@ -71,14 +73,15 @@ extension NodeHost {
     return main.store(writer.bytes, as: NodeHost.guestsKey, completion: completion)
   }
 
-  /// Whether a key belongs to an unexpired join token.
+  /// Whether a key may request to join. That of a spent invitation may, to learn why it is refused.
   func isGuest(_ node: NodeID) -> Bool {
+    if withMachine({ $0.control.state.memberChange(node)?.terms.invites }) == true { return true }
     guard let guest = guests[node] else { return false }
     return wallMilliseconds < guest.expiresMilliseconds
   }
 
   /// The current epoch's validators, if the protocol version allows them in a join token.
-  private var checkpoint: EpochCheckpoint? {
+  var checkpoint: EpochCheckpoint? {
     guard main.protocolVersion > ProtocolVersion.initial, let engine = main.machine.finality?.engine
     else {
       return nil
@@ -111,13 +114,33 @@ extension NodeHost {
     guests[NodeID(key: joinToken.guestKey.publicKey)] =
       existing ?? Guest(expiresMilliseconds: expiry, role: request.role, node: nil)
     let storeFailure = "the join token could not be stored: the node is overloaded or stopping"
-    let isAccepted = storeGuests { isDurable in
+    let isAccepted = storeGuests { [unowned self] isDurable in
       guard isDurable else { return completion(.failure(JoinTokenFault(reason: storeFailure))) }
-      completion(.success(IssuedJoinToken(text: joinToken.text, expiresMilliseconds: expiry)))
+      share(joinToken, role: request.role) {
+        completion(.success(IssuedJoinToken(text: joinToken.text, expiresMilliseconds: expiry)))
+      }
     }
     guard !isAccepted else { return }
     guests[NodeID(key: joinToken.guestKey.publicKey)] = existing
     reject(storeFailure)
+  }
+
+  /// Records a join token in the control state, so that any member accepts it and it can be
+  /// revoked. Without a quorum, only this node accepts it.
+  private func share(_ token: JoinToken, role: MemberRole, completion: @escaping () -> Void) {
+    let guest = NodeID(key: token.guestKey.publicKey)
+    guard commandVersion >= ChangeTerms.protocolVersion, isQuorumReachable,
+      guests[guest]?.node == nil
+    else { return completion() }
+    var terms = ChangeTerms(.add, id: guest, expiresMilliseconds: token.expiresMilliseconds)
+    (terms.role, terms.isBehindNAT) = (role == .voter ? .voter : nil, true)
+    request {
+      .submit(
+        $0, .member(.begin(MemberChange(terms, signature: nil))), idempotencyKey: nil,
+        deadline: moment.instant + .seconds(2))
+    } completion: { _ in
+      completion()
+    }
   }
 
   /// Derives the join token's secret from the request's idempotency key. It depends on the expiry,

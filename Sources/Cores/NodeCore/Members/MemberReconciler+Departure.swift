@@ -1,0 +1,86 @@
+internal import GossipCore
+internal import ControlCore
+internal import Primitives
+package import Records
+
+/// The steps that empty a node: its swarms, its vote, its memories, and last its membership.
+extension MemberReconciler {
+  func departure(_ change: MemberChange) -> Step? {
+    guard change.terms.kind != .validators, let leaver = change.terms.leaver,
+      !control.isRemoved(leaver)
+    else { return nil }
+    let isDown = !reachable.contains(leaver)
+    guard !isDown || change.isLeaverLost else {
+      let remedy = change.terms.invites ? "run member replace again" : "run member drain --force"
+      return Step("waiting for \(name(leaver)), which is unreachable; if it is lost, \(remedy)")
+    }
+    let moves = state.swarms.compactMap { move($0, off: leaver, change) }
+    if let step = moves.first(where: { $0.operation != nil }) ?? moves.first { return step }
+    if let step = awaiting(change.successor(on: main)) { return step }
+    if control.desiredRole(of: leaver) != .edge {
+      return demotionFault(of: leaver).map { Step($0) }
+        ?? Step("demoting \(name(leaver))", .setMember(leaver, role: .edge))
+    }
+    if votes(leaver) { return Step("demoting \(name(leaver))") }
+    var step = Step(
+      isDown ? "removing \(name(leaver))" : "moving the data of \(name(leaver))",
+      change.terms.invites ? .removeMember(leaver) : change.advancing(to: .done))
+    step.handover = isDown ? nil : leaver
+    return step
+  }
+
+  private func move(_ swarm: SwarmRecord, off leaver: NodeID, _ change: MemberChange) -> Step? {
+    guard let replica = swarm.host(leaver) else { return nil }
+    guard swarm.drainingMilliseconds == nil else {
+      return Step("waiting for the termination of \(swarm.name)")
+    }
+    let (text, successor) = (
+      "moving \(swarm.name) off \(name(leaver))", change.successor(on: swarm.chain)
+    )
+    let removal = Step(
+      text, .swarm(swarm.number, .changeHost(leaver, reachable.contains(leaver) ? .remove : .evict))
+    )
+    // An eviction would not wait for validators that have lost their quorum.
+    if let fault = finalityFault(on: swarm.chain, of: swarm.name) { return Step(fault) }
+    if let changing = swarm.changingHost {
+      guard changing.node == leaver else {
+        return awaiting(changing.isLeaving ? nil : changing.node) ?? Step(text)
+      }
+      return replica.state == .evicting || replica.isLeaving && reachable.contains(leaver)
+        ? Step(text) : removal
+    }
+    if let successor, swarm.host(successor) == nil {
+      return awaiting(successor) ?? hostFault(of: successor, in: swarm).map { Step($0) }
+        ?? Step(text, .swarm(swarm.number, .changeHost(successor, .add)))
+    }
+    if !swarm.genesis.followsHosts,
+      let step = validatorStep(change, on: swarm.chain, of: swarm.name)
+    {
+      return step
+    }
+    return fault(replacing: leaver, by: nil, on: swarm.chain, of: swarm.name).map { Step($0) }
+      ?? removal
+  }
+}
+
+extension ControlPlane {
+  /// Whether a node is removed, or is in the last step of its replacement.
+  package func isDeparting(_ node: NodeID) -> Bool {
+    isRemoved(node)
+      || desiredRole(of: node) == .edge
+        && state.memberChanges.contains {
+          $0.phase == .running && $0.terms.kind == .replace && $0.terms.leaver == node
+        }
+  }
+}
+
+extension SwarmMachine {
+  /// Returns the head of this node's lane, if no write or reveal is pending and a peer has synced
+  /// it.
+  package func ownHead(replicatedToAnyOf peers: [NodeID]) -> UInt64? {
+    guard reveals.isEmpty, withheld.isEmpty, queue.isEmpty else { return nil }
+    let head = gossip.head(of: gossip.ownLane)?.number ?? 0
+    for peer in peers where gossip.synced(gossip.ownLane, at: peer) >= head { return head }
+    return nil
+  }
+}

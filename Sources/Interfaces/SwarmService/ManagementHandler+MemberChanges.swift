@@ -1,0 +1,246 @@
+internal import ControlCore
+internal import ControlService
+internal import NodeCore
+internal import Primitives
+internal import Records
+internal import ServiceKit
+internal import SwarmBackend
+internal import Wire
+
+extension Endpoint<ManagementHandler> {
+  static let memberChanges: [Endpoint] = [
+    Endpoint(
+      "listMemberChanges", .init(.get, "/v1/member-changes", sdk: "members.changes"),
+      "Lists invitations and other membership changes, with their progress.", .operator_, .control,
+      policy: .read(of: .node, scope: .cluster).polled, problems: [.notReady],
+      ManagementHandler.listChanges),
+    Endpoint(
+      "planMemberChange", .init(.get, "/v1/member-plan", sdk: "members.plan"),
+      "Returns what the operator needs to sign a membership change.", .operator_, .control,
+      policy: .read(of: .swarm, scope: .cluster), problems: [.notReady],
+      ManagementHandler.planChange),
+    Endpoint(
+      "beginMemberChange", .init(.post, "/v1/member-changes", sdk: "members.beginChange"),
+      "Begins a membership change that is signed with the operator key.", .operator_, .command,
+      policy: .command(needing: .swarm, scope: .cluster), problems: [.changeRefused, .notReady],
+      ManagementHandler.beginChange),
+    Endpoint(
+      "declareLeaverLost",
+      .init(.put, "/v1/member-changes/{changeId}/lost", sdk: "members.declareLost"),
+      "Lets a change evict the node that it empties while that node is down.", .operator_, .command,
+      policy: .command(needing: .node, scope: .cluster), problems: [.notFound, .notReady],
+      ManagementHandler.declareLost),
+    Endpoint(
+      "revokeMemberChange",
+      .init(.delete, "/v1/member-changes/{changeId}", sdk: "members.revokeChange"),
+      "Revokes an invitation, or stops a change after its current step.", .operator_, .command,
+      policy: .command(needing: .node, scope: .cluster), problems: [.notFound, .notReady],
+      ManagementHandler.revokeChange),
+  ]
+}
+
+private struct PlanRequest: Request {
+  var leaver: String?
+  var isReplaced = false
+  var successor: String?
+
+  static let fields: [Field<PlanRequest>] = [
+    Field(
+      "leaver", .token(64...64), \.leaver,
+      "The ID of the node to empty. Without it, all chains are listed."),
+    Field("replace", .flag, \.isReplaced, "Whether an invited node takes its place."),
+    Field(
+      "successor", .token(64...64), \.successor, "The ID of its preferred successor."),
+  ]
+}
+
+private struct SignedChangeRequest: Request {
+  var change = ""
+
+  static var title: String? { "SignedMemberChange" }
+  static let fields: [Field<SignedChangeRequest>] = [
+    Field(
+      "change", .token(2...65_536), \.change, isRequired: true, "The signed change, in hexadecimal."
+    )
+  ]
+}
+
+private struct SeatView: DescribedObject {
+  let seat: ChangeTerms.Seat
+  let swarm: String
+
+  static var title: String? { "MemberPlanSeat" }
+  static let properties: [Property<SeatView>] = [
+    Property("swarm") { $0.swarm }, Property("chain") { $0.seat.chain.digest },
+    Property(
+      "successor", note: "The member that takes over; null for the invited node, or for none."
+    ) { $0.seat.successor },
+  ]
+}
+
+private struct PlanView: DescribedObject {
+  let anchors: (genesis: [UInt8], checkpoint: EpochCheckpoint?)
+  let seats: [SeatView]
+  let isEncrypted: Bool
+  let makesBackups: Bool
+
+  static var title: String? { "MemberPlan" }
+  static let properties: [Property<PlanView>] = [
+    Property("genesis", note: "The encoded genesis, in hexadecimal.") {
+      Hexadecimal.text($0.anchors.genesis)
+    },
+    Property("checkpoint", note: "The encoded epoch and validators of main, in hexadecimal.") {
+      $0.anchors.checkpoint.map { Hexadecimal.text($0.encoded) }
+    },
+    Property("seats", note: "The chains that the change affects, main first.") { $0.seats },
+    Property("encrypted", note: "Whether any member is encrypted at rest.") { $0.isEncrypted },
+    Property("leaverMakesBackups") { $0.makesBackups },
+  ]
+}
+
+private struct ChangeView: DescribedObject {
+  let change: MemberChange
+  let step: String
+
+  static var title: String? { "MemberChange" }
+  static let properties: [Property<ChangeView>] = [
+    Property("id") { $0.change.id },
+    Property("kind", as: .choice(ChangeTerms.Kind.caseNames + ["ticket"])) {
+      $0.change.signature == nil ? "ticket" : "\($0.change.terms.kind)"
+    },
+    Property("phase", as: .choice(MemberChange.Phase.caseNames)) { "\($0.change.phase)" },
+    Property("step", note: "The current step, or why the change waits.") { $0.step },
+    Property("name", note: "The invited node's name.") { $0.change.terms.name },
+    Property("address", note: "The invited node's peer address.") { $0.change.terms.address },
+    Property("node", note: "The node that has joined, or is promoted.") {
+      $0.change.enrollment?.node ?? $0.change.terms.seats.first?.successor
+    },
+    Property("leaver", note: "The node that is emptied or demoted.") { $0.change.terms.leaver },
+    Property("leaverLost", note: "Whether it is evicted while it is down.") {
+      $0.change.isLeaverLost
+    },
+    Property("chains", note: "The chains that the signature covers.") {
+      $0.change.terms.seats.map(\.chain.digest)
+    },
+    Property("expiresAt", note: "The time until which an invitation can be used.") {
+      Timestamp($0.change.terms.expiresMilliseconds)
+    },
+  ]
+}
+
+private struct ChangeList: DescribedObject {
+  let changes: [ChangeView]
+
+  static var title: String? { "MemberChangeList" }
+  static let properties: [Property<ChangeList>] = [
+    Property("changes", note: "Oldest first.") { $0.changes }
+  ]
+}
+
+extension ManagementHandler {
+  func membership() throws(APIProblem) -> any MembershipBackend {
+    guard backend.protocolVersion >= ChangeTerms.protocolVersion,
+      let membership = directory?.membership
+    else {
+      throw APIProblem(needingVersion: ChangeTerms.protocolVersion, "the operator key can be used")
+    }
+    return membership
+  }
+
+  /// Completes with the current control state and fresh reports of the members.
+  func probe() throws(APIProblem) -> Deferred<MemberReconciler> {
+    let membership = try membership()
+    return try control.synchronize().then {
+      .later { done in membership.probe { done(.success($0)) } }
+    }
+  }
+
+  func decode<Value: WireCodable>(_ text: String, field: String) throws(APIProblem) -> Value {
+    do { return try Value(decoding: Hexadecimal.bytes(text) ?? []) } catch {
+      throw APIProblem(field: field, rule: "format", "is not a valid encoding: \(error)")
+    }
+  }
+
+  static var untrustedKey: APIProblem {
+    APIProblem(
+      .forbidden,
+      "this node has not pinned the operator key that signed this; see 'swarmoracle node "
+        + "trust --help'"
+    )
+  }
+
+  fileprivate func listChanges() throws(APIProblem) -> Deferred<ChangeList> {
+    let membership = try membership()
+    return try control.synchronize().map {
+      let reconciler = membership.reconciler
+      return ChangeList(
+        changes: state.memberChanges.map {
+          ChangeView(change: $0, step: reconciler.step(of: $0).text)
+        })
+    }
+  }
+
+  fileprivate func planChange(_ request: PlanRequest) throws(APIProblem) -> Deferred<PlanView> {
+    let (membership, leaver, successor) = try (
+      membership(), request.leaver.map(member), request.successor.map(member)
+    )
+    return try probe().map { [members] reconciler in
+      let (swarms, reports) = (state.swarms, membership.reports)
+      let seats =
+        leaver.map {
+          reconciler.seats(leftBy: $0, isReplaced: request.isReplaced, preferred: successor)
+        } ?? ([reconciler.main] + swarms.map(\.chain)).map { .init(on: $0) }
+      return PlanView(
+        anchors: membership.trustAnchors,
+        seats: seats.map { seat in
+          SeatView(seat: seat, swarm: swarms.first { $0.chain == seat.chain }?.name ?? "main")
+        },
+        isEncrypted: members.contains { $0.role != nil && reports[$0.node]?.hasMasterKey == true },
+        makesBackups: leaver.flatMap { reports[$0]?.makesBackups } ?? false)
+    }
+  }
+
+  fileprivate func beginChange(_ request: SignedChangeRequest) throws(APIProblem) -> Deferred<
+    ChangeView
+  > {
+    let signed: MemberChange = try decode(request.change, field: "change")
+    guard try membership().operatorKey.map(signed.isAuthorized) == true else {
+      throw Self.untrustedKey
+    }
+    return try probe().then { reconciler throws(APIProblem) in
+      // A replacement is for a live or a dead node alike. A drain is forced by the operator.
+      let isDown = signed.terms.leaver.map(reconciler.reachable.contains) == false
+      let change = MemberChange(
+        signed.terms, signature: signed.signature,
+        isLeaverLost: signed.isLeaverLost || isDown && signed.terms.invites)
+      if state.memberChange(change.id) == nil {
+        guard backend.wallMilliseconds < change.terms.expiresMilliseconds else {
+          throw APIProblem(
+            .changeRefused, "the change has expired; check the clock of the host that signed it")
+        }
+        if let reason = reconciler.refusal(of: change) { throw APIProblem(.changeRefused, reason) }
+      }
+      return try order(.begin(change), showing: change.id)
+    }
+  }
+
+  fileprivate func declareLost() throws(APIProblem) -> Deferred<ChangeView> {
+    try order(.declareLost(context.nodeID()), showing: context.nodeID())
+  }
+
+  fileprivate func revokeChange() throws(APIProblem) -> Deferred<ChangeView> {
+    try order(.advance(context.nodeID(), to: .cancelled), showing: context.nodeID())
+  }
+
+  private func order(_ command: MemberCommand, showing id: NodeID) throws(APIProblem) -> Deferred<
+    ChangeView
+  > {
+    let membership = try membership()
+    return try control.order(.member(command)).map { _ throws(APIProblem) in
+      guard let change = state.memberChange(id) else {
+        throw APIProblem(.notFound, "\(MemberRefusal.unknown)")
+      }
+      return ChangeView(change: change, step: membership.reconciler.step(of: change).text)
+    }
+  }
+}

@@ -1,0 +1,314 @@
+internal import Configuration
+internal import ControlCore
+internal import Crypto
+internal import JSONText
+internal import Platform
+internal import Primitives
+internal import ProgramKit
+internal import Records
+internal import Wire
+
+/// The commands that invite a node: `member add` and `member replace`.
+struct InviteCommands {
+  static let all = [add, replace]
+
+  private static let options =
+    OperatorSession.options + [
+      .value("to", "FILE", "the invitation, or - for standard output (default: HOST.invitation)"),
+      .value("name", "NAME", "name of the new node (default: the next node-N)"),
+      .value("api-port", "P", "TCP port of its API (default: that of the members)"),
+      .value("expires", "TIME", "lifetime of the invitation, up to 7d (default: 1h)"),
+      .flag("behind-nat", "admit it although members cannot dial it"),
+      .value("tls-name", "HOST", "additional name for its certificate; may be repeated"),
+      .value("certificate", "FILE", "its certificate, if the cluster has no private CA"),
+      .value("private-key", "FILE", "private key of that certificate"),
+      .flag("wait", "show progress until the node has joined and taken its roles"),
+    ]
+
+  private static let add = Subcommand(
+    "member add", group: .node, summary: "Invite a new node", usage: "HOST",
+    details: """
+      Writes an invitation for one node, signed with the operator key. Copy it to HOST,
+      and run node join there. HOST is the name or address at which peers and clients
+      reach it, optionally with the peer port. The file is secret; member revoke makes it
+      useless.
+
+      Once caught up, the node becomes a voter and a validator, as far as the setting
+      failureTolerance needs. Voters are added once three nodes are ready, and validators
+      once four are.
+      """,
+    options: options + [
+      .value(
+        "role", "ROLE", choices: ["voter", "learner", "edge"],
+        "fixed Raft role; the node does not become a validator")
+    ], positionalMax: 1,
+    examples: [
+      .init("member add node-2.example", "writes node-2.example.invitation"),
+      .init("member add 192.0.2.5 --role edge", "an edge node"),
+    ]
+  ) { arguments, console in
+    try Self(
+      host: arguments.argument(0, "HOST"), OperatorSession(arguments, console), replacing: nil
+    ).run()
+  }
+
+  private static let replace = Subcommand(
+    "member replace", group: .node, summary: "Invite a node in place of a live or dead one",
+    usage: "OLD HOST",
+    details: """
+      Like member add, but once the new node has caught up, it takes over the roles,
+      swarms and memories of OLD, and OLD is removed. Keep OLD running until then. If it
+      is down now, it is evicted, and local writes and memories that only it holds are
+      lost.
+
+      The cluster carries the change out, also across failovers. Run the command again to
+      see its progress, or to evict OLD if it has died since. It is refused if a swarm has
+      no validator quorum.
+      """, options: options, positionalMax: 2,
+    examples: [
+      .init("member replace node-1 node-5.example", "then run node join on node-5.example")
+    ]
+  ) { arguments, console in
+    let (old, host) = try (arguments.argument(0, "OLD"), arguments.argument(1, "HOST"))
+    let session = try OperatorSession(arguments, console)
+    return try Self(host: host, session, replacing: session.member(old)).run()
+  }
+
+  private let session: OperatorSession
+  private let old: JSONValue?
+  private let address: AdvertisedAddress
+  private let apiPort: UInt16
+  private let file: String
+
+  private init(host: String, _ session: OperatorSession, replacing old: JSONValue?) throws {
+    (self.session, self.old) = (session, old)
+    guard let given = AdvertisedAddress(host, defaultPort: 1) else {
+      throw UsageError("HOST is '\(host)': expected a name or an address, optionally with a port")
+    }
+    if given.numeric.flatMap(PlannedHost.problem) != nil {
+      throw UsageError("HOST is '\(host)': expected an address that other hosts can reach")
+    }
+    let current = session.members.filter { $0["role"]?.isNull == false }
+    let peers = current.compactMap { AdvertisedAddress($0["transportAddress"]?.string ?? "") }
+    guard
+      given.isLoopback
+        ? peers.contains(where: \.isLoopback)
+        : !peers.allSatisfy(\.isLoopback) || given.numeric == nil
+    else {
+      throw WorkFailure(
+        given.isLoopback
+          ? "the members cannot reach \(host); use the address at which they see that host"
+          : "the members have loopback addresses, which \(host) cannot reach; see cluster plan")
+    }
+    func port(_ key: String, _ kind: PortReservation.Kind) throws -> UInt16 {
+      if given.isLoopback { return try PortReservation().reserve(kind) }
+      let ports = Set(
+        current.compactMap { $0[key]?.string?.split(separator: ":").last.flatMap { UInt16($0) } }
+      ).subtracting([0])
+      return (ports.count == 1 ? ports.first : nil) ?? (kind == .udp ? 4_001 : 8_001)
+    }
+    address = given.port == 1 ? given.withPort(try port("transportAddress", .udp)) : given
+    apiPort = UInt16(
+      try session.arguments.integer(
+        "api-port", in: 1...65_535, default: Int(port("apiAddress", .tcp))))
+    let stem = (given.port == 1 ? address.host : "\(address.host)-\(address.port)").replacing(
+      ":", with: "-")
+    file = session.arguments.value("to") ?? "\(stem).invitation"
+  }
+
+  private var arguments: ArgumentList { session.arguments }
+  private var result: String {
+    old.map { "\(session.name($0["node"])) is replaced and removed; stop it if it runs" }
+      ?? "the node has joined"
+  }
+
+  private func run() throws -> Int32 {
+    var changes = try session.changes()
+    // The file may be missing, or hold anything; `invite` refuses to overwrite other content.
+    let written = file == "-" ? nil : try? Invitation(contentsOf: file)
+    if let earlier = changes.last(where: isEarlierAttempt) {
+      if earlier.isInProgress, old?["reachable"]?.bool == false { try session.declareLost(earlier) }
+      if earlier["phase"] != "invited" {
+        session.console.error(
+          "\(earlier["name"]?.string ?? "") has already joined,"
+            + " at \(earlier["address"]?.string ?? "")"
+        )
+        return try session.follow(earlier, result: result)
+      }
+      let changesTerms = [
+        "name", "api-port", "expires", "behind-nat", "tls-name", "certificate", "role",
+      ].contains(where: arguments.has)
+      if written?.id == earlier["id"]?.nodeID, written?.token.address.host == address.host,
+        !changesTerms
+      {
+        return try report(earlier)
+      }
+      try session.revoke(earlier)
+      session.console.error(
+        "revoked the earlier invitation for \(earlier["address"]?.string ?? "")")
+      changes.removeAll { $0 == earlier }
+    }
+    guard
+      file == "-" || !Files.exists(file)
+        || written != nil
+          && !changes.contains(where: {
+            $0["phase"] == "invited" && $0["id"]?.nodeID == written?.id
+          })
+    else {
+      throw ConfigurationError(
+        source: file,
+        reason: "already exists; choose another --to"
+          + (written == nil ? "" : ", or withdraw its invitation with member revoke"))
+    }
+    return try report(invite(named: newName(changes)))
+  }
+
+  private func isEarlierAttempt(_ change: JSONValue) -> Bool {
+    guard change["kind"] == (old == nil ? "add" : "replace"), change["phase"] != "cancelled",
+      change["phase"] != "expired"
+    else { return false }
+    if let old {
+      return change["leaver"] == old["node"] && (change.isInProgress || old["role"]?.isNull == true)
+    }
+    return change.isInProgress && change["address"]?.string == address.description
+  }
+
+  private func newName(_ changes: [JSONValue]) throws -> String {
+    let used =
+      (session.members + changes.filter(\.isInProgress)).compactMap { $0["name"]?.string }
+      + session.target.localNodes.map(\.name)
+    let highest =
+      used.compactMap { $0.hasPrefix("node-") ? Int32($0.dropFirst(5).prefix { $0 != "@" }) : nil }
+      .max() ?? 0
+    let name = arguments.value("name") ?? "node-\(max(Int(highest), session.members.count) + 1)"
+    try Invitation.check(name: name, source: "--name")
+    guard Int(name) == nil else { throw UsageError("--name \(name) would hide node-\(name)") }
+    for member in session.members where member["role"]?.isNull == false {
+      let hasAddress = member["transportAddress"]?.string == address.description
+      guard
+        member == old
+          ? !hasAddress || member["reachable"]?.bool == false
+          : !hasAddress && member["name"]?.string != name
+      else {
+        throw WorkFailure(
+          "the member \(session.name(member["node"])) has this "
+            + (hasAddress
+              ? "address; a rebuilt host can replace it once member list shows it as down" : "name")
+        )
+      }
+    }
+    return name
+  }
+
+  private func invite(named name: String) throws -> JSONValue {
+    let leaver = old?["node"]?.nodeID
+    let plan = try session.plan(leaver.map { "?replace=true&leaver=\($0.key.hexadecimal)" } ?? "")
+    let role = ControlRole.allCases.first {
+      "\($0)" == arguments.value("role") || $0 == .edge && old?["role"] == "edge"
+    }
+    var invitation = try makeInvitation(name, plan)
+    invitation.isEdge = role == .edge
+    var terms = ChangeTerms(
+      old == nil ? .add : .replace, id: invitation.id,
+      expiresMilliseconds: invitation.token.expiresMilliseconds)
+    (terms.name, terms.address, terms.leaver, terms.role) = (
+      name, address.description, leaver, role
+    )
+    terms.isBehindNAT = arguments.has("behind-nat")
+    terms.seats =
+      old != nil ? plan.seats.map(\.seat) : role == nil ? [.init(on: plan.genesis.chain)] : []
+    // The file comes first, so that no registered invitation is without one.
+    if file != "-" {
+      try Files.replace(Files.absolute(file), with: JSONLayout.bytes(invitation.json), mode: 0o600)
+    }
+    let change: JSONValue
+    do { change = try session.begin(terms, signedWith: plan.key) } catch let refusal as APIRefusal
+      where refusal.status < 500
+    {
+      if file != "-" { try Files.remove(Files.absolute(file)) }
+      throw refusal
+    }
+    if file == "-" { session.console.write(invitation.json) }
+    session.target.cluster.remember(invitation.apiURL)
+    if plan.leaverMakesBackups {
+      session.console.error(
+        "warning: \(session.name(old?["node"])) makes backups;"
+          + " set backup.directory in the new node's node.json"
+      )
+    }
+    return change
+  }
+
+  private func makeInvitation(_ name: String, _ plan: ChangePlan) throws -> Invitation {
+    let key = SigningKey(seed: Entropy.digest())
+    let lifetime = try arguments.milliseconds("expires", in: 1_000...604_800_000) ?? 3_600_000
+    let token = JoinToken(
+      genesis: plan.genesis, address: address, guestSeed: key.seed,
+      expiresMilliseconds: SystemClock.wallMilliseconds + UInt64(lifetime),
+      checkpoint: plan.checkpoint, signedWith: key)
+    var invitation = Invitation(
+      name: name, token: token, apiPort: apiPort, isEncrypted: plan.isEncrypted)
+    let closed = try session.client.get("/v1/settings")["closedAtNode"]?.array ?? []
+    invitation.access = NodeAccess(
+      closesRegistration: closed.contains("registration"), closesReads: closed.contains("reads"))
+    let peers = session.members.filter { $0["role"]?.isNull == false }.map { member in
+      ["node", "transportAddress", "name"].compactMap { member[$0]?.string }.joined(separator: " ")
+        + "\n"
+    }
+    invitation.files =
+      try certificate(plan) + [
+        (
+          OperatorKey.pinFileName,
+          Array("\(OperatorKey.text(of: plan.key.signingKey.publicKey))\n".utf8)
+        ),
+        (
+          OperatorToken.hashFileName,
+          OperatorToken.hashFile(of: session.target.credentials.token(for: []) ?? "")
+        ),
+        (NodeConfiguration.peersFileName, Array(peers.joined().utf8)),
+      ]
+    return invitation
+  }
+
+  private func certificate(_ plan: ChangePlan) throws -> ClusterBootstrap.ExtraFiles {
+    let given = try ClusterPlan.readTLS(arguments)
+    let authority = [plan.directory, session.target.directory].compactMap(\.self).first {
+      Files.exists("\($0)/\(PrivateAuthority.keyFileName)")
+    }
+    if given.isEmpty, let authority {
+      return try PrivateAuthority(in: authority).files(
+        for: [address.host] + arguments.values("tls-name").map(PrivateAuthority.host))
+    }
+    guard
+      !given.isEmpty
+        || !session.members.contains(where: {
+          $0["apiAddress"]?.string?.hasPrefix("https://") == true
+        })
+    else {
+      throw UsageError(
+        "the cluster uses TLS, and no \(PrivateAuthority.keyFileName) is beside the "
+          + "operator key: pass --certificate and --private-key"
+      )
+    }
+    return given
+  }
+
+  private func report(_ change: JSONValue) throws -> Int32 {
+    var text =
+      "\(change["name"]?.string ?? "") is invited until \(change["expiresAt"]?.string ?? "")"
+    if change["leaverLost"]?.bool == true {
+      text += "; \(session.name(old?["node"])) is down, and will be evicted"
+    }
+    if file != "-" {
+      text +=
+        "\nCopy \(file) to its host and run node join there, or:\n  ssh "
+        + "root@\(address.host) \(ThisProgram.name) node join - <\(ShellText.quoted(file))"
+    }
+    guard file == "-" || arguments.has("wait") else {
+      session.console.write(arguments, change.merging(["file": .string(file)]), text + "\n")
+      return ExitStatus.success
+    }
+    session.console.error(text)
+    return file == "-" ? ExitStatus.success : try session.follow(change, result: result)
+  }
+}

@@ -1,0 +1,96 @@
+internal import Configuration
+internal import JSONText
+internal import Platform
+internal import ProgramKit
+
+/// The state of a joining node as seen on its host, which has no token.
+enum JoinProgress {
+  /// The reason why the node has given up.
+  struct Refusal: Error, CustomStringConvertible { let description: String }
+
+  private static let admissionMilliseconds = 30_000
+
+  /// Returns the processes that run a directory's node. One that is not admitted has no admin
+  /// socket.
+  static func processes(in directory: String) -> [ProcessIdentity] {
+    Files.namesIfReadable(in: "/proc").compactMap { Int32($0) }.filter { pid in
+      // Other users' processes cannot be read, and any may exit.
+      let words = ((try? Files.read("/proc/\(pid)/cmdline")) ?? []).split(separator: 0).map {
+        String(decoding: $0, as: UTF8.self)
+      }
+      return words.dropFirst().starts(with: ["node", "start"])
+        && words.contains { Files.areSame(Files.resolve($0, in: "/proc/\(pid)/cwd"), directory) }
+    }.compactMap(ProcessIdentity.init(current:))
+  }
+
+  /// Returns why the node has given up, if it has.
+  static func refusal(in directory: String) -> String? {
+    Files.contents(of: "\(directory)/\(NodeConfiguration.refusedFileName)").map {
+      ScreenText.sanitized(String(String(decoding: $0, as: UTF8.self).trimmed))
+    }
+  }
+
+  /// Returns why a running node is not admitted yet.
+  static func obstacle(in directory: String) -> String? {
+    // A node with unreadable settings does not run.
+    guard !processes(in: directory).isEmpty,
+      let text = (try? HealthEndpoint(ofNodeIn: directory))?.probe(
+        isLive: false, milliseconds: 2_000, warning: { _ in }
+      ).text
+    else { return nil }
+    return ScreenText.sanitized(String(text.trimmingPrefix(": ")))
+  }
+
+  /// Prints the node's progress, and returns its change once that has no steps left.
+  static func follow(
+    in directory: String, _ process: ProcessIdentity?, milliseconds: Int, _ console: Console
+  ) throws -> JSONValue {
+    var (backoff, progress) = (
+      Backoff(milliseconds: milliseconds, delayMin: 50, delayMax: 500), ProgressLines(console)
+    )
+    let start = SystemClock.milliseconds
+    while backoff.wait() {
+      let hasExited = process?.isAlive == false
+      if let reason = refusal(in: directory) { throw Refusal(description: reason) }
+      if hasExited {
+        throw WorkFailure(
+          "the node has exited: "
+            + (NodeLog("\(directory)/\(LocalCluster.logName)").lastError ?? "see its log")
+        )
+      }
+      guard Files.exists("\(directory)/\(NodeConfiguration.joinedFileName)") else {
+        guard SystemClock.milliseconds > start + 3_000 else { continue }
+        let reason = obstacle(in: directory) ?? "the node does not run; see its log"
+        progress.show(reason)
+        guard SystemClock.milliseconds < start + admissionMilliseconds else {
+          throw WorkFailure("not admitted yet: \(reason)")
+        }
+        continue
+      }
+      // The socket opens once the node has a snapshot.
+      guard let change = (try? AdminRequests.status(of: directory))?["change"], !change.isNull
+      else {
+        progress.show("the node is catching up")
+        continue
+      }
+      if change["removed"]?.bool == true {
+        throw WorkFailure("the node was removed; stop it, and join a new one in another --dir")
+      }
+      if change["phase"] == "cancelled" {
+        throw WorkFailure("the node is a member, but its change was revoked; see member changes")
+      }
+      guard change.isInProgress else { return change }
+      progress.show(change["step"]?.string ?? "")
+    }
+    throw WorkFailure("the node is still joining; run the command again, or see member changes")
+  }
+
+  /// Describes the roles of a node that has joined.
+  static func summary(_ change: JSONValue) -> String {
+    let roles =
+      (change["votes"]?.bool == true ? "as a voter" : "without a vote")
+      + (change["validates"]?.bool == true ? " and as a validator" : "")
+    return change["phase"] == "standby"
+      ? "\(roles); \(ScreenText.sanitized(change["step"]?.string ?? ""))" : roles
+  }
+}

@@ -1,0 +1,195 @@
+internal import Configuration
+internal import ControlCore
+internal import Crypto
+internal import Glibc
+internal import JSONText
+internal import Platform
+internal import Primitives
+internal import ProgramKit
+internal import Records
+internal import Wire
+
+/// The commands for the operator key and the operator token.
+enum OperatorCommands {
+  static let all = [initialize, rotateToken, trust]
+
+  private static let initialize = Subcommand(
+    "operator init", group: .node, summary: "Create the operator key of an existing cluster",
+    details: """
+      cluster plan and cluster up create this key themselves. Run the command on your own
+      machine for a cluster that has none, or whose key is lost, and then the printed node
+      trust on each host. With the key in place, it only prints that command again.
+      """,
+    options: ControlTarget.options + [
+      .value("to", "DIR", "directory for the key (default: the cluster directory)"),
+      .value("genesis", "FILE", "take the cluster's ID from its genesis.json"),
+    ],
+    examples: [.init("operator init --dir plan", "writes plan/operator.key")]
+  ) { arguments, console in
+    let target = try ClusterTarget(arguments)
+    guard let directory = try (arguments.value("to") ?? target.directory).map(Files.absolute),
+      !Files.exists("\(directory)/\(NodeSettings.fileName)")
+    else {
+      throw UsageError(
+        "pass --to with a directory that is not a node's: no node may hold the operator key")
+    }
+    let id =
+      try arguments.value("genesis").map { try Genesis(contentsOf: $0).cluster.digest.hexadecimal }
+      ?? target.directory.flatMap {
+        LocalCluster.exists(in: $0) ? try ClusterFile(in: $0).cluster : nil
+      }
+      ?? OperatorSession.target(arguments).client().get("/v1/status")["cluster"]?.string
+    guard let cluster = Digest(hexadecimal: id ?? "").map(ClusterID.init) else {
+      throw WorkFailure("the cluster's ID is unknown; pass --genesis")
+    }
+    let path = "\(directory)/\(OperatorKey.fileName)"
+    try Files.makeDirectory(directory, mode: 0o700)
+    if !Files.exists(path) { try OperatorKey(for: cluster).create(in: directory) }
+    let key = try OperatorKey(contentsOf: path)
+    guard key.cluster == cluster else {
+      throw ConfigurationError(
+        source: path, reason: "this key is for another cluster; choose another --to")
+    }
+    let pin = OperatorKey.text(of: key.signingKey.publicKey)
+    console.write(
+      arguments, ["keyFile": .string(path), "publicKey": .string(pin)],
+      "Keep \(path) secret, backed up and off the nodes. On each host, run:\n  "
+        + "\(ThisProgram.name) node trust \(pin) --dir DIR\n"
+    )
+    return ExitStatus.success
+  }
+
+  private static let trust = Subcommand(
+    "node trust", group: .node, summary: "Pin the operator key on this host", usage: "KEY",
+    details: """
+      KEY is the public key, or the file operator.pub. From then on, without a restart,
+      the node consents to the validator changes and enforces the access policy that this
+      key signs.
+      """,
+    options: [
+      .value("dir", letter: "d", "DIR", "directory of a node, or of a local cluster"),
+      .flag("replace", "replace another pinned key"), .output,
+    ], positionalMax: 1,
+    examples: [
+      .init("node trust so_pub_… --dir /var/lib/swarmoracle/node-1", "as operator init prints it")
+    ]
+  ) { arguments, console in
+    let (text, root) = try (arguments.argument(0, "KEY"), Files.absolute(arguments.required("dir")))
+    let key = try OperatorKey.publicKey(
+      Files.exists(text) ? String(decoding: Files.readText(text), as: UTF8.self) : text,
+      source: "KEY")
+    for directory in Files.exists("\(root)/\(ClusterFile.fileName)")
+      ? try ClusterFile(in: root).nodes.map(\.dir) : [root]
+    {
+      let name = try NodeEncryption(directory).settings.name
+      guard try arguments.has("replace") || OperatorKey.pinned(in: directory) ?? key == key else {
+        throw WorkFailure("\(name) has pinned another key; pass --replace")
+      }
+      try OperatorKey.pin(key, in: directory)
+      // Whatever root's umask is, the node's user must be able to read it.
+      chmod("\(directory)/\(OperatorKey.pinFileName)", 0o644)
+      if AdminRequests.isRunning(directory) {
+        _ = try AdminRequests.send(AdminRequests.line(["command": "trust"]), toNodeIn: directory)
+      }
+      console.write(
+        arguments, ["name": .string(name), "publicKey": .string(OperatorKey.text(of: key))],
+        "\(name) trusts the operator key \(key.short)\n")
+    }
+    return ExitStatus.success
+  }
+
+  private static let rotateToken = Subcommand(
+    "operator rotate-token", group: .node, summary: "Replace the operator token on all nodes",
+    details: """
+      Signs an access policy with a new token, which replaces every earlier operator
+      token, also those of nodes that had their own. It needs only the operator key, so it
+      also replaces a lost token. The new token is written to --token-file, or to
+      operator.token beside the key. Run the command again after an interruption.
+
+      A closed policy requires tokens for registration and reads on every present and
+      future node, whatever the settings are.
+      """,
+    options: ControlTarget.options + [
+      OperatorSession.keyOption,
+      .value(
+        "access", "MODE", choices: ["closed", "open"],
+        "the policy (default: closed if the cluster is closed now)"),
+    ],
+    examples: [.init("operator rotate-token --dir plan", "replaces plan/operator.token")]
+  ) { arguments, console in
+    let (target, keyFile) = try (
+      OperatorSession.target(arguments), OperatorSession.keyFile(arguments)
+    )
+    let key = try OperatorKey(contentsOf: keyFile)
+    let file = try Files.absolute(
+      arguments.value("token-file") ?? arguments.context?.tokenFile
+        ?? "\(target.cluster.directory ?? Files.parent(of: keyFile))/\(OperatorToken.fileName)")
+    // An agent's key must not be overwritten.
+    if Files.exists(file) { _ = try OperatorToken(contentsOf: file) }
+    let lock = try Directory(Files.parent(of: keyFile)).lock()
+    defer { lock.unlock() }
+    let (serial, isClosed) = try currentPolicy(target, arguments)
+    let token = OperatorToken.generate()
+    try Files.replacePrivate(file + ".new", with: Array("\(token.text)\n".utf8))
+    let policy = key.policy(
+      serial: max(serial + 1, SystemClock.wallMilliseconds), tokenDigest: token.digest,
+      isClosed: isClosed)
+    let anonymous = APICredentials(authorityFile: target.credentials.authorityFile).client(
+      target.endpoints, retryPolicy: .standard(milliseconds: 30_000))
+    _ = try anonymous.send(
+      "PUT", "/v1/access-policy", ["policy": .string(Hexadecimal.text(policy.encoded))])
+    try Files.move(file + ".new", to: file)
+    if case let hash = "\(Files.parent(of: file))/\(OperatorToken.hashFileName)", Files.exists(hash)
+    {
+      try Files.replacePrivate(hash, with: token.hashFile)
+    }
+    let client = APICredentials(token: token.text, authorityFile: target.credentials.authorityFile)
+      .client(target.endpoints, retryPolicy: .faultTolerant)
+    client.preferredIndex = anonymous.preferredIndex
+    var (reply, backoff) = (
+      try client.get("/v1/access-policy"), Backoff(milliseconds: 3_000, delayMin: 100)
+    )
+    while reply["outdated"] != [], backoff.wait() { reply = try client.get("/v1/access-policy") }
+    for name in reply["outdated"]?.array?.compactMap(\.string) ?? [] {
+      console.error(
+        ScreenText.sanitized(
+          "warning: \(name) accepts the old token until it has caught up; if it is "
+            + "running, see node trust"
+        ))
+    }
+    console.write(
+      arguments, reply.merging(["tokenFile": .string(file)]),
+      "\(file) has the new token; "
+        + (isClosed
+          ? "the policy is closed\n" : "the settings registration and reads control access\n"))
+    return ExitStatus.success
+  }
+
+  private static func currentPolicy(_ target: ControlTarget, _ arguments: ArgumentList) throws -> (
+    serial: UInt64, isClosed: Bool
+  ) {
+    let requested = arguments.value("access").map { $0 == "closed" }
+    do {
+      let (policy, reply) = try (
+        target.client().get("/v1/access-policy"), target.client().get("/v1/settings")
+      )
+      let forced = reply["closedAtNode"]?.array ?? []
+      let isClosed = ["registration", "reads"].allSatisfy {
+        reply["settings"]?[$0] != "open" || forced.contains(.string($0))
+      }
+      // A node must not use up the serials, or talk a secure plan into an open policy.
+      let isSecurePlan =
+        target.directory.map { Files.exists("\($0)/\(OperatorToken.hashFileName)") } ?? false
+      return (
+        min(UInt64(clamping: policy["serial"]?.integer ?? 0), 2 * SystemClock.wallMilliseconds),
+        requested ?? (isClosed || isSecurePlan)
+      )
+    } catch let refusal as APIRefusal where refusal.status == 401 {
+      guard let requested else {
+        throw UsageError(
+          "the current token is lost or was replaced: pass --access closed or --access open")
+      }
+      return (0, requested)
+    }
+  }
+}

@@ -1,0 +1,203 @@
+internal import Wire
+internal import RaftCore
+internal import Operations
+internal import BFTCore
+internal import AgentService
+internal import Configuration
+internal import ControlCore
+internal import CoreKit
+internal import ExecutionCore
+internal import NodeCore
+internal import Primitives
+internal import Records
+internal import ServiceKit
+internal import SwarmBackend
+internal import SwarmRuntime
+internal import Telemetry
+
+/// A node's periodic part in membership changes: as the invited node, as a validator, and as the
+/// Raft leader. `MemberReconciler` makes the decisions.
+final class MemberDuties {
+  private enum Task: Hashable { case catchingUp, step(ControlOperation), consent(ChainID) }
+
+  private unowned let node: NodeHost
+  private var runningTasks: Set<Task> = []
+  /// A write of this node. Once it is final here, the node has executed the chain up to its head.
+  private var marker: [OperationID]?
+  /// The verdicts on signatures under one pinned key.
+  private var verdicts: (key: Digest?, byChange: [MemberChange: Bool]) = (nil, [:])
+  /// The changes whose keys each chain has retired.
+  private var retired: [ChainID: Set<NodeID>] = [:]
+
+  init(of node: NodeHost) { self.node = node }
+
+  /// The change that invited this node.
+  var ownChange: MemberChange? { changes.last { $0.enrollment?.node == node.configuration.node } }
+
+  private var changes: [MemberChange] { node.withMachine { $0.control.state.memberChanges } }
+
+  func perform() {
+    // A node that replays the Raft log passes through changes that were revoked since.
+    guard !changes.isEmpty, node.main.isOpen, node.fleet.main.catchUp.isCaughtUp else { return }
+    if let change = ownChange, change.phase == .joined { reportWhenCaughtUp(change) }
+    let manual = node.fleet.hosted.filter { $0.swarmRecord?.genesis.followsHosts != true }.map(
+      \.swarm)
+    retired = retired.filter { entry in manual.contains { $0.setup.chain == entry.key } }
+    for swarm in manual where swarm.isOpen { consent(in: swarm) }
+    guard changes.contains(where: { !$0.isFinished }),
+      node.withMachine({ $0.control.raft.isLeader })
+    else { return }
+    // Each step is checked against the result of the one before, unless that waits for memories.
+    guard !runningTasks.contains(where: { if case .step = $0 { true } else { false } }) else {
+      return
+    }
+    take(reconciler.steps[...])
+  }
+
+  private func reportWhenCaughtUp(_ change: MemberChange) {
+    guard node.conditions.blockers.isEmpty, runningTasks.insert(.catchingUp).inserted else {
+      return
+    }
+    let completion = { [self] (result: WriteResult) in
+      if case .undecided(_, let operations) = result, !operations.isEmpty { marker = operations }
+      guard case .reached(_, let operations) = result else { return end(.catchingUp) }
+      marker = operations
+      node.fleet.propose(.member(.advance(change.id, to: .running))) { [self] _ in end(.catchingUp)
+      }
+    }
+    if let marker {
+      return node.main.wait(
+        for: marker, level: .final, deadlineMilliseconds: 5_000, completion: completion)
+    }
+    node.main.submit(
+      [.announce(node.announcement)], level: .final, deadlineMilliseconds: 5_000,
+      completion: completion)
+  }
+
+  private func end(_ task: Task) { runningTasks.remove(task) }
+
+  // MARK: The leader
+
+  /// Proposes the first step that is accepted.
+  private func take(_ steps: ArraySlice<MemberReconciler.Step>) {
+    guard let step = steps.first, let operation = step.operation else { return }
+    runningTasks.insert(.step(operation))
+    let skip = { [self] in
+      end(.step(operation))
+      take(steps.dropFirst())
+    }
+    let propose = { [self] in
+      // The change may have been revoked meanwhile, or the leaver have gone down.
+      guard reconciler.steps.contains(step) else { return skip() }
+      node.fleet.propose(operation) { [self] result in
+        guard let result, !result.isRefused else {
+          node.logger.log(
+            .warning, "a step of a membership change failed",
+            ["step": step.text, "outcome": result.map { "\($0.outcome)" } ?? "unknown"])
+          return skip()
+        }
+        node.logger.audit([LogField("operation", "memberChange"), LogField("body", step.text)])
+        end(.step(operation))
+      }
+    }
+    guard let leaver = step.handover else { return propose() }
+    guard let memories = node.main.memoryBackend else { return skip() }
+    memories.handover(
+      of: leaver, isRemoval: operation == .removeMember(leaver),
+      until: node.moment.instant + .seconds(1)
+    ) {
+      $0 == .complete ? propose() : skip()
+    }
+  }
+
+  // MARK: Validators
+
+  private func consent(in swarm: SwarmHost) {
+    let chain = swarm.setup.chain
+    guard swarm.withMachine({ $0.finality?.engine.isValidator }) == true,
+      changes.contains(where: {
+        $0.phase != .invited && $0.covers(chain) && retired[chain]?.contains($0.id) != true
+          && isAuthorized($0)
+      }),
+      runningTasks.insert(.consent(chain)).inserted
+    else { return }
+    let epoch = swarm.withMachine { $0.finality?.engine.epoch }
+    swarm.validatorStatuses { [self] result in
+      end(.consent(chain))
+      guard case .success(let statuses) = result, swarm.isOpen, case let machine = swarm.machine,
+        machine.finality?.engine.epoch == epoch
+      else { return }
+      retired[chain] = Set(changes.map(\.id)).intersection(statuses.map(\.node))
+      guard
+        let event = reconciler.consent(on: chain, in: machine, statuses, isAuthorized: isAuthorized)
+      else { return }
+      node.logger.log(
+        .info, "consented to a validator change that the operator signed",
+        ["swarm": swarm.setup.name])
+      swarm.step(.finality(event))
+    }
+  }
+
+  /// Whether a change is signed, but with another key than the one that this node has pinned.
+  func isUntrusted(_ change: MemberChange) -> Bool {
+    change.signature != nil && operatorKey != nil && !isAuthorized(change)
+  }
+
+  private func isAuthorized(_ change: MemberChange) -> Bool {
+    if verdicts.key != operatorKey || verdicts.byChange.count > 2 * ControlState.memberChangesMax {
+      verdicts = (operatorKey, [:])
+    }
+    let verdict = verdicts.byChange[change] ?? (operatorKey.map(change.isAuthorized) == true)
+    verdicts.byChange[change] = verdict
+    return verdict
+  }
+}
+
+extension MemberDuties: MembershipBackend {
+  var operatorKey: Digest? { node.trust.pinnedKey }
+  var accessPolicy: AccessPolicy? { node.trust.policy }
+  var trustAnchors: (genesis: [UInt8], checkpoint: EpochCheckpoint?) {
+    (node.configuration.genesis.encoded, node.checkpoint)
+  }
+
+  var reports: [NodeID: ProtectionReport] {
+    let monitor = node.fleet.protectionMonitor
+    return monitor.reports.merging([node.configuration.node: monitor.localReport]) { $1 }
+  }
+
+  var reconciler: MemberReconciler {
+    let (control, reports, main) = (node.withMachine { $0.control }, reports, node.main.setup.chain)
+    var reconciler = MemberReconciler(control, main: main, at: node.moment)
+    reconciler.wallMilliseconds = node.wallMilliseconds
+    reconciler.untrusted = Set(changes.filter { !$0.isFinished && isUntrusted($0) }.map(\.id))
+    for member in node.members {
+      reconciler.names[member.node] = member.name
+      if member.role != nil, node.links.isReachable(member.node) {
+        reconciler.reachable.insert(member.node)
+      }
+      guard let report = reports[member.node] else { continue }
+      if !report.hasMasterKey { reconciler.unencrypted.insert(member.node) }
+      if report.operatorKey == .zero || report.operatorKey != operatorKey ?? report.operatorKey {
+        reconciler.unpinned.insert(member.node)
+      }
+    }
+    reconciler.validators[main] =
+      node.main.isOpen ? node.main.withMachine { $0.finality?.engine.validators.members } : nil
+    for swarm in control.state.swarms {
+      let replicas: [ProtectionReport.Replica] = swarm.hosts.compactMap {
+        reports[$0.node]?.replicas[swarm.number]
+      }
+      reconciler.validators[swarm.chain] =
+        replicas.filter { !$0.validators.isEmpty }.max { $0.epoch < $1.epoch }?.validators
+    }
+    return reconciler
+  }
+
+  func probe(completion: @escaping (MemberReconciler) -> Void) {
+    node.fleet.protectionMonitor.refresh { [self] silent in
+      var reconciler = reconciler
+      reconciler.reachable.subtract(silent)
+      completion(reconciler)
+    }
+  }
+}
