@@ -11,6 +11,8 @@ struct AccessMatrixTests {
   /// Operations that stay open under any settings.
   private static let alwaysOpen: Set<String> = [
     "getHealth", "getReady", "getDescription", "getDescription31", "listSessionKeys",
+    // Its body carries the signature of the operator key.
+    "putAccessPolicy",
   ]
   private static let tools = [
     "ask": "postQuestion", "list_questions": "listQuestions", "answer": "submitAnswer",

@@ -88,7 +88,7 @@ import Testing
     #expect(early.isEmpty)
     #expect(starter.run(start + ["--advertise", "10.0.0.7"], console: refusal.console()) == 0)
     let addresses = started.withLock { $0 }
-    #expect(addresses == ["10.0.0.7:5000", "http://10.0.0.7:8001"])
+    #expect(addresses == ["10.0.0.7:5000", "http://swarm-1.peers:8001"])
   }
 
   @Test func `packs node directories that tar extracts unchanged`() throws {
@@ -107,7 +107,7 @@ import Testing
       listed.withLock { $0 = output.map { String(decoding: $0, as: UTF8.self) } }
     }
     let names = listed.withLock { $0 }?.split(separator: "\n").map(String.init)
-    let files = ["", "genesis.json", "node.key", "operator.token", "node.json"]
+    let files = ["", "genesis.json", "node.key", "operator.pub", "operator.token", "node.json"]
     #expect(names == files.map { "node-2/\($0)" })
     let members = try members(2)
     #expect(members[0].cluster == members[1].cluster)

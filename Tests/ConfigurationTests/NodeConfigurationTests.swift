@@ -154,6 +154,15 @@ import Testing
     #expect(configuration.dataDirectory == directory.file("data"))
   }
 
+  @Test(arguments: ["data/backups", "./data//backups", "other/../data"])
+  func `rejects backups inside the data directory`(path: String) throws {
+    var settings = try settings()
+    settings.backup = BackupSettings(directory: path)
+    _ = try write(settings)
+    let message = Examples.errorMessage { _ = try NodeConfiguration(loading: directory.path) }
+    #expect(message.contains("would be lost with it"), "\(message)")
+  }
+
   @Test func `loads with a join token for its cluster`() throws {
     let joinToken = try Examples.joinToken()
     _ = try write(settings(), isVoter: false, joinToken: joinToken)

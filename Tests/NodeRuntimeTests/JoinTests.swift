@@ -139,6 +139,7 @@ struct JoinTests {
     let restarted = try swarm.start(first.directory)
     defer { restarted.crash() }
     let second = try swarm.join("second", joinToken)
+    swarm.releasePorts()
     let rejected = try NodeChild(["node", "start", "--dir", second.directory])
     #expect(rejected.waitForExit() == 1)
     #expect(
@@ -173,6 +174,7 @@ struct JoinTests {
     }
     #expect(throws: TestSwarm.Failure.self) { try swarm.join("late", makeToken(expires: 1_000)) }
     let joiner = try swarm.join("unknown", makeToken(expires: 1 << 47))
+    swarm.releasePorts()
     let rejected = try NodeChild(["node", "start", "--dir", joiner.directory])
     #expect(rejected.waitForExit() == 1)
     #expect(rejected.line(containing: "did not admit this node", "unknown there") != nil)

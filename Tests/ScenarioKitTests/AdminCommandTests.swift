@@ -153,7 +153,7 @@ import Testing
     (
       #"{"command":"explode"}"#,
       "expected acknowledge-loss, backup, backup-elsewhere, consent, faults, grow, heal, purge,"
-        + " restore, resume-voting, rotate-keys, scrub, status or transfer"
+        + " restore, resume-voting, rotate-keys, scrub, status, transfer or trust"
     ),
     (#"{"command":"heal","seed":1}"#, "seed is unknown"),
     (#"{"command":"faults"}"#, "faults must be an array"),

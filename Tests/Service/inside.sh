@@ -79,8 +79,9 @@ passed 'an upgrade behind HAProxy'
 cd /root
 swarmoracle operator init --api 127.0.0.1:8001 --to keys >/dev/null
 swarmoracle node trust keys/operator.pub --dir "$directory/n1" >/dev/null
-swarmoracle member add 127.0.0.1 --name n4 --to - --api 127.0.0.1:8001 --key-file keys/operator.key \
-  --token-file "$directory/n1/operator.token" |
+swarmoracle member add 127.0.0.1 --name n4 --to - --api 127.0.0.1:8001 \
+  --key-file keys/operator.key --token-file "$directory/n1/operator.token" |
   swarmoracle node join - --timeout 2m --master-key "$directory/master-keys/n4.key"
-[ "$(property 4 UnitFileState) $(property 4 ActiveState)" = 'enabled active' ] || failed 'node join left no service'
+[ "$(property 4 UnitFileState) $(property 4 ActiveState)" = 'enabled active' ] ||
+  failed 'node join left no service'
 passed 'node join installs an encrypted node as a service'

@@ -162,14 +162,18 @@ final class SimulatedMembership {
     try take(.join(attacker, asVoter: true))
     try driver.command(
       .setSetting(.failureTolerance, value: 3), label: "a higher failure tolerance")
-    let own = Self.key(200)
-    let forged = terms(.add, own, on: world.chain)
-    let elsewhere = terms(.add, own, on: ChainID(digest: .zero))
-    let attempts: [(change: MemberChange, key: SigningKey)] = [
-      (MemberChange(forged, signature: nil), own),
-      (MemberChange(forged, signature: forged.signature(by: own)), own),
-      (MemberChange(forged, signature: signed[0].change.signature), own),
-      (MemberChange(elsewhere, signature: elsewhere.signature(by: Self.operatorKey)), own),
+    // Each attempt has its own key, so that one's retirement cannot stop the next.
+    func attempt(_ number: UInt64, on chain: ChainID, sign: (ChangeTerms) -> Signature?) -> (
+      change: MemberChange, key: SigningKey
+    ) {
+      let forged = terms(.add, Self.key(number), on: chain)
+      return (MemberChange(forged, signature: sign(forged)), Self.key(number))
+    }
+    let attempts = [
+      attempt(200, on: world.chain) { _ in nil },
+      attempt(201, on: world.chain) { $0.signature(by: Self.key(201)) },
+      attempt(202, on: world.chain) { _ in signed[0].change.signature },
+      attempt(203, on: ChainID(digest: .zero)) { $0.signature(by: Self.operatorKey) },
     ]
     // The operator's own changes are replayed too: each was used, or revoked.
     for (change, key) in attempts + signed {

@@ -94,7 +94,7 @@ class NoFinality(SwarmOracleError, kind="no-finality"):
 
 
 class NoHosts(SwarmOracleError, kind="no-hosts"):
-    """The swarm's hosts cannot be set as requested."""
+    """The cluster cannot make this change."""
 
 
 class NoLeader(SwarmOracleError, kind="no-leader"):
