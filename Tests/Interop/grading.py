@@ -34,6 +34,8 @@ class Grading(ClusterCase):
     def restart(self):
         self.tool("cluster down")
         self.tool("cluster up --detach")
+        # A node is ready before its other swarms are open.
+        self.until(lambda: self.send("GET", "/v1/questions"))
 
     def test_grades_and_history(self):
         self.up("1")
