@@ -239,8 +239,8 @@ class _Rounds:
         if pause is None:
             if isinstance(trouble, SwarmOracleError) and trouble.kind == "unknown-swarm":
                 raise trouble
-            patience = f"no node was streaming for {self._tries.timeout:g} s"
-            raise Unreachable(f"{patience}; {self._failure}; resume with after=stream.cursor")
+            reason = f"no node was streaming for {self._tries.timeout:g} s"
+            raise Unreachable(f"{reason}; {self._failure}; resume with after=stream.cursor")
         return pause
 
     def timed_out(self) -> None:
