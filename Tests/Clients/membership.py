@@ -58,6 +58,50 @@ class Membership(ClusterCase):
         self.assertIn("replaced", self.tool("member replace node-1 localhost --to new"))
         self.assertTrue((self.home / "second/node.key").read_text().startswith("encrypted:"))
 
+    def test_a_removal_waits_only_for_answers_without_an_escrow(self):
+        def answer():
+            terms = {"text": "Is it hidden?", "mode": "bft", "minimumAnswers": 1}
+            path = "/v1/questions/" + self.send("POST", "/v1/questions?consistency=final", terms)["id"]
+            self.send("POST", f"{path}/answers?consistency=final", {"value": "yes"})
+            return path
+
+        self.up("1")
+        unescrowed = answer()
+        for number in range(2, 6):
+            self.tool("member add 127.0.0.1 --to new")
+            self.join("new", f"n{number}")
+        escrowed = answer()
+        self.tool("member drain node-1 --timeout 2m")
+        self.tool("cluster kill 1")
+        self.tool("cluster start 1")
+        self.apis.append(self.members()["node-2"]["apiAddress"])
+        self.assertIn("hidden answers", self.tool("member remove node-1", 1))
+        self.send("POST", f"{unescrowed}/close", {}, node=1)
+        self.tool("member remove node-1")
+        self.tool("cluster kill 1")
+        self.send("POST", f"{escrowed}/close", {}, node=1)
+        for path in unescrowed, escrowed:
+            self.until(lambda path=path: self.send("GET", f"{path}/consensus", node=1)["winner"] == "yes")
+
+    def test_a_removed_voter_acknowledges_only_what_others_have(self):
+        def write_until_refused():
+            ids = []
+            while "leaving" not in (response := HTTP.post(url, json={"text": "Kept?"}, headers=headers)).text:
+                ids += [response.json()["id"]] if response.status_code < 300 else []
+            return ids
+
+        self.up("5")
+        url, headers = self.url("/v1/questions?consistency=local", 4), {"Authorization": f"Bearer {self.token}"}
+        self.tool("cluster slow 5 --delay 100ms")
+        with ThreadPoolExecutor() as pool:
+            written = pool.submit(write_until_refused)
+            try:
+                self.tool("member remove node-5 --force")
+                self.assertTrue(written.result(30))
+            finally:
+                self.tool("cluster kill 5")
+        self.until(lambda: self.send("GET", f"/v1/questions/{written.result()[-1]}"))
+
     def test_a_replaced_node_acknowledges_only_what_it_hands_over(self):
         def write_until_refused():
             paths = []

@@ -76,8 +76,8 @@ extension ControlPlane {
 
 extension SwarmMachine {
   /// Returns the head of the local lane, if no write is pending and a peer has synced it.
-  package func ownHead(replicatedToAnyOf peers: [NodeID], awaitsReveals: Bool) -> UInt64? {
-    guard queue.isEmpty, !awaitsReveals || reveals.isEmpty && withheld.isEmpty else { return nil }
+  package func ownHead(replicatedToAnyOf peers: [NodeID]) -> UInt64? {
+    guard queue.isEmpty else { return nil }
     let head = gossip.head(of: gossip.ownLane)?.number ?? 0
     for peer in peers where gossip.synced(gossip.ownLane, at: peer) >= head { return head }
     return nil

@@ -126,6 +126,13 @@ struct HeldEscrows: Sendable {
     return true
   }
 
+  /// Returns the questions with an escrow whose home node has left the cluster.
+  func orphanedQuestions(members: [NodeID]) -> [QuestionID] {
+    questions.filter { _, question in
+      question.answers.contains { $0.value.contains { !members.contains($0.home) } }
+    }.map(\.key)
+  }
+
   /// Records a share that a node has released.
   mutating func addShare(_ share: ReleasedShare) {
     update(share.question, share.agent) { escrows in

@@ -105,6 +105,7 @@ struct PendingReveals: Sendable {
   }
 
   var isEmpty: Bool { count == 0 }
+  var questionIDs: [QuestionID] { questions.map(\.key) }
 
   /// The time of the next reveal, in Unix milliseconds.
   var nextRevealTime: UInt64? { schedule.first?.key.time }

@@ -1,3 +1,4 @@
+internal import BFTCore
 internal import AnswerCore
 internal import CoreKit
 internal import GossipCore
@@ -47,7 +48,10 @@ extension SwarmMachine {
         answer, WithheldOperation(bytes), deadline: question.deadlineMilliseconds,
         usesClock: finality == nil)
       var commitment = reveal.commitment
-      if question.terms?.policy != nil { commitment.escrow = escrow(of: bytes) }
+      if question.terms?.policy != nil {
+        commitment.escrow = escrow(of: bytes)
+        recordHolders(of: question.question, finality?.engine.validators)
+      }
       operations[index] = SwarmOperation.commit(commitment).encoded
       answers.append(reveal)
     }
@@ -62,6 +66,11 @@ extension SwarmMachine {
     defer { withheld = [] }
     for operation in withheld {
       if let entry = HeldEscrow(stored: operation.bytes), hold(entry) { continue }
+      if let holders = EscrowHolders.Entry(stored: operation.bytes),
+        track(holders) || escrowHolders.contains(holders.question)
+      {
+        continue
+      }
       guard
         case .reveal(let answer)? = SwarmOperation.escrowOperation(
           operation.bytes, includingReveals: true),
@@ -76,11 +85,16 @@ extension SwarmMachine {
       reveals.add(reveal)
       if question.resolution != nil { reveals.revealNow(question.question) }
     }
+    // Answers from a backup have no escrow on this chain, whereas later ones will.
+    for question in reveals.questionIDs where !escrowHolders.contains(question) {
+      recordHolders(of: question, nil)
+    }
   }
 
   /// Schedules reveals for the questions that accept no more answers in the final state.
   mutating func applyPhases(_ phases: FinalPhases, at now: Moment) {
     restoreWithheld()
+    batch.released += escrowHolders.applyPhases(phases)
     if escrows.count > 0 { batch.released += escrows.applyPhases(phases, at: now.instant) }
     guard !reveals.isEmpty else { return }
     for (question, lifecycle) in phases.inProgress where lifecycle.phase == .opening {

@@ -125,6 +125,7 @@ package struct SwarmMachine: ProtocolCore {
   var withheld: [WithheldOperation] = []
   /// Other nodes' committed answers for which this node holds a key share.
   var escrows: HeldEscrows
+  var escrowHolders = EscrowHolders()
 
   // Waiting writes.
   var waiters: [Waiter] = []

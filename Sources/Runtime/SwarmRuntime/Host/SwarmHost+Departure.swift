@@ -1,4 +1,3 @@
-internal import BFTCore
 internal import CoreKit
 internal import MemoryCore
 internal import Configuration
@@ -32,16 +31,6 @@ extension SwarmHost {
 
   var hasConfirmedDeparture: Bool { fence.isConfirmed && isLeavingCluster }
 
-  /// Escrows let hidden answers outlive their node, so a plain removal does not wait for them. A
-  /// replacement may take its time, and a drained sole validator had no escrow holders.
-  private var awaitsReveals: Bool {
-    let hasSoleValidator = withMachine { $0.finality?.engine.validators.count == 1 }
-    return node.withMachine { $0.control.state.memberChanges }.contains {
-      $0.terms.leaver == configuration.node
-        && ($0.terms.kind == .replace ? $0.isInProgress : hasSoleValidator)
-    }
-  }
-
   /// Fences an edge node, and returns whether other members hold all that it has acknowledged.
   func prepareForRemoval() -> Bool {
     let (localNode, members) = (configuration.node, MemoryReplicator.view(of: self).members)
@@ -51,7 +40,10 @@ extension SwarmHost {
     if moment.instant >= fence.end { fence = WriteFence() }
     fence.end = moment.instant + WriteFence.lifetime
     let peers = members.filter { $0.isReachable && !$0.isEdge }.map(\.node)
-    guard let head = machine.ownHead(replicatedToAnyOf: peers, awaitsReveals: awaitsReveals) else {
+    let holders = members.filter { $0.isReachable && $0.node != localNode }.map(\.node)
+    guard machine.canRecoverAnswers(by: holders, members: members.map(\.node)),
+      let head = machine.ownHead(replicatedToAnyOf: peers)
+    else {
       return false
     }
     if exchange(&fence.head, with: head) != head { memories.invalidateStatus() }

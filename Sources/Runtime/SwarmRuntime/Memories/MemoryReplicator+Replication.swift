@@ -248,7 +248,9 @@ extension MemoryReplicator {
       guard let self else { return }
       if isDown(member) { return completion(.complete) }
       guard case .success(let placement) = result else { return completion(.unknown) }
-      let needsFence = isRemoval && isEdge && swarm.links.isReachable(member)
+      let needsFence =
+        isRemoval && swarm.protocolVersion >= ChangeTerms.protocolVersion
+        && swarm.links.isReachable(member)
       guard placement.hasSpaces || needsFence, canQuery || placement.isSole else {
         return completion(.complete)
       }
