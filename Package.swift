@@ -192,7 +192,7 @@ let adapters: [Target] = [
   module("Assets", in: "Adapters", ["CWebUI", "CScenarios"]),
   module("Certificates", in: "Adapters", ["CCertificates"]),
   module("Postgres", in: "Adapters", ["CPostgres"]),
-  module("JetStream", in: "Adapters", ["CNATS"]),
+  module("JetStream", in: "Adapters", ["CNATS", "Platform"]),
   module("Compression", in: "Adapters", ["CZstandard"]),
   module("TextSearch", in: "Adapters", ["Primitives", "Retrieval", "CPieces", "CVectors"]),
   module("WebSockets", in: "Adapters", ["Primitives", "Reactor", "CWslay"]),

@@ -1,3 +1,4 @@
+internal import Platform
 package import Primitives
 import CCurl
 
@@ -52,9 +53,12 @@ package final class HTTPConnection {
     set(CURLOPT_PROTOCOLS_STR, "http,https")
     set(CURLOPT_SSLVERSION, Int(CURL_SSLVERSION_TLSv1_2))
     set(CURLOPT_HTTP_VERSION, Int(CURL_HTTP_VERSION_1_1))
-    if let certificateAuthorityPath { set(CURLOPT_CAINFO, certificateAuthorityPath) }
-    // Otherwise libcurl also trusts the system's directory, and parses it for every connection.
-    if certificateAuthorityPath != nil, proxies == nil { set(CURLOPT_CAPATH, nil) }
+    let system = TrustStore.system
+    set(CURLOPT_CAINFO, certificateAuthorityPath ?? system?.file)
+    // libcurl trusts the directory as well as the file, and parses it for every connection.
+    set(CURLOPT_CAPATH, certificateAuthorityPath != nil && proxies == nil ? nil : system?.directory)
+    set(CURLOPT_PROXY_CAINFO, system?.file)
+    set(CURLOPT_PROXY_CAPATH, system?.directory)
     if !verifiesHostname { set(CURLOPT_SSL_VERIFYHOST, 0) }
     check(ccurl_set_error_buffer(handle, errorText))
     check(ccurl_set_socket_maker(handle, Self.makeSocket, nil))

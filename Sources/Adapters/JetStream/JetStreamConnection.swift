@@ -1,3 +1,4 @@
+internal import Platform
 internal import CNATS
 internal import Glibc
 
@@ -38,12 +39,11 @@ package final class JetStreamConnection {
     try Self.check(natsOptions_SetAllowReconnect(options, false))
     try Self.check(natsOptions_SetWriteDeadline(options, 30_000))
     if urls.hasPrefix("tls://") {
-      // libnats 3.4 trusts no authority by default.
-      let file = getenv("SSL_CERT_FILE").map { String(cString: $0) }
       try Self.check(natsOptions_SetSecure(options, true))
-      try Self.check(
-        natsOptions_LoadCATrustedCertificates(options, file ?? "/etc/ssl/certs/ca-certificates.crt")
-      )
+      // libnats 3.4 trusts no authority by default.
+      if let file = Environment.value("SSL_CERT_FILE") ?? TrustStore.system?.file {
+        try Self.check(natsOptions_LoadCATrustedCertificates(options, file))
+      }
     }
     if let credentialsFile {
       try Self.check(natsOptions_SetUserCredentialsFromFiles(options, credentialsFile, nil))
