@@ -5,17 +5,35 @@ internal import ProgramKit
 package enum LanguagePanel {
   /// Finds the detectors and the translations. If any is missing, reports it and returns `nil`.
   static func find(_ console: Console) -> DemoPanel? {
-    let missing = LanguageIdentifier.allCases.filter { !isAvailable($0) }
-    for identifier in missing { console.error("not available: \(identifier.rawValue)") }
-    if !missing.isEmpty { DemoRequirements.printInstallCommand(packages(of: missing), console) }
-    let (fragments, languages) = InstalledTranslations.read()
-    if !languages.isEmpty { reportMissing(languages, console) }
-    guard missing.isEmpty && languages.isEmpty else { return nil }
+    let detectors = findDetectors(console)
+    var translations = InstalledTranslations.system
+    var texts = translations.read()
+    if !texts.missing.isEmpty, let django = InstalledTranslations.django() {
+      (translations, texts) = (django, django.read())
+    }
+    if !texts.missing.isEmpty { reportMissing(texts.missing, console) }
+    guard let detectors, texts.missing.isEmpty else {
+      console.error("or, without root, install the wheel swarmoracle-server with its extra [demo]")
+      return nil
+    }
+    let fragments = texts.fragments
     return DemoPanel(
-      programs: LanguageIdentifier.allCases.map(LanguageDemoProgram.init),
+      programs: detectors.map(LanguageDemoProgram.init),
       kind: "language detectors", subject: "words", judge: "translations",
-      source: InstalledTranslations.directory
+      source: translations.root
     ) { count, seed in fragments.choose(count, seed: seed).map(question) }
+  }
+
+  /// Returns all of Debian's detectors, or else enough of PyPI's.
+  private static func findDetectors(_ console: Console) -> [LanguageIdentifier]? {
+    let missing = LanguageIdentifier.debian.filter { !isAvailable($0) }
+    if missing.isEmpty { return LanguageIdentifier.debian }
+    // Not every detector has a wheel for every version of Python.
+    let substitutes = LanguageIdentifier.pypi.filter(isAvailable)
+    if substitutes.count >= DemoSettings.programsMin { return substitutes }
+    for identifier in missing { console.error("not available: \(identifier.rawValue)") }
+    DemoRequirements.printInstallCommand(packages(of: missing), console)
+    return nil
   }
 
   /// Whether a detector replies to a probe.

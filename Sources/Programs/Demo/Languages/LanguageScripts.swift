@@ -96,6 +96,50 @@ enum LanguageScripts {
         print(*(best if len(best) == 1 else []), flush=True)
     """
 
+  static let pycld2 = """
+    import sys, pycld2
+
+    for line in sys.stdin:
+        guesses = pycld2.detect(line.strip(), isPlainText=True, bestEffort=True)[2]
+        print(*(guess[1] for guess in guesses), flush=True)
+    """
+
+  static let py3langid = """
+    import sys, py3langid
+
+    for line in sys.stdin:
+        print(*(language for language, _ in py3langid.rank(line.strip())[:8]), flush=True)
+    """
+
+  static let eld = """
+    import sys, eld
+
+    detector = eld.LanguageDetector()
+    detector.dynamic_lang_subset(sys.argv[1:])
+    for line in sys.stdin:
+        print(detector.detect(line).language or "", flush=True)
+    """
+
+  /// The library uses the three-letter codes of ISO 639-3.
+  static let pyfranc = """
+    import sys
+    from pyfranc import franc
+
+    codes = dict(cat="ca", ces="cs", dan="da", deu="de", eng="en", spa="es", fra="fr", hrv="hr",
+                 ind="id", ita="it", nld="nl", nob="no", pol="pl", por="pt", ron="ro", swe="sv",
+                 tur="tr", vie="vi")
+    for line in sys.stdin:
+        best = franc.lang_detect(line.strip(), minlength=1, whitelist=list(codes))[0][0]
+        print(codes.get(best, ""), flush=True)
+    """
+
+  /// Replies with the directory of a Python package, without importing it.
+  static let packageDirectory = """
+    from importlib.util import find_spec
+
+    print(find_spec(input()).submodule_search_locations[0], flush=True)
+    """
+
   /// The module returns alternating languages and confidences.
   static let lingua = """
     use Lingua::Identify qw(langof);
