@@ -199,11 +199,13 @@ def compose(names):
         assert mounted == [[f"{node.name}.tar"]], f"{node.name} mounts {mounted}"
     for node in nodes[:-1]:
         node.start()
-    until("compose: two of three serve", lambda: nodes[0].get("/ready?quorum=1"))
+    until("compose: three of four serve", lambda: nodes[0].get("/ready?quorum=1"))
     nodes[-1].start()
     agent = Agent(f"http://{nodes[0].address}:8001")
-    until("compose: with the third they agree", agent.register)
+    until("compose: with the fourth they agree", agent.register)
     until("compose: all have the same", lambda: have_the_same(nodes))
+    nodes.pop().stop(signal.SIGKILL)
+    until("compose: finality survives a crash", agent.ask)
     for node in nodes:
         assert node.stop() == 0, open(node.log).read()
 

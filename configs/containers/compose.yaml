@@ -1,4 +1,4 @@
-# Three nodes on one host, behind a load balancer at http://127.0.0.1:8080:
+# Four nodes on one host, of which one may fail, behind a load balancer at http://127.0.0.1:8080:
 #
 #   docker compose -f configs/containers/compose.yaml up --detach
 #
@@ -31,8 +31,8 @@ services:
         set -e
         cd /run/founders
         test -e cluster.json ||
-          swarmoracle cluster plan --dir /run/founders --archives 10.90.0.11 10.90.0.12 10.90.0.13
-        for n in 1 2 3; do
+          swarmoracle cluster plan --dir /run/founders --archives 10.90.0.1{1,2,3,4}
+        for n in 1 2 3 4; do
           test ! -e node-$$n.tar || mv node-$$n.tar /run/founder-$$n/
         done
     volumes:
@@ -40,6 +40,7 @@ services:
       - founder-1:/run/founder-1
       - founder-2:/run/founder-2
       - founder-3:/run/founder-3
+      - founder-4:/run/founder-4
 
   node-1:
     <<: *node
@@ -68,6 +69,15 @@ services:
         aliases: [nodes]
     volumes: ["node-3:/var/lib/swarmoracle", "founder-3:/run/founders:ro"]
 
+  node-4:
+    <<: *node
+    hostname: node-4
+    networks:
+      swarm:
+        ipv4_address: 10.90.0.14
+        aliases: [nodes]
+    volumes: ["node-4:/var/lib/swarmoracle", "founder-4:/run/founders:ro"]
+
   proxy:
     image: haproxy:2.6
     restart: unless-stopped
@@ -82,9 +92,11 @@ volumes:
   founder-1:
   founder-2:
   founder-3:
+  founder-4:
   node-1:
   node-2:
   node-3:
+  node-4:
 
 networks:
   swarm:
