@@ -135,12 +135,13 @@ struct ClientCodeTests {
   }
 
   @Test(arguments: [
-    ("JavaScript/package.json", "\"version\": "), ("Python/pyproject.toml", "\nversion = "),
-    ("Python/src/swarmoracle/__init__.py", "__version__ = "),
+    ("JavaScript/package.json", "\"version\": \""), ("Python/pyproject.toml", "\nversion = \""),
+    ("Python/src/swarmoracle/__init__.py", "__version__ = \""),
+    ("Python/pyproject.toml", "server=="), ("Python/pyproject.toml", "server[demo]=="),
   ])
   func `packages have the version of the server`(path: String, prefix: String) throws {
     let program = try Self.text("Sources/Programs/ProgramKit/Arguments/ThisProgram.swift")
-    let version = try #require(program.firstMatch(of: /let version = (.+)/)).1
+    let version = try #require(program.firstMatch(of: /let version = "(.+)/)).1
     #expect(try Self.text("Sources/Clients/" + path).contains(prefix + version))
   }
 

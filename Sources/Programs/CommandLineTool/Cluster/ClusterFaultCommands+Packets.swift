@@ -104,7 +104,8 @@ extension ClusterFaultCommands {
       guard arguments.has("wait") else { return ExitStatus.success }
       return try wait(for: cluster, console) { views in
         let all = views.map { (id: $0.id, view: Optional($0.view)) }
-        return ControlView.agree(all) ? [] : views.map(\.index)
+        return ControlView.agree(all) || ControlView.areConnectedMinority(all)
+          ? [] : views.map(\.index)
       }
     }
   }

@@ -61,6 +61,17 @@ package struct ControlView: Sendable {
     }
   }
 
+  /// Whether the nodes see each other as alive, but are too few to elect a leader.
+  package static func areConnectedMinority(_ views: [(id: String, view: ControlView?)]) -> Bool {
+    let ids = views.map(\.id)
+    return views.allSatisfy { id, view in
+      guard let view else { return false }
+      let voters = view.voters.filter(\.votes).map(\.id)
+      return 2 * voters.count(where: ids.contains) <= voters.count
+        && ids.allSatisfy { $0 == id || view.state(of: $0) == "alive" }
+    }
+  }
+
   /// Whether a node has detected that the nodes in other groups are unreachable, and knows its own
   /// side's leader or that there is none.
   package static func hasDetectedPartition(

@@ -10,6 +10,7 @@ from ._client import AsyncSwarmOracle, SwarmOracle
 from ._errors import ClientClosed, Compacted, LockLost, SwarmOracleError, Unreachable
 from ._events import AsyncEventStream, EventStream
 from ._generated import *  # noqa: F403: results and errors
+from ._local import LocalCluster, local
 from ._locks import HeldLock
 from ._model import Event, Model
 from ._shards import shard
@@ -22,11 +23,13 @@ __all__ = [
     "Event",
     "EventStream",
     "HeldLock",
+    "LocalCluster",
     "LockLost",
     "Model",
     "SwarmOracle",
     "SwarmOracleError",
     "Unreachable",
+    "local",
     "shard",
 ]
 __all__ += _generated.__all__

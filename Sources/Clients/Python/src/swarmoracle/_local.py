@@ -1,0 +1,203 @@
+"""A cluster of real nodes that lives as long as a Python program needs it."""
+
+from __future__ import annotations
+
+import atexit
+import importlib.util
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import threading
+import weakref
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+from typing import Literal, Self
+
+from ._client import AsyncSwarmOracle, SwarmOracle
+from ._errors import ClientClosed, SwarmOracleError
+
+# These select another cluster.
+_IGNORED_VARIABLES = {"SWARMORACLE_API", "SWARMORACLE_CONTEXT", "SWARMORACLE_SWARM", "SWARMORACLE_TOKEN"}
+
+
+def local(
+    nodes: int | None = None,
+    *,
+    directory: str | os.PathLike[str] | None = None,
+    executable: str | os.PathLike[str] | None = None,
+) -> LocalCluster:
+    """Starts a cluster on free loopback ports, and returns it once it is ready.
+
+    nodes: The number of nodes. Default: 4, of which one may fail, or the number in `directory`.
+    directory: Keep the data here, and continue from it. Default: a temporary directory.
+    executable: The server. Default: that of the package swarmoracle-server, or the one in PATH.
+    """
+    if sys.platform != "linux":
+        raise SwarmOracleError("nodes run only on Linux")
+    if nodes is not None and (type(nodes) is not int or nodes < 1):
+        raise ValueError(f"nodes must be a positive integer, not {nodes!r}")
+    return LocalCluster(_find_server(executable), nodes, directory)
+
+
+def _find_server(executable: str | os.PathLike[str] | None) -> str:
+    if executable is None and (package := importlib.util.find_spec("swarmoracle_server")) and package.origin:
+        executable = Path(package.origin).parent / "bin/swarmoracle"
+    if path := shutil.which(os.path.expanduser(executable or "swarmoracle")):
+        return os.path.abspath(path)
+    if executable:
+        raise SwarmOracleError(f"{executable} is not an executable")
+    raise SwarmOracleError("no server found: install the wheel swarmoracle-server, or put swarmoracle in PATH")
+
+
+class LocalCluster:
+    """The result of `local`. Nodes are numbered from 1, and stop at `close` or when this process exits."""
+
+    directory: Path
+    """The cluster directory, for `swarmoracle --dir`. The log of node 1 is `node-1/node.log`."""
+    urls: list[str]
+    """The API URLs of the nodes, in order. Each also serves the web UI."""
+    operator_token: str
+
+    def __init__(self, executable: str, nodes: int | None, directory: str | os.PathLike[str] | None) -> None:
+        # Imported here because it needs POSIX, unlike the rest of the SDK.
+        from ._watchdog import Watchdog
+
+        self._executable = executable
+        self._lock = threading.RLock()
+        self._clients: weakref.WeakSet[SwarmOracle] = weakref.WeakSet()
+        self._groups: str | None = None
+        path = tempfile.mkdtemp(prefix="swarmoracle-") if directory is None else directory
+        self.directory = Path(path).expanduser().resolve()
+        self.directory.mkdir(mode=0o700, parents=True, exist_ok=True)
+        self._watchdog = Watchdog(executable, self.directory, is_temporary=directory is None)
+        try:
+            atexit.register(self.close)
+            self.run("cluster", "up", *([] if nodes is None else [str(nodes)]), "--detach")
+            self.urls = [node["api"] for node in json.loads((self.directory / "cluster.json").read_bytes())["nodes"]]
+            self.operator_token = (self.directory / "operator.token").read_text().strip()
+        except BaseException:
+            self.close()
+            raise
+
+    def client(
+        self, token: str | None = None, *, node: int = 1, failover: bool = True, swarm: str = "main",
+        timeout: float = 30.0,
+    ) -> SwarmOracle:
+        """Returns a client that prefers `node`. Without `failover` it stays there, even in a partition."""
+        client = SwarmOracle(self._urls_from(node, failover), token=token or "", swarm=swarm, timeout=timeout)
+        with self._lock:
+            self._clients.add(client)
+        return client
+
+    def async_client(
+        self, token: str | None = None, *, node: int = 1, failover: bool = True, swarm: str = "main",
+        timeout: float = 30.0,
+    ) -> AsyncSwarmOracle:
+        """Returns a client for asyncio, which the caller closes; see `client`."""
+        return AsyncSwarmOracle(self._urls_from(node, failover), token=token or "", swarm=swarm, timeout=timeout)
+
+    def operator(self, *, node: int = 1, failover: bool = True, swarm: str = "main") -> SwarmOracle:
+        """Returns a client with the operator token."""
+        return self.client(self.operator_token, node=node, failover=failover, swarm=swarm)
+
+    def agent(
+        self, name: str, *, capabilities: Sequence[Literal["ask", "answer", "resolve"]] | None = None,
+        node: int = 1, failover: bool = True, swarm: str = "main", timeout: float = 30.0,
+    ) -> SwarmOracle:
+        """Registers a new agent, and returns a client with its token. The cluster needs a quorum."""
+        client = self.client(self.operator_token, node=node, failover=failover, swarm=swarm, timeout=timeout)
+        client.token = client.agents.register(name, capabilities=capabilities, consistency="final").api_key
+        return client
+
+    def leader(self) -> int:
+        """Returns the number of the Raft leader, after waiting for an election if there is one."""
+        with self.operator() as client:
+            # A linearizable read is retried until a leader has confirmed its quorum.
+            client.call(dict, "GET", "/v1/kv", query={"limit": 1})
+        return self.urls.index(json.loads(self.run("cluster", "leader", "--output", "json"))["api"]) + 1
+
+    def kill(self, node: int) -> None:
+        """Kills a node with SIGKILL."""
+        self.run("cluster", "kill", str(self._checked(node)))
+
+    def start(self, node: int) -> None:
+        """Restarts a killed node with its ports and data, in the current partition."""
+        with self._lock:
+            self.run("cluster", "start", str(self._checked(node)))
+            if self._groups:
+                self.run("cluster", "partition", self._groups)
+
+    def partition(self, *groups: int | Iterable[int]) -> None:
+        """Splits the nodes into groups, and waits until they notice. The nodes in no group form one more.
+
+        It replaces an earlier partition. Clients still reach every node."""
+        sides = [[self._checked(node) for node in ([group] if isinstance(group, int) else group)] for group in groups]
+        named = [node for side in sides for node in side]
+        if rest := [node for node in range(1, len(self.urls) + 1) if node not in named]:
+            sides.append(rest)
+        if len(sides) < 2 or not all(sides) or len(set(named)) < len(named):
+            raise ValueError(f"a partition needs two or more disjoint, non-empty groups, not {sides}")
+        with self._lock:
+            if self._groups:
+                self.run("cluster", "heal")
+            self._groups = "/".join(",".join(map(str, side)) for side in sides)
+            self.run("cluster", "partition", self._groups, "--wait")
+
+    def heal(self) -> None:
+        """Ends the partition, and waits until the running nodes reach each other."""
+        with self._lock:
+            self._groups = None
+            self.run("cluster", "heal", "--wait")
+
+    def run(self, *arguments: str) -> str:
+        """Runs a command with `--dir`, such as `run("cluster", "pause", "2")`, and returns its output."""
+        with self._lock:
+            if not self._watchdog.is_active:
+                raise ClientClosed("the cluster was closed, or belongs to the parent process")
+            # Such a command outlives an interrupt and holds the lifeline, so that the watchdog misses no node.
+            starts_nodes = arguments[:2] == ("cluster", "start") or "--detach" in arguments
+            process = subprocess.Popen(
+                [self._executable, *arguments, "--dir", self.directory],
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.PIPE,
+                encoding="utf-8",
+                errors="replace",
+                env={name: value for name, value in os.environ.items() if name not in _IGNORED_VARIABLES},
+                pass_fds=[self._watchdog.lifeline] if starts_nodes else [],
+                start_new_session=starts_nodes,
+            )
+        output, errors = process.communicate()
+        if process.returncode != 0:
+            raise SwarmOracleError((errors or output).strip() or f"the server exited with {process.returncode}")
+        return output
+
+    def close(self) -> None:
+        """Closes the clients, stops the nodes, and deletes the directory if it is temporary."""
+        atexit.unregister(self.close)
+        with self._lock:
+            if not self._watchdog.is_active:
+                return
+            try:
+                for client in list(self._clients):
+                    client.close()
+            finally:
+                self._watchdog.stop()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def _checked(self, node: int) -> int:
+        if type(node) is not int or not 1 <= node <= len(self.urls):
+            raise ValueError(f"no node {node!r}: the nodes are numbered 1 to {len(self.urls)}")
+        return node
+
+    def _urls_from(self, node: int, failover: bool) -> list[str]:
+        first = self._checked(node) - 1
+        return self.urls[first:] + self.urls[:first] if failover else [self.urls[first]]
