@@ -78,6 +78,7 @@ PHASES = [
         Stage("policies", f"{SUITE} policies", SAME),
         Stage("recovery", f"{SUITE} recovery", SAME),
         Stage("membership", f"{SUITE} membership", SAME),
+        Stage("embedded", f"{SUITE} embedded", SAME),
         Stage("growth", 'Tests/Hosts/growth.sh "$PROGRAM"', SAME),
         Stage("encryption", f"{SUITE} encryption"),
         Stage("write-path", f"{SUITE} write_path"),
@@ -87,12 +88,14 @@ PHASES = [
     ]),
     # These saturate the CPUs, have latency limits, or use fixed ports.
     Phase(1, [
+        Stage("wheels", "configs/build-release; Tests/Install/release.sh", SMOKE),
         Stage("scenarios", 'Tests/Campaigns/scenarios.sh "$PROGRAM"'),
         Stage("drills", 'Tests/Campaigns/drills.sh "$PROGRAM"'),
         Stage("benchmarks", 'Tests/Campaigns/benchmarks.sh "$PROGRAM"'),
         Stage("load", 'Tests/Load/all.sh "$PROGRAM"'),
         Stage("service", f"configs/build-deb; Tests/Service/systemd.sh {PACKAGE}"),
         Stage("simulations", '"$PROGRAM" simulate --nightly --seeds 2..2', timeout_minutes=60),
+        Stage("debian-13", 'Tests/Install/debian-13.sh "$PROGRAM"', timeout_minutes=90),
         Stage("asan", ".ci/sanitize address", timeout_minutes=60),
         Stage("tsan", ".ci/sanitize thread", timeout_minutes=60),
     ]),

@@ -1,0 +1,1 @@
+"""The SwarmOracle executable, at `bin/swarmoracle` in this package."""

@@ -1,0 +1,21 @@
+"""The command `swarmoracle`, which replaces itself with the executable."""
+
+import os
+import signal
+import sys
+from typing import NoReturn
+
+
+def main() -> NoReturn:
+    # Python ignores these signals, and the executable would inherit that.
+    for number in signal.SIGPIPE, signal.SIGXFSZ:
+        signal.signal(number, signal.SIG_DFL)
+    if sys.argv[1:2] == ["demo"]:
+        # The detectors are in this environment, which need not be active.
+        os.environ.setdefault("SWARMORACLE_PYTHON", sys.executable)
+    executable = os.path.join(os.path.dirname(__file__), "bin", "swarmoracle")
+    os.execv(executable, [executable, *sys.argv[1:]])
+
+
+if __name__ == "__main__":
+    main()
