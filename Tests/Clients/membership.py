@@ -66,6 +66,8 @@ class Membership(ClusterCase):
             return path
 
         self.up("1")
+        # A question closes once every agent has answered.
+        self.tool("agent register --name silent --consistency final")
         unescrowed = answer()
         for number in range(2, 6):
             self.tool("member add 127.0.0.1 --to new")
