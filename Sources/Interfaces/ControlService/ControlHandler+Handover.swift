@@ -62,7 +62,7 @@ extension ControlHandler {
       let state =
         hasResponded
         ? "the node is now an edge node and is still handing over its memories, or holds hidden"
-          + " answers that only it can reveal when their questions close"
+          + " answers that need it until their questions close"
         : "the node is considered alive but has not reported whether it handed over its memories"
       throw APIProblem(
         .notReady,

@@ -126,11 +126,16 @@ struct HeldEscrows: Sendable {
     return true
   }
 
-  /// Returns the questions with an escrow whose home node has left the cluster.
-  func orphanedQuestions(members: [NodeID]) -> [QuestionID] {
-    questions.filter { _, question in
-      question.answers.contains { $0.value.contains { !members.contains($0.home) } }
-    }.map(\.key)
+  var answers: [HiddenAnswer] {
+    questions.flatMap(\.value.answers).flatMap(\.value).map {
+      HiddenAnswer(question: $0.commitment.question, agent: $0.commitment.agent, home: $0.home)
+    }
+  }
+
+  /// Returns the number of shares that open an answer; 0 if this node has none.
+  func threshold(of answer: HiddenAnswer) -> Int {
+    questions[answer.question]?.answers[answer.agent]?.first { $0.home == answer.home }?.escrow
+      .threshold ?? 0
   }
 
   /// Records a share that a node has released.

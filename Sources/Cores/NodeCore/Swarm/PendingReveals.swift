@@ -105,10 +105,16 @@ struct PendingReveals: Sendable {
   }
 
   var isEmpty: Bool { count == 0 }
-  var questionIDs: [QuestionID] { questions.map(\.key) }
 
   /// The time of the next reveal, in Unix milliseconds.
   var nextRevealTime: UInt64? { schedule.first?.key.time }
+
+  /// Returns the answers whose questions are still open.
+  func answers(of home: NodeID) -> [HiddenAnswer] {
+    questions.flatMap(\.value.answers).map {
+      HiddenAnswer(question: $0.commitment.question, agent: $0.commitment.agent, home: home)
+    }
+  }
 
   // MARK: Admission
 

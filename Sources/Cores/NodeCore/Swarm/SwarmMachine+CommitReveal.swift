@@ -1,4 +1,3 @@
-internal import BFTCore
 internal import AnswerCore
 internal import CoreKit
 internal import GossipCore
@@ -48,10 +47,7 @@ extension SwarmMachine {
         answer, WithheldOperation(bytes), deadline: question.deadlineMilliseconds,
         usesClock: finality == nil)
       var commitment = reveal.commitment
-      if question.terms?.policy != nil {
-        commitment.escrow = escrow(of: bytes)
-        recordHolders(of: question.question, finality?.engine.validators)
-      }
+      if question.terms?.policy != nil { commitment.escrow = escrow(of: bytes) }
       operations[index] = SwarmOperation.commit(commitment).encoded
       answers.append(reveal)
     }
@@ -66,11 +62,6 @@ extension SwarmMachine {
     defer { withheld = [] }
     for operation in withheld {
       if let entry = HeldEscrow(stored: operation.bytes), hold(entry) { continue }
-      if let holders = EscrowHolders.Entry(stored: operation.bytes),
-        track(holders) || escrowHolders.contains(holders.question)
-      {
-        continue
-      }
       guard
         case .reveal(let answer)? = SwarmOperation.escrowOperation(
           operation.bytes, includingReveals: true),
@@ -85,16 +76,11 @@ extension SwarmMachine {
       reveals.add(reveal)
       if question.resolution != nil { reveals.revealNow(question.question) }
     }
-    // Answers from a backup have no escrow on this chain, whereas later ones will.
-    for question in reveals.questionIDs where !escrowHolders.contains(question) {
-      recordHolders(of: question, nil)
-    }
   }
 
   /// Schedules reveals for the questions that accept no more answers in the final state.
   mutating func applyPhases(_ phases: FinalPhases, at now: Moment) {
     restoreWithheld()
-    batch.released += escrowHolders.applyPhases(phases)
     if escrows.count > 0 { batch.released += escrows.applyPhases(phases, at: now.instant) }
     guard !reveals.isEmpty else { return }
     for (question, lifecycle) in phases.inProgress where lifecycle.phase == .opening {

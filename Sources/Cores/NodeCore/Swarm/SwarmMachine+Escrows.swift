@@ -1,8 +1,7 @@
-internal import Primitives
 internal import BFTCore
 internal import CoreKit
 internal import Operations
-package import Records
+internal import Records
 internal import SwarmState
 
 /// Escrows: threshold-encrypted copies that let a committed answer survive the loss of its home
@@ -18,27 +17,6 @@ extension SwarmMachine {
     let threshold = AnswerEscrow.threshold(among: validators)
     guard holders.count >= threshold else { return nil }
     return AnswerEscrow(answer, by: configuration.key, holders: holders, threshold: threshold)
-  }
-
-  /// Durably records the validators that hold the shares of an answer to a question.
-  mutating func recordHolders(of question: QuestionID, _ validators: ValidatorSet?) {
-    let entry = EscrowHolders.Entry(question, among: validators)
-    if finality != nil, track(entry) { batch.withheld.append(entry.stored) }
-  }
-
-  /// Tracks the holders of a known question; returns whether they are new.
-  mutating func track(_ holders: EscrowHolders.Entry) -> Bool {
-    guard let question = tables.question(holders.question) else { return false }
-    return escrowHolders.insert(holders, until: question.deadlineMilliseconds)
-  }
-
-  /// Whether the other members could recover every hidden answer without this node: its own, and
-  /// those of former members. `peers` are the reachable ones.
-  package func canRecoverAnswers(by peers: [NodeID], members: [NodeID]) -> Bool {
-    withheld.isEmpty && reveals.due.isEmpty
-      && (reveals.questionIDs + escrows.orphanedQuestions(members: members)).allSatisfy {
-        escrowHolders.canOpen($0, by: peers)
-      }
   }
 
   /// Holds an escrow until its question is opened, if this node has a share of it.
@@ -69,7 +47,6 @@ extension SwarmMachine {
         hold(entry)
       {
         batch.withheld.append(entry.stored)
-        recordHolders(of: entry.commitment.question, finality?.engine.validators)
       }
     }
   }

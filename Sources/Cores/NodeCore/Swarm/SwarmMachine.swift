@@ -42,7 +42,7 @@ package struct SwarmMachine: ProtocolCore {
   let configuration: SwarmConfiguration
   let node: NodeID
   /// The latest view from the node.
-  var cluster = ClusterView()
+  package internal(set) var cluster = ClusterView()
   /// The protocol version of the final state; `nil` without finality.
   var finalVersion: UInt16?
   /// The version with which this node may write and send, see `ProtocolVersion`: the lower of the
@@ -125,7 +125,6 @@ package struct SwarmMachine: ProtocolCore {
   var withheld: [WithheldOperation] = []
   /// Other nodes' committed answers for which this node holds a key share.
   var escrows: HeldEscrows
-  var escrowHolders = EscrowHolders()
 
   // Waiting writes.
   var waiters: [Waiter] = []

@@ -1,3 +1,4 @@
+internal import Wire
 internal import CoreKit
 internal import MemoryCore
 internal import Configuration
@@ -17,6 +18,9 @@ struct WriteFence {
   var head: UInt64?
   /// Whether the node has confirmed the handover, so that even requests in flight must fail.
   var isConfirmed = false
+  /// The hidden answers that other members can reveal.
+  var recoverable: Set<HiddenAnswer> = []
+  var isAsking = false
 }
 
 /// The fencing of writes at a node that leaves the cluster, since no peer would replicate them.
@@ -40,8 +44,7 @@ extension SwarmHost {
     if moment.instant >= fence.end { fence = WriteFence() }
     fence.end = moment.instant + WriteFence.lifetime
     let peers = members.filter { $0.isReachable && !$0.isEdge }.map(\.node)
-    let holders = members.filter { $0.isReachable && $0.node != localNode }.map(\.node)
-    guard machine.canRecoverAnswers(by: holders, members: members.map(\.node)),
+    guard canOthersRevealAnswers(),
       let head = machine.ownHead(replicatedToAnyOf: peers)
     else {
       return false
@@ -50,5 +53,23 @@ extension SwarmHost {
     guard memories.isHandedOver else { return false }
     fence.isConfirmed = true
     return true
+  }
+
+  /// Whether no hidden answer needs this node. Otherwise it asks the members, for the next call.
+  private func canOthersRevealAnswers() -> Bool {
+    guard protocolVersion >= ChangeTerms.protocolVersion else { return true }
+    guard !fence.isAsking, let answers = machine.hiddenAnswers else { return false }
+    let batch = HiddenAnswerBatch(answers.filter { !fence.recoverable.contains($0) })
+    guard !batch.answers.isEmpty else { return true }
+    fence.isAsking = true
+    memories?.broadcast(.escrows, batch.encoded, until: moment.instant + .seconds(1)) {
+      [weak self] responses in
+      self?.fence.isAsking = false
+      for (index, answer) in batch.answers.enumerated()
+      where HiddenAnswer.isRecoverable(responses.values.compactMap { $0.dropFirst(index).first }) {
+        self?.fence.recoverable.insert(answer)
+      }
+    }
+    return false
   }
 }
