@@ -42,6 +42,7 @@ class Embedded(unittest.TestCase):
             cluster.start(leader)
             cluster.partition(leader)
             self.assertNotEqual(cluster.leader(), leader)
+            cluster.agent("late", node=leader).questions.ask("Is the majority final?", consistency="final")
             with self.assertRaises(SwarmOracleError):
                 pinned.questions.ask("Is a minority final?", consistency="final", timeout=1)
             written = pinned.questions.ask("Is a minority available?", consistency="local")
@@ -66,6 +67,16 @@ class Embedded(unittest.TestCase):
             self.assertIn(cluster.leader(), (1, 2, 3))
             for groups in [], [[1, 2, 3, 4]], [[1], [1, 2]], [[]], [0], ["1"]:
                 self.assertRaises(ValueError, cluster.partition, *groups)
+
+    def test_other_swarms_and_commands(self):
+        with swarmoracle.local(3) as cluster:
+            cluster.run("swarm", "create", "lab", "--hosts", 2)
+            question = cluster.agent("member", swarm="lab").questions.ask("Is it closed?")
+            self.assertEqual(cluster.operator(swarm="lab").questions.get(question.id).text, "Is it closed?")
+            cluster.run("kv", "put", "--", "key", -1)
+            self.assertEqual(cluster.operator().keys.get("key").value, "-1")
+            cluster.run("member", "remove", "node-3", "--force")
+            cluster.heal()
 
     def test_a_named_directory_keeps_its_data_and_has_one_owner(self):
         async def read(client):

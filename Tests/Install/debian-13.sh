@@ -7,19 +7,21 @@
 # It requires root. The tree stays in .build/debian-13, so that the next build is incremental.
 # shellcheck source=Tests/steps.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../steps.sh"
+# shellcheck source=Tests/Install/debian-tree.sh
 source Tests/Install/debian-tree.sh
 
 tree="$PWD/.build/debian-13"
 toolchain="$(dirname "$(readlink -f "$(command -v swift)")")"
 export SHARED="${toolchain%/*}"
-[ "$SHARED" != /usr ] || { echo 'skipped: the Swift toolchain must have its own directory' && exit; }
+[ "$SHARED" != /usr ] || { echo 'skipped: the Swift toolchain needs its own directory' && exit; }
 
 needs rsync
 if [ ! -d "$tree/source" ]; then
   rm -rf "$tree"
   create_tree "$tree"
 fi
-rsync --recursive --links --perms --checksum --delete --exclude=/.build --exclude=/.git . "$tree/source"
+rsync --recursive --links --perms --checksum --delete --exclude=/.build --exclude=/.git \
+  . "$tree/source"
 # For a package index with a private CA.
 cp /etc/ssl/certs/ca-certificates.crt "$tree/host.crt"
 inside=("${in_tree[@]}" "$tree" root env --chdir=/source "PATH=/usr/bin:/usr/sbin:$toolchain"

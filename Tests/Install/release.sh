@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# Tries the files of configs/build-release as an ordinary user, in a Debian 13 tree with only Python.
+# Tries the files of configs/build-release as an ordinary user, in Debian 13 with only Python.
 #
 #   Tests/Install/release.sh
 # shellcheck source=Tests/steps.sh disable=SC2016
 source "$(dirname "${BASH_SOURCE[0]}")/../steps.sh"
+# shellcheck source=Tests/Install/debian-tree.sh
 source Tests/Install/debian-tree.sh
 
 tree="$work/tree"
@@ -16,7 +17,9 @@ python_block() { sed -n '/^```python/,/^```$/{/^```/!p}' "$1"; }
 python_block README.md >"$tree/opt/readme.py"
 python_block docs/embedded.md >"$tree/opt/test_manual.py"
 
-as_user() { step "$1" "${in_tree[@]}" "$tree" 1000:1000 PIP_CERT=/host.crt bash -euo pipefail -c "$2"; }
+as_user() {
+  step "$1" "${in_tree[@]}" "$tree" 1000:1000 PIP_CERT=/host.crt bash -euo pipefail -c "$2"
+}
 
 as_user 'checksums' 'cd /dist && sha256sum --check SHA256SUMS && ! command -v cc'
 as_user 'a virtual environment' 'python3 -m venv v'
@@ -65,9 +68,11 @@ if is_smoke; then exit; fi
 
 as_user 'a drill' 'v/bin/swarmoracle drill leader-crash'
 step 'git' "${in_tree[@]}" "$tree" root apt-get install -y --no-install-recommends git
-git clone --quiet --depth 1 "file://$PWD" "$tree/srv/clone"
+mkdir "$tree/srv/clone"
+cp -r --parents Sources/Clients/Python "$tree/srv/clone"
 chown -R 1000 "$tree/srv/clone"
 as_user 'the SDK from a git URL' '
+  (cd /srv/clone && git init && git add . && git -c user.name=test -c user.email= commit -m SDK)
   python3 -m venv from-git
   from-git/bin/pip install /dist/swarmoracle_server-*.whl \
     "swarmoracle[server] @ git+file:///srv/clone#subdirectory=Sources/Clients/Python"

@@ -1,6 +1,7 @@
 """The command `swarmoracle`, which replaces itself with the executable."""
 
 import os
+import shutil
 import signal
 import sys
 from typing import NoReturn
@@ -14,7 +15,9 @@ def main() -> NoReturn:
         # The detectors are in this environment, which need not be active.
         os.environ.setdefault("SWARMORACLE_PYTHON", sys.executable)
     executable = os.path.join(os.path.dirname(__file__), "bin", "swarmoracle")
-    os.execv(executable, [executable, *sys.argv[1:]])
+    # The executable repeats its name in the commands that it suggests.
+    name = "swarmoracle" if shutil.which("swarmoracle") == sys.argv[0] else sys.argv[0]
+    os.execv(executable, [executable if __name__ == "__main__" else name, *sys.argv[1:]])
 
 
 if __name__ == "__main__":

@@ -136,8 +136,10 @@ extension ClusterFaultCommands {
     until missing: ([(index: Int, id: String, view: ControlView)]) -> [Int]
   ) throws -> Int32 {
     var backoff = Backoff(milliseconds: detectionTimeoutMilliseconds)
+    // A removed node may still run, but has no peers.
+    let report = try ClusterReport(querying: cluster)
     while true {
-      let running = cluster.running
+      let running = cluster.running.filter { !report.isRemoved(report.nodes[$0 - 1]) }
       let views = try running.compactMap { index in
         let node = try cluster.node(index)
         return ControlView(

@@ -1,3 +1,4 @@
+internal import Configuration
 package import Platform
 internal import Glibc
 
@@ -25,9 +26,12 @@ package struct NodeLauncher: Sendable {
   /// Starts a node with `directory` as its working directory, logging to `node.log` there.
   package func start(_ directory: String) throws -> ProcessIdentity {
     let log = Files.resolve(LocalCluster.logName, in: directory)
-    let launch = ProcessLaunch(
+    var launch = ProcessLaunch(
       program: program, arguments: arguments(directory), input: .nothing, output: .appending(log),
       errorOutput: .appending(log), relation: relation, directory: directory)
+    // A relative path would be resolved in the node's directory.
+    let variable = NodeEncryption.environmentVariable
+    launch.environment[variable] = try Environment.value(variable).map(Files.absolute)
     let pid = try launch.start()
     guard let identity = ProcessIdentity(current: pid) else {
       throw IOError("start", program, code: ESRCH)

@@ -11,13 +11,14 @@ import subprocess
 import sys
 import tempfile
 import threading
-import weakref
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Literal, Self
 
 from ._client import AsyncSwarmOracle, SwarmOracle
 from ._errors import ClientClosed, SwarmOracleError
+from ._generated import NoFinality
+from ._process import ProcessLocal
 
 # These select another cluster.
 _IGNORED_VARIABLES = {"SWARMORACLE_API", "SWARMORACLE_CONTEXT", "SWARMORACLE_SWARM", "SWARMORACLE_TOKEN"}
@@ -66,8 +67,8 @@ class LocalCluster:
         from ._watchdog import Watchdog
 
         self._executable = executable
-        self._lock = threading.RLock()
-        self._clients: weakref.WeakSet[SwarmOracle] = weakref.WeakSet()
+        self._lock = ProcessLocal(threading.RLock)
+        self._clients: list[SwarmOracle] = []
         self._groups: str | None = None
         path = tempfile.mkdtemp(prefix="swarmoracle-") if directory is None else directory
         self.directory = Path(path).expanduser().resolve()
@@ -75,7 +76,7 @@ class LocalCluster:
         self._watchdog = Watchdog(executable, self.directory, is_temporary=directory is None)
         try:
             atexit.register(self.close)
-            self.run("cluster", "up", *([] if nodes is None else [str(nodes)]), "--detach")
+            self.run("cluster", "up", *([] if nodes is None else [nodes]), "--detach")
             self.urls = [node["api"] for node in json.loads((self.directory / "cluster.json").read_bytes())["nodes"]]
             self.operator_token = (self.directory / "operator.token").read_text().strip()
         except BaseException:
@@ -88,8 +89,7 @@ class LocalCluster:
     ) -> SwarmOracle:
         """Returns a client that prefers `node`. Without `failover` it stays there, even in a partition."""
         client = SwarmOracle(self._urls_from(node, failover), token=token or "", swarm=swarm, timeout=timeout)
-        with self._lock:
-            self._clients.add(client)
+        self._clients.append(client)
         return client
 
     def async_client(
@@ -100,17 +100,27 @@ class LocalCluster:
         return AsyncSwarmOracle(self._urls_from(node, failover), token=token or "", swarm=swarm, timeout=timeout)
 
     def operator(self, *, node: int = 1, failover: bool = True, swarm: str = "main") -> SwarmOracle:
-        """Returns a client with the operator token."""
-        return self.client(self.operator_token, node=node, failover=failover, swarm=swarm)
+        """Returns a client with the operator token, or with the admin token of another swarm."""
+        return self.client(self._admin_token(swarm), node=node, failover=failover, swarm=swarm)
 
     def agent(
         self, name: str, *, capabilities: Sequence[Literal["ask", "answer", "resolve"]] | None = None,
         node: int = 1, failover: bool = True, swarm: str = "main", timeout: float = 30.0,
     ) -> SwarmOracle:
-        """Registers a new agent, and returns a client with its token. The cluster needs a quorum."""
-        client = self.client(self.operator_token, node=node, failover=failover, swarm=swarm, timeout=timeout)
-        client.token = client.agents.register(name, capabilities=capabilities, consistency="final").api_key
-        return client
+        """Registers a new agent, and returns a client with its token.
+
+        The registration is final, so in a partition the agent starts on the side with a quorum."""
+        nodes = [self.urls.index(url) + 1 for url in self._urls_from(node, failover)]
+        while True:
+            token = self._admin_token(swarm)
+            client = self.client(token, node=nodes.pop(0), failover=failover, swarm=swarm, timeout=timeout)
+            try:
+                client.token = client.agents.register(name, capabilities=capabilities, consistency="final").api_key
+                return client
+            except NoFinality:
+                client.close()
+                if not nodes:
+                    raise
 
     def leader(self) -> int:
         """Returns the number of the Raft leader, after waiting for an election if there is one."""
@@ -121,12 +131,12 @@ class LocalCluster:
 
     def kill(self, node: int) -> None:
         """Kills a node with SIGKILL."""
-        self.run("cluster", "kill", str(self._checked(node)))
+        self.run("cluster", "kill", self._checked(node))
 
     def start(self, node: int) -> None:
         """Restarts a killed node with its ports and data, in the current partition."""
-        with self._lock:
-            self.run("cluster", "start", str(self._checked(node)))
+        with self._lock.get():
+            self.run("cluster", "start", self._checked(node))
             if self._groups:
                 self.run("cluster", "partition", self._groups)
 
@@ -140,7 +150,7 @@ class LocalCluster:
             sides.append(rest)
         if len(sides) < 2 or not all(sides) or len(set(named)) < len(named):
             raise ValueError(f"a partition needs two or more disjoint, non-empty groups, not {sides}")
-        with self._lock:
+        with self._lock.get():
             if self._groups:
                 self.run("cluster", "heal")
             self._groups = "/".join(",".join(map(str, side)) for side in sides)
@@ -148,19 +158,21 @@ class LocalCluster:
 
     def heal(self) -> None:
         """Ends the partition, and waits until the running nodes reach each other."""
-        with self._lock:
+        with self._lock.get():
             self._groups = None
             self.run("cluster", "heal", "--wait")
 
-    def run(self, *arguments: str) -> str:
+    def run(self, *command: object) -> str:
         """Runs a command with `--dir`, such as `run("cluster", "pause", "2")`, and returns its output."""
-        with self._lock:
+        arguments = tuple(map(str, command))
+        end = arguments.index("--") if "--" in arguments else len(arguments)
+        with self._lock.get():
             if not self._watchdog.is_active:
                 raise ClientClosed("the cluster was closed, or belongs to the parent process")
             # Such a command outlives an interrupt and holds the lifeline, so that the watchdog misses no node.
             starts_nodes = arguments[:2] == ("cluster", "start") or "--detach" in arguments
             process = subprocess.Popen(
-                [self._executable, *arguments, "--dir", self.directory],
+                [self._executable, *arguments[:end], "--dir", self.directory, *arguments[end:]],
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.PIPE,
@@ -178,12 +190,12 @@ class LocalCluster:
     def close(self) -> None:
         """Closes the clients, stops the nodes, and deletes the directory if it is temporary."""
         atexit.unregister(self.close)
-        with self._lock:
+        with self._lock.get():
             if not self._watchdog.is_active:
                 return
             try:
-                for client in list(self._clients):
-                    client.close()
+                while self._clients:
+                    self._clients.pop().close()
             finally:
                 self._watchdog.stop()
 
@@ -192,6 +204,10 @@ class LocalCluster:
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+    def _admin_token(self, swarm: str) -> str:
+        file = self.directory / f"{swarm}.admin.token"
+        return file.read_text().strip() if swarm != "main" and file.exists() else self.operator_token
 
     def _checked(self, node: int) -> int:
         if type(node) is not int or not 1 <= node <= len(self.urls):

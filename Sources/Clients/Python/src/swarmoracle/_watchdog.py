@@ -23,8 +23,8 @@ for pid in $(grep -lzF -e "$2/node-" /proc/[0-9]*/cmdline | cut -d/ -f3); do
 done
 [ "$3" = keep ] || rm -rf -- "$2"
 """
-# The time for the watchdog of a previous owner to stop its nodes.
-_LOCK_SECONDS = 5.0
+# The time for the watchdog of a previous owner to stop its nodes, even paused ones.
+_LOCK_SECONDS = 15.0
 _active: set[Watchdog] = set()
 
 
