@@ -334,7 +334,7 @@ let interfaces: [Target] = [
   module(
     "ServiceKit", in: "Interfaces",
     [
-      "AnswerCore", "ControlCore", "Crypto", "ExecutionCore", "JSONText", "Operations",
+      "AnswerCore", "ControlCore", "CoreKit", "Crypto", "ExecutionCore", "JSONText", "Operations",
       "Primitives", "ProofFiles", "Records", "SwarmQueries", "SwarmState", "Wire",
     ]),
   module(
@@ -547,7 +547,7 @@ let testTargets: [Target] = [
       "Platform", "LaneStorage", "CSQLite", "Database", "StorageTestKit",
     ]),
   tests("QUICTransportTests", ["Reactor", "QUICTransport", "Telemetry", "Primitives"]),
-  tests("HTTPServerTests", ["Primitives", "JSONText", "HTTPServer", "HTTPClient"]),
+  tests("HTTPServerTests", ["CMicroHTTPD", "Primitives", "JSONText", "HTTPServer", "HTTPClient"]),
   tests("RetrievalTests", ["Primitives", "Retrieval"]),
   tests("TextSearchTests", ["Primitives", "TextSearch", "CVectors"]),
   tests("WebSocketsTests", ["Reactor", "WebSockets"]),

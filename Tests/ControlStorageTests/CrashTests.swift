@@ -138,11 +138,12 @@ import Testing
     try first.close()
     var sawOld = 0
     var sawNew = 0
-    // Background threads add a varying number of operations, so continue until none is left.
-    for count in 0... {
-      let directory = try TemporaryDirectory()
+    // Background threads add a varying number of operations, so continue until none is left. They
+    // also shift the crash point, so each count is tried twice.
+    for attempt in 0... {
+      let (count, directory) = (attempt / 2, try TemporaryDirectory())
       try TestFiles.copyTree(from: original.control, to: directory.control)
-      let crash = CrashInjector(after: nil, seed: UInt64(count), tears: tears)
+      let crash = CrashInjector(after: nil, seed: UInt64(attempt), tears: tears)
       let reports = CallbackLog()
       let storage = try ControlStorage.open(
         directory.control, reports, interception: crash.interception

@@ -88,12 +88,19 @@ struct HTTPServerTests {
     defer { harness.stop() }
     let client = RawClient(port: harness.port)
     let head = "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n"
-    client.send(head + "3\r\nabc\r\n1;ext=1\r\nd\r\n0\r\n\r\n")
+    client.send(head + "3\r\nabc\r\n1\r\nd\r\n0\r\n\r\n")
     #expect(client.response()?.body == "POST / abcd")
     for fragment in [head, "2\r", "\nx", "y\r\n", "0\r\nTrailer: t\r\n", "\r\n"] {
       client.send(fragment)
     }
     #expect(client.response()?.body == "POST / xy")
+    client.send(head + "3\r\nabc\r\n1;ext=1\r\nd\r\n0\r\n\r\n")
+    let response = client.response()
+    withKnownIssue("libmicrohttpd 1.0.1 rejects chunk extensions") {
+      #expect(response?.body == "POST / abcd")
+    } when: {
+      isLibraryVersion1 && response?.status == 400
+    }
   }
 
   @Test func `a client that expects 100 Continue receives it before the response`() throws {

@@ -1,3 +1,4 @@
+import CMicroHTTPD
 import HTTPServer
 import JSONText
 import Testing
@@ -52,9 +53,6 @@ private let malformed: [MalformedRequest] = [
   MalformedRequest("a folded header", 400, "GET / HTTP/1.1\r\nHost: a\r\nX: a\r\n b\r\n\r\n"),
   MalformedRequest(
     "a space before the first header", 400, "GET / HTTP/1.1\r\n Host: a\r\nX: a\r\n\r\n"),
-  MalformedRequest("bare line feeds", 400, "GET / HTTP/1.1\nHost: a\n\n"),
-  MalformedRequest(
-    "a bare line feed behind the first line", 400, "GET / HTTP/1.1\nHost: a\r\n\r\n"),
   MalformedRequest(
     "a bare line feed behind a header", 400, "GET / HTTP/1.1\r\nHost: a\nX: a\r\n\r\n"),
   MalformedRequest(
@@ -65,8 +63,6 @@ private let malformed: [MalformedRequest] = [
   MalformedRequest("a control character in a value", 400, "GET / HTTP/1.1\r\nHost: a\u{1}\r\n\r\n"),
   MalformedRequest("no host", 400, "GET / HTTP/1.1\r\n\r\n"),
   MalformedRequest("two hosts", 400, "GET / HTTP/1.1\r\nHost: a\r\nHost: a\r\n\r\n"),
-  MalformedRequest("a space in the target", 400, "GET /a b HTTP/1.1\r\nHost: a\r\n\r\n"),
-  MalformedRequest("two spaces before the target", 400, "GET  / HTTP/1.1\r\nHost: a\r\n\r\n"),
   MalformedRequest("a target without slash", 400, "GET a HTTP/1.1\r\nHost: a\r\n\r\n"),
   MalformedRequest("a fragment", 400, "GET /#a HTTP/1.1\r\nHost: a\r\n\r\n"),
   MalformedRequest("half an escape", 400, "GET /%4 HTTP/1.1\r\nHost: a\r\n\r\n"),
@@ -81,6 +77,16 @@ private let malformed: [MalformedRequest] = [
     "a chunk without its end", 400,
     "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nabc\r\n"),
 ]
+
+/// Requests that version 1 of libmicrohttpd rejects itself, and earlier versions pass on.
+private let badRequestLines: [MalformedRequest] = [
+  MalformedRequest("bare line feeds", 400, "GET / HTTP/1.1\nHost: a\n\n"),
+  MalformedRequest(
+    "a bare line feed behind the first line", 400, "GET / HTTP/1.1\nHost: a\r\n\r\n"),
+  MalformedRequest("a space in the target", 400, "GET /a b HTTP/1.1\r\nHost: a\r\n\r\n"),
+  MalformedRequest("two spaces before the target", 400, "GET  / HTTP/1.1\r\nHost: a\r\n\r\n"),
+]
+let isLibraryVersion1 = MHD_VERSION >= 0x0100_0000
 
 /// Requests that libmicrohttpd rejects before any callback, so they are not counted.
 private let rejectedByLibrary: [MalformedRequest] = [
@@ -99,7 +105,7 @@ struct RefusalTests {
     #expect(client.response()?.body == "GET /after ")
   }
 
-  @Test(arguments: malformed)
+  @Test(arguments: malformed + (isLibraryVersion1 ? [] : badRequestLines))
   func `a malformed request is rejected, counted and closed`(request: MalformedRequest) throws {
     let harness = try ServerHarness()
     defer { harness.stop() }
@@ -113,7 +119,7 @@ struct RefusalTests {
     expectServing(harness)
   }
 
-  @Test(arguments: rejectedByLibrary)
+  @Test(arguments: rejectedByLibrary + (isLibraryVersion1 ? badRequestLines : []))
   func `an invalid request line is rejected and closed`(request: MalformedRequest) throws {
     let harness = try ServerHarness()
     defer { harness.stop() }

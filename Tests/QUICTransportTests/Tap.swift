@@ -97,7 +97,11 @@ final class LossyProxy {
   var address: SocketAddress { front.address }
 
   convenience init(world: TestNetwork, to acceptor: SocketAddress, losingEvery period: Int) throws {
-    try self.init(world: world, to: acceptor) { number, _ in number.isMultiple(of: period) }
+    // The phase shifts every four periods. Otherwise a period of 3 can drop every ACK, since each
+    // side then repeats two probes and one ACK.
+    try self.init(world: world, to: acceptor) { number, _ in
+      (number + number / period / 4).isMultiple(of: period)
+    }
   }
 
   init(

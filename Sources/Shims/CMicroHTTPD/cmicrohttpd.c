@@ -34,7 +34,8 @@ struct MHD_Daemon *cmhd_start(const struct cmhd_options *options) {
       MHD_OPTION_CONNECTION_LIMIT, options->connections_max,
       MHD_OPTION_CONNECTION_MEMORY_LIMIT, options->connection_memory_bytes,
       MHD_OPTION_CONNECTION_TIMEOUT, options->timeout_seconds,
-      MHD_OPTION_STRICT_FOR_CLIENT, 0,
+      // Version 1 would unfold lines and redirect bad targets before RequestHead can reject them.
+      MHD_OPTION_STRICT_FOR_CLIENT, MHD_VERSION >= 0x01000000,
       MHD_OPTION_UNESCAPE_CALLBACK, &keep_escapes, NULL,
       MHD_OPTION_URI_LOG_CALLBACK, options->on_target, options->context,
       MHD_OPTION_NOTIFY_COMPLETED, options->on_completed, options->context,
