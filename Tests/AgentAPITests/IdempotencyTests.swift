@@ -14,6 +14,7 @@ struct IdempotencyTests {
   private static let readOnly = [
     "recall": ("/v1/memories/recall", #"{"query":"tea"}"#), "createSession": ("/v1/sessions", "{}"),
 
+    "refreshMemories": ("/v1/memories/refresh", "{}"),
     "injectFaults": ("/v1/control/faults", #"{"holder":"drill","seconds":1}"#),
   ]
   /// Routes with a node-local effect, whose retry must go to the same service.

@@ -123,7 +123,10 @@ struct ClientCodeTests {
     let lines = ClientLanguage.javascript.code(for: try Self.openAPIDocument()).split(
       separator: "\n")
     let paths = lines.filter { $0.contains("read: true") }.map { $0.split(separator: "\"")[3] }
-    #expect(paths == ["/v1/sessions", "/v1/memories/recall", "/v1/control/faults"])
+    #expect(
+      paths == [
+        "/v1/sessions", "/v1/memories/recall", "/v1/memories/refresh", "/v1/control/faults",
+      ])
   }
 
   @Test func `every event of the reference has a type`() throws {
@@ -141,7 +144,7 @@ struct ClientCodeTests {
   ])
   func `packages have the version of the server`(path: String, prefix: String) throws {
     let program = try Self.text("Sources/Programs/ProgramKit/Arguments/ThisProgram.swift")
-    let version = try #require(program.firstMatch(of: /let version = "(.+)/)).1
+    let version = try #require(program.firstMatch(of: /let version = .(.+)/)).1
     #expect(try Self.text("Sources/Clients/" + path).contains(prefix + version))
   }
 

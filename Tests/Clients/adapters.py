@@ -7,6 +7,9 @@ import asyncio
 import os
 import random
 import unittest
+import uuid
+from datetime import datetime
+from unittest import mock
 
 from agents import SQLiteSession
 from autogen_core.memory import ListMemory, MemoryContent, MemoryMimeType
@@ -75,6 +78,22 @@ class AdapterTest(unittest.IsolatedAsyncioTestCase):
                     "max_depth": pick([None, 1]),
                 }
                 self.assertEqual(store.list_namespaces(**options), filled.list_namespaces(**options))
+
+    def test_a_filtered_search_is_one_request(self):
+        writer, reader = Store(self.clients[0]), Store(self.clients[1], fresh=True)
+        values = [{"text": "tea", "n": n, "id": uuid.UUID(int=n), "at": datetime(2000 + n, 1, 1)} for n in range(300)]
+        writer.batch(PutOp(("a",), str(value["n"]), value) for value in values)
+        self.assertEqual(reader.get(("a",), "7").value["at"], "2007-01-01T00:00:00")
+        for wanted in {"n": {"$gt": 6, "$lt": 8}}, {"id": values[7]["id"]}, {"at": values[7]["at"]}:
+            with mock.patch.object(self.clients[0], "call", wraps=self.clients[0].call) as call:
+                self.assertEqual(writer.search(("a",), query="tea", filter=wanted, limit=1)[0].key, "7")
+            self.assertEqual(call.call_count, 1)
+
+    async def test_concurrent_pops_differ(self):
+        session = Session("pops", self.clients[0])
+        await session.add_items([{"role": "user", "content": str(n)} for n in range(10)])
+        popped = await asyncio.gather(*[session.pop_item() for _ in range(6)])
+        self.assertEqual(sorted(item["content"] for item in popped), list("456789"))
 
     def test_store_in_a_graph(self):
         def node(state, *, store):

@@ -182,7 +182,7 @@ struct SwarmTests {
   {
     var (bounds, random) = (ControlBounds(), Xoshiro256(seed: seed, purpose: "swarms"))
     (bounds.messagesPerSwarm, bounds.queueBytes) = (6, 4_000)
-    var harness = StateHarness(bounds: bounds, protocolVersion: 7)
+    var harness = StateHarness(bounds: bounds, protocolVersion: seed.isMultiple(of: 2) ? 7 : 8)
     for time in stride(from: UInt64(1), to: 200_000, by: 250) {
       if harness.state.swarms.count < 2 { _ = harness.pair() }
       var copy = harness
@@ -190,6 +190,7 @@ struct SwarmTests {
         snapshot: harness.state.snapshotBytes, through: harness.index, bounds: bounds)
       let operation = try operation(harness.state, at: time, &random)
       try #require(ControlOperation(decoding: operation.encoded) == operation)
+      guard harness.state.allows(operation) else { continue }
       let (own, copied) = (harness.apply(operation), copy.apply(operation))
       try #require(own == copied && harness.state.digest == copy.state.digest)
       try #require(harness.state.brokenInvariant == nil)
@@ -212,7 +213,11 @@ struct SwarmTests {
     let claimed = state.queue.page(of: swarm.number, isInbox: true, after: 0, limit: 1) {
       $0.state == .claimed
     }.first
+    terms.attemptsMax = pick([1, 8])
+    let recent = state.revision - min(state.revision, UInt64(random.next(below: 20)))
     let commands: [SwarmCommand] = [
+      .extend(claimed?.id ?? 1, token: claimed?.token ?? 1, leaseSeconds: 9, at: time),
+      .revive(recent, expiresSeconds: 9, at: time), .cancel(recent, at: time),
       .changeHost(host, pick([.add, .remove, .evict])), .confirm(host, version: swarm.version),
       .confirm(pick(swarm.hosts).node, version: swarm.version),
       .enqueue(terms, at: time), .enqueue(terms, at: time),

@@ -34,6 +34,23 @@ struct SwarmClientLockTests {
     #expect(error?.name == "job")
   }
 
+  @Test func `a keep-alive by hand leaves a node that hangs`() throws {
+    let released = DispatchSemaphore(value: 0)
+    let hung = try FakeServer { _ in
+      // Within the ordinary timeout of an attempt, so that a client that waits gets this error.
+      _ = released.wait(timeout: .now() + 7)
+      return Self.notFound
+    }
+    let healthy = try FakeServer { _ in Self.held }
+    defer {
+      released.signal()
+      for node in [hung, healthy] { node.stop() }
+    }
+    let reply: [String: Int] = try SwarmClient(nodes: [hung.url, healthy.url]).send(
+      [String: Int](), to: "/v1/leases/7/keepalive")
+    #expect(reply["lease"] == 7)
+  }
+
   @Test func `a long wait takes several requests, and a refusal revokes the lease`() throws {
     let node = try FakeServer([Self.held, Self.taken, Self.taken, Self.held])
     defer { node.stop() }

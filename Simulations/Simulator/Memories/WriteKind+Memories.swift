@@ -40,7 +40,13 @@ extension WriteKind {
       write.remember(MemoryID(high: 0xc091, low: write.number), in: space) { copy in
         let restoration = MemoryRestoration(
           agent: writer, space: space, memory: card.memory, copy: copy.memory)
-        write.submit([.memory(.restore(restoration))]) {
+        // An overwritten memory must be deleted like any other.
+        let overwrite = MemoryOverwrite(
+          space: space, memory: card.memory, successor: MemoryID(high: 0xc092, low: write.number))
+        let operations: [SwarmOperation] = [
+          .memory(.restore(restoration)), .memory(.overwrite(overwrite)),
+        ]
+        write.submit(operations.filter { $0.protocolVersion <= write.protocolVersion }) {
           write.forget(card, with: [copy.memory])
         }
       }

@@ -178,14 +178,22 @@ extension WriteKind {
       agent: writer, request: write.identifier(), fingerprint: write.identifier(),
       operationCount: UInt32(changes.count), result: "")
     let isRecorded = write.protocolVersion >= RequestRecord.protocolVersion
-    write.submit(changes + (isRecorded ? [.request(request)] : [])) {
+    // A copy of an older write from another swarm must not win.
+    var copy = RecordChange(
+      name: names[0], agent: writer, request: nil, action: .delete(priority: 0, observed: []))
+    copy.origin = RecordDot(lane: LaneID(digest: .zero), time: HybridTime(raw: 1))
+    let copies =
+      write.protocolVersion >= RecordChange.originVersion ? [SwarmOperation.change(copy)] : []
+    write.submit(changes + (isRecorded ? [.request(request)] : []) + copies) {
       write.acknowledge { node in
         let name = ColumnValue.bytes(request.request.bytes)
         return node.disk.newestRows(of: LiveTables.requestRecordSchema, where: (0, name)).count
           == (isRecorded ? 1 : 0)
       }
       write.acknowledge(inTables: {
-        $0.record(ids[0])?.winner != nil && $0.record(ids[1])?.total == 7
+        $0.record(ids[0])?.winner?.isDelete == false
+          && $0.record(ids[0])?.writes.first?.isDelete == !copies.isEmpty
+          && $0.record(ids[1])?.total == 7
           && $0.record(ids[2])?.elements == 1
       })
     }

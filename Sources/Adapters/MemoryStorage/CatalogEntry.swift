@@ -14,9 +14,13 @@ package struct EntryLabels: Equatable, Sendable {
   package var others: [Int64] = []
 
   package init(_ position: ListPosition) { self.position = position }
+
+  /// Returns the label that stands for `label` on hidden and superseded entries, which keeps them
+  /// out of the lists of current memories.
+  package static func superseded(_ label: Int64) -> Int64 { ~label }
 }
 
-/// The catalog's row for a card that may be current.
+/// The catalog's row for a card whose text is kept.
 package struct CatalogEntry: Sendable {
   /// The indexing state of an entry. SQL statements use the raw values.
   package enum State: Int64, Sendable {
@@ -30,10 +34,19 @@ package struct CatalogEntry: Sendable {
     case hidden = 3
     /// It is listed and searched.
     case ready = 4
+    /// It was replaced, and only a deletion can find it.
+    case superseded = 5
+    /// It was replaced, and is otherwise as `absent` or `locked`.
+    case supersededAbsent = 6
+    case supersededLocked = 7
   }
 
   /// The model of an entry that an embedding server rejected, until it is retried.
   package static let deferredModel: Int64 = -1
+
+  /// The model of an entry that is superseded. It outlasts the state `stale`, so that the entry is
+  /// subtracted from its space's count only once.
+  static let supersededModel: Int64 = -2
 
   /// Its row id, which increases with insertion order.
   package let id: Int64

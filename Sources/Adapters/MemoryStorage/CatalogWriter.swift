@@ -71,14 +71,15 @@ package final class CatalogWriter {
   /// Marks all entries of a space as stale, to be evaluated for another owner.
   package func markAll(in space: SpaceID, owner: AgentID?) throws(SQLiteError) {
     try run(
-      "UPDATE entry SET state = 0 WHERE state IN (1, 2, 3, 4) AND space = ?", [.bytes(space.bytes)])
+      "UPDATE entry SET state = 0 WHERE state IN (1, 2, 3, 4, 5, 6, 7) AND space = ?",
+      [.bytes(space.bytes)])
     try record(count: try catalog.summary(of: space).count, of: space, owner: owner)
   }
 
   /// Marks the locked entries as stale, since a new key may decrypt them.
   package func markLocked(in space: SpaceID?) throws(SQLiteError) {
-    guard let space else { return try run("UPDATE entry SET state = 0 WHERE state = 2") }
-    try run("UPDATE entry SET state = 0 WHERE state = 2 AND space = ?", [.bytes(space.bytes)])
+    guard let space else { return try run("UPDATE entry SET state = 0 WHERE state IN (2, 7)") }
+    try run("UPDATE entry SET state = 0 WHERE state IN (2, 7) AND space = ?", [.bytes(space.bytes)])
   }
 
   /// Marks up to `limit` entries that expired before `time` as stale.
@@ -109,37 +110,60 @@ package final class CatalogWriter {
 
   // MARK: Evaluations
 
-  /// Deletes the entry of a card that is not current.
+  /// Deletes the entry of a card whose text is no longer kept.
   package func remove(_ entry: CatalogEntry) throws(SQLiteError) {
     try removeLabels(entry)
     try unpost(entry)
     try run("DELETE FROM entry WHERE id = ?", [.integer(entry.id)])
-    let summary = try catalog.summary(of: entry.space)
-    try record(count: summary.count - 1, of: entry.space, owner: summary.owner)
+    try classify(entry, isSuperseded: true)
   }
 
-  /// Records that the text of a current card cannot be read here.
+  /// Keeps superseded entries out of their space's count, and drops their vectors.
+  private func classify(_ entry: CatalogEntry, isSuperseded: Bool) throws(SQLiteError) {
+    guard isSuperseded != (entry.model == CatalogEntry.supersededModel) else { return }
+    try run(
+      "UPDATE entry SET model = ?, vector = NULL WHERE id = ?",
+      [.integer(isSuperseded ? CatalogEntry.supersededModel : 0), .integer(entry.id)])
+    let summary = try catalog.summary(of: entry.space)
+    try record(
+      count: summary.count + (isSuperseded ? -1 : 1), of: entry.space, owner: summary.owner)
+  }
+
+  /// Records that the text of a card cannot be read here.
   package func setUnreadable(
-    _ entry: CatalogEntry, isLocked: Bool, expires: UInt64
+    _ entry: CatalogEntry, isLocked: Bool, isSuperseded: Bool, expires: UInt64
   ) throws(SQLiteError) {
     try removeLabels(entry)
     try unpost(entry)
-    try clear(entry.id, state: isLocked ? .locked : .absent, expires: expires)
+    try classify(entry, isSuperseded: isSuperseded)
+    let state: CatalogEntry.State =
+      isSuperseded
+      ? (isLocked ? .supersededLocked : .supersededAbsent) : isLocked ? .locked : .absent
+    try clear(entry.id, state: state, expires: expires)
   }
 
   /// Stores the labels and terms of a text; returns whether the entry is ready, not hidden (K2).
   package func setReadable(
-    _ entry: CatalogEntry, _ labels: EntryLabels, encrypted: [UInt8], expires: UInt64
+    _ entry: CatalogEntry, _ labels: EntryLabels, encrypted: [UInt8], isSuperseded: Bool,
+    expires: UInt64
   ) throws(SQLiteError) -> Bool {
     try removeLabels(entry)
-    var (labels, isLast) = (labels, true)
-    if labels.version != 0 {
+    try classify(entry, isSuperseded: isSuperseded)
+    var (labels, isLast) = (labels, !isSuperseded)
+    if isSuperseded {
+      try unpost(entry)
+      try clear(entry.id)
+    } else if labels.version != 0 {
       let previous = try last(labels.version, in: entry.space)
       try insert(labels.version, labels.versionPosition, entry)
       isLast = try last(labels.version, in: entry.space)?.id == entry.id
       if isLast, let previous, previous.state == .ready { try mark(previous.id) }
     }
-    if !isLast { (labels.session, labels.others) = (0, []) }
+    if !isLast {
+      labels.others = (labels.others + [labels.session, labels.version]).filter { $0 != 0 }.map(
+        EntryLabels.superseded)
+      (labels.session, labels.version) = (0, isSuperseded ? 0 : labels.version)
+    }
     for label in labels.others { try insert(label, labels.position, entry) }
     if labels.session != 0 {
       let previous = try last(labels.session, in: entry.space)
@@ -151,7 +175,7 @@ package final class CatalogWriter {
         try insert(MemoryCatalog.sessionHeads, labels.position, entry)
       }
     }
-    let state: CatalogEntry.State = isLast ? .ready : .hidden
+    let state: CatalogEntry.State = isLast ? .ready : isSuperseded ? .superseded : .hidden
     let numbers = [
       state.rawValue, Int64(clamping: expires), labels.position.time, labels.position.sequence,
       labels.session, labels.version,
@@ -168,7 +192,8 @@ package final class CatalogWriter {
   /// Stores the vector of a model.
   package func setVector(_ encrypted: [UInt8], model: Int64, of id: Int64) throws(SQLiteError) {
     try run(
-      "UPDATE entry SET model = ?, vector = ? WHERE id = ?",
+      "UPDATE entry SET model = ?, vector = ? WHERE id = ?"
+        + " AND model != \(CatalogEntry.supersededModel)",
       [.integer(model), .bytes(encrypted), .integer(id)])
   }
 
@@ -187,8 +212,8 @@ package final class CatalogWriter {
   ) throws(SQLiteError) {
     try run(
       "UPDATE entry SET state = ?, expires = ?, time = NULL, sequence = NULL, session = NULL,"
-        + " version = NULL, labels = NULL, sealed = NULL, model = 0, vector = NULL,"
-        + " terms = NULL WHERE id = ?",
+        + " version = NULL, labels = NULL, sealed = NULL, vector = NULL, terms = NULL,"
+        + " model = iif(model = \(CatalogEntry.supersededModel), model, 0) WHERE id = ?",
       [state.rawValue, Int64(clamping: expires), id].map { .integer($0) })
   }
 

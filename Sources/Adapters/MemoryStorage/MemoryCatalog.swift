@@ -3,7 +3,7 @@ package import Database
 internal import Primitives
 package import Records
 
-/// The persistent index of memories: an entry for every current card, at every node.
+/// The persistent index of memories: an entry for every current or superseded card, at every node.
 ///
 /// It is derived from the facts and the texts, and lives in the texts' database, so that a text and
 /// all that was derived from it are deleted in one transaction. A change to a card or a text only
@@ -16,7 +16,7 @@ package import Records
 /// | `label` | the entries in list order, for each session, key, tag and metadata value |
 /// | `posting` | the entries that have each term |
 /// | `mention` | the facts that refer to a memory without being keyed by it |
-/// | `cataloged` | the number of entries of a space, and the owner that they were evaluated for |
+/// | `cataloged` | a space's number of entries that are not superseded, and its owner |
 package struct MemoryCatalog {
   /// The label of the latest entry of each session.
   package static let sessionHeads: Int64 = 1
@@ -91,7 +91,9 @@ package struct MemoryCatalog {
         }
       }
     }
-    for state in [CatalogEntry.State.stale, .locked, .hidden, .ready] {
+    for state in [
+      CatalogEntry.State.stale, .locked, .hidden, .ready, .superseded, .supersededLocked,
+    ] {
       var last: Int64 = 0
       while case let batch = try entries(state, in: space, after: last, limit: limit),
         let end = batch.last
@@ -148,9 +150,14 @@ package struct MemoryCatalog {
       [.bytes(last?.bytes ?? []), .integer(Int64(limit))])
   }
 
+  /// Returns hidden entries of any space.
+  package func hiddenEntries(limit: Int) throws(SQLiteError) -> [CatalogEntry] {
+    try entries("entry INDEXED BY entry_state WHERE state = 3 LIMIT ?", [.integer(Int64(limit))])
+  }
+
   /// Whether any entry is locked.
   package func hasLocked() throws(SQLiteError) -> Bool {
-    try integer("SELECT 1 FROM entry WHERE state = 2 LIMIT 1") != nil
+    try integer("SELECT 1 FROM entry WHERE state IN (2, 7) LIMIT 1") != nil
   }
 
   /// The entry of a card.
@@ -189,10 +196,16 @@ package struct MemoryCatalog {
     return Int(try integer(sql, [.bytes(space.bytes)]) ?? 0)
   }
 
+  /// The number of superseded memories of a space that cannot be read here. O(result).
+  package func unreadableSupersededCount(in space: SpaceID) throws(SQLiteError) -> Int {
+    try count("entry WHERE state IN (6, 7) AND space = ?", [.bytes(space.bytes)])
+  }
+
   /// The number of entries of a space that have expired. O(expired entries of all spaces).
   package func expiredCount(in space: SpaceID, at time: UInt64) throws(SQLiteError) -> Int {
     try count(
-      "entry INDEXED BY entry_expiry WHERE expires > 0 AND expires <= ? AND space = ?",
+      "entry INDEXED BY entry_expiry WHERE expires > 0 AND expires <= ? AND space = ?"
+        + " AND model != \(CatalogEntry.supersededModel)",
       [.integer(Int64(clamping: time)), .bytes(space.bytes)])
   }
 

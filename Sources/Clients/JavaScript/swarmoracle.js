@@ -48,6 +48,8 @@ export class SwarmOracle {
   #swarm;
   #preferred = 0;
   #timeout;
+  // The shortest TTL of the leases that the client has seen.
+  #leaseMilliseconds;
   // What waits at present; and, once the client was closed, the error that says so.
   #limits = new Set();
   #closed;
@@ -108,8 +110,11 @@ export class SwarmOracle {
     const isRead = options.read || method === "GET";
     const mayRepeat = isRead || key !== undefined;
     const longer = Math.max((Number(query.timeout) || 0) - nodeMilliseconds, 0);
+    // A keep-alive must leave a node that hangs while the lease lasts.
+    const isKeepAlive = /\/leases\/[^/]+\/keepalive$/.test(path);
+    const first = Math.min(tryMilliseconds + longer + waiting, isKeepAlive ? (this.#leaseMilliseconds ?? 3_000) / 6 : Infinity);
     // A call that cannot be retried gains nothing from giving up early.
-    const attempts = this.#nodes.map(() => (mayRepeat ? tryMilliseconds + longer + waiting : timeout));
+    const attempts = this.#nodes.map(() => (mayRepeat ? first : timeout));
     const tries = new Tries(this.#nodes.length, this.#preferred, performance.now(), timeout);
     const troubles = new Map();
     let mayBeDone = false;
@@ -266,6 +271,9 @@ export class SwarmOracle {
       result = JSON.parse(answer);
     } catch {
       throw new SwarmOracleError("", `${node} did not return JSON: is it a node?`);
+    }
+    if (result?.lease && result.ttlMilliseconds > 0) {
+      this.#leaseMilliseconds = Math.min(this.#leaseMilliseconds ?? Infinity, result.ttlMilliseconds);
     }
     if (method !== "GET" && typeof result?.position === "string") {
       this.position = joined(this.position, result.position);
@@ -794,6 +802,11 @@ function requestOf(name, operation, given) {
   names.forEach((argument, place) => {
     if (place < args.length || given[place] !== undefined) rest[argument] = given[place];
   });
+  if (name === "memories.forgetWhere") {
+    for (const condition of operation.body.filter((member) => member !== "space" && member in rest)) {
+      if (hasUndefined(rest[condition])) console.warn(`${name}: undefined in ${condition} is ignored, which widens the deletion`);
+    }
+  }
   const take = (members) => {
     const taken = {};
     for (const member of members ?? []) {
@@ -812,6 +825,10 @@ function requestOf(name, operation, given) {
   if (unknownName !== undefined) throw new TypeError(`${name} has no option "${unknownName}"`);
   if (operation.key) options.key = idempotencyKey ?? freshKey;
   return [path, { ...options, secret: operation.secret, text: operation.text, read: operation.read }];
+}
+
+function hasUndefined(value) {
+  return value === undefined || (typeof value === "object" && Object.values(value ?? {}).some(hasUndefined));
 }
 
 /** A value as a part of a path; `isWhole` for several parts that are encoded already. */
@@ -1019,6 +1036,7 @@ const operations = {
     exportPage: { method: "GET", path: "/v1/spaces/{spaceId}/export", args: ["spaceId"], query: ["cursor"] },
     importBatch: { method: "POST", path: "/v1/spaces/{spaceId}/import", args: ["spaceId"], query: ["consistency"], body: ["memories", "uses", "links", "observations", "source"], key: true },
     eraseAll: { method: "DELETE", path: "/v1/agents/{agentId}/memories", args: ["agentId"], query: ["consistency"], key: true },
+    refresh: { method: "POST", path: "/v1/memories/refresh", read: true },
   },
   spaces: {
     create: { method: "POST", path: "/v1/spaces", args: ["name"], query: ["consistency"], body: ["name", "readers", "label", "holders", "lifetimeSeconds"], key: true },
@@ -1143,10 +1161,13 @@ const operations = {
     send: { method: "POST", path: "/v1/outbox", args: ["to", "kind", "body"], body: ["to", "kind", "body", "priority", "expiresSeconds", "maxAttempts"], key: true },
     outbox: { method: "GET", path: "/v1/outbox", query: ["state", "consistency"], pages: { rows: "messages", parameter: "after", size: 200, mark: "id" } },
     get: { method: "GET", path: "/v1/outbox/{messageId}", args: ["messageId"], query: ["consistency"] },
+    cancel: { method: "DELETE", path: "/v1/outbox/{messageId}", args: ["messageId"], key: true },
     inbox: { method: "GET", path: "/v1/inbox", query: ["state", "consistency"], pages: { rows: "messages", parameter: "after", size: 200, mark: "id" } },
     claim: { method: "POST", path: "/v1/inbox/claim", body: ["limit", "leaseSeconds", "waitSeconds"], key: true },
     ack: { method: "POST", path: "/v1/inbox/{messageId}/ack", args: ["messageId", "token"], body: ["token", "result"], key: true },
     retry: { method: "POST", path: "/v1/inbox/{messageId}/retry", args: ["messageId", "token"], body: ["token", "result"], key: true },
     reject: { method: "POST", path: "/v1/inbox/{messageId}/reject", args: ["messageId", "token"], body: ["token", "result"], key: true },
+    extend: { method: "POST", path: "/v1/inbox/{messageId}/extend", args: ["messageId", "token"], body: ["token", "leaseSeconds"], key: true },
+    requeue: { method: "POST", path: "/v1/inbox/{messageId}/requeue", args: ["messageId"], body: ["expiresSeconds"], key: true },
   },
 };

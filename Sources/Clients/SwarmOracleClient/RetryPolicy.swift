@@ -79,6 +79,13 @@ package struct RetryPolicy: Sendable {
     return policy
   }
 
+  /// Returns the policy for a keep-alive, which must leave a node that hangs while the lease lasts.
+  func renewing(ttlMilliseconds: Int) -> RetryPolicy {
+    var policy = self
+    policy.attemptTimeoutMilliseconds = min(attemptTimeoutMilliseconds, ttlMilliseconds / 6)
+    return policy
+  }
+
   private init(attemptTimeoutMilliseconds: Int) {
     self.attemptTimeoutMilliseconds = attemptTimeoutMilliseconds
   }

@@ -25,6 +25,8 @@ public final class SwarmClient {
 
   let client: APIClient
   let timeoutMilliseconds: Int
+  /// The shortest TTL of the leases that the client has seen.
+  private var leaseMilliseconds: Int?
 
   /// Creates a client for one or more nodes.
   ///
@@ -147,12 +149,21 @@ public final class SwarmClient {
     let seconds = Int64(UInt8(clamping: body?["waitSeconds"]?.integer ?? poll ?? 0))
     let wait = Int(clamping: body?["waitMilliseconds"]?.integer ?? 1_000 * seconds)
     // The node immediately rejects values outside these ranges.
-    let retryPolicy = RetryPolicy.standard(
+    var retryPolicy = RetryPolicy.standard(
       milliseconds: timeoutMilliseconds,
       nodeTimeoutMilliseconds: min(max(timeout ?? 5_000, 0), 30_000),
       waitMilliseconds: min(max(wait, 0), SwarmClient.waitMillisecondsMax))
-    return try decode(
-      try mappingErrors { try client.send(method, path, body, key: key, retryPolicy: retryPolicy) })
+    let isLease = path.contains("/leases")
+    if isLease, path.contains("/keepalive") {
+      retryPolicy = retryPolicy.renewing(ttlMilliseconds: leaseMilliseconds ?? 3_000)
+    }
+    let reply = try mappingErrors {
+      try client.send(method, path, body, key: key, retryPolicy: retryPolicy)
+    }
+    if isLease, let ttl = reply["ttlMilliseconds"]?.integer {
+      leaseMilliseconds = min(leaseMilliseconds ?? .max, Int(ttl))
+    }
+    return try decode(reply)
   }
 
   private func decode<Response: Decodable>(_ value: JSONValue) throws -> Response {

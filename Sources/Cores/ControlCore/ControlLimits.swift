@@ -67,7 +67,7 @@ package struct ControlBounds: Hashable, Sendable {
   package var suspensions = 100_000
   /// The sum of the swarms' key-value quotas; beyond: `tooManySwarms`.
   package var scopeBytes = 64 * 1_024 * 1_024
-  /// Open messages to one swarm; beyond: `queueFull`.
+  /// Open messages to one swarm, from protocol version 8 per source; beyond: `queueFull`.
   package var messagesPerSwarm = 10_000
   /// Bytes of all messages; beyond, finished ones are evicted, and then: `queueFull`.
   package var queueBytes = 16 * 1_024 * 1_024

@@ -198,7 +198,8 @@ package enum ControlOperation: Hashable, Sendable {
     case .member: ChangeTerms.protocolVersion
     case .setBackupRecipients: RecipientSetting.protocolVersion
     case .setSuspension, .asAgent: ControlOperation.accessVersion
-    case .swarm(_, .cancelTermination), .swarm(_, .setReplicas), .swarm(_, .requeue):
+    case .swarm(_, .cancelTermination), .swarm(_, .setReplicas), .swarm(_, .requeue),
+      .swarm(_, .extend), .swarm(_, .revive), .swarm(_, .cancel):
       SwarmCommand.recoveryVersion
     case .createSwarm, .swarm, .inSwarm, .expireSwarmTimers: SwarmGenesis.minimumVersion
     }

@@ -9,6 +9,8 @@ package struct MemorySummary: Sendable {
   package fileprivate(set) var stamp: OperationStamp
   /// The memory that replaces this one, if any.
   package fileprivate(set) var replacement: MemoryID?
+  /// The memories that it has overwritten and those that its card replaces, within a card's limit.
+  package let predecessors: [MemoryID]
   /// Whether the memory was deleted and must not be returned.
   package fileprivate(set) var isForgotten: Bool
   /// The usage statistics.
@@ -90,8 +92,10 @@ extension SpaceContents {
     let formedAt = stamps.count >= SpaceContents.supportersMin ? stamps[2].time.milliseconds : nil
     let copies = entry.restorations.filter { $0.restoration.agent == card.agent }
       .sorted { $0.stamp < $1.stamp }.map(\.restoration.copy)
+    let overwritten = Set(entry.overwritten).subtracting(card.replaced).sorted()
     return MemorySummary(
       card: card, stamp: stamp, replacement: entry.replacements.last?.memory,
+      predecessors: (overwritten + card.replaced).suffix(OperationLimits.replaced.upperBound),
       isForgotten: entry.forgottenBy.contains { $0 == card.agent || $0 == owner },
       tally: entry.tally, supporters: endorsements.map(\.agent).sorted(),
       formedMilliseconds: formedAt,

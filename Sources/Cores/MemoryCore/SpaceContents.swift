@@ -57,6 +57,10 @@ package struct SpaceContents: Sendable {
       entries[restoration.memory, default: MemoryEntry()].restorations.append((stamp, restoration))
       let existing = entries[restoration.copy]?.original ?? restoration.memory
       entries[restoration.copy, default: MemoryEntry()].original = min(existing, restoration.memory)
+    case .overwrite(let overwrite):
+      let (memory, successor) = (overwrite.memory, overwrite.successor)
+      entries[memory, default: MemoryEntry()].replacers.append((stamp, successor, nil))
+      entries[successor, default: MemoryEntry()].overwritten.append(memory)
     case .describe, .admit, .label, .erase, .addKey: break
     }
   }
@@ -114,6 +118,8 @@ struct MemoryEntry {
   var card: (stamp: OperationStamp, card: MemoryMetadata)?
   /// The cards that replace this memory; restricted ones with their agent.
   var replacers: [(stamp: OperationStamp, memory: MemoryID, restriction: AgentID?)] = []
+  /// The concurrent versions that have lost to it, once per replica that said so.
+  var overwritten: [MemoryID] = []
   /// The agents that requested its deletion.
   var forgottenBy: [AgentID] = []
   var tally = MemoryTally()

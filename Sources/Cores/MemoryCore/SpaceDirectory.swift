@@ -83,7 +83,7 @@ package struct SpaceDirectory: Sendable {
     case .label(let labels):
       if let existing = labelsByLane[stamp.lane], stamp < existing.stamp { return }
       labelsByLane[stamp.lane] = (stamp, labels.list)
-    case .remember, .use, .link, .observe, .support, .restore: break
+    case .remember, .use, .link, .observe, .support, .restore, .overwrite: break
     }
   }
 

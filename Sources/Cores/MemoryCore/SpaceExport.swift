@@ -101,13 +101,19 @@ package struct SpaceExport: Sendable {
   /// Returns the replaced versions and then the memory (E2), except versions exported with a newer
   /// memory.
   private func lineage(_ reader: SpaceReader) throws -> [MemorySummary] {
+    // An import would make a version current unless its successor lists it.
+    func predecessors(of memory: MemorySummary) throws -> ArraySlice<MemorySummary> {
+      try reader.predecessors(of: memory.card).reversed().filter {
+        memory.predecessors.contains($0.card.memory)
+      }[...]
+    }
     var lineage: [MemorySummary] = []
     var seen: Set<MemoryID> = [head.card.memory]
-    var path = [(memory: head, older: try reader.replaced(by: head.card)[...], gap: 0)]
+    var path = [(memory: head, older: try predecessors(of: head), gap: 0)]
     while var step = path.popLast() {
       guard let older = step.older.popFirst() else {
         // A forgotten version matters only as a path to older ones.
-        if !step.memory.card.replaced.isEmpty || !step.memory.isForgotten {
+        if !step.memory.predecessors.isEmpty || !step.memory.isForgotten {
           lineage.append(step.memory)
         }
         continue
@@ -117,7 +123,7 @@ package struct SpaceExport: Sendable {
       guard gap <= SpaceReader.gapMax, seen.insert(older.card.memory).inserted,
         try isExportedEarlier(older, besides: step.memory.card.memory, reader) == false
       else { continue }
-      path.append((older, try reader.replaced(by: older.card)[...], gap))
+      path.append((older, try predecessors(of: older), gap))
     }
     return lineage
   }

@@ -56,9 +56,15 @@ package struct SpaceReader {
   }
 
   /// The memories that a card has replaced, ascending.
-  func replaced(by card: MemoryMetadata) throws -> [MemorySummary] {
+  private func replaced(by card: MemoryMetadata) throws -> [MemorySummary] {
     try card.replaced.compactMap { try memory($0) }
       .filter { $0.card.form != .transcript && (!card.isRestricted || $0.card.agent == card.agent) }
+  }
+
+  /// Returns the versions that directly precede a card: overwritten ones, then replaced ones.
+  package func predecessors(of card: MemoryMetadata) throws -> [MemorySummary] {
+    let overwritten = try contents(card.memory).entries[card.memory]?.overwritten ?? []
+    return try Set(overwritten).sorted().compactMap(memory(_:)) + replaced(by: card).reversed()
   }
 
   /// Returns the older versions of a memory that are not forgotten, newest first. Without
@@ -70,10 +76,9 @@ package struct SpaceReader {
     var versions: [MemorySummary] = []
     var stack = [(card: card, gap: 0)]
     while let (card, gap) = stack.popLast(), versions.count < limit,
-      seen.count < 2 * Self.resultsMax
+      seen.count < 2 * max(limit, Self.resultsMax)
     {
-      for version in try replaced(by: card).reversed()
-      where seen.insert(version.card.memory).inserted {
+      for version in try predecessors(of: card) where seen.insert(version.card.memory).inserted {
         if !version.isForgotten { versions.append(version) }
         let gap = version.isForgotten ? gap + 1 : 0
         if gap <= (crossesGaps ? Self.gapMax : 0) { stack.append((version.card, gap)) }

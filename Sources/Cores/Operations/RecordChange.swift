@@ -87,6 +87,11 @@ package struct RecordChange: OperationBody {
   /// The request's identifier, if the client supplied one.
   package var request: RecordRequestID?
   package var action: RecordAction
+  /// For the copy of a put or a deletion from another swarm, the original write.
+  package var origin: RecordDot?
+
+  /// The first protocol version whose copies keep their origin.
+  package static let originVersion: UInt16 = 8
 
   package init(name: RecordName, agent: AgentID, request: RecordRequestID?, action: RecordAction) {
     self.name = name
@@ -96,22 +101,24 @@ package struct RecordChange: OperationBody {
   }
 
   /// Creates a blank change for the decoder to fill in.
-  init(_ action: RecordAction) {
+  init(_ action: RecordAction, isCopy: Bool = false) {
     self.init(
       name: RecordName(collection: "", key: ""), agent: AgentID(high: 0, low: 0), request: nil,
       action: action)
+    if isCopy { origin = RecordDot(lane: LaneID(digest: .zero), time: .zero) }
   }
 
   var header: OperationHeader {
     let tag: UInt8 =
       switch action {
-      case .put: 7
-      case .delete: 8
+      case .put: origin == nil ? 7 : 85
+      case .delete: origin == nil ? 8 : 86
       case .add: 9
       case .insert: 10
       case .remove: 11
       }
-    return OperationHeader(tag: tag, author: agent)
+    return OperationHeader(
+      tag: tag, protocolVersion: origin == nil ? 1 : Self.originVersion, author: agent)
   }
 
   mutating func visit<Visitor: FieldVisitor>(
@@ -122,6 +129,10 @@ package struct RecordChange: OperationBody {
     try visitor.visit(&name.collection, "collection", CollectionDefinition.nameRule)
     try visitor.visit(&name.key, "key", TextRule(bytes: OperationLimits.recordKeyBytes))
     try action.visit(&visitor)
+    guard var lane = origin?.lane.digest, var time = origin?.time.raw else { return }
+    try visitor.visit(&lane)
+    try visitor.visit(&time, "origin", 0...UInt64(Int64.max))
+    origin = RecordDot(lane: LaneID(digest: lane), time: HybridTime(raw: time))
   }
 
   /// A digest that distinguishes requests. It excludes the observed writes, which may differ in a

@@ -71,6 +71,8 @@ package enum SwarmOperation: Hashable, Sendable {
       .define(CollectionDefinition()),
       .change(RecordChange(.put(value: "", priority: 0, observed: []))),
       .change(RecordChange(.delete(priority: 0, observed: []))),
+      .change(RecordChange(.put(value: "", priority: 0, observed: []), isCopy: true)),
+      .change(RecordChange(.delete(priority: 0, observed: []), isCopy: true)),
       .change(RecordChange(.add(delta: 0))),
       .change(RecordChange(.insert(element: "", observed: []))),
       .change(RecordChange(.remove(element: "", observed: []))),

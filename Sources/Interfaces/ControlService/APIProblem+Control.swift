@@ -146,8 +146,14 @@ extension APIProblem {
         )
       case .isolation:
         (.isolation, "both swarms must list this kind in a peering that their isolation allows")
-      case .queueFull: (.limitReached, "the queue is full; claim and settle messages")
-      case .unknownMessage: (.notFound, "message not found; finished messages are kept for a day")
+      case .queueFull: (.limitReached, "the peering's queue is full; settle or cancel messages")
+      case .wrongState:
+        (
+          .messageState,
+          "only a dead message can be requeued, and only a queued or dead one cancelled"
+        )
+      case .unknownMessage:
+        (.notFound, "message not found in this inbox or outbox; finished ones are kept for a day")
       case .claimLost:
         (.claimLost, "the lease has ended, or the token is not the latest; claim again")
       case .budgetLacking: (.swarmFull, "the source swarm does not have that much budget to lend")

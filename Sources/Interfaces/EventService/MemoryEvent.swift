@@ -23,7 +23,8 @@ struct MemoryEvent: DescribedObject {
     case .use(let use): (type, isSuccess) = ("memory:used", use.isSuccess)
     case .link(let link):
       (type, self.link) = (link.isRemoved ? "memory:unlinked" : "memory:linked", link)
-    case .describe, .admit, .observe, .label, .erase, .addKey, .support, .restore: return nil
+    case .describe, .admit, .observe, .label, .erase, .addKey, .support, .restore, .overwrite:
+      return nil
     }
   }
 

@@ -63,9 +63,9 @@ package final class SwarmBudget {
   /// Estimated RAM use: the per-item sizes of `swarmoracle size`, plus an eighth of the memory
   /// stores for their index.
   private var memoryBytes: UInt64 {
-    let counts = shared.backend.lookUp { $0.counts }
+    let (counts, records) = shared.backend.lookUp { ($0.counts, $0.occupiedRecordCount) }
     let resident =
-      4_000 * counts.agents + 3_500 * counts.questions + 94 * counts.answers + 500 * counts.records
+      4_000 * counts.agents + 3_500 * counts.questions + 94 * counts.answers + 500 * records
     return UInt64(resident) + 2_000 * openCounts.answers + fileBytes.memories / 8
   }
 
@@ -151,8 +151,8 @@ package final class SwarmBudget {
     let isNewRecord =
       quota == .record
       && shared.backend.lookUp {
-        $0.record(
-          RecordName(collection: call.pathParameters[0], key: call.pathParameters[1]).record) == nil
+        !$0.isOccupied(
+          RecordName(collection: call.pathParameters[0], key: call.pathParameters[1]).record)
       }
     guard startsWork || quota == .memory || isNewRecord else { return 0 }
     let limits = state.limits(of: swarm)

@@ -38,13 +38,16 @@ struct EntryAttributes: Sendable {
 /// listing nor indexing has to read the content again.
 struct EntryRecord {
   /// Changes with the encoding or the text analysis; the catalog is then rebuilt.
-  static let version: [UInt8] = [1, PreparedText.version]
+  static let version: [UInt8] = [2, PreparedText.version]
 
   var attributes = EntryAttributes()
   let text: PreparedText
 
-  init(_ outline: MemoryOutline, card: MemoryMetadata, tally: MemoryTally) {
-    text = PreparedText(outline.words, keywords: outline.keywords)
+  init(_ outline: MemoryOutline, card: MemoryMetadata, tally: MemoryTally, isSearchable: Bool) {
+    text =
+      isSearchable
+      ? PreparedText(outline.words, keywords: outline.keywords)
+      : PreparedText(terms: [], embedding: nil)
     (attributes.form, attributes.author) = (card.form, card.agent)
     attributes.expires = card.expiresMilliseconds
     attributes.validFrom = outline.time("validFrom") ?? .min

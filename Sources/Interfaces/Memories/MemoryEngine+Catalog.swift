@@ -1,3 +1,4 @@
+internal import CoreKit
 internal import Crypto
 internal import Database
 internal import MemoryCore
@@ -39,6 +40,8 @@ struct IndexingState {
   var indexes: [SpaceID: SearchIndex] = [:]
   var useCount: UInt64 = 0
   var evaluationCount: UInt64 = 0
+  /// The time of the last search for hidden entries that found any.
+  var overwrittenAt: Instant?
 
   /// Returns the number of items that the budget allows; throws if it is exhausted.
   func allowance(_ cost: Cost, for space: SpaceID?) throws -> Int {
@@ -147,7 +150,7 @@ extension MemoryEngine {
     var stale = SortedMap<SpaceID, [MemoryID]>()
     for (_, fact, operation) in operations {
       switch operation {
-      case .remember, .forget, .use, .restore:
+      case .remember, .forget, .use, .restore, .overwrite:
         let affected = (operation.memory.map { [$0] } ?? []) + operation.referenced
         stale[fact.space] = (stale[fact.space] ?? []) + affected
       case .link, .observe, .support, .describe, .admit, .label, .erase, .addKey: break
@@ -186,7 +189,7 @@ extension MemoryEngine {
     try catalogFacts()
     if let last = indexing.lastCleanSpace, last == (space, spaceRow, store.changeCount) { return }
     let count = try updateOwner(of: space)
-    while count > 0, case let probe = try catalog.entries(.stale, in: space, limit: 2),
+    while case let probe = try catalog.entries(.stale, in: space, limit: 2),
       !probe.isEmpty
     {
       let limit = try indexing.allowance(.evaluation, for: space)
@@ -244,18 +247,18 @@ extension MemoryEngine {
     var readyIDs: Set<Int64> = []
     try catalog.change { (writer) throws(SQLiteError) in
       readyIDs = []
-      for (entry, outcome) in zip(entries, outcomes) {
+      for (entry, (outcome, summary)) in zip(entries, zip(outcomes, summaries)) {
+        let isSuperseded = summary?.replacement != nil
         switch outcome {
         case .gone: try writer.remove(entry)
         case .unreadable(let isLocked, let expires):
-          try writer.setUnreadable(entry, isLocked: isLocked, expires: expires)
+          try writer.setUnreadable(
+            entry, isLocked: isLocked, isSuperseded: isSuperseded, expires: expires)
         case .readable(let record, let labels, let ciphertext):
-          let expires = record.attributes.expires
-          guard try writer.setReadable(entry, labels, encrypted: ciphertext, expires: expires)
-          else {
-            break
-          }
-          readyIDs.insert(entry.id)
+          let isReady = try writer.setReadable(
+            entry, labels, encrypted: ciphertext, isSuperseded: isSuperseded,
+            expires: record.attributes.expires)
+          if isReady { readyIDs.insert(entry.id) }
         }
       }
       // A copy shares its original's lifecycle and uses.
@@ -277,8 +280,7 @@ extension MemoryEngine {
   }
 
   private func outcome(of summary: MemorySummary?, _ reader: SpaceReader?) throws -> Outcome {
-    guard let summary, summary.card.form != .transcript, summary.replacement == nil,
-      !summary.isObsolete(at: now)
+    guard let summary, summary.card.form != .transcript, !summary.isObsolete(at: now)
     else { return .gone }
     let card = summary.card
     let text = try store.text(of: card.memory)
@@ -289,7 +291,8 @@ extension MemoryEngine {
     }
     let tally = try summary.original.flatMap { try reader?.memory($0) }?.tally ?? summary.tally
     let outline = MemoryOutline(plaintext)
-    let record = EntryRecord(outline, card: card, tally: tally)
+    let record = EntryRecord(
+      outline, card: card, tally: tally, isSearchable: summary.replacement == nil)
     let writeTime = outline.firstWritten ?? summary.stamp.time
     var labels = EntryLabels(
       ListPosition(

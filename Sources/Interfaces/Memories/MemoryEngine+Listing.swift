@@ -1,3 +1,5 @@
+internal import Primitives
+internal import CoreKit
 internal import MemoryCore
 internal import MemoryStorage
 internal import Operations
@@ -16,7 +18,8 @@ extension MemoryEngine {
   ) throws {
     let (space, filter, predicate) = (query.space, query.filter, query.filter.predicate)
     let facet = filter.required.first ?? (filter.forms.count == 1 ? Facet(filter.forms[0]) : nil)
-    let label = facet.map { self.label($0) } ?? MemoryCatalog.everything
+    var label = facet.map { self.label($0) } ?? MemoryCatalog.everything
+    if case .superseded = query.kind { label = EntryLabels.superseded(label) }
     let lowerBound = ListPosition(time: filter.since, sequence: .min, tiebreaker: .min)
     let upperBound = ListPosition(time: filter.until, sequence: .max, tiebreaker: .max)
     let start = query.isExtended ? position : try position.map { try resolved($0, in: space) }
@@ -94,17 +97,45 @@ extension MemoryEngine {
     }
   }
 
-  /// Returns the concurrent versions that `memories` hide, and that would appear without them.
+  /// Returns the hidden and superseded versions of the keys of current `memories`, each with the
+  /// index of its memory.
   func hiddenVersions(by memories: [MemoryID], in space: SpaceID) throws -> [SpaceHit] {
     var hits: [SpaceHit] = []
-    for memory in memories where hits.count < SpaceResponse.hitsMax {
+    for (index, memory) in memories.enumerated() where hits.count < SpaceResponse.hitsMax {
       guard let entry = try catalog.entry(of: memory, in: space), entry.state == .ready,
         entry.labels.version != 0
       else { continue }
       hits += try catalog.lastEntries(
-        labeled: entry.labels.version, in: space, limit: SpaceResponse.hitsMax - hits.count + 1
-      ).dropFirst().map { SpaceHit($0.memory) }
+        labeled: EntryLabels.superseded(entry.labels.version), in: space,
+        limit: SpaceResponse.hitsMax - hits.count
+      ).map {
+        var hit = SpaceHit($0.memory)
+        hit.number = UInt32(index)
+        return hit
+      }
     }
     return hits
+  }
+
+  /// Returns the operations that supersede hidden versions. They are repeated once a second until
+  /// they are applied.
+  func overwrites(at now: Instant) throws -> [MemoryOperation] {
+    guard replication.view.protocolVersion >= MemoryOverwrite.protocolVersion,
+      replication.view.isCaughtUp, indexing.overwrittenAt.map({ $0 + .seconds(1) <= now }) ?? true
+    else { return [] }
+    return try catalog.hiddenEntries(limit: 256).compactMap { entry in
+      indexing.overwrittenAt = now
+      let (space, reader) = (entry.space, try reader(of: entry.space))
+      // An entry that is stale may turn out not to be the winner.
+      guard
+        let last = try catalog.lastEntries(labeled: entry.labels.version, in: space, limit: 1)
+          .first,
+        last.state == .ready, let winner = try reader.memory(withText: last.memory),
+        let loser = try reader.memory(withText: entry.memory), loser.replacement == nil,
+        loser.card.memory != winner.card.memory
+      else { return nil }
+      return .overwrite(
+        MemoryOverwrite(space: space, memory: loser.card.memory, successor: winner.card.memory))
+    }
   }
 }

@@ -100,6 +100,10 @@ extension MemoryEngine {
       response.hits = try versions(of: keys, by: query.filter.author, in: space)
     case .hidden(let memories):
       response.hits = try hiddenVersions(by: memories, in: space)
+    case .superseded(let position, let count):
+      try page(of: query, beyond: position, count: Int(count), isAscending: false, into: &response)
+      response.missing = UInt32(clamping: try catalog.unreadableSupersededCount(in: space))
+      return response
     case .texts, .lost: break
     }
     if isAllReadable, store.changeCount == changeCount { return response }

@@ -19,6 +19,8 @@ extension MemoryEngine {
     _ event: ReplicationEvent, at now: Moment, into effects: inout ReplicationEffects
   ) throws {
     try withCore(&effects) { try $0.handle(event, at: now, store: &$1, into: &$2) }
+    // The event must not be repeated, and the next tick tries again.
+    if case .tick = event { effects.operations += (try? overwrites(at: now.instant)) ?? [] }
   }
 
   /// Queues batches that need no acknowledgement; the next event sends them.

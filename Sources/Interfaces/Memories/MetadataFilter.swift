@@ -15,9 +15,25 @@ package struct MetadataFilter: Hashable, Sendable {
   }
 
   private enum Comparison: String, CaseIterable {
-    case eq, ne, gt, gte, lt, lte, `in`, nin
+    case eq, ne, gt, gte, lt, lte, `in`, nin, contains, icontains
 
     init?(key: String) { self.init(rawValue: key.hasPrefix("$") ? String(key.dropFirst()) : key) }
+  }
+
+  private enum Connective: String {
+    case and, or, not
+
+    /// Without `$` it must be in capitals, which field names rarely are.
+    init?(key: String) {
+      guard key.hasPrefix("$") || key == key.uppercased() else { return nil }
+      self.init(rawValue: key.trimmingPrefix("$").lowercased())
+    }
+  }
+
+  /// Filters of which at least one must match, or none if it is negated.
+  private struct Alternatives: Hashable {
+    let filters: [MetadataFilter]
+    let isNegated: Bool
   }
 
   private struct Condition: Hashable {
@@ -34,11 +50,21 @@ package struct MetadataFilter: Hashable, Sendable {
       switch comparison {
       case .eq, .ne: operands.first == value
       case .in, .nin: operands.contains(value)
+      case .contains, .icontains: operands.contains { isPart($0, of: value) }
       case .gt: operands.first?.precedes(value) == true
       case .lte: operands.first?.precedes(value) == false
       case .lt: operands.first.flatMap(value.precedes) == true
       case .gte: operands.first.flatMap(value.precedes) == false
       }
+    }
+
+    private func isPart(_ operand: Facet.Value, of value: Facet.Value) -> Bool {
+      guard case .text(let part) = operand, case .text(let text) = value else {
+        return operand == value
+      }
+      return comparison == .contains
+        ? text.utf8.firstRange(of: part.utf8) != nil
+        : text.uppercased().utf8.firstRange(of: part.uppercased().utf8) != nil
     }
   }
 
@@ -48,7 +74,14 @@ package struct MetadataFilter: Hashable, Sendable {
 
   /// The filter as JSON; empty if it has no conditions.
   package private(set) var json: [UInt8] = []
+  /// Whether it has an operator that needs protocol version 8.
+  package private(set) var hasExtendedOperators = false
   private var conditions: [Condition] = []
+  private var alternatives: [Alternatives] = []
+
+  private var conditionCount: Int {
+    alternatives.flatMap(\.filters).reduce(conditions.count) { $0 + $1.conditionCount }
+  }
 
   package init() {}
 
@@ -58,10 +91,10 @@ package struct MetadataFilter: Hashable, Sendable {
       throw Fault(detail: "must be a JSON object")
     }
     try add(value, at: "")
-    guard conditions.count <= Self.conditionsMax else {
+    guard conditionCount <= Self.conditionsMax else {
       throw Fault(detail: "must have at most \(Self.conditionsMax) conditions")
     }
-    if !conditions.isEmpty { self.json = value.compact }
+    if conditionCount > 0 { self.json = value.compact }
   }
 
   /// The values that every matching memory has.
@@ -71,7 +104,24 @@ package struct MetadataFilter: Hashable, Sendable {
     }
   }
 
-  func matches(_ facets: [Facet]) -> Bool { conditions.allSatisfy { $0.holds(for: facets) } }
+  func matches(_ facets: [Facet]) -> Bool {
+    conditions.allSatisfy { $0.holds(for: facets) }
+      && alternatives.allSatisfy { $0.filters.contains { $0.matches(facets) } != $0.isNegated }
+  }
+
+  private mutating func add(_ connective: Connective, _ operands: [JSONValue]) throws(Fault) {
+    guard !operands.isEmpty, operands.allSatisfy({ $0.object?.isEmpty == false }) else {
+      throw Fault(detail: "requires a list of non-empty filters for $\(connective.rawValue)")
+    }
+    hasExtendedOperators = true
+    guard connective != .and else { return try add(.array(operands), at: "") }
+    let filters = try operands.map { operand throws(Fault) in
+      var filter = MetadataFilter()
+      try filter.add(operand, at: "")
+      return filter
+    }
+    alternatives.append(Alternatives(filters: filters, isNegated: connective == .not))
+  }
 
   private mutating func add(_ value: JSONValue, at path: String) throws(Fault) {
     if let scalar = Facet.Value(value) {
@@ -87,6 +137,11 @@ package struct MetadataFilter: Hashable, Sendable {
     for field in fields {
       if areOperators, let comparison = Comparison(key: field.key) {
         try add(comparison, field.value, at: path)
+      } else if path.isEmpty, let connective = Connective(key: field.key),
+        field.key.hasPrefix("$") || Self.hasFilters(field.value)
+      {
+        // One object with several fields would mean their conjunction, even under `$or`.
+        try add(connective, field.value.array ?? (connective == .or ? [] : [field.value]))
       } else if field.key.hasPrefix("$") {
         let names = Comparison.allCases.map { "$" + $0.rawValue }.joined(separator: ", ")
         throw Fault(
@@ -94,6 +149,13 @@ package struct MetadataFilter: Hashable, Sendable {
       } else {
         try add(field.value, at: "\(path).\(field.key)")
       }
+    }
+  }
+
+  /// Tells the operands of `OR` from the value of a field of that name, such as a US state.
+  private static func hasFilters(_ value: JSONValue) -> Bool {
+    (value.array ?? [value]).contains { operand in
+      operand.object.map { $0.isEmpty || $0.contains { Comparison(key: $0.key) == nil } } ?? false
     }
   }
 
@@ -108,6 +170,13 @@ package struct MetadataFilter: Hashable, Sendable {
     else {
       let expected = isList ? "a list of scalars" : isOrdered ? "a number or a string" : "a scalar"
       throw Fault(detail: "requires \(expected) for $\(comparison.rawValue) of \(path.dropFirst())")
+    }
+    if comparison == .contains || comparison == .icontains {
+      guard operands != [.text("")] else {
+        throw Fault(
+          detail: "has an empty string for $\(comparison.rawValue) of \(path.dropFirst())")
+      }
+      hasExtendedOperators = true
     }
     conditions.append(Condition(path: path, comparison: comparison, operands: Set(operands)))
   }

@@ -20,8 +20,10 @@ package struct SpaceQuery: Equatable, Sendable {
     /// The current memories that the filter's author wrote under the given keys, with each key's
     /// index.
     case versions(ofKeys: [String])
-    /// The versions hidden by one of the given memories, which has the same key and author.
+    /// The other versions with the key and author of one of the given memories, with its index.
     case hidden(by: [MemoryID])
+    /// The next page of hidden and superseded versions, newest first. It needs protocol version 8.
+    case superseded(beyond: ListPosition?, count: UInt16)
   }
 
   /// The limit on keys per query.
@@ -85,6 +87,10 @@ extension SpaceQuery: WireCodable {
       writer.write(UInt8(7))
       writer.write(position ?? Self.start)
       writer.write(count)
+    case .superseded(let position, let count):
+      writer.write(UInt8(10))
+      writer.write(position ?? Self.start)
+      writer.write(count)
     case .texts(let memories): write(3, memories)
     case .lost(let memories): write(4, memories)
     case .hidden(let memories): write(8, memories)
@@ -126,10 +132,11 @@ extension SpaceQuery: WireCodable {
       let numbers = try cursor.readBytes(span, limit: 384).map { Int8(bitPattern: $0) }
       let model = isExtended ? try cursor.readSigned(span) : 0
       return .recall(words, numbers.isEmpty ? nil : Embedding(numbers: numbers, model: model))
-    case 2, 6, 7:
+    case 2, 6, 7, 10:
       let rawPosition = try cursor.readPosition(span)
       let position = rawPosition == start ? nil : rawPosition
       let count = min(try cursor.readUInt16(span), UInt16(SpaceResponse.hitsMax))
+      if tag == 10 { return .superseded(beyond: position, count: count) }
       if tag == 7 { return .sessions(beyond: position, count: count) }
       return .page(beyond: position, count: count, isAscending: tag == 6)
     case 3, 4, 8:

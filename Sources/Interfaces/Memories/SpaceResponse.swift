@@ -53,7 +53,8 @@ package struct SpaceResponse: Hashable, Sendable {
   package func shortfall(of query: SpaceQuery) -> Int {
     switch query.kind {
     case .texts(let memories): max(0, memories.count - hits.count)
-    case .recall, .page, .sessions, .versions, .hidden: max(Int(missing), isBehind ? 1 : 0)
+    case .recall, .page, .sessions, .versions, .hidden, .superseded:
+      max(Int(missing), isBehind ? 1 : 0)
     case .lost: 0
     }
   }

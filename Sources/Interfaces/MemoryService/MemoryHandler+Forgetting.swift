@@ -29,7 +29,10 @@ private struct ForgottenView: DescribedObject {
 
   static var title: String? { "MemoriesForgotten" }
   static let properties: [Property<ForgottenView>] = [
-    Property("forgotten", note: "The number of memories deleted, excluding their histories.") {
+    Property(
+      "forgotten",
+      note: "The number of matches that this request deleted, excluding their histories."
+    ) {
       $0.count
     },
     Property(
@@ -62,24 +65,39 @@ extension MemoryHandler {
 
   fileprivate func forgetMemory() throws(APIProblem) -> Deferred<MemoryWriteResponse> {
     let (memory, agent) = (try context.memoryID(), agent.agent)
-    return try writeOnce(
-      "forget", about: memory,
-      building: { call throws(APIProblem) in
-        try call.withEngine { engine in
-          let summary = try engine.memory(memory, for: agent)
-          guard engine.mayRemove(summary.card, agent) else {
-            throw MemoryEngineFault.notAuthor(memory)
+    return try locking([.deletion(memory)]) { call throws(APIProblem) in
+      try call.writeOnce(
+        "forget", about: memory,
+        building: { call throws(APIProblem) in
+          try call.withEngine { engine in
+            let summary = try engine.memory(memory, for: agent)
+            guard engine.mayRemove(summary.card, agent) else {
+              throw MemoryEngineFault.notAuthor(memory)
+            }
+            return summary
+          }.then { summary throws(APIProblem) in
+            let (space, text) = (summary.card.space, summary.textID)
+            return try call.otherVersions(of: [text], in: space).then {
+              versions throws(APIProblem) in
+              try call.withEngine {
+                try $0.forget(
+                  [text], otherVersions: versions, in: space, by: agent,
+                  limit: MemoryEngine.erasedVersionsMax)
+              }
+            }
+          }.map { plan throws(APIProblem) in
+            guard !plan.operations.isEmpty else {
+              throw APIProblem(MemoryFault.engine(.unknownMemory(memory)))
+            }
+            guard plan.isComplete else {
+              throw APIProblem(
+                .limitReached,
+                "the memory has over \(MemoryEngine.erasedVersionsMax) versions; use a filter")
+            }
+            return plan.operations
           }
-          return summary
-        }.then { summary throws(APIProblem) in
-          try call.deletion(of: [summary.textID], in: summary.card.space)
-        }.map { plan throws(APIProblem) in
-          guard !plan.operations.isEmpty else {
-            throw APIProblem(MemoryFault.engine(.unknownMemory(memory)))
-          }
-          return plan.operations
-        }
-      })
+        })
+    }
   }
 
   fileprivate func forgetMemories(_ request: ForgetRequest) throws(APIProblem) -> Deferred<
@@ -106,7 +124,10 @@ extension MemoryHandler {
       }.then { space, isOwner throws(APIProblem) in
         var filter = filter
         filter.author = isOwner ? nil : agent
-        return try call.forget(matching: filter, in: space)
+        return try call.locking(keys: filter.key.map { [$0] } ?? []) {
+          [filter] call throws(APIProblem) in
+          try call.forget(matching: filter, in: space)
+        }
       }
     } replay: { original in
       let view = ForgottenView(
@@ -116,51 +137,93 @@ extension MemoryHandler {
     }
   }
 
+  /// The memories that a filter has selected, current ones first.
+  private struct Matches {
+    var memories: [MemoryID]
+    let otherVersions: [MemoryID: [MemoryID]]
+    var hasMore: Bool
+  }
+
   private func forget(matching filter: MemoryFilter, in space: SpaceID) throws(APIProblem)
     -> Deferred<ForgetResponse>
   {
-    // At time 0 nothing has expired, so expired texts that are still retained are deleted too.
-    try scan(space, filter, for: SpaceResponse.hitsMax, at: 0).then {
-      hits, end throws(APIProblem) in
-      guard end == nil || !hits.isEmpty else {
+    try matches(of: filter, in: space).then { matches throws(APIProblem) in
+      guard !matches.hasMore || !matches.memories.isEmpty else {
         throw APIProblem(
           .notReady, "the search timed out before it covered the whole space; increase timeout",
           retryAfterSeconds: 1)
       }
-      return try deletion(of: hits.map(\.memory), in: space).then { plan throws(APIProblem) in
-        let hasMore =
-          end != nil || plan.count < hits.count || hits.count == SpaceResponse.hitsMax
-        let view = ForgottenView(count: plan.count, hasMore: hasMore)
-        guard !plan.operations.isEmpty || context.isKeyed else {
-          return try confirmExisting([]).map { MergedResponse(view, $0) }
-        }
-        return try write(
-          plan.operations.map { .memory($0) }, to: [], releasesEarly: true,
-          result: ["\(view.count)", "\(view.hasMore)"]
-        ) { call throws(APIProblem) in
-          try call.forget(matching: filter, in: space)
-        } done: {
-          .now(MergedResponse(view, $0))
-        }
+      // Of concurrent requests, the later ones then find the memories deleted.
+      return try locking(matches.memories.map { .deletion($0) }) { call throws(APIProblem) in
+        try call.forget(matches, in: space)
       }
     }
   }
 
-  /// Returns the operations that delete memories, and the number of memories covered. Concurrent
-  /// versions under the same key are deleted first, or they would become visible; the query for
-  /// them has a short timeout.
-  private func deletion(
-    of memories: [MemoryID], in space: SpaceID
-  ) throws(APIProblem) -> Deferred<(operations: [MemoryOperation], count: Int)> {
-    let query = SpaceQuery(space, .hidden(by: memories), atMilliseconds: 0)
-    let agent = agent.agent
-    return try queryReplicas(supportsKeys ? [query] : [], timeout: .seconds(1)).then {
-      responses throws(APIProblem) in
-      let hiddenIDs = responses.compactMap(\.self).flatMap(\.hits).map(\.memory)
-      return try withEngine { engine in
-        let plan = try engine.forget(hiddenIDs + memories, in: space, by: agent)
-        return (plan.operations, max(0, plan.count - hiddenIDs.count))
+  private func forget(_ matches: Matches, in space: SpaceID) throws(APIProblem)
+    -> Deferred<ForgetResponse>
+  {
+    try withEngine { [agent = agent.agent] in
+      try $0.forget(matches.memories, otherVersions: matches.otherVersions, in: space, by: agent)
+    }.then { plan throws(APIProblem) in
+      let view = ForgottenView(count: plan.count, hasMore: matches.hasMore || !plan.isComplete)
+      guard !plan.operations.isEmpty || context.isKeyed else {
+        writing.unlock()
+        return try confirmExisting([]).map { MergedResponse(view, $0) }
       }
+      return try write(
+        plan.operations.map { .memory($0) }, to: [], releasesEarly: true,
+        result: ["\(view.count)", "\(view.hasMore)"]
+      ) { call throws(APIProblem) in
+        try call.forget(matches, in: space)
+      } done: {
+        .now(MergedResponse(view, $0))
+      }
+    }
+  }
+
+  /// Searches current versions before superseded ones, so that it cannot miss one that is replaced
+  /// meanwhile.
+  private func matches(of filter: MemoryFilter, in space: SpaceID) throws(APIProblem)
+    -> Deferred<Matches>
+  {
+    let limit = SpaceResponse.hitsMax
+    // At time 0 nothing has expired, so expired texts that are still retained are deleted too.
+    return try scan(space, filter, for: limit, at: 0).then { hits, end throws(APIProblem) in
+      try otherVersions(of: hits.map(\.memory), in: space).map { versions in
+        let memories = hits.map(\.memory).filter { versions[$0] != nil }
+        return Matches(
+          memories: memories, otherVersions: versions,
+          hasMore: end != nil || hits.count == limit || memories.count < hits.count)
+      }
+    }.then { (current: Matches) throws(APIProblem) in
+      guard !current.hasMore, backend.protocolVersion >= MemoryOverwrite.protocolVersion else {
+        return .now(current)
+      }
+      return try scan(space, filter, for: limit, isSuperseded: true, at: 0).map { hits, end in
+        var all = current
+        all.memories += hits.map(\.memory)
+        all.hasMore = end != nil || hits.count == limit
+        return all
+      }
+    }
+  }
+
+  /// Returns the other versions under the keys of the first `memories`, for as many as one response
+  /// covers. The timeout is short, so that a partition does not prevent a write.
+  func otherVersions(of memories: [MemoryID], in space: SpaceID) throws(APIProblem)
+    -> Deferred<[MemoryID: [MemoryID]]>
+  {
+    let query = SpaceQuery(space, .hidden(by: memories), atMilliseconds: 0)
+    let queries = supportsKeys && !memories.isEmpty ? [query] : []
+    return try queryReplicas(queries, timeout: .seconds(1)).map { responses in
+      let hits = responses.compactMap(\.self).flatMap(\.hits)
+      let groups = Dictionary(grouping: hits) { Int($0.number) }
+      let covered =
+        hits.count < SpaceResponse.hitsMax ? memories.count : max(1, groups.keys.max() ?? 0)
+      return Dictionary(
+        memories.prefix(covered).enumerated().map { ($1, (groups[$0] ?? []).map(\.memory)) },
+        uniquingKeysWith: +)
     }
   }
 }

@@ -135,12 +135,13 @@ extension MemoryHandler {
   /// query, so it is queried repeatedly until the deadline nears.
   func scan(
     _ space: SpaceID, _ filter: MemoryFilter, for count: Int, from progress: Scan = ([], nil),
-    isAscending: Bool = false, at time: UInt64
+    isAscending: Bool = false, isSuperseded: Bool = false, at time: UInt64
   ) throws(APIProblem) -> Deferred<Scan> {
     let remainingCount = UInt16(count - progress.hits.count)
     var query = SpaceQuery(
       space, .page(beyond: progress.end, count: remainingCount, isAscending: isAscending),
       atMilliseconds: time)
+    if isSuperseded { query.kind = .superseded(beyond: progress.end, count: remainingCount) }
     query.filter = filter
     return try queryReplicas(query).then { response throws(APIProblem) in
       let progress = (
@@ -151,7 +152,9 @@ extension MemoryHandler {
       else {
         return .now(progress)
       }
-      return try scan(space, filter, for: count, from: progress, isAscending: isAscending, at: time)
+      return try scan(
+        space, filter, for: count, from: progress, isAscending: isAscending,
+        isSuperseded: isSuperseded, at: time)
     }
   }
 

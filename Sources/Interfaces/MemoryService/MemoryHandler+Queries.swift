@@ -37,6 +37,9 @@ extension MemoryHandler {
     var queries = queries
     for index in queries.indices {
       if queries[index].filter.isExtended { try requireKeyVersion() }
+      if queries[index].filter.metadata.hasExtendedOperators {
+        try backend.requireVersion(MemoryOverwrite.protocolVersion, "this filter is available")
+      }
       queries[index].position = context.position.limited(to: .lanes)
       queries[index].isExtended = supportsKeys
     }

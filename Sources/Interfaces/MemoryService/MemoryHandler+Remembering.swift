@@ -235,8 +235,43 @@ extension MemoryHandler {
     retry: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<Result>,
     done: @escaping ([RememberedView], WriteReceipt) -> Result
   ) throws(APIProblem) -> Deferred<Result> {
-    try resolvingKeys(memories, in: spaceName).then { memories throws(APIProblem) in
-      try store(memories, in: spaceName, retry: retry, done: done)
+    try locking(keys: memories.compactMap(\.key)) { call throws(APIProblem) in
+      try call.replacingHiddenVersions(memories, in: spaceName).then {
+        memories throws(APIProblem) in
+        try call.resolvingKeys(memories, in: spaceName)
+      }.then { memories throws(APIProblem) in
+        try call.store(memories, in: spaceName, retry: retry, done: done)
+      }
+    }
+  }
+
+  /// Serializes this node's writes under the agent's keys. The holder may be waiting for replicas
+  /// in a partition, so a request proceeds after half its timeout, as one at another node would.
+  func locking<Value>(
+    keys: [String], _ work: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<Value>
+  ) throws(APIProblem) -> Deferred<Value> {
+    try locking(keys.map { .memoryKey(agent.agent, $0) }, isRequired: false, work)
+  }
+
+  /// Adds to `replaced` the concurrent versions that its memories hide, and that no replica has
+  /// recorded as overwritten yet.
+  private func replacingHiddenVersions(_ memories: [NewMemory], in spaceName: SpaceName)
+    throws(APIProblem) -> Deferred<[NewMemory]>
+  {
+    let replaced = Array(memories.flatMap(\.replaced).prefix(SpaceResponse.hitsMax))
+    guard !replaced.isEmpty else { return .now(memories) }
+    return try readableSpace(spaceName).then { space throws(APIProblem) in
+      try otherVersions(of: replaced, in: space).then { versions throws(APIProblem) in
+        try withEngine { engine in
+          let reader = try engine.reader(of: space)
+          return try memories.map { memory in
+            let others = memory.replaced.flatMap { versions[$0] ?? [] }
+            return memory.replacing(
+              try others.compactMap(reader.memory(withText:)).filter { $0.isCurrent(at: 0) }.map(
+                \.card.memory))
+          }
+        }
+      }
     }
   }
 
@@ -294,9 +329,13 @@ extension NewMemory {
   /// `versionsByKey`.
   fileprivate func replacing(_ versionsByKey: inout [[UInt8]: [MemoryID]]) -> NewMemory {
     guard let key = key.map({ Array($0.utf8) }) else { return self }
+    return replacing(versionsByKey.updateValue([memory], forKey: key) ?? [])
+  }
+
+  fileprivate func replacing(_ versions: [MemoryID]) -> NewMemory {
     // On a retry, the memory itself is among the current versions.
-    let predecessors = (versionsByKey[key] ?? []).filter { $0 != memory && !replaced.contains($0) }
-    versionsByKey[key] = [memory]
+    var seen = Set(replaced + [memory])
+    let predecessors = versions.filter { seen.insert($0).inserted }
     var successor = self
     successor.replaced = (replaced + predecessors).prefix(OperationLimits.replaced.upperBound)
       .sorted()

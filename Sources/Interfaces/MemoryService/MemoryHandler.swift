@@ -41,6 +41,9 @@ package struct MemoryHandler: LaneHandler {
 extension Endpoint<MemoryHandler> {
   /// The memory endpoints, in the order of the API description.
   package static let all: [Endpoint] = Array(
-    [remembering, recalling, forgetting, listing, memories, links, spaces, [exporting, importing]]
-      .joined())
+    [
+      remembering, recalling, forgetting, listing, memories, links, spaces,
+      [exporting, importing, barrier],
+    ]
+    .joined())
 }

@@ -38,7 +38,9 @@ struct MemoryView: DescribedObject, Listed {
     Property(optional: "expiresAt") { view in
       view.card.expiresMilliseconds == 0 ? nil : Timestamp(view.card.expiresMilliseconds)
     },
-    Property(optional: "replaces") { $0.card.replaced.isEmpty ? nil : $0.card.replaced },
+    Property(optional: "replaces") {
+      $0.summary.predecessors.isEmpty ? nil : $0.summary.predecessors
+    },
     Property(optional: "replacedBy") { $0.summary.replacement },
   ]
   private static let usageProperties: [Property<MemoryView>] = [

@@ -22,7 +22,7 @@ package struct RecordContext {
   static let length = 52...(2 * (1 + 16 + 1 + 40 * OperationLimits.contextCount.upperBound + 8))
 
   let record: RecordID
-  let versions: [RecordDot]
+  package let versions: [RecordDot]
 
   package init(record: RecordID, versions: [RecordDot]) {
     self.record = record

@@ -119,9 +119,8 @@ extension RecordHandler {
     return ConflictView(
       name: name, summary: summary, resolver: WriteView(resolver, backend),
       writes: writes.filter { write in
-        let stamp = write.row.stamp
-        return write.row.record == resolver.row.record
-          && resolver.row.superseded.contains(RecordDot(lane: stamp.lane, time: stamp.time))
+        write.row.record == resolver.row.record
+          && resolver.row.superseded.contains(write.row.dot)
       })
   }
 }

@@ -1,6 +1,6 @@
 internal import HandlerKit
 internal import SwarmBackend
-internal import Operations
+package import Operations
 internal import Primitives
 internal import Records
 package import ServiceKit
@@ -63,6 +63,8 @@ extension TypedEndpoint<RecordHandler, PutRequest, MergedResponse<WrittenRecord,
 package struct RecordWriteOptions: Request {
   package var priority = 0
   package var context: String?
+  /// For a sync, the original write and the writes that the copy supersedes. Clients cannot set it.
+  package var copy: (origin: RecordDot, context: [RecordDot])?
 
   package init() {}
 
@@ -140,10 +142,11 @@ extension RecordHandler {
 
   fileprivate func putRecord(_ request: PutRequest) throws(APIProblem) -> Deferred<ChangeResponse> {
     let name = try recordName { $0.isRegister }
-    return try change(name, isRegister: true) { causalContext in
+    return try change(name, isRegister: true, origin: request.options.copy?.origin) {
+      causalContext in
       .put(value: request.value, priority: UInt8(request.options.priority), observed: causalContext)
     } causalContext: { call throws(APIProblem) in
-      try call.causalContext(of: name.record, request.options.context, field: "context")
+      try call.causalContext(of: name.record, request.options, field: "context")
     }
   }
 
@@ -151,10 +154,10 @@ extension RecordHandler {
     ChangeResponse
   > {
     let name = try recordName { $0.isRegister }
-    return try change(name, isRegister: true) { causalContext in
+    return try change(name, isRegister: true, origin: options.copy?.origin) { causalContext in
       .delete(priority: UInt8(options.priority), observed: causalContext)
     } causalContext: { call throws(APIProblem) in
-      try call.causalContext(of: name.record, options.context, field: "query.context")
+      try call.causalContext(of: name.record, options, field: "query.context")
     }
   }
 
@@ -215,10 +218,11 @@ extension RecordHandler {
   /// Returns the versions that a write supersedes: those in the client's context, or else all that
   /// this node has seen.
   private func causalContext(
-    of record: RecordID, _ token: String?, field: String
+    of record: RecordID, _ options: RecordWriteOptions, field: String
   ) throws(APIProblem) -> [RecordDot] {
+    if let copy = options.copy { return copy.context }
     let existing = backend.lookUp { $0.record(record) }
-    guard let token else { return existing?.causalContext ?? [] }
+    guard let token = options.context else { return existing?.causalContext ?? [] }
     guard let context = RecordContext(text: token, record: record) else {
       throw APIProblem(
         field: field, rule: "format",
@@ -243,11 +247,11 @@ extension RecordHandler {
     _ existing: RecordSummary?, superseding causalContext: [RecordDot]
   ) throws(APIProblem) {
     let writes = (existing?.writes ?? []).filter { write in
-      !causalContext.contains { $0.lane == write.stamp.lane && $0.time >= write.stamp.time }
+      !causalContext.contains { $0.lane == write.dot.lane && $0.time >= write.dot.time }
     }
     for write in writes {
-      let lane = write.stamp.lane
-      guard writes.count(where: { $0.stamp.lane == lane }) >= OperationLimits.siblingsPerLane else {
+      let lane = write.dot.lane
+      guard writes.count(where: { $0.dot.lane == lane }) >= OperationLimits.siblingsPerLane else {
         continue
       }
       throw APIProblem(
@@ -260,7 +264,7 @@ extension RecordHandler {
   /// Changes the record, or confirms a retried request. Writes to one register are serialized,
   /// since each supersedes the versions that it has seen.
   private func change(
-    _ name: RecordName, isRegister: Bool = false,
+    _ name: RecordName, isRegister: Bool = false, origin: RecordDot? = nil,
     action: @escaping ([RecordDot]) -> RecordAction,
     causalContext: @escaping (RecordHandler) throws(APIProblem) -> [RecordDot]
   ) throws(APIProblem) -> Deferred<ChangeResponse> {
@@ -279,12 +283,14 @@ extension RecordHandler {
       return try writing.confirm([OperationID(existing.stamp)]).map { response(name, $0) }
     }
     change.action = action(try causalContext(self))
+    change.origin = origin
     try Self.check(.change(change))
     let objects = isRegister ? [ObjectKey.record(name.record)] : []
     return try write(
       [.change(change)], to: objects + (request.map { [.request($0)] } ?? []), releasesEarly: true
     ) { call throws(APIProblem) in
-      try call.change(name, isRegister: isRegister, action: action, causalContext: causalContext)
+      try call.change(
+        name, isRegister: isRegister, origin: origin, action: action, causalContext: causalContext)
     } done: {
       .now(response(name, $0))
     }

@@ -31,6 +31,12 @@ struct WriteView: DescribedObject {
     Property("operation") { $0.row.stamp }, Property("agent") { $0.row.agent },
     Property("node", note: "The node that accepted the write; null if unknown.") { $0.node },
     Property("at") { Timestamp($0.row.stamp.time.milliseconds) },
+    Property(optional: "originAt", note: "For a synced copy, the time of its original write.") {
+      $0.row.origin.map { Timestamp($0.time.milliseconds) }
+    },
+    Property(optional: "originLane", note: "For a synced copy, the lane of its original write.") {
+      $0.row.origin?.lane.digest
+    },
     Property("priority") { Int64($0.row.priority) }, Property("deleted") { $0.row.isDelete },
     Property("valueBytes") { $0.valueBytes },
     Property(optional: "value", note: "Absent for a deletion, or if too long for a list.") {

@@ -29,6 +29,10 @@ package protocol MemoryBackend: HandoverBackend {
   func queryReplicas(
     _ queries: [SpaceQuery], until deadline: Instant,
     completion: @escaping ([SpaceResponse?]) -> Void)
+  /// Waits until this node has every write of the reachable hosts, and completes with their
+  /// position; `nil` without a majority, or at the deadline.
+  func catchUp(until deadline: Instant, completion: @escaping (SwarmPosition?) -> Void)
+
   /// Whether the disk is too full to store more texts.
   var isDiskFull: Bool { get }
   /// Replicates a staged batch, to a majority of the replicas if `isQuorum`.

@@ -121,8 +121,11 @@ extension Query<WriteExcerpt> {
   package static func write(_ record: RecordID, named dot: RecordDot, valueBytesMax: Int) -> Query {
     Query(
       "SELECT \(WriteExcerpt.columns(valueBytesMax: valueBytesMax)) FROM record_write w"
-        + " WHERE record = ? AND time = ? AND lane = ? LIMIT 1",
-      [.id(record), .int(dot.time.raw), .bytes(dot.lane.digest.bytes)]
+        + " WHERE record = ? AND (time = ? AND lane = ? OR seen = ?) LIMIT 1",
+      [
+        .id(record), .int(dot.time.raw), .bytes(dot.lane.digest.bytes),
+        WriteRow.seenColumn(ofCopy: dot),
+      ]
     ) { row throws(RestoreError) in try WriteExcerpt(row) }
   }
 }

@@ -35,7 +35,7 @@ package struct SwarmHealth {
   private let hosts: [HostView]
   private let reports: [HostReport]
   private let reasons: [String]
-  private let queueLength: Int
+  private let inbox: InboxStatus
   private let protection: SwarmProtection?
 
   package init(
@@ -45,7 +45,8 @@ package struct SwarmHealth {
     self.protection = protection.first { $0.name == swarm.name }
     let reports = swarm.hosts.compactMap { byHost[$0.node] }
     (self.swarm, self.reports) = (swarm, reports)
-    (limits, queueLength) = (state.limits(of: swarm), state.queue.openCount(for: swarm.number))
+    limits = state.limits(of: swarm)
+    inbox = state.inbox(of: swarm.number, at: reports.map(\.usage.milliseconds).max() ?? 0)
     hosts = swarm.hosts.map {
       HostView($0, among: members, isReady: byHost[$0.node]?.isReady ?? false)
     }
@@ -74,9 +75,19 @@ package struct SwarmHealth {
       warnings.append(
         "\(member.name) has no master key, and stores the swarm's control records in plaintext")
     }
-    warnings += SwarmHealth.gaps(in: self.protection, of: swarm, reports)
+    warnings +=
+      SwarmHealth.gaps(in: self.protection, of: swarm, reports) + SwarmHealth.warnings(inbox)
     reasons = failures + warnings
     status = failures.isEmpty ? (warnings.isEmpty ? "healthy" : "degraded") : "unhealthy"
+  }
+
+  private static func warnings(_ inbox: InboxStatus) -> [String] {
+    var warnings = inbox.congestedSources.map { "the queue from \($0) is over 90 % full" }
+    if inbox.deadCount > 0 {
+      warnings.append(
+        "the inbox has dead messages (\(inbox.deadCount)); requeue them, or cancel at the source")
+    }
+    return warnings
   }
 
   private static func gaps(
@@ -144,7 +155,13 @@ extension SwarmHealth: DescribedObject {
         Property("diskBytes") { $0.swarm.settings[.diskBytes] },
       ]),
     Property("backlog") { $0.usage.backlog },
-    Property("queue", note: "The number of open messages to the swarm.") { $0.queueLength },
+    Property("queue", note: "The number of open messages to the swarm.") { $0.inbox.openCount },
+    Property("queueAgeSeconds", note: "The age of the oldest one, apart from repeating syncs.") {
+      $0.inbox.ageSeconds
+    },
+    Property("deadMessages", note: "The number of dead messages to the swarm.") {
+      $0.inbox.deadCount
+    },
     Property("desiredAgents") { $0.swarm.scale.agents },
     Property(
       "backupAgeSeconds",

@@ -41,7 +41,7 @@ extension Endpoint<QueueHandler> {
     settling(
       .ack, "Completes a claimed message. A hand-off's question is then asked in this swarm."),
     settling(.retry, "Returns a claimed message to the queue, after a backoff."),
-    settling(.reject, "Refuses a claimed message for good."),
+    settling(.reject, "Refuses a claimed message for good."), extending, requeuing, cancelling,
     Endpoint(
       "reportPool", .init(.put, "/v1/pool", sdk: "swarms.reportPool"),
       "Reports a worker pool's utilization for 15 s, and returns the size that it should have.",
@@ -62,10 +62,10 @@ extension Endpoint<QueueHandler> {
 
 extension QueueHandler {
   /// This swarm's number; 0 in `main`, which neither sends nor receives messages.
-  private var localSwarm: SwarmNumber { swarms.budget?.number ?? 0 }
+  var localSwarm: SwarmNumber { swarms.budget?.number ?? 0 }
 
   /// The kinds that the caller may claim and settle. Hosts claim `sync` themselves.
-  private func claimableKinds() throws(APIProblem) -> [PeeringKind] {
+  func claimableKinds() throws(APIProblem) -> [PeeringKind] {
     let caller = context.credentials
     if caller.isOperator { return [.share, .notify] }
     guard !caller.capabilities.isEmpty else {
@@ -74,7 +74,7 @@ extension QueueHandler {
     return caller.capabilities.contains(.ask) ? [.handoff, .notify] : [.notify]
   }
 
-  private func message(_ id: UInt64?, where isOwn: (QueuedMessage) -> Bool = { _ in true })
+  func message(_ id: UInt64?, where isOwn: (QueuedMessage) -> Bool = { _ in true })
     throws(APIProblem) -> MessageView
   {
     guard let message = id.flatMap({ swarms.state.queue[$0] }), isOwn(message) else {

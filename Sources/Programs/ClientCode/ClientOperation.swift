@@ -156,3 +156,8 @@ struct ClientOperation: Sendable {
       row: lists[0].row)
   }
 }
+
+extension ClientOperation {
+  /// Whether an omitted field of the body makes it delete more.
+  var deletesByFilter: Bool { template == "/v1/memories/forget" }
+}

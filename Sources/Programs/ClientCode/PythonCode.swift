@@ -16,6 +16,7 @@ struct PythonCode {
 
       from ._errors import SwarmOracleError
       from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, named, part
+      from ._model import OMITTED, deletion_filter
       from ._model import Timestamp, TypedEvent, camel_case
 
 
@@ -161,7 +162,10 @@ struct PythonCode {
       line("        \(field.name.inSnakeCase): \(PythonCode.input(field.type)),")
     }
     let optional = { (field: ClientField) in
-      "        \(field.name.inSnakeCase): \(PythonCode.input(field.type)) | None = None,"
+      let isCondition =
+        operation.deletesByFilter && operation.body?.contains { $0.name == field.name } == true
+      return "        \(field.name.inSnakeCase): \(PythonCode.input(field.type)) | None = "
+        + (isCondition ? "OMITTED," : "None,")
     }
     let positional = operation.positional
     for field in positional { line(optional(field)) }
@@ -214,7 +218,9 @@ struct PythonCode {
       line("            query=\(query),")
     }
     if let body = operation.body {
-      line("            body=\(PythonCode.fields(body) ?? "{}"),")
+      let fields = PythonCode.fields(
+        body, by: operation.deletesByFilter ? "deletion_filter" : "given")
+      line("            body=\(fields ?? "{}"),")
     }
     if operation.usesIdempotencyKey { line("            key=named(idempotency_key),") }
     if operation.isRead && operation.method != "GET" { line("            read=True,") }
@@ -225,7 +231,9 @@ struct PythonCode {
 
   /// Returns a dictionary expression of the passed arguments; required ones are included even if
   /// `None`.
-  private static func fields(_ fields: [ClientField], _ fixed: [String] = []) -> String? {
+  private static func fields(
+    _ fields: [ClientField], _ fixed: [String] = [], by function: String = "given"
+  ) -> String? {
     func entries(_ fields: [ClientField]) -> [String] {
       fields.map { field in
         let value = field.name.inSnakeCase
@@ -234,7 +242,7 @@ struct PythonCode {
     }
     let optional = entries(fields.filter { !$0.isRequired }).joined(separator: ", ")
     let required = entries(fields.filter(\.isRequired)) + fixed
-    if required.isEmpty { return optional.isEmpty ? nil : "given({\(optional)})" }
+    if required.isEmpty { return optional.isEmpty ? nil : "\(function)({\(optional)})" }
     let rest = optional.isEmpty ? [] : ["**given({\(optional)})"]
     return "{\((required + rest).joined(separator: ", "))}"
   }

@@ -153,4 +153,8 @@ package enum RequestKind: UInt8 {
   case backUpSwarm = 27
   /// A `JoinRequest` and its `Enrollment`. Response: one `AdmissionReply` frame.
   case enroll = 28
+  /// A `HiddenAnswerBatch`. Response: one threshold byte for each answer.
+  case escrows = 29
+  /// Response: the member's durable lanes, as the text of a `SwarmPosition`.
+  case position = 30
 }

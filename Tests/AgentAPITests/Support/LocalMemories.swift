@@ -107,6 +107,11 @@ final class LocalMemories: MemoryBackend {
     node.later { completion(state) }
   }
 
+  func catchUp(until deadline: Instant, completion: @escaping (SwarmPosition?) -> Void) {
+    node.later { [areReplicasReachable] in completion(areReplicasReachable ? SwarmPosition() : nil)
+    }
+  }
+
   func embed(_ query: String, completion: @escaping (Embedding?) -> Void) {
     node.later { completion(nil) }
   }

@@ -23,9 +23,9 @@ extension ControlState {
       id: isFree ? originalID : revision + 1, source: source.number, spec: spec,
       sentMilliseconds: now,
       dueMilliseconds: 0)
-    guard queue.openCount(for: target.number) < bounds.messagesPerSwarm,
-      queue.openByteCount + message.byteCount <= bounds.queueBytes
-    else { throw .queueFull }
+    // A restore brings back what an earlier quota has admitted.
+    let isRestored = originalID != 0 && queue.openByteCount + message.byteCount <= bounds.queueBytes
+    guard isRestored || admits(message) else { throw .queueFull }
     message.dueMilliseconds = message.expiresMilliseconds
     queue[message.id] = message
     while queue.byteCount > bounds.queueBytes, let oldest = queue.first(1, of: .finished).first {
@@ -37,7 +37,11 @@ extension ControlState {
   mutating func claim(
     _ kinds: [PeeringKind], for target: SwarmNumber, limit: UInt32, seconds: UInt32, at now: UInt64
   ) -> Bool {
-    let ready = queue.ready(for: target, kinds, limit: Int(min(limit, QueuedMessage.claimMax)))
+    let limit = Int(min(limit, QueuedMessage.claimMax))
+    // In the usual order, repeating syncs would starve later ones.
+    let ready =
+      kinds == [.sync] && supportsRecovery
+      ? queue.first(limit, of: .syncs(target)) : queue.ready(for: target, kinds, limit: limit)
     for var message in ready {
       if message.expiresMilliseconds <= now {
         message.finish(as: .expired, at: now)
@@ -88,6 +92,50 @@ extension ControlState {
       message.finish(as: .done, at: now)
     }
     message.result = result
+    queue[id] = message
+    return true
+  }
+
+  mutating func extendClaim(_ id: UInt64, in target: SwarmNumber, token: UInt64, until end: UInt64)
+    throws(SwarmRefusal) -> Bool
+  {
+    guard var message = queue[id], message.spec.target == target else { throw .unknownMessage }
+    guard message.token == token, message.state == .claimed else { throw .claimLost }
+    guard permits(message) else { throw .isolation }
+    guard message.dueMilliseconds < end else { return false }
+    message.dueMilliseconds = end
+    queue[id] = message
+    return true
+  }
+
+  /// Queues a dead message again, with all its attempts and a TTL that lasts at least until `end`.
+  mutating func revive(_ id: UInt64, in target: SwarmNumber, until end: UInt64)
+    throws(SwarmRefusal) -> Bool
+  {
+    guard var message = queue[id], message.spec.target == target else { throw .unknownMessage }
+    guard message.state == .dead else { throw .wrongState }
+    guard permits(message) else { throw .isolation }
+    guard admits(message) else { throw .queueFull }
+    let lifetime = max(end, message.expiresMilliseconds) - message.sentMilliseconds
+    message.spec.expiresSeconds = UInt32(clamping: (lifetime + 999) / 1_000)
+    (message.state, message.attempts, message.result) = (.queued, 0, [])
+    message.dueMilliseconds = message.expiresMilliseconds
+    queue[id] = message
+    return true
+  }
+
+  mutating func cancel(_ id: UInt64, from source: SwarmNumber, at now: UInt64)
+    throws(SwarmRefusal) -> Bool
+  {
+    guard var message = queue[id], message.source == source else { throw .unknownMessage }
+    switch message.state {
+    case .cancelled: return false
+    case .queued, .delayed, .dead: break
+    // A repeating sync may be claimed most of the time.
+    case .claimed where message.spec.kind == .sync: break
+    case .claimed, .done, .rejected, .expired: throw .wrongState
+    }
+    message.finish(as: .cancelled, at: now)
     queue[id] = message
     return true
   }
@@ -147,6 +195,9 @@ extension ControlState {
       let wasOpen = message.isOpen
       if message.expiresMilliseconds <= now {
         message.finish(as: .expired, at: now)
+      } else if supportsRecovery, !permits(message) {
+        message.result = QueuedMessage.peeringEnded
+        message.finish(as: .rejected, at: now)
       } else if message.state == .claimed {
         message.backOff(at: now)
       } else {

@@ -95,6 +95,9 @@ extension ControlState {
     case .setPeering(let peering):
       guard let other = swarmTable[peering.other] else { throw .unknownSwarm }
       try swarm.set(peering, with: other)
+      guard store(swarm) else { return false }
+      releaseEndedPeerings()
+      return true
     case .scale(let scale, let now):
       guard swarm.mayScale(at: now), swarm.clamped(scale) != swarm.scale else { return false }
       (swarm.scale, swarm.scaledMilliseconds) = (swarm.clamped(scale), now)
@@ -103,6 +106,11 @@ extension ControlState {
       return claim(kinds, for: number, limit: limit, seconds: seconds, at: now)
     case .settle(let id, let token, let verdict, let result, let now):
       return try settle(id, in: number, token: token, verdict, result: result, at: now)
+    case .extend(let id, let token, let seconds, let now):
+      return try extendClaim(id, in: number, token: token, until: now + UInt64(seconds) * 1_000)
+    case .revive(let id, let seconds, let now):
+      return try revive(id, in: number, until: now + UInt64(seconds) * 1_000)
+    case .cancel(let id, let now): return try cancel(id, from: number, at: now)
     }
     return store(swarm)
   }
@@ -118,6 +126,7 @@ extension ControlState {
       other.loans.removeAll { $0.borrower == number }
       store(other)
     }
+    releaseEndedPeerings()
     return true
   }
 

@@ -32,7 +32,7 @@ package struct MessageSpec: Hashable, Sendable {
 package struct QueuedMessage: Hashable, Sendable {
   /// A stage of delivery. `delayed` is `queued` during a backoff.
   package enum State: UInt8, CaseIterable, Sendable {
-    case queued, delayed, claimed, done, rejected, expired, dead
+    case queued, delayed, claimed, done, rejected, expired, dead, cancelled
   }
 
   /// A way to end a claim.
@@ -51,7 +51,7 @@ package struct QueuedMessage: Hashable, Sendable {
   package let id: UInt64
   /// The swarm that sent it.
   package let source: SwarmNumber
-  package let spec: MessageSpec
+  package internal(set) var spec: MessageSpec
   /// The time at which it was sent.
   package let sentMilliseconds: UInt64
   package internal(set) var state = State.queued
@@ -91,7 +91,11 @@ package struct MessageQueue: Sendable {
     case inbox(SwarmNumber)
     case outbox(SwarmNumber)
     case ready(SwarmNumber, kind: UInt8)
+    /// The ready syncs to a swarm: new ones by priority, then the least recently claimed.
+    case syncs(SwarmNumber)
     case claimed(token: UInt64)
+    /// The open messages to a swarm by age, except repeating syncs, which are not late.
+    case waiting(SwarmNumber)
     case open
     case finished
   }
@@ -106,9 +110,22 @@ package struct MessageQueue: Sendable {
     }
   }
 
+  /// One direction of a peering.
+  struct Route: Comparable, Sendable {
+    let target: SwarmNumber
+    let source: SwarmNumber
+
+    static func < (left: Route, right: Route) -> Bool {
+      (left.target, left.source) < (right.target, right.source)
+    }
+  }
+
   private(set) var messages = ChunkedMap<UInt64, QueuedMessage>()
   private var index = ChunkedMap<Slot, Void>()
   private var openCounts = SortedMap<SwarmNumber, Int>()
+  private var deadCounts = SortedMap<SwarmNumber, Int>()
+  /// The open messages of each route that has any.
+  private(set) var usage = SortedMap<Route, (count: Int, bytes: Int)>()
   private(set) var byteCount = 0
   private(set) var openByteCount = 0
   /// A hint that the queue has changed; not replicated state.
@@ -133,13 +150,26 @@ package struct MessageQueue: Sendable {
     ]
     if message.state == .queued {
       slots.append((.ready(spec.target, kind: spec.kind.rawValue), rank))
+      let turn = message.token == 0 ? rank : UInt64(MessageSpec.priorityMax) &+ message.token
+      if spec.kind == .sync { slots.append((.syncs(spec.target), turn)) }
     }
     if message.state == .claimed { slots.append((.claimed(token: message.token), rank)) }
+    if message.isOpen, spec.kind != .sync || spec.periodSeconds == 0 {
+      slots.append((.waiting(spec.target), message.sentMilliseconds))
+    }
     for (list, rank) in slots {
       index[Slot(list: list, rank: rank, id: message.id)] = sign > 0 ? () : nil
     }
     byteCount += sign * message.byteCount
+    if message.state == .dead {
+      let count = (deadCounts[spec.target] ?? 0) + sign
+      deadCounts[spec.target] = count == 0 ? nil : count
+    }
     guard message.isOpen else { return }
+    let route = Route(target: spec.target, source: message.source)
+    let old = usage[route] ?? (0, 0)
+    usage[route] =
+      old.count + sign == 0 ? nil : (old.count + sign, old.bytes + sign * message.byteCount)
     openByteCount += sign * message.byteCount
     let count = openCount(for: spec.target) + sign
     openCounts[spec.target] = count == 0 ? nil : count
@@ -161,6 +191,9 @@ package struct MessageQueue: Sendable {
   var nextDue: QueuedMessage? {
     (first(1, of: .open) + first(1, of: .finished)).min { $0.dueMilliseconds < $1.dueMilliseconds }
   }
+
+  /// Returns the number of dead messages to a swarm.
+  func deadCount(for target: SwarmNumber) -> Int { deadCounts[target] ?? 0 }
 
   /// Returns the number of open messages to a swarm.
   package func openCount(for target: SwarmNumber) -> Int { openCounts[target] ?? 0 }

@@ -34,9 +34,15 @@ package enum SwarmCommand: Hashable, Sendable {
   case setReplicas(UInt64)
   /// Enqueues a message from a backup, under its original ID if that is free.
   case requeue(UInt64, MessageSpec, sentAt: UInt64)
+  /// Prolongs the lease of a message.
+  case extend(UInt64, token: UInt64, leaseSeconds: UInt32, at: UInt64)
+  /// Returns a dead message to the queue.
+  case revive(UInt64, expiresSeconds: UInt32, at: UInt64)
+  /// Withdraws a message that the swarm has sent.
+  case cancel(UInt64, at: UInt64)
 
-  /// The protocol version that introduced the last three commands, tombstones, paused webhooks and
-  /// concurrent evictions.
+  /// The protocol version that introduced the last six commands, queue quotas, tombstones, paused
+  /// webhooks and concurrent evictions.
   package static let recoveryVersion: UInt16 = 8
 
   /// The same command without its time, which differs between retries.
@@ -46,6 +52,10 @@ package enum SwarmCommand: Hashable, Sendable {
       .setReplicas, .requeue:
       self
     case .terminate(let isForced, _): .terminate(isForced: isForced, at: 0)
+    case .extend(let id, let token, let seconds, _):
+      .extend(id, token: token, leaseSeconds: seconds, at: 0)
+    case .revive(let id, let seconds, _): .revive(id, expiresSeconds: seconds, at: 0)
+    case .cancel(let id, _): .cancel(id, at: 0)
     case .enqueue(let spec, _): .enqueue(spec, at: 0)
     case .claim(let kinds, let limit, let seconds, _):
       .claim(kinds, limit: limit, leaseSeconds: seconds, at: 0)
@@ -79,7 +89,7 @@ package struct SwarmPlan: Hashable, Sendable {
 package enum SwarmRefusal: UInt8, Error {
   case unknownSwarm, nameTaken, terminating, tooManySwarms, invalidSettings
   case ineligibleHost, hostsChanging, lastHost, tooManyHosts, hostsSwarms
-  case isolation, queueFull, unknownMessage, claimLost, budgetLacking
+  case isolation, queueFull, unknownMessage, claimLost, budgetLacking, wrongState
 }
 
 extension ControlOperation {

@@ -161,6 +161,8 @@ extension SwarmCommand: ControlTagged {
     .scale(.blank, at: 0), .enqueue(.blank, at: 0), .claim([], limit: 0, leaseSeconds: 0, at: 0),
     .settle(0, token: 0, .ack, result: [], at: 0),
     .cancelTermination(version: 0), .setReplicas(0), .requeue(0, .blank, sentAt: 0),
+    .extend(0, token: 0, leaseSeconds: 0, at: 0), .revive(0, expiresSeconds: 0, at: 0),
+    .cancel(0, at: 0),
   ])
 
   func tagged<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
@@ -203,7 +205,8 @@ extension SwarmCommand: ControlTagged {
           result: coder.bytes(result, limit: QueuedMessage.resultBytesMax, span),
           at: coder.time(now, span))
       )
-    case .cancelTermination, .setReplicas, .requeue: try taggedRecovery(by: &coder, span)
+    case .cancelTermination, .setReplicas, .requeue, .extend, .revive, .cancel:
+      try taggedRecovery(by: &coder, span)
     }
   }
 
@@ -223,6 +226,22 @@ extension SwarmCommand: ControlTagged {
         coder.byte(13, span),
         .requeue(coder.number(id, span), coder.nested(spec, span), sentAt: coder.time(time, span))
       )
+    case .extend(let id, let token, let seconds, let now):
+      try (
+        coder.byte(14, span),
+        .extend(
+          coder.number(id, span), token: coder.number(token, span),
+          leaseSeconds: coder.uint32(seconds, span), at: coder.time(now, span))
+      )
+    case .revive(let id, let seconds, let now):
+      try (
+        coder.byte(15, span),
+        .revive(
+          coder.number(id, span), expiresSeconds: coder.uint32(seconds, span),
+          at: coder.time(now, span))
+      )
+    case .cancel(let id, let now):
+      try (coder.byte(16, span), .cancel(coder.number(id, span), at: coder.time(now, span)))
     // open set: `tagged` passes no other case.
     default: preconditionFailure("\(self) is coded elsewhere")
     }

@@ -158,7 +158,8 @@ extension MemoryReplication {
         if try tryFastPath(card, store, &findings) { continue }
       case .forget: cleanup.strayCopies[memory.memory] = nil
       case .restore: break
-      case .describe, .admit, .addKey, .use, .link, .observe, .label, .erase, .support: continue
+      case .describe, .admit, .addKey, .use, .link, .observe, .label, .erase, .support, .overwrite:
+        continue
       }
       if seen.insert(memory).inserted { try examine(memory, store, &findings) }
     }

@@ -29,6 +29,8 @@ package enum MemoryOperation: OperationBody {
   case support(InsightSupport)
   /// Restores the lost content of a memory.
   case restore(MemoryRestoration)
+  /// Supersedes the loser of concurrent writes under one key.
+  case overwrite(MemoryOverwrite)
 
   /// The protocol version that introduced memories.
   package static let protocolVersion: UInt16 = 6
@@ -51,6 +53,7 @@ package enum MemoryOperation: OperationBody {
     case .addKey(let key): key.space
     case .support(let support): support.space
     case .restore(let restoration): restoration.space
+    case .overwrite(let overwrite): overwrite.space
     }
   }
 
@@ -65,6 +68,7 @@ package enum MemoryOperation: OperationBody {
     case .forget(let deletion): deletion.memory
     case .support(let support): support.memory
     case .restore(let restoration): restoration.memory
+    case .overwrite(let overwrite): overwrite.memory
     }
   }
 
@@ -74,6 +78,7 @@ package enum MemoryOperation: OperationBody {
     case .remember(let card): card.replaced
     case .link(let link): [link.target]
     case .restore(let restoration): [restoration.copy]
+    case .overwrite(let overwrite): [overwrite.successor]
     case .describe, .admit, .label, .erase, .addKey, .use, .observe, .forget, .support: []
     }
   }
@@ -84,7 +89,7 @@ package enum MemoryOperation: OperationBody {
     .remember(MemoryMetadata(isRestricted: true)), .use(MemoryUse()), .link(MemoryLink()),
     .link(MemoryLink(isRemoved: true)), .observe(MemoryObservation()), .forget(MemoryDeletion()),
     .label(NodeLabels()), .erase(SpaceErasure()), .addKey(SpaceKey()), .support(InsightSupport()),
-    .restore(MemoryRestoration()),
+    .restore(MemoryRestoration()), .overwrite(MemoryOverwrite()),
   ]
 
   var header: OperationHeader {
@@ -101,6 +106,7 @@ package enum MemoryOperation: OperationBody {
     case .addKey(let body): body.header
     case .support(let body): body.header
     case .restore(let body): body.header
+    case .overwrite(let body): body.header
     }
   }
 
@@ -117,6 +123,7 @@ package enum MemoryOperation: OperationBody {
     case .erase(let body): self = .erase(try body.visited(by: &visitor))
     case .addKey(let body): self = .addKey(try body.visited(by: &visitor))
     case .support(let body): self = .support(try body.visited(by: &visitor))
+    case .overwrite(let body): self = .overwrite(try body.visited(by: &visitor))
     case .restore(let body): self = .restore(try body.visited(by: &visitor))
     }
   }

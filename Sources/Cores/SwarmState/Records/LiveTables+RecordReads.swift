@@ -26,10 +26,19 @@ extension LiveTables {
     let entry = recordStore.records[Int(index)]
     return RecordSummary(
       record: record, policy: definition.policy,
-      writes: entry.clock.liveWrites.sorted { lanes.precedes($0.stamp, $1.stamp) }.map {
-        RecordVersion(stamp: lanes.expand($0.stamp), priority: $0.priority, isDelete: $0.isDelete)
-      }, total: entry.total, elements: entry.elements)
+      writes: entry.clock.liveWrites.map {
+        RecordVersion(
+          stamp: lanes.expand($0.stamp), priority: $0.priority, isDelete: $0.isDelete,
+          origin: $0.origin.map(dot))
+      }.sorted { ($0.dot.time, $0.dot.lane, $0.stamp) < ($1.dot.time, $1.dot.lane, $1.stamp) },
+      total: entry.total, elements: entry.elements)
   }
+
+  /// The number of records, without deleted ones and empty sets. O(1).
+  package var occupiedRecordCount: Int { recordStore.occupiedCount }
+
+  /// Whether a record counts in `occupiedRecordCount`.
+  package func isOccupied(_ record: RecordID) -> Bool { entry(of: record)?.isEmpty == false }
 
   /// Returns an element's live additions, which a change to it supersedes; empty if the element is
   /// not in the set.
@@ -76,7 +85,11 @@ package struct RecordVersion: Hashable, Sendable {
   /// Whether it deletes the record.
   package let isDelete: Bool
 
-  package init(stamp: OperationStamp, priority: UInt8, isDelete: Bool) {
+  /// The lane and time by which contexts refer to it; for a copy, those of its original.
+  package let dot: RecordDot
+
+  package init(stamp: OperationStamp, priority: UInt8, isDelete: Bool, origin: RecordDot? = nil) {
+    dot = origin ?? RecordDot(lane: stamp.lane, time: stamp.time)
     self.stamp = stamp
     self.priority = priority
     self.isDelete = isDelete
@@ -88,7 +101,7 @@ package struct RecordSummary: Hashable, Sendable {
   package let record: RecordID
   /// The policy of its collection.
   package let policy: CollectionPolicy
-  /// The live writes, in stamp order.
+  /// The live writes, in the stamp order of their originals.
   package let writes: [RecordVersion]
   /// The counter; `nil` when nothing was ever added.
   package let total: Int128?
@@ -125,7 +138,7 @@ package struct RecordSummary: Hashable, Sendable {
 
   /// The causal context: the dots that a write based on this state supersedes.
   package var causalContext: [RecordDot] {
-    RecordDot.causalContext(writes.map { RecordDot(lane: $0.stamp.lane, time: $0.stamp.time) })
+    RecordDot.causalContext(writes.map(\.dot))
   }
 }
 

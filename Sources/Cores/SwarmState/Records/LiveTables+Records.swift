@@ -24,7 +24,10 @@ extension LiveTables {
     into rows: inout [Row]
   ) {
     guard recordStore.advance(to: compact) else { return }
+    // No later write could supersede a copy from the future (R1).
+    if let origin = change.origin, origin.time >= stamp.time { return }
     let index = recordStore.index(ofRecord: change.name)
+    let wasEmpty = recordStore.records[Int(index)].isEmpty
     let increment = deduplicate(change, in: index, stamp, compact, into: &rows)
     // No sum overflows: 2^63 additions of less than 2^53 stay below 2^117.
     if increment != 0 {
@@ -36,13 +39,12 @@ extension LiveTables {
       let write = WriteRow(
         record: recordStore.records[Int(index)].record, stamp: stamp, agent: change.agent,
         kind: .put,
-        value: value, priority: priority)
+        value: value, priority: priority, context: WriteContext(origin: change.origin))
       self.write(write, context, compact, in: index, into: &rows)
     case .delete(let priority, let context):
       let write = WriteRow(
         record: recordStore.records[Int(index)].record, stamp: stamp, agent: change.agent,
-        kind: .delete,
-        priority: priority)
+        kind: .delete, priority: priority, context: WriteContext(origin: change.origin))
       self.write(write, context, compact, in: index, into: &rows)
     case .add:
       if recordStore.records[Int(index)].total == nil { recordStore.records[Int(index)].total = 0 }
@@ -51,6 +53,8 @@ extension LiveTables {
     case .remove(let element, let context):
       merge(element, context, adding: false, compact, in: index, into: &rows)
     }
+    recordStore.occupiedCount +=
+      (wasEmpty ? 1 : 0) - (recordStore.records[Int(index)].isEmpty ? 1 : 0)
     writeRow(of: change.name, at: index, into: &rows)
   }
 
@@ -85,14 +89,19 @@ extension LiveTables {
     into rows: inout [Row]
   ) {
     var write = write
-    write.context.dots = context.filter { $0.time.raw < stamp.time }
-    for dot in write.context.dots {
+    let counted = context.filter { $0.time.raw < stamp.time }
+    // A copy carries the source's whole context, which says nothing about a conflict here.
+    if write.origin == nil { write.context.dots = counted }
+    for dot in counted {
       recordStore.records[Int(index)].clock.observe(
         lane: lanes.index(of: dot.lane), time: dot.time.raw)
     }
-    recordStore.records[Int(index)].clock.add(
-      LiveWrite(stamp: stamp, priority: write.priority, isDelete: write.kind == .delete),
-      siblings: OperationLimits.siblingsPerLane)
+    let live = LiveWrite(
+      stamp: stamp, priority: write.priority, isDelete: write.kind == .delete,
+      origin: write.origin.map { .init(lane: lanes.index(of: $0.lane), time: $0.time.raw) })
+    recordStore.records[Int(index)].clock.add(live, siblings: OperationLimits.siblingsPerLane) {
+      [lanes] in lanes.precedes($0, $1)
+    }
     retain(write.row, at: stamp, in: index, into: &rows)
   }
 
@@ -110,7 +119,9 @@ extension LiveTables {
     }
     if adding {
       // A lane's newest addition subsumes its earlier ones.
-      entry.clock.add(LiveWrite(stamp: stamp, priority: 0, isDelete: false), siblings: 1)
+      entry.clock.add(LiveWrite(stamp: stamp, priority: 0, isDelete: false), siblings: 1) {
+        lanes.precedes($0, $1)
+      }
     }
     switch (wasPresent, entry.isPresent) {
     case (false, true): recordStore.records[Int(index)].elements += 1

@@ -8,6 +8,11 @@ struct LiveWrite {
   let stamp: CompactStamp
   let priority: UInt8
   let isDelete: Bool
+  /// For a copy from another swarm, the original write.
+  var origin: RecordClock.ContextEntry?
+
+  /// The lane and time by which contexts refer to it.
+  var dot: RecordClock.ContextEntry { origin ?? .init(lane: stamp.lane, time: stamp.time) }
 }
 
 /// The causal clock that tracks which writes of a record, or additions of an element, are live.
@@ -29,12 +34,15 @@ struct LiveWrite {
 ///   its last write or counted dot; the floor is the last time of the lane that comes after the
 ///   `OperationLimits.recordLanes` lanes with the greatest ones, or zero. Entries at or below the
 ///   floor are dropped, which bounds the clock.
+/// - **R5** A copy from another swarm has the lane and time of its original in all rules, so swarms
+///   that sync a record are replicas of one register. It is superseded by that original, and by a
+///   copy of it with a smaller stamp.
 ///
-/// All four rules are monotonic in the set of operations: a superseded write stays superseded, so
+/// All five rules are monotonic in the set of operations: a superseded write stays superseded, so
 /// it need not be kept.
 struct RecordClock {
   /// The time up to which a lane's writes are superseded.
-  struct ContextEntry {
+  struct ContextEntry: Equatable {
     let lane: UInt32
     var time: UInt64
   }
@@ -60,32 +68,40 @@ struct RecordClock {
     } else {
       context.append(ContextEntry(lane: lane, time: time))
     }
-    liveWrites.removeAll { $0.stamp.lane == lane && $0.stamp.time <= time }
+    liveWrites.removeAll { $0.dot.lane == lane && $0.dot.time <= time }
     trim()
   }
 
   /// Adds a write; only the last `siblings` writes of its lane stay live (R3).
-  mutating func add(_ write: LiveWrite, siblings: Int) {
-    let stamp = write.stamp
-    guard stamp.time > floor else { return }
-    if let entry = context.first(where: { $0.lane == stamp.lane }), stamp.time <= entry.time {
-      return
+  mutating func add(
+    _ write: LiveWrite, siblings: Int, precedes: (CompactStamp, CompactStamp) -> Bool
+  ) {
+    let dot = write.dot
+    guard !covers(dot) else { return }
+    if let twin = liveWrites.firstIndex(where: { $0.dot == dot }) {
+      let other = liveWrites[twin]
+      if write.origin != nil, other.origin == nil || precedes(other.stamp, write.stamp) { return }
+      if other.origin != nil { liveWrites.remove(at: twin) }
     }
     liveWrites.append(write)
-    let laneWrites = liveWrites.indices.filter { liveWrites[$0].stamp.lane == stamp.lane }
+    let laneWrites = liveWrites.indices.filter { liveWrites[$0].dot.lane == dot.lane }
     if laneWrites.count > siblings,
-      let oldest = laneWrites.min(by: {
-        RecordClock.isOlder(liveWrites[$0].stamp, liveWrites[$1].stamp)
-      })
+      let oldest = laneWrites.min(by: { RecordClock.isOlder(liveWrites[$0], liveWrites[$1]) })
     {
       liveWrites.remove(at: oldest)
     }
     trim()
   }
 
-  /// Compares two stamps of the same lane.
-  private static func isOlder(_ left: CompactStamp, _ right: CompactStamp) -> Bool {
-    (left.time, left.number, left.index) < (right.time, right.number, right.index)
+  /// Whether the context or the floor supersedes a dot.
+  private func covers(_ dot: ContextEntry) -> Bool {
+    dot.time <= context.first { $0.lane == dot.lane }?.time ?? floor
+  }
+
+  /// Compares two writes of the same lane.
+  private static func isOlder(_ left: LiveWrite, _ right: LiveWrite) -> Bool {
+    (left.dot.time, left.stamp.number, left.stamp.index)
+      < (right.dot.time, right.stamp.number, right.stamp.index)
   }
 
   /// Raises the floor when there are too many lanes (R4).
@@ -94,7 +110,7 @@ struct RecordClock {
     var lastTimes = SortedMap<UInt32, UInt64>()
     for entry in context { lastTimes[entry.lane] = max(lastTimes[entry.lane] ?? 0, entry.time) }
     for write in liveWrites {
-      lastTimes[write.stamp.lane] = max(lastTimes[write.stamp.lane] ?? 0, write.stamp.time)
+      lastTimes[write.dot.lane] = max(lastTimes[write.dot.lane] ?? 0, write.dot.time)
     }
     guard lastTimes.count > OperationLimits.recordLanes else { return }
     let times = lastTimes.entries.map(\.value).sorted(by: >)
@@ -102,7 +118,7 @@ struct RecordClock {
     precondition(newFloor > floor, "R4: the floor would decrease from \(floor) to \(newFloor)")
     floor = newFloor
     context.removeAll { $0.time <= newFloor }
-    liveWrites.removeAll { $0.stamp.time <= newFloor }
+    liveWrites.removeAll { $0.dot.time <= newFloor }
   }
 }
 
@@ -113,6 +129,7 @@ struct RecordClock {
 /// ```
 /// floor var | count var | (lane 32 | time 8)... | count var | write...
 /// write: lane 32 | time 8 | number var | index var | priority, 128 added for a deletion
+///        and 64 for a copy | of a copy: lane 32 | time 8
 /// ```
 extension RecordClock {
   /// Encodes the clock canonically: one set of operations has one encoding. `laneID` and `precedes`
@@ -134,7 +151,10 @@ extension RecordClock {
       writer.write(write.stamp.time)
       writer.writeVariable(write.stamp.number)
       writer.writeVariable(UInt64(write.stamp.index))
-      writer.write(write.priority | (write.isDelete ? 128 : 0))
+      writer.write(write.priority | (write.isDelete ? 128 : 0) | (write.origin == nil ? 0 : 64))
+      guard let origin = write.origin else { continue }
+      writer.write(laneID(origin.lane).digest)
+      writer.write(origin.time)
     }
     return writer.bytes
   }
@@ -162,14 +182,16 @@ extension RecordClock {
       let number = try cursor.readVariable(span)
       let operationIndex = try cursor.readVariable(span, limit: UInt64(UInt32.max))
       let flags = try cursor.readUInt8(span)
-      guard UInt64(flags & 127) <= OperationLimits.priority.upperBound else { throw .overLimit }
-      let supersededTime = context.first { $0.lane == lane }?.time ?? floor
-      guard time > supersededTime else { throw .invalid("a superseded write is still live") }
-      liveWrites.append(
-        LiveWrite(
-          stamp: CompactStamp(
-            time: time, number: number, lane: lane, index: UInt32(operationIndex)),
-          priority: flags & 127, isDelete: flags & 128 != 0))
+      guard UInt64(flags & 63) <= OperationLimits.priority.upperBound else { throw .overLimit }
+      var write = LiveWrite(
+        stamp: CompactStamp(time: time, number: number, lane: lane, index: UInt32(operationIndex)),
+        priority: flags & 63, isDelete: flags & 128 != 0)
+      if flags & 64 != 0 {
+        write.origin = try ContextEntry(
+          lane: index(LaneID(digest: cursor.readDigest(span))), time: cursor.readUInt64(span))
+      }
+      guard !covers(write.dot) else { throw .invalid("a superseded write is still live") }
+      liveWrites.append(write)
     }
     try cursor.expectEnd(span)
   }

@@ -12,6 +12,8 @@ struct RecordStore {
   var elements = ShardedDictionary<Identifier<ElementKind>, ElementEntry>()
   var requests = ShardedDictionary<RecordRequestID, RequestEntry>()
   var definedCollections = 0
+  /// The number of records that are not empty.
+  var occupiedCount = 0
   /// The number of leading records that may hold more writes than the protocol version retains.
   var recordsToPrune = 0
   /// The position of each lane's last change, by lane index.
@@ -77,6 +79,9 @@ struct RecordEntry {
   var elements: UInt32 = 0
   /// The digest of the row; `nil` until it is first written.
   var rowDigest: Digest?
+
+  /// Whether only its tombstone is left.
+  var isEmpty: Bool { total == nil && elements == 0 && clock.liveWrites.allSatisfy(\.isDelete) }
 }
 
 /// An element of a set without its text.

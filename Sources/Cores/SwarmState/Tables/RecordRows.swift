@@ -70,6 +70,7 @@ package struct RecordRow: LiveRow {
     tables.recordStore.records[index].total = Int128(total)
     tables.recordStore.records[index].elements = elements
     tables.recordStore.records[index].rowDigest = digest
+    if !tables.recordStore.records[index].isEmpty { tables.recordStore.occupiedCount += 1 }
     tables.rowHash.replace(nil, with: digest)
   }
 }
@@ -99,6 +100,15 @@ package struct WriteRow: LiveRow {
   package var isDelete: Bool { kind == .delete }
   /// The writes that it supersedes.
   package var superseded: [RecordDot] { context.dots }
+  /// For a copy from another swarm, the original write.
+  package var origin: RecordDot? { context.origin }
+  /// The lane and time by which contexts refer to it.
+  package var dot: RecordDot { origin ?? RecordDot(lane: stamp.lane, time: stamp.time) }
+
+  /// Returns the column `seen` of the copies of a write.
+  package static func seenColumn(ofCopy origin: RecordDot) -> ColumnValue {
+    WriteContext(origin: origin).column
+  }
 
   mutating func visit(_ columns: inout Columns) {
     columns.visit(&record, "record")
@@ -124,6 +134,8 @@ package struct WriteRow: LiveRow {
 /// The causal context of a write: the dots that it supersedes.
 struct WriteContext {
   var dots: [RecordDot] = []
+  /// The original of a copy, stored after the dots.
+  var origin: RecordDot?
 }
 
 extension WriteContext: ColumnCoded {
@@ -132,6 +144,10 @@ extension WriteContext: ColumnCoded {
   var column: ColumnValue {
     var writer = WireWriter(capacity: 2 + dots.count * 40)
     RecordDot.encode(dots, into: &writer)
+    if let origin {
+      writer.write(origin.lane.digest)
+      writer.write(origin.time.raw)
+    }
     return .bytes(writer.bytes)
   }
 
@@ -140,6 +156,11 @@ extension WriteContext: ColumnCoded {
     do throws(WireError) {
       var cursor = WireCursor()
       dots = try RecordDot.decodeList(from: bytes.span.bytes, at: &cursor)
+      if cursor.offset < bytes.count {
+        let lane = LaneID(digest: try cursor.readDigest(bytes.span.bytes))
+        origin = RecordDot(
+          lane: lane, time: HybridTime(raw: try cursor.readUInt64(bytes.span.bytes)))
+      }
       try cursor.expectEnd(bytes.span.bytes)
     } catch {
       return nil

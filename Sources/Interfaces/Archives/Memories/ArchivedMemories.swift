@@ -54,7 +54,7 @@ package final class ArchivedMemories {
     for fact in try record.memoryFacts() {
       switch fact.operation {
       // These do not decide whether content is kept, and a memory can have any number of them.
-      case .use, .link, .observe, .support: break
+      case .use, .link, .observe, .support, .overwrite: break
       case .describe, .admit, .remember, .forget, .label, .erase, .addKey, .restore:
         if let memory = fact.operation.memory, let space = fact.operation.space {
           try index.add(fact, about: memory, in: space)

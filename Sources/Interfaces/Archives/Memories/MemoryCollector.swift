@@ -245,7 +245,8 @@ extension MemoryOperation {
   fileprivate var addsKey: Bool {
     switch self {
     case .describe, .addKey: true
-    case .admit, .remember, .use, .link, .observe, .forget, .label, .erase, .support, .restore:
+    case .admit, .remember, .use, .link, .observe, .forget, .label, .erase, .support, .restore,
+      .overwrite:
       false
     }
   }

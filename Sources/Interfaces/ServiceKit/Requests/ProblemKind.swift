@@ -48,6 +48,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
   case hostsSwarms = "hosts-swarms"
   case changeRefused = "change-refused"
   case claimLost = "claim-lost"
+  case messageState = "message-state"
   case isolation = "isolation"
   case wrongNode = "wrong-node"
   case swarmFull = "swarm-full"
@@ -69,7 +70,9 @@ package enum ProblemKind: String, CaseIterable, Sendable {
       .collectionExists, .wrongPolicy, .recordFull:
       409
     case .versionConflict, .lockTaken, .notHolder, .memberRemoved, .lastVoter, .notLeader: 409
-    case .votersMissing, .swarmExists, .swarmTerminating, .noHosts, .hostsSwarms, .claimLost: 409
+    case .votersMissing, .swarmExists, .swarmTerminating, .noHosts, .hostsSwarms, .claimLost,
+      .messageState:
+      409
     case .notFinal, .refusedFinally, .otherChain, .changeRefused: 409
     case .cursorExpired, .questionExpired: 410
     case .payloadTooLarge: 413
@@ -130,7 +133,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     case .swarmExists: "A swarm with this name exists"
     case .swarmTerminating: "The swarm is being terminated"
     case .hostsSwarms: "The node still hosts swarms"
-    case .noHosts, .changeRefused: "The cluster cannot make this change"
+    case .noHosts, .changeRefused, .messageState: "The cluster cannot make this change"
     case .claimLost: "The claim on the message has ended"
     case .isolation: "Isolation between the swarms forbids this"
     case .wrongNode: "This node does not host the swarm"

@@ -30,6 +30,8 @@ package struct RequestContext {
   package var assignedID: IdempotentID?
   /// The idempotency ID and fingerprint that `write` records; set only inside `LaneWrite.once`.
   var keyedRequest: KeyedRequest?
+  /// The objects that the request has locked.
+  var locks: HeldObjects?
   /// Whether the response includes the receipts of a write that became final and was accepted.
   package var includesReceipts = true
   /// The read-only node that forwarded the request, if one did.

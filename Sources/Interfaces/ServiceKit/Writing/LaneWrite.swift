@@ -28,6 +28,10 @@ package enum ObjectKey: Hashable {
   case sessions(AgentID)
   /// A memory.
   case memory(MemoryID)
+  /// An agent's key of memories.
+  case memoryKey(AgentID, String)
+  /// The decision to delete a memory.
+  case deletion(MemoryID)
   /// A space.
   case space(SpaceID)
   /// A panel's definition.
@@ -75,6 +79,7 @@ package struct LaneWrite {
         group, level: level, deadlineMilliseconds: context.remainingMilliseconds(at: backend.now)
       ) {
         writer.inFlight.subtract(objects)
+        unlock()
         done(.success($0.prefix(operations.count)))
       }
     }

@@ -3,7 +3,7 @@ internal import ProgramKit
 
 /// The commands for peerings and messages between swarms.
 enum SwarmQueueCommands {
-  static let all = [peer, send, inbox]
+  static let all = [peer, send, inbox, requeue, cancel]
 
   private static let peer = Subcommand(
     "swarm peer", group: .swarm, summary: "List or set a swarm's peerings", usage: "NAME [OTHER]",
@@ -79,12 +79,38 @@ enum SwarmQueueCommands {
     return ExitStatus.success
   }
 
+  private static let requeue = change("requeue", "Return a dead message to a swarm's inbox") {
+    try $0.post("/v1/inbox/\($1)/requeue", [:])
+  }
+
+  private static let cancel = change("cancel", "Cancel a message or a sync that a swarm has sent") {
+    try $0.send("DELETE", "/v1/outbox/\($1)", key: APIClient.freshKey())
+  }
+
+  private static func change(
+    _ verb: String, _ summary: String,
+    _ send: @escaping @Sendable (APIClient, Int) throws -> JSONValue
+  ) -> Subcommand {
+    Subcommand(
+      "swarm \(verb)", group: .swarm, summary: summary, usage: "NAME ID",
+      details: "Requires a token of the swarm. swarm inbox lists the IDs.",
+      options: ControlTarget.options, positionalMax: 2,
+      examples: [.init("swarm \(verb) testing 17", "the message with ID 17")]
+    ) { arguments, console in
+      let id = try ArgumentList.integer(arguments.argument(1, "ID"), "ID", in: 1...Int.max)
+      let client = try ControlTarget(arguments, swarm: arguments.swarmName()).client()
+      SwarmCommands.print(try send(client, id), arguments, console)
+      return ExitStatus.success
+    }
+  }
+
   private static let inbox = Subcommand(
     "swarm inbox", group: .swarm, summary: "List the messages to a swarm", usage: "NAME",
     details: "Requires a token of the swarm. Agents claim messages over HTTP or with an SDK.",
     options: ControlTarget.options + [
       .value(
-        "state", "STATE", choices: ["queued", "claimed", "done", "rejected", "expired", "dead"],
+        "state", "STATE",
+        choices: ["queued", "claimed", "done", "rejected", "expired", "dead", "cancelled"],
         "only messages in this state"), .flag("sent", "list the messages from the swarm instead"),
     ], positionalMax: 1,
     examples: [.init("swarm inbox testing --state queued", "what is waiting")]

@@ -26,6 +26,29 @@ extension DrillOperator {
         "PUT", "\(writes.swarm.path)/peerings/\(writes.peer ?? "")",
         ["send": ["notify"], "accept": ["notify"]], retryPolicy: .faultTolerant)
     }
+    try syncRecord(into: standingSwarms[1])
+  }
+
+  /// Leaves a copy from a terminated swarm in a standing one, where it must keep its origin.
+  private func syncRecord(into target: SwarmWrites) throws {
+    let operatorClient = try client(of: 0)
+    let source = try TrialSwarm("origin", by: operatorClient, at: cluster.endpoints)
+    for (swarm, other) in [(source, target.swarm), (target.swarm, source)] {
+      let agent = try swarm.client().get("/v1/agents/me")["id"] ?? .null
+      _ = try operatorClient.send(
+        "PUT", "\(swarm.path)/peerings/\(other.name)",
+        ["send": ["sync"], "accept": ["sync"], "agent": agent], retryPolicy: .faultTolerant)
+    }
+    let (writer, path) = (source.client(), "/v1/records/synced/key")
+    _ = try writer.send("PUT", "/v1/collections/synced", ["policy": "lww"])
+    _ = try writer.send("PUT", path, ["value": "copied"])
+    let body: JSONValue = ["collection": "synced", "everySeconds": .number(1)]
+    let sync = try writer.post(
+      "/v1/outbox", ["to": .string(target.swarm.name), "kind": "sync", "body": body])
+    target.expect("originLane", at: path)
+    try retry("the copy of a record", target.verify)
+    _ = try writer.send("DELETE", "/v1/outbox/\(sync["id"]?.integer ?? 0)")
+    try asOperator("swarm", "terminate", source.name, "--force")
   }
 
   func withStandingLoad(_ body: () throws -> Void) throws {

@@ -53,6 +53,9 @@ struct SwarmWrites: Sendable {
     expiringIDs.update { $0.append(id) }
   }
 
+  /// Expects a write that was made elsewhere.
+  func expect(_ text: String, at path: String) { expectedReads.update { $0.append((path, text)) } }
+
   /// Writes through all nodes round-robin while `body` runs, and once more afterwards.
   func during(_ body: () throws -> Void) throws {
     try write(through: 0)

@@ -77,6 +77,7 @@ final class HostDuties {
   private func propose(_ command: SwarmCommand, ending task: Task? = nil) {
     tenant.fleet.propose(.swarm(record.number, command)) { [self] _ in
       if let task { runningTasks.remove(task) }
+      if task == .syncing { tenant.fleet.tickSoon() }
     }
   }
 

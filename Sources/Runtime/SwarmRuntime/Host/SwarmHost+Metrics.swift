@@ -1,3 +1,4 @@
+internal import ControlCore
 internal import SwarmState
 internal import GossipCore
 package import LaneStorage
@@ -36,7 +37,19 @@ extension SwarmHost: MetricSource {
       "Final bundles pruned by this node.", \.machine.bundlesPruned),
     "swarmoracle_bundles_held": Metric(
       "Bundles stored on this node, in all lanes.", \.machine.gossip.storedBundleCount),
+    "swarmoracle_queue_messages": Metric(
+      "Messages from other swarms in the inbox.", by: "state",
+      ("open", { UInt64($0.queueStatus.openCount) }),
+      ("dead", { UInt64($0.queueStatus.deadCount) })),
+    "swarmoracle_queue_age_seconds": Metric(
+      "Age of the oldest open inbox message, apart from repeating syncs.",
+      \.queueStatus.ageSeconds),
   ]
+
+  private var queueStatus: InboxStatus {
+    let (number, now) = (node.swarmRecord?.number ?? 0, node.wallMilliseconds)
+    return node.withMachine { $0.control.state.inbox(of: number, at: now) }
+  }
 
   // An unreadable repair log is reported at the next startup.
   private var repairCount: Int {

@@ -92,6 +92,11 @@ extension SwarmHost {
     case .snapshot: serveSnapshot(body, id)
     case .backup: backup?.serve(try BackupRequest(decoding: body), id)
     case .arrival: try serveArrival(body, id)
+    case .position: links.respond(id, Array(durablePosition.description.utf8))
+    case .escrows:
+      let answers = try HiddenAnswerBatch(decoding: body).answers
+      // Two nodes that leave together must not count on each other.
+      links.respond(id, isLeavingCluster ? [0] : machine.thresholds(of: answers))
     case .recall: memories.serveQuery(body, id)
     case .handover:
       links.respond(id, [(body == [1] ? prepareForRemoval() : memories.isHandedOver) ? 1 : 0])

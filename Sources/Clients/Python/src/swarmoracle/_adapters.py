@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import dataclasses
+import datetime
+import enum
 import hashlib
 import json
 import uuid
@@ -22,6 +25,23 @@ _PART_LIMIT = 24_000
 """Characters of JSON in one memory; escaped once more they still fit `data`."""
 _BATCH_BYTES = 500_000
 _BATCH_COUNT = 1_000
+
+
+def plain(value: Any) -> Any:
+    """Converts dates, UUIDs, enumerations and dataclasses to JSON, as LangGraph's SqliteStore does."""
+
+    def convert(item: Any) -> Any:
+        if isinstance(item, datetime.date | datetime.time):
+            return item.isoformat()
+        if isinstance(item, uuid.UUID):
+            return str(item)
+        if isinstance(item, enum.Enum):
+            return item.value
+        if dataclasses.is_dataclass(item) and not isinstance(item, type):
+            return dataclasses.asdict(item)
+        raise TypeError(f"Object of type {type(item).__name__} is not JSON serializable")
+
+    return json.loads(json.dumps(value, default=convert))
 
 
 def digest(value: object) -> str:
@@ -87,20 +107,27 @@ def recall(
 class Log:
     """A sequence of JSON values of any size, in one session. A large value takes several memories."""
 
-    def __init__(self, swarm: SwarmOracle, space: str, session: str) -> None:
-        self._swarm, self._space, self._session = swarm, space, session
+    def __init__(self, swarm: SwarmOracle, space: str, session: str, fresh: bool = False) -> None:
+        self._swarm, self._space, self._session, self._fresh = swarm, space, session, fresh
+
+    def _refresh(self) -> None:
+        if self._fresh:
+            self._swarm.memories.refresh()
 
     def append(self, items: Iterable[tuple[str, object]]) -> None:
         """Adds values, each with the text by which it is found."""
+        self._refresh()
         # As a list, so that nothing is stored if a value is no JSON.
         remember(self._swarm, [part for text, value in items for part in self._parts(text, value)])
 
     def newest_first(self) -> Iterator[tuple[str, Any]]:
         """Every value with its id."""
-        return self._joined(self._swarm.memories.list(space=self._space, session=self._session))
+        self._refresh()
+        yield from self._joined(self._swarm.memories.list(space=self._space, session=self._session))
 
     def search(self, query: str, limit: int, minimum_score: float) -> Iterator[tuple[Any, float]]:
         """The values that fit a query best, with their scores."""
+        self._refresh()
         options = {"session": self._session, "minimum_score": minimum_score}
         for memory in recall(self._swarm, self._space, query, metadata={"part": 0}, limit=limit, **options):
             parts: Iterable[Memory] = [memory]
@@ -115,11 +142,12 @@ class Log:
         return self._swarm.memories.forget_where(space=self._space, metadata={"item": item}).forgotten > 0
 
     def clear(self) -> None:
+        self._refresh()
         while self._swarm.memories.forget_where(space=self._space, session=self._session).more:
             pass
 
     def _parts(self, text: str, value: object) -> Iterator[MemoryRequest]:
-        encoded, item = json.dumps(value), uuid.uuid4().hex
+        encoded, item = json.dumps(plain(value)), uuid.uuid4().hex
         starts = range(0, len(encoded), _PART_LIMIT)
         for part, start in enumerate(starts):
             yield {

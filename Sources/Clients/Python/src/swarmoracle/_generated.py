@@ -10,9 +10,10 @@ from typing import TYPE_CHECKING, Any, Literal, Required, TypedDict
 
 from ._errors import SwarmOracleError
 from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, named, part
+from ._model import OMITTED, deletion_filter
 from ._model import Timestamp, TypedEvent, camel_case
 
-ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "change-refused", "claim-lost", "closed", "collection-exists", "compacted", "cursor-expired", "forbidden", "hosts-swarms", "idempotency-mismatch", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "other-chain", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
+ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "change-refused", "claim-lost", "closed", "collection-exists", "compacted", "cursor-expired", "forbidden", "hosts-swarms", "idempotency-mismatch", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "message-state", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "other-chain", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
 QuestionStatus = Literal["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"]
 Policy = Literal["lww", "siblings", "counter", "set", "priority"]
 
@@ -83,6 +84,10 @@ class MalformedJson(SwarmOracleError, kind="malformed-json"):
 
 class MemberRemoved(SwarmOracleError, kind="member-removed"):
     """The member was removed."""
+
+
+class MessageState(SwarmOracleError, kind="message-state"):
+    """The state of the message does not allow this."""
 
 
 class NoDebate(SwarmOracleError, kind="no-debate"):
@@ -1556,6 +1561,10 @@ class RecordWrite(Model):
     node: str | None
     """The node that accepted the write; null if unknown."""
     at: str
+    origin_at: str | None
+    """For a synced copy, the time of its original write."""
+    origin_lane: str | None
+    """For a synced copy, the lane of its original write."""
     priority: int
     deleted: bool
     value_bytes: int
@@ -1729,7 +1738,7 @@ class Memory(Model):
 
 class MemoriesForgotten(Model):
     forgotten: int
-    """The number of memories deleted, excluding their histories."""
+    """The number of matches that this request deleted, excluding their histories."""
     more: bool
     """Whether more memories may match. If true, repeat with a new Idempotency-Key."""
     replayed: bool
@@ -2103,6 +2112,11 @@ class MemoriesImported(Model):
     """A consistency token. Send it as X-Position to read this write on any node."""
 
     _shapes = {"receipts": "Receipt", "consistency": "Consistency"}
+
+
+class ReadBarrier(Model):
+    position: str
+    """The consistency token to send with later reads."""
 
 
 class OperationProof(Model):
@@ -3482,6 +3496,10 @@ class SwarmHealth(Model):
     backlog: int
     queue: int
     """The number of open messages to the swarm."""
+    queue_age_seconds: int
+    """The age of the oldest one, apart from repeating syncs."""
+    dead_messages: int
+    """The number of dead messages to the swarm."""
     desired_agents: int
     backup_age_seconds: int | None
     """How long writes have waited for a backup; null if no host makes any."""
@@ -3595,7 +3613,7 @@ class QueueMessage(Model):
     kind: Literal["handoff", "sync", "share", "notify"]
     body: Any
     priority: int
-    state: Literal["queued", "claimed", "done", "rejected", "expired", "dead"]
+    state: Literal["queued", "claimed", "done", "rejected", "expired", "dead", "cancelled"]
     attempts: int
     result: str | None
     created_at: str
@@ -4180,6 +4198,7 @@ __all__ = [
     "MemoryStoredEvent",
     "MemoryUnlinkedEvent",
     "MemoryUsedEvent",
+    "MessageState",
     "NoDebate",
     "NoFinality",
     "NoHosts",
@@ -4231,6 +4250,7 @@ __all__ = [
     "QueueMessage",
     "QueueMessageList",
     "Rank",
+    "ReadBarrier",
     "ReadOnly",
     "Ready",
     "Receipt",
@@ -5529,16 +5549,16 @@ class MemoriesResource(Resource):
         self,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
-        space: str | None = None,
-        kinds: Sequence[Literal["episode", "skill", "fact", "event", "insight"]] | None = None,
-        session: str | None = None,
-        tags: Sequence[str] | None = None,
-        since: Timestamp | None = None,
-        until: Timestamp | None = None,
-        minimum_reward: float | None = None,
-        success: bool | None = None,
-        key: str | None = None,
-        metadata: Any | None = None,
+        space: str | None = OMITTED,
+        kinds: Sequence[Literal["episode", "skill", "fact", "event", "insight"]] | None = OMITTED,
+        session: str | None = OMITTED,
+        tags: Sequence[str] | None = OMITTED,
+        since: Timestamp | None = OMITTED,
+        until: Timestamp | None = OMITTED,
+        minimum_reward: float | None = OMITTED,
+        success: bool | None = OMITTED,
+        key: str | None = OMITTED,
+        metadata: Any | None = OMITTED,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> MemoriesForgotten:
@@ -5561,7 +5581,7 @@ class MemoriesResource(Resource):
             "POST",
             "/v1/memories/forget",
             query=given({"consistency": consistency}),
-            body=given({"space": space, "kinds": kinds, "session": session, "tags": tags, "since": since, "until": until, "minimumReward": minimum_reward, "success": success, "key": key, "metadata": metadata}),
+            body=deletion_filter({"space": space, "kinds": kinds, "session": session, "tags": tags, "since": since, "until": until, "minimumReward": minimum_reward, "success": success, "key": key, "metadata": metadata}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -5877,6 +5897,20 @@ class MemoriesResource(Resource):
             f"/v1/agents/{part(agent_id)}/memories",
             query=given({"consistency": consistency}),
             key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def refresh(
+        self,
+        *,
+        timeout: float | None = None,
+    ) -> ReadBarrier:
+        """Waits until this node has every write that a reachable host has acknowledged, and every quorum write."""
+        return self._client.call(
+            ReadBarrier,
+            "POST",
+            "/v1/memories/refresh",
+            read=True,
             timeout=timeout,
         )
 
@@ -8000,7 +8034,7 @@ class QueueResource(Resource):
     def outbox(
         self,
         *,
-        state: Literal["queued", "claimed", "done", "rejected", "expired", "dead"] | None = None,
+        state: Literal["queued", "claimed", "done", "rejected", "expired", "dead", "cancelled"] | None = None,
         consistency: Literal["linearizable", "local"] | None = None,
         timeout: float | None = None,
     ) -> Iterator[QueueMessage]:
@@ -8037,10 +8071,29 @@ class QueueResource(Resource):
             timeout=timeout,
         )
 
+    def cancel(
+        self,
+        message_id: int,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QueueMessage:
+        """Cancels a queued or dead message that the swarm has sent, or ends a sync.
+
+        message_id: The message ID.
+        """
+        return self._client.call(
+            QueueMessage,
+            "DELETE",
+            f"/v1/outbox/{part(message_id)}",
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
     def inbox(
         self,
         *,
-        state: Literal["queued", "claimed", "done", "rejected", "expired", "dead"] | None = None,
+        state: Literal["queued", "claimed", "done", "rejected", "expired", "dead", "cancelled"] | None = None,
         consistency: Literal["linearizable", "local"] | None = None,
         timeout: float | None = None,
     ) -> Iterator[QueueMessage]:
@@ -8149,6 +8202,52 @@ class QueueResource(Resource):
             "POST",
             f"/v1/inbox/{part(message_id)}/reject",
             body={"token": token, **given({"result": result})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def extend(
+        self,
+        message_id: int,
+        token: int,
+        *,
+        lease_seconds: int | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QueueMessage:
+        """Extends the claim on a message, whose fencing token stays the same.
+
+        message_id: The message ID.
+        token: The fencing token of the claim.
+        lease_seconds: The claim lasts at least this long from now. Default: 30.
+        """
+        return self._client.call(
+            QueueMessage,
+            "POST",
+            f"/v1/inbox/{part(message_id)}/extend",
+            body={"token": token, **given({"leaseSeconds": lease_seconds})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def requeue(
+        self,
+        message_id: int,
+        *,
+        expires_seconds: int | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QueueMessage:
+        """Returns a dead message to the queue, with all its attempts.
+
+        message_id: The message ID.
+        expires_seconds: The message's TTL lasts at least this long from now. Default: 3600.
+        """
+        return self._client.call(
+            QueueMessage,
+            "POST",
+            f"/v1/inbox/{part(message_id)}/requeue",
+            body=given({"expiresSeconds": expires_seconds}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -9402,16 +9501,16 @@ class AsyncMemoriesResource(AsyncResource):
         self,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
-        space: str | None = None,
-        kinds: Sequence[Literal["episode", "skill", "fact", "event", "insight"]] | None = None,
-        session: str | None = None,
-        tags: Sequence[str] | None = None,
-        since: Timestamp | None = None,
-        until: Timestamp | None = None,
-        minimum_reward: float | None = None,
-        success: bool | None = None,
-        key: str | None = None,
-        metadata: Any | None = None,
+        space: str | None = OMITTED,
+        kinds: Sequence[Literal["episode", "skill", "fact", "event", "insight"]] | None = OMITTED,
+        session: str | None = OMITTED,
+        tags: Sequence[str] | None = OMITTED,
+        since: Timestamp | None = OMITTED,
+        until: Timestamp | None = OMITTED,
+        minimum_reward: float | None = OMITTED,
+        success: bool | None = OMITTED,
+        key: str | None = OMITTED,
+        metadata: Any | None = OMITTED,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> MemoriesForgotten:
@@ -9434,7 +9533,7 @@ class AsyncMemoriesResource(AsyncResource):
             "POST",
             "/v1/memories/forget",
             query=given({"consistency": consistency}),
-            body=given({"space": space, "kinds": kinds, "session": session, "tags": tags, "since": since, "until": until, "minimumReward": minimum_reward, "success": success, "key": key, "metadata": metadata}),
+            body=deletion_filter({"space": space, "kinds": kinds, "session": session, "tags": tags, "since": since, "until": until, "minimumReward": minimum_reward, "success": success, "key": key, "metadata": metadata}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -9750,6 +9849,20 @@ class AsyncMemoriesResource(AsyncResource):
             f"/v1/agents/{part(agent_id)}/memories",
             query=given({"consistency": consistency}),
             key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def refresh(
+        self,
+        *,
+        timeout: float | None = None,
+    ) -> ReadBarrier:
+        """Waits until this node has every write that a reachable host has acknowledged, and every quorum write."""
+        return await self._client.call(
+            ReadBarrier,
+            "POST",
+            "/v1/memories/refresh",
+            read=True,
             timeout=timeout,
         )
 
@@ -11873,7 +11986,7 @@ class AsyncQueueResource(AsyncResource):
     def outbox(
         self,
         *,
-        state: Literal["queued", "claimed", "done", "rejected", "expired", "dead"] | None = None,
+        state: Literal["queued", "claimed", "done", "rejected", "expired", "dead", "cancelled"] | None = None,
         consistency: Literal["linearizable", "local"] | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[QueueMessage]:
@@ -11910,10 +12023,29 @@ class AsyncQueueResource(AsyncResource):
             timeout=timeout,
         )
 
+    async def cancel(
+        self,
+        message_id: int,
+        *,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QueueMessage:
+        """Cancels a queued or dead message that the swarm has sent, or ends a sync.
+
+        message_id: The message ID.
+        """
+        return await self._client.call(
+            QueueMessage,
+            "DELETE",
+            f"/v1/outbox/{part(message_id)}",
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
     def inbox(
         self,
         *,
-        state: Literal["queued", "claimed", "done", "rejected", "expired", "dead"] | None = None,
+        state: Literal["queued", "claimed", "done", "rejected", "expired", "dead", "cancelled"] | None = None,
         consistency: Literal["linearizable", "local"] | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[QueueMessage]:
@@ -12022,6 +12154,52 @@ class AsyncQueueResource(AsyncResource):
             "POST",
             f"/v1/inbox/{part(message_id)}/reject",
             body={"token": token, **given({"result": result})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def extend(
+        self,
+        message_id: int,
+        token: int,
+        *,
+        lease_seconds: int | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QueueMessage:
+        """Extends the claim on a message, whose fencing token stays the same.
+
+        message_id: The message ID.
+        token: The fencing token of the claim.
+        lease_seconds: The claim lasts at least this long from now. Default: 30.
+        """
+        return await self._client.call(
+            QueueMessage,
+            "POST",
+            f"/v1/inbox/{part(message_id)}/extend",
+            body={"token": token, **given({"leaseSeconds": lease_seconds})},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def requeue(
+        self,
+        message_id: int,
+        *,
+        expires_seconds: int | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QueueMessage:
+        """Returns a dead message to the queue, with all its attempts.
+
+        message_id: The message ID.
+        expires_seconds: The message's TTL lasts at least this long from now. Default: 3600.
+        """
+        return await self._client.call(
+            QueueMessage,
+            "POST",
+            f"/v1/inbox/{part(message_id)}/requeue",
+            body=given({"expiresSeconds": expires_seconds}),
             key=named(idempotency_key),
             timeout=timeout,
         )

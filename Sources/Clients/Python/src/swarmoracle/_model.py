@@ -5,12 +5,15 @@ from __future__ import annotations
 import datetime
 import inspect
 import secrets
+import warnings
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeVar
 from urllib.parse import quote
 
 T = TypeVar("T")
+OMITTED: Any = object()
+"""The default of an argument for which `None` is likely a mistake."""
 Timestamp = str | datetime.date
 """An RFC 3339 string, a `date`, or a `datetime`; a naive one is local time."""
 
@@ -178,6 +181,14 @@ class AsyncResource:
 
     def __init__(self, client: AsyncCaller) -> None:
         self._client = client
+
+
+def deletion_filter(conditions: dict[str, Any]) -> dict[str, Any]:
+    """Returns the conditions of a deletion, and warns of each that the caller has set to `None`."""
+    for name, value in conditions.items():
+        if value is None and name != "space":
+            warnings.warn(f"the condition {name} is None and is ignored, which widens the deletion", stacklevel=3)
+    return given({name: value for name, value in conditions.items() if value is not OMITTED})
 
 
 def given(members: dict[str, Any]) -> dict[str, Any]:

@@ -10,6 +10,7 @@ import os
 import random
 import secrets
 import threading
+import uuid
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -27,6 +28,7 @@ TRY_SECONDS = 8.0
 NODE_SECONDS = 5.0
 SOCKET_SECONDS_MAX = 86_400.0
 """Sockets refuse an infinite timeout."""
+UNKNOWN_LEASE_SECONDS = 3.0
 ANSWER_BYTES = 64 << 20
 
 
@@ -45,6 +47,8 @@ class Nodes:
             token = os.environ.get("SWARMORACLE_TOKEN", "").strip()
         self.token = token
         self.preferred = 0
+        # The shortest TTL of the leases that the client has seen.
+        self.lease_seconds: float | None = None
         self.position: str | None = None
         self._lock = ProcessLocal(threading.Lock)
 
@@ -184,12 +188,15 @@ class Call:
             # The node could not tell its own one again, if the answer to the first try was lost.
             body = {**body, secret: ("so_admin_" if secret == "adminToken" else "so_") + secrets.token_hex(32)}
         self._body = body
-        self.content = None if body is None else json.dumps(body, allow_nan=False, default=_date).encode()
+        self.content = None if body is None else json.dumps(body, allow_nan=False, default=_json_string).encode()
         # Without a key a write could be done twice.
         self._is_read = read or method == "GET"
         self._is_repeatable = self._is_read or key is not None
         node_seconds = max(_seconds(query, "timeout"), NODE_SECONDS)
         self._try_seconds = TRY_SECONDS + node_seconds - NODE_SECONDS + waiting_seconds(body or query)
+        if "/leases/" in path and path.endswith("/keepalive"):
+            # It must leave a node that hangs while the lease lasts.
+            self._try_seconds = min(self._try_seconds, (nodes.lease_seconds or UNKNOWN_LEASE_SECONDS) / 6)
         self._timeouts: Counter[str] = Counter()
         self._may_be_done = False
         self._uses_new_key = False
@@ -283,6 +290,8 @@ class Call:
             result = json.loads(body)
         except ValueError as error:
             raise SwarmOracleError(f"{self.node} did not return JSON: is it a node?") from error
+        if "/leases" in self.path and (ttl := _seconds(result, "ttlMilliseconds")):
+            self._nodes.lease_seconds = min(self._nodes.lease_seconds or ttl, ttl)
         if isinstance(result, dict) and self.method != "GET":
             if isinstance(position := result.get("position"), str):
                 self._nodes.saw(position)
@@ -318,7 +327,9 @@ def _seconds(members: Mapping[str, Any] | None, name: str) -> float:
         return 0.0  # Absent, or something that the node refuses at once.
 
 
-def _date(value: object) -> str:
+def _json_string(value: object) -> str:
+    if isinstance(value, uuid.UUID):
+        return str(value)
     if not isinstance(value, datetime.date):
         raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
     if isinstance(value, datetime.datetime) and value.utcoffset() is None:
@@ -328,7 +339,7 @@ def _date(value: object) -> str:
 
 def _text(value: Any) -> str:
     if isinstance(value, datetime.date):
-        return _date(value)
+        return _json_string(value)
     if isinstance(value, list | tuple):
         return ",".join(map(_text, value))
-    return json.dumps(value, default=_date) if isinstance(value, bool | dict) else str(value)
+    return json.dumps(value, default=_json_string) if isinstance(value, bool | dict) else str(value)

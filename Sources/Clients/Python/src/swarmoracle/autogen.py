@@ -35,11 +35,12 @@ class Memory(memory.Memory):
         space: str = "own",
         limit: int = 8,
         minimum_score: float = 0.0,
+        fresh: bool = False,
     ) -> None:
         if not 1 <= limit <= RECALL_LIMIT:
             raise ValueError(f"limit must be from 1 to {RECALL_LIMIT}")
         self.name = name
-        self._log = Log(swarm, space, session_name("autogen", name))
+        self._log = Log(swarm, space, session_name("autogen", name), fresh)
         self._limit, self._minimum_score = limit, minimum_score
 
     async def add(self, content: MemoryContent, cancellation_token: CancellationToken | None = None) -> None:

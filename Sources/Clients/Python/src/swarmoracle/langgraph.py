@@ -28,13 +28,16 @@ from langgraph.store.base import (
     get_text_at_path,
 )
 
-from ._adapters import RECALL_LIMIT, digest, recall, remember, searchable, session_name, strings
+from . import _prefilter
+from ._adapters import RECALL_LIMIT, digest, plain, recall, remember, searchable, session_name, strings
 from ._client import SwarmOracle
+from ._errors import SwarmOracleError
 from ._generated import Memory, MemoryRequest
 
 __all__ = ["Store"]
 
 _KIND = "langgraph"
+_METADATA_VALUES_MAX = 64
 _ORDERINGS: dict[str, Callable[[Any, Any], bool]] = {
     "$gt": operator.gt,
     "$gte": operator.ge,
@@ -47,15 +50,18 @@ class Store(BaseStore):
     """Each item is one memory under a key, with up to 64 KiB of JSON. Search needs no embedding model.
 
     A search without a query returns the newest items first. Keys belong to the agent that writes
-    them, so processes that share a store must share a token.
+    them, so processes that share a store must share a token. With `fresh`, every operation first
+    waits for the writes that other nodes have acknowledged.
     """
 
-    def __init__(self, swarm: SwarmOracle, *, space: str = "own") -> None:
-        self._swarm, self._space = swarm, space
+    def __init__(self, swarm: SwarmOracle, *, space: str = "own", fresh: bool = False) -> None:
+        self._swarm, self._space, self._fresh = swarm, space, fresh
 
     def batch(self, ops: Iterable[Op]) -> list[Result]:
         """Runs the reads, then applies the last write of each key, as LangGraph's own stores do."""
         ops = list(ops)
+        if self._fresh:
+            self._swarm.memories.refresh()
         puts = {_key(op.namespace, op.key): op for op in ops if isinstance(op, PutOp)}
         results = [self._read(op) for op in ops]
         remember(self._swarm, [self._memory(key, op) for key, op in puts.items() if op.value is not None])
@@ -80,18 +86,19 @@ class Store(BaseStore):
         return None
 
     def _memory(self, key: str, op: PutOp) -> MemoryRequest:
-        value = dict(op.value or {})
+        value = plain(dict(op.value or {}))
         if op.index is None:
             texts = list(strings(value))
         else:
             texts = [text for path in op.index or [] for text in get_text_at_path(value, path)]
         prefixes = [digest(op.namespace[:length]) for length in range(len(op.namespace) + 1)]
+        mirror = _prefilter.mirror(value, _METADATA_VALUES_MAX - len(prefixes) - 1)
         return {
             "space": self._space,
             "key": key,
             "session": session_name(_KIND, *op.namespace),
             "text": searchable(texts),
-            "metadata": {_KIND: prefixes, "item": key},
+            "metadata": {_KIND: prefixes, "item": key, **mirror},
             "data": {"namespace": op.namespace, "key": op.key, "value": value},
         }
 
@@ -109,24 +116,35 @@ class Store(BaseStore):
     def _search(self, op: SearchOp) -> list[SearchItem]:
         if unsupported := {"$and", "$or", "$not"}.intersection(op.filter or {}):
             raise ValueError(f"Unsupported operator: {min(unsupported)}")
-        prefix, end = {_KIND: digest(op.namespace_prefix)}, op.offset + op.limit
-        matching: Iterable[Memory] = (
-            memory
-            for memory in self._list(metadata=json.dumps(prefix))
-            if all(_matches(memory.raw["data"]["value"].get(name), want) for name, want in (op.filter or {}).items())
-        )
+        op = op._replace(filter=plain(op.filter or {}))
+        prefix = {_KIND: digest(op.namespace_prefix)}
+        if conditions := _prefilter.conditions(op.filter or {}):
+            try:
+                return self._select(op, prefix | conditions)
+            except SwarmOracleError as error:
+                # A cluster before protocol version 8 rejects `$or`.
+                if error.status not in (422, 503):
+                    raise
+        return self._select(op, prefix)
+
+    def _select(self, op: SearchOp, conditions: dict[str, Any]) -> list[SearchItem]:
+        def passes(memory: Memory) -> bool:
+            value = memory.raw["data"]["value"]
+            return all(_matches(value.get(name), want) for name, want in (op.filter or {}).items())
+
+        end = op.offset + op.limit
+        matching: Iterable[Memory] = filter(passes, self._list(metadata=json.dumps(conditions)))
         ranked: list[Memory] = []
-        if op.query and end > 0:
-            groups: list[dict[str, Any]] = [prefix]
-            if op.filter or end > RECALL_LIMIT:
-                # Scores do not depend on what else a recall finds, so groups can be ranked together.
-                matching = list(matching)
-                keys = [memory.key for memory in matching]
-                size = RECALL_LIMIT if end > RECALL_LIMIT else 150
-                groups = [{"item": {"$in": keys[start : start + size]}} for start in range(0, len(keys), size)]
-            for group in groups:
+        if op.query and 0 < end <= RECALL_LIMIT:
+            ranked = recall(self._swarm, self._space, op.query, metadata=conditions, limit=end)
+        if op.query and (end > RECALL_LIMIT or not all(map(passes, ranked))):
+            # Scores do not depend on what else a recall finds, so groups can be ranked together.
+            matching, ranked = list(matching), []
+            keys, size = [memory.key for memory in matching], RECALL_LIMIT if end > RECALL_LIMIT else 150
+            for start in range(0, len(keys), size):
+                group = {"item": {"$in": keys[start : start + size]}}
                 ranked += recall(self._swarm, self._space, op.query, metadata=group, limit=min(end, RECALL_LIMIT))
-            ranked.sort(key=lambda memory: -(memory.score or 0.0))
+        ranked.sort(key=lambda memory: -(memory.score or 0.0))
         seen = {memory.key for memory in ranked}
         # Items that the query does not find follow without a score.
         found = ranked + list(islice((m for m in matching if m.key not in seen), max(0, end - len(ranked))))

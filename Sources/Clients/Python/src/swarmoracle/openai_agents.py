@@ -30,10 +30,11 @@ class Session(SessionABC):
         *,
         space: str = "own",
         session_settings: SessionSettings | None = None,
+        fresh: bool = False,
     ) -> None:
         self.session_id = session_id
         self.session_settings = session_settings
-        self._log = Log(swarm, space, session_name("openai-agents", session_id))
+        self._log = Log(swarm, space, session_name("openai-agents", session_id), fresh)
 
     async def get_items(self, limit: int | None = None) -> list[TResponseInputItem]:
         """Returns the latest `limit` items, oldest first; all of them if `limit` is `None` or negative."""

@@ -1,0 +1,138 @@
+internal import SwarmBackend
+internal import RecordService
+internal import QuestionService
+internal import HandlerKit
+internal import AnswerCore
+internal import SwarmQueries
+internal import SwarmState
+internal import Operations
+internal import Records
+internal import ServiceKit
+internal import ControlCore
+internal import JSONText
+internal import Primitives
+
+/// Copies from before protocol version 8, which are ordinary writes of the peering's agent. Their
+/// idempotency key is the operation ID of their original.
+extension SwarmExchange {
+  /// Relates such copies to their originals: a live one gives way to the source's state, and the
+  /// original of an overwritten one is not copied again.
+  func adoptingEarlierCopies(_ source: SyncedRecord, of caller: Credentials) throws(APIProblem)
+    -> Deferred<SyncedRecord>
+  {
+    // Without the source's history, only the author identifies a copy, as in `copyWithoutOrigin`.
+    let id = source.name.record
+    let candidates = shared.backend.lookUp { tables in
+      (tables.record(id)?.writes ?? []).filter {
+        source.isPruned && tables.earlierWrites(of: id).contains($0.stamp)
+          && !source.writes.map(\.origin).contains($0.dot)
+      }
+    }
+    guard !candidates.isEmpty else { return .now(adopting([], into: source, of: caller)) }
+    return try RecordHandler(shared: shared, context: context([source.name.collection], by: caller))
+      .readWrites(candidates.map { (id, $0.stamp) }).map { writes in
+        adopting(
+          writes.map(\.row).filter { $0.agent == caller.agent?.agent }.map(\.stamp), into: source,
+          of: caller)
+      }
+  }
+
+  private func adopting(
+    _ known: [OperationStamp], into source: SyncedRecord, of caller: Credentials
+  ) -> SyncedRecord {
+    let (id, scope) = (source.name.record, caller.agent?.agent.bytes ?? [])
+    func copy(of operation: String?) -> RecordRequestSummary? {
+      let request: RecordRequestID = RequestContext.identifier(
+        for: operation ?? "", scope: scope, kind: 4)
+      return shared.backend.lookUp { $0.request(request, in: id) }
+    }
+    let copies = source.history.compactMap(copy)
+    let stamps = known + copies.map(\.stamp)
+    guard !stamps.isEmpty, let agent = caller.agent?.agent else { return source }
+    let live = shared.backend.lookUp { $0.record(id) }?.writes ?? []
+    var source = source
+    // An earlier copy that gave way to its adoption or to a later copy was not overwritten here.
+    let last = stamps.max()
+    let overwritten = source.writes.filter { write in
+      guard !live.contains(where: { $0.dot == write.origin || $0.stamp == last }) else {
+        return false
+      }
+      // The source may itself have replaced an earlier copy, which changes the operation ID.
+      let fingerprint = RecordChange(
+        name: source.name, agent: agent, request: nil, action: write.action
+      ).fingerprint
+      let own =
+        copy(of: write.fields["operation"]?.string)
+        ?? copies.last { $0.fingerprint == fingerprint && write.origin.time < $0.stamp.time }
+      return own?.stamp == last
+    }.map(\.origin)
+    // A dot also covers the earlier writes of its lane, which must not be the target's own.
+    let replaceable = live.filter { write in
+      !source.writes.map(\.origin).contains(write.dot)
+        && live.allSatisfy {
+          $0.dot.lane != write.dot.lane || $0.dot.time > write.dot.time || stamps.contains($0.stamp)
+        }
+    }
+    source.superseded = Set(source.superseded + overwritten + replaceable.map(\.dot)).sorted()
+    return source
+  }
+
+  /// Replaces a merge that would leave no live write; returns `nil` for any other.
+  ///
+  /// Swarms that synced in a cycle hold earlier copies of each other's writes, and each may give
+  /// way to the other. The later value is then written anew, by the swarm that receives it.
+  func breakCycle(with source: SyncedRecord, on handler: RecordHandler) throws(APIProblem)
+    -> Deferred<Void>?
+  {
+    let id = source.name.record
+    let (record, known) = shared.backend.lookUp { ($0.record(id), $0.supersededDots(of: id)) }
+    let (live, superseded) = ((record?.writes ?? []).map(\.dot), known + source.superseded)
+    let isEmptied = (live + source.writes.map(\.origin)).allSatisfy { dot in
+      superseded.contains { $0.lane == dot.lane && dot.time <= $0.time }
+    }
+    guard isEmptied, let last = source.writes.last else { return nil }
+    guard live.allSatisfy({ $0.time <= last.origin.time }) else { return .now(()) }
+    var options = RecordWriteOptions()
+    options.context = RecordContext(record: id, versions: record?.causalContext ?? []).text
+    return try write(last.fields, options, on: handler)
+  }
+
+  /// Writes the copy of one record. The write supersedes only earlier copies, so it conflicts with
+  /// the target swarm's own writes.
+  func copyWithoutOrigin(_ record: JSONValue, into collection: String, as caller: Credentials)
+    throws(APIProblem) -> Deferred<Void>
+  {
+    let name = RecordName(collection: collection, key: record["key"]?.string ?? "")
+    var request = context([collection, name.key], by: caller, level: "quorum")
+    request.options.idempotencyKey = record["operation"]?.string
+    let summary = shared.backend.lookUp { $0.record(name.record) }
+    let liveWrites = summary?.writes ?? []
+    let hasWinner = shared.backend.lookUp { $0.collection(collection) }?.policy != .siblings
+    let handler = RecordHandler(shared: shared, context: request)
+    return try handler.readWrites(
+      liveWrites.map { (name.record, $0.stamp) }
+    ).then { writes throws(APIProblem) in
+      var latest = SortedMap<LaneID, HybridTime>()
+      let copies = writes.map(\.row).filter { $0.agent == caller.agent?.agent }
+      let hasWon = hasWinner && copies.contains { $0.stamp == summary?.currentWrite?.stamp }
+      for row in copies {
+        // A dot in a causal context covers all earlier writes of its lane. Skip the record if that
+        // would supersede a write of the target swarm, unless a copy already wins the conflict.
+        guard
+          hasWon
+            || !writes.contains(where: {
+              $0.row.agent != row.agent && $0.row.stamp.lane == row.stamp.lane
+                && $0.row.stamp.time <= row.stamp.time
+            })
+        else { return .now(()) }
+        latest[row.stamp.lane] = max(row.stamp.time, latest[row.stamp.lane] ?? .zero)
+      }
+      let causalContext = RecordContext(
+        record: name.record,
+        versions: latest.entries.map { RecordDot(lane: $0.key, time: $0.value) })
+      var options = RecordWriteOptions()
+      options.context = causalContext.text
+      return try write(record, options, on: handler)
+    }
+  }
+}
