@@ -13,6 +13,7 @@ private struct SyncGraph {
   var hosts: [Run]
   /// Operations on their way to each host from the other one of its swarm.
   private var gossip: [[StampedOperation]]
+  private var copies: [[StampedOperation]]
   private(set) var time: UInt64 = 0
   /// The writes of clients that no other has seen: the reference model.
   private(set) var frontier: Set<RecordDot> = []
@@ -20,6 +21,7 @@ private struct SyncGraph {
   init(swarms: Int, policy: CollectionPolicy) {
     hosts = Array(repeating: Run([]), count: 2 * swarms)
     gossip = hosts.map { _ in [] }
+    copies = gossip
     for host in hosts.indices {
       submit(.define(CollectionDefinition(name: "c", policy: policy, agent: Self.agent)), at: host)
     }
@@ -47,7 +49,9 @@ private struct SyncGraph {
   }
 
   mutating func deliver(to host: Int) {
-    for operation in exchange(&gossip[host], with: []) { hosts[host].apply(operation) }
+    // Copies come last, as if they had been postponed, and twice.
+    let (operations, late) = (exchange(&gossip[host], with: []), exchange(&copies[host], with: []))
+    for operation in operations + late + late { hosts[host].apply(operation) }
   }
 
   private mutating func change(
@@ -69,7 +73,11 @@ private struct SyncGraph {
     let lane = LaneID(digest: Digest(words: UInt64(host), 0, 0, 1))
     let stamp = OperationStamp(time: HybridTime(raw: time), lane: lane, number: time, index: 0)
     hosts[host].apply(StampedOperation(operation, at: stamp))
-    gossip[host ^ 1].append(StampedOperation(operation, at: stamp))
+    if case .change(let change) = operation, change.origin != nil {
+      copies[host ^ 1].append(StampedOperation(operation, at: stamp))
+    } else {
+      gossip[host ^ 1].append(StampedOperation(operation, at: stamp))
+    }
     return RecordDot(lane: lane, time: stamp.time)
   }
 }

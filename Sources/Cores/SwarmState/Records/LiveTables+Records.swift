@@ -23,9 +23,14 @@ extension LiveTables {
     _ change: RecordChange, _ stamp: OperationStamp, _ compact: CompactStamp,
     into rows: inout [Row]
   ) {
-    guard recordStore.advance(to: compact) else { return }
-    // No later write could supersede a copy from the future (R1).
-    if let origin = change.origin, origin.time >= stamp.time { return }
+    if let origin = change.origin {
+      // A postponed copy follows later changes of its lane, so only its row reveals a duplicate.
+      let isDuplicate = entry(of: change.name.record)?.history.contains { $0.stamp == compact }
+      // No later write could supersede a copy from the future (R1).
+      guard isDuplicate != true, origin.time < stamp.time else { return }
+    } else {
+      guard recordStore.advance(to: compact) else { return }
+    }
     let index = recordStore.index(ofRecord: change.name)
     let wasEmpty = recordStore.records[Int(index)].isEmpty
     let increment = deduplicate(change, in: index, stamp, compact, into: &rows)

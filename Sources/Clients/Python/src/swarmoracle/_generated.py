@@ -87,7 +87,7 @@ class MemberRemoved(SwarmOracleError, kind="member-removed"):
 
 
 class MessageState(SwarmOracleError, kind="message-state"):
-    """The state of the message does not allow this."""
+    """The cluster cannot make this change."""
 
 
 class NoDebate(SwarmOracleError, kind="no-debate"):
