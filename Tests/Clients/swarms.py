@@ -105,6 +105,7 @@ class Isolation(Case):
             Caller("main").must("PUT", f"/settings/{setting}", {"value": closed})
             self.addCleanup(Caller("main").must, "PUT", f"/settings/{setting}", {"value": "open"})
         public = {"getHealth", "getReady", "getDescription", "getDescription31", "listSessionKeys"}
+        public.add("putAccessPolicy")  # Its credential is a signature, not a token.
         paths = HTTP.get(NODES[0]["api"] + "/openapi.json").json()["paths"]
         routes = [(verb, path) for path in paths for verb, it in paths[path].items() if it["operationId"] not in public]
         self.assertGreater(len(routes), 130)

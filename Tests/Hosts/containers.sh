@@ -28,7 +28,7 @@ fi
 source "$(dirname "${BASH_SOURCE[0]}")/namespaces.sh"
 
 # What an image has, and the names that containers find each other by.
-mkdir /run/bin /run/founders /run/founder-{1,2,3}
+mkdir /run/bin /run/founders /run/founder-{1,2,3,4}
 touch /run/bin/swarmoracle /run/names
 mount --bind "$program" /run/bin/swarmoracle
 install configs/containers/run-node /run/bin
