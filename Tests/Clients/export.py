@@ -25,6 +25,7 @@ from swarmoracle import SwarmOracle
 # The number of key columns of each table.
 TABLES = dict(agents=1, questions=1, answers=2, debates=5, truths=2, outcomes=1, scores=1, accounts=1)
 TEXTS = ["it's \"quoted\"", "\\N", "a\n\\.\nb", "a\\tb\tc\\", "a\r\nb\rc\nd", "'); DROP TABLE answers; --", "$1 %s 😀"]
+TEXTS += ["\\u0000"]
 
 
 def plain(value):

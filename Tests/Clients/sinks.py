@@ -83,11 +83,12 @@ class Postgres(Process):
 
 
 class JetStream(Process):
-    def __init__(self, case):
+    def __init__(self, case, settings=""):
         port = free_port()
+        (case.home / "nats.conf").write_text(f"jetstream: enabled\n{settings}\n")
         self.url = f"nats://127.0.0.1:{port}"
         self.flags = f"--nats {self.url}"
-        command = ["/usr/sbin/nats-server", "-js", "-sd", "nats", "-a", "127.0.0.1", "-p", str(port)]
+        command = ["/usr/sbin/nats-server", "-c", "nats.conf", "-sd", "nats", "-a", "127.0.0.1", "-p", str(port)]
         super().__init__(case, command, case.home / "nats.log")
 
     def changes(self):

@@ -135,6 +135,14 @@ import Testing
     #expect(result.errors == "answers superseded by a later answer from the same agent: 1\n")
   }
 
+  @Test(arguments: [("Total,3,4,3", 2), ("Total,3,4,3\nq3,1,1,1", 4), ("total,yes,no,yes", 3)])
+  func `skips only a last row of totals`(rows: String, count: Int) throws {
+    let path = try file("l.csv", "question,a,b,truth\nq1,1,2,1\nq2,2,2,2\n\(rows)\n")
+    let result = tool.transcript("evaluate", "--labels", path)
+    #expect(result.output.hasPrefix("\(count) questions"))
+    #expect(result.errors.contains("skipped line 4, 'Total'") == (count == 2))
+  }
+
   @Test func `warns about agent names that differ only in case`() throws {
     let path = try file("l.csv", "item,worker,label,truth\n1,Ada,x,x\n1,Bob,x,\n2,ada,y,y\n")
     let result = tool.transcript("evaluate", "--labels", path)

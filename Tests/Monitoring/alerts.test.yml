@@ -102,3 +102,24 @@ tests:
         exp_samples:
           - {labels: '{alertname="SwarmOracleSwarmAtRisk",swarm="p"}', value: 1}
           - {labels: '{alertname="SwarmOracleToleranceLow",swarm="p"}', value: 1}
+
+  - name: stuck and slow exporters fire an alert, but a busy one and its long polls do not
+    interval: 15s
+    input_series:
+      - {series: 'swarmoracle_export_lag_blocks{job="slow"}', values: '2000+10x80'}
+      - {series: 'swarmoracle_export_lag_blocks{job="stuck"}', values: '3x80'}
+      - {series: 'swarmoracle_export_rows_total{job="stuck"}', values: '9x80'}
+      - {series: 'swarmoracle_export_failures_total{job="stuck"}', values: '0+1x80'}
+      - {series: 'swarmoracle_export_lag_blocks{job="busy"}', values: '3x80'}
+      - {series: 'swarmoracle_export_rows_total{job="busy"}', values: '0+9x80'}
+      - {series: 'swarmoracle_export_failures_total{job="busy"}', values: '0+1x80'}
+      - series: 'swarmoracle_http_request_duration_seconds_bucket{route="listLedgerChanges",le="5"}'
+        values: '0+7x80'
+      - series: 'swarmoracle_http_request_duration_seconds_bucket{route="listLedgerChanges",le="+Inf"}'
+        values: '0+7x80'
+    promql_expr_test:
+      - expr: 'count by (alertname, job) (ALERTS{alertstate="firing"})'
+        eval_time: 17m
+        exp_samples:
+          - {labels: '{alertname="SwarmOracleExportLag",job="slow"}', value: 1}
+          - {labels: '{alertname="SwarmOracleExportLag",job="stuck"}', value: 1}

@@ -1,5 +1,6 @@
 """Tries what operators watch a cluster with: try.py queries|doctor|top PROGRAM CLUSTER WORK."""
 
+import atexit
 import fcntl
 import json
 import os
@@ -64,6 +65,12 @@ def queries():
     """Has Prometheus collect from the nodes, and asks it what the dashboard and the alarms ask."""
     text = open("configs/monitoring/prometheus.yml").read()
     targets = ", ".join(f"'{api.removeprefix('http://')}'" for api in apis)
+    exporter_address = f"127.0.0.1:{free_port()}"
+    exporter = subprocess.Popen(
+        [program, "export", "--api", apis[0], "--exec", "cat", "--cursor-file", f"{work}/cursor",
+         "--metrics", exporter_address], stdout=subprocess.DEVNULL)
+    atexit.register(exporter.kill)
+    targets += f", '{exporter_address}'"
     text = re.sub(r"targets: \[.*\]", f"targets: [{targets}]", text).replace("15s", "1s")
     text = text.replace("alerts.yml", os.path.abspath("configs/monitoring/alerts.yml"))
     with open(f"{work}/prometheus.yml", "w") as file:

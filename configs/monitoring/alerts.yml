@@ -68,10 +68,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} fails {{ $value | humanizePercentage }} of its requests'
 
+      # The excluded routes are long polls, or wait for models.
       - alert: SwarmOracleSlow
         expr: >-
           histogram_quantile(0.99, sum by (instance, le)
-          (rate(swarmoracle_http_request_duration_seconds_bucket{route!="acquireLock"}[5m]))) > 2
+          (rate(swarmoracle_http_request_duration_seconds_bucket{
+          route!~"acquireLock|claimMessages|consult|getConsultation|listLedgerChanges|listTasks",
+          route!~"createChatCompletion|createResponse"}[5m]))) > 2
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -122,3 +125,16 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} is rejecting clients at a connection limit'
           description: Spread clients over more nodes, or raise limits.apiSockets.
+
+      # A busy exporter is always a few blocks behind, so a small lag counts only without progress.
+      - alert: SwarmOracleExportLag
+        expr: >-
+          min by (job) (swarmoracle_export_lag_blocks) > 1000 or
+          min by (job) (swarmoracle_export_lag_blocks) > 0
+          and sum by (job) (increase(swarmoracle_export_rows_total[5m])) == 0
+          and sum by (job) (increase(swarmoracle_export_failures_total[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The sink of {{ $labels.job }} is {{ $value }} blocks behind'
+          description: The exporter's log gives the cause.

@@ -4,7 +4,9 @@ internal import Glibc
 
 /// A failure that libnats or the server reported.
 package struct JetStreamError: Error, CustomStringConvertible {
-  package let description: String
+  package var description: String
+  /// The index of the message that was rejected, if it is known.
+  package var messageIndex: Int?
 }
 
 /// A blocking connection to one stream of NATS JetStream through libnats. It never reconnects, so
@@ -21,38 +23,59 @@ package final class JetStreamConnection {
     }
   }
 
+  /// The means of authentication, besides those in a URL.
+  package struct Credentials {
+    package var file: String?
+    /// The files of a TLS client certificate.
+    package var certificate: (chain: String, key: String)?
+    package var login: (user: String, password: String)?
+
+    package init() {}
+  }
+
   private let stream: String
+  private var replicas: Int32 = 1
+  private var bucket: OpaquePointer?
+  /// Whether the stream can remove even its last message, as of `lastSequence`.
+  package private(set) var isExpiring = false
   private var connection: OpaquePointer?
   private var context: OpaquePointer?
   /// A random prefix that distinguishes this connection's message IDs.
   private let idPrefix = String(UInt64.random(in: 0 ... .max), radix: 36)
 
   /// Connects to one of a comma-separated list of servers.
-  package init(urls: String, stream: String, credentialsFile: String?) throws {
+  package init(urls: String, stream: String, credentials: Credentials) throws {
     self.stream = stream
     var options: OpaquePointer?
-    try Self.check(natsOptions_Create(&options))
+    try check(natsOptions_Create(&options))
     defer { natsOptions_Destroy(options) }
     var servers = urls.split(separator: ",").map { UnsafePointer(strdup(String($0))) }
     defer { for server in servers { free(UnsafeMutablePointer(mutating: server)) } }
-    try Self.check(natsOptions_SetServers(options, &servers, Int32(servers.count)))
-    try Self.check(natsOptions_SetAllowReconnect(options, false))
-    try Self.check(natsOptions_SetWriteDeadline(options, 30_000))
-    if urls.hasPrefix("tls://") {
-      try Self.check(natsOptions_SetSecure(options, true))
+    try check(natsOptions_SetServers(options, &servers, Int32(servers.count)))
+    try check(natsOptions_SetAllowReconnect(options, false))
+    try check(natsOptions_SetWriteDeadline(options, 30_000))
+    if urls.hasPrefix("tls://") || credentials.certificate != nil {
+      try check(natsOptions_SetSecure(options, true))
       // libnats 3.4 trusts no authority by default.
       if let file = Environment.value("SSL_CERT_FILE") ?? TrustStore.system?.file {
-        try Self.check(natsOptions_LoadCATrustedCertificates(options, file))
+        try check(natsOptions_LoadCATrustedCertificates(options, file))
       }
     }
-    if let credentialsFile {
-      try Self.check(natsOptions_SetUserCredentialsFromFiles(options, credentialsFile, nil))
+    if let (chain, key) = credentials.certificate {
+      try check(natsOptions_LoadCertificatesChain(options, chain, key))
     }
-    try Self.check(natsConnection_Connect(&connection, options))
-    try Self.check(natsConnection_JetStream(&context, connection, nil))
+    if let (user, password) = credentials.login {
+      try check(natsOptions_SetUserInfo(options, user, password))
+    }
+    if let file = credentials.file {
+      try check(natsOptions_SetUserCredentialsFromFiles(options, file, nil))
+    }
+    try check(natsConnection_Connect(&connection, options))
+    try check(natsConnection_JetStream(&context, connection, nil))
   }
 
   deinit {
+    kvStore_Destroy(bucket)
     jsCtx_Destroy(context)
     natsConnection_Destroy(connection)
   }
@@ -74,8 +97,36 @@ package final class JetStreamConnection {
         return js_AddStream(&info, context, &configuration, nil, nil)
       }
     }
-    try Self.check(status)
+    try check(status)
+    if let limits = info?.pointee.Config?.pointee {
+      replicas = Int32(clamping: limits.Replicas)
+      isExpiring = limits.MaxAge > 0 || limits.Retention != js_LimitsPolicy
+    }
     return info?.pointee.State.LastSeq ?? 0
+  }
+
+  /// Opens or creates the key-value bucket `STREAM_cursor`, and returns what `save` has stored.
+  package func openBucket() throws -> String? {
+    let status = "\(stream)_cursor".withCString { name in
+      let status = js_KeyValue(&bucket, context, name)
+      guard status == NATS_NOT_FOUND else { return status }
+      var configuration = kvConfig()
+      kvConfig_Init(&configuration)
+      (configuration.Bucket, configuration.Replicas) = (name, replicas)
+      return js_CreateKeyValue(&bucket, context, &configuration)
+    }
+    try check(status)
+    var entry: OpaquePointer?
+    defer { kvEntry_Destroy(entry) }
+    let found = kvStore_Get(&entry, bucket, "cursor")
+    if found == NATS_NOT_FOUND { return nil }
+    try check(found)
+    return kvEntry_ValueString(entry).map { String(cString: $0) }
+  }
+
+  /// Stores a text in the bucket, which must be open.
+  package func save(_ text: String) throws {
+    try check(kvStore_PutString(nil, bucket, "cursor", text))
   }
 
   /// A header of a stored message; `nil` if either is missing.
@@ -84,7 +135,7 @@ package final class JetStreamConnection {
     defer { natsMsg_Destroy(message) }
     let status = js_GetMsg(&message, context, stream, sequence, nil, nil)
     if status == NATS_NOT_FOUND { return nil }
-    try Self.check(status)
+    try check(status)
     return natsMsgHeader_Get(message, key, &value) == NATS_OK
       ? value.map { String(cString: $0) } : nil
   }
@@ -97,7 +148,7 @@ package final class JetStreamConnection {
     for (index, content) in messages.enumerated() {
       var message: OpaquePointer?
       defer { natsMsg_Destroy(message) }
-      try Self.check(
+      try check(
         natsMsg_Create(&message, content.subject, nil, content.body, Int32(content.body.count)))
       let last = sequence + UInt64(index)
       var headers = [
@@ -107,7 +158,7 @@ package final class JetStreamConnection {
         index == 0
           ? ("Nats-Expected-Stream", stream) : ("Nats-Expected-Last-Msg-Id", "\(idPrefix).\(last)"))
       for (key, value) in headers + content.headers.map({ ($0, $1) }) {
-        try Self.check(natsMsgHeader_Set(message, key, value))
+        try check(natsMsgHeader_Set(message, key, value))
       }
       // The first message is synchronous too, to learn the reason if the stream rejects it.
       let awaitsAck = index.isMultiple(of: 1_024) || index == messages.count - 1
@@ -119,12 +170,19 @@ package final class JetStreamConnection {
       guard status != NATS_ERR || index == 0 else {
         throw JetStreamError(description: "NATS: the stream rejected a message")
       }
-      try Self.check(status)
+      try check(status, of: [NATS_ERR, NATS_MAX_PAYLOAD].contains(status) ? index : nil)
     }
   }
 
-  private static func check(_ status: natsStatus) throws {
+  private func check(_ status: natsStatus, of index: Int? = nil) throws {
     guard status != NATS_OK else { return }
+    // The server reports a missing permission on the connection, and lets the request time out.
+    var reason: UnsafePointer<CChar>?
+    if status == NATS_TIMEOUT, connection != nil,
+      natsConnection_GetLastError(connection, &reason) == NATS_NOT_PERMITTED, let reason
+    {
+      throw JetStreamError(description: "NATS: \(String(cString: reason))")
+    }
     var last = NATS_OK
     let detail = nats_GetLastError(&last).map { String(cString: $0) }
     // libnats prefixes errors with a source location, and quotes URLs with their passwords.
@@ -132,6 +190,7 @@ package final class JetStreamConnection {
       last == status && !$0.contains("@") ? $0.split(separator: "): ", maxSplits: 1).last : nil
     }
     throw JetStreamError(
-      description: "NATS: \(text.map(String.init) ?? String(cString: natsStatus_GetText(status)))")
+      description: "NATS: \(text.map(String.init) ?? String(cString: natsStatus_GetText(status)))",
+      messageIndex: index)
   }
 }

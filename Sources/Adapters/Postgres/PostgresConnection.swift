@@ -5,6 +5,8 @@ internal import Glibc
 package struct PostgresError: Error, CustomStringConvertible {
   /// The message, on one line.
   package let description: String
+  /// Whether the statement could succeed with other rows.
+  package fileprivate(set) var isCausedByData = false
 }
 
 /// A blocking connection to PostgreSQL through libpq, in UTF-8. Used by one thread.
@@ -46,18 +48,14 @@ package struct PostgresConnection: ~Copyable {
       })
   }
 
-  /// Loads rows in the text format of `COPY` into a table.
-  package func copy(_ lines: [UInt8], into table: String) throws {
-    try execute("COPY \(table) FROM STDIN")
-    guard PQputCopyData(handle, lines, Int32(lines.count)) == 1, PQputCopyEnd(handle, nil) == 1
-    else { throw failure }
-    while let result = PQgetResult(handle) { _ = try rows(of: result) }
-  }
-
   private func rows(of result: OpaquePointer?) throws -> [[String]] {
     defer { PQclear(result) }
-    guard [PGRES_COMMAND_OK, PGRES_TUPLES_OK, PGRES_COPY_IN].contains(PQresultStatus(result)) else {
-      throw failure
+    guard [PGRES_COMMAND_OK, PGRES_TUPLES_OK].contains(PQresultStatus(result)) else {
+      var error = failure
+      // The field is PG_DIAG_SQLSTATE. The classes are data, constraints, limits and triggers.
+      let state = PQresultErrorField(result, Int32(UInt8(ascii: "C"))).map { String(cString: $0) }
+      error.isCausedByData = ["22", "23", "54", "P0"].contains(state?.prefix(2) ?? "")
+      throw error
     }
     return (0..<PQntuples(result)).map { row in
       (0..<PQnfields(result)).map { String(cString: PQgetvalue(result, row, $0)) }

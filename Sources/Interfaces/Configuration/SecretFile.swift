@@ -75,7 +75,11 @@ package enum SecretFile {
       let status = try Files.status(of: path)
       guard !Files.isDirectory(path) else { throw IOError("read", path, code: EISDIR) }
       let access = Access(mode: status.mode, owner: status.owner.user, group: status.owner.group)
-      if !access.isSecret(toGroups: groups) { exposed.append((path, access.mode)) }
+      // systemd grants a service its credentials by an ACL, whose mask appears as the group's bits.
+      let isCredential =
+        access.mode & 0o037 == 0
+        && Files.parent(of: path) == Environment.value("CREDENTIALS_DIRECTORY")
+      if !isCredential, !access.isSecret(toGroups: groups) { exposed.append((path, access.mode)) }
     }
     guard let first = exposed.first else { return }
     let others = exposed.count == 1 ? "" : " and \(exposed.count - 1) more"

@@ -25,6 +25,10 @@ package enum ExportCommand {
       .value("nats", "URL,...", "NATS servers with JetStream"),
       .value("stream", "NAME", "their stream (default: swarmoracle_SWARM)"),
       .value("creds", "FILE", "a NATS credentials file"),
+      .value("nats-cert", "FILE", "a TLS client certificate for NATS"),
+      .value("nats-key", "FILE", "its private key (default: in the same file)"),
+      .value("nats-user", "NAME", "a NATS user"),
+      .value("nats-password-file", "FILE", "the file that holds its password"),
       .value("exec", "COMMAND", "a shell command that reads each page as JSON lines"),
       .value("cursor-file", "FILE", "the file that holds the cursor of --exec"),
       .value("tables", "NAME,...", "the tables to export (default: all)"),
@@ -95,6 +99,45 @@ package enum ExportCommand {
       + (arguments.has("no-text") ? "&noText=true" : "")
   }
 
+  /// Reads the files anew for each connection, so that they can be rotated.
+  private static func natsCredentials(_ arguments: ArgumentList) throws
+    -> JetStreamConnection.Credentials
+  {
+    var credentials = JetStreamConnection.Credentials()
+    for file in ["creds", "nats-cert", "nats-key"].compactMap({ arguments.value($0) }) {
+      _ = try Files.read(file)
+    }
+    credentials.file = arguments.value("creds")
+    if let key = arguments.value("nats-key") ?? arguments.value("nats-cert") {
+      credentials.certificate = (try arguments.required("nats-cert"), key)
+    }
+    if arguments.value("nats-user") ?? arguments.value("nats-password-file") != nil {
+      credentials.login = try (
+        arguments.required("nats-user"), SecretFile.read(arguments.required("nats-password-file"))
+      )
+    }
+    return credentials
+  }
+
+  /// Connects, and explains the errors whose text hides their cause.
+  private static func connect(to urls: String, stream: String, _ arguments: ArgumentList) throws
+    -> JetStreamConnection
+  {
+    do {
+      return try JetStreamConnection(
+        urls: urls, stream: stream, credentials: natsCredentials(arguments))
+    } catch var error as JetStreamError {
+      if ["PONG", "bad certificate", "certificate required"].contains(where: {
+        error.description.contains($0)
+      }) {
+        error.description += "; the server may require a valid --nats-cert"
+      } else if error.description.contains("Auth"), urls.contains("%") {
+        error.description += "; instead of a percent-encoded password, use --nats-password-file"
+      }
+      throw error
+    }
+  }
+
   private static func sink(_ arguments: ArgumentList, _ console: Console) throws -> () throws ->
     any Sink
   {
@@ -106,6 +149,8 @@ package enum ExportCommand {
     }
     for (option, kind) in [
       ("schema", "postgres"), ("stream", "nats"), ("creds", "nats"), ("cursor-file", "exec"),
+      ("nats-cert", "nats"), ("nats-key", "nats"), ("nats-user", "nats"),
+      ("nats-password-file", "nats"),
     ] where arguments.value(option) != nil && kind != kinds[0] {
       throw UsageError("--\(option) requires --\(kind)")
     }
@@ -127,11 +172,9 @@ package enum ExportCommand {
       return { try PostgresSink(target, schema: name) }
     }
     if kinds == ["nats"] {
-      if let file = arguments.value("creds") { _ = try Files.read(file) }
+      _ = try natsCredentials(arguments)
       return {
-        try JetStreamSink(
-          JetStreamConnection(
-            urls: target, stream: name, credentialsFile: arguments.value("creds")), swarm: swarm)
+        try JetStreamSink(connect(to: target, stream: name, arguments), swarm: swarm, console)
       }
     }
     let file = try arguments.required("cursor-file")

@@ -78,7 +78,7 @@ struct Exporter {
       if page.next.description != cursor || start != nil {
         try sink.write(
           ExportPage(
-            changes: page.changes,
+            start: cursor, changes: page.changes,
             next: Checkpoint(cursor: page.next.description, selection: source.selection)))
       }
       (cursor, start, failures) = (page.next.description, nil, 0)

@@ -37,11 +37,23 @@ enum PostgresSchema {
         FROM truths JOIN answers USING (question) WHERE agent <> resolver GROUP BY 1, 2;
       """
 
-  /// Creates the partition of a month in UTC.
-  static func partition(year: Int, month: Int) -> String {
+  /// Begins a transaction. Its settings end with it, since a pooler may share the session.
+  /// Retention relies on commits, and a frozen exporter must not hold the cursor's lock.
+  static func begin(in schema: String) -> String {
     """
-    CREATE TABLE IF NOT EXISTS answers_\(year)_\(month < 10 ? "0" : "")\(month) PARTITION OF answers
-    FOR VALUES FROM ('\(year)-\(month)-01 00:00Z')
+    BEGIN ISOLATION LEVEL READ COMMITTED;
+    SET LOCAL search_path = "\(schema)", pg_temp; SET LOCAL client_min_messages = error;
+    SET LOCAL idle_in_transaction_session_timeout = '60s'; SET LOCAL lock_timeout = '10s';
+    SELECT set_config('synchronous_commit', 'on', true)
+      WHERE current_setting('synchronous_commit') = 'off';
+    """
+  }
+
+  /// Creates the partition of a month in UTC. Unlike `PARTITION OF`, attaching blocks no reader.
+  static func partition(_ name: String, year: Int, month: Int) -> String {
+    """
+    CREATE TABLE \(name) (LIKE answers INCLUDING ALL EXCLUDING INDEXES EXCLUDING IDENTITY);
+    ALTER TABLE answers ATTACH PARTITION \(name) FOR VALUES FROM ('\(year)-\(month)-01 00:00Z')
     TO ('\(year + month / 12)-\(month % 12 + 1)-01 00:00Z')
     """
   }
@@ -65,16 +77,15 @@ extension FeedTable {
   var isPartitioned: Bool { name == "answers" }
   /// Whether the table gets an extra column for the height of a change.
   var addsHeight: Bool { columns[0].name != "height" }
-  /// The temporary table that a page is copied into.
-  var staging: String { "pg_temp.new_\(name)" }
 
-  /// Moves the staged rows into the table. A redelivered row changes nothing.
+  /// Merges the JSON array of rows `$1` into the table. A redelivered row changes nothing.
   var merge: String {
+    let rows = "SELECT * FROM json_to_recordset($1) AS page (\(definitions(height: "bigint")))"
     let names = (columns.map(\.name) + (addsHeight ? ["height"] : [])).joined(separator: ", ")
     guard !isPartitioned else {
       return """
         WITH added AS (
-          INSERT INTO \(name) (\(names)) TABLE \(staging) ON CONFLICT DO NOTHING
+          INSERT INTO \(name) (\(names)) \(rows) ON CONFLICT DO NOTHING
           RETURNING created_at, node, confidence)
         INSERT INTO activity_1min AS old
         SELECT \(PostgresSchema.minute("created_at")), coalesce(node, ''), count(*), sum(confidence)
@@ -87,7 +98,7 @@ extension FeedTable {
       columns.dropFirst(source.keyColumnCount).map { prefix + $0.name }.joined(separator: ", ")
     }
     return """
-      INSERT INTO \(name) AS old (\(names)) TABLE \(staging) ON CONFLICT (\(key)) DO UPDATE
+      INSERT INTO \(name) AS old (\(names)) \(rows) ON CONFLICT (\(key)) DO UPDATE
       SET (\(list("")), height) = (\(list("excluded.")), excluded.height)
       WHERE old.height <= excluded.height
         AND (\(list("old."))) IS DISTINCT FROM (\(list("excluded.")))
@@ -100,13 +111,13 @@ extension FeedTable {
   }
 
   /// The columns with their types.
-  var definitions: String {
-    (columns.map { "\($0.name) \($0.kind.sql)" } + (addsHeight ? ["height bigint NOT NULL"] : []))
+  private func definitions(height: String) -> String {
+    (columns.map { "\($0.name) \($0.kind.sql)" } + (addsHeight ? ["height \(height)"] : []))
       .joined(separator: ", ")
   }
 
   fileprivate var creation: String {
-    "CREATE TABLE \(name) (\(definitions), PRIMARY KEY (\(key)))"
+    "CREATE TABLE \(name) (\(definitions(height: "bigint NOT NULL")), PRIMARY KEY (\(key)))"
       + (isPartitioned ? " PARTITION BY RANGE (created_at);" : ";")
   }
 }

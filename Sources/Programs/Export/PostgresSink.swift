@@ -7,25 +7,19 @@ internal import ProgramKit
 /// compare-and-set of the checkpoint.
 final class PostgresSink: Sink {
   private let connection: PostgresConnection
+  private let begin: String
   private(set) var checkpoint: Checkpoint?
   /// `PostgresSchema.removedUntil` by month; empty for one that has its partition.
   private var months: [String: String] = [:]
 
   /// Connects, and creates the tables unless the schema has them.
   init(_ target: String, schema: String) throws {
+    begin = PostgresSchema.begin(in: schema)
     connection = try PostgresConnection(target)
     guard try connection.query("SHOW server_encoding") == [["UTF8"]] else {
       throw WorkFailure("the database cannot hold all text: create it with ENCODING 'UTF8'")
     }
-    // Retention relies on commits, and a frozen exporter must not hold the cursor's lock.
-    try connection.execute(
-      """
-      SET search_path = "\(schema)"; SET client_min_messages = error;
-      SET idle_in_transaction_session_timeout = '60s'; SET lock_timeout = '10s';
-      SELECT set_config('synchronous_commit', 'on', false)
-        WHERE current_setting('synchronous_commit') = 'off';
-      """)
-    try connection.execute("BEGIN ISOLATION LEVEL READ COMMITTED")
+    try connection.execute(begin)
     try connection.query("SELECT pg_advisory_xact_lock(hashtext($1))", [schema])
     // `IF NOT EXISTS` would need the CREATE privilege even if the schema exists.
     if try connection.query("SELECT 1 FROM pg_namespace WHERE nspname = $1", [schema]).isEmpty {
@@ -43,15 +37,11 @@ final class PostgresSink: Sink {
       throw WorkFailure("schema \(schema) was not written by this release: use a newer one")
     }
     if !row[1].isEmpty { checkpoint = Checkpoint(cursor: row[1], selection: row[2]) }
-    for table in FeedTable.all {
-      try connection.execute(
-        "CREATE TABLE \(table.staging) (\(table.definitions)) ON COMMIT DELETE ROWS")
-    }
     try connection.execute("COMMIT")
   }
 
   func write(_ page: ExportPage) throws {
-    try connection.execute("BEGIN")
+    try connection.execute(begin)
     let updatedRows = try connection.query(
       "UPDATE export_cursor SET cursor = $2, selection = $3, updated_at = now()"
         + " WHERE cursor = $1 AND selection = $4 RETURNING 1",
@@ -63,24 +53,17 @@ final class PostgresSink: Sink {
     let groups = Dictionary(grouping: page.changes) { $0["table"]?.string }
     for table in FeedTable.all {
       guard let changes = groups[table.name] else { continue }
-      var lines: [UInt8] = []
-      for change in changes {
-        let row = change["row"]
-        if table.isPartitioned, try !preparePartition(for: row?["created_at"]?.string ?? "") {
-          continue
-        }
-        for column in table.columns { Self.append(row?[column.name], to: &lines) }
-        if table.addsHeight { Self.append(change["height"], to: &lines) }
-        lines[lines.count - 1] = UInt8(ascii: "\n")
+      let kept = try changes.filter {
+        try !table.isPartitioned || preparePartition(for: $0["row"]?["created_at"]?.string ?? "")
       }
-      try connection.copy(lines, into: table.staging)
-      try connection.execute(table.merge)
+      try merge(kept[...], into: table)
     }
     try connection.execute("COMMIT")
     checkpoint = page.next
   }
 
   func write(members: [JSONValue]) throws {
+    try connection.execute(begin)
     for member in members {
       // A node that is down reports neither name nor region.
       try connection.query(
@@ -89,6 +72,7 @@ final class PostgresSink: Sink {
         SET name = coalesce(nullif($2, ''), old.name), region = coalesce(nullif($3, ''), old.region)
         """, ["node", "name", "region"].map { member[$0]?.string ?? "" })
     }
+    try connection.execute("COMMIT")
   }
 
   /// Creates the month's partition if needed. Returns false for a redelivered answer that is
@@ -97,8 +81,9 @@ final class PostgresSink: Sink {
     let name = String(time.prefix(7))
     if months[name] == nil, let year = Int(name.prefix(4)), let month = Int(name.suffix(2)) {
       months[name] = try connection.query(PostgresSchema.removedUntil, [name])[0][0]
-      if months[name] == "" {
-        try connection.execute(PostgresSchema.partition(year: year, month: month))
+      let table = "answers_\(year)_\(month < 10 ? "0" : "")\(month)"
+      if months[name] == "", try connection.query("SELECT to_regclass($1)", [table]) == [[""]] {
+        try connection.execute(PostgresSchema.partition(table, year: year, month: month))
       }
     }
     guard let last = months[name], !last.isEmpty else { return true }
@@ -109,30 +94,37 @@ final class PostgresSink: Sink {
     return false
   }
 
-  /// Appends a value and a tab in the text format of `COPY`.
-  private static func append(_ value: JSONValue?, to line: inout [UInt8]) {
-    switch value {
-    case nil, .null?: line += #"\N"#.utf8
-    case .string(var text)?: text.withUTF8 { escape($0, into: &line) }
-    case let other?: other.compact.withUnsafeBufferPointer { escape($0, into: &line) }
+  /// Writes rows. If the server rejects their data, bisects them to name the row.
+  private func merge(_ changes: ArraySlice<JSONValue>, into table: FeedTable) throws {
+    guard let first = changes.first else { return }
+    try connection.execute("SAVEPOINT batch")
+    do {
+      try connection.query(table.merge, [Self.json(of: changes, addsHeight: table.addsHeight)])
+    } catch let error as PostgresError where error.isCausedByData {
+      guard changes.count > 1 else { throw RowError(change: first, cause: error) }
+      try connection.execute("ROLLBACK TO batch")
+      try merge(changes.prefix(changes.count / 2), into: table)
+      try merge(changes.dropFirst(changes.count / 2), into: table)
     }
-    line.append(UInt8(ascii: "\t"))
   }
 
-  private static func escape(_ text: UnsafeBufferPointer<UInt8>, into line: inout [UInt8]) {
-    guard text.contains(where: { $0 < 0x20 || $0 == UInt8(ascii: "\\") }) else {
-      return line += text
+  private static func json(of changes: ArraySlice<JSONValue>, addsHeight: Bool) -> String {
+    var bytes: [UInt8] = []
+    for change in changes {
+      bytes.append(UInt8(ascii: bytes.isEmpty ? "[" : ","))
+      bytes += (change["row"] ?? .null).compact
+      guard addsHeight else { continue }
+      bytes.removeLast()
+      bytes += ",\"height\":\(change["height"]?.integer ?? 0)}".utf8
     }
-    for byte in text {
-      switch byte {
-      case UInt8(ascii: "\\"): line += #"\\"#.utf8
-      case UInt8(ascii: "\t"): line += #"\t"#.utf8
-      case UInt8(ascii: "\n"): line += #"\n"#.utf8
-      case UInt8(ascii: "\r"): line += #"\r"#.utf8
-      // PostgreSQL has no NUL in text, and one row must not stop the export permanently.
-      case 0: line += "\u{fffd}".utf8
-      default: line.append(byte)
+    // PostgreSQL has no NUL in text, and one row must not stop the export permanently.
+    var start = 0
+    while let escape = bytes[start...].firstIndex(of: UInt8(ascii: "\\")) {
+      start = escape + 2
+      if bytes[(escape + 1)...].starts(with: "u0000".utf8) {
+        bytes.replaceSubrange(start..<start + 4, with: "fffd".utf8)
       }
     }
+    return String(decoding: bytes, as: UTF8.self) + "]"
   }
 }

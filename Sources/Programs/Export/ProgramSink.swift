@@ -9,6 +9,14 @@ internal import Configuration
 struct ProgramSink: Sink {
   private struct Failure: Error, CustomStringConvertible { let description: String }
 
+  /// Runs the command `$1`, and then counts what it has left in the pipe.
+  private static let script = """
+    /bin/sh -c "$1" || exit
+    unread=$(wc -c)
+    [ "$unread" = 0 ] || echo "warning: the command exited with 0 but left $unread bytes unread" >&2
+    exit 0
+    """
+
   private let command: String
   private let path: String
   private let console: Console
@@ -44,7 +52,8 @@ struct ProgramSink: Sink {
       do throws(ProgramFault) {
         console.write(
           bytes: try ProgramPool.run(
-            ["/bin/sh", "-c", command], limits, on: page.changes.flatMap { $0.compact + [0x0a] }))
+            ["/bin/sh", "-c", Self.script, "sh", command], limits,
+            on: page.changes.flatMap { $0.compact + [0x0a] }))
       } catch {
         throw Failure(description: "the command \(error)")
       }

@@ -1,4 +1,6 @@
 internal import JSONText
+internal import LedgerService
+internal import Records
 
 /// The position of a sink in the change feed.
 struct Checkpoint: Equatable {
@@ -10,6 +12,8 @@ struct Checkpoint: Equatable {
 
 /// A page of the change feed.
 struct ExportPage {
+  /// The cursor after which it begins.
+  let start: String
   let changes: [JSONValue]
   let next: Checkpoint
 }
@@ -26,6 +30,22 @@ protocol Sink {
 
 extension Sink {
   func write(members: [JSONValue]) {}
+}
+
+/// A sink's rejection of one change. It names the row by its key, which has no user text.
+struct RowError: Error, CustomStringConvertible {
+  let change: JSONValue
+  let cause: any Error
+
+  var description: String {
+    guard let table = FeedTable.all.first(where: { $0.name == change["table"]?.string }) else {
+      return "\(cause)"
+    }
+    let key = table.columns.prefix(table.source.keyColumnCount).map {
+      "\($0.name) \((change["row"]?[$0.name] ?? .null).compactText)"
+    }
+    return "\(cause), at the row of \(table.name) with \(key.joined(separator: ", "))"
+  }
 }
 
 /// The error thrown when another exporter writes to the same sink.

@@ -36,6 +36,7 @@ struct CrowdReader {
   /// reads its ground truth column, if any.
   mutating func readAnswers(_ path: String, includesTruths: Bool) throws {
     var table = try CrowdTable(path, .answers)
+    defer { if let notice = table.totalNotice { notices.append("\(path): \(notice)") } }
     guard table.has(.agent) else { return try readColumns(of: &table, prefix: "", includesTruths) }
     while let row = try table.next() {
       let question = questions.number(of: try table.question(in: row))
@@ -49,6 +50,7 @@ struct CrowdReader {
   /// as in `readAnswers`.
   mutating func readSamples(_ path: String, includesTruths: Bool) throws {
     var table = try CrowdTable(path, .samples)
+    defer { if let notice = table.totalNotice { notices.append("\(path): \(notice)") } }
     try readColumns(of: &table, prefix: "\(path)\n", includesTruths)
   }
 

@@ -14,8 +14,14 @@ struct CrowdTable {
 
   /// The maximum file size.
   private static let bytesMax = 256 << 20
+  private static let totalLabels: Set = ["total", "totals", "grandtotal"]
 
   private var table: TableReader
+  private var peekedRow: TableReader.Row?
+  /// Whether a row like a total is data: in ground truth, or after another such row.
+  private var keepsTotals: Bool
+  /// A warning that a last row was skipped as a total.
+  private(set) var totalNotice: String?
   private var indices: [CrowdColumns.Role: Int] = [:]
   /// The indices and names of the sample columns.
   let samples: [(index: Int, name: String)]
@@ -26,6 +32,7 @@ struct CrowdTable {
   /// Opens a file and finds its columns.
   init(_ path: String, _ content: Content) throws {
     table = try TableReader(path, limit: CrowdTable.bytesMax)
+    keepsTotals = content == .truths
     var bestMatch: (line: Int, known: Int, missing: String)?
     let headerRow = table.header { row in
       let columns = CrowdColumns(row)
@@ -87,8 +94,19 @@ struct CrowdTable {
     return nil
   }
 
-  /// Returns the next row.
-  mutating func next() throws -> TableReader.Row? { try table.next() }
+  /// Returns the next row, except a spreadsheet's total at the end.
+  mutating func next() throws -> TableReader.Row? {
+    guard let row = try peekedRow.take() ?? table.next() else { return nil }
+    guard !keepsTotals, let label = row.fields.first(where: { !$0.isEmpty }),
+      Self.totalLabels.contains(label.lowercased().filter(\.isLetter)),
+      !label.contains(where: \.isNumber),
+      row.fields.count(where: { $0.contains(where: \.isLetter) }) == 1
+    else { return row }
+    (peekedRow, keepsTotals) = (try table.next(), true)
+    guard peekedRow == nil else { return row }
+    totalNotice = "skipped line \(row.line), '\(label)', as a total; rename it if it is a question"
+    return nil
+  }
 
   /// Whether a column has this role.
   func has(_ role: CrowdColumns.Role) -> Bool { indices[role] != nil }
