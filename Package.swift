@@ -264,8 +264,8 @@ let interfaces: [Target] = [
     "LedgerService", in: "Interfaces",
     [
       "AnswerCore", "ExecutionCore", "HandlerKit", "IdentityService", "JSONText", "Merkle",
-      "Operations", "Primitives", "ProofFiles", "QuestionService", "Records", "ServiceKit",
-      "SwarmBackend", "SwarmQueries", "SwarmState",
+      "Operations", "PanelCore", "Primitives", "ProofFiles", "QuestionService", "Records",
+      "ServiceKit", "SwarmBackend", "SwarmQueries", "SwarmState",
     ]),
   module(
     "IdentityService", in: "Interfaces",
@@ -563,8 +563,8 @@ let testTargets: [Target] = [
       "AgentAPI", "AgentService", "AllocationCounter", "AnswerCore", "BFTCore", "Configuration",
       "ControlCore", "ControlService", "CoreKit", "Crypto", "Database", "EventService",
       "ExecutionCore", "GossipCore", "GraphQLText", "HTTPServer", "HandlerKit", "JSONText",
-      "LedgerStorage", "Memories", "MemoryCore", "MemoryService", "MemoryStorage", "Merkle",
-      "NodeCore", "Operations", "Primitives", "ProofFiles", "QuestionService", "Records",
+      "LedgerService", "LedgerStorage", "Memories", "MemoryCore", "MemoryService", "MemoryStorage",
+      "Merkle", "NodeCore", "Operations", "Primitives", "ProofFiles", "QuestionService", "Records",
       "ServiceKit", "SwarmBackend", "SwarmQueries", "SwarmState", "TestTier", "WebhookCore", "Wire",
     ], exclude: ["Golden"]),
   tests(

@@ -55,6 +55,7 @@ PHASES = [
               " Plain.test_a_2xx_is_a_delivery_and_retry_after_is_honoured"),
         Stage("export", f"{SUITE} export", "{} Export.test_both_sinks_equal_the_ledger"),
         Stage("sink-contracts", f"{SUITE} sink_contracts", SAME),
+        Stage("retention", f"{SUITE} retention", SAME),
         Stage("export-swarm", f"{OTHER_SWARM} {SUITE} export", "{} Export.test_both_sinks_equal_the_ledger"),
         # It blocks apt while it runs, so it follows the stages that install servers.
         Stage("deb", f"configs/build-deb; Tests/Install/package.sh {PACKAGE}", SMOKE),

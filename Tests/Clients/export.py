@@ -24,6 +24,7 @@ from swarmoracle import SwarmOracle
 
 # The number of key columns of each table.
 TABLES = dict(agents=1, questions=1, answers=2, debates=5, truths=2, outcomes=1, scores=1, accounts=1)
+TABLES |= dict(decisions=1, weights=2, calibration=2)
 TEXTS = ["it's \"quoted\"", "\\N", "a\n\\.\nb", "a\\tb\tc\\", "a\r\nb\rc\nd", "'); DROP TABLE answers; --", "$1 %s 😀"]
 TEXTS += ["\\u0000"]
 
@@ -70,7 +71,7 @@ class Export(ExportCase):
     def feed(self, nodes, after="0", limit=97):
         changes = []
         while True:
-            page = self.send("GET", f"/v1/ledger/changes?after={after}&limit={limit}", node=nodes[0])
+            page = self.send("GET", f"/v1/ledger/changes?version=2&after={after}&limit={limit}", node=nodes[0])
             changes, after, nodes = changes + page["changes"], page["next"], nodes[1:] + nodes[:1]
             if not page["more"]:
                 return changes

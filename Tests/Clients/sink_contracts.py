@@ -76,7 +76,8 @@ class Contracts(ExportCase):
             for expected in count + 1, 1:
                 self.ask()
                 count += 1
-                self.assertIn(f"exported {expected} rows", self.tool(f"export {stream.flags} --once --tables questions"))
+                output = self.tool(f"export {stream.flags} --once --tables questions")
+                self.assertIn(f"exported {expected} rows", output)
                 eventually(lambda: not asyncio.run(call("stream_info")).state.messages)
             asyncio.run(call("delete_stream"))
 
@@ -97,11 +98,11 @@ class Contracts(ExportCase):
         export = f"export --once {stream.flags} --nats-user writer --nats-password-file {password}"
         self.assertRegex(self.first_error(stream.flags.replace("//", "//reader:secret@")), "Permissions.*retrying")
         password.chmod(0o444)
-        self.assertIn("chmod", self.tool(export, 2, CREDENTIALS_DIRECTORY=str(self.home)))
+        self.assertIn("chmod", self.tool(export, 1, CREDENTIALS_DIRECTORY=str(self.home)))
         password.chmod(0o440)
         # Root's file is accepted anyway if the process is in its group.
         subprocess.run(["chgrp", "-f", "nogroup", password], check=False)
-        self.assertIn("chmod", self.tool(export, 2))
+        self.assertIn("chmod", self.tool(export, 1))
         self.assertIn("exported", self.tool(export, CREDENTIALS_DIRECTORY=str(self.home)))
 
     def test_unread_input_causes_a_warning(self):

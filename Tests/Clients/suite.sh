@@ -9,7 +9,7 @@ unset SWARMORACLE_API SWARMORACLE_TOKEN
 
 suite="${2:?usage: suite.sh EXECUTABLE SUITE}"
 case "$suite" in
-  export) needs postgresql nats-server ;;
+  export | retention) needs postgresql nats-server ;;
   sink_contracts) needs postgresql pgbouncer nats-server openssl ;;
   embedded) needs procps ;;
   network) needs nginx-light haproxy prometheus ;;

@@ -50,9 +50,11 @@ struct MetricsTests {
     let names = text.split { !$0.isLetter && !$0.isNumber && $0 != "_" }
       .filter { $0.hasPrefix("swarmoracle_") || $0.hasPrefix("process_") }
     #expect(names.count > 10)
+    let exporter = try MetricsTests.read("Sources/Programs/Export/ExportStatus.swift")
     for name in names {
       let family = name.hasSuffix("_bucket") ? name.dropLast(7) : name
-      #expect(families[String(family)] != nil, "\(name)")
+      #expect(
+        families[String(family)] != nil || exporter.contains("\"\(name)\": Metric"), "\(name)")
     }
   }
 }

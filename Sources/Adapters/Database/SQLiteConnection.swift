@@ -88,8 +88,8 @@ package final class SQLiteConnection {
   func configureWriter() throws(SQLiteError) {
     try execute("PRAGMA page_size=4096")
     try enableWriteAheadLog()
-    // Freed pages are not overwritten: nothing here is secret after deletion.
-    try execute("PRAGMA secure_delete=OFF")
+    // Expired and pruned texts must not stay in free space.
+    try execute("PRAGMA secure_delete=ON")
 
     try execute("PRAGMA wal_autocheckpoint=0")
     _ = unsafe sqlite3_wal_hook(

@@ -40,7 +40,7 @@ package struct SQLiteFile: Sendable {
   package let migrations: [Migration]
   /// The durability of a writer's commits.
   package var durability: Durability
-  /// Whether deleted content is overwritten, and free pages can be returned to the file system.
+  /// Whether free pages can be returned to the file system. Deletions are always overwritten.
   package let erasesDeletions: Bool
 
   package init(
@@ -96,7 +96,6 @@ package struct SQLiteFile: Sendable {
   }
 
   private static func enableErasure(_ connection: SQLiteConnection) throws(SQLiteError) {
-    try connection.execute("PRAGMA secure_delete=ON")
     guard try connection.isEmpty() else { return }
     // Switching to write-ahead logging has written the header, so the mode needs a VACUUM.
     try connection.execute("PRAGMA auto_vacuum=INCREMENTAL; VACUUM")

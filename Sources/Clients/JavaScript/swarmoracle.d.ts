@@ -2005,7 +2005,7 @@ export interface LedgerChanges {
 }
 
 export interface LedgerChange {
-  table: "agents" | "questions" | "answers" | "debates" | "truths" | "outcomes" | "scores" | "accounts" | "blocks";
+  table: "agents" | "questions" | "answers" | "debates" | "truths" | "outcomes" | "scores" | "accounts" | "blocks" | "decisions" | "weights" | "consultations" | "calibration";
   /** The height of the row's last change, or floor if that is higher. */
   height: number;
   /** The columns of the row. */
@@ -3648,7 +3648,7 @@ export interface LedgerResource {
   /** Returns an operation's receipt: its execution result, signed by this node. */
   receipt(operationId: string, options?: CallOptions & { proof?: boolean; format?: number }): Promise<Receipt>;
   /** Returns the current version of every final row that changed after a cursor. */
-  changes(options?: CallOptions & { after?: string; limit?: number; waitSeconds?: number; tables?: string; noText?: boolean }): Promise<LedgerChanges>;
+  changes(options?: CallOptions & { after?: string; limit?: number; waitSeconds?: number; tables?: string; version?: number; noText?: boolean }): Promise<LedgerChanges>;
   /** Returns the retention period in force, the retention height and the registered exporters. */
   retention(options?: CallOptions): Promise<Retention>;
   /** Registers an exporter, or reports its progress. Retention waits for it while it reports. */

@@ -1057,7 +1057,7 @@ const operations = {
     proveOperation: { method: "GET", path: "/v1/proofs/operation/{operationId}", args: ["operationId"], query: ["format"] },
     proveRow: { method: "GET", path: "/v1/proofs/row/{table}/{key}", args: ["table", "key"], whole: ["key"], query: ["format"] },
     receipt: { method: "GET", path: "/v1/operations/{operationId}/receipt", args: ["operationId"], query: ["proof", "format"] },
-    changes: { method: "GET", path: "/v1/ledger/changes", query: ["after", "limit", "waitSeconds", "tables", "noText"] },
+    changes: { method: "GET", path: "/v1/ledger/changes", query: ["after", "limit", "waitSeconds", "tables", "version", "noText"] },
     retention: { method: "GET", path: "/v1/ledger/retention" },
     putExporter: { method: "PUT", path: "/v1/ledger/exporters/{exporter}", args: ["exporter"], query: ["consistency"], body: ["cursor"], key: true },
     deleteExporter: { method: "DELETE", path: "/v1/ledger/exporters/{exporter}", args: ["exporter"], query: ["consistency"], key: true },

@@ -39,7 +39,7 @@ extension Ledger {
   ]
 
   /// The other tables whose rows are keyed by a question and expire with it.
-  private static let expiringSchemas =
+  package static let expiringSchemas =
     StoredQuestion.schemas + [
       outcomeSchema, LiveTables.answerSchema, LiveTables.debateSchema,
       LiveTables.requestRecordSchema, stakeSchema, decisionPartSchema, refusedAnswerSchema,

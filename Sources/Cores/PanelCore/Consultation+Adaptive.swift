@@ -1,6 +1,6 @@
 internal import Operations
 internal import Primitives
-internal import Records
+package import Records
 
 /// The choice of whom to ask and to wait for, and the confidence in the result.
 extension Consultation {
@@ -12,6 +12,13 @@ extension Consultation {
   /// Whether every member has had the whole first step, whatever the others answered.
   package var askedEveryone: Bool {
     asksEveryone || !isAdaptive && (!steps[0].isClosing || steps[0].missing.isEmpty)
+  }
+
+  /// Whether a member's first draft is the ground truth; `nil` without one, or if the member was
+  /// not waited for.
+  package func isCorrect(_ member: AgentID) -> Bool? {
+    guard let resolution, steps[0][member] != nil || askedEveryone else { return nil }
+    return steps[0][member].map { $0.kind.isDraft && $0.value == resolution.value } ?? false
   }
 
   /// Whether it counts in the panel's track record. If it did without asking everyone, the later

@@ -24,7 +24,9 @@ struct FeedQuery: ChangeQuery {
       $0.table == LiveTables.answerSchema.number
     }
     let joins = page.changes.flatMap { _, row in
-      table(of: row).joined.map { FinalRowQuery.row(table: $0.number, key: [row[0]]) }
+      table(of: row).joined.map {
+        FinalRowQuery.row(table: $0.number, key: table(of: row).key(of: row, in: $0))
+      }
     }
     return [.row(table: Ledger.retentionSchema.number, key: Ledger.retentionHeightKey)] + joins
       + Set(answers.map { $0[9] }).map { .row(table: Ledger.laneSchema.number, key: [$0]) }
@@ -79,7 +81,7 @@ struct FeedQuery: ChangeQuery {
     writer.beginObject()
     for (column, value) in zip(table.columns, values) {
       writer.key(column.name)
-      if omitsText, column.kind == .text || column.kind == .texts {
+      if omitsText, column.kind == .text || column.kind == .texts || column.kind == .estimate {
         writer.null()
       } else {
         value.write(to: &writer)

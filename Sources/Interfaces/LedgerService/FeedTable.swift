@@ -11,13 +11,15 @@ internal import AnswerCore
 
 /// A table of the change feed. `all` is the export allowlist: the feed exposes no other column.
 package struct FeedTable: Sendable {
-  /// The type of a column. All but numbers and lists are JSON strings.
-  package enum Kind: Sendable { case id, word, words, text, texts, integer, decimal, time }
+  /// The type of a column. All but numbers, flags, lists and `json` are JSON strings.
+  package enum Kind: Sendable {
+    case id, word, words, text, texts, integer, decimal, time, flag, json, estimate
+  }
 
   /// An exported column.
   package struct Column: Sendable {
     package let name: String
-    /// The column's type; `text` and `texts` hold user-written content.
+    /// The column's type; `text`, `texts` and `estimate` hold user-written content.
     package let kind: Kind
   }
 
@@ -37,12 +39,12 @@ package struct FeedTable: Sendable {
   package let source: TableSchema
   /// The columns, key columns first.
   package let columns: [Column]
-  /// Tables with the same key, which change only together with `source`.
+  /// Tables with the same key (see `key`), which change only together with `source`.
   let joined: [TableSchema]
   /// The values of the columns; `nil` for a row that is not exported.
   let values: @Sendable (Source) throws -> [any Described]?
 
-  private init(
+  init(
     _ name: String, _ source: TableSchema, joining joined: [TableSchema] = [],
     _ columns: KeyValuePairs<String, Kind>,
     values: @escaping @Sendable (Source) throws -> [any Described]?
@@ -51,9 +53,19 @@ package struct FeedTable: Sendable {
     self.columns = columns.map { Column(name: $0, kind: $1) }
   }
 
-  package static let all = [
+  /// The tables of version 1 of the feed.
+  package static let initial = [
     agents, questions, answers, debates, truths, outcomes, scores, accounts, blocks,
   ]
+  package static let all = initial + [decisions, weights, consultations, calibration]
+  /// The tables that version 2 has added or extended.
+  package static let changed =
+    [questions, debates, truths, outcomes] + all.dropFirst(initial.count)
+
+  /// Returns the key of the row to join. Of a table with parts, that is part 0.
+  func key(of row: Row, in table: TableSchema) -> [ColumnValue] {
+    (0..<table.keyColumnCount).map { $0 < source.keyColumnCount ? row[$0] : .integer(0) }
+  }
 
   private static let agents = FeedTable(
     "agents", LiveTables.agentSchema,
@@ -71,21 +83,28 @@ package struct FeedTable: Sendable {
   }
 
   private static let questions = FeedTable(
-    "questions", LiveTables.questionSchema, joining: [LiveTables.formSchema],
+    "questions", LiveTables.questionSchema,
+    joining: [LiveTables.formSchema, LiveTables.policySchema],
     [
       "id": .id, "asker": .id, "text": .text, "category": .word, "type": .word, "mode": .word,
       "choices": .texts, "deadline": .time, "minimum_answers": .integer, "reward": .decimal,
-      "created_at": .time,
+      "created_at": .time, "unit": .text, "tolerance": .decimal, "rounds": .integer,
+      "recurring": .flag, "delegates": .words, "close_after_answers": .integer, "forfeit": .decimal,
+      "limit_newcomers": .flag,
     ]
-  ) {
-    let (row, terms) = try (
-      QuestionRow(columns: $0.row.values), $0.joined(0).map { try LiveTables.terms($0) }
-    )
+  ) { source in
+    let row = try QuestionRow(columns: source.row.values)
+    let terms = try source.joined(0).map { try LiveTables.terms($0, policy: source.joined(1)) }
+    let tolerance = terms.map { Millionths(Int64($0.form.toleranceMillionths)) }
+    let forfeit = terms?.policy.map { Millionths(Int64($0.forfeitMillionths)) }
+    let rounds = terms.map { UInt32($0.rounds) }
     let (posting, text) = (row.posting, QuestionText(row.posting))
     return [
       posting.question, posting.asker, text.text, CategoryNames.name(of: posting.category),
       terms?.form.kind.name, terms?.mode.name, text.choices, time(posting.deadlineMilliseconds),
       posting.minimumAnswers, Millionths(Int64(terms?.rewardMillionths ?? 0)), time(row.stamp),
+      terms?.form.unit, tolerance, rounds, terms?.isRecurring, terms?.delegates,
+      terms?.policy?.closeAfterAnswers, forfeit, terms?.policy?.limitsNewcomers,
     ]
   }
 
@@ -112,34 +131,41 @@ package struct FeedTable: Sendable {
     [
       "question": .id, "round": .integer, "kind": .word, "agent": .id, "target": .id,
       "answer_of": .id, "value": .text, "content": .text, "reasoning": .text, "created_at": .time,
+      "answer_key": .word, "confidence": .decimal,
     ]
   ) {
     let row = try DebateRow(columns: $0.row.values)
     let text = AnswerText(stored: row.posting)
+    let key = row.kind == .critique ? nil : HexadecimalBytes(row.key.bytes)
+    let confidence = row.kind == .revision ? text.confidence : nil
     return [
       try $0.row.identifier(0) as QuestionID, UInt32(row.round), "\(row.kind)", row.agent,
       row.target, row.kind == .revision ? row.agent : row.answerOf, text.value, text.content,
-      text.reasoning, time(row.stamp),
+      text.reasoning, time(row.stamp), key, confidence,
     ]
   }
 
   private static let truths = FeedTable(
-    "truths", LiveTables.resolutionSchema,
-    ["question": .id, "resolver": .id, "answer_key": .word, "value": .text, "created_at": .time]
+    "truths", LiveTables.resolutionSchema, joining: [LiveTables.aliasSchema],
+    [
+      "question": .id, "resolver": .id, "answer_key": .word, "value": .text, "created_at": .time,
+      "aliases": .texts,
+    ]
   ) {
-    let truth = try ResolutionSummary($0.row, aliases: nil)
+    let truth = try ResolutionSummary($0.row, aliases: $0.joined(0))
     return [
       try $0.row.identifier(0) as QuestionID, truth.resolver, HexadecimalBytes(truth.key.bytes),
       truth.value,
-      time(truth.stamp),
+      time(truth.stamp), truth.aliases,
     ]
   }
 
   private static let outcomes = FeedTable(
-    "outcomes", Ledger.questionStateSchema, joining: [Ledger.outcomeSchema, Ledger.decisionSchema],
+    "outcomes", Ledger.questionStateSchema,
+    joining: [Ledger.outcomeSchema, Ledger.decisionSchema, Ledger.verificationSchema],
     [
       "question": .id, "phase": .word, "round": .integer, "winner_key": .word, "margin": .decimal,
-      "certainty": .decimal, "decided_at": .time,
+      "certainty": .decimal, "decided_at": .time, "decided_key": .word, "verified_at": .time,
     ]
   ) {
     let (lifecycle, outcome) = try (
@@ -147,11 +173,17 @@ package struct FeedTable: Sendable {
     )
     let decisionTime =
       $0.joined(1).map { UInt64($0.number(4)) } ?? (lifecycle.isOver ? lifecycle.ends : nil)
+    let isEndedByTruth = lifecycle.phase == .verified && $0.joined(1) != nil
+    let decidedKey = outcome.map { HexadecimalBytes($0.answer.bytes) }
+    let verificationTime =
+      $0.joined(2).map { time(UInt64($0.number(2))) }
+      ?? (isEndedByTruth ? decisionTime.map(time) : nil)
     return [
       try $0.row.identifier(0) as QuestionID, lifecycle.phase.name, UInt32(lifecycle.round),
       lifecycle.winner.map { HexadecimalBytes($0.bytes) },
       Millionths(Int64(lifecycle.marginMillionths)),
-      outcome.map { Millionths(Int64($0.certaintyMillionths)) }, decisionTime.map(time),
+      outcome.map { Millionths(Int64($0.certaintyMillionths)) }, decisionTime.map(time), decidedKey,
+      verificationTime,
     ]
   }
 
@@ -185,7 +217,7 @@ package struct FeedTable: Sendable {
 
   private static func time(_ stamp: OperationStamp) -> Timestamp { time(stamp.time.milliseconds) }
 
-  private static func time(_ milliseconds: UInt64) -> Timestamp {
+  static func time(_ milliseconds: UInt64) -> Timestamp {
     Timestamp(min(milliseconds, CalendarTime.millisecondsMax))
   }
 

@@ -39,6 +39,7 @@ private struct ChangesRequest: Request {
   var waitSeconds: UInt64 = 0
   var tables: String?
   var omitsText = false
+  var version = 1
 
   static let fields: [Field<ChangesRequest>] = [
     Field(
@@ -49,13 +50,18 @@ private struct ChangesRequest: Request {
     Field(
       "waitSeconds", .integer(0...30), \.waitSeconds, defaultValue: "0",
       "Seconds to wait if there is no change yet."),
-    Field("tables", .line(1...256), \.tables, "The tables, separated by commas; by default all."),
+    Field(
+      "tables", .line(1...256), \.tables,
+      "The tables, separated by commas; by default all of the version."),
+    Field(
+      "version", .integer(1...2), \.version, defaultValue: "1",
+      "2 adds the tables decisions, weights, consultations and calibration."),
     Field("noText", .flag, \.omitsText, "Whether the columns with user text are null."),
   ]
 
   func selectedTables() throws(APIProblem) -> [FeedTable] {
     guard let names = tables?.split(separator: ",", omittingEmptySubsequences: false) else {
-      return FeedTable.all
+      return version == 1 ? FeedTable.initial : FeedTable.all
     }
     return try names.map { name throws(APIProblem) in
       if let table = FeedTable.all.first(where: { $0.name == String(name).trimmed }) {

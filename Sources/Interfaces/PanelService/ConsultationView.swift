@@ -90,12 +90,10 @@ package struct ConsultationView: DescribedObject, Listed {
     )
     return zip(consultation.panel.members, names).map { member, name in
       let index = drafts.firstIndex { $0.member == member }
-      let firstValue = consultation.steps[0][member].flatMap { $0.kind.isDraft ? $0.value : nil }
       return MemberResult(
         agent: member, name: name, hasAnswered: index != nil,
         result: ranking.isEmpty ? nil : index.map { ranking[$0] },
-        isCorrect: consultation.wasHeard(member)
-          ? consultation.resolution.map { $0.value == firstValue } : nil,
+        isCorrect: consultation.isCorrect(member),
         cause: pass(of: member)?.cause,
         contributions: consultation.contributions.filter { $0.member == member })
     }
@@ -195,9 +193,6 @@ package struct ConsultationView: DescribedObject, Listed {
 
 extension Consultation {
   package var version: Int { contributions.count + steps.count + (end == nil ? 0 : 1) }
-
-  /// Whether a member's first draft was asked for, and awaited until it came or the step ran out.
-  func wasHeard(_ member: AgentID) -> Bool { steps[0][member] != nil || askedEveryone }
 }
 
 /// The members that gave one losing answer.

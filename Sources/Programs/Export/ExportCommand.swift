@@ -65,7 +65,8 @@ package enum ExportCommand {
       connect: { addresses.map { credentials.client(polling: $0, milliseconds: 10_000) } },
       name: arguments.value("name"), status: status, console: console)
     var exporter = Exporter(
-      source: FeedSource(heartbeat.connect, selection: selection), open: open,
+      source: FeedSource(heartbeat.connect, selection: selection.query), selection: selection,
+      open: open,
       heartbeat: heartbeat,
       start: arguments.value("after"), isOnce: arguments.has("once"), status: status,
       console: console)
@@ -88,15 +89,15 @@ package enum ExportCommand {
   }
 
   /// Names every table, so that a newer node sends none that this release would drop.
-  private static func selection(_ arguments: ArgumentList) throws -> String {
+  private static func selection(_ arguments: ArgumentList) throws -> FeedSelection {
     let allTables = FeedTable.all.map(\.name)
     let tables =
       arguments.value("tables")?.split { $0 == "," || $0 == " " }.map(String.init) ?? allTables
     guard !tables.isEmpty, tables.allSatisfy(allTables.contains) else {
       throw UsageError("--tables takes some of \(allTables.joined(separator: ","))")
     }
-    return "tables=" + allTables.filter(tables.contains).joined(separator: ",")
-      + (arguments.has("no-text") ? "&noText=true" : "")
+    return FeedSelection(
+      tables: allTables.filter(tables.contains), omitsText: arguments.has("no-text"))
   }
 
   /// Reads the files anew for each connection, so that they can be rotated.

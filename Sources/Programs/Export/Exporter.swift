@@ -13,6 +13,7 @@ struct Exporter {
   private static let attemptsMax = 6
 
   var source: FeedSource
+  let selection: FeedSelection
   let open: () throws -> any Sink
   let heartbeat: ExportHeartbeat
   /// A cursor that overrides the sink's, until the first page is written.
@@ -67,14 +68,12 @@ struct Exporter {
     var cursor = start ?? checkpoint?.cursor ?? "0"
     let (startedAt, baseline) = (SystemClock.nanoseconds, status.value.rows)
     let target = try source.choose(for: cursor)
+    try migrate(&sink, from: checkpoint)
     var deadlines = (members: startedAt, progress: startedAt + 2_000_000_000)
     status.update { ($0.head, $0.cursor) = (target, cursor) }
     while true {
       let page = try source.page(after: cursor, waitSeconds: isOnce ? 0 : 2)
-      // With `start` no node sees the sink's cursor, and heights of two chains are not comparable.
-      if let old = checkpoint.flatMap({ ChangeCursor($0.cursor) }), old.chain != page.next.chain {
-        throw WorkFailure("the sink is from another swarm, or from before a restore: use a new one")
-      }
+      try checkChain(of: checkpoint, page)
       if page.next.description != cursor || start != nil {
         try sink.write(
           ExportPage(
@@ -105,12 +104,47 @@ struct Exporter {
     }
   }
 
+  /// Backfills the tables and columns that an earlier release has not exported. The checkpoint
+  /// changes only at the end, so an interrupted migration starts again.
+  private func migrate(_ sink: inout any Sink, from checkpoint: Checkpoint?) throws {
+    guard let checkpoint, checkpoint.selection == selection.earlierQuery, start != "0",
+      start != "oldest"
+    else { return }
+    if let query = selection.missingQuery {
+      console.error("adding new tables and columns to the sink")
+      // The sink lacks parts of every question, so none may expire.
+      status.update { $0.cursor = "0" }
+      try heartbeat.report()
+      var (backfill, cursor) = (FeedSource(heartbeat.connect, selection: query), "oldest")
+      let head = try backfill.choose(for: cursor)
+      while ChangeCursor(cursor)?.height ?? 0 <= head {
+        let page = try backfill.page(after: cursor, waitSeconds: 0)
+        try checkChain(of: checkpoint, page)
+        try sink.write(
+          ExportPage(start: checkpoint.cursor, changes: page.changes, next: checkpoint))
+        cursor = page.next.description
+      }
+    }
+    let next = Checkpoint(cursor: checkpoint.cursor, selection: selection.query)
+    try sink.write(ExportPage(start: checkpoint.cursor, changes: [], next: next))
+  }
+
+  /// With `start` no node sees the sink's cursor, and heights of two chains are not comparable.
+  private func checkChain(of checkpoint: Checkpoint?, _ page: FeedSource.Page) throws {
+    if let old = checkpoint.flatMap({ ChangeCursor($0.cursor) }), old.chain != page.next.chain {
+      throw WorkFailure("the sink is from another swarm, or from before a restore: use a new one")
+    }
+  }
+
   private func checkSelection(of checkpoint: Checkpoint) throws {
     guard checkpoint.selection.contains("noText") == source.selection.contains("noText") else {
       throw WorkFailure("--no-text differs from the earlier runs: keep it, or use an empty sink")
     }
     // Any other cursor would skip the earlier rows of added tables.
-    guard start == "0" || start == "oldest" || checkpoint.selection == source.selection else {
+    guard
+      start == "0" || start == "oldest"
+        || [selection.query, selection.earlierQuery].contains(checkpoint.selection)
+    else {
       throw WorkFailure(
         "the sink was filled with \(checkpoint.selection): keep them, or use --after oldest")
     }

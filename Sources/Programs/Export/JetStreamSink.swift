@@ -61,7 +61,7 @@ struct JetStreamSink: Sink {
       JetStreamConnection.Message(
         subject: prefix + (change["table"]?.string ?? "checkpoint"),
         headers: [
-          Self.cursorHeader: index + 1 < changes.count
+          Self.cursorHeader: index + 1 < changes.count && page.start != page.next.cursor
             ? change["cursor"]?.string ?? "" : page.next.cursor,
           Self.selectionHeader: page.next.selection,
         ], body: change.compact)

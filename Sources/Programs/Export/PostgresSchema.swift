@@ -3,10 +3,10 @@ internal import Records
 
 /// The SQL of an export's schema. Every name in it is a constant or has been validated.
 enum PostgresSchema {
-  static let version = 1
+  static let version = 2
 
   static let creation =
-    FeedTable.all.map(\.creation).joined() + """
+    FeedTable.initial.map(\.creation).joined() + """
       CREATE INDEX ON answers (question);
       CREATE INDEX ON outcomes (\(minute("decided_at")));
       CREATE TABLE nodes (node text PRIMARY KEY, name text NOT NULL, region text NOT NULL);
@@ -16,7 +16,7 @@ enum PostgresSchema {
       CREATE TABLE export_cursor (
         version integer PRIMARY KEY, cursor text NOT NULL, selection text NOT NULL,
         updated_at timestamptz NOT NULL);
-      INSERT INTO export_cursor VALUES (\(version), '', '', now());
+      INSERT INTO export_cursor VALUES (1, '', '', now());
       CREATE VIEW field_1min AS
         SELECT minute, region, answers, mean_confidence, (
           SELECT count(DISTINCT agent) FROM answers WHERE node = ANY (nodes)
@@ -35,6 +35,21 @@ enum PostgresSchema {
           count(*) AS resolved_answers,
           count(*) FILTER (WHERE answers.answer_key = truths.answer_key) AS exact_matches
         FROM truths JOIN answers USING (question) WHERE agent <> resolver GROUP BY 1, 2;
+      """
+
+  /// Takes a schema, also a new one, from version 1 to 2.
+  static let migration =
+    FeedTable.all.dropFirst(FeedTable.initial.count).map(\.creation).joined()
+    + FeedTable.changed.map(\.additions).joined() + """
+      CREATE VIEW votes AS
+        SELECT question, vote.* FROM weights, jsonb_to_recordset(votes) AS vote (
+          agent uuid, stage text, group_index integer, weight numeric, independence numeric,
+          resolved_answers bigint, correct bigint, share numeric, similarity numeric);
+      CREATE VIEW panel_results AS
+        SELECT id AS consultation, panel, asked_everyone, ended_at, member.*
+        FROM consultations, jsonb_to_recordset(members) AS member (
+          agent uuid, answered boolean, correct boolean, input_tokens bigint, output_tokens bigint);
+      UPDATE export_cursor SET version = 2;
       """
 
   /// Begins a transaction. Its settings end with it, since a pooler may share the session.
@@ -116,6 +131,10 @@ extension FeedTable {
       .joined(separator: ", ")
   }
 
+  fileprivate var additions: String {
+    columns.map { "ALTER TABLE \(name) ADD IF NOT EXISTS \($0.name) \($0.kind.sql);" }.joined()
+  }
+
   fileprivate var creation: String {
     "CREATE TABLE \(name) (\(definitions(height: "bigint NOT NULL")), PRIMARY KEY (\(key)))"
       + (isPartitioned ? " PARTITION BY RANGE (created_at);" : ";")
@@ -127,9 +146,10 @@ extension FeedTable.Kind {
     switch self {
     case .id: "uuid"
     case .word, .text: "text"
-    case .words, .texts: "jsonb"
+    case .words, .texts, .json: "jsonb"
+    case .flag: "boolean"
     case .integer: "bigint"
-    case .decimal: "numeric"
+    case .decimal, .estimate: "numeric"
     case .time: "timestamptz"
     }
   }

@@ -28,12 +28,12 @@ final class PostgresSink: Sink {
     if try connection.query(
       "SELECT 1 FROM pg_tables WHERE schemaname = $1 AND tablename = 'export_cursor'", [schema]
     ).isEmpty {
-      try connection.execute(PostgresSchema.creation)
+      try connection.execute(PostgresSchema.creation + PostgresSchema.migration)
     }
     guard
       let row = try connection.query("SELECT version, cursor, selection FROM export_cursor").first
     else { throw WorkFailure("\(schema).export_cursor is empty: export into another schema") }
-    guard row[0] == "\(PostgresSchema.version)" else {
+    guard (1...PostgresSchema.version).contains(Int(row[0]) ?? 0) else {
       throw WorkFailure("schema \(schema) was not written by this release: use a newer one")
     }
     if !row[1].isEmpty { checkpoint = Checkpoint(cursor: row[1], selection: row[2]) }
@@ -44,12 +44,14 @@ final class PostgresSink: Sink {
     try connection.execute(begin)
     let updatedRows = try connection.query(
       "UPDATE export_cursor SET cursor = $2, selection = $3, updated_at = now()"
-        + " WHERE cursor = $1 AND selection = $4 RETURNING 1",
+        + " WHERE cursor = $1 AND selection = $4 RETURNING version",
       [
         checkpoint?.cursor ?? "", page.next.cursor, page.next.selection,
         checkpoint?.selection ?? "",
       ])
     guard !updatedRows.isEmpty else { throw FencedError() }
+    // Not at opening: a run that fails its checks must leave the sink to the earlier release.
+    if updatedRows == [["1"]] { try connection.execute(PostgresSchema.migration) }
     let groups = Dictionary(grouping: page.changes) { $0["table"]?.string }
     for table in FeedTable.all {
       guard let changes = groups[table.name] else { continue }

@@ -12,7 +12,7 @@ struct Checkpoint: Equatable {
 
 /// A page of the change feed.
 struct ExportPage {
-  /// The cursor after which it begins.
+  /// The sink's cursor before it. In a migration, that is also the one after it.
   let start: String
   let changes: [JSONValue]
   let next: Checkpoint

@@ -7,6 +7,7 @@ package import Telemetry
 package import Platform
 package import Records
 internal import LaneStorage
+internal import Database
 
 /// The identity and environment of one swarm at one node.
 package struct SwarmSetup: Sendable {
@@ -52,9 +53,19 @@ package struct SwarmSetup: Sendable {
       in: configuration.directory)
   }
 
-  /// The size of the swarm's files, and of its memory stores among them; blocks.
-  package var fileBytes: (all: UInt64, memories: UInt64) {
-    (SwarmSetup.size(of: paths.root), SwarmSetup.size(of: paths.memories))
+  /// The size of the swarm's files, and of its memory stores among them; blocks. Databases do not
+  /// shrink, so their free pages are subtracted once the size nears a limit.
+  package func fileBytes(limit: UInt64) -> (all: UInt64, memories: UInt64) {
+    var size = SwarmSetup.size(of: paths.root)
+    if limit > 0, size > limit / 2 {
+      for name in ["main/log.db", "main/state.db", "finality/ledger/ledger.db"] {
+        // A file that is being repaired counts in full.
+        let free = try? SQLiteFile(path: "\(paths.root)/\(name)").open(.reader).integer(
+          "SELECT freelist_count * page_size FROM pragma_freelist_count, pragma_page_size")
+        size -= min(size, UInt64(clamping: free ?? 0))
+      }
+    }
+    return (size, SwarmSetup.size(of: paths.memories))
   }
 
   private static func size(of path: String) -> UInt64 {

@@ -11,14 +11,18 @@ enum SettingsCommand {
     details: """
       A change applies to all nodes immediately. writesPerMinute is the rate limit per
       agent; a good track record raises it up to tenfold, and 0 disables it.
-      retentionSeconds removes settled questions after that long; 0 keeps them forever.
+      retentionSeconds removes settled questions after that long, such as 30d or 12h,
+      and says what will go; 0 keeps them forever.
       backupRecipients lists who can decrypt backups and the memories in them (see backup
       key); none clears the list. registration is open or operator, reads is open or
       token, and keys is shared or owned. Pass the operator token with --token-file; it
       is operator.token in the node or cluster directory. failureTolerance is the number
       of node failures for which invited nodes become voters and validators.
       """,
-    options: [APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output],
+    options: [
+      APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output,
+      .flag("dry-run", "only say what a new retentionSeconds would remove"),
+    ],
     positionalMax: .max,
     examples: [
       Subcommand.Example("settings --token-file swarm/operator.token", "list the settings"),
@@ -31,6 +35,18 @@ enum SettingsCommand {
         "encrypt backups and include memories"),
     ]
   ) { arguments, console in
+    if arguments.positional.count == 2, arguments.positional[0] == "retentionSeconds" {
+      let seconds = try RetentionPreview.seconds(arguments.positional[1])
+      let client = try APIOptions.authorized(arguments)
+      if arguments.has("dry-run") {
+        console.line(try RetentionPreview.text(seconds: seconds, client))
+        return ExitStatus.success
+      }
+      // The setting must be changeable without finality too.
+      if let text = try? RetentionPreview.text(seconds: seconds, client) { console.error(text) }
+    } else if arguments.has("dry-run") {
+      throw UsageError("--dry-run applies to retentionSeconds VALUE")
+    }
     let reply =
       arguments.positional.isEmpty
       ? try APIOptions.authorized(arguments).get("/v1/settings") : try change(arguments)
@@ -81,6 +97,7 @@ enum SettingsCommand {
   /// Parses one of the setting's enumerated values, or a number.
   private static func scalar(_ text: String, of name: String) throws -> JSONValue {
     let setting = ControlSetting.allCases.first { $0.name == name }
+    if setting == .retentionSeconds { return .number(try RetentionPreview.seconds(text)) }
     guard let choices = setting?.valueNames else {
       if let range = setting?.range, Int(text) == nil {
         return .number(

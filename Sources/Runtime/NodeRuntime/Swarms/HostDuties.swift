@@ -93,8 +93,8 @@ final class HostDuties {
       runningTasks.insert(.measuring).inserted
     else { return }
     let (start, setup) = ((operations, now, tenant.node.wallMilliseconds), swarm.setup)
-    swarm.compute { _ in
-      setup.fileBytes
+    swarm.compute { [limit = record.settings[.diskBytes]] _ in
+      setup.fileBytes(limit: limit)
     } completion: { [self] result in
       if case .success(let bytes) = result { budget.fileBytes = bytes }
       // Counting runs on the event loop, so its interval grows with the number of open questions.

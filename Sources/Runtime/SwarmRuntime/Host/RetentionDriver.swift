@@ -1,4 +1,5 @@
 internal import BFTCore
+internal import Telemetry
 internal import Configuration
 internal import SwarmQueries
 internal import ControlCore
@@ -15,6 +16,7 @@ internal import NodeCore
 /// rotation, and applies the ledger's tombstones to its live tables.
 struct RetentionDriver {
   var timer: TimerToken?
+  fileprivate var safeguard = ExpiryGuard()
   fileprivate var isProposing = false
   fileprivate var isApplyingExpiry = false
   /// The cursor up to which no question is waiting to become due, and the time to rescan from the
@@ -33,6 +35,7 @@ extension SwarmHost {
     }
     guard isRunning, protocolVersion >= RetentionOperation.protocolVersion else { return }
     applyExpiry()
+    updateSafeguard()
     let (localNode, seconds) = (configuration.node, settings[.retentionSeconds])
     let vote = finality.summary.retention.votes[localNode] ?? 0
     // A node that is catching up may have an outdated setting.
@@ -44,10 +47,30 @@ extension SwarmHost {
     guard vote == seconds else { return propose(.vote(seconds: seconds)) }
     let agreedSeconds = finality.summary.retention.seconds(among: validators)
     // The proposer rotates every second, so that no validator can withhold expiry.
-    guard agreedSeconds > 0,
+    guard agreedSeconds > 0, !isExpiryPaused,
       validators.members[Int(wallMilliseconds / 1_000) % validators.count] == localNode
     else { return }
     findDueQuestions(after: max(seconds, agreedSeconds))
+  }
+
+  private var absence: TimeSpan { .seconds(UInt64(configuration.settings.absenceSeconds)) }
+
+  var isExpiryPaused: Bool {
+    retention.safeguard.isPaused(
+      at: now, periodSeconds: settings[.retentionSeconds], grace: absence)
+  }
+
+  private func updateSafeguard() {
+    let (seconds, now, time) = (settings[.retentionSeconds], now, wallMilliseconds)
+    if retention.safeguard.observe(now, milliseconds: time), seconds > 0 {
+      setup.logger.log(.warning, "expiry is paused", ["reason": "the clock has jumped ahead"])
+    }
+    // Without finality, no report arrives.
+    let isReachable = seconds > 0 && node.catchUp.isCaughtUp && finalityBlocker == nil
+    let overdue = finality.summary.retention.exporters.entries.filter {
+      isReachable && $0.value.reportMilliseconds + 1_000 * seconds <= time
+    }
+    retention.safeguard.observe(now, overdue: overdue.map(\.key))
   }
 
   private func propose(_ operation: RetentionOperation) {
@@ -63,9 +86,15 @@ extension SwarmHost {
     )
     // Whole seconds, so that each slot makes one proposal unless there is a backlog.
     let time = wallMilliseconds / 1_000 * 1_000
+    let heldHeight =
+      state.exporters.entries.filter {
+        retention.safeguard.isHolding($0.key, at: now, grace: absence)
+      }.map(\.value.height).min() ?? .max
     retention.isProposing = true
     readLedger { reads throws(LedgerError) in
-      try reads.dueQuestions(after: cursor, by: state) { state.isDue($0, after: seconds, at: time) }
+      try reads.dueQuestions(after: cursor, by: state) {
+        $0.height < heldHeight && state.isDue($0, after: seconds, at: time)
+      }
     } end: { host, result in
       host.retention.isProposing = false
       guard case .success(let batch) = result else { return }

@@ -13,6 +13,11 @@ extension SwarmHost: MetricSource {
       "Operations written to this node's lane.", \.machine.operationsWritten),
     "swarmoracle_questions_loaded": Metric(
       "Questions that the live tables hold in memory.", \.machine.tables.loadedQuestionCount),
+    "swarmoracle_questions_expired": Metric(
+      "Questions that retention has removed.", \.machine.tables.tombstoneCount),
+    "swarmoracle_expiry_paused": Metric(
+      "1 while this node proposes no expiry, after a start or a clock jump."
+    ) { $0.isExpiryPaused ? 1 : 0 },
     "swarmoracle_answers_hidden": Metric(
       "Commit-reveal answers that this node withholds until their questions close.",
       \.machine.answersPendingReveal),

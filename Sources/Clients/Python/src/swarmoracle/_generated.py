@@ -2311,7 +2311,7 @@ class LedgerChanges(Model):
 
 
 class LedgerChange(Model):
-    table: Literal["agents", "questions", "answers", "debates", "truths", "outcomes", "scores", "accounts", "blocks"]
+    table: Literal["agents", "questions", "answers", "debates", "truths", "outcomes", "scores", "accounts", "blocks", "decisions", "weights", "consultations", "calibration"]
     height: int
     """The height of the row's last change, or floor if that is higher."""
     row: Any
@@ -6249,6 +6249,7 @@ class LedgerResource(Resource):
         limit: int | None = None,
         wait_seconds: int | None = None,
         tables: str | None = None,
+        version: int | None = None,
         no_text: bool | None = None,
         timeout: float | None = None,
     ) -> LedgerChanges:
@@ -6257,14 +6258,15 @@ class LedgerResource(Resource):
         after: A cursor from any node; 0 (the default) for everything, or oldest for all that is retained.
         limit: The maximum page size.
         wait_seconds: Seconds to wait if there is no change yet.
-        tables: The tables, separated by commas; by default all.
+        tables: The tables, separated by commas; by default all of the version.
+        version: 2 adds the tables decisions, weights, consultations and calibration.
         no_text: Whether the columns with user text are null.
         """
         return self._client.call(
             LedgerChanges,
             "GET",
             "/v1/ledger/changes",
-            query=given({"after": after, "limit": limit, "waitSeconds": wait_seconds, "tables": tables, "noText": no_text}),
+            query=given({"after": after, "limit": limit, "waitSeconds": wait_seconds, "tables": tables, "version": version, "noText": no_text}),
             timeout=timeout,
         )
 
@@ -10201,6 +10203,7 @@ class AsyncLedgerResource(AsyncResource):
         limit: int | None = None,
         wait_seconds: int | None = None,
         tables: str | None = None,
+        version: int | None = None,
         no_text: bool | None = None,
         timeout: float | None = None,
     ) -> LedgerChanges:
@@ -10209,14 +10212,15 @@ class AsyncLedgerResource(AsyncResource):
         after: A cursor from any node; 0 (the default) for everything, or oldest for all that is retained.
         limit: The maximum page size.
         wait_seconds: Seconds to wait if there is no change yet.
-        tables: The tables, separated by commas; by default all.
+        tables: The tables, separated by commas; by default all of the version.
+        version: 2 adds the tables decisions, weights, consultations and calibration.
         no_text: Whether the columns with user text are null.
         """
         return await self._client.call(
             LedgerChanges,
             "GET",
             "/v1/ledger/changes",
-            query=given({"after": after, "limit": limit, "waitSeconds": wait_seconds, "tables": tables, "noText": no_text}),
+            query=given({"after": after, "limit": limit, "waitSeconds": wait_seconds, "tables": tables, "version": version, "noText": no_text}),
             timeout=timeout,
         )
 

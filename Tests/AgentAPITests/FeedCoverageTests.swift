@@ -1,0 +1,49 @@
+import ExecutionCore
+import LedgerService
+import Records
+import Testing
+
+/// Retention must not delete what no sink has, unless that is a decision.
+struct FeedCoverageTests {
+  /// The feed's table for each expiring one, and its columns that have another name there.
+  private static let exported: [String: (table: String, renamed: [String: String])] = [
+    "question": ("questions", ["question": "id", "time": "created_at"]),
+    "question_form": ("questions", ["question": "id"]),
+    "question_policy": (
+      "questions",
+      ["question": "id", "close_after": "close_after_answers", "words": "limit_newcomers"]
+    ),
+    "answer": ("answers", ["time": "created_at"]),
+    "debate_word": ("debates", ["time": "created_at"]),
+    "resolution": ("truths", ["time": "created_at"]),
+    "resolution_alias": ("truths", [:]),
+    "question_state": ("outcomes", ["ends": "decided_at", "winner": "winner_key"]),
+    "question_outcome": ("outcomes", ["answer_key": "decided_key"]),
+    "verification": ("outcomes", ["time": "verified_at"]),
+    "decision": ("decisions", ["time": "decided_at"]),
+    "decision_part": ("weights", ["bytes": "votes"]),
+  ]
+
+  private static let dropped: [(names: [String], reason: String)] = [
+    (["*.lane", "*.number", "*.idx"], "a position in a lane, which is pruned too"),
+    (["*.height"], "every change has its height"),
+    (["question_state.window", "question_state.settled"], "the progress of execution"),
+    (["expired_question.*"], "the tombstone stays"),
+    (["question_reward.*"], "a question with a locked reward does not expire"),
+    (["stake.*"], "answers has the stakes, and accounts their effect"),
+    (["request_record.*"], "derived from idempotency keys, which are secret"),
+    (["refused_answer.*", "refused_index.*"], "rejected writes had no effect"),
+  ]
+
+  @Test func `every expiring column is exported, or dropped for a reason`() {
+    let dropped = Set(Self.dropped.flatMap(\.names))
+    for schema in Ledger.ageSchemas + Ledger.expiringSchemas {
+      let target = Self.exported[schema.name]
+      let columns = FeedTable.all.first { $0.name == target?.table }?.columns.map(\.name) ?? []
+      for name in schema.columns.map(\.name)
+      where dropped.isDisjoint(with: ["*.\(name)", "\(schema.name).*", "\(schema.name).\(name)"]) {
+        #expect(columns.contains(target?.renamed[name] ?? name), "\(schema.name).\(name)")
+      }
+    }
+  }
+}
