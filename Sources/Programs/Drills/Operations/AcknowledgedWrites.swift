@@ -2,6 +2,8 @@ internal import ProgramKit
 
 /// The writes acknowledged to the clients of `drill operations`. This record outlives a restore.
 struct AcknowledgedWrites: Sendable {
+  /// The questions with hidden answers that are still open.
+  var hiddenQuestions: [String] = []
   /// Expectations that every member has met once.
   private(set) var verified: [Expectation] = []
   /// The expectations of the current episode.

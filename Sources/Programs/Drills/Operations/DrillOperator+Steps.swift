@@ -128,13 +128,27 @@ extension DrillOperator {
   }
 
   private func remove(_ node: Int) throws {
+    let patience = SystemClock.milliseconds + 15_000
     _ = try callAnyMember("the removal", excluding: node) {
-      try $0.send("DELETE", "/v1/members/\(self[node].id)")
+      if SystemClock.milliseconds > patience { try closeHiddenQuestions($0) }
+      return try $0.send("DELETE", "/v1/members/\(self[node].id)")
     }
     if lostNodes.remove(node) == nil {
       // A node may exit on its own once it learns of its removal.
       try cluster.stop([node + 1])
       try loseDisk(of: node)
+    }
+  }
+
+  /// The manual's remedy for a node whose escrow shares are needed, as after disk replacements.
+  private func closeHiddenQuestions(_ client: APIClient) throws {
+    for id in clients.writes.read({ $0.hiddenQuestions }) {
+      do {
+        _ = try client.send("POST", "/v1/questions/\(id)/close?consistency=quorum")
+      } catch let refusal as APIRefusal where refusal.status == 404 {
+        // A local write may be gone with its disk.
+      }
+      clients.writes.update { $0.hiddenQuestions.removeFirst(1) }
     }
   }
 

@@ -1,4 +1,5 @@
 internal import Crypto
+internal import Platform
 internal import JSONText
 internal import Primitives
 internal import ProgramKit
@@ -108,7 +109,9 @@ extension WriteKind {
   }
 
   private static let commitRevealAnswer = WriteKind(name: "a commit-reveal answer") { session in
-    let path = "/v1/questions/\(try ask(session, ["mode": "bft"]))/answers"
+    let id = try ask(session, ["mode": "bft"])
+    session.writes.update { $0.hiddenQuestions.append(id) }
+    let path = "/v1/questions/\(id)/answers"
     try session.send("POST", path, ["value": "yes"])
     session.expect(path) { $0["answers"]?.array?.count == 1 }
   }
