@@ -80,7 +80,7 @@ extension SwarmExchange {
   /// Replaces a merge that would leave no live write; returns `nil` for any other.
   ///
   /// Swarms that synced in a cycle hold earlier copies of each other's writes, and each may give
-  /// way to the other. The later value is then written anew, by the swarm that receives it.
+  /// way to the other. The later value is then rewritten by the swarm that receives it.
   func breakCycle(with source: SyncedRecord, on handler: RecordHandler) throws(APIProblem)
     -> Deferred<Void>?
   {

@@ -100,7 +100,7 @@ package enum ExportCommand {
       tables: allTables.filter(tables.contains), omitsText: arguments.has("no-text"))
   }
 
-  /// Reads the files anew for each connection, so that they can be rotated.
+  /// Rereads the files for each connection, so that they can be rotated.
   private static func natsCredentials(_ arguments: ArgumentList) throws
     -> JetStreamConnection.Credentials
   {

@@ -128,9 +128,9 @@ extension DrillOperator {
   }
 
   private func remove(_ node: Int) throws {
-    let patience = SystemClock.milliseconds + 15_000
+    let closeAt = SystemClock.milliseconds + 15_000
     _ = try callAnyMember("the removal", excluding: node) {
-      if SystemClock.milliseconds > patience { try closeHiddenQuestions($0) }
+      if SystemClock.milliseconds > closeAt { try closeHiddenQuestions($0) }
       return try $0.send("DELETE", "/v1/members/\(self[node].id)")
     }
     if lostNodes.remove(node) == nil {
