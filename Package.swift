@@ -115,7 +115,7 @@ let foundations: [Target] = [
   module("Primitives", in: "Foundations", []),
   module("Wire", in: "Foundations", ["Primitives"]),
   module("Crypto", in: "Foundations", ["Primitives", "CSodium"]),
-  module("Merkle", in: "Foundations", ["Primitives", "Crypto"]),
+  module("Merkle", in: "Foundations", ["Primitives", "Crypto", "Wire"]),
   module("Telemetry", in: "Foundations", []),
   module("JSONText", in: "Foundations", ["Primitives"]),
   module("GraphQLText", in: "Foundations", ["JSONText", "Primitives"]),
@@ -142,7 +142,7 @@ let cores: [Target] = [
     "ExecutionCore", in: "Cores",
     [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "AnswerCore", "DecisionCore",
-      "SwarmState", "Operations", "PanelCore",
+      "SwarmState", "Operations", "PanelCore", "MemoryCore",
     ]),
   module(
     "SnapshotCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit"]),
@@ -300,7 +300,7 @@ let interfaces: [Target] = [
     [
       "AnswerCore", "ControlCore", "ControlService", "Crypto", "HandlerKit", "JSONText", "NodeCore",
       "Operations", "Primitives", "QuestionService", "RecordService", "Records", "ServiceKit",
-      "SwarmBackend", "SwarmQueries", "SwarmState", "Wire",
+      "SwarmBackend", "SwarmQueries", "SwarmState", "Wire", "ExecutionCore",
     ]),
   module(
     "AgentService", in: "Interfaces",
@@ -440,7 +440,8 @@ let programs: [Target] = [
     "Export", in: "Programs",
     [
       "Configuration", "HTTPServer", "JSONText", "JetStream", "LedgerService", "Platform",
-      "Postgres", "Primitives", "ProgramKit", "Records", "ServiceKit",
+      "Postgres", "Primitives", "ProgramKit", "Records", "ServiceKit", "ExecutionCore",
+      "SwarmState",
     ]),
   module("ClientCode", in: "Programs", ["JSONText"]),
   module(

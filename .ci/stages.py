@@ -56,6 +56,8 @@ PHASES = [
         Stage("export", f"{SUITE} export", "{} Export.test_both_sinks_equal_the_ledger"),
         Stage("sink-contracts", f"{SUITE} sink_contracts", SAME),
         Stage("retention", f"{SUITE} retention", SAME),
+        Stage("lifetimes", f"{SUITE} lifetimes", "{} Erasure"),
+        Stage("lifetimes-swarm", f"{OTHER_SWARM} {SUITE} lifetimes"),
         Stage("export-swarm", f"{OTHER_SWARM} {SUITE} export", "{} Export.test_both_sinks_equal_the_ledger"),
         # It blocks apt while it runs, so it follows the stages that install servers.
         Stage("deb", f"configs/build-deb; Tests/Install/package.sh {PACKAGE}", SMOKE),
@@ -96,6 +98,7 @@ PHASES = [
         Stage("drills", 'Tests/Campaigns/drills.sh "$PROGRAM"'),
         Stage("benchmarks", 'Tests/Campaigns/benchmarks.sh "$PROGRAM"'),
         Stage("load", 'Tests/Load/all.sh "$PROGRAM"'),
+        Stage("restart", f"{SUITE} history Restart"),
         Stage("service", f"configs/build-deb; Tests/Service/systemd.sh {PACKAGE}"),
         Stage("simulations", '"$PROGRAM" simulate --nightly --seeds 2..2', timeout_minutes=60),
         Stage("debian-13", 'Tests/Install/debian-13.sh "$PROGRAM"', timeout_minutes=90),

@@ -54,7 +54,10 @@ struct AccessMatrixTests {
       && (isAgent || caller == .operator_)
   }
 
-  private func isRefused(_ text: String) -> Bool { Self.refusals.contains { text.contains($0) } }
+  /// Like a missing capability, the wrong exporter name rejects the request of an admitted agent.
+  private func isRefused(_ text: String) -> Bool {
+    Self.refusals.contains { text.contains($0) } && !text.contains("exporter agent with this name")
+  }
 
   /// Returns an operation's required parameters with sample values.
   private func parameters(of operation: JSONValue) -> [(member: JSONMember, isInPath: Bool)] {

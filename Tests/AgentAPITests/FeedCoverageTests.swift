@@ -22,22 +22,34 @@ struct FeedCoverageTests {
     "verification": ("outcomes", ["time": "verified_at"]),
     "decision": ("decisions", ["time": "decided_at"]),
     "decision_part": ("weights", ["bytes": "votes"]),
+    "panel_outcome": ("consultations", ["consultation": "id", "record": "members"]),
   ]
 
   private static let dropped: [(names: [String], reason: String)] = [
     (["*.lane", "*.number", "*.idx"], "a position in a lane, which is pruned too"),
     (["*.height"], "every change has its height"),
     (["question_state.window", "question_state.settled"], "the progress of execution"),
-    (["expired_question.*"], "the tombstone stays"),
+
     (["question_reward.*"], "a question with a locked reward does not expire"),
     (["stake.*"], "answers has the stakes, and accounts their effect"),
     (["request_record.*"], "derived from idempotency keys, which are secret"),
-    (["refused_answer.*", "refused_index.*"], "rejected writes had no effect"),
+    (["record_request.*", "consultation_request.*"], "derived from secrets too"),
+    (["panel_outcome.text_digest", "memory_fact.*"], "panel texts and memories are private"),
+    (["consultation_index.*"], "an index of panel_outcome"),
+    (["held_stake.*"], "it is released before its question expires"),
+    (["erased_answer.*"], "erasures has the notice"),
+    (["refused.*", "refused_answer.*", "refused_index.*"], "rejected writes had no effect"),
   ]
+
+  @Test func `every table has exactly one lifetime`() {
+    #expect(
+      TableLifetime.allCases.flatMap(\.tables).sorted() == Ledger.schemas.map(\.name).sorted())
+  }
 
   @Test func `every expiring column is exported, or dropped for a reason`() {
     let dropped = Set(Self.dropped.flatMap(\.names))
-    for schema in Ledger.ageSchemas + Ledger.expiringSchemas {
+    let expiring = [TableLifetime.question, .period, .memory].flatMap(\.tables)
+    for schema in Ledger.schemas where expiring.contains(schema.name) {
       let target = Self.exported[schema.name]
       let columns = FeedTable.all.first { $0.name == target?.table }?.columns.map(\.name) ?? []
       for name in schema.columns.map(\.name)

@@ -92,6 +92,11 @@ enum IdempotencyRows {
         fixture.must(.put, path, #"{"suspended":false}"#, token: admin)
       }
     },
+    "eraseQuestion": {
+      let path = "/v1/questions/\($0.http.ask($0.ada))"
+      $0.must(.post, "\(path)/close?consistency=final", "{}")
+      return KeyedWrite(.delete, path, token: TestNode.operatorToken)
+    },
     "closeQuestion": {
       KeyedWrite(.post, "/v1/questions/\($0.http.ask($0.ada))/close?consistency=local")
     },

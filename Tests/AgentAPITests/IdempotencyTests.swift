@@ -34,6 +34,8 @@ struct IdempotencyTests {
       ].contains(where: $0.template.hasPrefix)
     }
     .compactMap { $0.value["operationId"]?.string }.filter { readOnly[$0] == nil }
+    // It takes many writes, so a retry erases what is left. `Tests/Clients/lifetimes.py` repeats it.
+    .filter { $0 != "eraseAgent" }
 
   /// Returns a fingerprint of all state that a request can change.
   private func state(_ fixture: MemoryFixture) -> [Int] {
@@ -61,7 +63,8 @@ struct IdempotencyTests {
   @Test(arguments: writes)
   func `a late retry gets the first result and changes nothing`(name: String) throws {
     let fixture = try MemoryFixture(
-      finalizes: IdempotencyRows.panels[name] != nil || name.hasSuffix("Exporter"))
+      finalizes: IdempotencyRows.panels[name] != nil || name.hasSuffix("Exporter")
+        || name == "eraseQuestion")
     let write = try IdempotencyRows.all[name]?(fixture) ?? fixture.sampleWrite(name)
     #expect(TestClient.contract.operation(write.method, write.path)?["operationId"]?.string == name)
     let before = state(fixture)

@@ -58,7 +58,8 @@ struct PolicyMatrixTests {
     let admitted = AgentAPI.endpoints.filter {
       $0.acceptsIdempotencyKey && !$0.isForOperator && service.verdict($0, FieldValues()) != "403"
     }
-    #expect(admitted.map(\.name) == ["replaceKey", "endSessions"])
+    // The handlers of the last two admit only the exporter of the name.
+    #expect(admitted.map(\.name) == ["replaceKey", "endSessions", "putExporter", "deleteExporter"])
   }
 }
 

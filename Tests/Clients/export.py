@@ -283,7 +283,7 @@ class Export(ExportCase):
         check(0)
         self.assertRegex(self.tool(f"settings {self.admin}"), r"retentionSeconds +0")
         self.assertEqual(HTTP.get(self.url("/v1/ledger/changes")).status_code, 410)
-        self.assertIn("before a restore", self.tool(export, 1))
+        self.assertIn("was restored", self.tool(export))
         self.settle()
         self.retain(1)
         self.until(lambda: self.retention()["expiredQuestions"] == 2)

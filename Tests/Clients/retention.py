@@ -1,9 +1,14 @@
 """Retention with a sink: what SQL still knows, whom expiry waits for, and what it frees."""
 
+import json
+import os
+import subprocess
 import time
 import unittest
+from pathlib import Path
 
-from local_cluster import HTTP
+import tested_swarm
+from local_cluster import HTTP, PROGRAM
 from sinks import ExportCase, JetStream, Postgres
 
 INITIAL_SELECTION = "tables=agents,questions,answers,debates,truths,outcomes,scores,accounts,blocks"
@@ -63,7 +68,8 @@ class Retention(ExportCase):
         self.decide("112", "2", type="integer", unit="km")
         self.tool(f"export {database.flags} --once")
         database.query(
-            "SELECT 1; DROP TABLE decisions, weights, consultations, calibration CASCADE;"
+            "SELECT 1; DROP TABLE decisions, weights, consultations, calibration, erasures CASCADE;"
+            "ALTER TABLE export_cursor DROP height_offset;"
             f"ALTER TABLE questions DROP unit; UPDATE export_cursor SET version = 1, selection = '{INITIAL_SELECTION}'"
         )
         self.decide("111", "1", type="integer", unit="km")
@@ -99,6 +105,97 @@ class Retention(ExportCase):
         self.assertIn("exporter-behind", HTTP.get(self.url("/ready")).text)
         self.tool("export --unregister history")
         self.until(lambda: self.retention()["expiredQuestions"] == 2)
+
+    def restore(self, old):
+        self.tool("cluster down")
+        (self.home / "swarm").rename(self.home / old)
+        tested_swarm.restore(PROGRAM, self.home / "swarm", self.home / "backups", self.home / "first/node-1")
+        self.apis = [json.loads((self.home / "swarm/cluster.json").read_text())["nodes"][0]["api"]]
+
+    def test_an_export_continues_across_restores(self):
+        database, stream = Postgres(self), JetStream(self)
+        self.tool("export --exec cat --cursor-file overtaken --once")
+        self.decide("abb", "b")
+        for sink in database, stream:
+            self.tool(f"export {sink.flags} --once")
+        self.retain(1)
+        self.until(lambda: self.retention()["expiredQuestions"])
+        self.retain(0)
+        self.decide("abb", "b")
+        self.tool("backup create swarm/node-1 --to backups")
+        self.restore("first")
+        self.decide("abb", "b")
+        for sink in database, stream:
+            self.assertIn("was restored", self.tool(f"export {sink.flags} --once"))
+            self.assertNotIn("was restored", self.tool(f"export {sink.flags} --once"))
+        self.assertEqual(database.count("scores WHERE resolved_answers = 3"), 3)
+        self.assertEqual(database.query("SELECT sum(answers) FROM activity_1min"), [{"sum": 9}])
+        self.assertEqual(sum(change["table"] == "answers" for change in stream.changes()), 9)
+        self.assertIn("has removed", self.tool("export --exec cat --cursor-file overtaken --once", 1))
+        self.restore("second")
+        self.decide("abb", "b")
+        self.assertIn("--restored", self.tool(f"export {database.flags} --once", 1))
+        self.tool(f"export {database.flags} --once --restored")
+        self.assertEqual(database.count("answers"), 12)
+
+    def test_a_restore_returns_nothing_erased_to_the_database(self):
+        database = Postgres(self)
+        self.decide("abb", "b")
+        self.tool("backup create swarm/node-1 --to backups")
+        self.tool(f"export {database.flags} --once")
+        for kind, subject in database.query("SELECT question, agent FROM answers")[0].items():
+            self.tool(f"erase {kind} {subject} {self.admin}")
+        self.tool(f"export {database.flags} --once")
+        self.restore("first")
+        self.tool(f"export {database.flags} --once")
+        tables = "questions", "answers", "agents WHERE name = '(erased)'"
+        self.assertEqual([database.count(table) for table in tables], [0, 0, 1])
+        self.assertEqual(database.query("SELECT sum(answers) FROM activity_1min"), [{"sum": 3}])
+
+    def test_a_wrong_clock_at_a_start_expires_nothing_once_it_is_corrected(self):
+        question, _ = self.decide("abb", "b")
+        self.retain(3600)
+        self.tool("cluster down")
+        # libfaketime deadlocks with jemalloc, so the allocator of libc comes first.
+        library = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"))
+        clock = {"LD_PRELOAD": f"{library}:libc.so.6", "FAKETIME": "+400d", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+        command = ["env", PROGRAM, "node", "start", "--dir", self.node]
+        with (self.home / "log").open("w") as log:
+            node = subprocess.Popen(command, env=os.environ | clock | {"FAKETIME_FORCE_MONOTONIC_FIX": "0"}, stderr=log)
+        self.addCleanup(node.kill)
+        self.until(lambda: "expiry is paused" in (self.home / "log").read_text())
+        self.until(lambda: self.decide("abb", "b"))
+        node.terminate()
+        node.wait()
+        self.tool("cluster up --detach")
+        self.retain(48)
+        # Nothing signals that expiry was withheld. The pause after a start takes three seconds.
+        time.sleep(5)
+        self.assertEqual(self.send("GET", f"/v1/questions/{question}")["phase"], "VERIFIED")
+
+    def test_an_exporter_needs_only_its_role_and_leaves_an_idle_cluster_idle(self):
+        self.tool(f"agent register --name history --exporter --save exporter.token {self.admin} --consistency final")
+        refusal = HTTP.post(self.url("/v1/agents/register"), json={"name": "history", "exporter": True})
+        self.assertEqual(refusal.status_code, 403)
+        flags = "--exec cat --cursor-file cursor --token-file"
+        self.assertIn("exporter agent", self.tool(f"export --once --name other {flags} exporter.token", 1))
+        self.assertIn("exporter agent", self.tool(f"export --once --name writer {flags} agent.token", 1))
+        self.tool(f"agent register --name reader --read-only --save reader.token {self.admin}")
+        self.assertIn("exporter agent", self.tool(f"export --once --name reader {flags} reader.token", 1))
+        self.assertIn("can only read", self.tool("kv put key value --token-file exporter.token", 1))
+        self.tool(f"settings reads token {self.admin}")
+        self.tool(f"settings retentionScope all {self.admin}")
+        self.exporter(f"--name history {flags} exporter.token")
+        self.retain(1)
+        self.until(lambda: [exporter["caughtUp"] for exporter in self.retention()["exporters"]] == [True])
+        first_seen = {}
+
+        def is_idle():
+            height = self.send("GET", "/v1/ledger/head")["finalized"]["height"]
+            return time.monotonic() > first_seen.setdefault(height, time.monotonic()) + 4
+
+        self.until(is_idle)
+        self.assertNotIn("exporter-behind", HTTP.get(self.url("/ready")).text)
 
     def test_the_setting_takes_durations_and_says_what_will_go(self):
         self.decide("abb", "a")

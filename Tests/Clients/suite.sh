@@ -9,7 +9,8 @@ unset SWARMORACLE_API SWARMORACLE_TOKEN
 
 suite="${2:?usage: suite.sh EXECUTABLE SUITE}"
 case "$suite" in
-  export | retention) needs postgresql nats-server ;;
+  export | lifetimes) needs postgresql nats-server ;;
+  retention) needs postgresql nats-server libfaketime ;;
   sink_contracts) needs postgresql pgbouncer nats-server openssl ;;
   embedded) needs procps ;;
   network) needs nginx-light haproxy prometheus ;;

@@ -82,8 +82,8 @@ import Testing
     for missing in rows {
       var ledger = history.ledger
       #expect(throws: RestoreError.self) {
-        try ledger.load(for: history.block(at: AnswerLoadingTests.time, [bundle])) { table, _ in
-          rows.filter { $0.table == table && $0 != missing }
+        try ledger.load(for: history.block(at: AnswerLoadingTests.time, [bundle])) {
+          RowLookup.reader(of: rows.filter { $0 != missing })($0)
         }
       }
     }

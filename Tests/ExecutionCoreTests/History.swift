@@ -95,9 +95,9 @@ struct History {
   /// Executes a block and stores the rows it writes.
   mutating func run(_ block: BlockToExecute) throws -> ExecutedBlock {
     loadCount += ledger.questionsNeeded(by: block.bundles).count
-    _ = try ledger.load(for: block) { [stored] table, question in
-      stored.entries.map(\.value).filter { $0.table == table && $0[0] == .bytes(question.bytes) }
-    }
+    let rows = stored.entries
+    lazy var read = RowLookup.reader(of: rows.map(\.value))
+    _ = try ledger.load(for: block) { read($0) }
     let result = try ledger.execute(block, into: &changes)
     blocks.append(block)
     events += result.events
@@ -126,6 +126,10 @@ struct History {
     }
     lastChanges = changes
     changes = LedgerChanges()
+  }
+
+  func rows(of table: TableSchema) -> [Row] {
+    stored.entries.map(\.value).filter { $0.table == table.number }
   }
 
   /// Returns a ledger rebuilt from all stored rows.

@@ -104,18 +104,20 @@ import Testing
       _ = try history.run(block)
       history.ledger.evictAnswers()
       history.ledger.unload(keeping: Int(seed % 2))
-      unloaded += history.ledger.tables.counts.questions - history.ledger.tables.loadedQuestionCount
+      unloaded +=
+        history.rows(of: Ledger.questionStateSchema).count
+        - history.ledger.tables.loadedQuestionCount
       guard block.height.isMultiple(of: 7) else { continue }
       var restoring = StateRestorer(chain: history.ledger.chain, tree: history.ledger.trie)
-      restoring.skipsSettled = true
-      let (rows, states) = (history.stored.entries.map(\.value), Ledger.questionStateSchema.number)
-      for row in rows where row.table == states { try restoring.add(row) }
-      let open = restoring.openQuestions.map { ColumnValue.bytes($0.bytes) }
-      for row in rows
-      where row.table != states
-        && (!StateRestorer.evictableTables.contains(row.table)
-          || Ledger.evictableTables.contains(row.table) && open.contains(row[0]))
-      { try restoring.add(row) }
+      let rows = history.stored.entries.map(\.value)
+      for row in rows where !StateRestorer.historyTables.contains(row.table) {
+        try restoring.add(row)
+      }
+      let open = rows.filter {
+        $0.table == Ledger.questionStateSchema.number && $0[7] == .integer(0)
+      }
+      try restoring.addOpenQuestions(
+        open.map { try $0.identifier(0) }, read: RowLookup.reader(of: rows))
       #expect(restoring.rowCount == history.ledger.restoreRowCount)
       history.ledger = try restoring.finish()
       #expect(

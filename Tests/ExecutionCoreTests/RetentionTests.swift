@@ -84,6 +84,39 @@ struct RetentionTests {
     #expect(history.ledger.account(Make.agent(3)) == account)
   }
 
+  @Test func `an erasure needs no period, returns the reward, and spares open questions`() throws {
+    var history = try settled(voters: 0, reward: 1_000, version: ProtocolVersion.latest)
+    _ = try history.run(at: 4_000, [Make.ask(2, deadline: 99_000)])
+    let erasures = (1...3).map { SwarmOperation.retention(.erase(Make.question($0))) }
+    #expect(try history.run(at: 4_001, erasures) == [.accepted, .notAllowed, .notAllowed])
+    #expect(
+      history.ledger.account(Make.agent(1))?.locked == 0 && history.ledger.brokenInvariant == nil)
+    #expect(
+      history.rows(of: Ledger.erasureSchema).count == 1
+        && history.rows(of: AnswerRow.schema).isEmpty)
+    #expect(history.ledger.summary.retention.height == 0)
+  }
+
+  @Test func `a redaction may remove texts and nothing else`() throws {
+    var history = try settled(version: ProtocolVersion.latest)
+    let original = history.rows(of: AnswerRow.schema)[0]
+    var forged = original.values
+    forged[6] = .integer(1)
+    let redactions = try [Row(AnswerRow.schema, forged), original].compactMap {
+      try Redaction(of: $0)
+    }
+    let operations =
+      redactions.map(\.operation) + [.retention(.redact(Make.question(1), row: original.encoded))]
+    #expect(try history.run(at: 4_000, operations) == [.closed, .accepted, .invalid])
+    #expect(history.rows(of: AnswerRow.schema)[0] == redactions[1].row)
+    var restarted = history
+    restarted.ledger = try history.reopened()
+    let truth = [Make.resolve(1, by: 1, "1", form: Self.form)]
+    #expect(
+      try history.run(at: 5_000, truth) + restarted.run(at: 5_000, truth) == [.accepted, .accepted])
+    #expect(history.ledger.root == restarted.ledger.root)
+  }
+
   @Test func `expiry waits for the watermark`() throws {
     var history = try settled(version: Tick.protocolVersion)
     #expect(try expire(&history, at: 99_000) == 0)

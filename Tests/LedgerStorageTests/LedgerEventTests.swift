@@ -52,7 +52,9 @@ import Testing
     let connection = try SQLiteFile(path: "\(directory.ledger)/ledger.db").open(.writer)
     try connection.execute("DROP TABLE events")
     try connection.execute("DROP TABLE packs")
-    try connection.execute("DROP INDEX rows_by_height")
+    for index in ["rows_by_height", "open_questions", "facts_by_memory"] {
+      try connection.execute("DROP INDEX \(index)")
+    }
     try connection.execute("ALTER TABLE rows DROP COLUMN height")
     try connection.execute("PRAGMA user_version = 2")
     try connection.checkpointAndTruncate()

@@ -56,7 +56,7 @@ struct RowPackTests {
     }
     #expect(try reads.row(table: notes.number, key: [rows[0][0], rows[1][1]]) == nil)
     #expect(
-      try Set(reads.rows(table: notes.number, beginningWith: .integer(1)))
+      try Set(reads.rows(table: notes.number, beginningWith: [.integer(1)]))
         == Set(rows.filter { $0[0] == .integer(1) }))
     #expect(try reads.rowCount() == 900)
     for (height, count) in [(0, 900), (1, 0)] {
@@ -70,7 +70,7 @@ struct RowPackTests {
     while scrub.passCount == 0 { findings += try scrub.step(reads, limit: 64).findings }
     #expect(findings.map(\.table) == Array(repeating: "packs", count: 6))
     #expect(throws: LedgerError.self) {
-      try reads.rows(table: notes.number, beginningWith: .integer(1))
+      try reads.rows(table: notes.number, beginningWith: [.integer(1)])
     }
   }
 }

@@ -80,6 +80,14 @@ import Testing
       #expect(tree.root == reference.root && tree.count == rows.count)
     }
 
+    /// Writes the index as a shutdown does, and continues on it as the next start does.
+    func restart() throws {
+      let executed = try #require(try ledger.reads.executedTip())
+      checkpointer.close(tree, height: executed.height)
+      tree = try #require(try TreeFile.tree(in: directory.ledger))
+      #expect(tree.root == reference.root && tree.count == rows.count)
+    }
+
     /// Waits for the next checkpoint file and adopts it.
     func waitForFile() throws {
       writtenSeen = written.wait { [writtenSeen] in $0 > writtenSeen ? $0 : nil }
@@ -211,7 +219,7 @@ import Testing
           remaining -= 1
         }
       }
-      #expect(TestFiles.names(in: directory.path) == ["rows.tree"])
+      #expect(TestFiles.names(in: directory.path) == ["rows.index", "rows.tree"])
       #expect(TestFiles.read("\(directory.path)/rows.tree") == first)
     }
   }
@@ -234,7 +242,7 @@ import Testing
       copies.append(tree)
     }
     #expect((tree.file?.editLog?.append([]) != nil) == isWritable)
-    #expect(TestFiles.names(in: directory.path).count == (isWritable ? 1 : 2))
+    #expect(TestFiles.names(in: directory.path).count == (isWritable ? 2 : 3))
     let next = try TreeFile.write(tree, height: 2, in: directory.path, freeBytesMin: 0)
     #expect(next.root == reference.root)
     for copy in copies + [next] { try copy.checkFile() }
@@ -328,7 +336,9 @@ import Testing
       try connection.execute("DROP TABLE tree_changes")
       try connection.execute("DROP TABLE events")
       try connection.execute("DROP TABLE packs")
-      try connection.execute("DROP INDEX rows_by_height")
+      for index in ["rows_by_height", "open_questions", "facts_by_memory"] {
+        try connection.execute("DROP INDEX \(index)")
+      }
       try connection.execute("ALTER TABLE rows DROP COLUMN height")
       try connection.execute("PRAGMA user_version = 1")
     }
@@ -369,5 +379,43 @@ import Testing
       #expect(found == nil)
     }
     try fixture.close()
+  }
+
+  @Test(arguments: 1...3 as ClosedRange<UInt64>)
+  func `the index carries the edits across restarts`(seed: UInt64) throws {
+    let fixture = try Fixture(seed: seed)
+    try fixture.commit(2_000)
+    try fixture.waitForFile()
+    for _ in 0..<12 {
+      try fixture.commit(60)
+      try fixture.restart()
+      try fixture.tree.checkFile()
+      let key = Row.trieKey(table: TestTables.notes.number, [.integer(7), .bytes([])])
+      #expect(try fixture.tree.proof(of: key) == fixture.reference.proof(of: key))
+    }
+  }
+
+  @Test func `a flipped bit in the index never yields other leaves`() throws {
+    let fixture = try Fixture(seed: 1)
+    try fixture.commit(600)
+    try fixture.waitForFile()
+    try fixture.commit(10)
+    try fixture.restart()
+    let path = fixture.directory.ledger + "/rows.index"
+    let (intact, leaves) = try (TestFiles.read(path), fixture.reference.leaves(under: 0, depth: 0))
+    var rejectedCount = 0
+    for offset in stride(from: 0, to: intact.count, by: 3) {
+      var bytes = intact
+      bytes[offset] ^= 1 << (offset % 8)
+      try TestFiles.write(bytes, to: path)
+      guard let tree = try? TreeFile.tree(in: fixture.directory.ledger),
+        tree.root == fixture.reference.root, (try? tree.checkFile()) != nil
+      else {
+        rejectedCount += 1
+        continue
+      }
+      #expect(try tree.leaves(under: 0, depth: 0) == leaves)
+    }
+    #expect(rejectedCount > intact.count / 4)
   }
 }

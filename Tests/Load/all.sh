@@ -13,7 +13,7 @@ load() { attempt "$1" "$python" "Tests/Load/$1.py" "${@:2}"; }
 
 load graphql_flood "$program"
 load handover --program "$program" --seconds 9
-ANSWERS=20000 MINUTES=1 load history "$program"
+ANSWERS=20000 MINUTES=1 load history "$program" Backfill Soak
 load memories "$program" 10000
 load parts --program "$program" --seconds 1
 load relevance "$program" translations /usr/share/locale de ja

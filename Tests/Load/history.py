@@ -1,12 +1,13 @@
 """Benchmarks of export and retention, each on a cluster and servers of its own.
 
     pip install ./Sources/Clients/Python httpx2 psycopg nats-py
-    PYTHONPATH=Tests/Clients python Tests/Load/history.py EXECUTABLE [Backfill | Soak]
+    PYTHONPATH=Tests/Clients python Tests/Load/history.py EXECUTABLE [Backfill | Restart | Soak]
 
-ANSWERS (1000000) sizes the backfill, and MINUTES (30) the soak.
+ANSWERS (1000000) sizes the backfill, QUESTIONS (200000) the restart, and MINUTES (30) the soak.
 """
 
 import contextlib
+import http.client
 import json
 import os
 import re
@@ -69,6 +70,46 @@ class Backfill(Load):
             print(type(sink).__name__, exporter.log.read_text().splitlines()[-1], f"{usage.ru_maxrss // 1024} MB")
         self.assertEqual(database.count("answers"), rounds * 20_000)
         print(database.query("SELECT pg_size_pretty(pg_database_size('postgres'))"))
+
+
+class Restart(Load):
+    def settle(self, count):
+        """Asks questions on many connections, and closes each with one answer."""
+        body = json.dumps({"text": "Which city is meant?", "minimumAnswers": 1, "closeAfterAnswers": 1}).encode()
+        headers = {"Authorization": f"Bearer {self.token}", "Content-Type": "application/json"}
+        connections = [http.client.HTTPConnection(self.apis[0].removeprefix("http://")) for _ in range(50)]
+        agent, client = self.agents[0]
+        for _ in range(count // 200):
+            items = []
+            while len(items) < 200:
+                for one in connections:
+                    one.request("POST", "/v1/questions", body, headers)
+                items += [{"question": json.load(one.getresponse())["id"], "value": "Paris"} for one in connections]
+            self.assertFalse(client.answers.submit_many(agent, items, consistency="final").refused)
+        self.assertTrue(self.send("GET", f"/v1/questions/{items[-1]['question']}/consensus")["settled"])
+        for one in connections:
+            one.close()
+
+    def start(self):
+        """Restarts cleanly; returns the megabytes read, the megabytes of memory, and the seconds until ready."""
+        self.tool("cluster down")
+        start = time.monotonic()
+        self.tool("cluster up --detach")
+        seconds = time.monotonic() - start
+        self.round(1)
+        pid = json.loads((self.home / "swarm/cluster.json").read_text())["nodes"][0]["pid"]
+        read = int(re.search(r"rchar: (\d+)", Path(f"/proc/{pid}/io").read_text())[1])
+        return round(read / 1e6, 2), megabytes(pid, "RssAnon"), round(seconds, 2)
+
+    def runTest(self):
+        self.up("1", limits={})
+        self.enlist(3)
+        tenth, results = int(os.environ.get("QUESTIONS", 200_000)) // 10, []
+        for added, total in (tenth, tenth), (9 * tenth, 10 * tenth):
+            self.settle(added)
+            results.append(self.start())
+            print(total, "questions: MB read, MB of memory, seconds:", results[-1], flush=True)
+        self.assertLessEqual(results[1][0], 2 * results[0][0])
 
 
 class Soak(Load):

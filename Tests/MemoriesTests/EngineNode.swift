@@ -31,7 +31,8 @@ final class EngineNode {
       atPath: directory, withIntermediateDirectories: true)
     let rows = try SQLiteFile(path: "").open(.memory)
     self.rows = rows
-    for schema in [LiveTables.spaceFactSchema, LiveTables.memoryFactSchema] {
+    for schema in [LiveTables.spaceFactSchema, LiveTables.memoryFactSchema, MemoryTombstone.schema]
+    {
       let names = schema.columns.map(\.name).joined(separator: ", ")
       try rows.execute("CREATE TABLE \(schema.name) (\(names))")
     }

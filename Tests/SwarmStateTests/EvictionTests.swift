@@ -161,7 +161,9 @@ struct EvictingRun {
       #expect(evicting.tables.question(question)?.answers ?? 0 == 0)
     }
     #expect(evicting.tables.rowsHash == reference.tables.rowsHash)
-    #expect(evicting.stored.rows.filter { !(24...26).contains($0.value.table) } == reference.stored)
+    #expect(
+      evicting.stored.rows.filter { LiveTables.schemas.map(\.number).contains($0.value.table) }
+        == reference.stored)
   }
 
   @Test func `the workload frequently loads evicted answers`() throws {
@@ -280,7 +282,9 @@ struct EvictingRun {
     run.evict(endedBefore: 1 << 48)
     let rowSet = run.tables.rowsHash.bytes
     _ = try LiveTables(restoring: run.stored, rowsHash: rowSet)
-    for (key, row) in run.stored.rows where row.table != LiveTables.answerSchema.number {
+    // A start that reads all history recomputes tables 150 and 151.
+    let unread = [LiveTables.answerSchema.number, 150, 151]
+    for (key, row) in run.stored.rows where !unread.contains(row.table) {
       var corrupt = run.stored
       corrupt.rows[key] = nil
       #expect(throws: RestoreError.self) {

@@ -75,7 +75,10 @@ private struct LaggingNode {
     let expected = Run(workload.all.filter(Self.counts))
     var generator = Xoshiro256(seed: seed, purpose: "rules")
     var node = try LaggingNode()
-    let operations = workload.interleaved(seed: 1)
+    // Random bytes can be an operation of a later version, which stays postponed.
+    let operations = workload.interleaved(seed: 1).filter {
+      SwarmOperation.validated($0.bytes)?.protocolVersion ?? 0 <= Self.versions.current
+    }
     let activation = generator.next(below: operations.count + 1)
     for (index, placed) in operations.enumerated() {
       if index == activation { node.activate(Self.versions) }

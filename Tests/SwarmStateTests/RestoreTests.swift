@@ -22,6 +22,7 @@ import Wire
       Row(
         LiveTables.baseSchema,
         [id, .integer(1), id, .integer(1), .bytes(Array(1...32)), .bytes([])]))
+    rows.append(Row(MemoryTombstone.schema, [id, id, .integer(0)]))
     var newest: [Row] = []
     for (index, row) in rows.enumerated() {
       let columns = Samples.schema(row.table).keyColumnCount

@@ -31,7 +31,7 @@ struct TableTests {
     #expect(
       digests == [
         "1 c19ebb4a", "2 7d3513cd", "3 26c186e6", "4 782e7c01", "5 1316ebfb", "6 b0426cec",
-        "7 cc9d320b", "8 42f2832f", "9 bf0f45fa", "10 51eec417", "11 a3c89b2a", "24 5367632e",
+        "7 cc9d320b", "8 42f2832f", "9 bf0f45fa", "10 51eec417", "11 caa0d1ce", "24 5367632e",
         "25 024dbbce", "26 08c8d627",
       ])
   }

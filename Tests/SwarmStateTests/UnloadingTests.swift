@@ -19,6 +19,10 @@ import Testing
       return nil
     }
 
+    func row(_ key: Row, of table: TableSchema) -> Row? {
+      stored.rows.values.first { $0.encoded.starts(with: key.encoded) }
+    }
+
     func commit(_ run: EvictingRun) {
       (stored, committedSequence) = (run.stored, run.batch.sequence - 1)
     }
@@ -50,11 +54,13 @@ import Testing
       #expect(try run.state() == ObservedState(of: reference.tables))
     }
     run.store()
-    #expect(run.stored.rows.filter { !(24...26).contains($0.value.table) } == reference.stored)
+    #expect(
+      run.stored.rows.filter { LiveTables.schemas.map(\.number).contains($0.value.table) }
+        == reference.stored)
     #expect(run.tables.rowsHash == reference.tables.rowsHash && store.lookups > 0)
   }
 
-  @Test func `memory stays flat, and a new question needs no lookup`() throws {
+  @Test func `memory stays flat, and a new question needs one lookup`() throws {
     var run = EvictingRun()
     let store = Store()
     run.tables.attach(store, cachedMax: 10)
@@ -68,6 +74,6 @@ import Testing
       run.tables.unloadEnded(FinalPhases())
       #expect(run.tables.loadedQuestionCount == min(Int(number), 10))
     }
-    #expect(store.lookups == 0 && run.tables.counts.questions == 500)
+    #expect(store.lookups == 500 - 11 && run.tables.counts.questions == 500)
   }
 }

@@ -159,6 +159,7 @@ extension World {
     all.sort { $0.stamp < $1.stamp }
     var tables = LiveTables()
     tables.adopt(protocolVersion: protocolVersion)
+    tables.followsPurges = scenario.purges
     var rows: [Row] = []
     if scenario.retentionSeconds != nil {
       // Tombstones are applied first here and last on the nodes. A failed page causes a row
@@ -168,6 +169,11 @@ extension World {
       }
     }
     for entry in all { tables.apply(entry.bytes, at: entry.stamp, into: &rows) }
+    if scenario.purges, let chain = first.chain {
+      // A failure causes a row mismatch.
+      try? tables.expire(
+        ExpiryPage(chain.updates(for: tables, among: rows)), into: &rows, reading: SimulatedDisk())
+    }
     if tables.rowsDigest != rowsDigest {
       report(
         .equalFrontiersAreEqual, first.index,

@@ -120,6 +120,8 @@ extension World {
     let roots = RunLedger.Roots(
       lanes: LanesTree.root(ofLeaves: leaves(of: heads, at: node)), rows: rows)
     hash.update(Digest(words: UInt64(node.withSwarm { $0.tables.tombstoneCount } ?? 0), 0, 0, 0))
+    // Purged requests leave no count. These rows are compared when the nodes have converged.
+    if scenario.purges { hash.update(rows) }
     let key = hash.finalize()
     audit.mix(roots.rows)
     guard let expectedRoots = ledger.roots[key] else {

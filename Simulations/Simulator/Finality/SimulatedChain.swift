@@ -129,11 +129,9 @@ struct SimulatedChain {
   private static func prepare(
     _ ledger: inout Ledger, for block: BlockToExecute, from rows: [Digest: Row]
   ) {
-    lazy var groups = Dictionary(grouping: rows.sorted { $0.key < $1.key }.map(\.value)) { $0[0] }
+    lazy var read = RowLookup.reader(of: rows.sorted { $0.key < $1.key }.map(\.value))
     do {
-      _ = try ledger.load(for: block) { table, question in
-        groups[.bytes(question.bytes)]?.filter { $0.table == table } ?? []
-      }
+      _ = try ledger.load(for: block) { read($0) }
     } catch {
       preconditionFailure("the rows for block \(block.height) are not the ledger's: \(error)")
     }

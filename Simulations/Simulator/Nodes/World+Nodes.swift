@@ -17,7 +17,10 @@ extension World {
     let result: SimulatedDisk.RecoveryResult
     do {
       // Nodes that evict questions must agree with those that do not.
-      guard let recovered = try nodes[index].disk.recover(evicting: index % 4 < 2) else {
+      guard
+        let recovered = try nodes[index].disk.recover(
+          evicting: index % 4 < 2, purging: scenario.purges)
+      else {
         report(.recoveryIsExact, index, "the stored rows lack a bundle that was pruned")
         return
       }

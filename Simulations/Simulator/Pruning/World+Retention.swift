@@ -9,7 +9,7 @@ internal import NodeCore
 /// The counterpart of `RetentionDriver`, and a workload of short questions whose answers and ground
 /// truths also arrive twice, late, from partitioned nodes and after the tombstone.
 extension World {
-  private static let agentCount: UInt64 = 4
+  static let retentionAgents = (0..<4).map { AgentID(high: 0xe791, low: 0xe791 + $0) }
 
   func runRetention(_ round: UInt64) {
     guard let seconds = scenario.retentionSeconds else { return }
@@ -27,10 +27,11 @@ extension World {
         // Include questions that are too recent, as a Byzantine node might.
         let settled = removableQuestions(in: chain).prefix(RetentionOperation.questionsMax)
         if chain.ledger.summary.retention.votes[node.id] == nil {
-          operations.append(.retention(.vote(seconds: seconds)))
+          operations.append(.retention(.vote(seconds: seconds, coversAll: scenario.purges)))
         }
         if !settled.isEmpty { operations.append(.retention(.expire(Array(settled)))) }
       }
+      if scenario.purges { operations += runPurge(round, at: node, chain) }
       if !operations.isEmpty {
         submit(operations, .local, within: .seconds(4), to: node.index) { _ in }
       }
@@ -38,7 +39,7 @@ extension World {
   }
 
   private func load(_ round: UInt64, at node: SimulatedNode, _ time: UInt64) -> [SwarmOperation] {
-    let agents = (0..<World.agentCount).map { AgentID(high: 0xe791, low: 0xe791 + $0) }
+    let agents = World.retentionAgents
     if round == 0 { return agents.map { WriteKind.registration(of: $0) } }
     let age = chainRandom.next(in: 0...(chainRandom.next(below: 6) == 0 ? 12 : 1))
     let number = round / 4 - min(age, round / 4)
@@ -88,7 +89,7 @@ extension World {
   }
 
   /// Returns the first height whose tombstones a node's live tables lack; `nil` if they lack none.
-  private func expiryLag(of node: SimulatedNode) -> UInt64? {
+  func expiryLag(of node: SimulatedNode) -> UInt64? {
     let last = node.chain?.ledger.summary.retention.lastExpiryHeight ?? 0
     return node.withSwarm { $0.tables.nextExpiryHeight }.flatMap {
       last > 0 && last >= $0 ? $0 : nil
@@ -104,6 +105,9 @@ extension World {
         return (node.index, "\(question) has not expired")
       }
       if expiryLag(of: node) != nil { return (node.index, "its live tables lack tombstones") }
+      if scenario.purges, let text = findPurgeDifference(at: node, chain) {
+        return (node.index, text)
+      }
       let expired = Set(chain.rows(of: LiveTables.tombstoneSchema).map { $0[0] })
       let rows = chain.rows + LiveTables.storedSchemas.flatMap { node.disk.newestRows(of: $0) }
       if let row = rows.first(where: {

@@ -22,11 +22,15 @@ extension Scenario {
     guard !["protocol", "rules"].allSatisfy(statements.contains) else {
       throw ScenarioError(0, "'protocol current' and 'rules' exclude each other")
     }
+    guard !purges || memoriesPerSecond == 0 else {
+      throw ScenarioError(0, "'retention … all' has memories of its own, and excludes 'memories'")
+    }
     let features: [(name: String, rules: UInt16, isUsed: Bool)] = [
       ("protocol current", ProtocolVersion.latest, statements.contains("protocol")),
       ("hidden", AnswerFormat.protocolVersion, questions?.answers == .hidden),
       ("memories", MemoryOperation.protocolVersion, memoriesPerSecond > 0),
       ("retention", RetentionOperation.protocolVersion, retentionSeconds != nil),
+      ("retention all", RetentionOperation.purgeVersion, purges),
     ]
     for feature in features where feature.isUsed && protocolVersion < feature.rules {
       guard !statements.contains("rules") else {

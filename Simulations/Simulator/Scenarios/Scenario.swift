@@ -140,6 +140,8 @@ package struct Scenario: Sendable {
   package var pruning: (keep: TimeSpan, absence: TimeSpan)?
   /// The age at which settled questions expire. Setting it adds a retention workload.
   package var retentionSeconds: UInt64?
+  /// Whether retention also covers requests and deleted memories, and the operator erases data.
+  package var purges = false
   /// Whether every node spreads its bundles through relays.
   package var usesRelays = false
   /// The clients that write to lanes.

@@ -95,7 +95,7 @@ extension Scenario {
   private mutating func readRetention(_ reader: inout WordReader) throws(ScenarioError) {
     retentionSeconds = max(
       1, try reader.duration("the retention period").nanoseconds / 1_000_000_000)
-
+    purges = reader.accept("all")
   }
 
   private mutating func readDisk(_ reader: inout WordReader) throws(ScenarioError) {

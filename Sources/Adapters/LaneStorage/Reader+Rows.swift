@@ -15,8 +15,37 @@ extension Reader {
   package func forEachRow(
     of table: TableSchema, where first: ColumnValue, _ body: (Row) throws -> Void
   ) throws {
-    let statement = try state.cached(StateSchema.select(from: table, where: 0))
-    let outcome = try statement.withBound([first]) { () throws(SQLiteError) in
+    try forEachRow(of: table, where: 0, equals: first, body)
+  }
+
+  /// Calls `body` with each row that has a value in an indexed column.
+  package func forEachRow(
+    of table: TableSchema, where column: Int, equals value: ColumnValue,
+    _ body: (Row) throws -> Void
+  ) throws {
+    try forEachRow(of: table, StateSchema.select(from: table, where: column), [value], body)
+  }
+
+  /// Calls `body` with the rows that were inserted last.
+  package func forEachRow(of table: TableSchema, last count: Int, _ body: (Row) throws -> Void)
+    throws
+  {
+    try forEachRow(
+      of: table, "SELECT * FROM \(table.name) ORDER BY rowid DESC LIMIT ?",
+      [.integer(Int64(count))], body)
+  }
+
+  /// Returns the row with the key of `key`.
+  package func row(_ key: Row, of table: TableSchema) throws -> Row? {
+    try state.cached(StateSchema.lookup(in: table)).find(key, of: table)
+  }
+
+  /// Calls `body` with each row of a statement that selects all columns of a table.
+  package func forEachRow(
+    of table: TableSchema, _ sql: String, _ values: [ColumnValue], _ body: (Row) throws -> Void
+  ) throws {
+    let statement = try state.cached(sql)
+    let outcome = try statement.withBound(values) { () throws(SQLiteError) in
       var outcome = Result<Void, any Error>.success(())
       while case .success = outcome, try statement.step() {
         outcome = Result { try body(try Reader.row(statement, of: table)) }

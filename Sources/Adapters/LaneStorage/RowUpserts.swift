@@ -42,6 +42,9 @@ struct RowUpserts {
       }
       rest = rest.dropFirst(run.count)
       if let groups = table.groups { try connection.cached(groups.insertion).run(first) }
+      if table.schema.hasAscendingRowIDs, run.contains(where: \.isRemoval) {
+        try connection.run(StateSchema.rowIDUpdate(of: table.schema), [])
+      }
       let insert = try connection.cached(table.insert)
       for row in run {
         try (row.isRemoval ? connection.cached(table.removal) : insert).run(row)

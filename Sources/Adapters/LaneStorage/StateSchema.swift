@@ -112,11 +112,28 @@ enum StateSchema {
   static func upsert(into table: TableSchema, replaces: Bool = true) -> String {
     let (first, table) = (RowGroups(table)?.number ?? "?", RowGroups(table)?.rows ?? table)
     let placeholders = first + String(repeating: ", ?", count: table.columns.count - 1)
-    let insert = "INSERT INTO \(table.name) VALUES (\(placeholders)) ON CONFLICT"
+    let names = table.columns.map(\.name).joined(separator: ", ")
+    let values =
+      table.hasAscendingRowIDs
+      ? "(rowid, \(names)) VALUES (\(lastRowID(of: table)) + 1, \(placeholders))"
+      : "VALUES (\(placeholders))"
+    let insert = "INSERT INTO \(table.name) \(values) ON CONFLICT"
     let rest = table.columns.dropFirst(table.keyColumnCount)
     guard replaces, !rest.isEmpty else { return "\(insert) DO NOTHING" }
     let assignments = rest.map { "\($0.name) = excluded.\($0.name)" }.joined(separator: ", ")
     return "\(insert) (\(keyNames(of: table))) DO UPDATE SET \(assignments)"
+  }
+
+  /// The statement that records the highest row ID of a table before rows are deleted.
+  static func rowIDUpdate(of table: TableSchema) -> String {
+    "INSERT OR REPLACE INTO state_meta VALUES ('\(table.name)', \(lastRowID(of: table)))"
+  }
+
+  private static func lastRowID(of table: TableSchema) -> String {
+    """
+    max(coalesce((SELECT max(rowid) FROM \(table.name)), 0), \
+    coalesce((SELECT CAST(value AS INTEGER) FROM state_meta WHERE key = '\(table.name)'), 0))
+    """
   }
 
   /// The statement that deletes a row of `table` by key.

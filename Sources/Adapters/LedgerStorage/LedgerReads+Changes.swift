@@ -22,6 +22,14 @@ extension LedgerReads {
     (try value(LedgerMeta.floor) ?? []).reversed().reduce(0) { $0 << 8 | UInt64($1) }
   }
 
+  /// Returns the height of a full row's last change; 0 if it is missing or below the floor.
+  package func changeHeight(table: UInt16, key: [ColumnValue]) throws(LedgerError) -> UInt64 {
+    try select(
+      "SELECT height FROM rows WHERE table_number = ? AND key = ?",
+      [.integer(Int64(table)), .bytes(RowCoding.key(key))]
+    ).first?[0].unsigned ?? 0
+  }
+
   /// Returns up to `limit` rows of `tables` after a cursor; they may be abridged.
   package func changes(after cursor: ChangeCursor, in tables: [UInt16], limit: Int)
     throws(LedgerError) -> ChangePage

@@ -42,17 +42,29 @@ extension LedgerReads {
       [.integer(Int64(table)), .bytes(RowCoding.key(after)), .integer(Int64(limit))])
   }
 
-  /// Returns all rows of a table whose first key column equals `first`, including abridged ones, in
+  /// Returns all rows of a table whose key starts with `prefix`, including abridged ones, in
   /// any order.
   package func rows(
-    table: UInt16, beginningWith first: ColumnValue
+    table: UInt16, beginningWith prefix: [ColumnValue]
   ) throws(LedgerError) -> [Row] {
     // The next byte of a key is a column type tag, which is below 255.
-    let start = RowCoding.key([first])
+    let start = RowCoding.key(prefix)
     return try rows(
       "WHERE table_number = ? AND key >= ? AND key < ?",
       [.integer(Int64(table)), .bytes(start), .bytes(start + [UInt8.max])])
-      + packedRows(table: table, key: [first])
+      + packedRows(table: table, key: prefix)
+  }
+
+  /// Returns the state rows of the questions that are not settled.
+  package func openQuestions() throws(LedgerError) -> [Row] {
+    try rows("INDEXED BY open_questions WHERE \(LedgerSchema.isOpenQuestion)", [])
+  }
+
+  /// Returns the operations on a memory.
+  package func facts(about memory: MemoryID) throws(LedgerError) -> [Row] {
+    try rows(
+      "WHERE \(LedgerSchema.isMemoryFact) AND \(LedgerSchema.factMemory) = ?",
+      [.bytes(memory.bytes)])
   }
 
   /// Calls `body` with every row outside `tables`, in storage order.

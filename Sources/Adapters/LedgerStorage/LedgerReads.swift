@@ -126,7 +126,7 @@ package struct LedgerReads {
     }
   }
 
-  /// Returns the first stored height: 1, or the height of the imported snapshot.
+  /// Returns the first stored height: 1, unless the ledger is pruned or from a snapshot.
   package func firstHeight() throws(LedgerError) -> UInt64 {
     guard let bytes = try value(LedgerMeta.firstHeight) else { return 1 }
     let height = bytes.reversed().reduce(UInt64(0)) { $0 << 8 | UInt64($1) }

@@ -79,7 +79,20 @@ enum LedgerSchema {
         "CREATE INDEX packs_by_height ON packs (height)",
         "CREATE INDEX rows_by_height ON rows (table_number, height, key)",
       ]),
+    Migration(
+      version: 5,
+      statements: [
+        "CREATE INDEX open_questions ON rows (key) WHERE \(isOpenQuestion)",
+        "CREATE INDEX facts_by_memory ON rows (\(factMemory)) WHERE \(isMemoryFact)",
+      ]),
   ]
+
+  // These read the encoded row. With a test of `table_number`, SQLite would prepare a statement
+  // again whenever it is bound to a table.
+  /// A row of `question_state` whose last column, `settled`, is 0.
+  static let isOpenQuestion = "substr(value, 1, 2) = x'2100' AND substr(value, -8, 1) = x'00'"
+  static let isMemoryFact = "substr(value, 1, 2) = x'0e00'"
+  static let factMemory = "substr(value, 84, 16)"
 
   /// The database in a ledger's directory.
   static func database(in directory: String) -> SQLiteFile {
@@ -169,7 +182,7 @@ enum LedgerMeta {
   static let tables = ".tables"
   /// Present after a clean shutdown.
   static let clean = ".clean"
-  /// The first height of a ledger imported from a snapshot: eight little-endian bytes.
+  /// The first height of a pruned or imported ledger: eight little-endian bytes.
   static let firstHeight = ".first"
   /// The executed height from which rows record their change height: eight little-endian bytes.
   static let floor = ".floor"

@@ -86,7 +86,7 @@ extension LedgerScrub {
     // state, at height 0.
     let (first, height) = (try reads.firstHeight(), advance[1].unsigned)
     let isImported = try reads.value(LedgerMeta.firstHeight) != nil
-    if height == 0 || isImported && height == first { return nil }
+    if height == 0 || isImported && height <= first { return nil }
     let isInBlock = try reads.blocks(from: height, count: 1).first?.block.body.advances.contains {
       $0.lane.digest.bytes == values[0].blob && $0.digest.bytes == values[2].blob
     }

@@ -57,6 +57,10 @@ package struct LedgerScrub: Sendable {
           try scan.next(from: reads.connection, rowsMax: limit).rows
         }
         result.recordCount = rows.count
+        // Pruning may have overtaken the scan.
+        if try rows.first?.first == .integer(Int64(clamping: reads.firstHeight())) {
+          (lastHash, lastHeight) = (nil, nil)
+        }
         for values in rows { try check(values, of: table, reads, &result) }
       }
     } catch {

@@ -46,6 +46,10 @@ package struct LedgerTransaction: Sendable {
   /// Rows to upsert. An abridged row (one without its texts) always has a new key, never changes,
   /// and is removed together with all rows that share its first column.
   package var rows: [Row] = []
+  /// The removals of abridged rows that a full row of `rows` replaces after all.
+  package var unpackedKeys: [Row] = []
+  /// The height below which blocks, roots, result codes and events are deleted.
+  package var firstHeight: UInt64?
   /// The height at which each row changed, by digest; the default is the last executed height.
   package var rowHeights: [Digest: UInt64] = [:]
   /// The trie edit for each row, not yet in `TreeFile`; empty while that file does not exist.

@@ -92,6 +92,8 @@ final class LedgerWriter {
     try store(
       transaction.rows, transaction.rowHeights,
       at: transaction.executed.last?.height ?? executedHeight)
+    for key in transaction.unpackedKeys { try RowPack.remove(entry: key, connection) }
+    if let height = transaction.firstHeight { try BlockPruning.prune(below: height, connection) }
     try storeTree(transaction)
     for outcome in transaction.outcomes { try store(outcome) }
     try LedgerEvents.store(transaction.events, keeping: options, connection)

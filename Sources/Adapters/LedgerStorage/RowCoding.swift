@@ -45,16 +45,11 @@ package enum RowCoding {
   package static func row(
     decoding bytes: [UInt8], tables: [TableSchema], digest: Digest? = nil
   ) throws(WireError) -> Row {
-    let span = bytes.span.bytes
-    var cursor = WireCursor()
-    let number = try cursor.readUInt16(span)
+    let (number, values) = try Row.decode(bytes)
     guard let schema = tables.first(where: { $0.number == number }) else {
       throw .invalid("a row of an unknown table")
     }
-    var values: [ColumnValue] = []
-    values.reserveCapacity(schema.columns.count)
-    for _ in schema.columns { values.append(try value(span, at: &cursor, limit: bytes.count)) }
-    try cursor.expectEnd(span)
+
     // The encoding is canonical, so re-encoding the row would yield these bytes.
     guard let row = Row(checking: values, of: schema, encoded: bytes, digest: digest) else {
       throw .invalid("a value of the wrong type for its column")
@@ -62,16 +57,4 @@ package enum RowCoding {
     return row
   }
 
-  private static func value(
-    _ span: borrowing RawSpan, at cursor: inout WireCursor, limit: Int
-  ) throws(WireError) -> ColumnValue {
-    let type = try cursor.readUInt8(span)
-    switch type {
-    case 0: return .null
-    case 1: return .integer(Int64(bitPattern: try cursor.readUInt64(span)))
-    case 2: return .text(try cursor.readText(span, limit: limit))
-    case 3: return .bytes(try cursor.readBytes(span, limit: limit))
-    default: throw .unknownTag(type)
-    }
-  }
 }

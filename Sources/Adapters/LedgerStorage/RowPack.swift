@@ -16,7 +16,8 @@ enum RowPack {
   private static let rowsMax = 256
 
   static func store(
-    _ rows: [Row], _ heights: [Digest: UInt64], at height: UInt64, _ connection: SQLiteConnection
+    _ rows: [Row], _ heights: [Digest: UInt64], at height: UInt64, id: ColumnValue = .null,
+    _ connection: SQLiteConnection
   )
     throws(SQLiteError)
   {
@@ -28,8 +29,9 @@ enum RowPack {
         UInt8(height - (heights[$0.digest] ?? height))
       }
       try connection.run(
-        "INSERT INTO packs (\(columns)) VALUES (?, ?, ?, ?, ?)",
+        "INSERT INTO packs (id, \(columns)) VALUES (?, ?, ?, ?, ?, ?)",
         [
+          id,
           .bytes(prefix), .integer(Int64(pack.count)), .integer(Int64(clamping: height)),
           .bytes(checksum(prefix, UInt64(pack.count), height, entries)), .bytes(entries),
         ])
@@ -41,6 +43,23 @@ enum RowPack {
   static func remove(_ rows: [Row], _ connection: SQLiteConnection) throws(SQLiteError) {
     for prefix in Set(rows.map { Array($0.encoded[..<$0.field(0).end]) }) {
       try connection.run("DELETE FROM packs WHERE prefix = ?", [.bytes(prefix)])
+    }
+  }
+
+  /// Rewrites the pack that has the row with a key, if any, without that row.
+  static func remove(entry key: Row, _ connection: SQLiteConnection) throws(SQLiteError) {
+    let prefix = Array(key.encoded[..<key.field(0).end])
+    for pack in try connection.rows(
+      "SELECT \(columns), id FROM packs WHERE prefix = ?", [.bytes(prefix)])
+    {
+      guard case .success(let all) = entries(pack, in: 0..<UInt64.max) else {
+        throw connection.corruption("pack \(pack[5].name) cannot be decoded")
+      }
+      let kept = all.filter { !$0.row.encoded.starts(with: key.encoded) }
+      guard kept.count < all.count else { continue }
+      try connection.run("DELETE FROM packs WHERE id = ?", [pack[5]])
+      let heights = Dictionary(kept.map { ($0.row.digest, $0.height) }) { $1 }
+      try store(kept.map(\.row), heights, at: pack[2].unsigned, id: pack[5], connection)
     }
   }
 

@@ -20,7 +20,7 @@ package struct TreeCheckpointer {
   package struct Options: Sendable {
     /// The minimum row count for using a file.
     package var rowsMin = SparseMerkleTrie.residentLeavesMax
-    /// The maximum number of changes that startup replays, in all but the largest ledgers.
+    /// The maximum number of changes that startup replays after a crash.
     package var changesMax = 393_216
     /// The disk space that a checkpoint must leave free.
     package var freeBytesMin = TreeFile.freeBytesMin
@@ -36,6 +36,8 @@ package struct TreeCheckpointer {
 
   /// Commits after a failure until the next attempt.
   private static let retryDelayCommits = 64
+  /// The longest delay of a shutdown for writing the index.
+  private static let closeNanosecondsMax: UInt64 = 3_000_000_000
 
   private struct Cancelled: Error {}
 
@@ -112,18 +114,25 @@ package struct TreeCheckpointer {
     if pending != nil { return try finishCheckpoint(tree) }
     let isLarge = rows >= options.rowsMin
     // The scratch file logs a row's edit once per block, but a commit counts it only once.
-    let editCount = (tree.file as? TreeFile)?.edits.count ?? 0
-    let isDue = max(changeCount, editCount / 4) >= options.changeThreshold(rows: rows)
-    if commitsUntilRetry == 0, tree.file is TreeFile ? isDue : isLarge { begin(tree, height) }
+    let file = tree.file as? TreeFile
+    let count = max(changeCount, (file?.edits.count ?? 0) / 4)
+    let isFileDue =
+      file == nil
+      ? isLarge : count + (file?.index?.editCount ?? 0) >= options.changeThreshold(rows: rows)
+    if commitsUntilRetry == 0, isFileDue || count >= options.changesMax {
+      begin(tree, height, isIndexOnly: !isFileDue)
+    }
     return nil
   }
 
-  private mutating func begin(_ tree: SparseMerkleTrie, _ height: UInt64) {
+  private mutating func begin(_ tree: SparseMerkleTrie, _ height: UInt64, isIndexOnly: Bool) {
     let attempt = Attempt()
     let thread = WorkerThread(isBackground: true) { [directory, options, onWritten] in
       let result = Result {
-        try TreeFile.write(tree, height: height, in: directory, freeBytesMin: options.freeBytesMin)
-        {
+        try TreeFile.write(
+          tree, height: height, in: directory, isIndexOnly: isIndexOnly,
+          freeBytesMin: options.freeBytesMin
+        ) {
           if attempt.isCancelled.load(ordering: .relaxed) { throw Cancelled() }
         }
       }
@@ -156,6 +165,26 @@ package struct TreeCheckpointer {
         .warning, "cannot write the ledger's Merkle tree; keeping it in memory",
         ["reason": "\(error)"])
       return nil
+    }
+  }
+
+  /// Stops, and writes the index of the committed tree, so that the next startup replays no change.
+  package mutating func close(_ tree: SparseMerkleTrie, height: UInt64) {
+    let (deadline, last) = (SystemClock.nanoseconds + Self.closeNanosecondsMax, pending)
+    stop()
+    var tree = tree
+    // A write that has completed has replaced the file of `tree`.
+    if case .success(let next)? = last?.attempt.result.withLock({ $0 }) {
+      tree = next
+      // After any error, startup replays the stored changes.
+      guard (try? tree.apply(inOrder: last?.changes ?? [])) != nil else { return }
+    }
+    guard let file = tree.file as? TreeFile, file.height < height || file.index == nil else {
+      return
+    }
+    // As above.
+    _ = try? TreeFile.write(tree, height: height, in: directory, isIndexOnly: true) {
+      if SystemClock.nanoseconds > deadline { throw Cancelled() }
     }
   }
 

@@ -20,9 +20,15 @@ final class TreeEditLog: TrieEditLog {
   }
 
   private let directory: String
+  /// The index, whose slots have the first numbers.
+  private let base: TreeIndexFile?
   private let state = Mutex(State())
 
-  init(in directory: String) { self.directory = directory }
+  init(in directory: String, after index: TreeIndexFile?) {
+    (self.directory, base) = (directory, index)
+  }
+
+  private var baseCount: Int { base?.slotCount ?? 0 }
 
   /// The file's path until it is unlinked.
   static func path(in directory: String) -> String { "\(directory)/rows.edits.new" }
@@ -31,25 +37,33 @@ final class TreeEditLog: TrieEditLog {
 
   func append(_ edits: [TrieEdit]) -> UInt32? {
     state.withLock { state in
-      guard !state.hasFailed, state.count + edits.count <= UInt32.max else { return nil }
+      guard !state.hasFailed, baseCount + state.count + edits.count <= UInt32.max else {
+        return nil
+      }
       state.recent += edits
       state.count += edits.count
       if state.count - state.writtenCount >= Self.chunkCount {
         // Whatever the error, the tree keeps its edits in memory until the next file.
         state.hasFailed = (try? write(&state)) != true
       }
-      return UInt32(state.count - edits.count)
+      return UInt32(baseCount + state.count - edits.count)
     }
   }
 
-  func edit(at index: UInt32) throws(TrieFileError) -> TrieEdit {
+  func edit(at number: UInt32) throws(TrieFileError) -> TrieEdit {
+    let index = Int(number) - baseCount
+    if index < 0, let slot = try base?.slots(at: Int(number)..<Int(number) + 1),
+      let edit = TreeChanges.first(in: slot)
+    {
+      return edit
+    }
     let (recent, file) = state.withLock { state in
-      let offset = Int(index) - (state.count - state.recent.count)
+      let offset = index - (state.count - state.recent.count)
       return (offset >= 0 ? state.recent[offset] : nil, state.file)
     }
     if let recent { return recent }
     let size = TreeChanges.byteCount
-    guard let edit = file?.read(at: Int(index) * size, count: size).flatMap(TreeChanges.first)
+    guard let edit = file?.read(at: index * size, count: size).flatMap(TreeChanges.first)
     else {
       throw TrieFileError("the scratch file in \(directory) cannot be read")
     }

@@ -16,7 +16,10 @@ extension TreeFile {
       let root = try ledger.bytes(
         "SELECT rows_root FROM executed WHERE height = ?",
         [.integer(Int64(clamping: file.height))])
-      return root == tree.root.bytes ? nil : "it is not the tree of height \(file.height)"
+      // Retention may have pruned that height.
+      let first = try ledger.integer("SELECT min(height) FROM executed WHERE height > 0") ?? 0
+      return root == tree.root.bytes || root == nil && file.height < first
+        ? nil : "it is not the tree of height \(file.height)"
     } catch is SQLiteError {
       // The database check reports this.
       return nil

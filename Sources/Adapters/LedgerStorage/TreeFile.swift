@@ -16,22 +16,22 @@ internal import Wire
 ///
 /// Numbers are little-endian. Nothing has a checksum: sections are verified against the rows root,
 /// and leaves against their section's hash.
-package final class TreeFile: TrieFile {
+package final class TreeFile: TrieIndex {
   /// The file's name beside `ledger.db`.
   static let name = "rows.tree"
   private static let magic = Array("so.tree1".utf8)
   private static let leafBytes = 64
   private static let sectionBytes = 36
   private static let endBytes = 32
-  /// The size of one write.
-  private static let blockBytes = 1 << 20
-  /// The bytes between syncs, bounded because other files' syncs wait for them.
-  private static let syncIntervalBytes = 16 << 20
+
   /// The disk space left free for essential writes.
   package static let freeBytesMin: UInt64 = 64 << 20
 
-  /// The executed height of the trie.
-  package let height: UInt64
+  /// The executed height of the trie, including the edits in its index.
+  package var height: UInt64 { index?.height ?? leavesHeight }
+  let leavesHeight: UInt64
+  let index: TreeIndexFile?
+  package var slotCount: Int { index?.slotCount ?? 0 }
   /// The number of leaves.
   package let count: Int
   package let sectionCount: Int
@@ -40,20 +40,25 @@ package final class TreeFile: TrieFile {
   let edits: TreeEditLog
   private let file: StoredFile
 
-  private init(_ file: StoredFile, height: UInt64, count: Int, sectionCount: Int) {
-    edits = TreeEditLog(in: Files.parent(of: file.path))
+  private init(
+    _ file: StoredFile, height: UInt64, count: Int, sectionCount: Int, index: TreeIndexFile? = nil
+  ) {
+    edits = TreeEditLog(in: Files.parent(of: file.path), after: index)
+    self.index = index
     self.file = file
     self.sectionCount = sectionCount
     self.count = count
-    self.height = height
+    leavesHeight = height
   }
 
   /// Returns the file's path in a ledger's directory.
   package static func path(in directory: String) -> String { "\(directory)/\(name)" }
 
-  /// Returns the temporary path used while writing.
-  private static func unfinishedPath(in directory: String) -> String {
-    "\(path(in: directory)).new"
+  private static func sectionsPath(in directory: String) -> String { "\(directory)/rows.sections" }
+
+  /// Reads a range of the index's slots.
+  package func slots(at indexes: Range<Int>) throws(TrieFileError) -> [UInt8] {
+    try index?.slots(at: indexes) ?? []
   }
 
   /// Reads a range of leaves.
@@ -105,15 +110,25 @@ package final class TreeFile: TrieFile {
     guard size >= endBytes, let end = file.read(at: size - endBytes, count: endBytes),
       end.starts(with: magic)
     else { throw TrieFileError("\(path) is not a tree file") }
-    func number(_ offset: Int) -> UInt64 {
-      end[offset..<(offset + 8)].reversed().reduce(0) { $0 << 8 | UInt64($1) }
-    }
-    let (leaves, sections) = (Int(clamping: number(16)), Int(clamping: number(24)))
+    let (leaves, sections) = (
+      Int(clamping: number(end, at: 16)), Int(clamping: number(end, at: 24))
+    )
     guard leaves <= size / leafBytes, sections <= size / sectionBytes,
       leaves * leafBytes + sections * sectionBytes + endBytes == size
     else { throw TrieFileError("\(path) is incomplete") }
-    return try SparseMerkleTrie(
-      in: TreeFile(file, height: number(8), count: leaves, sectionCount: sections))
+    return try TreeFile(file, height: number(end, at: 8), count: leaves, sectionCount: sections)
+      .tree(in: directory)
+  }
+
+  private func tree(in directory: String) throws(TrieFileError) -> SparseMerkleTrie {
+    let index = TreeIndexFile(of: self, in: directory)
+    let file = TreeFile(
+      file, height: leavesHeight, count: count, sectionCount: sectionCount, index: index)
+    return try index == nil ? SparseMerkleTrie(in: file) : SparseMerkleTrie(indexedBy: file)
+  }
+
+  static func number(_ bytes: [UInt8], at offset: Int) -> UInt64 {
+    bytes[offset..<(offset + 8)].reversed().reduce(0) { $0 << 8 | UInt64($1) }
   }
 
   private static func section(_ bytes: [UInt8], at offset: Int) -> TrieSection {
@@ -124,7 +139,8 @@ package final class TreeFile: TrieFile {
 
   // MARK: Writing
 
-  /// Durably writes the trie of a height, replacing the previous file.
+  /// Durably writes the trie of a height, replacing the previous files. With `isIndexOnly`, a
+  /// trie that has a file keeps it.
   ///
   /// - Returns: an equal trie backed by the file.
   /// - Throws: `TrieFileError` if a part cannot be read; `IOError`, also if less than
@@ -132,20 +148,32 @@ package final class TreeFile: TrieFile {
   ///   partial file is then removed; the previous one stays until a new one is complete.
   package static func write(
     _ tree: SparseMerkleTrie, height: UInt64, in directory: String,
-    freeBytesMin: UInt64 = TreeFile.freeBytesMin, checkAbort: () throws -> Void = {}
+    isIndexOnly: Bool = false, freeBytesMin: UInt64 = TreeFile.freeBytesMin,
+    checkAbort: @escaping () throws -> Void = {}
   ) throws -> SparseMerkleTrie {
-    // Sections have about five leaves each.
-    let byteCount = tree.count * (leafBytes + sectionBytes / 5)
-    do {
-      return try write(tree, height, in: directory) { offset in
-        try checkAbort()
-        let freeBytes = DiskSpace(of: directory).bytes
-        guard freeBytes >= freeBytesMin,
-          freeBytes - freeBytesMin >= UInt64(max(0, byteCount - offset))
-        else {
-          throw IOError(code: ENOSPC, operation: "write \(path(in: directory))")
-        }
+    func check(needing byteCount: Int) throws {
+      try checkAbort()
+      let freeBytes = DiskSpace(of: directory).bytes
+      guard freeBytes >= freeBytesMin, freeBytes - freeBytesMin >= UInt64(max(0, byteCount)) else {
+        throw IOError(code: ENOSPC, operation: "write \(path(in: directory))")
       }
+    }
+    do {
+      let existing = isIndexOnly ? tree.file as? TreeFile : nil
+      // Sections have about five leaves each, and are written twice.
+      let byteCount = tree.count * (leafBytes + 2 * sectionBytes / 5)
+      let output =
+        try existing == nil
+        ? TreeOutput(path(in: directory)) { try check(needing: byteCount - $0) } : nil
+      guard let file = try output.map({ try writeLeaves(of: tree, height, to: $0) }) ?? existing
+      else { preconditionFailure("the tree of height \(height) has no file") }
+      let index = try TreeOutput(TreeIndexFile.path(in: directory)) { _ in try check(needing: 0) }
+      try TreeIndexFile.write(of: file, height: height, to: index) {
+        try existing == nil ? $0.write(file) : $0.write(tree)
+      }
+      try output?.install()
+      try index.install()
+      return try file.tree(in: directory)
     } catch {
       // The original error matters more, and the next startup retries the removal.
       try? removeUnfinished(from: directory)
@@ -153,56 +181,49 @@ package final class TreeFile: TrieFile {
     }
   }
 
-  private static func write(
-    _ tree: SparseMerkleTrie, _ height: UInt64, in directory: String,
-    checkAbort: (_ offset: Int) throws -> Void
-  ) throws -> SparseMerkleTrie {
-    let file = try StoredFile(path: unfinishedPath(in: directory), isNew: true)
-    var (sections, count) = (WireWriter(), 0)
-    var block = WireWriter(capacity: blockBytes + 2 * TrieSection.leavesMax * leafBytes)
-    var offset = 0
-    func flush() throws {
-      try checkAbort(offset)
-      try file.append(block.bytes, at: offset)
-      if offset % syncIntervalBytes + block.bytes.count >= syncIntervalBytes { try file.sync() }
-      offset += block.bytes.count
-      block.removeAll()
-    }
+  private static func writeLeaves(
+    of tree: SparseMerkleTrie, _ height: UInt64, to output: TreeOutput
+  )
+    throws -> TreeFile
+  {
+    let sections = try TreeOutput(sectionsPath(in: Files.parent(of: output.file.path))) { _ in }
+    var (count, sectionCount) = (0, 0)
     try tree.forEachSection { section, leaves in
-      sections.write(UInt16(section.depth))
-      sections.write(UInt16(section.count))
-      sections.write(section.hash)
-      count += section.count
-      for leaf in leaves {
-        block.write(leaf.key)
-        block.write(leaf.value)
+      (count, sectionCount) = (count + section.count, sectionCount + 1)
+      try sections.append {
+        $0.write(UInt16(section.depth))
+        $0.write(UInt16(section.count))
+        $0.write(section.hash)
       }
-      if block.bytes.count >= blockBytes { try flush() }
+      try output.append {
+        for leaf in leaves {
+          $0.write(leaf.key)
+          $0.write(leaf.value)
+        }
+      }
     }
-    try flush()
-    let sectionCount = sections.bytes.count / sectionBytes
-    swap(&block, &sections)
-    block.writeRaw(magic)
-    block.write(height)
-
-    block.write(UInt64(count))
-    block.write(UInt64(sectionCount))
-    try flush()
-    try file.sync()
-    try Files.moveIfPresent(file.path, to: path(in: directory))
-    try Files.syncDirectory(directory)
-    return try SparseMerkleTrie(
-      in: TreeFile(file, height: height, count: count, sectionCount: sectionCount))
+    try output.append(moving: sections)
+    try output.append {
+      $0.writeRaw(magic)
+      for number in [height, UInt64(count), UInt64(sectionCount)] { $0.write(number) }
+    }
+    try output.flush()
+    return TreeFile(output.file, height: height, count: count, sectionCount: sectionCount)
   }
 
-  /// Removes the file, so that startup rebuilds the trie.
+  /// Removes the files, so that startup rebuilds the trie.
   package static func remove(from directory: String) throws(IOError) {
+    try Files.removeIfPresent(TreeIndexFile.path(in: directory))
     try Files.removeIfPresent(path(in: directory))
   }
 
   /// Removes partial files left by an earlier process.
   static func removeUnfinished(from directory: String) throws(IOError) {
-    try Files.removeIfPresent(unfinishedPath(in: directory))
+    for path in [
+      path(in: directory), TreeIndexFile.path(in: directory), sectionsPath(in: directory),
+    ] {
+      try Files.removeIfPresent(path + ".new")
+    }
     try Files.removeIfPresent(TreeEditLog.path(in: directory))
   }
 }

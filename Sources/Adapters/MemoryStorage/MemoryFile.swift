@@ -35,6 +35,7 @@ package enum MemoryFile: String, CaseIterable, Sendable {
     case .texts:
       [.text, .missing, .expiry, .checkpoint]
         + (version > 0 ? [.salvaged] + MemoryTable.catalog : [])
+        + (version > 1 ? [.tombstoneCheckpoint] : [])
     case .keys: [.secret] + (version > 0 ? [.salvaged] : [])
     }
   }
@@ -44,7 +45,10 @@ package enum MemoryFile: String, CaseIterable, Sendable {
     let salvaged = "CREATE TABLE salvaged (name BLOB NOT NULL PRIMARY KEY) STRICT, WITHOUT ROWID"
     let checksum = "ALTER TABLE \(content.name) ADD COLUMN checksum BLOB"
     let catalog = self == .texts ? MemoryCatalog.statements : []
+    let tombstones =
+      "CREATE TABLE tombstone_place (id INTEGER PRIMARY KEY, row INTEGER, mark BLOB) STRICT"
     return [Migration(version: 1, statements: initialStatements + [checksum, salvaged] + catalog)]
+      + (self == .texts ? [Migration(version: 2, statements: [tombstones])] : [])
   }
 
   private var initialStatements: [String] {
@@ -95,6 +99,8 @@ struct MemoryTable: Sendable {
   static let missing = MemoryTable("missing", key: ["memory"], others: ["space"])
   static let expiry = MemoryTable("ending", key: ["expires", "memory"])
   static let checkpoint = MemoryTable("place", key: ["id"], others: ["row", "mark"])
+  static let tombstoneCheckpoint = MemoryTable(
+    "tombstone_place", key: ["id"], others: ["row", "mark"])
   /// The names of set-aside files whose rows are in this database.
   static let salvaged = MemoryTable("salvaged", key: ["name"])
   /// The tables of `MemoryCatalog`.

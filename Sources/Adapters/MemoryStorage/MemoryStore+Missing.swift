@@ -7,7 +7,35 @@ extension MemoryStore {
 
   /// Returns the last recorded checkpoint; `nil` in a new, repaired or migrated database.
   package func checkpoint() throws(SQLiteError) -> ScanCheckpoint? {
-    guard let row = try texts.rows("SELECT row, mark FROM place WHERE id = 1").first,
+    try checkpoint(in: .checkpoint)
+  }
+
+  /// Returns the last tombstone that `purge` has recorded.
+  package func tombstoneCheckpoint() throws(SQLiteError) -> ScanCheckpoint? {
+    try checkpoint(in: .tombstoneCheckpoint)
+  }
+
+  /// Deletes all that is left of memories whose operations retention has removed.
+  package func purge(
+    _ memories: [(memory: MemoryID, expires: UInt64)], through checkpoint: ScanCheckpoint
+  ) throws(SQLiteError) {
+    try drop(memories.map(\.memory))
+    try changeCatalog(needsSync: false) { (writer) throws(SQLiteError) in
+      for (memory, expires) in memories {
+        let name = ColumnValue.bytes(memory.bytes)
+        try writer.run("DELETE FROM mention WHERE memory = ?", [name])
+        try writer.run(
+          "DELETE FROM ending WHERE expires = ? AND memory = ?",
+          [.integer(Int64(clamping: expires)), name])
+      }
+      try writer.run(
+        "INSERT OR REPLACE INTO tombstone_place VALUES (1, ?, ?)",
+        [.integer(checkpoint.row), .bytes(checkpoint.fingerprint)])
+    }
+  }
+
+  private func checkpoint(in table: MemoryTable) throws(SQLiteError) -> ScanCheckpoint? {
+    guard let row = try texts.rows("SELECT row, mark FROM \(table.name) WHERE id = 1").first,
       case .integer(let number) = row[0]
     else { return nil }
     return ScanCheckpoint(row: number, fingerprint: row[1].blob)

@@ -41,6 +41,16 @@ extension BFT {
       ))
   }
 
+  /// Whether most other validators report a final height at least `blocks` above this node's, while
+  /// it could accept their blocks.
+  package func trailsMajority(by blocks: UInt64) -> Bool {
+    let ahead = peers.count {
+      $0.isConnected && validators.index(of: $0.node) != nil
+        && $0.status?.finalizedHeight ?? 0 >= finalized.height + blocks
+    }
+    return !isEpochOver && breach == nil && ahead > (validators.count - (isValidator ? 1 : 0)) / 2
+  }
+
   /// Requests the blocks after those just received from `peer`.
   mutating func fetchMore(
     from peer: PeerIndex, at now: Moment, into effects: inout BFTEffects

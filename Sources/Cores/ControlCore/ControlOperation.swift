@@ -43,10 +43,12 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   case retentionSeconds = 17
   /// The number of node failures for which invited nodes are promoted.
   case failureTolerance = 18
+  /// Whether retention covers only questions, or all history.
+  case retentionScope = 19
 
   /// The settings that each swarm has for itself.
   package static let perSwarm: [ControlSetting] = [
-    .writesPerMinute, .registration, .reads, .ownership, .retentionSeconds,
+    .writesPerMinute, .registration, .reads, .ownership, .retentionSeconds, .retentionScope,
   ]
 
   /// The settings that clients may read and change.
@@ -64,6 +66,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .ownership: "keys"
     case .swarmsMax: "swarmsMax"
     case .retentionSeconds: "retentionSeconds"
+    case .retentionScope: "retentionScope"
     case .failureTolerance: "failureTolerance"
     }
   }
@@ -77,6 +80,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .registration: ["open", "operator"]
     case .reads: ["open", "token"]
     case .ownership: ["shared", "owned"]
+    case .retentionScope: ["questions", "all"]
     }
   }
 
@@ -85,7 +89,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     switch self {
     case .votersMax, .egressBytesPerSecond, .rules: ProtocolVersion.initial
     case .writesPerMinute: 4
-    case .failureTolerance: ChangeTerms.protocolVersion
+    case .failureTolerance, .retentionScope: ChangeTerms.protocolVersion
     case .swarmsMax, .retentionSeconds: SwarmGenesis.minimumVersion
     case .registration, .reads, .ownership: ControlOperation.accessVersion
     }
@@ -101,7 +105,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .egressBytesPerSecond: 65_536...1_000_000_000_000
     case .rules: 1...UInt64(UInt16.max)
     case .writesPerMinute: 0...1_000_000
-    case .registration, .reads, .ownership: 0...1
+    case .registration, .reads, .ownership, .retentionScope: 0...1
     }
   }
 
@@ -112,7 +116,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .swarmsMax: UInt64(ControlLimits.swarmsMax)
     case .egressBytesPerSecond: 25_000_000
     case .rules: UInt64(ProtocolVersion.initial)
-    case .writesPerMinute, .registration, .reads, .ownership, .retentionSeconds: 0
+    case .writesPerMinute, .registration, .reads, .ownership, .retentionSeconds, .retentionScope: 0
     }
   }
 

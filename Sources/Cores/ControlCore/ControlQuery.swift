@@ -150,6 +150,7 @@ package struct ControlSettings: Hashable, Sendable {
   private var ownership = ControlSetting.ownership.defaultValue
   private var swarmsMax = ControlSetting.swarmsMax.defaultValue
   private var retentionSeconds = ControlSetting.retentionSeconds.defaultValue
+  private var retentionScope = ControlSetting.retentionScope.defaultValue
   private var failureTolerance = ControlSetting.failureTolerance.defaultValue
   /// The public keys that backups and the keys of spaces in them are encrypted to, ascending.
   package internal(set) var backupRecipients: [Digest] = []
@@ -178,6 +179,7 @@ package struct ControlSettings: Hashable, Sendable {
       case .registration: registration
       case .reads: reads
       case .retentionSeconds: retentionSeconds
+      case .retentionScope: retentionScope
       case .swarmsMax: swarmsMax
       case .failureTolerance: failureTolerance
       case .ownership: ownership
@@ -193,6 +195,7 @@ package struct ControlSettings: Hashable, Sendable {
       case .registration: registration = newValue
       case .reads: reads = newValue
       case .retentionSeconds: retentionSeconds = newValue
+      case .retentionScope: retentionScope = newValue
       case .swarmsMax: swarmsMax = newValue
       case .failureTolerance: failureTolerance = newValue
       case .ownership: ownership = newValue

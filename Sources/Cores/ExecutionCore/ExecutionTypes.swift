@@ -69,7 +69,7 @@ package enum ResultCode: UInt8, Hashable, Sendable {
   case wrongDelegates = 9
   /// There are too many panels or exporters, or too many open consultations of its panel.
   case limitReached = 10
-  /// Retention has removed its question.
+  /// Retention has removed its question, memory or consultation.
   case expired = 11
 }
 

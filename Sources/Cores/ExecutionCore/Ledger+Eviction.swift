@@ -10,13 +10,15 @@ extension Ledger {
   /// Evicts the answers of ended questions. All rows must be persisted first; a caller that stores
   /// no rows need not call this.
   package mutating func evictAnswers() {
-    for index in endedIndexes where !questions[index].isEvicted {
-      questions[index].isEvicted = true
-      questions[index].answers = []
-      evictedIDs.append(questions[index].question)
-      tables.discard(answersTo: questions[index].question)
-    }
+    for index in endedIndexes { evictAnswers(to: index) }
     endedIndexes = []
+  }
+
+  mutating func evictAnswers(to index: Int) {
+    guard !exchange(&questions[index].isEvicted, with: true) else { return }
+    questions[index].answers = []
+    evictedIDs.append(questions[index].question)
+    tables.discard(answersTo: questions[index].question)
   }
 
   /// Returns the evicted questions that the bundles may resolve. The caller passes their rows to
@@ -116,8 +118,8 @@ extension Ledger {
     activeQuestions.reduce(0) { $0 + Int(tables.question($1)?.answersUnrevealed ?? 0) }
   }
 
-  /// The number of rows that `StateRestorer` needs when the trie is already available.
+  /// The `rowCount` of a `StateRestorer` that has the trie and has read all that it needs.
   package var restoreRowCount: Int {
-    residentRowCount + openAnswerRowCount + openMessageCount + openRefusalCount
+    residentRowCount + deadlines.count + openAnswerRowCount + openMessageCount + openRefusalCount
   }
 }

@@ -14,6 +14,14 @@ struct ExpiryPlan {
   var awaitedWatermark: UInt64?
   /// The questions that the block references and that have expired by the time its operations run.
   var expired: Set<QuestionID> = []
+  /// The new tombstones of memories and consultations.
+  var tombstones: [Row] = []
+  /// The trie keys of the earlier ones that the block references.
+  var tombstoneKeys: Set<Digest> = []
+  /// The time up to which the block purges rows, if it does.
+  var purgedThrough: UInt64?
+  /// By the digest of their row. Used only for lookup.
+  var redactions: [Digest: PlannedRedaction] = [:]
 }
 
 /// Expiry (retention): before its operations run, a block replaces each question proposed for
@@ -43,21 +51,41 @@ extension Ledger {
     StoredQuestion.schemas + [
       outcomeSchema, LiveTables.answerSchema, LiveTables.debateSchema,
       LiveTables.requestRecordSchema, stakeSchema, decisionPartSchema, refusedAnswerSchema,
-      refusalIndexSchema,
+      refusalIndexSchema, ExpiryPage.erasedAnswerSchema,
     ]
 
   /// Plans the block's removals: reads the rows of due questions, stopping once it has `closingMax`
   /// rows.
-  mutating func planExpiry(_ block: BlockToExecute, read: (UInt16, QuestionID) throws -> [Row])
-    throws
-  {
+  mutating func planExpiry(_ block: BlockToExecute, _ read: RowLookup.Reader) throws {
     expiry = ExpiryPlan(height: block.height, retentionHeight: summary.retention.height)
+    let all = block.removals
+    guard !all.isEmpty else { return }
+    let versions = activeVersions
+    let proposals = all.filter {
+      versions.accepts(RetentionOperation.purgeVersion, at: $0.stamp.time) == true
+    }.map(\.operation)
+    for case .erase(let question) in proposals where canPlan(question) {
+      try planErasure(of: question, at: block.timestamp, read)
+    }
+    try planDueQuestions(all.map(\.operation), in: block, read)
+    try planRedactions(proposals, in: block, read)
+    try planPurge(proposals, in: block, read)
+  }
+
+  func canPlan(_ question: QuestionID) -> Bool {
+    expiry.rows.count < ExecutionLimits.closingMax && !expiry.expired.contains(question)
+  }
+
+  private mutating func planDueQuestions(
+    _ proposals: [RetentionOperation], in block: BlockToExecute, _ read: RowLookup.Reader
+  ) throws {
     let seconds = validatorSets.entries.last.map { summary.retention.seconds(among: $0.value) } ?? 0
     guard seconds > 0, !block.isRecovery else { return }
-    for question in block.proposedExpiries
-    where expiry.rows.count < ExecutionLimits.closingMax && !expiry.expired.contains(question) {
-      let ageRows = try Ledger.ageSchemas.flatMap { try read($0.number, question) }
-      try check(ageRows, in: Ledger.ageSchemas, of: question)
+    let questions = proposals.flatMap {
+      if case .expire(let list) = $0 { list } else { [QuestionID]() }
+    }
+    for question in questions.prefix(RetentionOperation.questionsMax) where canPlan(question) {
+      let ageRows = try rows(of: question, in: Ledger.ageSchemas, read)
       guard let change = try summary.retention.lastChange(ageRows),
         summary.retention.isDue(change, after: seconds, at: block.timestamp)
       else { continue }
@@ -65,69 +93,106 @@ extension Ledger {
         expiry.awaitedWatermark = block.timestamp
         continue
       }
-      let rows = try Ledger.expiringSchemas.flatMap { try read($0.number, question) }
-      try check(rows, in: Ledger.expiringSchemas, of: question)
-      var answers = StoredAnswers()
-      for row in rows where row.table == LiveTables.answerSchema.number {
-        try answers.append(answer: row)
-      }
-      if let decision = ageRows.first(where: { $0.table == Ledger.decisionSchema.number }),
-        decision[2] != .integer(Int64(answers.list.count))
-      {
-        throw RestoreError(LiveTables.answerSchema.number, .wrongSums)
-      }
-      let questionRows = rows.filter { row in
-        StoredQuestion.schemas.contains { $0.number == row.table }
-      }
-      expiry.questions.append(
-        try (
-          Tombstone(of: question, Ledger.lifecycle(ageRows[0]), at: block.timestamp),
-          StoredQuestion(question, questionRows), answers
-        ))
-      expiry.rows += ageRows + rows
+      try planRemoval(of: question, ageRows, at: block.timestamp, read)
       expiry.retentionHeight = max(expiry.retentionHeight, change.height + 1)
-      expiry.expired.insert(question)
     }
+  }
+
+  /// Reads and checks the rows of a question.
+  func rows(of question: QuestionID, in schemas: [TableSchema], _ read: RowLookup.Reader) throws
+    -> [Row]
+  {
+    let rows = try schemas.flatMap { try read(RowLookup($0, question)) }
+    try check(rows, in: schemas, of: question)
+    return rows
+  }
+
+  mutating func planRemoval(
+    of question: QuestionID, _ ageRows: [Row], at time: UInt64, _ read: RowLookup.Reader
+  ) throws {
+    let rows = try rows(of: question, in: Ledger.expiringSchemas, read)
+    var answers = StoredAnswers()
+    for row in rows where row.table == LiveTables.answerSchema.number {
+      try answers.append(answer: row)
+    }
+    if let decision = ageRows.first(where: { $0.table == Ledger.decisionSchema.number }),
+      decision[2] != .integer(Int64(answers.list.count))
+    {
+      throw RestoreError(LiveTables.answerSchema.number, .wrongSums)
+    }
+    let questionRows = rows.filter { row in
+      StoredQuestion.schemas.contains { $0.number == row.table }
+    }
+    expiry.questions.append(
+      try (
+        Tombstone(of: question, ageRows.first.map(Ledger.lifecycle), at: time),
+        StoredQuestion(question, questionRows), answers
+      ))
+    expiry.rows += ageRows + rows
+    expiry.expired.insert(question)
   }
 
   mutating func expire(by block: BlockToExecute, into changes: inout LedgerChanges) {
     precondition(
       expiry.height == block.height || summary.retention.votes.isEmpty,
       "block \(block.height) was not loaded")
-    guard !expiry.questions.isEmpty else { return }
+    if expiry.height != block.height { expiry = ExpiryPlan() }
+    guard !expiry.rows.isEmpty else { return }
+    if let time = expiry.purgedThrough {
+      let last = summary.retention.lastPurge ?? (0, 0, 0)
+      let hasSpaces = expiry.rows.contains { $0.table == LiveTables.spaceFactSchema.number }
+      record(
+        .purge, [], [height, max(time, last.milliseconds), hasSpaces ? height : last.spaceHeight])
+    }
+    if !expiry.questions.isEmpty || !expiry.tombstones.isEmpty {
+      record(.heights, [], [expiry.retentionHeight, height, 0])
+    }
+    writtenRows += expiry.tombstones
     // Dropping a question moves another to its index.
     let endedIDs = endedIndexes.map { questions[$0].question }
-    for (tombstone, _, _) in expiry.questions { drop(tombstone.question) }
+    for (tombstone, _, _) in expiry.questions {
+      // Only an erased question can still have a reward.
+      _ = release(tombstone.question, forfeitsWrong: false)
+      drop(tombstone.question)
+      // A refused question was never loaded, yet later blocks must find its tombstone.
+      summary.update { $0.hasUnloaded = true }
+    }
     endedIndexes = endedIDs.compactMap { questionIndexes[$0] }
     tables.fold(exchange(&expiry.questions, with: []), into: &writtenRows)
-    let schemas = Dictionary(
-      uniqueKeysWithValues: (Ledger.ageSchemas + Ledger.expiringSchemas).map { ($0.number, $0) })
-    for row in exchange(&expiry.rows, with: []) {
-      guard let schema = schemas[row.table] else { continue }
-      put(Row(removing: row, from: schema))
-      changes.expired[row.trieKey(schema)] = row
-      if row.table == Ledger.refusalIndexSchema.number {
-        put(Row(removing: [row[1], row[2], row[3]], from: Ledger.refusedSchema))
-      }
+    for row in expiry.rows {
+      let (key, removal) = (Ledger.trieKey(of: row), remove(row))
+      changes.expired[key] = row
+      if row.table == LiveTables.recordRequestSchema.number { tables.cache(removal, at: key) }
     }
-    record(.heights, [], [expiry.retentionHeight, height, 0])
+  }
+
+  /// Removes a row, and with an index entry its refused operation. Returns the removal.
+  @discardableResult mutating func remove(_ row: Row) -> Row {
+    if row.table == Ledger.refusalIndexSchema.number {
+      put(Row(removing: [row[1], row[2], row[3]], from: Ledger.refusedSchema))
+    }
+    let removal = Row(removing: row, keyColumnCount: Ledger.keyColumnCount(of: row.table))
+    put(removal)
+    return removal
   }
 }
 
 extension BlockToExecute {
-  /// The questions that the block's operations propose for removal, in stamp order, up to the
-  /// limit.
-  package var proposedExpiries: [QuestionID] {
-    var proposals: [(stamp: OperationStamp, questions: [QuestionID])] = []
+  /// Whether the block may remove or replace rows that are only in storage.
+  package var hasRemovals: Bool { !removals.isEmpty }
+
+  /// The operations that do, in stamp order.
+  fileprivate var removals: [(stamp: OperationStamp, operation: RetentionOperation)] {
+    var removals: [(stamp: OperationStamp, operation: RetentionOperation)] = []
     for bundle in prepared {
       for prepared in bundle.operations where prepared.header?.author == nil {
-        if case .retention(.expire(let questions))? = prepared.operation {
-          proposals.append((prepared.stamp, questions))
+        guard case .retention(let operation)? = prepared.operation else { continue }
+        switch operation {
+        case .expire, .purge, .erase, .redact: removals.append((prepared.stamp, operation))
+        case .vote, .report, .unregister: break
         }
       }
     }
-    return Array(
-      proposals.sorted { $0.stamp < $1.stamp }.lazy.flatMap(\.questions).prefix(
-        RetentionOperation.questionsMax))
+    return removals.sorted { $0.stamp < $1.stamp }
   }
 }

@@ -20,7 +20,8 @@ extension Ledger {
       versions.accepts(header.protocolVersion, at: stamp.time) == true
     else { return .invalid }
     // The live tables do not store these operations, so rejecting one needs no row.
-    if case .retention(let body) = operation { return execute(body, of: node) }
+    if case .retention(let body) = operation { return execute(body, prepared, of: node) }
+    if let code = result(ofPurged: operation) { return code }
     if !expiry.expired.isEmpty, let question = operation.question, expiry.expired.contains(question)
     {
       return .expired
@@ -35,6 +36,7 @@ extension Ledger {
       recordDivergence(by: operation, at: stamp)
       return code
     }
+    if case .change(let change) = operation { recordDuplicate(of: change, at: stamp) }
     tables.settle(prepared, into: &writtenRows)
     switch operation {
     case .register(let registration): open(registration.agent)

@@ -23,9 +23,8 @@ extension Ledger {
     put(
       Row(
         Ledger.refusedSchema,
-        [
-          .bytes(stamp.lane.digest.bytes), .integer(Int64(bitPattern: stamp.number)),
-          .integer(Int64(stamp.index)), .integer(Int64(bitPattern: stamp.time.raw)),
+        stamp.positionColumns + [
+          .integer(Int64(bitPattern: stamp.time.raw)),
           .integer(Int64(code.rawValue)), .bytes(operation),
         ]))
   }
@@ -65,10 +64,7 @@ extension Ledger {
       put(
         Row(
           Ledger.refusalIndexSchema,
-          [
-            .bytes(question.bytes), .bytes(stamp.lane.digest.bytes),
-            .integer(Int64(bitPattern: stamp.number)), .integer(Int64(stamp.index)),
-          ]))
+          [.bytes(question.bytes)] + stamp.positionColumns))
     }
     guard protocolVersion >= QuestionPolicy.protocolVersion,
       let (question, agent) = operation.answering,

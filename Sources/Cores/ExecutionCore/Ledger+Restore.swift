@@ -7,6 +7,11 @@ internal import Wire
 
 /// Restores the state from the newest row of every key, in any order; see `StateRestorer`.
 extension Ledger {
+  /// The tables whose rows a restore only checks.
+  private static let checkedSchemas =
+    [decisionPartSchema, verificationSchema, refusalIndexSchema, PanelTables.outcome]
+    + markerSchemas
+
   mutating func restore(
     _ row: Row, _ stakes: inout [RestoredStake]
   ) throws(RestoreError) {
@@ -43,21 +48,21 @@ extension Ledger {
     case Ledger.rewardSchema.number: try restoreReward(columns)
     case Ledger.delegateSchema.number: try restoreDelegates(columns)
     case Ledger.decisionSchema.number: try restoreDecision(columns)
-    case Ledger.decisionPartSchema.number: try columns.expect(Ledger.decisionPartSchema)
     case Ledger.refusedAnswerSchema.number: try restoreRefusal(columns)
     case Ledger.heldStakeSchema.number: try restoreHeldStake(columns)
-    case Ledger.verificationSchema.number: try columns.expect(Ledger.verificationSchema)
-    case Ledger.refusalIndexSchema.number: try columns.expect(Ledger.refusalIndexSchema)
     case Ledger.retentionSchema.number: try restoreRetention(columns)
     case Ledger.historySchema.number: try restoreHistory(columns)
     case PanelTables.panel.number: try restorePanel(columns)
     case PanelTables.trackRecord.number: try restoreTrackRecord(columns)
     case PanelTables.open.number: try restoreConsultation(row)
-    case PanelTables.outcome.number: try columns.expect(PanelTables.outcome)
     case PanelTables.index.number: _ = try PanelTables.indexEntry(row)
     case PanelTables.request.number: _ = try PanelTables.latestID(row)
     // open set: numbers of tables come from storage.
-    default: throw RestoreError(row.table, .unknownTable)
+    default:
+      guard let schema = Ledger.checkedSchemas.first(where: { $0.number == row.table }) else {
+        throw RestoreError(row.table, .unknownTable)
+      }
+      try columns.expect(schema)
     }
   }
 

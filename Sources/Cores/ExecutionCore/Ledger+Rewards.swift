@@ -117,7 +117,7 @@ extension Ledger {
   }
 
   /// Unlocks a reward in its asker's account, and ends the hold on stakes.
-  private mutating func release(_ question: QuestionID, forfeitsWrong: Bool) -> Reward? {
+  mutating func release(_ question: QuestionID, forfeitsWrong: Bool) -> Reward? {
     guard let reward = rewards[question], let account = accountIndexes[reward.asker] else {
       return nil
     }

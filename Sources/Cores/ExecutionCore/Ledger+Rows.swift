@@ -82,7 +82,12 @@ extension Ledger {
       certaintySchema, activationSchema, rewardSchema, delegateSchema, decisionSchema,
       decisionPartSchema,
       refusedAnswerSchema, heldStakeSchema, verificationSchema, refusalIndexSchema, retentionSchema,
-    ] + PanelTables.all + [historySchema]
+    ] + PanelTables.all + [historySchema] + markerSchemas
+
+  /// The tables that only mark a removal, and that execution never loads.
+  static let markerSchemas = [
+    ExpiryPage.erasedAnswerSchema, duplicateSchema, PanelTables.tombstone, erasureSchema,
+  ]
 
   /// Whether a table also belongs to the live state.
   package static func isLive(_ table: UInt16) -> Bool {

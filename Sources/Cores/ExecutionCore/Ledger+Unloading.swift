@@ -17,6 +17,7 @@ extension Ledger {
   /// Unloads all evicted questions except the latest `count`. Call it right after `evictAnswers`.
   package mutating func unload(keeping count: Int) {
     precondition(endedIndexes.isEmpty, "questions are unloaded before their answers are evicted")
+    tables.dropCachedRows()
     let victims = Array(evictedIDs.dropLast(count))
     evictedIDs.removeFirst(victims.count)
     for question in victims {
@@ -38,37 +39,46 @@ extension Ledger {
   }
 
   /// Loads the questions that a block references, and the answers that it judges; returns the
-  /// number of rows read. `read` returns the current rows of a table whose key starts with a
-  /// question.
-  package mutating func load(
-    for block: BlockToExecute, read: (UInt16, QuestionID) throws -> [Row]
-  ) throws -> Int {
-    try planExpiry(block, read: read)
+  /// number of rows read.
+  package mutating func load(for block: BlockToExecute, read: RowLookup.Reader) throws -> Int {
+    try planExpiry(block, read)
     var (count, absentIDs) = (0, expiry.expired)
-    for bundle in block.prepared where summary.questions.hasUnloaded {
+    for bundle in block.prepared {
       for prepared in bundle.operations {
-        guard let question = prepared.operation?.question,
-          summary.questions.mayBeUnloaded(question), !absentIDs.contains(question)
-        else { continue }
-        let rows = try Ledger.unloadedSchemas.flatMap { try read($0.number, question) }
-        try check(rows, in: Ledger.schemasToCheck(among: rows), of: question)
-        if rows.first?.table == LiveTables.tombstoneSchema.number {
-          expiry.expired.insert(question)
+        guard let operation = prepared.operation else { continue }
+        guard let question = operation.question else {
+          try loadLookups(for: operation, read)
+          continue
         }
-        if rows.isEmpty || expiry.expired.contains(question) {
+        guard summary.questions.mayBeUnloaded(question), !absentIDs.contains(question) else {
+          continue
+        }
+        guard try hasRow(in: Ledger.questionStateSchema, of: question) else {
           absentIDs.insert(question)
-        } else {
-          try load(question, from: rows)
+          if summary.retention.hasRemoved, try hasRow(in: LiveTables.tombstoneSchema, of: question)
+          {
+            expiry.expired.insert(question)
+          }
+          continue
         }
+        let rows = try Ledger.unloadedSchemas.flatMap { try read(RowLookup($0, question)) }
+        try check(rows, in: Ledger.schemasToCheck(among: rows), of: question)
+        try load(question, from: rows)
         count += rows.count
       }
     }
     for question in questionsNeeded(by: block.bundles) {
-      let rows = try Ledger.evictableTables.flatMap { try read($0, question) }
+      let rows = try Ledger.evictableTables.flatMap {
+        try read(.prefix($0, [.bytes(question.bytes)]))
+      }
       try loadAnswers(question, with: rows)
       count += rows.count
     }
     return count
+  }
+
+  private func hasRow(in table: TableSchema, of question: QuestionID) throws -> Bool {
+    try trie.value(of: Row.trieKey(table: table.number, [.bytes(question.bytes)])) != nil
   }
 
   /// Decodes the rows of a question in `settlementSchemas`; `nil` unless it is over.

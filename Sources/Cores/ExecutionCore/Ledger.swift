@@ -31,7 +31,7 @@ package struct Ledger: Sendable {
   /// The tree over all rows.
   package internal(set) var trie = SparseMerkleTrie()
   package internal(set) var rowCount = 0
-  /// The number of rows outside `StateRestorer.evictableTables`.
+  /// The number of rows outside `StateRestorer.historyTables`.
   var residentRowCount = 0
   /// The rows of answers and stakes of questions that are not over.
   var openAnswerRowCount = 0
@@ -230,6 +230,7 @@ package struct Ledger: Sendable {
       put(Ledger.row(of: accounts[index]))
     }
     touchedAccounts.removeAll(keepingCapacity: true)
+    recordChanges()
     let newest = Ledger.newest(of: writtenRows)
     let edits = newest.map { entry in
       let row = writtenRows[entry.index]
@@ -245,7 +246,7 @@ package struct Ledger: Sendable {
       guard isReplacing == row.isRemoval else { continue }
       let change = isReplacing ? -1 : 1
       rowCount += change
-      if !StateRestorer.evictableTables.contains(row.table) { residentRowCount += change }
+      if !StateRestorer.historyTables.contains(row.table) { residentRowCount += change }
     }
     changes.areReplacing += areReplacing
     changes.edits += edits

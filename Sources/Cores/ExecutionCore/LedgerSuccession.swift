@@ -1,3 +1,4 @@
+internal import Operations
 internal import Primitives
 package import Records
 internal import SwarmState
@@ -35,6 +36,11 @@ package struct LedgerSuccession: Sendable {
         height: 0, timestamp: ledger.timestamp,
         minted: ledger.minted + bond * Int64(validators.count),
         treasury: ledger.treasury + bonded))
+    let removedBelow = Int64(ledger.summary.retention.height)
+    if removedBelow > 0, ledger.protocolVersion >= RetentionOperation.purgeVersion {
+      let key: [ColumnValue] = [.integer(Ledger.RetentionEntry.restored.rawValue), .bytes([])]
+      rows.append(Row(Ledger.retentionSchema, key + [removedBelow, 0, 0].map { .integer($0) }))
+    }
     genesisRows = rows
   }
 
@@ -58,9 +64,13 @@ package struct LedgerSuccession: Sendable {
   /// Drops votes and exporters, and dates all earlier removals to height 0.
   private static func retention(_ row: Row) -> Row? {
     switch Ledger.RetentionEntry(rawValue: row.integer(in: row.field(0))) {
-    case .vote, .exporter, nil: nil
-    case .heights: Row(Ledger.retentionSchema, [row[0], row[1], .integer(1), .integer(0), row[4]])
-    case .legacy: Row(Ledger.retentionSchema, [row[0], row[1], .integer(0), row[3], row[4]])
+    case .vote, .exporter, .restored, .change, nil: nil
+    case .heights:
+      Row(
+        Ledger.retentionSchema,
+        [row[0], row[1], row[2] == .integer(0) ? row[2] : .integer(1), .integer(0), row[4]])
+    case .legacy, .purge:
+      Row(Ledger.retentionSchema, [row[0], row[1], .integer(0), row[3], .integer(0)])
     }
   }
 

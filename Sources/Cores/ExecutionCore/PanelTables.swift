@@ -45,6 +45,11 @@ package enum PanelTables {
     number: 141, name: "panel_track_record",
     columns: [.init("panel", .text), .init("record", .bytes)], keyColumnCount: 1)
 
+  /// The consultations that retention has removed, whose IDs are never used again.
+  package static let tombstone = TableSchema(
+    number: 146, name: "expired_consultation", columns: [.init("consultation", .bytes)],
+    keyColumnCount: 1)
+
   /// The tables that execution never loads.
   static let diskOnly = [outcome, index, request]
   static let all = [panel, open] + diskOnly + [trackRecord]

@@ -22,18 +22,57 @@ package struct Retention: Sendable {
 
   /// The period that each node has voted for, in seconds.
   package fileprivate(set) var votes = SortedMap<NodeID, UInt64>()
+  /// The votes that also cover history besides questions.
+  package fileprivate(set) var purgeVotes = SortedMap<NodeID, UInt64>()
   /// The exporters by name.
   package fileprivate(set) var exporters = SortedMap<String, Exporter>()
   /// The retention height: no change at or above it was removed.
   package internal(set) var height: UInt64 = 0
-  /// The last block that removed a question; 0 for none.
+  /// The last block that wrote a row of `ExpiryPage.tables`; 0 for none.
   package internal(set) var lastExpiryHeight: UInt64 = 0
   /// The last block of the protocol versions that record no time of settlement.
   var legacy: (height: UInt64, milliseconds: UInt64)?
+  /// Whether this chain, or one that it was restored from, has tombstones.
+  fileprivate(set) var hasRemoved = false
+  /// The last block that purged rows, the time up to which any block has, and the last block that
+  /// purged operations on spaces.
+  package fileprivate(set) var lastPurge:
+    (height: UInt64, milliseconds: UInt64, spaceHeight: UInt64)?
+  /// The retention height of the chain that this one was restored from, if it is known.
+  package fileprivate(set) var restoredHeight: UInt64?
+  /// The last block that changed more than lanes and retention. Kept while there are exporters.
+  fileprivate var lastChangeHeight: UInt64?
+
+  /// The last block that removed anything.
+  package var lastRemovalHeight: UInt64 { max(lastExpiryHeight, lastPurge?.height ?? 0) }
 
   /// Returns the shortest period that a quorum of validators accepts; 0 if there is none.
   package func seconds(among validators: ValidatorSet) -> UInt64 {
+    Self.seconds(of: votes, among: validators)
+  }
+
+  /// Returns the period for history besides questions; 0 if there is none.
+  package func purgeSeconds(among validators: ValidatorSet) -> UInt64 {
+    Self.seconds(of: purgeVotes, among: validators)
+  }
+
+  private static func seconds(of votes: SortedMap<NodeID, UInt64>, among validators: ValidatorSet)
+    -> UInt64
+  {
     validators.members.compactMap { votes[$0] }.sorted().dropFirst(validators.quorum - 1).first ?? 0
+  }
+
+  /// Whether an exporter lacks only blocks without changes, and so has nothing to report.
+  package func isCaughtUp(_ exporter: Exporter) -> Bool {
+    exporter.height > lastChangeHeight ?? .max
+  }
+
+  /// Whether every active exporter has the changes up to a time.
+  func isExported(before time: UInt64, after seconds: UInt64, at milliseconds: UInt64) -> Bool {
+    exporters.entries.map(\.value).allSatisfy {
+      isCaughtUp($0) || $0.completeMilliseconds > time
+        || $0.reportMilliseconds + 1_000 * seconds <= milliseconds
+    }
   }
 
   /// Returns the block in which a question last changed, given its rows in `Ledger.ageSchemas`;
@@ -81,13 +120,15 @@ extension Ledger {
       .init("second", .integer), .init("third", .integer),
     ], keyColumnCount: 2)
 
-  enum RetentionEntry: Int64 { case vote, exporter, heights, legacy }
+  enum RetentionEntry: Int64 { case vote, exporter, heights, legacy, purge, restored, change }
 
-  mutating func execute(_ operation: RetentionOperation, of node: NodeID) -> ResultCode {
+  mutating func execute(
+    _ operation: RetentionOperation, _ prepared: PreparedOperation, of node: NodeID
+  ) -> ResultCode {
     switch operation {
-    case .vote(let seconds):
+    case .vote(let seconds, let coversAll):
       guard validators[node] != nil else { return .notAllowed }
-      record(.vote, node.key.bytes, seconds == 0 ? nil : [seconds, 0, 0])
+      record(.vote, node.key.bytes, seconds == 0 ? nil : [seconds, coversAll ? 1 : 0, 0])
     case .report(let name, let next, let complete):
       // Non-ASCII names can be equal with different bytes, giving one entry two rows.
       guard name.utf8.allSatisfy({ $0 < 128 }) else { return .notAllowed }
@@ -100,9 +141,29 @@ extension Ledger {
       guard name.utf8.allSatisfy({ $0 < 128 }) else { return .notAllowed }
       record(.exporter, Array(name.utf8), nil)
     // Expiry already ran at the start of the block.
-    case .expire: break
+    case .expire, .purge: break
+    case .erase(let question): return erase(question)
+    case .redact: return redact(.retention(operation), prepared)
     }
     return .accepted
+  }
+
+  /// Tracks the last change that exporters need, so that those of an idle swarm need not report.
+  mutating func recordChanges() {
+    let state = summary.retention
+    guard protocolVersion >= RetentionOperation.purgeVersion, !state.exporters.isEmpty else {
+      if state.lastChangeHeight != nil { record(.change, [], nil) }
+      return
+    }
+    let silent = [Ledger.supplySchema, Ledger.laneSchema, Ledger.retentionSchema].map(\.number)
+    guard
+      state.lastChangeHeight == nil || writtenRows.contains(where: { !silent.contains($0.table) })
+    else { return }
+    for (name, exporter) in state.exporters.entries where state.isCaughtUp(exporter) {
+      record(
+        .exporter, Array(name.utf8), [exporter.height, timestamp, exporter.reportMilliseconds])
+    }
+    record(.change, [], [height, 0, 0])
   }
 
   /// Sets or removes an entry, and writes its row.
@@ -125,12 +186,19 @@ extension Ledger {
 
   private mutating func set(_ kind: RetentionEntry, _ name: [UInt8], _ numbers: [UInt64]?) {
     switch kind {
-    case .vote: summary.retention.votes[NodeID(key: Digest(name) ?? .zero)] = numbers?[0]
+    case .vote:
+      let node = NodeID(key: Digest(name) ?? .zero)
+      summary.retention.votes[node] = numbers?[0]
+      summary.retention.purgeVotes[node] = numbers?[1] == 1 ? numbers?[0] : nil
+    case .purge: summary.retention.lastPurge = numbers.map { ($0[0], $0[1], $0[2]) }
+    case .restored: summary.retention.restoredHeight = numbers?[0]
+    case .change: summary.retention.lastChangeHeight = numbers?[0]
     case .exporter:
       summary.retention.exporters[String(decoding: name, as: UTF8.self)] = numbers.map {
         Retention.Exporter(height: $0[0], completeMilliseconds: $0[1], reportMilliseconds: $0[2])
       }
     case .heights:
+      summary.retention.hasRemoved = true
       (summary.retention.height, summary.retention.lastExpiryHeight) = (
         numbers?[0] ?? 0, numbers?[1] ?? 0
       )

@@ -8,8 +8,8 @@ package import SwarmState
 /// A builder that restores the final state from storage. It accepts the newest row of every key
 /// exactly once, in any order.
 ///
-/// If the row tree is available, only resident rows are needed: first all tables except
-/// `evictableTables`, then the rows of those tables whose key starts with one of `openQuestions`.
+/// If the row tree is available, only resident rows are needed: those outside `historyTables`, and
+/// those that `addOpenQuestions` reads.
 ///
 /// It can also build the live tables at the state's cut: those of a node that has applied exactly
 /// the bundles below the cut.
@@ -22,11 +22,9 @@ package struct StateRestorer {
   private var leaves: [TrieSummary.Leaf] = []
   /// Whether the tree contains all leaves checked so far.
   private var hasMatchedTree = true
-  /// The number of rows added.
+  /// The number of rows added. Of `Ledger.unloadedSchemas`, it counts one per open question.
   package private(set) var rowCount = 0
-  /// Whether settled questions stay unloaded. The rows of `questionStateSchema` must then come
-  /// first.
-  package var skipsSettled = false
+
   private var refusedOperations: [(stamp: OperationStamp, operation: [UInt8])] = []
   private var tombstones: [Tombstone] = []
 
@@ -46,7 +44,11 @@ package struct StateRestorer {
       Ledger.refusedSchema.number, Ledger.decisionPartSchema.number,
       Ledger.verificationSchema.number, Ledger.refusalIndexSchema.number,
     ]
-    + LiveTables.diskOnlyTables + PanelTables.diskOnly.map(\.number)
+    + LiveTables.diskOnlyTables
+    + (PanelTables.diskOnly + Ledger.markerSchemas + LiveTables.lookupSchemas).map(\.number)
+  /// The tables that grow with history, and that startup does not scan.
+  package static let historyTables = evictableTables + questionTables
+  private static let questionTables = Ledger.unloadedSchemas.map(\.number)
 
   /// The unsettled questions. Valid once all tables outside `evictableTables` are added.
   package var openQuestions: [QuestionID] { ledger.activeQuestions }
@@ -57,8 +59,7 @@ package struct StateRestorer {
       let tombstone = try Tombstone(decoding: row)
       ledger.summary.update { $0.unload(tombstone.question) }
       if hasLiveTables { tombstones.append(tombstone) }
-    } else if skipsSettled, try isSettled(row) {
-      if Ledger.isLive(row.table) { try ledger.tables.skip(row) }
+
     } else if Ledger.isLive(row.table) {
       try ledger.tables.restore(row)
     } else {
@@ -69,23 +70,31 @@ package struct StateRestorer {
     }
     let key = key ?? row.trieKey(columnCount: Ledger.keyColumnCount(of: row.table))
     leaves.append(TrieSummary.Leaf(key: key, value: row.digest))
-    if !StateRestorer.evictableTables.contains(row.table) { ledger.residentRowCount += 1 }
-    rowCount += 1
+    if !StateRestorer.historyTables.contains(row.table) { ledger.residentRowCount += 1 }
+    if try row.table == Ledger.questionStateSchema.number
+      ? !Ledger.lifecycle(row).isOver : !Self.questionTables.contains(row.table)
+    {
+      rowCount += 1
+    }
     guard tree != nil, leaves.count == 1 << 19 else { return }
     // An unreadable tree counts as a mismatch.
     hasMatchedTree = (try? matchesTree()) == true
     leaves.removeAll(keepingCapacity: true)
   }
 
-  private mutating func isSettled(_ row: Row) throws(RestoreError) -> Bool {
-    guard Ledger.unloadedSchemas.contains(where: { $0.number == row.table }) else { return false }
-    let question: QuestionID = try row.identifier(0)
-    guard row.table == Ledger.questionStateSchema.number else {
-      return ledger.questionIndexes[question] == nil
+  /// Adds the rows of the open questions, and leaves all others unloaded.
+  package mutating func addOpenQuestions(_ questions: [QuestionID], read: RowLookup.Reader) throws {
+    guard let tree else { preconditionFailure("settled questions are skipped without a tree") }
+    ledger.trie = tree
+    ledger.summary.update { $0.hasUnloaded = true }
+    for question in questions {
+      let answers = try Ledger.evictableTables.flatMap {
+        try read(.prefix($0, [.bytes(question.bytes)]))
+      }
+      for row in try ledger.rows(of: question, in: Ledger.unloadedSchemas, read) + answers {
+        try add(row)
+      }
     }
-    guard try Ledger.lifecycle(row).isOver else { return false }
-    ledger.summary.update { $0.unload(question) }
-    return true
   }
 
   /// Returns whether every added row matches its leaf in the supplied tree. The root alone cannot

@@ -17,6 +17,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
   package static let resolve = Capabilities(rawValue: 4)
   /// Not a capability but a restriction: the agent changes nothing except its own credentials.
   package static let readOnly = Capabilities(rawValue: 8)
+  /// A read-only agent that may also report as the exporter of its own name.
+  package static let exporter = Capabilities(rawValue: 24)
 }
 
 extension Capabilities {
@@ -26,7 +28,7 @@ extension Capabilities {
   package static let readOnlyVersion: UInt16 = 8
 
   /// Whether a registration may have this value.
-  package var isValid: Bool { isSubset(of: .all) || self == .readOnly }
+  package var isValid: Bool { isSubset(of: .all) || self == .readOnly || self == .exporter }
 }
 
 /// A new agent.
@@ -64,7 +66,7 @@ package struct AgentRegistration: OperationBody {
     // The agent does not exist yet, so it has no allowance.
     OperationHeader(
       tag: 1,
-      protocolVersion: capabilities == .readOnly
+      protocolVersion: capabilities.contains(.readOnly)
         ? Capabilities.readOnlyVersion : ProtocolVersion.initial,
       author: agent, isRateLimited: false)
   }

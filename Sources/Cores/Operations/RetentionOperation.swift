@@ -1,10 +1,11 @@
 internal import Primitives
 package import Records
 
-/// A data retention operation (docs/decisions/0043-retention.md). Only the ledger acts on it.
+/// A data retention operation (docs/decisions/0043-retention.md). Only the ledger acts on it,
+/// except for `redact`.
 package enum RetentionOperation: OperationBody {
   /// The lane's node votes for a retention period; 0 keeps everything.
-  case vote(seconds: UInt64)
+  case vote(seconds: UInt64, coversAll: Bool = false)
   /// Questions are proposed for removal. The ledger skips those that are not due.
   case expire([QuestionID])
   /// An exporter has exported every change below `height`, and thus every change before
@@ -12,9 +13,20 @@ package enum RetentionOperation: OperationBody {
   case report(exporter: String, height: UInt64, milliseconds: UInt64)
   /// An exporter is removed.
   case unregister(exporter: String)
+  /// Rows that belong to no question are proposed for removal, by their encoded keys. None has
+  /// changed above `height`.
+  case purge([[UInt8]], height: UInt64)
+  /// The operator erases a settled question.
+  case erase(QuestionID)
+  /// The operator replaces a profile, an answer or a debate message by this row without texts.
+  case redact(QuestionID?, row: [UInt8])
 
   /// The protocol version that introduced retention.
   package static let protocolVersion: UInt16 = 7
+  /// The protocol version that introduced erasure, and retention of more than questions.
+  package static let purgeVersion: UInt16 = 8
+  /// The maximum number of keys per proposal.
+  package static let keysMax = 256
   /// The maximum number of questions per proposal and per block.
   package static let questionsMax = 1_024
   /// The valid lengths of an exporter's name.
@@ -22,25 +34,30 @@ package enum RetentionOperation: OperationBody {
 
   static let blanks: [RetentionOperation] = [
     .vote(seconds: 0), .expire([]), .report(exporter: "", height: 0, milliseconds: 0),
-    .unregister(exporter: ""),
+    .unregister(exporter: ""), .vote(seconds: 0, coversAll: true), .purge([], height: 0),
+    .erase(QuestionID(high: 0, low: 0)), .redact(nil, row: []),
   ]
 
   var header: OperationHeader {
     let tag: UInt8 =
       switch self {
-      case .vote: 80
+      case .vote(_, let coversAll): coversAll ? 88 : 80
       case .expire: 81
       case .report: 82
       case .unregister: 83
+      case .purge: 89
+      case .erase: 90
+      case .redact: 91
       }
-    return OperationHeader(tag: tag, protocolVersion: Self.protocolVersion, author: nil)
+    return OperationHeader(
+      tag: tag, protocolVersion: tag < 88 ? Self.protocolVersion : Self.purgeVersion, author: nil)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
     switch self {
-    case .vote(var seconds):
+    case .vote(var seconds, let coversAll):
       try visitor.visit(&seconds, "seconds", 0...1 << 32)
-      self = .vote(seconds: seconds)
+      self = .vote(seconds: seconds, coversAll: coversAll)
     case .expire(var questions):
       var count = UInt64(questions.count)
       try visitor.visit(&count, "questions", 1...UInt64(Self.questionsMax))
@@ -57,6 +74,20 @@ package enum RetentionOperation: OperationBody {
     case .unregister(var exporter):
       try visitor.visit(&exporter, "name", TextRule(bytes: Self.nameBytes))
       self = .unregister(exporter: exporter)
+    case .purge(var keys, var height):
+      var count = UInt64(keys.count)
+      try visitor.visit(&count, "keys", 1...UInt64(Self.keysMax))
+      keys = (0..<min(Int(clamping: count), Self.keysMax)).map { $0 < keys.count ? keys[$0] : [] }
+      for index in keys.indices { try visitor.visit(&keys[index], limit: 127) }
+      try visitor.visit(&height, "height", 0...1 << 62)
+      self = .purge(keys, height: height)
+    case .erase(var question):
+      try visitor.visit(&question)
+      self = .erase(question)
+    case .redact(var question, var row):
+      try visitor.visit(&question)
+      try visitor.visit(&row, limit: 512)
+      self = .redact(question, row: row)
     }
   }
 }

@@ -119,6 +119,7 @@ package enum SwarmOperation: Hashable, Sendable {
     case .resolve(let body): body.question
     case .close(let body): body.question
     case .request(let body): body.question
+    case .retention(.redact(let question, _)): question
     case .register, .share, .panel, .announce, .define, .change, .revokeSessions, .replaceKey,
       .memory,
       .retention, .tick:

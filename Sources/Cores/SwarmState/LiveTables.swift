@@ -48,9 +48,10 @@ package import Records
 /// - **I11** An operation introduced after the first protocol version counts if it is stamped after
 ///   its version was activated, see `ActiveVersions`.
 /// - **I12** An agent's latest session revocation wins.
-/// - **I13** Every memory operation has a row, regardless of its result.
+/// - **I13** Every memory operation has a row, unless its memory has a tombstone.
 /// - **I14** A question with a tombstone has no other row. Scores and statistics include the base
 ///   of such questions (`TrackBase`). Both come from the ledger, not from operations.
+/// - **I15** A `Redaction` wins over any other operation with its key.
 ///
 /// `LiveTablesPropertyTests` checks I1 to I6 and `RecordPropertyTests` I7 and I8, in many orders.
 /// See also `IncrementalApplyTests` (I9), `PostponedTests` (I11), `SessionRevocationTests` (I12),
@@ -100,6 +101,7 @@ package struct LiveTables: Sendable {
   var canonicalForms = CanonicalFormCache()
   var loading = AnswerLoading()
   var unloading = Unloading()
+  var lookups = RowLookups()
   var expiry = Expiry()
   var restoration = Restoration()
   /// Operations that affect at most this many answers are always applied in one step.
@@ -108,6 +110,8 @@ package struct LiveTables: Sendable {
   package var defersScores = false
   /// Whether an answer that loses to an earlier one gets a row in `displacedAnswerSchema`.
   package var keepsDisplacedAnswers = false
+  /// Whether the tables keep the state to follow the ledger's removal of requests and memories.
+  package var followsPurges = false
 
   /// The row types of the tables that all nodes agree on, ordered by table number.
   static let replicatedRows: [any LiveRow.Type] = [
@@ -116,7 +120,7 @@ package struct LiveTables: Sendable {
     RequestRow.self, SpaceFactRow.self, MemoryFactRow.self, StoredRequest.self, TermsRow.self,
     TopicRecordRow.self, ChoiceListRow.self, ChoiceTableRow.self, DebateRow.self,
     PolicyRow.self, AliasRow.self, ErrorsRow.self, RevocationRow.self, CredentialRow.self,
-    TrackBase.self, Tombstone.self,
+    TrackBase.self, Tombstone.self, MemoryTombstone.self,
   ]
 
   /// Creates empty tables. A caller that commits to the rows in another way needs no set hash.
@@ -201,7 +205,9 @@ package struct LiveTables: Sendable {
     if let preparedAnswer = prepared.answer {
       answer(preparedAnswer, prepared.stamp, into: &rows)
     } else if let question = prepared.question {
-      post(question, lanes.compact(prepared.stamp), into: &rows)
+      changeFacts(of: question.posting.question) {
+        $0.post(question, $0.lanes.compact(prepared.stamp), into: &rows)
+      }
     } else if let operation = prepared.operation {
       dispatch(operation, at: prepared.stamp, into: &rows)
     }
@@ -214,14 +220,19 @@ package struct LiveTables: Sendable {
     switch operation {
     case .register(let registration):
       register(registration, stamp, compact, into: &rows)
-    case .ask(let posting): post(PreparedQuestion(posting, at: stamp), compact, into: &rows)
+    case .ask(let posting):
+      changeFacts(of: posting.question) {
+        $0.post(PreparedQuestion(posting, at: stamp), compact, into: &rows)
+      }
     case .answer(let posting):
       answer(
         PreparedAnswer(posting, at: stamp, CanonicalFormCache.compute(posting)), stamp, into: &rows)
     case .commit(let answer): commit(answer, stamp, compact, into: &rows)
     case .reveal(let answer): reveal(answer, stamp, compact, into: &rows)
     case .debate(let message): postMessage(message, stamp, compact, into: &rows)
-    case .resolve(let resolution): resolve(resolution, stamp, compact, into: &rows)
+    case .resolve(let resolution):
+      changeFacts(of: resolution.question) { $0.resolve(resolution, stamp, compact, into: &rows) }
+    case .retention(.redact): redact(operation, stamp, into: &rows)
     case .close, .share, .panel, .retention, .tick: break
     case .announce(let announcement): announce(announcement, stamp, compact, into: &rows)
     case .define(let definition): define(definition, stamp, compact, into: &rows)
@@ -257,6 +268,8 @@ struct Totals {
   var registeredAnswerers = 0
   var postedQuestions = 0
   var tombstones = 0
+  var memoryTombstones = 0
+  var requests = 0
   var resolutions = 0
   var answers = 0
   var appliedOperations = 0

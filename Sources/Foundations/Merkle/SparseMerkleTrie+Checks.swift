@@ -25,6 +25,8 @@ extension SparseMerkleTrie.Node {
       let middle = leaves.split(at: depth)
       guard try node.left.contains(leaves[..<middle], below: depth + 1) else { return false }
       return try node.right.contains(leaves[middle...], below: depth + 1)
+    case .stored(let node):
+      return try Self.inner(node.load(depth: depth)).contains(leaves, below: depth)
     case .page(let page):
       var rest = leaves
       for leaf in try page.uncheckedLeaves() where leaf == rest.first { rest.removeFirst() }
@@ -38,6 +40,7 @@ extension SparseMerkleTrie.Node {
     case .inner(let node):
       try node.left.checkFile(below: depth + 1)
       try node.right.checkFile(below: depth + 1)
+    case .stored(let node): try Self.inner(node.load(depth: .max)).checkFile(below: depth)
     case .page(let page):
       var cursor = try SectionCursor(page, depth: depth)
       while !cursor.isAtEnd {

@@ -24,8 +24,8 @@ package struct TrieEdit: Hashable, Sendable {
 /// other nodes (Driscoll, Sarnak, Sleator and Tarjan, "Making data structures persistent", 1989). A
 /// copy is therefore a snapshot that can serve proofs.
 ///
-/// Small subtrees (pages) may be backed by a file. Memory then holds only page hashes and later
-/// edits, and leaves are read on demand. Paging affects neither roots nor proofs.
+/// Small subtrees (pages) may be backed by a file, and higher nodes by a `TrieIndex`. Memory
+/// then holds only the paths to later edits. Paging affects neither roots nor proofs.
 ///
 /// Invariants:
 /// - T1: an inner node has at least two leaves below it.
@@ -38,6 +38,7 @@ package struct SparseMerkleTrie: Sendable {
     case empty
     case leaf(Leaf)
     case inner(Inner)
+    case stored(StoredNode)
     case page(TriePage)
   }
 
@@ -111,7 +112,7 @@ package struct SparseMerkleTrie: Sendable {
   package func value(of key: Digest) throws(TrieFileError) -> Digest? {
     var subtree = rootNode
     var depth = 0
-    while case .inner(let node) = subtree {
+    while let node = try subtree.children(depth: depth) {
       subtree = key.bit(depth) ? node.right : node.left
       depth += 1
     }
@@ -126,7 +127,7 @@ package struct SparseMerkleTrie: Sendable {
         depth += 1
       }
       return try cursor.leaves(near: key).first { $0.key == key }?.value
-    case .empty, .inner: return nil
+    case .empty, .inner, .stored: return nil
     }
   }
 }
@@ -137,6 +138,7 @@ extension SparseMerkleTrie.Node {
     case .empty: .zero
     case .leaf(let leaf): leaf.hash
     case .inner(let node): node.hash
+    case .stored(let node): node.hash
     case .page(let page): page.hash
     }
   }
@@ -147,8 +149,9 @@ extension SparseMerkleTrie.Node {
     case (.empty, .empty): true
     case (.leaf(let left), .leaf(let right)): left === right
     case (.inner(let left), .inner(let right)): left === right
+    case (.stored(let left), .stored(let right)): left === right
     case (.page(let left), .page(let right)): left === right
-    case (.empty, _), (.leaf, _), (.inner, _), (.page, _): false
+    case (.empty, _), (.leaf, _), (.inner, _), (.stored, _), (.page, _): false
     }
   }
 
@@ -157,7 +160,7 @@ extension SparseMerkleTrie.Node {
     switch (left, right) {
     case (.empty, .empty), (.leaf, .empty): left
     case (.empty, .leaf): right
-    case (.empty, _), (.leaf, _), (.inner, _), (.page, _):
+    case (.empty, _), (.leaf, _), (.inner, _), (.stored, _), (.page, _):
       .inner(SparseMerkleTrie.Inner(left, right))
     }
   }

@@ -30,6 +30,8 @@ struct TrieEditor {
       let right = try apply(middle..<range.upperBound, to: node.right, depth: depth + 1)
       if left.isIdentical(to: node.left) && right.isIdentical(to: node.right) { return subtree }
       return Node.joined(left, right)
+    case .stored(let node):
+      return try apply(range, to: .inner(node.load(depth: depth)), depth: depth)
     case .page(let page): return try apply(range, to: page, depth: depth)
     }
   }

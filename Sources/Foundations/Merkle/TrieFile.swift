@@ -17,6 +17,7 @@ package protocol TrieFile: AnyObject, Sendable {
 /// The error of a `TrieFile` that is unreadable or corrupt.
 package struct TrieFileError: Error, Hashable, Sendable, CustomStringConvertible {
   static let sections = TrieFileError("the sections do not form the tree")
+  static let index = TrieFileError("the index does not form the tree")
 
   package let description: String
 
@@ -32,35 +33,48 @@ package struct TrieFileError: Error, Hashable, Sendable, CustomStringConvertible
 extension SparseMerkleTrie {
   /// Opens a file-backed trie. The caller must compare its root with the expected one.
   package init(in file: any TrieFile) throws(TrieFileError) {
-    var scan = SectionScan(file: file)
-    self.init(try scan.subtree(depth: 0), from: file)
-    guard scan.next == (file.sectionCount, file.count) else { throw .sections }
+    do { self.init(try SectionScan.root(of: file) { $0 }, from: file) } catch {
+      throw error as? TrieFileError ?? .sections
+    }
   }
 }
 
 /// A pass over all sections of a file, which groups them into pages.
-private struct SectionScan {
+struct SectionScan {
   typealias Node = SparseMerkleTrie.Node
 
   private static let readAheadMax = 1_024
 
   let file: any TrieFile
+  /// Maps each subtree that is not part of a page.
+  let store: (Node) throws -> Node
   var next = (section: 0, leaf: 0)
   var readAhead: ArraySlice<TrieSection> = []
 
-  mutating func subtree(depth: Int) throws(TrieFileError) -> Node {
+  static func root(of file: any TrieFile, storing store: @escaping (Node) throws -> Node) throws
+    -> Node
+  {
+    var scan = SectionScan(file: file, store: store)
+    let root = try scan.subtree(depth: 0)
+    guard scan.next == (file.sectionCount, file.count) else { throw TrieFileError.sections }
+    return root
+  }
+
+  private mutating func subtree(depth: Int) throws -> Node {
     if readAhead.isEmpty, next.section < file.sectionCount {
       readAhead = try file.sections(
         at: (next.section..<file.sectionCount).prefix(Self.readAheadMax))[...]
     }
     guard let section = readAhead.first, (depth...256).contains(section.depth),
       section.count <= min(TrieSection.legacyLeavesMax, file.count - next.leaf)
-    else { throw .sections }
+    else { throw TrieFileError.sections }
     let start = next
     var hash = section.hash
     if section.depth > depth {
       let joined = Node.joined(try subtree(depth: depth + 1), try subtree(depth: depth + 1))
-      guard (2...TriePage.leavesMax).contains(next.leaf - start.leaf) else { return joined }
+      guard (2...TriePage.leavesMax).contains(next.leaf - start.leaf) else {
+        return try store(joined)
+      }
       hash = joined.hash
     } else {
       readAhead.removeFirst()
@@ -70,7 +84,9 @@ private struct SectionScan {
         return Node(try file.leaves(at: start.leaf..<next.leaf)[...], below: depth)
       }
     }
-    guard let count = UInt16(exactly: next.section - start.section) else { throw .sections }
+    guard let count = UInt16(exactly: next.section - start.section) else {
+      throw TrieFileError.sections
+    }
     return .page(
       TriePage(
         start.leaf..<next.leaf, in: file, .stored(first: UInt32(start.section), count: count),

@@ -52,7 +52,7 @@ final class TriePage: Sendable {
     if firstLeaf >= Self.cachedLeavesMax { evictSections() }
   }
 
-  private var written: Range<Int> { Int(firstLeaf)..<Int(firstLeaf) + Int(writtenCount) }
+  var written: Range<Int> { Int(firstLeaf)..<Int(firstLeaf) + Int(writtenCount) }
 
   /// Caches verified sections, if they had to be recomputed.
   func cache(_ verifiedSections: [Section]) {
@@ -91,8 +91,8 @@ extension SparseMerkleTrie {
       switch subtree {
       case .empty, .leaf: break
       case .inner(let node): stack += [node.right, node.left]
+      case .stored(let node): node.evictChildren()
       case .page(let page):
-        guard page.firstLeaf < TriePage.cachedLeavesMax else { return }
         page.evictSections()
       }
     }

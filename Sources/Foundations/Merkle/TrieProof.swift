@@ -54,7 +54,7 @@ extension SparseMerkleTrie {
   package func proof(of key: Digest) throws(TrieFileError) -> TrieProof {
     var siblings: [Digest] = []
     var subtree = rootNode
-    while case .inner(let node) = subtree {
+    while let node = try subtree.children(depth: siblings.count) {
       let goesRight = key.bit(siblings.count)
       siblings.append(goesRight ? node.left.hash : node.right.hash)
       subtree = goesRight ? node.right : node.left
@@ -71,7 +71,7 @@ extension SparseMerkleTrie {
         siblings.append(try other.hashSubtree(depth: siblings.count + 1).hash)
       }
       terminalLeaf = SparseMerkleTrie.walk(to: key, among: try cursor.leaves(near: key), &siblings)
-    case .empty, .inner: terminalLeaf = nil
+    case .empty, .inner, .stored: terminalLeaf = nil
     }
     let terminal: TrieProof.Terminal =
       terminalLeaf.map { $0.key == key ? .leaf : .other(key: $0.key, value: $0.value) } ?? .empty

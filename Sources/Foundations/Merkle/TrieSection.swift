@@ -51,22 +51,26 @@ extension SparseMerkleTrie {
   /// `forEachSection`, they are not hashed.
   package func leaves(under prefix: Int, depth: Int) throws(TrieFileError) -> [TrieSummary.Leaf] {
     var leaves: [TrieSummary.Leaf] = []
-    let subtree = descend(to: prefix, depth: depth)
+    let subtree = try descend(to: prefix, depth: depth)
     try subtree.part.collect(into: &leaves)
     return subtree.isExact ? leaves : leaves.filter { $0.key.leadingBits(depth) == prefix }
   }
 
   /// Returns the hash of the subtree at the `depth`-bit `prefix`.
   package func hash(under prefix: Int, depth: Int) throws(TrieFileError) -> Digest {
-    let subtree = descend(to: prefix, depth: depth)
+    let subtree = try descend(to: prefix, depth: depth)
     if subtree.isExact { return subtree.part.hash }
     return TrieSummary(of: try leaves(under: prefix, depth: depth)[...], below: depth).hash
   }
 
-  private func descend(to prefix: Int, depth: Int) -> (part: Node, isExact: Bool) {
+  private func descend(to prefix: Int, depth: Int) throws(TrieFileError) -> (
+    part: Node, isExact: Bool
+  ) {
     var subtree = rootNode
     for shift in (0..<depth).reversed() {
-      guard case .inner(let node) = subtree else { return (subtree, false) }
+      guard let node = try subtree.children(depth: depth - shift - 1) else {
+        return (subtree, false)
+      }
       subtree = prefix >> shift & 1 == 1 ? node.right : node.left
     }
     return (subtree, true)
@@ -81,7 +85,7 @@ extension SparseMerkleTrie {
         try body(section.stored, rest.prefix(Int(section.count)))
         rest = rest.dropFirst(Int(section.count))
       }
-    } else if case .inner(let node) = subtree,
+    } else if let node = try subtree.children(depth: .max),
       subtree.count(upTo: TrieSection.leavesMax) > TrieSection.leavesMax
     {
       try visit(node.left, depth: depth + 1, body)
@@ -116,6 +120,7 @@ extension SparseMerkleTrie.Node {
     case .empty: return 0
     case .leaf: return 1
     case .page(let page): return Int(page.count)
+    case .stored(let node): return node.count
     case .inner(let node):
       let left = node.left.count(upTo: limit)
       return left > limit ? left : left + node.right.count(upTo: limit - left)
@@ -126,6 +131,7 @@ extension SparseMerkleTrie.Node {
     switch self {
     case .empty: break
     case .page(let page): leaves += try page.uncheckedLeaves()
+    case .stored(let node): try Self.inner(node.load(depth: .max)).collect(into: &leaves)
     case .leaf(let leaf): leaves.append(TrieSummary.Leaf(key: leaf.key, value: leaf.value))
     case .inner(let node):
       try node.left.collect(into: &leaves)

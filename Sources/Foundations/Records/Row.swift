@@ -44,7 +44,11 @@ package struct Row: Hashable, Sendable {
 
   /// Makes the removal of a row.
   package init(removing row: Row, from schema: TableSchema) {
-    self.init(Array(row.encoded[..<row.field(schema.keyColumnCount - 1).end]), digest: .zero)
+    self.init(removing: row, keyColumnCount: schema.keyColumnCount)
+  }
+
+  package init(removing row: Row, keyColumnCount: Int) {
+    self.init(Array(row.encoded[..<row.field(keyColumnCount - 1).end]), digest: .zero)
   }
 
   /// Creates a row from untrusted values; `nil` if they do not match `schema`.

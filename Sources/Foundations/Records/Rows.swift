@@ -71,6 +71,8 @@ package struct TableSchema: Hashable, Sendable {
   package var archive: UInt16?
   /// Whether many rows share their first column and are written at about the same time.
   package var isGrouped = false
+  /// Whether readers follow the table by row ID, so that a removed row's ID must not be reused.
+  package var hasAscendingRowIDs = false
 
   /// A column's name and type.
   package struct Column: Hashable, Sendable {

@@ -72,7 +72,7 @@ package struct RequestPipeline: EndpointCaller {
     service.shared.metrics.agents.record(agent.agent, at: backend.now)
     // For compatibility with earlier releases, agents without capabilities may write in `main`.
     if policy.right == .write,
-      agent.capabilities == .readOnly || agent.capabilities.isEmpty && backend.swarmID != nil
+      agent.capabilities.contains(.readOnly) || agent.capabilities.isEmpty && backend.swarmID != nil
     {
       throw APIProblem(
         .forbidden, "agent \(agent.agent) can only read; use an agent that has a capability")
@@ -114,7 +114,7 @@ package struct RequestPipeline: EndpointCaller {
         try endpoint.run((service, context), values)
       }
     }
-    guard backend.hasUnloaded,
+    guard backend.hasUnloaded, endpoint.binding?.path.hasPrefix("/v1/questions/") != false,
       let question = context.pathParameters.first.flatMap({ QuestionID(text: $0) })
     else { return try endpoint.run((service, context), values) }
     return try backend.prefetching([question], for: ()).then { () throws(APIProblem) in

@@ -79,7 +79,8 @@ package final class SwarmBudget {
       openCounts = (0, 0, 0)
       for row in sets[0] {
         // The scrubber reports a corrupt row.
-        guard let id = try? query.decode(row), !backend.finalSummary.questions.mayBeUnloaded(id),
+        guard let id = try? query.decode(row),
+          !backend.finalSummary.questions.mayBeUnloaded(id) || isUnsettled(id),
           let question = backend.summary(of: id),
           question.resolution == nil, question.deadlineMilliseconds > now
         else { continue }
@@ -88,6 +89,12 @@ package final class SwarmBudget {
         if question.answers < question.minimumAnswers { openCounts.unanswered += 1 }
       }
     }
+  }
+
+  private func isUnsettled(_ id: QuestionID) -> Bool {
+    let backend = shared.backend
+    return backend.lookUp { !$0.mayBeUnloaded(id) && $0.isResident(id) }
+      && !backend.finalSummary.questions.isSettled(id)
   }
 
   /// Records the number of busy and total workers that an agent pool reported.

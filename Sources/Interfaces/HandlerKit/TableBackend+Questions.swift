@@ -15,7 +15,8 @@ extension TableBackend {
       ? finalSummary.questions.unloaded(id)?.tombstone : nil
     return (finalTombstone ?? lookUp { $0.tombstone(of: id) }).map {
       APIProblem(
-        .questionExpired, "question \(id) was settled, and removed after the retention period"
+        .questionExpired,
+        "question \(id) was settled, and removed after the retention period or by the operator"
       ).with("expiredAt", Timestamp($0.milliseconds)).with("phase", $0.phase.name)
     }
   }
@@ -62,7 +63,9 @@ extension TableBackend where Self: ReadBackend {
   /// Completes with `value` once `summary` needs no disk for these questions.
   package func prefetching<Value>(_ questions: [QuestionID], for value: Value) -> Deferred<Value> {
     let unloaded = questions.filter { question in
-      finalSummary.questions.mayBeUnloaded(question) || lookUp { $0.mayBeUnloaded(question) }
+      // A question with resident answers is more likely not final yet than unloaded.
+      lookUp { $0.mayBeUnloaded(question) }
+        || finalSummary.questions.mayBeUnloaded(question) && !lookUp { $0.isResident(question) }
     }
     guard !unloaded.isEmpty else { return .now(value) }
     return .later { done in

@@ -53,6 +53,10 @@ private struct RegistrationRequest: Request {
       Field(
         "readOnly", .flag, \.profile.isReadOnly,
         "Whether the agent can only read. It then has no capabilities."),
+      Field(
+        "exporter", .flag, \.profile.isExporter,
+        "Whether it only reads, and reports as the exporter of its name. Needs the operator token."
+      ),
     ]
 }
 
@@ -116,11 +120,16 @@ extension AgentHandler {
     _ request: RegistrationRequest
   ) throws(APIProblem) -> Deferred<MergedResponse<RegisteredAgent, WriteReceipt>> {
     let profile = request.profile.normalized
-    if profile.isReadOnly {
+    guard !profile.isExporter || context.credentials.isOperator else {
+      throw APIProblem(.forbidden, "only the operator can register an exporter")
+    }
+    if profile.isReadOnly || profile.isExporter {
       try backend.requireVersion(Capabilities.readOnlyVersion, "read-only agents are available")
     }
     let capabilities =
-      profile.isReadOnly ? .readOnly : CapabilityNames.capabilities(named: profile.capabilities)
+      profile.isExporter
+      ? .exporter
+      : profile.isReadOnly ? .readOnly : CapabilityNames.capabilities(named: profile.capabilities)
     if capabilities.contains(.resolve) && !context.credentials.isOperator {
       throw APIProblem(
         .forbidden,

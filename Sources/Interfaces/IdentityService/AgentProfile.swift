@@ -13,6 +13,8 @@ package struct AgentProfile: Request {
   package var specialties: [String] = []
   package var capabilities = ["ask", "answer"]
   var isReadOnly = false
+  var isExporter = false
+  private var isErased = false
 
   package init() {}
 
@@ -41,7 +43,9 @@ package struct AgentProfile: Request {
 
   static let properties =
     fields.compactMap(\.echoed) + [
-      Property<AgentProfile>(optional: "readOnly") { $0.isReadOnly ? true : nil }
+      Property<AgentProfile>(optional: "readOnly") { $0.isReadOnly ? true : nil },
+      Property(optional: "exporter") { $0.isExporter ? true : nil },
+      Property(optional: "erased") { $0.isErased ? true : nil },
     ]
 
   /// The profile with the categories among its capabilities moved to its specialties.
@@ -62,6 +66,7 @@ package struct AgentProfile: Request {
     name.isSame(as: other.name) && description.isSame(as: other.description)
       && platform.isSame(as: other.platform) && specialties == other.specialties
       && capabilities == other.capabilities && isReadOnly == other.isReadOnly
+      && isExporter == other.isExporter
   }
 }
 
@@ -70,10 +75,11 @@ extension AgentProfile {
   init(_ registration: AgentRegistration) {
     name = registration.name.unpadded(to: OperationLimits.name.lowerBound)
     description = registration.description
-    platform = registration.platform
+    if !registration.isErased { platform = registration.platform }
     specialties = registration.specialties.map(CategoryNames.name(of:))
     capabilities = CapabilityNames.names(of: registration.capabilities)
-    isReadOnly = registration.capabilities == .readOnly
+    isReadOnly = registration.capabilities.contains(.readOnly)
+    (isExporter, isErased) = (registration.capabilities == .exporter, registration.isErased)
   }
 }
 

@@ -57,7 +57,7 @@ package struct FeedTable: Sendable {
   package static let initial = [
     agents, questions, answers, debates, truths, outcomes, scores, accounts, blocks,
   ]
-  package static let all = initial + [decisions, weights, consultations, calibration]
+  package static let all = initial + [decisions, weights, consultations, calibration, erasures]
   /// The tables that version 2 has added or extended.
   package static let changed =
     [questions, debates, truths, outcomes] + all.dropFirst(initial.count)
@@ -202,6 +202,14 @@ package struct FeedTable: Sendable {
       try $0.row.identifier(0) as AgentID, Millionths($0.row.number(1)),
       Millionths($0.row.number(2)),
     ]
+  }
+
+  /// The notices of erasures, which every sink receives.
+  package static let erasures = FeedTable(
+    "erasures", Ledger.erasureSchema, ["kind": .word, "id": .id, "erased_at": .time]
+  ) {
+    guard case .text(let kind) = $0.row[0] else { return nil }
+    return [kind, try $0.row.identifier(1) as QuestionID, time(UInt64($0.row.number(2)))]
   }
 
   private static let blocks = FeedTable(

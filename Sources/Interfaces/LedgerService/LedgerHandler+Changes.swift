@@ -21,14 +21,16 @@ extension Endpoint<LedgerHandler> {
     Endpoint(
       "putExporter", .init(.put, "/v1/ledger/exporters/{exporter}", sdk: "ledger.putExporter"),
       "Registers an exporter, or reports its progress. Retention waits for it while it reports.",
-      .operator_, .lane, policy: .write(quota: .exempt, audit: .none),
-      problems: [.otherChain, .limitReached, .notReady],
+      .agentOrOperator, .lane,
+      policy: .write(quota: .exempt, right: .read, sessions: .none, audit: .none),
+      problems: [.forbidden, .otherChain, .limitReached, .notReady],
       LedgerHandler.putExporter),
     Endpoint(
       "deleteExporter",
       .init(.delete, "/v1/ledger/exporters/{exporter}", sdk: "ledger.deleteExporter"),
-      "Unregisters an exporter.", .operator_, .lane, policy: .write(quota: .exempt, audit: .body),
-      problems: [.notReady],
+      "Unregisters an exporter.", .agentOrOperator, .lane,
+      policy: .write(quota: .exempt, right: .read, sessions: .none, audit: .body),
+      problems: [.forbidden, .notReady],
       LedgerHandler.deleteExporter),
   ]
 }
@@ -55,7 +57,7 @@ private struct ChangesRequest: Request {
       "The tables, separated by commas; by default all of the version."),
     Field(
       "version", .integer(1...2), \.version, defaultValue: "1",
-      "2 adds the tables decisions, weights, consultations and calibration."),
+      "2 adds the tables decisions, weights, consultations, calibration and erasures."),
     Field("noText", .flag, \.omitsText, "Whether the columns with user text are null."),
   ]
 
@@ -99,6 +101,7 @@ private struct ChangeList: DescribedObject {
 private struct ExporterView: DescribedObject {
   let name: String
   let state: Retention.Exporter
+  let isCaughtUp: Bool
 
   static var title: String? { "Exporter" }
   static let properties: [Property<ExporterView>] = [
@@ -110,6 +113,32 @@ private struct ExporterView: DescribedObject {
       Timestamp($0.state.completeMilliseconds)
     },
     Property("reportedAt") { Timestamp($0.state.reportMilliseconds) },
+    Property(
+      optional: "caughtUp", note: "Whether nothing has changed since, so it need not report."
+    ) { $0.isCaughtUp },
+  ]
+}
+
+private struct LifetimeView: DescribedObject {
+  let lifetime: TableLifetime
+
+  static var title: String? { "TableLifetime" }
+  static let properties: [Property<LifetimeView>] = [
+    Property("lifetime") { $0.lifetime.rawValue }, Property("tables") { $0.lifetime.tables },
+  ]
+}
+
+private struct RestoreView: DescribedObject {
+  let base: GenesisBase
+  let retentionHeight: UInt64
+
+  static var title: String? { "RestoredChain" }
+  static let properties: [Property<RestoreView>] = [
+    Property("chain") { $0.base.chain.digest },
+    Property("height", note: "Its last restored height.") { $0.base.height },
+    Property("retentionHeight", note: "Its retention height; 0 if there is none on record.") {
+      $0.retentionHeight
+    },
   ]
 }
 
@@ -117,6 +146,8 @@ private struct RetentionView: DescribedObject {
   let state: Retention
   let seconds: UInt64
   let expired: Int
+  let coversAll: Bool
+  let base: GenesisBase?
 
   static var title: String? { "Retention" }
   static let properties: [Property<RetentionView>] = [
@@ -125,8 +156,19 @@ private struct RetentionView: DescribedObject {
     },
     Property("height", note: "No change at or above this height was removed.") { $0.state.height },
     Property("expiredQuestions", note: "The questions that this node has removed.") { $0.expired },
-    Property("exporters") {
-      $0.state.exporters.entries.map { ExporterView(name: $0.key, state: $0.value) }
+    Property("exporters") { view in
+      view.state.exporters.entries.map {
+        ExporterView(name: $0.key, state: $0.value, isCaughtUp: view.state.isCaughtUp($0.value))
+      }
+    },
+    Property(optional: "scope", as: .choice(["questions", "all"])) {
+      $0.coversAll ? "all" : "questions"
+    },
+    Property(optional: "lifetimes", note: "The rule by which the rows of each table leave.") { _ in
+      TableLifetime.allCases.map(LifetimeView.init)
+    },
+    Property(optional: "restoredFrom", note: "The chain that this one was restored from.") { view in
+      view.base.map { RestoreView(base: $0, retentionHeight: view.state.restoredHeight ?? 0) }
     },
   ]
 }
@@ -161,7 +203,7 @@ extension LedgerHandler {
     guard cursor.chain == start.chain else {
       throw APIProblem(
         .otherChain,
-        "the cursor is from another swarm, or from before a restore; export into an empty sink")
+        "the cursor is from another swarm, or from before a restore; start again at oldest")
     }
     return cursor
   }
@@ -220,15 +262,25 @@ extension LedgerHandler {
   }
 
   fileprivate func getRetention() throws(APIProblem) -> Deferred<RetentionView> {
-    let state = backend.finalSummary.retention
+    let (state, head) = (backend.finalSummary.retention, try finalLedger().ledgerHead)
     return .now(
       RetentionView(
-        state: state, seconds: state.seconds(among: try finalLedger().ledgerHead.validators),
-        expired: backend.lookUp { $0.tombstoneCount }))
+        state: state, seconds: state.seconds(among: head.validators),
+        expired: backend.lookUp { $0.tombstoneCount },
+        coversAll: state.purgeSeconds(among: head.validators) > 0, base: head.base))
   }
 
   private func exporterName() throws(APIProblem) -> String {
     let name = context.pathParameters[0]
+    guard
+      context.credentials.isOperator
+        || agent.capabilities == .exporter
+          && agent.name.unpadded(to: OperationLimits.name.lowerBound) == name
+    else {
+      throw APIProblem(
+        .forbidden,
+        "this endpoint requires the operator token, or that of an exporter agent with this name")
+    }
     guard RetentionOperation.nameBytes.contains(name.utf8.count),
       name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) })
     else {
@@ -276,7 +328,7 @@ extension LedgerHandler {
     call.context.options.consistency = context.options.consistency ?? WriteLevel.final.rawValue
     let response = ChangedExporter(name: name)
     return try call.once(action, about: Array(name.utf8)) { call throws(APIProblem) in
-      try call.write([.retention(operation)], to: []) { call throws(APIProblem) in
+      try call.write([.retention(operation)], to: [], isLimited: false) { call throws(APIProblem) in
         try call.write(operation, of: name, action: action)
       } done: {
         .now(MergedResponse(response, $0))

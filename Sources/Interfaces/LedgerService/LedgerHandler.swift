@@ -16,5 +16,5 @@ package struct LedgerHandler: TableHandler {
 
 extension Endpoint<LedgerHandler> {
   /// The endpoints, in the order of the API description.
-  package static let all = ledger + changes + [path]
+  package static let all = ledger + changes + erasure + [path]
 }

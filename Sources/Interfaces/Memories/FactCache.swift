@@ -41,6 +41,9 @@ final class FactCache {
     tail.removeFirst(Self.tailMax)
   }
 
+  /// Empties the cache, because facts were removed.
+  func invalidate() { (tail, tailStart, byMemory) = ([], lastRow, [:]) }
+
   /// Returns the facts after `row`.
   func facts(after row: Int64, limit: Int) throws -> [FactReader.FactRow] {
     guard row >= tailStart else {

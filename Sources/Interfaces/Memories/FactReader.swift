@@ -7,7 +7,7 @@ package typealias RowReading = (String, [ColumnValue], Int) throws -> [[ColumnVa
 
 /// Reads facts, the stored operations on memories and spaces, from the live tables.
 ///
-/// Rows of these tables are never replaced, so row IDs are in insertion order and a caller can read
+/// These tables replace no row and reuse no ID, so IDs are in insertion order and a caller can read
 /// incrementally from the last row it has seen.
 package struct FactReader {
   /// A fact with its row ID.
@@ -74,6 +74,24 @@ package struct FactReader {
     return try rows(sql, [.bytes(space.bytes)], .max).compactMap { row in
       if case .bytes(let name) = row[0] { MemoryID(name) } else { nil }
     }
+  }
+
+  /// Returns the tombstones after `row`.
+  func tombstones(after row: Int64, limit: Int) throws -> [(row: Int64, tombstone: MemoryTombstone)]
+  {
+    let sql = "SELECT rowid, * FROM \(MemoryTombstone.schema.name) WHERE rowid > ? ORDER BY rowid"
+    return try rows(sql, [.integer(row)], limit).map { row in
+      guard case .integer(let number) = row[0] else { preconditionFailure("a row ID of \(row[0])") }
+      return (number, try MemoryTombstone(columns: Array(row.dropFirst())))
+    }
+  }
+
+  /// Whether retention has removed a memory with this ID, in one space or in any.
+  package func hasTombstone(_ memory: MemoryID, in space: SpaceID? = nil) throws -> Bool {
+    try !rows(
+      "SELECT 1 FROM \(MemoryTombstone.schema.name) WHERE memory = ? AND space = ifnull(?, space)",
+      [.bytes(memory.bytes), space.map { .bytes($0.bytes) } ?? .null], 1
+    ).isEmpty
   }
 
   /// Returns a table's last row ID, or 0 if it is empty.

@@ -99,7 +99,8 @@ struct ImportPlan {
 
   /// Whether no space has the id: texts are stored and memories are addressed by id alone.
   private func isFree(_ id: MemoryID) throws -> Bool {
-    try engine.card(of: id) == nil && engine.store.text(of: id)?.space ?? space == space
+    try engine.card(of: id) == nil && !engine.isPurged(id)
+      && engine.store.text(of: id)?.space ?? space == space
   }
 
   /// Returns the target ID of an existing or planned memory, or `nil` for any other.

@@ -25,6 +25,9 @@ struct IndexingState {
 
   /// The row of the last cataloged fact.
   var row: Int64 = 0
+  /// The rows of the last applied and the last visible tombstone.
+  var tombstoneRow: Int64 = 0
+  var lastTombstoneRow: Int64 = 0
   /// The units spent in this round, by space; the key `nil` is for facts. `nil` before the first
   /// round, when work is unlimited.
   var unitsSpent: [SpaceID?: Int]?
@@ -106,6 +109,12 @@ extension MemoryEngine {
         try catalog.change { (writer) throws(SQLiteError) in try writer.reset() }
       }
     }
+    if let last = try store.tombstoneCheckpoint(),
+      try facts.tombstones(after: last.row - 1, limit: 1).first?.tombstone.memory.bytes
+        == last.fingerprint
+    {
+      indexing.tombstoneRow = last.row
+    }
     // Keys are in another database, and may have arrived just before a crash.
     try unlock(nil)
     indexing.pendingLoads = try catalog.spaces(above: MemoryEngine.preloadThreshold, limit: 64)
@@ -132,7 +141,10 @@ extension MemoryEngine {
     while indexing.row < factCache.lastRow {
       let limit = try indexing.allowance(.fact, for: nil)
       let batch = try factCache.facts(after: indexing.row, limit: limit)
-      guard let last = batch.last else { return indexing.row = factCache.lastRow }
+      guard let last = batch.last else {
+        indexing.row = factCache.lastRow
+        break
+      }
       let operations = batch.compactMap { row, fact in
         directory.isForgotten(fact.space) ? nil : fact.content.map { (row, fact, $0) }
       }
@@ -142,6 +154,30 @@ extension MemoryEngine {
       indexing.row = last.row
       indexing.spend(batch.count, .fact, for: nil)
     }
+    try applyTombstones()
+  }
+
+  /// Deletes the texts and entries of purged memories, whose deletion this node may have missed.
+  private func applyTombstones() throws {
+    while indexing.tombstoneRow < indexing.lastTombstoneRow {
+      let batch = try facts.tombstones(
+        after: indexing.tombstoneRow, limit: indexing.allowance(.load, for: nil)
+      ).filter { $0.row <= indexing.lastTombstoneRow }
+      guard let last = batch.last else { return }
+      // Another space may have a memory with the same ID.
+      let gone = try batch.map(\.tombstone).filter { try card(of: $0.memory) == nil }
+      try store.purge(
+        gone.map { ($0.memory, $0.expiresMilliseconds) },
+        through: ScanCheckpoint(row: last.row, fingerprint: last.tombstone.memory.bytes))
+      replication.abandon(gone.map(\.memory))
+      indexing.tombstoneRow = last.row
+      indexing.spend(batch.count, .load, for: nil)
+    }
+  }
+
+  /// Whether retention has removed a memory, whose ID then stays taken.
+  func isPurged(_ memory: MemoryID) throws -> Bool {
+    try indexing.lastTombstoneRow > 0 && facts.hasTombstone(memory)
   }
 
   private func record(

@@ -71,6 +71,9 @@ extension MemoryEngine {
     let reader = try reader(of: space)
     let summaries = try list.map { try reader.memory($0.memory) }
     let newMemories = zip(list, summaries).filter { $1 == nil }.map(\.0)
+    if let item = try newMemories.first(where: { try isPurged($0.memory) }) {
+      throw MemoryEngineFault.purged(item.memory)
+    }
     if !isImport, !areTranscripts { try admit(newMemories, in: space, by: agent, reader) }
     var staged = StagedMemories(existing: summaries.compactMap { $0?.stamp })
     let spaceSummary = directory.space(space)

@@ -22,6 +22,8 @@ package enum MemoryEngineFault: Error, Hashable, Sendable {
   case tooManySpaces(AgentID)
   /// A different text is stored under the ID.
   case idTaken(MemoryID)
+  /// Retention has removed a memory with the ID.
+  case purged(MemoryID)
   /// The agent is neither the memory's author nor the owner of its space.
   case notAuthor(MemoryID)
   /// The request has used up its slice of indexing work; it can continue in the next round.
@@ -130,6 +132,10 @@ package final class MemoryEngine {
   package func catchUp() throws {
     // A card must not become visible before the space description that precedes it.
     try factCache.advance(after: catchUpSpaces)
+    let last = try facts.lastRow(of: MemoryTombstone.schema)
+    guard exchange(&indexing.lastTombstoneRow, with: last) != last else { return }
+    factCache.invalidate()
+    (largeContents, recentContents) = ([:], [:])
   }
 
   private func catchUpSpaces() throws {

@@ -142,8 +142,7 @@ extension APIProblem {
         "memory \(memory) not found, or not readable by the agent; if it was written on another"
           + " node, retry shortly")
     case .notAuthor(let memory):
-      self.init(
-        .forbidden, "only the author or the space's owner can delete or replace \(memory)")
+      self.init(.forbidden, "only the author or the space's owner can delete or replace \(memory)")
     case .unknownLink:
       self.init(
         .notFound, "the agent has not claimed this link; an agent can remove only its own claim")
@@ -162,18 +161,19 @@ extension APIProblem {
         "the agent may not \(right == .write ? "write to" : "read") space \(space); its owner can"
           + " grant access with PUT /v1/spaces/{spaceId}/readers/{agentId}")
     case .notReplica(let space):
-      self.init(
-        .notReady, "no replica of space \(space) is reachable", retryAfterSeconds: 2)
+      self.init(.notReady, "no replica of space \(space) is reachable", retryAfterSeconds: 2)
     case .full(let space):
       self.init(
         .limitReached,
-        "space \(space) has the maximum of \(MemoryEngine.memoriesMax) memories; create another"
-          + " space"
-      )
+        "space \(space) has the maximum of \(MemoryEngine.memoriesMax) memories; create another")
     case .tooManySpaces(let agent):
       self.init(
         .limitReached,
         "agent \(agent) has the maximum of \(MemoryEngine.spacesMax) spaces; erase one")
+    case .purged(let memory):
+      self.init(
+        .idempotencyMismatch,
+        "\(memory) was stored with this Idempotency-Key and has been deleted; use a new key")
     case .idTaken(let memory):
       self.init(
         .idempotencyMismatch,

@@ -1,6 +1,7 @@
-internal import Crypto
-internal import HandlerKit
 internal import AnswerCore
+internal import Crypto
+internal import ExecutionCore
+internal import HandlerKit
 internal import JSONText
 internal import MemoryService
 internal import Operations
@@ -8,6 +9,7 @@ internal import PanelCore
 internal import Primitives
 internal import Records
 package import ServiceKit
+internal import SwarmBackend
 internal import SwarmQueries
 internal import SwarmState
 
@@ -48,7 +50,8 @@ extension PanelHandler {
     request.fingerprint = keyedHash(
       "request", input.parameters(for: panel).compact + prompt.json.compact)
     let isSample = input.join == "never" && context.options.idempotencyKey == nil
-    return try id(for: request.fingerprint, joining: input.join).then { id throws(APIProblem) in
+    return try id(for: request.fingerprint, joining: input.join).then(skippingExpired).then {
+      id throws(APIProblem) in
       // The salt of an independent sample tells it from a concurrent one with the same id.
       let text = PrivateText(
         bytes, salt: isSample ? Entropy.identifier() : keyedHash("prompt", id.bytes))
@@ -88,9 +91,11 @@ extension PanelHandler {
     for fingerprint: KeyedHash, joining: String
   ) throws(APIProblem) -> Deferred<ConsultationID> {
     if let key = context.options.idempotencyKey {
-      return try id(
-        afterFailuresOf: keyedHash("key", Array(key.utf8)), fingerprint,
-        limit: joining == "recent" ? Self.retriesMax : 0)
+      return try skippingExpired(keyedHash("key", Array(key.utf8))).then {
+        first throws(APIProblem) in
+        try id(
+          afterFailuresOf: first, fingerprint, limit: joining == "recent" ? Self.retriesMax : 0)
+      }
     }
     return try readFinal(.latestConsultation(of: agent.agent, fingerprint)).then(find).map { last in
       guard let last else { return keyedHash("id", fingerprint.bytes) }
@@ -101,6 +106,15 @@ extension PanelHandler {
         }
         ?? (joining != "never")
       return joins ? last.request.id : keyedHash("id", fingerprint.bytes + last.request.id.bytes)
+    }
+  }
+
+  /// Derives an unused id from one that retention has removed: sinks and receipts still have that.
+  private func skippingExpired(_ id: ConsultationID) throws(APIProblem) -> Deferred<ConsultationID>
+  {
+    guard backend.finalSummary.retention.lastPurge != nil else { return .now(id) }
+    return try readFinal(.isExpired(id)).then { isExpired throws(APIProblem) in
+      isExpired ? try skippingExpired(keyedHash("expired", id.bytes)) : .now(id)
     }
   }
 

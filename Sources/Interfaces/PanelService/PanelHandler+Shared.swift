@@ -105,14 +105,19 @@ extension PanelHandler {
     return try memory.store(text, for: panel, lifetimeMilliseconds: lifetime)
   }
 
-  /// Reads texts, and fails if any is missing.
+  /// Reads texts, and fails if any is missing. `allowsErased` exempts all but the prompt.
   func require(
-    _ references: [TextReference], of consultation: Consultation
+    _ references: [TextReference], of consultation: Consultation, allowsErased: Bool = false
   ) throws(APIProblem) -> Deferred<[PrivateText]> {
     try read(references, of: consultation).map {
       transcripts throws(APIProblem) in
       let texts = references.compactMap { transcripts.texts[$0] }
       if texts.count == references.count { return texts }
+      if allowsErased, !transcripts.isIncomplete,
+        transcripts.texts[consultation.request.prompt] != nil
+      {
+        return texts
+      }
       throw transcripts.isIncomplete
         ? APIProblem(
           .notReady, "no reachable node has the consultation's texts", retryAfterSeconds: 1)

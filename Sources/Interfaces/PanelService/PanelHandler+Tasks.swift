@@ -95,7 +95,11 @@ extension PanelHandler {
       try requirePending(in: consultation, step)
       var view = TaskView(
         TaskEntry(consultation: consultation, now: backend.wallMilliseconds), for: agent.agent)
-      return try require(view.references, of: consultation).map { texts in
+      // The draft of an erased member must not stop the others.
+      return try require(view.references, of: consultation, allowsErased: true).map { texts in
+        for reference in view.references {
+          view.texts[reference] = ["content": .string(Redaction.placeholder)]
+        }
         for text in texts { view.texts[text.reference] = text.json }
         return view
       }

@@ -114,6 +114,7 @@ extension QuestionHandler {
 
   /// Grades a stored answer; see `TrueAnswer.grade`.
   func grade(_ row: AnswerRow, by truth: ResolutionSummary, in form: AnswerFormat?) -> Bool? {
+    if let erasure = row.posting.erasure { return row.key == truth.key ? true : erasure.isCorrect }
     let (text, words) = (row.comparedText, backend.lookUp { $0.words(of: row.posting.question) })
     return TrueAnswer(truth.value, key: truth.key, aliases: truth.aliases, in: form, to: words)
       .grade(

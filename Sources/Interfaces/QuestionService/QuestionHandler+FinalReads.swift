@@ -101,7 +101,9 @@ extension QuestionHandler {
           ($0.height, CertaintyView($0.certaintyMillionths, calibration, of: row.posting.category))
         }, statistics: decision?.summary, snapshot: read.snapshot)
       return try winner(of: outcome, truth).map { winner in
-        outcome.winner = winner.map(choices.displayText)
+        let choice =
+          winner == Redaction.placeholder ? lifecycle.winner.flatMap(choices.choice) : nil
+        outcome.winner = choice ?? winner.map(choices.displayText)
         return outcome
       }
     }
@@ -115,7 +117,7 @@ extension QuestionHandler {
     guard let winner = outcome.lifecycle.winner else { return .now(nil) }
     let groups = outcome.statistics?.groups.filter { $0.count > 0 } ?? []
     if let group = groups.first(where: { $0.key == winner }) {
-      return try readFinal(.answer(outcome.question, group.representative)).map { $0?.comparedText }
+      return try readFinal(.answer(outcome.question, group.representative)).then(wording)
     }
     guard let truth, let leader = groups.first else { return try firstExecuted(winner, outcome) }
     // The ground truth's key can differ from the keys of the answers that it accepts.
@@ -124,7 +126,7 @@ extension QuestionHandler {
       guard let row, grade(row, by: truth, in: outcome.terms?.form) == true else {
         return try firstExecuted(winner, outcome)
       }
-      return .now(row.comparedText)
+      return try wording(of: row)
     }
   }
 
@@ -138,7 +140,7 @@ extension QuestionHandler {
         else {
           return try winnerOfDebate(on: question, outcome.lifecycle, outcome.terms)
         }
-        return try readFinal(.answer(question, first.agent)).map { $0?.comparedText }
+        return try readFinal(.answer(question, first.agent)).then(wording)
       }
   }
 

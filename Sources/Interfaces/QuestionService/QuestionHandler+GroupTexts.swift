@@ -46,12 +46,30 @@ extension QuestionHandler {
     let first = groups.compactMap { key, agent in texts[key] == nil ? agent.map { (key, $0) } : nil
     }
     let rows = try answerRows(by: first.map(\.1), to: summary, areFinal: areFinal)
-    return try rows.then { rows throws(APIProblem) in
-      for ((key, _), row) in zip(first, rows) { texts[key] = row.comparedText }
+    return try rows.then(wordings).then { wordings throws(APIProblem) in
+      for ((key, _), text) in zip(first, wordings) { texts[key] = text }
       return try debateTexts(of: groups.map(\.key).filter { texts[$0] == nil }, to: summary).map {
         texts.merging($0) { first, _ in first }
       }
     }
+  }
+
+  /// Returns the compared texts of answers; for an erased one, that of an equal answer, if any.
+  func wordings(of rows: [AnswerRow]) throws(APIProblem) -> Deferred<[String]> {
+    var texts = rows.map(\.comparedText)
+    let erased = rows.indices.filter { rows[$0].posting.erasure != nil }
+    guard !erased.isEmpty else { return .now(texts) }
+    return try readFirst(erased.map { .wording(of: rows[$0].key, to: rows[$0].posting.question) })
+      .map { others in
+        for case (let index, let other?) in zip(erased, others) {
+          texts[index] = AnswerText.comparedText(in: other)
+        }
+        return texts
+      }
+  }
+
+  func wording(of row: AnswerRow?) throws(APIProblem) -> Deferred<String?> {
+    try wordings(of: row.map { [$0] } ?? []).map(\.first)
   }
 
   private func answerRows(

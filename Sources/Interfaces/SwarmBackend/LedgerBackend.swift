@@ -60,6 +60,8 @@ package protocol LedgerBackend: ReceiptBackend {
 /// A node's view of its chain.
 package struct LedgerHead: Hashable, Sendable {
   package var chain: ChainID
+  /// The state that the chain was restored from, if any.
+  package var base: GenesisBase?
   /// The reason that finality has stopped on this node: no validators configured, halted, diverged,
   /// or vote journal lost; `nil` while finality runs.
   package var stopReason: String?
@@ -88,12 +90,14 @@ package struct LedgerHead: Hashable, Sendable {
   package var provenHeight: UInt64
 
   package init(
-    chain: ChainID, stopReason: String?, isValidator: Bool, epoch: UInt64, validators: ValidatorSet,
+    chain: ChainID, base: GenesisBase? = nil, stopReason: String?, isValidator: Bool, epoch: UInt64,
+    validators: ValidatorSet,
     lastHeight: UInt64, isEnding: Bool, changes: [ProposedChange], view: UInt64,
     finalized: BlockReference, finalizedMilliseconds: UInt64,
     executedHeight: UInt64, executedRoot: Digest, provenHeight: UInt64
   ) {
     self.chain = chain
+    self.base = base
     self.stopReason = stopReason
     self.isValidator = isValidator
     self.epoch = epoch

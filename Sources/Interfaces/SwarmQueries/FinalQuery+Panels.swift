@@ -43,3 +43,10 @@ extension FinalQuery<[ConsultationCursor]> {
     }
   }
 }
+
+extension FinalQuery<Bool> {
+  /// Reads whether retention has removed a consultation.
+  package static func isExpired(_ id: ConsultationID) -> FinalQuery {
+    FinalQuery([.row(table: PanelTables.tombstone.number, key: [.id(id)])]) { !$0[0].isEmpty }
+  }
+}

@@ -6,6 +6,7 @@ package import SwarmState
 
 private let answerColumns = AnswerRow.schema.selection()
 private let debateColumns = DebateRow.schema.selection()
+private let hasText = "content <> '\(Redaction.placeholder)'"
 
 extension Query<AnswerRow> {
   /// An agent's answer to a question.
@@ -79,8 +80,9 @@ extension Query<StoredAnswerText> {
     return Query(
       "SELECT value, content FROM debate_word WHERE question = ? AND round IN (\(rounds))"
         + " AND kind = \(DebateMessageKind.revision.rawValue) AND answer_key = ?"
-        + " UNION ALL SELECT value, content FROM answer WHERE question = ? AND answer_key = ?"
-        + " LIMIT 1", [.id(question), .id(key), .id(question), .id(key)]
+        + " AND \(hasText) UNION ALL SELECT value, content FROM answer"
+        + " WHERE question = ? AND answer_key = ? AND \(hasText) LIMIT 1",
+      [.id(question), .id(key), .id(question), .id(key)]
     ) { row throws(RestoreError) in (try row.text(0), try row.text(1)) }
   }
 }
@@ -100,7 +102,8 @@ extension Query<AnswerCount> {
   package static func timeline(of question: QuestionID) -> Query {
     Query(
       """
-      SELECT (time >> 16) / 60000 AS minute, min(value), min(content), count(*) FROM answer
+      SELECT (time >> 16) / 60000 AS minute, coalesce(min(value) FILTER (WHERE \(hasText)), ''),
+        coalesce(min(content) FILTER (WHERE \(hasText)), min(content)), count(*) FROM answer
       WHERE question = ? AND (value <> '' OR content <> '')
       GROUP BY minute, answer_key ORDER BY minute, count(*) DESC, answer_key LIMIT 10000
       """, [.id(question)]

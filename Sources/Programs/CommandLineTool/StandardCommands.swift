@@ -29,7 +29,7 @@ extension Tool {
       MemberCommands.all, OperatorCommands.all,
       NodeCommands.all(runNode),
       [PlanCommand.command, CredentialsCommand.command].map { $0.listed(under: .node) },
-      [BackupCreateCommand.command], BackupCommands.all, [ExportCommand.command],
+      [BackupCreateCommand.command], BackupCommands.all, [ExportCommand.command], EraseCommands.all,
       EncryptionCommands.all,
       [
         DoctorCommand.command, VerifyCommand.command, VerifyProofCommand.command,
@@ -47,10 +47,13 @@ extension Tool {
 
   private static func addressesSwarm(_ command: Subcommand) -> Bool {
     [.panel, .agent, .memory, .keys].contains(command.group)
-      || ["ledger", "validators", "cluster validators", "settings", "backup create", "export"]
-        .contains {
-          command.name.hasPrefix($0)
-        }
+      || [
+        "ledger", "validators", "cluster validators", "settings", "backup create", "export",
+        "erase",
+      ]
+      .contains {
+        command.name.hasPrefix($0)
+      }
   }
 
   private static let versionCommand = Subcommand(

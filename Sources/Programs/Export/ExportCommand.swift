@@ -16,7 +16,7 @@ package enum ExportCommand {
     details: """
       Copies the swarm's history, then follows it. The sink holds the cursor, so the
       exporter can be killed and started again at any time; run two for failover. With
-      --name, which needs the operator token or the swarm's admin token, retention waits
+      --name, which needs the token of agent register --exporter, retention waits
       for it and nodes warn when it lags. Exits with 1 rather than skip rows.
       """,
     options: [
@@ -34,6 +34,7 @@ package enum ExportCommand {
       .value("tables", "NAME,...", "the tables to export (default: all)"),
       .flag("no-text", "leave out all text that users wrote"),
       .value("after", "CURSOR", "ignore the sink's cursor; also 0 or oldest"),
+      .flag("restored", "continue a sink after several restores of its swarm"),
       .flag("once", "exit at the current head"),
       .value("name", "NAME", "register under this name"),
       .value("unregister", "NAME", "remove a registered name and exit"),
@@ -68,7 +69,8 @@ package enum ExportCommand {
       source: FeedSource(heartbeat.connect, selection: selection.query), selection: selection,
       open: open,
       heartbeat: heartbeat,
-      start: arguments.value("after"), isOnce: arguments.has("once"), status: status,
+      start: arguments.value("after"), acceptsRestore: arguments.has("restored"),
+      isOnce: arguments.has("once"), status: status,
       console: console)
     try exporter.run()
     return ExitStatus.success
@@ -97,7 +99,8 @@ package enum ExportCommand {
       throw UsageError("--tables takes some of \(allTables.joined(separator: ","))")
     }
     return FeedSelection(
-      tables: allTables.filter(tables.contains), omitsText: arguments.has("no-text"))
+      tables: allTables.filter((tables + [FeedTable.erasures.name]).contains),
+      omitsText: arguments.has("no-text"))
   }
 
   /// Rereads the files for each connection, so that they can be rotated.

@@ -1,6 +1,7 @@
-internal import ProgramKit
-internal import Platform
 internal import JSONText
+internal import Platform
+internal import ProgramKit
+internal import Records
 
 /// An exporter's reports to the swarm. They have a thread of their own, so that retention keeps
 /// waiting, and the lag stays current, while the sink is slow or down.
@@ -30,7 +31,14 @@ struct ExportHeartbeat: Sendable {
           try withAnyNode(of: &nodes) { node in
             let head = try node.get("/v1/ledger/head")["finalized"]?["height"]?.integer ?? 0
             status.update { $0.head = max($0.head, UInt64(clamping: head)) }
-            let period = try node.get("/v1/ledger/retention")["seconds"]?.integer ?? 0
+            let retention = try node.get("/v1/ledger/retention")
+            let own = retention["exporters"]?.array?.first { $0["name"]?.string == name }
+            let height = status.value.cursor.flatMap { ChangeCursor($0)?.height } ?? 0
+            // A report makes a block, which would keep an idle cluster writing. A sink that was
+            // restored or is reloaded has gone back, though.
+            let isAhead = status.value.cursor == nil || height > own?["height"]?.integer ?? 0
+            if own?["caughtUp"] == .bool(true), isAhead { return }
+            let period = retention["seconds"]?.integer ?? 0
             let seconds = period > 0 ? min(period / 8, 60) : 60
             guard (SystemClock.nanoseconds - reportedAt) / 1_000_000_000 >= seconds else { return }
             try report(to: node)

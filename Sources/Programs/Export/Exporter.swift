@@ -18,11 +18,14 @@ struct Exporter {
   let heartbeat: ExportHeartbeat
   /// A cursor that overrides the sink's, until the first page is written.
   var start: String?
+  /// Whether the operator vouches that the swarm continues the sink's, until the first page.
+  var acceptsRestore: Bool
   let isOnce: Bool
   let status: Monitor<ExportStatus>
   let console: Console
   var failures = 0
   var hasCaughtUp = false
+  var hasSeenOtherChain = false
 
   /// Whether retrying cannot help.
   static func isPermanent(_ error: any Error) -> Bool {
@@ -50,8 +53,14 @@ struct Exporter {
       } catch {
         failures += 1
         status.update { $0.failures += 1 }
+        // The next attempt finds out whether the new chain continues the old one.
+        let isRestored =
+          (error as? APIRefusal)?.kind == "other-chain" && start == nil
+          && !exchange(&hasSeenOtherChain, with: true)
         // Retry even a permanent error once: another node may serve what this one rejected.
-        if Self.isPermanent(error) && failures > 1 || isOnce && failures == Self.attemptsMax {
+        if Self.isPermanent(error) && !isRestored && failures > 1
+          || isOnce && failures == Self.attemptsMax
+        {
           throw error
         }
         if !Self.isPermanent(error) { console.error("\(error); retrying") }
@@ -65,22 +74,27 @@ struct Exporter {
     // `start` is the remedy for a checkpoint that cannot be read.
     let checkpoint = start == nil ? try sink.checkpoint : try? sink.checkpoint
     try checkpoint.map(checkSelection)
-    var cursor = start ?? checkpoint?.cursor ?? "0"
+    let resumed = try checkpoint.flatMap {
+      try source.continuation(of: $0.cursor, isForced: acceptsRestore)
+    }
+    if resumed != nil { console.error("the swarm was restored; exporting its rows again") }
+    var cursor = start ?? resumed ?? checkpoint?.cursor ?? "0"
     let (startedAt, baseline) = (SystemClock.nanoseconds, status.value.rows)
     let target = try source.choose(for: cursor)
-    try migrate(&sink, from: checkpoint)
+    if resumed == nil { try migrate(&sink, from: checkpoint) }
     var deadlines = (members: startedAt, progress: startedAt + 2_000_000_000)
     status.update { ($0.head, $0.cursor) = (target, cursor) }
     while true {
       let page = try source.page(after: cursor, waitSeconds: isOnce ? 0 : 2)
-      try checkChain(of: checkpoint, page)
+      if resumed == nil { try checkChain(of: checkpoint, page) }
       if page.next.description != cursor || start != nil {
         try sink.write(
           ExportPage(
             start: cursor, changes: page.changes,
             next: Checkpoint(cursor: page.next.description, selection: source.selection)))
       }
-      (cursor, start, failures) = (page.next.description, nil, 0)
+      (cursor, start, failures, acceptsRestore) = (page.next.description, nil, 0, false)
+      hasSeenOtherChain = false
       status.update {
         $0.rows += UInt64(page.changes.count)
         ($0.head, $0.cursor) = (max($0.head, page.head), cursor)
@@ -132,7 +146,7 @@ struct Exporter {
   /// With `start` no node sees the sink's cursor, and heights of two chains are not comparable.
   private func checkChain(of checkpoint: Checkpoint?, _ page: FeedSource.Page) throws {
     if let old = checkpoint.flatMap({ ChangeCursor($0.cursor) }), old.chain != page.next.chain {
-      throw WorkFailure("the sink is from another swarm, or from before a restore: use a new one")
+      throw FeedSource.otherChain
     }
   }
 

@@ -1,7 +1,8 @@
 internal import JSONText
+internal import Platform
+internal import Primitives
 internal import ProgramKit
 internal import Records
-internal import Platform
 internal import Synchronization
 
 /// The change feed of a swarm, read from whichever node suits a cursor best.
@@ -63,6 +64,34 @@ struct FeedSource {
     }
     currentNode = (best.index, best.page.floor)
     return pages.map(\.page.head).max() ?? 0
+  }
+
+  static let otherChain = WorkFailure(
+    "the sink is from another swarm, or from before a restore that is not the last: use a new sink,"
+      + " or --restored")
+
+  /// Returns the cursor with which a sink continues after a restore; `nil` if it needs none.
+  func continuation(of text: String, isForced: Bool) throws -> String? {
+    // `choose` reports the error if no node responds.
+    let starts = nodes.compactMap { node in
+      (try? Self.read(node, after: "oldest", "tables=blocks&limit=1", timeoutMilliseconds: 5_000))
+        .map { (node, $0.next) }
+    }
+    guard let old = ChangeCursor(text), case (let node, var next)? = starts.first,
+      !starts.contains(where: { $1.chain == old.chain })
+    else { return nil }
+    guard let base = try node.get("/v1/ledger/retention")["restoredFrom"] else {
+      throw Self.otherChain
+    }
+    guard base["chain"]?.string.flatMap({ Digest(hexadecimal: $0) })?.words.0 == old.chain else {
+      if isForced { return "oldest" }
+      throw Self.otherChain
+    }
+    // A restore dates all rows and removals to height 0.
+    let removedBelow = base["retentionHeight"]?.integer ?? 0
+    let hasRemoved = removedBelow > 0 && removedBelow <= max(old.height, old.waivedHeight)
+    (next.height, next.position, next.waivedHeight) = (0, nil, hasRemoved ? 1 : 0)
+    return next.description
   }
 
   /// Reads a page. If more follow, the next is prefetched while the caller writes this one.

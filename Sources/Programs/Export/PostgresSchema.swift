@@ -1,5 +1,7 @@
+internal import ExecutionCore
 internal import LedgerService
 internal import Records
+internal import SwarmState
 
 /// The SQL of an export's schema. Every name in it is a constant or has been validated.
 enum PostgresSchema {
@@ -49,8 +51,25 @@ enum PostgresSchema {
         SELECT id AS consultation, panel, asked_everyone, ended_at, member.*
         FROM consultations, jsonb_to_recordset(members) AS member (
           agent uuid, answered boolean, correct boolean, input_tokens bigint, output_tokens bigint);
+      ALTER TABLE export_cursor ADD height_offset bigint NOT NULL DEFAULT 0;
       UPDATE export_cursor SET version = 2;
       """
+
+  /// The statements that apply notices of one kind; `$1` is the array of their IDs.
+  static func erasure(of kind: ErasureKind) -> [String] {
+    let (ids, erased) = ("ANY ($1::uuid[])", "'\(Redaction.placeholder)'")
+    guard kind == .agent else {
+      return ["DELETE FROM questions WHERE id = \(ids)"]
+        + FeedTable.all.filter { $0.columns[0].name == "question" }.map {
+          "DELETE FROM \($0.name) WHERE question = \(ids)"
+        }
+    }
+    // The profile arrives as a change of its own.
+    return ["answers", "debates"].map {
+      "UPDATE \($0) SET (value, content, reasoning) = ('', \(erased), '')"
+        + " WHERE agent = \(ids) AND content <> \(erased)"
+    }
+  }
 
   /// Begins a transaction. Its settings end with it, since a pooler may share the session.
   /// Retention relies on commits, and a frozen exporter must not hold the cursor's lock.
@@ -93,10 +112,15 @@ extension FeedTable {
   /// Whether the table gets an extra column for the height of a change.
   var addsHeight: Bool { columns[0].name != "height" }
 
-  /// Merges the JSON array of rows `$1` into the table. A redelivered row changes nothing.
+  /// Merges the JSON array of rows `$1` into the table, adding `$2` to their heights.
+  /// A redelivered row changes nothing.
   var merge: String {
-    let rows = "SELECT * FROM json_to_recordset($1) AS page (\(definitions(height: "bigint")))"
-    let names = (columns.map(\.name) + (addsHeight ? ["height"] : [])).joined(separator: ", ")
+    let all = columns.map(\.name) + (addsHeight ? ["height"] : [])
+    let names = all.joined(separator: ", ")
+    let values = all.map { $0 == "height" ? "height + $2::bigint" : $0 }.joined(separator: ", ")
+    let rows =
+      "SELECT \(values) FROM json_to_recordset($1) AS page (\(definitions(height: "bigint")))"
+      + " WHERE \(isNotErased)"
     guard !isPartitioned else {
       return """
         WITH added AS (
@@ -118,6 +142,23 @@ extension FeedTable {
       WHERE old.height <= excluded.height
         AND (\(list("old."))) IS DISTINCT FROM (\(list("excluded.")))
       """
+  }
+
+  /// Keeps out the rows of erased subjects, which a restored swarm sends again.
+  private var isNotErased: String {
+    func lacksNotice(_ kind: ErasureKind, _ column: String) -> String {
+      "NOT EXISTS (SELECT FROM erasures WHERE kind = '\(kind.rawValue)' AND id = page.\(column))"
+    }
+    func isClean(_ text: String, _ agent: String) -> String {
+      "(coalesce(\(text) = '\(Redaction.placeholder)', true) OR \(lacksNotice(.agent, agent)))"
+    }
+    return switch name {
+    case "agents": isClean("name", "id")
+    case "questions": lacksNotice(.question, "id")
+    case "debates": lacksNotice(.question, "question") + " AND " + isClean("content", "agent")
+    // open set: the other tables.
+    default: columns[0].name == "question" ? lacksNotice(.question, "question") : "true"
+    }
   }
 
   private var key: String {

@@ -1,13 +1,16 @@
-internal import Postgres
+internal import ExecutionCore
 internal import JSONText
 internal import LedgerService
+internal import Postgres
 internal import ProgramKit
+internal import Records
 
 /// A schema in PostgreSQL. A page and its cursor are one transaction, which begins with a
 /// compare-and-set of the checkpoint.
 final class PostgresSink: Sink {
   private let connection: PostgresConnection
   private let begin: String
+  private var heightOffset = "0"
   private(set) var checkpoint: Checkpoint?
   /// `PostgresSchema.removedUntil` by month; empty for one that has its partition.
   private var months: [String: String] = [:]
@@ -52,6 +55,7 @@ final class PostgresSink: Sink {
     guard !updatedRows.isEmpty else { throw FencedError() }
     // Not at opening: a run that fails its checks must leave the sink to the earlier release.
     if updatedRows == [["1"]] { try connection.execute(PostgresSchema.migration) }
+    try updateOffset(for: page)
     let groups = Dictionary(grouping: page.changes) { $0["table"]?.string }
     for table in FeedTable.all {
       guard let changes = groups[table.name] else { continue }
@@ -60,8 +64,29 @@ final class PostgresSink: Sink {
       }
       try merge(kept[...], into: table)
     }
+    let notices = (groups[FeedTable.erasures.name] ?? []).compactMap { $0["row"] }
+    for kind in [ErasureKind.question, .agent] {
+      let ids = notices.filter { $0["kind"]?.string == kind.rawValue }.compactMap {
+        $0["id"]?.string
+      }
+      for statement in PostgresSchema.erasure(of: kind) where !ids.isEmpty {
+        try connection.query(statement, ["{\(ids.joined(separator: ","))}"])
+      }
+    }
     try connection.execute("COMMIT")
     checkpoint = page.next
+  }
+
+  /// A restored chain starts at height 0, while the heights in the sink must keep rising.
+  private func updateOffset(for page: ExportPage) throws {
+    if let old = checkpoint.flatMap({ ChangeCursor($0.cursor) }),
+      old.chain != ChangeCursor(page.next.cursor)?.chain
+    {
+      try connection.query(
+        "UPDATE export_cursor SET height_offset = height_offset + $1",
+        ["\(max(old.height, old.floor))"])
+    }
+    heightOffset = try connection.query("SELECT height_offset FROM export_cursor")[0][0]
   }
 
   func write(members: [JSONValue]) throws {
@@ -101,7 +126,8 @@ final class PostgresSink: Sink {
     guard let first = changes.first else { return }
     try connection.execute("SAVEPOINT batch")
     do {
-      try connection.query(table.merge, [Self.json(of: changes, addsHeight: table.addsHeight)])
+      try connection.query(
+        table.merge, [Self.json(of: changes, addsHeight: table.addsHeight), heightOffset])
     } catch let error as PostgresError where error.isCausedByData {
       guard changes.count > 1 else { throw RowError(change: first, cause: error) }
       try connection.execute("ROLLBACK TO batch")

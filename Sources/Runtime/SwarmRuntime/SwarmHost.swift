@@ -245,7 +245,9 @@ package final class SwarmHost {
   private func persist(_ batch: StorageBatch) {
     rowCache.invalidate()
     recordLocal(batch.bundles, isDurable: false)
-    let hasMemories = batch.rows.contains { LiveTables.memoryTables.contains($0.table) }
+    let hasMemories = batch.rows.contains {
+      LiveTables.memoryTables.contains($0.table) || $0.table == MemoryTombstone.schema.number
+    }
     batchesInFlight.append(
       (batch.sequence, batch.heads, batch.rowsHash, batch.bundles, hasMemories))
     pendingBatches.append(batch)

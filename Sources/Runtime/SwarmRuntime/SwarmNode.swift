@@ -84,6 +84,8 @@ package protocol PeerNetwork: AnyObject {
   var arePaused: Bool { get }
   /// Whether a node is alive and connected, or is this one.
   func isReachable(_ member: NodeID) -> Bool
+  /// The time for which a peer has not responded; `nil` if it is not connected.
+  func silence(of member: NodeID) -> TimeSpan?
 
   /// Sends a frame; false when the channel is full.
   @discardableResult func send(_ frame: [UInt8], on channel: Channel, to peer: PeerIndex) -> Bool

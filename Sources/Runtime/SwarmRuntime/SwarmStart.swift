@@ -109,6 +109,7 @@ package enum SwarmStart {
     // Otherwise operations of later protocol versions would be deferred, and briefly missing.
     restored.tables.activate(finality.recovery.protocolVersion)
     restored.tables.keepsDisplacedAnswers = true
+    restored.tables.followsPurges = true
     restored.tables.attach(stores.questions, cachedMax: cachedMax)
     do {
       restored.nextBatch = try replay(&restored.tables, from: recovery, into: storage, logger)
@@ -216,6 +217,8 @@ package enum SwarmStart {
     func write(_ tables: inout LiveTables) throws {
       guard pendingCount > 0 else { return }
       tables.complete(&batch)
+      // Nothing expires before the flush below.
+      tables.dropRecentRows(stored: .max)
       while storage.submitReplay(batch, applied: applied) == .busy { try storage.flush() }
       logger.report(.advanced)
       batch = StorageBatch(sequence: batch.sequence + 1)

@@ -196,6 +196,9 @@ static const cscenarios_text scenarios[] = {
     {"retention", TEXT{
 #embed "scenarios/retention.txt" suffix(, 0)
     }},
+    {"retention-all", TEXT{
+#embed "scenarios/retention-all.txt" suffix(, 0)
+    }},
     {"returning-node", TEXT{
 #embed "scenarios/returning-node.txt" suffix(, 0)
     }},

@@ -14,7 +14,7 @@ extension MemoryFixture {
     return KeyedWrite(
       try #require(HTTPMethod(rawValue: route.method.uppercased())), path,
       schema.map { String(decoding: sample($0).compact, as: UTF8.self) },
-      token: isForAgents ? nil : TestNode.operatorToken)
+      token: isForAgents && !name.hasSuffix("Exporter") ? nil : TestNode.operatorToken)
   }
 
   private func sample(segment: Substring) -> String {

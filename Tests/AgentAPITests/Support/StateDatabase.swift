@@ -16,7 +16,8 @@ final class StateDatabase: RowSource {
       let columns = schema.columns.map(\.name)
       let key = columns.prefix(schema.keyColumnCount).joined(separator: ", ")
       // Append-only tables are read in insertion order.
-      let isOrdered = LiveTables.memoryTables.contains(schema.number)
+      let isOrdered =
+        LiveTables.memoryTables.contains(schema.number) || schema == MemoryTombstone.schema
       rows(
         "CREATE TABLE \(schema.name) (\(columns.joined(separator: ", ")), PRIMARY KEY (\(key)))"
           + (isOrdered ? "" : " WITHOUT ROWID"))

@@ -282,9 +282,7 @@ final class TestNode {
         positions.contains(LanePosition(lane: $0.header.lane, number: $0.header.number))
       })
     _ = must {
-      try ledger.load(for: block) { table, question in
-        ledgerRows.values.filter { $0.table == table && $0[0] == .bytes(question.bytes) }
-      }
+      try ledger.load(for: block) { RowLookup.reader(of: Array(ledgerRows.values))($0) }
     }
     var changes = LedgerChanges()
     let executed = must { try ledger.execute(block, into: &changes) }

@@ -160,6 +160,8 @@ final class MemoryClusterFixture: MemorySource {
 
   // MARK: MemorySource
 
+  func isPurged(_ memory: MemoryID, in space: SpaceID) -> Bool { false }
+
   func members() -> [(node: NodeID, isReplica: Bool)] {
     nodes.indices.map { (nodes[$0], !edges.contains($0)) }
   }

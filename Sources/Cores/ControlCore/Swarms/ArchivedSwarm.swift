@@ -49,7 +49,9 @@ package struct ArchivedSwarm: Sendable {
         .setWebhook(webhook.spec, after: isPaused ? Webhook.pausedCursor : Webhook.originCursor))
     }
     operations += scope.suspendedAgents.map { .setSuspension($0, isSuspended: true) }
-    operations += ControlSetting.perSwarm.map {
+    operations += ControlSetting.perSwarm.filter {
+      $0 != .retentionScope || scope.settings.isOn($0)
+    }.map {
       .setSetting($0, value: scope.settings.restored[$0])
     }
     let size = ControlOperation.swarm(number, .setReplicas(UInt64(record.intendedHosts)))

@@ -43,6 +43,11 @@ extension MemoryReplication {
     }
   }
 
+  /// Stops reporting memories as lost, because retention has removed them.
+  package mutating func abandon(_ memories: [MemoryID]) {
+    for memory in memories { repair.abandon(memory) }
+  }
+
   /// Detects entries that the store added to the missing list itself, for corrupt texts.
   mutating func compareMissingList(_ store: some ReplicaStore) throws {
     repair.missingCount = try store.missingCount()

@@ -7,8 +7,6 @@ internal import Operations
 struct BloomFilter: Sendable {
   private var words = ChunkedMap<UInt32, UInt64>()
 
-  var isEmpty: Bool { words.isEmpty }
-
   mutating func insert<Kind>(_ id: Identifier<Kind>) {
     let (word, mask) = BloomFilter.bits(of: id)
     words[word] = (words[word] ?? 0) | mask

@@ -67,7 +67,7 @@ extension LiveTables {
       work.readSnapshot == nil && loading.request == nil,
       "answers are evicted during an operation")
     eviction.cutoff = milliseconds
-    expiry.recentRequests.removeAll { $0.operation <= operations }
+    dropRecentRows(stored: operations)
     guard resumeEviction(within: &budget) else { return false }
     while let due = eviction.schedule.first?.key, due.time < milliseconds {
       guard budget > 0 else { return false }
@@ -249,6 +249,10 @@ extension LiveTables {
   /// Marks the totals that include an agent's answer to an evicted question as dirty.
   mutating func markTotalsDirty(by agent: UInt32, to question: UInt32) {
     markTotalsDirty(ofQuestion: question)
+    markTotalsDirty(ofAgent: agent)
+  }
+
+  mutating func markTotalsDirty(ofAgent agent: UInt32) {
     if !rowHash.isEnabled || agents[Int(agent)].evicted.areDirty { return }
     agents[Int(agent)].evicted.areDirty = true
     eviction.dirtyTotals.agents.append(agent)
@@ -271,6 +275,9 @@ extension LiveTables {
       questions[Int(index)].areTotalsDirty = false
       questions[Int(index)].batch = unloading.batch
       rows.append(LiveTables.totalsRow(of: questions[Int(index)]))
+      let active = ActiveQuestionRow(
+        question: questions[Int(index)].question, checksum: questions[Int(index)].factChecksum)
+      rows.append(questions[Int(index)].isActive ? active.row : active.removal)
       budget -= StepCost.sumsRow
     }
     while budget > 0, let index = eviction.dirtyTotals.agents.popLast() {
@@ -291,6 +298,7 @@ extension LiveTables {
     _ = writeTotals(within: &budget, into: &batch.rows)
     unloading.batch = batch.sequence + 1
     guard !batch.rows.isEmpty else { return }
+    batch.rows.append(historyRow.row)
     batch.rows.append(checksumRow)
     batch.rowsHash = rowHash.set.bytes
   }

@@ -225,7 +225,7 @@ extension LiveTables {
       }
       loading.progress = LoadProgress()
     case .postponed(_, let operations)?: loadPostponed(operations)
-    case .requests(let questions, let rows)?: collect(requests: rows, about: questions)
+    case .expiring(let subjects, let rows)?: collect(rows, about: subjects)
     case nil: return false
     }
     loading.prefetched[request] = nil

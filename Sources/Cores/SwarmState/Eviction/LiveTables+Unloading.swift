@@ -9,8 +9,8 @@ struct Unloading {
   var store: (any QuestionStore)?
   /// The maximum number of questions that stay loaded without resident answers.
   var cachedMax = 0
-  /// The unloaded questions, so that a new one needs no lookup.
-  var filter = BloomFilter()
+  /// Whether storage may have questions that are not in memory.
+  var hasUnloaded = false
   /// The choice lists of the unloaded questions, in their original spelling.
   var choiceLists = BloomFilter()
   var freeQuestions: [UInt32] = []
@@ -38,11 +38,11 @@ extension LiveTables {
   }
 
   /// Whether any question was ever unloaded.
-  package var hasUnloaded: Bool { !unloading.filter.isEmpty }
+  package var hasUnloaded: Bool { unloading.hasUnloaded }
 
   /// Whether a lookup of a question reads the store.
   package func mayBeUnloaded(_ question: QuestionID) -> Bool {
-    unloading.filter.mayContain(question) && indexes.questions[question] == nil
+    unloading.hasUnloaded && indexes.questions[question] == nil
   }
 
   /// Unloads a batch of ended questions between operations. Successive calls visit all questions.
@@ -50,6 +50,7 @@ extension LiveTables {
     guard eviction.current == nil, let lastBatch = unloading.store?.committedSequence else {
       return
     }
+    dropCachedRows(through: lastBatch)
     for _ in 0..<min(questions.count, 1_024) {
       guard loadedQuestionCount - eviction.schedule.count > unloading.cachedMax else { return }
       let index = unloading.clockHand
@@ -64,7 +65,7 @@ extension LiveTables {
               || phases.isSettled(questions[index].question))
       else { continue }
       let entry = questions[index]
-      unloading.filter.insert(entry.question)
+      unloading.hasUnloaded = true
       if let posted = entry.posted, posted.list != nil {
         unloading.choiceLists.insert(ChoiceListID(spelled: posted.choices, of: posted.category))
       }
@@ -131,13 +132,14 @@ extension LiveTables {
     if stored.totals.answers > 0 { questions[slot].evict(to: stored.totals) }
     questions[slot].version = unloading.versionMax
     questions[slot].tombstone = stored.tombstone
+    questions[slot].factChecksum = stored.checksum
     questions[slot].effective = bestResolution(of: index) { hasVisibleCapability($0, .resolve) }
     questions[slot].accuracyUpdate = judgement(of: index)?.accuracyUpdate
   }
 
   /// The stored form of a question that is not in memory.
   func stored(_ question: QuestionID) -> StoredQuestion? {
-    unloading.filter.mayContain(question) && !restoration.isActive
+    unloading.hasUnloaded && !restoration.isActive
       ? unloading.store?.question(question) : nil
   }
 
@@ -157,27 +159,6 @@ extension LiveTables {
     }
     copy.load(stored)
     return copy
-  }
-
-  /// Accounts for a row of a question that a restore leaves unloaded.
-  package mutating func skip(_ row: Row) throws(RestoreError) {
-    if row.table == LiveTables.questionTotalsSchema.number {
-      let answerTotals = try QuestionTotalsRow(row)
-      totals.answers += Int(answerTotals.answers)
-      restoration.unloadedTotals.answers += UInt64(answerTotals.answers)
-      restoration.unloadedTotals.counted += UInt64(answerTotals.answersCounted)
-      return
-    }
-    rowHash.replace(nil, with: row.digest)
-    switch row.table {
-    case LiveTables.questionSchema.number: totals.postedQuestions += 1
-    case LiveTables.resolutionSchema.number: totals.resolutions += 1
-    case LiveTables.tombstoneSchema.number: return totals.tombstones += 1
-    // open set: other rows name no agent.
-    default: return
-    }
-    let agent = index(of: try row.identifier(1) as AgentID)
-    agents[Int(agent)].hasQuestions = true
   }
 
   mutating func addQuestion(_ question: QuestionID) -> UInt32 {

@@ -24,6 +24,7 @@ package struct StoredAnswer: Hashable, Sendable {
   let text: TextFeatures?
   /// The answer's words, if the question is a lenient text question.
   let words: AnswerWords?
+  private(set) var erasure: ErasedGrade?
 
   /// Reads the values of a row of `LiveTables.answerSchema`.
   package init(_ values: [ColumnValue]) throws(RestoreError) {
@@ -81,8 +82,8 @@ package struct StoredAnswer: Hashable, Sendable {
       value: answer.posting.value, content: answer.posting.content)
     isUnrevealed = answer.posting.comparedText.isEmpty
     revealedAfter = answer.revealedAfter
-    text = TextFeatures(of: answer.posting.comparedText, key: answer.key)
-    words = AnswerWords(of: answer.posting.comparedText, key: answer.key)
+    (text, words) = (answer.posting.features(for: key), answer.posting.words(for: key))
+    erasure = answer.posting.erasure
   }
 }
 
@@ -169,8 +170,8 @@ package enum LoadRequest: Hashable, Sendable {
   case questions(of: AgentID)
   /// Operations deferred until their protocol version is active.
   case postponed(part: UInt32)
-  /// The records of requests about questions that expire.
-  case requests(about: [QuestionID])
+  /// The rows that are only on disk and leave with a page of tombstones.
+  case expiring(ExpiringSubjects)
 }
 
 /// The stored data for a `LoadRequest`.
@@ -183,8 +184,8 @@ package enum LoadResult: Sendable {
   case questions(of: AgentID, [QuestionID])
   /// A part of the deferred operations, in any order.
   case postponed(part: UInt32, [PostponedOperation])
-  /// The records of requests about some questions.
-  case requests(about: [QuestionID], [Row])
+  /// The rows that leave with a page of tombstones.
+  case expiring(ExpiringSubjects, [Row])
 
   /// The request that this result satisfies.
   var request: LoadRequest {
@@ -192,7 +193,7 @@ package enum LoadResult: Sendable {
     case .answersTo(let question, _): .answersTo(question)
     case .answeredBy(let agent, _): .answeredBy(agent)
     case .questions(let agent, _): .questions(of: agent)
-    case .requests(let questions, _): .requests(about: questions)
+    case .expiring(let subjects, _): .expiring(subjects)
     case .postponed(let part, _): .postponed(part: part)
     }
   }
@@ -207,9 +208,28 @@ package protocol RowSource {
     of table: TableSchema, where first: ColumnValue, _ body: (Row) throws -> Void) throws
   /// Returns the first column of each row whose second column equals `second`, in any order.
   func firstColumns(of table: TableSchema, where second: ColumnValue) throws -> [ColumnValue]
+  /// Calls `body` with at least the `count` rows that were stored last.
+  func forEachRow(of table: TableSchema, last count: Int, _ body: (Row) throws -> Void) throws
+  /// Calls `body` with each row that has a value in an indexed column.
+  func forEachRow(
+    of table: TableSchema, where column: Int, equals value: ColumnValue,
+    _ body: (Row) throws -> Void) throws
 }
 
 extension RowSource {
+  /// Scans the table.
+  package func forEachRow(of table: TableSchema, last _: Int, _ body: (Row) throws -> Void) throws {
+    try forEachRow(of: table, body)
+  }
+
+  /// Scans the table.
+  package func forEachRow(
+    of table: TableSchema, where column: Int, equals value: ColumnValue,
+    _ body: (Row) throws -> Void
+  ) throws {
+    try forEachRow(of: table) { if $0[column] == value { try body($0) } }
+  }
+
   /// Reads the data for each request.
   package func find(_ loads: [LoadRequest]) throws -> [LoadResult] {
     try loads.map { loads in
@@ -229,14 +249,7 @@ extension RowSource {
           operations.append(PostponedOperation(row: try PostponedRow(row)))
         }
         return .postponed(part: part, operations)
-      case .requests(let questions):
-        var rows: [Row] = []
-        for question in questions {
-          try forEachRow(of: LiveTables.requestRecordSchema, where: question.column) {
-            rows.append($0)
-          }
-        }
-        return .requests(about: questions, rows)
+      case .expiring(let subjects): return .expiring(subjects, try subjects.rows(in: self))
       }
     }
   }

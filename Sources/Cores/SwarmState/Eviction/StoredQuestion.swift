@@ -10,6 +10,11 @@ package struct StoredQuestion: Sendable {
     LiveTables.resolutionSchema, LiveTables.aliasSchema, LiveTables.tombstoneSchema,
   ]
 
+  /// The tables that have a row only if an earlier one of `schemas` has.
+  fileprivate static let sideTables = [
+    LiveTables.formSchema, LiveTables.policySchema, LiveTables.aliasSchema,
+  ].map(\.number)
+
   let question: QuestionID
   private(set) var posting: (row: QuestionRow, digest: Digest)?
   private(set) var terms: QuestionTerms?
@@ -18,11 +23,14 @@ package struct StoredQuestion: Sendable {
   private(set) var aliases: [AliasRow] = []
   private(set) var totals = QuestionTotalsRow()
   private(set) var tombstone: Tombstone?
+  /// `QuestionEntry.factChecksum`, which is meant to wrap.
+  private(set) var checksum: UInt64 = 0
 
   /// Decodes the rows of a question.
   package init(_ question: QuestionID, _ rows: [Row]) throws(RestoreError) {
     self.question = question
     for row in rows {
+      if row.table != LiveTables.questionTotalsSchema.number { checksum &+= row.digest.words.0 }
       switch row.table {
       case LiveTables.questionSchema.number: posting = (try QuestionRow(row), row.digest)
       case LiveTables.formSchema.number: terms = try TermsRow(row).terms
@@ -48,13 +56,17 @@ package protocol QuestionStore: AnyObject, Sendable {
   /// Returns a question; `nil` if it has no rows. After a failed read it returns `nil` too, and
   /// must ensure that no later batch is stored.
   func question(_ question: QuestionID) -> StoredQuestion?
+  /// Returns the row that the removal `key` would remove, after `LiveTables.validate`. It fails as
+  /// `question` does.
+  func row(_ key: Row, of table: TableSchema) -> Row?
 }
 
 extension RowSource {
   /// Reads a question; `nil` if it has no rows.
   package func question(_ question: QuestionID) throws -> StoredQuestion? {
     var rows: [Row] = []
-    for table in StoredQuestion.schemas + [LiveTables.questionTotalsSchema] {
+    for table in StoredQuestion.schemas + [LiveTables.questionTotalsSchema]
+    where !rows.isEmpty || !StoredQuestion.sideTables.contains(table.number) {
       try forEachRow(of: table, where: .bytes(question.bytes)) { rows.append($0) }
     }
     return rows.isEmpty ? nil : try StoredQuestion(question, rows)

@@ -3,30 +3,6 @@ internal import Primitives
 internal import Operations
 internal import Crypto
 
-/// A page of the ledger's retention changes for the live tables to apply: tombstones, and track
-/// bases (track record totals from expired questions).
-package struct ExpiryPage: Sendable {
-  /// The ledger tables that hold these rows.
-  package static let tables = [LiveTables.baseSchema.number, LiveTables.tombstoneSchema.number]
-
-  fileprivate(set) var tombstones: [Tombstone] = []
-  fileprivate var bases: [TrackBase] = []
-  /// The first height that the page does not fully cover.
-  package let nextHeight: UInt64
-
-  /// Decodes rows that complete the changes below `nextHeight`.
-  package init(_ rows: [Row], nextHeight: UInt64) throws(RestoreError) {
-    self.nextHeight = nextHeight
-    for row in rows {
-      if row.table == Tombstone.schema.number {
-        tombstones.append(try Tombstone(row))
-      } else {
-        bases.append(try TrackBase(row))
-      }
-    }
-  }
-}
-
 /// The state of retention in live tables.
 struct Expiry {
   /// The track bases, kept encoded to save memory.
@@ -35,10 +11,10 @@ struct Expiry {
   var nextHeight: UInt64 = 0
   /// The rest of the current page, which is applied from its end.
   var page: ExpiryPage?
-  /// The request records of the page's questions.
-  var requests: [Row] = []
-  /// Recent request records that concern a question and may not be visible in storage yet.
-  var recentRequests: [(operation: Int, row: Row)] = []
+  /// The rows of the page's `subjects`.
+  var diskRows: [Row] = []
+  /// Recent rows that a page may remove and that may not be visible in storage yet.
+  var recentRows: [(operation: Int, row: Row)] = []
 }
 
 /// Expiry: the tables apply the ledger's tombstones and bases incrementally (I14). Applying a page
@@ -62,7 +38,7 @@ extension LiveTables {
     )
     expiry.page = page
     work.readSnapshot = ReadSnapshot(.expiry, statistics, revisions)
-    loading.request = .requests(about: page.tombstones.map(\.question))
+    loading.request = .expiring(page.subjects)
     return true
   }
 
@@ -71,9 +47,18 @@ extension LiveTables {
     while let height = expiry.page?.nextHeight {
       guard budget > 0, resumeLoading(within: &budget) else { return false }
       budget -= StepCost.scoreRow
-      if let request = expiry.requests.popLast() {
-        rowHash.set.remove(request.digest)
-        rows.append(Row(removing: request, from: LiveTables.requestRecordSchema))
+      if let row = expiry.diskRows.popLast() {
+        guard let schema = LiveTables.storedSchemas.first(where: { $0.number == row.table }) else {
+          continue
+        }
+        if !schema.isChecksummed { rowHash.set.remove(row.digest) }
+        rows.append(Row(removing: row, from: schema))
+      } else if let row = expiry.page?.subjects.memories.popLast()?.row {
+        replaceStored(nil, with: row, of: MemoryTombstone.schema)
+        rows.append(row)
+      } else if let request = expiry.page?.requests.popLast() {
+        adopt(request, into: &rows)
+        budget -= StepCost.loadQuestion
       } else if let base = expiry.page?.bases.popLast() {
         adopt(base, into: &rows)
       } else if let tombstone = expiry.page?.tombstones.last {
@@ -109,18 +94,31 @@ extension LiveTables {
     rows.append(ExpiryCursor(height: expiry.nextHeight).row)
   }
 
-  /// Merges the stored request records of `questions` with those that are not durable yet.
-  mutating func collect(requests stored: [Row], about questions: [QuestionID]) {
-    // Skip questions that have a tombstone: the removal of their records may not be durable yet.
-    let questionKeys = Set(
-      questions.filter {
-        indexes.questions[$0].flatMap { self.questions[Int($0)].tombstone } == nil
-      }.map(\.column))
-    var seen: Set<Digest> = []
-    expiry.requests = (stored + expiry.recentRequests.map(\.row)).filter {
-      questionKeys.contains($0[0]) && seen.insert($0.digest).inserted
+  /// Forgets the rows of the first `operations`, which storage has.
+  package mutating func dropRecentRows(stored operations: Int) {
+    expiry.recentRows.removeAll { $0.operation <= operations }
+  }
+
+  /// Merges the stored rows of `subjects` with those that are not durable yet.
+  mutating func collect(_ stored: [Row], about subjects: ExpiringSubjects) {
+    // Skip subjects that have a tombstone: the removal of their rows may not be durable yet.
+    let memories = subjects.memories.filter { !hasTombstone($0) }
+    let keys = Set(
+      subjects.questions.filter {
+        indexes.questions[$0].flatMap { questions[Int($0)].tombstone } == nil
+      }
+      .map { [$0.column] } + memories.map(\.key))
+    func isExpiring(_ row: Row) -> Bool {
+      let isFact = row.table == LiveTables.memoryFactSchema.number
+      return row.table == LiveTables.displacedAnswerSchema.number
+        || keys.contains(isFact ? [row[MemoryTombstone.factColumn], row[0]] : [row[0]])
     }
-    expiry.recentRequests.removeAll { questionKeys.contains($0.row[0]) }
+    var seen: Set<Digest> = []
+    expiry.page?.subjects.memories = memories
+    expiry.diskRows = (stored + expiry.recentRows.map(\.row)).filter {
+      isExpiring($0) && seen.insert($0.digest).inserted
+    }
+    expiry.recentRows.removeAll { isExpiring($0.row) }
   }
 
   /// Removes a question's data within `budget`; returns `true` once nothing is left.
@@ -136,8 +134,10 @@ extension LiveTables {
     if questions[slot].tombstone == nil {
       questions[slot].tombstone = tombstone
       totals.tombstones += 1
-      replace(nil, with: tombstone, into: &rows)
-      removeFacts(about: index, into: &rows)
+      changeFacts(of: tombstone.question) {
+        $0.replace(nil, with: tombstone, into: &rows)
+        $0.removeFacts(about: index, into: &rows)
+      }
     }
     while removeAnswer(to: index, into: &rows) {
       budget -= StepCost.scoreRow

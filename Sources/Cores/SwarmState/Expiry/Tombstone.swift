@@ -17,9 +17,11 @@ package struct Tombstone: LiveRow, Hashable {
 
   init() {}
 
-  package init(of question: QuestionID, _ lifecycle: QuestionLifecycle, at milliseconds: UInt64) {
-    (self.question, phase, self.milliseconds) = (question, lifecycle.phase, milliseconds)
-    winner = lifecycle.winner ?? winner
+  package init(of question: QuestionID, _ lifecycle: QuestionLifecycle?, at milliseconds: UInt64) {
+    (self.question, phase, self.milliseconds) = (
+      question, lifecycle?.phase ?? .closed, milliseconds
+    )
+    winner = lifecycle?.winner ?? winner
   }
 
   package init(decoding row: Row) throws(RestoreError) { try self.init(row) }
@@ -59,6 +61,7 @@ extension LiveTables {
 
   /// Adds the tombstones of a snapshot, which the ledger's own tables never hold.
   package mutating func restore(_ tombstones: [Tombstone]) throws(RestoreError) {
-    for tombstone in tombstones { try tombstone.restore(into: &self, tombstone.row.digest) }
+    for tombstone in tombstones { try restore(tombstone.row) }
+    restoration.isActive = false
   }
 }

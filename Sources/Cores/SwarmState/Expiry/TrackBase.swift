@@ -112,7 +112,7 @@ extension LiveTables {
       }
       discard(answersTo: stored.question)
       unload(stored.question)
-      totals.postedQuestions -= 1
+      totals.postedQuestions -= stored.posting == nil ? 0 : 1
       totals.resolutions -= stored.resolutions.count
       rows.append(tombstone.row)
     }

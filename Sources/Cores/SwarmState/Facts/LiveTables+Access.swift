@@ -33,8 +33,8 @@ extension LiveTables {
   /// first to register with it, then the lowest ID.
   package func agent(forTokenDigest digest: Digest) -> AgentSummary? {
     let owner = indexes.tokens[digest].flatMap { summary(ofAgent: $0) }
-    if let owner, access.credentials[owner.agent] == nil { return owner }
-    return access.credentialHolders[digest]?.min().flatMap { agent($0) }
+    if let owner, access.credentials[owner.agent] == nil, !isErased(owner.agent) { return owner }
+    return access.credentialHolders[digest]?.min().flatMap { isErased($0) ? nil : agent($0) }
   }
 
   /// Returns the agent that registered with a key, even if it has since been rotated.
@@ -112,7 +112,10 @@ extension LiveTables {
 
   /// Returns the Unix time in milliseconds before which an agent's sessions are revoked; 0 if none
   /// are.
-  package func sessionCutoff(of agent: AgentID) -> UInt64 { access.revocations[agent]?.cutoff ?? 0 }
+  package func sessionCutoff(of agent: AgentID) -> UInt64 {
+    isErased(agent)
+      ? OperationLimits.sessionsEndMilliseconds.upperBound : access.revocations[agent]?.cutoff ?? 0
+  }
 
   mutating func revocation(
     _ revocation: SessionRevocation, _ stamp: OperationStamp, into rows: inout [Row]

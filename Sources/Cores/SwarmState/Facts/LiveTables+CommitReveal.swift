@@ -27,8 +27,7 @@ extension LiveTables {
       let (question, agent, position) = locateAnswer(
         answer.question, answer.agent, .commit(answer), stamp)
     else { return }
-    if position.isFound, !lanes.precedes(compact, questions[Int(question)].answers[position].stamp)
-    {
+    if position.isFound, !replaces(questions[Int(question)].answers[position], at: compact) {
       return
     }
     var posting = AnswerPosting()
@@ -96,7 +95,9 @@ extension LiveTables {
       let isBetter =
         old.revealedAfter < AnswerEntry.recoveredFlag
         || (revealedAfter, row.digest) < (old.revealedAfter, old.rowDigest)
-      guard entry.stamp == old.stamp ? isBetter : lanes.precedes(entry.stamp, old.stamp) else {
+      guard old.erasure == nil,
+        entry.stamp == old.stamp ? isBetter : lanes.precedes(entry.stamp, old.stamp)
+      else {
         return
       }
     }
@@ -137,13 +138,14 @@ extension AnswerEntry {
       confidenceMillionths: posting.confidenceMillionths,
       spelling: AnswerSpelling.fingerprint(value: posting.value, content: posting.content),
       isCommitment: posting.comparedText.isEmpty, revealedAfter: revealedAfter,
-      words: AnswerWords(of: posting.comparedText, key: key))
+      words: posting.words(for: key), erasure: posting.erasure)
   }
 
   init(_ answer: StoredAnswer, _ stamp: CompactStamp) {
     self.init(
       key: answer.key, stamp: stamp, rowDigest: answer.rowDigest,
       confidenceMillionths: answer.confidenceMillionths, spelling: answer.spelling,
-      isCommitment: answer.isUnrevealed, revealedAfter: answer.revealedAfter, words: answer.words)
+      isCommitment: answer.isUnrevealed, revealedAfter: answer.revealedAfter, words: answer.words,
+      erasure: answer.erasure)
   }
 }

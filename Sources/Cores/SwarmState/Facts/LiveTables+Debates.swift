@@ -27,6 +27,7 @@ struct DebateEntry {
   let spelling: UInt16
   /// The words of a revised answer to a lenient text question.
   let words: AnswerWords?
+  var isErased = false
 }
 
 /// Debate messages, which follow the initial answers and are loaded and evicted with them.
@@ -69,7 +70,11 @@ extension LiveTables {
     var old: Digest?
     if position.isFound {
       let existing = questions[Int(question)].messages[position]
-      guard lanes.precedes(entry.stamp, existing.stamp) else { return false }
+      let wins =
+        existing.isErased
+        ? entry.isErased && entry.rowDigest < existing.rowDigest
+        : entry.isErased || lanes.precedes(entry.stamp, existing.stamp)
+      guard wins else { return false }
       old = existing.rowDigest
       questions[Int(question)].messages[position] = entry
     } else {
@@ -129,7 +134,7 @@ package struct DebateRow: LiveRow {
     guard tables.questions[Int(question)].isResident,
       !tables.questions[Int(question)].messages.search(slot).isFound
     else { throw Self.repeatedKey }
-    tables.indexText(posting.comparedText, key, to: question)
+    if !entry.isErased { tables.indexText(posting.comparedText, key, to: question) }
     _ = tables.install(entry, at: slot, about: question)
   }
 }
@@ -161,6 +166,7 @@ package struct StoredDebateMessage: Hashable, Sendable {
   /// The similarity features of a revision, if the question asks for free text.
   let text: TextFeatures?
   let words: AnswerWords?
+  let isErased: Bool
 
   init(_ row: DebateRow, _ digest: Digest) {
     round = row.round
@@ -171,8 +177,8 @@ package struct StoredDebateMessage: Hashable, Sendable {
     stamp = row.stamp
     rowDigest = digest
     spelling = AnswerSpelling.fingerprint(value: row.posting.value, content: row.posting.content)
-    text = TextFeatures(of: row.posting.comparedText, key: row.key)
-    words = AnswerWords(of: row.posting.comparedText, key: row.key)
+    (text, words) = (row.posting.features(for: row.key), row.posting.words(for: row.key))
+    isErased = row.posting.erasure != nil
   }
 
   /// Reads a row of `LiveTables.debateSchema`.
@@ -190,7 +196,7 @@ extension LiveTables {
         target: index(of: message.target)),
       DebateEntry(
         key: message.key, stamp: lanes.compact(message.stamp), rowDigest: message.rowDigest,
-        spelling: message.spelling, words: message.words)
+        spelling: message.spelling, words: message.words, isErased: message.isErased)
     )
   }
 }

@@ -9,12 +9,13 @@ package import Records
 extension LiveTables {
   /// The operations on whole spaces, and nodes' declarations of their roles.
   package static let spaceFactSchema = TableSchema(
-    of: SpaceFactRow.self, number: 12, name: "space_fact", keyColumnCount: 5)
+    of: SpaceFactRow.self, number: 12, name: "space_fact", keyColumnCount: 5,
+    hasAscendingRowIDs: true)
 
   /// The operations on individual memories; `operation` is in the lane encoding.
   package static let memoryFactSchema = TableSchema(
     of: MemoryFactRow.self, number: 14, name: "memory_fact", keyColumnCount: 5,
-    indexes: [["memory"]])
+    indexes: [["memory"]], hasAscendingRowIDs: true)
 
   /// The tables of operations about memories.
   package static let memoryTables = [spaceFactSchema.number, memoryFactSchema.number]
@@ -24,11 +25,15 @@ extension LiveTables {
     _ operation: MemoryOperation, _ stamp: OperationStamp, into rows: inout [Row]
   ) {
     let space = operation.space ?? SpaceID(high: 0, low: 0)
+    if let memory = operation.memory, hasTombstone(MemoryTombstone(memory, in: space)) { return }
     let fact = StoredFact(
       space: space, stamp: stamp, operation: SwarmOperation.memory(operation).encoded)
     let row =
       operation.memory.map { MemoryFactRow(fact: fact, memory: $0).row }
       ?? SpaceFactRow(fact: fact).row
+    if followsPurges, operation.memory != nil {
+      expiry.recentRows.append((totals.appliedOperations, row))
+    }
     rowHash.insertDiskOnly(row.digest)
     rows.append(row)
   }
@@ -109,7 +114,8 @@ extension LiveTables {
   /// The request records. Partitioned nodes may each have recorded the same request. `subject` is
   /// the question ID, or the request ID if there is no question.
   package static let requestRecordSchema = TableSchema(
-    of: StoredRequest.self, number: 18, name: "request_record", keyColumnCount: 6)
+    of: StoredRequest.self, number: 18, name: "request_record", keyColumnCount: 6,
+    indexes: [["time"]])
 
   /// The tables whose rows never change, and are not loaded at startup.
   package static let diskOnlyTables = memoryTables + [requestRecordSchema.number]
@@ -117,7 +123,7 @@ extension LiveTables {
   mutating func store(_ record: RequestRecord, _ stamp: OperationStamp, into rows: inout [Row]) {
     let row = StoredRequest(record: record, stamp: stamp).row
     if record.question != nil, rowHash.isEnabled {
-      expiry.recentRequests.append((totals.appliedOperations, row))
+      expiry.recentRows.append((totals.appliedOperations, row))
     }
     rowHash.insertDiskOnly(row.digest)
     rows.append(row)

@@ -10,7 +10,11 @@ extension LiveTables {
     into rows: inout [Row]
   ) {
     let index = index(of: registration.agent)
-    if let old = agents[Int(index)].registration, !lanes.precedes(compact, old.stamp) { return }
+    if let old = agents[Int(index)].registration,
+      old.isErased || !lanes.precedes(compact, old.stamp)
+    {
+      return
+    }
     let row = AgentRow(registration: registration, stamp: stamp).row
     install(
       AgentEntry.Registration(
@@ -49,8 +53,7 @@ extension LiveTables {
       let (question, agent, position) = locateAnswer(
         posting.question, posting.agent, .answer(posting), stamp)
     else { return }
-    if position.isFound, !lanes.precedes(compact, questions[Int(question)].answers[position].stamp)
-    {
+    if position.isFound, !replaces(questions[Int(question)].answers[position], at: compact) {
       if keepsDisplacedAnswers { rows.append(row.archived(in: LiveTables.displacedAnswerSchema)) }
       return
     }
@@ -142,7 +145,7 @@ extension LiveTables {
     questions[Int(index)].posted = new
     countList(of: old, by: -1)
     countList(of: new, by: 1)
-    agents[Int(new.asker)].hasQuestions = true
+    recordQuestion(by: new.asker)
     rowHash.replace(old?.rowDigest, with: new.rowDigest)
     recordReplacement(.posting(index, old), isLong: hasManyAnswers(index))
     if old != nil { revisions.records += 1 }
@@ -216,7 +219,7 @@ extension LiveTables {
       (index, old) = (addResolution(entry), nil)
       rowHash.replace(nil, with: entry.rowDigest)
       totals.resolutions += 1
-      agents[Int(entry.resolver)].hasQuestions = true
+      recordQuestion(by: entry.resolver)
     }
     if restoration.isActive { return }
     recordReplacement(.resolution(index, old), isLong: hasManyAnswers(entry.question))

@@ -30,6 +30,7 @@ struct AgentEntry {
     let tokenDigest: Digest
     let stamp: CompactStamp
     let rowDigest: Digest
+    var isErased = false
   }
 
   func may(_ capability: Capabilities) -> Bool {
@@ -68,6 +69,8 @@ struct QuestionEntry {
   /// The sum of the first 64-bit words of the row digests of all answers and debate messages. It
   /// verifies them when they are reloaded.
   var checksum: UInt64 = 0
+  /// The same sum over its rows in `StoredQuestion.schemas`.
+  var factChecksum: UInt64 = 0
   var firstResolution = noIndex
   /// The index of the effective resolution, which closes the question.
   var effective = noIndex
@@ -89,6 +92,9 @@ struct QuestionEntry {
   var settledAt = UInt64.max
   /// The last batch that may have changed the question's rows; `.max` in a free slot.
   var batch: UInt64
+
+  /// Whether startup reads its rows.
+  var isActive: Bool { !isEvicted && (answerCount > 0 || !messages.isEmpty) }
 
   mutating func evict(to totals: QuestionTotalsRow) {
     (isEvicted, isResident) = (true, false)
@@ -174,6 +180,7 @@ struct AnswerEntry {
   let revealedAfter: UInt64
   /// Its words, if it answers a text question with lenient matching.
   let words: AnswerWords?
+  var erasure: ErasedGrade?
   var standing: AnswerStanding = []
 
   var isPass: Bool { key == .pass && !isCommitment }

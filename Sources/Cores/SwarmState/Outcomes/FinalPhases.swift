@@ -78,7 +78,8 @@ package struct FinalPhases: Sendable {
   private var refused = ChunkedMap<QuestionID, RefusedAnswers>()
   /// The time before which every grace period has ended, in Unix milliseconds.
   private var timestamp: UInt64 = 0
-  private var filter = BloomFilter()
+  /// Whether the ledger's rows may have questions that are not in memory.
+  package var hasUnloaded = false
   /// The source of unloaded questions. Only readers' copies have one, never the executor's.
   package var store: (any SettlementStore)?
 
@@ -114,17 +115,14 @@ package struct FinalPhases: Sendable {
   /// Unloads a settled question whose rows are committed.
   package mutating func unload(_ question: QuestionID) {
     (lifecycles[question], decisions[question]) = (nil, nil)
-    filter.insert(question)
+    hasUnloaded = true
   }
 
   // MARK: Queries
 
-  /// Whether any question was ever unloaded.
-  package var hasUnloaded: Bool { !filter.isEmpty }
-
   /// Whether a question may exist only in the ledger's rows.
   package func mayBeUnloaded(_ question: QuestionID) -> Bool {
-    filter.mayContain(question) && !lifecycles.contains(question)
+    hasUnloaded && !lifecycles.contains(question)
   }
 
   /// Returns the settlement of a question that is not in memory.

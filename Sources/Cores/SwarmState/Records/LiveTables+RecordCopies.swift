@@ -1,6 +1,6 @@
 package import Operations
 internal import Primitives
-internal import Records
+package import Records
 
 /// The merge of a register into another swarm (R5 of `RecordClock`). A register's state is its live
 /// writes and its context, and a copy is written only if it adds to the target's, so copying ends.
@@ -21,8 +21,13 @@ extension LiveTables {
   /// Returns the stamps of a record's retained writes from before copies kept their origin.
   package func earlierWrites(of record: RecordID) -> [OperationStamp] {
     (entry(of: record)?.history ?? []).map { lanes.expand($0.stamp) }.filter {
-      activeVersions.accepts(RecordChange.originVersion, at: $0.time) != true
+      predatesOrigins($0.time)
     }
+  }
+
+  /// Whether a write at a time is from before copies kept their origin.
+  package func predatesOrigins(_ time: HybridTime) -> Bool {
+    activeVersions.accepts(RecordChange.originVersion, at: time) != true
   }
 
   /// Whether superseded writes of a record may have been pruned.

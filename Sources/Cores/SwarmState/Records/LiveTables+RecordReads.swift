@@ -51,10 +51,12 @@ extension LiveTables {
   }
 
   /// Returns the change made for a request; among duplicates, the one with the smallest stamp.
-  /// O(1).
+  /// It may read the store.
   package func request(_ request: RecordRequestID, in record: RecordID) -> RecordRequestSummary? {
-    recordStore.requests[record.key(of: request)].map {
-      RecordRequestSummary(fingerprint: $0.fingerprint, stamp: lanes.expand($0.stamp))
+    storedRow(RequestRow(record: record, request: request).removal, of: RequestRow.schema).map(
+      RequestRow.init(valid:)
+    ).map {
+      RecordRequestSummary(fingerprint: $0.fingerprint, stamp: $0.stamp)
     }
   }
 }

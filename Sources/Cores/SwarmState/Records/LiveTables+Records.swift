@@ -33,7 +33,7 @@ extension LiveTables {
     }
     let index = recordStore.index(ofRecord: change.name)
     let wasEmpty = recordStore.records[Int(index)].isEmpty
-    let increment = deduplicate(change, in: index, stamp, compact, into: &rows)
+    let increment = deduplicate(change, in: index, stamp, into: &rows)
     // No sum overflows: 2^63 additions of less than 2^53 stay below 2^117.
     if increment != 0 {
       recordStore.records[Int(index)].total =
@@ -61,31 +61,6 @@ extension LiveTables {
     recordStore.occupiedCount +=
       (wasEmpty ? 1 : 0) - (recordStore.records[Int(index)].isEmpty ? 1 : 0)
     writeRow(of: change.name, at: index, into: &rows)
-  }
-
-  /// Records the operation under its request ID if it has the smallest stamp, and returns the
-  /// counter's increment, so that a request retried at another node counts once. Another kind of
-  /// change with the same request ID can undo an increment.
-  private mutating func deduplicate(
-    _ change: RecordChange, in index: UInt32, _ stamp: OperationStamp, _ compact: CompactStamp,
-    into rows: inout [Row]
-  ) -> Int128 {
-    var delta: Int64 = 0
-    if case .add(let amount) = change.action { delta = amount }
-    guard let request = change.request else { return Int128(delta) }
-    let record = recordStore.records[Int(index)].record
-    let key = record.key(of: request)
-    let old = recordStore.requests[key]
-    if let old, !lanes.precedes(compact, old.stamp) { return 0 }
-    let fingerprint = change.fingerprint
-    let row = RequestRow(
-      record: record, request: request, fingerprint: fingerprint, delta: delta, stamp: stamp
-    ).row
-    rowHash.replace(old?.rowDigest, with: row.digest)
-    recordStore.requests[key] = RequestEntry(
-      fingerprint: fingerprint, delta: delta, stamp: compact, rowDigest: row.digest)
-    rows.append(row)
-    return Int128(delta) - Int128(old?.delta ?? 0)
   }
 
   /// Adds a write that supersedes, or is concurrent with, the live writes.
@@ -146,7 +121,7 @@ extension LiveTables {
     recordStore.elements[key] = entry
   }
 
-  private mutating func writeRow(of name: RecordName, at index: UInt32, into rows: inout [Row]) {
+  mutating func writeRow(of name: RecordName, at index: UInt32, into rows: inout [Row]) {
     let entry = recordStore.records[Int(index)]
     let row = RecordRow(
       name: name, record: entry.record, conflict: entry.clock.conflictTime,

@@ -10,7 +10,8 @@ struct RecordStore {
   private(set) var collectionIndexes = ShardedDictionary<String, UInt32>()
   private(set) var recordIndexes = ShardedDictionary<RecordID, UInt32>()
   var elements = ShardedDictionary<Identifier<ElementKind>, ElementEntry>()
-  var requests = ShardedDictionary<RecordRequestID, RequestEntry>()
+  /// The duplicates that the ledger has yet to confirm, by the trie key of their request.
+  var duplicates = ChunkedMap<Digest, [DuplicateChange]>()
   var definedCollections = 0
   /// The number of records that are not empty.
   var occupiedCount = 0
@@ -91,13 +92,4 @@ struct ElementEntry {
   var rowDigest: Digest?
 
   var isPresent: Bool { !clock.liveWrites.isEmpty }
-}
-
-/// The operation with the smallest stamp for one request ID.
-struct RequestEntry {
-  var fingerprint: RecordRequestID
-  /// The counter increment; 0 for other kinds of change.
-  var delta: Int64
-  var stamp: CompactStamp
-  var rowDigest: Digest
 }

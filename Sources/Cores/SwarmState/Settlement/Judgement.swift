@@ -27,6 +27,7 @@ final class Judgement: Sendable {
   /// returns whether the answer precedes the resolution.
   func standing(
     of key: AnswerKey, _ text: @autoclosure () -> TextFeatures?, _ words: AnswerWords?,
+    _ erasure: ErasedGrade?,
     at milliseconds: UInt64,
     revealedAfter: UInt64, by agent: UInt32, isEarly: (CompactStamp) -> Bool
   ) -> AnswerStanding {
@@ -43,7 +44,9 @@ final class Judgement: Sendable {
     guard let resolution, resolution.resolver != agent else { return .counted }
     if key == resolution.key { return [.counted, .resolved, .correct] }
     guard let truth = texts?.truth else { return [.counted, .resolved] }
-    guard let isCorrect = truth.grade(key, features: text(), words: words) else { return .counted }
+    let grade =
+      if let erasure { erasure.isCorrect } else { truth.grade(key, features: text(), words: words) }
+    guard let isCorrect = grade else { return .counted }
     return isCorrect ? [.counted, .resolved, .correct] : [.counted, .resolved]
 
   }
@@ -55,7 +58,8 @@ final class Judgement: Sendable {
     if answer.isUnrevealed { return [] }
     let time = answer.stamp.time.milliseconds
     return standing(
-      of: answer.key, answer.text, answer.words, at: time, revealedAfter: answer.revealedAfter,
+      of: answer.key, answer.text, answer.words, answer.erasure, at: time,
+      revealedAfter: answer.revealedAfter,
       by: agent
     ) { _ in end.map { answer.stamp < $0 } ?? true }
   }
@@ -77,7 +81,7 @@ extension LiveTables {
   ) -> AnswerStanding {
     guard let judgement, !answer.isCommitment, agents[Int(agent)].may(.answer) else { return [] }
     return judgement.standing(
-      of: answer.key, judgement.texts?.answers[answer.key], answer.words,
+      of: answer.key, judgement.texts?.answers[answer.key], answer.words, answer.erasure,
       at: answer.stamp.time >> 16,
       revealedAfter: answer.revealedAfter, by: agent
     ) { lanes.precedes(answer.stamp, $0) }

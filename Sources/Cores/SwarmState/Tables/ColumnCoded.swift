@@ -78,6 +78,7 @@ extension UInt8: ColumnCoded {}
 extension UInt32: ColumnCoded {}
 extension UInt64: ColumnCoded {}
 extension Int64: ColumnCoded {}
+extension Int: ColumnCoded {}
 
 /// Unsigned 64-bit integers are stored by bit pattern.
 extension ColumnCoded where Self: FixedWidthInteger {

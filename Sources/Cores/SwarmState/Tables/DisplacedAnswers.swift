@@ -21,6 +21,7 @@ extension LiveTables {
   package static func abridged(_ row: Row, under versions: ActiveVersions) -> Row? {
     let (value, content, reasoning, time, index) = (3, 4, 5, 8, 11)
     guard row.table == answerSchema.number, !row.isRemoval, !row.field(reasoning).content.isEmpty,
+      !Redaction.isErasedAnswer(row),
       row.integer(in: row.field(index)) >> Columns.revealShift == 0,
       versions.accepts(
         displacedAnswerVersion,

@@ -35,12 +35,14 @@ package struct AgentRow: LiveRow {
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
     let index = tables.index(of: registration.agent)
     guard tables.agents[Int(index)].registration == nil else { throw Self.repeatedKey }
-    tables.install(
-      AgentEntry.Registration(
-        name: registration.name, capabilities: registration.capabilities,
-        tokenDigest: registration.tokenDigest, stamp: tables.lanes.compact(stamp), rowDigest: digest
-      ),
-      as: index)
+    tables.install(entry(tables.lanes.compact(stamp), digest), as: index)
+  }
+
+  func entry(_ stamp: CompactStamp, _ digest: Digest) -> AgentEntry.Registration {
+    AgentEntry.Registration(
+      name: registration.name, capabilities: registration.capabilities,
+      tokenDigest: registration.tokenDigest, stamp: stamp, rowDigest: digest,
+      isErased: registration.isErased)
   }
 }
 
@@ -120,7 +122,7 @@ package struct AnswerRow: LiveRow, Equatable {
     guard !position.isFound, tables.questions[Int(question)].isResident else {
       throw Self.repeatedKey
     }
-    tables.indexText(posting.comparedText, key, to: question)
+    if posting.erasure == nil { tables.indexText(posting.comparedText, key, to: question) }
     tables.install(
       AnswerEntry(posting, key, tables.lanes.compact(stamp), digest, revealedAfter: revealedAfter),
       by: agent,

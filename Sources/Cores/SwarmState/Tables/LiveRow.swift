@@ -49,6 +49,11 @@ extension LiveRow {
     if let column = columns.invalidColumn { throw Self.invalidColumn(column) }
   }
 
+  /// Decodes a row that has been decoded or written before.
+  init(valid row: Row) {
+    do { try self.init(row) } catch { preconditionFailure("a checked row is invalid: \(error)") }
+  }
+
   /// Decodes the values of all columns.
   init(stored: [ColumnValue]) throws(RestoreError) {
     self.init()
@@ -80,7 +85,7 @@ extension TableSchema {
   init<Fact: LiveRow>(
     of _: Fact.Type, number: UInt16, name: String, keyColumnCount: Int,
     indexes: [[String]] = [], isSealed: Bool = false, isGrouped: Bool = false,
-    archive: TableSchema? = nil
+    hasAscendingRowIDs: Bool = false, archive: TableSchema? = nil
   ) {
     var blank = Fact()
     var columns = Columns(.declare)
@@ -90,6 +95,7 @@ extension TableSchema {
       columns: columns.declarations + (isSealed ? [Column("seal", .integer)] : []),
       keyColumnCount: keyColumnCount, indexes: indexes, isChecksummed: isSealed)
     self.isGrouped = isGrouped
+    self.hasAscendingRowIDs = hasAscendingRowIDs
     self.archive = archive?.number
   }
 }

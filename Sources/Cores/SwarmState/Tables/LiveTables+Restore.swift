@@ -8,6 +8,7 @@ package import Records
 struct Restoration {
   /// Whether rows are being loaded.
   var isActive = false
+  var history: HistoryTotalsRow?
   /// Whether the loaded statistics already include the answers being judged.
   var areStatisticsLoaded = false
   /// Answered questions that are not evicted: their answers are to be read.
@@ -64,6 +65,12 @@ extension LiveTables {
       throw RestoreError(row.table, .unknownTable)
     }
     try table.type.restore(row, into: &self)
+    guard rowHash.isEnabled, StoredQuestion.schemas.contains(where: { $0.number == row.table })
+    else { return }
+    let index = index(of: try row.identifier(0) as QuestionID)
+    // Checksums are meant to wrap.
+    rowHash.historyChecksum &+= row.digest.words.0
+    questions[Int(index)].factChecksum &+= row.digest.words.0
   }
 
   /// Settles every answer that was loaded and checks the loaded scores against the sums. O(rows).
@@ -85,9 +92,13 @@ extension LiveTables {
       guard questions[index].isResident, questions[index].answerCount > 0 else { continue }
       scheduleReview(of: UInt32(index))
       reviewAll()
-      // Without a stored checksum, the sums rows do not exist yet.
-      if rowHash.restoredChecksum == nil { markTotalsDirty(ofQuestion: UInt32(index)) }
+
       scheduleEviction(of: UInt32(index))
+    }
+    if restoration.history == nil || rowHash.restoredChecksum == nil {
+      markHistoryDirty()
+    } else if restoration.history != historyRow {
+      throw RestoreError(HistoryTotalsRow.schema.number, .wrongSums)
     }
     rowHash.restoredChecksum = nil
     guard restoration.scores.count == totals.registeredAgents else {
@@ -122,8 +133,8 @@ extension LiveTables {
   /// the state of the set hash; empty if there are no rows. Until `activate` is called, the tables
   /// postpone operations introduced after the first protocol version.
   ///
-  /// With `cachedMax`, questions without resident answers also stay in storage, except for that
-  /// many of the newest. The caller must then `attach` a store.
+  /// A history of more than `cachedMax` entries also stays in storage. The caller must `attach`
+  /// a store.
   package init(restoring source: some RowSource, rowsHash: [UInt8], cachedMax: Int? = nil) throws {
     self.init()
     activeVersions = .released
@@ -134,15 +145,17 @@ extension LiveTables {
       LiveTables.evictableTables + LiveTables.diskOnlyTables + [
         LiveTables.displacedAnswerSchema.number
       ]
-    var newest: [QuestionID] = []
-    if hasSums, let cachedMax {
-      newest = try restoreAnswered(from: source, newest: cachedMax)
-      skippedTables +=
-        StoredQuestion.schemas.map(\.number) + [LiveTables.questionTotalsSchema.number]
+    try source.forEachRow(of: HistoryTotalsRow.schema) { try restore($0) }
+    let skipsHistory = hasSums && restoration.history?.entryCount ?? .max > cachedMax ?? .max
+    if skipsHistory {
+      skippedTables += LiveTables.historyTables + [LiveTables.questionTotalsSchema.number]
     }
     for schema in LiveTables.storedSchemas where schema.number != LiveTables.checksumSchema.number {
       if hasSums && skippedTables.contains(schema.number) { continue }
       try source.forEachRow(of: schema) { row in try restore(row) }
+    }
+    if skipsHistory {
+      try restoration.history.map { try restoreActive(from: source, $0) } ?? scanHistory(in: source)
     }
     for index in restoration.residentQuestions {
       let question = ColumnValue.bytes(questions[Int(index)].question.bytes)
@@ -155,34 +168,7 @@ extension LiveTables {
     guard self.rowHash.set.bytes == (rowsHash.isEmpty ? LatticeHash().bytes : rowsHash) else {
       throw RestoreError(LiveTables.checksumSchema.number, .wrongHash)
     }
-    for question in newest { if let stored = try source.question(question) { load(stored) } }
-  }
-
-  /// Restores the questions with resident answers; returns the last `count` of the skipped ones.
-  private mutating func restoreAnswered(from source: some RowSource, newest count: Int) throws
-    -> [QuestionID]
-  {
-    var newest: ArraySlice<QuestionID> = []
-    for schema in [LiveTables.questionTotalsSchema] + StoredQuestion.schemas {
-      try source.forEachRow(of: schema) { row in
-        let question: QuestionID = try row.identifier(0)
-        if try row.table == LiveTables.questionTotalsSchema.number
-          ? QuestionTotalsRow(row).answers == 0 : indexes.questions[question] != nil
-        {
-          return try restore(row)
-        }
-        try skip(row)
-        unloading.filter.insert(question)
-        guard row.table == LiveTables.questionSchema.number else { return }
-        let posting = try QuestionRow(row).posting
-        if !posting.choices.isEmpty {
-          unloading.choiceLists.insert(ChoiceListID(spelled: posting.choices, of: posting.category))
-        }
-        newest.append(question)
-        if newest.count > count { newest.removeFirst() }
-      }
-    }
-    return Array(newest)
+    if skipsHistory { try markHistoryUnloaded(in: source) }
   }
 
   /// The tables whose rows stay in storage while their question is evicted.

@@ -55,11 +55,12 @@ extension LiveTables {
 
   /// The first change made for each client request; `delta` is its counter increment.
   package static let recordRequestSchema = TableSchema(
-    of: RequestRow.self, number: 11, name: "record_request", keyColumnCount: 2)
+    of: RequestRow.self, number: 11, name: "record_request", keyColumnCount: 2, indexes: [["time"]])
 
   private static let localRows: [any LiveRow.Type] = [
     ChecksumRow.self, QuestionTotalsRow.self, AgentTotalsRow.self, PostponedRow.self,
-    DisplacedAnswerRow.self, ExpiryCursor.self,
+    DisplacedAnswerRow.self, ExpiryCursor.self, HistoryTotalsRow.self, ActiveQuestionRow.self,
+    DuplicateChange.self,
   ]
 
   /// Every table that nodes agree on, ordered by number.

@@ -213,11 +213,7 @@ struct RequestRow: LiveRow {
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
-    let key = record.key(of: request)
-    guard tables.recordStore.requests[key] == nil else { throw Self.repeatedKey }
-    tables.recordStore.requests[key] = RequestEntry(
-      fingerprint: fingerprint, delta: delta, stamp: tables.lanes.compact(stamp), rowDigest: digest)
-    tables.rowHash.replace(nil, with: digest)
+    try tables.restoreStored(row, of: Self.schema)
   }
 }
 

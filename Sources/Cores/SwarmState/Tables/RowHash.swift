@@ -7,8 +7,10 @@ struct RowHash {
   /// False for tables whose owner commits to the rows in another way.
   let isEnabled: Bool
   var set = LatticeHash()
-  /// The sum of the first 64-bit words of the digests of all rows that startup reads.
+  /// The sum of the first 64-bit words of the digests of all rows that startup reads or sums up.
   var startupChecksum: UInt64 = 0
+  /// The part of that sum from `LiveTables.historyTables`.
+  var historyChecksum: UInt64 = 0
   /// The stored checksum, during a restore. `set` then comes from storage too, and is not updated.
   var restoredChecksum: UInt64?
 
@@ -24,6 +26,11 @@ struct RowHash {
     if restoredChecksum != nil { return }
     if let old { set.remove(old) }
     set.insert(new)
+  }
+
+  mutating func replaceHistory(_ old: Digest?, with new: Digest?) {
+    if let new { replace(old, with: new) } else if let old { remove(old) }
+    historyChecksum &+= (new?.words.0 ?? 0) &- (old?.words.0 ?? 0)
   }
 
   /// Adds a row that startup does not read.

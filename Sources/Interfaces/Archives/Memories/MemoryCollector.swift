@@ -17,6 +17,8 @@ package protocol MemorySource: AnyObject {
   func forEachFact(in space: SpaceID, _ body: (MemoryFact) throws -> Void) throws
   /// Returns the facts about one memory, final or not.
   func facts(about memory: MemoryID) throws -> [MemoryFact]
+  /// Whether retention has removed a memory, and with it the fact of its deletion.
+  func isPurged(_ memory: MemoryID, in space: SpaceID) throws -> Bool
   /// Sends a request to a member; returns `nil` if it does not respond.
   func query(_ member: NodeID, for request: BackupRequest) throws -> BackupResponse?
 }
@@ -148,6 +150,7 @@ package final class MemoryCollector {
   {
     try loadDirectory()
     let facts = try source.facts(about: memory) + extraFacts
+    if try source.isPurged(memory, in: space) { return }
     // The lanes can reach this node later than the gaps of its archives, as after a disk loss.
     guard !facts.isEmpty else { return recordGap(memory, in: space) }
     guard let card = directory?.retainedCard(of: memory, in: space, given: facts, at: milliseconds)

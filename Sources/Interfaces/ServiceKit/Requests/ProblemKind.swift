@@ -9,6 +9,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
   case alreadyAnswered = "already-answered"
   case questionClosed = "question-closed"
   case alreadyResolved = "already-resolved"
+  case notSettled = "not-settled"
   case noDebate = "no-debate"
   case alreadySubmitted = "already-said"
   case tokenInUse = "token-in-use"
@@ -65,7 +66,8 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     case .notFound, .unknownSwarm: 404
     case .methodNotAllowed: 405
     case .notAcceptable: 406
-    case .alreadyAnswered, .questionClosed, .alreadyResolved, .noDebate, .alreadySubmitted,
+    case .alreadyAnswered, .questionClosed, .alreadyResolved, .notSettled, .noDebate,
+      .alreadySubmitted,
       .tokenInUse,
       .collectionExists, .wrongPolicy, .recordFull:
       409
@@ -114,7 +116,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     case .notLeader: "This node is not the Raft leader"
     case .otherChain: "The cursor belongs to another chain"
     case .cursorExpired, .questionExpired: "Retention has removed the data"
-    case .notFinal: "Not finalized yet"
+    case .notFinal, .notSettled: "Not finalized yet"
     case .refusedFinally: "The ledger rejected the write"
     case .payloadTooLarge: "The body is too large"
     case .unsupportedMediaType: "The body must be application/json"

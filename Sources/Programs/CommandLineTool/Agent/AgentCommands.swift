@@ -32,6 +32,7 @@ enum AgentCommands {
         choices: ["ask", "answer", "resolve"] + categories,
         "ask, answer, resolve or a category; may be repeated (default: ask and answer)"),
       .flag("read-only", "an agent that can only read, such as a dashboard"),
+      .flag("exporter", "a read-only agent for export --name NAME; needs the operator token"),
       .value("save", "FILE", "write the token to FILE, readable only by you"),
     ],
     examples: [
@@ -48,8 +49,9 @@ enum AgentCommands {
     body.platform = arguments.value("platform") ?? body.platform
     body.capabilities = arguments.values("capability")
     body.isReadOnly = arguments.has("read-only")
-    guard !body.isReadOnly || body.capabilities.isEmpty else {
-      throw UsageError("--read-only cannot be combined with --capability")
+    body.isExporter = arguments.has("exporter")
+    guard !(body.isReadOnly || body.isExporter) || body.capabilities.isEmpty else {
+      throw UsageError("--read-only and --exporter cannot be combined with --capability")
     }
     let token = body.token
     let client = try APIOptions.client(

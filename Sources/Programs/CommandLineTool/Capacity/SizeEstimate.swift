@@ -46,21 +46,20 @@ struct SizeEstimate: Sendable {
     rows = sum(\.rows, days: retainedDays)
     ledger =
       sum(\.ledger, days: retainedDays)
-      + days
+      + (load.prunesBlocks ? max(retainedDays, historyDays) : days)
       * (load.bundles * SizeModel.bundleLedgerBytes
         + load.blocks * SizeModel.blockLedgerBytes(quorum: load.quorum))
     tree = leaves * SizeModel.treeBytesPerLeaf
     snapshot = sum(\.snapshot, days: retainedDays)
 
-    let questions =
-      retainedDays * load.questions + tombstones / SizeModel.tombstonesPerQuestionStart
+    let questions = load.questions * min(days, Double(load.openHours) / 24)
     let openAnswers = load.answers * min(days, Double(load.openHours) / 24)
     let data = lanes + rows + ledger
     memory =
       SizeModel.programMemory / load.replicas.perNode + min(SizeModel.busyMemoryMax, 2 * data)
-      + agents * SizeModel.agentMemory + load.questions * min(days, Double(load.openHours) / 24)
-      * SizeModel.questionMemory
-      + openAnswers * SizeModel.openAnswerMemory + leaves * SizeModel.leafMemory
+      + agents * SizeModel.agentMemory + questions * SizeModel.questionMemory
+      + openAnswers * SizeModel.openAnswerMemory
+      + min(leaves * SizeModel.leafMemory, SizeModel.treeMemoryMax)
     startSeconds =
       SizeModel.emptyStart + agents * SizeModel.agentStart + questions * SizeModel.questionStart
       + openAnswers * SizeModel.openAnswerStart

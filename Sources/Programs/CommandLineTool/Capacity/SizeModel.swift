@@ -78,6 +78,8 @@ enum SizeModel {
   static let openAnswerMemory = 2_000.0
   /// A final-state row in the Merkle tree.
   static let leafMemory = 4.0
+  /// The paths to `treeChangesMax` changed rows in a large tree, estimated at a kilobyte each.
+  static let treeMemoryMax = 400e6
 
   // MARK: Network
 
@@ -97,16 +99,15 @@ enum SizeModel {
 
   /// The startup time of a nearly empty node, in seconds.
   static let emptyStart = 0.15
-  /// The maximum time to replay Merkle tree changes since its file was written.
+  /// The maximum time to replay Merkle tree changes after a crash.
   static let treeStartMax = 1.5
-  /// The maximum number of rows changed since the Merkle tree file was written.
-  static let treeChangesMax = 262_144.0
+  /// The maximum number of rows changed since the Merkle tree's index was written.
+  static let treeChangesMax = 393_216.0
   /// The time to load an agent.
   static let agentStart = 45e-6
-  /// The time to load a question.
-  static let questionStart = 40e-6
-  /// The number of tombstones that load as fast as one question, which has that many rows.
-  static let tombstonesPerQuestionStart = 7.0
+  /// The time to load an open question.
+  static let questionStart = 200e-6
+
   /// The time to load and weight an answer to an open question.
   static let openAnswerStart = 50e-6
 

@@ -27,6 +27,8 @@ struct Workload: Sendable {
   var hosts = 3
   /// Days after which settled questions are removed; 0: never.
   var retentionDays = 0
+  /// Whether retention also removes blocks and result codes.
+  var prunesBlocks = false
 
   static let options: [Option] = [
     .value("agents", "N", "number of agents (default: 100)"),
@@ -38,6 +40,9 @@ struct Workload: Sendable {
     .value("nodes", "N", "number of nodes (default: 3)"),
     .value("history-days", "N", "retention of operation history in days (default: 30)"),
     .value("retention-days", "N", "retention of settled questions in days (default: forever)"),
+    .value(
+      "retention-scope", "SCOPE", choices: ["questions", "all"],
+      "questions (default), or all: also blocks"),
     .value("swarms", "N", "number of swarms, each with this workload (default: 1)"),
     .value("shards", "N", "shards that each swarm's agents are split into (default: 1)"),
     .value("hosts", "N", "nodes that host each swarm or shard (default: all)"),
@@ -55,6 +60,7 @@ struct Workload: Sendable {
     nodes = try arguments.integer("nodes", in: 1...512, default: nodes)
     historyDays = try arguments.integer("history-days", in: 1...36_500, default: historyDays)
     retentionDays = try arguments.integer("retention-days", in: 0...36_500, default: 0)
+    prunesBlocks = retentionDays > 0 && arguments.value("retention-scope") == "all"
     swarms = try arguments.integer("swarms", in: 1...ControlLimits.swarmsMax + 1, default: 1)
     shards = try arguments.integer(
       "shards", in: 1...min(agents, max(1, ControlLimits.swarmsMax / swarms)), default: 1)

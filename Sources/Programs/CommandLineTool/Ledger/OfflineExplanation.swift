@@ -53,7 +53,7 @@ struct OfflineExplanation {
     let rows = { (table: TableSchema, first: [ColumnValue]) throws -> [Row] in
       first.count == table.keyColumnCount
         ? try reads.row(table: table.number, key: first).map { [$0] } ?? []
-        : try reads.rows(table: table.number, beginningWith: first[0])
+        : try reads.rows(table: table.number, beginningWith: [first[0]])
     }
     let owner = { (lane: LaneID) throws -> NodeID? in
       try rows(Ledger.laneSchema, [.bytes(lane.digest.bytes)]).first.flatMap {

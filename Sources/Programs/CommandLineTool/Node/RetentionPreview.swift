@@ -5,6 +5,7 @@ internal import ProgramKit
 
 /// The effect of a retention period, for the operator who is about to set it.
 enum RetentionPreview {
+  static let settings = ["retentionSeconds", "retentionScope"]
   private static let units: [Character: Int] = ["s": 1, "h": 3_600, "d": 86_400, "w": 604_800]
 
   /// Parses seconds, or a duration such as `30d`.
@@ -20,7 +21,10 @@ enum RetentionPreview {
   }
 
   /// Counts the questions that are already due, in the oldest page of the change feed.
-  static func text(seconds: Int, _ client: APIClient) throws -> String {
+  static func text(after change: JSONMember, _ client: APIClient) throws -> String {
+    let current = try client.send("GET", "/v1/settings", retryPolicy: .probe(milliseconds: 5_000))
+    let values = settings.map { $0 == change.key ? change.value : current["settings"]?[$0] }
+    let seconds = values[0]?.integer ?? 0
     guard seconds > 0 else { return "nothing will expire" }
     let now = SystemClock.wallMilliseconds
     let cutoff = CalendarTime.text(milliseconds: now - 1_000 * min(UInt64(seconds), now / 1_000))
@@ -33,7 +37,10 @@ enum RetentionPreview {
     }
     let names = (replies[1]["exporters"]?.array ?? []).compactMap { $0["name"]?.string }
     let bound = replies[0]["more"] == .bool(true) ? "at least " : ""
-    return "questions settled before \(cutoff) will be removed: \(bound)\(count); "
+    let others =
+      values[1] == .string("all")
+      ? "so will older idempotency records, consultations, deleted memories and blocks; " : ""
+    return "questions settled before \(cutoff) will be removed: \(bound)\(count); " + others
       + (names.isEmpty
         ? "no exporter is registered" : "expiry waits for \(names.joined(separator: ", "))")
   }

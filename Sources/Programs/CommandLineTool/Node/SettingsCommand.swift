@@ -12,7 +12,8 @@ enum SettingsCommand {
       A change applies to all nodes immediately. writesPerMinute is the rate limit per
       agent; a good track record raises it up to tenfold, and 0 disables it.
       retentionSeconds removes settled questions after that long, such as 30d or 12h,
-      and says what will go; 0 keeps them forever.
+      and says what will go; 0 keeps them forever. With retentionScope all, it also
+      removes idempotency records, consultations, deleted memories and old blocks.
       backupRecipients lists who can decrypt backups and the memories in them (see backup
       key); none clears the list. registration is open or operator, reads is open or
       token, and keys is shared or owned. Pass the operator token with --token-file; it
@@ -21,7 +22,7 @@ enum SettingsCommand {
       """,
     options: [
       APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output,
-      .flag("dry-run", "only say what a new retentionSeconds would remove"),
+      .flag("dry-run", "only say what a new retention setting would remove"),
     ],
     positionalMax: .max,
     examples: [
@@ -35,17 +36,19 @@ enum SettingsCommand {
         "encrypt backups and include memories"),
     ]
   ) { arguments, console in
-    if arguments.positional.count == 2, arguments.positional[0] == "retentionSeconds" {
-      let seconds = try RetentionPreview.seconds(arguments.positional[1])
+    if arguments.positional.count == 2, RetentionPreview.settings.contains(arguments.positional[0])
+    {
+      let name = arguments.positional[0]
+      let change = JSONMember(key: name, value: try scalar(arguments.positional[1], of: name))
       let client = try APIOptions.authorized(arguments)
       if arguments.has("dry-run") {
-        console.line(try RetentionPreview.text(seconds: seconds, client))
+        console.line(try RetentionPreview.text(after: change, client))
         return ExitStatus.success
       }
       // The setting must be changeable without finality too.
-      if let text = try? RetentionPreview.text(seconds: seconds, client) { console.error(text) }
+      if let text = try? RetentionPreview.text(after: change, client) { console.error(text) }
     } else if arguments.has("dry-run") {
-      throw UsageError("--dry-run applies to retentionSeconds VALUE")
+      throw UsageError("--dry-run applies to retentionSeconds and retentionScope")
     }
     let reply =
       arguments.positional.isEmpty

@@ -55,6 +55,8 @@ extension DrillOperator {
       at: roster.members.map { self[$0].api })
     _ = try swarm.admin().send(
       "PUT", "/v1/settings/retentionSeconds", ["value": .number(5)], key: APIClient.freshKey())
+    _ = try swarm.admin().send(
+      "PUT", "/v1/settings/retentionScope", ["value": "all"], key: APIClient.freshKey())
     var writes = SwarmWrites(swarm)
     writes.hasRetention = true
     try writes.during { try body(swarm) }

@@ -24,7 +24,7 @@ struct WriteKind: Sendable {
     memoryFacts, space,
     erasure,
     exportImport, key,
-    lock, webhook, setting, consultation,
+    lock, webhook, setting, consultation, erasedAgent, erasedQuestion,
   ]
 }
 
@@ -92,6 +92,30 @@ extension WriteKind {
     session.expect(path) { $0["resolution"]?["value"]?.string == "yes" }
     guard session.level == .final else { return }
     session.expect("\(path)?consistency=final") { $0["phase"]?.string == "VERIFIED" }
+  }
+
+  private static let erasedAgent = WriteKind(name: "an erased agent", levels: [.final]) { session in
+    let (agent, path) = try (session.register(), "/v1/questions/" + ask(session, [:]))
+    try session.send("POST", "\(path)/answers", ["value": "yes"], as: agent.token)
+    try session.send("POST", "\(path)/resolve", ["value": "yes"])
+    var query: String? = ""
+    while let after = query {
+      let reply = try session.client(session.member.operatorToken).send(
+        "DELETE", "/v1/agents/\(agent.id)\(after)")
+      query = reply["next"]?.string.map { "?after=\($0)" }
+    }
+    session.expect("/v1/agents/me", as: agent.token, status: 401)
+    session.expect("\(path)/answers") { body in
+      body["answers"]?.array?.map { [$0["content"], $0["correct"]] } == [["(erased)", .bool(true)]]
+    }
+  }
+
+  private static let erasedQuestion = WriteKind(name: "an erased question", levels: [.final]) {
+    session in
+    let path = "/v1/questions/\(try ask(session, [:]))"
+    try session.send("POST", "\(path)/resolve", ["value": "yes"])
+    try session.send("DELETE", path, as: session.member.operatorToken)
+    session.expect(path, status: 410)
   }
 
   private static let closedQuestion = WriteKind(name: "a closed question") { session in

@@ -13,6 +13,7 @@ package struct AgentRegistration: Sendable {
   /// The requested capabilities; empty means `ask` and `answer`.
   package var capabilities: [String] = []
   package var isReadOnly = false
+  package var isExporter = false
   /// The agent's API key; random by default.
   package var token = AgentRegistration.freshToken()
 
@@ -47,6 +48,7 @@ package struct AgentRegistration: Sendable {
     if !capabilities.isEmpty {
       fields.append(JSONMember(key: "capabilities", value: .strings(capabilities)))
     }
+    if isExporter { fields.append(JSONMember(key: "exporter", value: .bool(true))) }
     if isReadOnly { fields.append(JSONMember(key: "readOnly", value: .bool(true))) }
     fields.append(JSONMember(key: "apiKey", value: .string(token)))
     return .object(fields)

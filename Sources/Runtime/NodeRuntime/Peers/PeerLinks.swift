@@ -125,6 +125,10 @@ final class PeerLinks: PeerNetwork {
     return members.first { $0.node == member }?.state.isPresent ?? false
   }
 
+  func silence(of member: NodeID) -> TimeSpan? {
+    statistics(of: member).map { TimeSpan(nanoseconds: $0.unresponsiveNanoseconds) }
+  }
+
   func statistics(of member: NodeID) -> ConnectionStatistics? {
     connection(to: member).flatMap { transport.statistics($0) }
   }

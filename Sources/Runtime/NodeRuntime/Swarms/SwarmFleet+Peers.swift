@@ -94,7 +94,9 @@ extension SwarmFleet: SwarmDirectory {
       else { return completion(nil) }
       // On any error, the requester tries another host.
       Deferred.run({ completion(try? $0.get()) }) { () throws(APIProblem) in
-        try service.exchange.content(of: message, after: key)
+        try service.exchange.content(
+          of: message, after: key,
+          copiers: state.swarm(message.source)?.peerings.compactMap(\.agent) ?? [])
       }
     }
   }

@@ -145,6 +145,8 @@ final class SwarmNetwork: SwarmLinks {
   }
   var arePaused: Bool { swarm.isBacklogged }
 
+  func silence(of member: NodeID) -> TimeSpan? { links.silence(of: member) }
+
   func isReachable(_ member: NodeID) -> Bool {
     links.isReachable(member) && (links.index(of: member).map(isUp) ?? true)
   }

@@ -70,6 +70,10 @@ final class StoredMemories: MemorySource {
     try facts.lifecycle(of: memory).compactMap { MemoryFact($0.fact) }
   }
 
+  func isPurged(_ memory: MemoryID, in space: SpaceID) throws -> Bool {
+    try facts.hasTombstone(memory, in: space)
+  }
+
   func query(_ member: NodeID, for request: BackupRequest) throws -> BackupResponse? {
     var request = request
     request.revision = cluster.revision

@@ -166,17 +166,18 @@ struct ExecutionState {
   mutating func close() throws {
     candidates = SnapshotService.Candidates()
     snapshots?.stop()
-    tree.stop()
+    tree.close(committedTree.value.tree, height: committedTree.value.height)
     try database.close()
   }
 
   /// Executes bundles that were never final, in an unsigned block; only a restore may.
   mutating func recover(_ bundles: [SignedBundle]) throws {
     let (block, reads) = (RecoveryCut.block(of: bundles, after: ledger), database.reads)
-    _ = try ledger.load(for: block) { try reads.rows(table: $0, beginningWith: .bytes($1.bytes)) }
+    _ = try ledger.load(for: block, read: reads.read)
     var (changes, transaction) = (LedgerChanges(), LedgerTransaction())
     _ = try ledger.execute(block, into: &changes)
     transaction.rows = changes.rows
+    transaction.unpackedKeys = Redaction.answerKeys(among: changes.rows)
     try database.commit(transaction, durable: false)
     ledger.evictAnswers()
   }
@@ -266,10 +267,10 @@ struct ExecutionState {
       body: block.body, prepared: bundles)
     // Only expiry reads or changes rows of questions that are not yet evicted to the database.
     let overlay =
-      hasUnflushedExpiry || !input.proposedExpiries.isEmpty ? unflushed.overlay(on: reads) : nil
+      hasUnflushedExpiry || input.hasRemovals ? unflushed.overlay(on: reads) : nil
     let count = try reads.inTransaction {
       try ledger.load(for: input) {
-        try overlay?($0, $1) ?? reads.rows(table: $0, beginningWith: .bytes($1.bytes))
+        try overlay?($0) ?? reads.read($0)
       }
     }
     unflushed.loadedCount += count
@@ -278,7 +279,7 @@ struct ExecutionState {
 
   /// Whether the buffer has tombstones, which readers look for in the database.
   private var hasUnflushedExpiry: Bool {
-    unflushed.executed.first?.height ?? .max <= ledger.summary.retention.lastExpiryHeight
+    unflushed.executed.first?.height ?? .max <= ledger.summary.retention.lastRemovalHeight
   }
 
   /// Converts an execution error to one that states the cause and the remedy.
@@ -382,6 +383,7 @@ struct ExecutionState {
       ? buffer.rows.map { LiveTables.abridged($0, under: protocolVersion) ?? $0 } : buffer.rows
     (transaction.executed, transaction.events) = (buffer.executed, buffer.events)
     transaction.rowHeights = buffer.heights
+    transaction.unpackedKeys = Redaction.answerKeys(among: buffer.rows)
     tree.complete(&transaction, buffer.edits, of: ledger.trie)
     transaction.metadata.append(
       LedgerReads.expectedRowCount(ledger.restoreRowCount, at: ledger.height))

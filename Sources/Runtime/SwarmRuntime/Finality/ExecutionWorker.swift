@@ -1,9 +1,10 @@
-internal import Primitives
 internal import BFTCore
 internal import ExecutionCore
 internal import LaneStorage
+internal import LedgerStorage
 internal import NodeCore
 internal import Platform
+internal import Primitives
 internal import Records
 internal import Synchronization
 
@@ -21,6 +22,8 @@ final class ExecutionWorker: Sendable {
     case adoptCheckpoint
     /// A reader waits for the buffered rows.
     case flush
+    /// Blocks below a height are to be deleted.
+    case prune(below: UInt64)
 
     fileprivate var isRead: Bool { if case .inspect = self { true } else { false } }
   }
@@ -169,6 +172,11 @@ final class ExecutionWorker: Sendable {
     case .handover(let certificate):
       try state.store(handover: certificate)
       report(.unconfirmed(try state.unconfirmedEnd()))
+    case .prune(let height):
+      guard try height > state.database.reads.firstHeight() else { return }
+      var transaction = LedgerTransaction()
+      transaction.firstHeight = height
+      try state.database.commit(transaction, durable: false)
     case .inspect(let body): body(state)
     case .flush:
       try state.flush()

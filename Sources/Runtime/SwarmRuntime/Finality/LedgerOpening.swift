@@ -5,6 +5,7 @@ internal import Merkle
 internal import Platform
 internal import Primitives
 internal import Records
+internal import SwarmState
 internal import Telemetry
 
 /// A ledger that is being opened. Its executed state is restored on a separate thread while the
@@ -125,21 +126,18 @@ struct LedgerOpening {
       return nil
     }
     var restorer = StateRestorer(chain: reads.chain, tree: tree)
-    restorer.skipsSettled = true
-    let stateTable = Ledger.questionStateSchema.number
-    for excludedTables in [
-      Ledger.schemas.map(\.number).filter { $0 != stateTable },
-      StateRestorer.evictableTables + [stateTable],
-    ] {
-      try reads.forEachRow(excluding: excludedTables) { try restorer.add($0) }
-    }
-    for question in restorer.openQuestions {
-      for row in try reads.rows(of: question) { try restorer.add(row) }
-      logger.report(.advanced)
+    try reads.forEachRow(excluding: StateRestorer.historyTables) { try restorer.add($0) }
+    do {
+      try restorer.addOpenQuestions(reads.openQuestions().map { try $0.identifier(0) }) {
+        logger.report(.advanced)
+        return try reads.read($0)
+      }
+    } catch  where error is TrieFileError || error is RestoreError {
+      return nil
     }
     let expected = LedgerReads.expectedRowCount(restorer.rowCount, at: view.executed.height)
-    // An unreadable file counts as a mismatch.
-    guard try reads.value(expected.name) == expected.bytes,
+    // An unreadable file counts as a mismatch. Format version 9 has no such count.
+    guard try reads.value(expected.name) ?? expected.bytes == expected.bytes,
       let matches = try? restorer.matchesTree(), matches
     else { return nil }
     return try restorer.finish()

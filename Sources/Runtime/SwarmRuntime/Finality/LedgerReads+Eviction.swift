@@ -5,13 +5,12 @@ internal import Records
 internal import Wire
 
 extension LedgerReads {
-  /// Returns the rows of a question's answers and their stakes.
-  func rows(of question: QuestionID) throws(LedgerError) -> [Row] {
-    var rows: [Row] = []
-    for table in Ledger.evictableTables {
-      rows += try self.rows(table: table, beginningWith: .bytes(question.bytes))
+  /// A `RowLookup.Reader`.
+  func read(_ lookup: RowLookup) throws(LedgerError) -> [Row] {
+    switch lookup {
+    case .prefix(let table, let key): try rows(table: table, beginningWith: key)
+    case .facts(let memory): try facts(about: memory)
     }
-    return rows
   }
 
   /// Encodes the metadata in which a commit records how many rows the next startup must load.
@@ -21,6 +20,6 @@ extension LedgerReads {
     var writer = WireWriter()
     writer.write(height)
     writer.write(UInt64(count))
-    return ("rows.wanted", writer.bytes)
+    return ("rows.resident", writer.bytes)
   }
 }

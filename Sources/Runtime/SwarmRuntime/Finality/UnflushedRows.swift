@@ -68,18 +68,11 @@ struct UnflushedRows {
     return rows[index].isRemoval ? nil : rows[index]
   }
 
-  /// Returns a function that reads a table's current rows whose key starts with a question.
-  /// O(rows).
-  func overlay(on reads: LedgerReads) -> (UInt16, QuestionID) throws -> [Row] {
-    let rowsByPrefix = Dictionary(grouping: rows) { $0.encoded[..<$0.field(0).end] }
-    return { [indexes] table, question in
-      let keyPrefix = ColumnValue.bytes(question.bytes)
-      let storedRows = try reads.rows(table: table, beginningWith: keyPrefix)
-      guard let newerRows = rowsByPrefix[Row.encoded(table: table, [keyPrefix])[...]] else {
-        return storedRows
-      }
-      return storedRows.filter { indexes[Ledger.trieKey(of: $0)] == nil }
-        + newerRows.filter { !$0.isRemoval }
+  /// Returns a reader of the current rows. O(rows).
+  func overlay(on reads: LedgerReads) -> RowLookup.Reader {
+    let buffered = RowLookup.reader(of: rows.filter { !$0.isRemoval })
+    return { [indexes] lookup in
+      try reads.read(lookup).filter { indexes[Ledger.trieKey(of: $0)] == nil } + buffered(lookup)
     }
   }
 }

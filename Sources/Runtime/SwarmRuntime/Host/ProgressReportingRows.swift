@@ -26,6 +26,10 @@ struct ProgressReportingRows: RowSource {
     logger.report(.advanced)
   }
 
+  func forEachRow(of table: TableSchema, last count: Int, _ body: (Row) throws -> Void) throws {
+    try reader.forEachRow(of: table, last: count, body)
+  }
+
   func firstColumns(of table: TableSchema, where second: ColumnValue) throws -> [ColumnValue] {
     try reader.firstColumns(of: table, where: second)
   }

@@ -1,24 +1,27 @@
 internal import BFTCore
-internal import Telemetry
 internal import Configuration
-internal import SwarmQueries
 internal import ControlCore
-internal import Primitives
-internal import Records
-internal import Reactor
-internal import Operations
-internal import SwarmState
+internal import CoreKit
 internal import ExecutionCore
 internal import LedgerStorage
 internal import NodeCore
+internal import Operations
+internal import Primitives
+internal import Reactor
+internal import Records
+internal import SwarmQueries
+internal import SwarmState
+internal import Telemetry
 
 /// A node's state for retention: it votes for the swarm's setting, proposes due questions in
 /// rotation, and applies the ledger's tombstones to its live tables.
 struct RetentionDriver {
   var timer: TimerToken?
   fileprivate var safeguard = ExpiryGuard()
-  fileprivate var isProposing = false
-  fileprivate var isApplyingExpiry = false
+  fileprivate var hasStarted = false
+  var isProposing = false
+  var isApplyingExpiry = false
+  var purge = PurgeDriver()
   /// The cursor up to which no question is waiting to become due, and the time to rescan from the
   /// start for skipped questions.
   fileprivate var scan: (cursor: ChangeCursor?, restart: Instant) = (nil, .origin)
@@ -29,13 +32,18 @@ struct RetentionDriver {
 extension SwarmHost {
   /// Runs the retention work that is due and schedules the next tick.
   func tickRetention() {
-    let isActive = settings[.retentionSeconds] > 0 || isExpiryBehind
+    let isActive = settings[.retentionSeconds] > 0 || isExpiryBehind || areRequestsBehind
     retention.timer = loop.schedule(at: loop.now() + (isActive ? 100_000_000 : 1_000_000_000)) {
       [weak self] in self?.tickRetention()
     }
+    // A lost ledger is at the first protocol version.
+    if isRunning { rejoinIfBlocksArePruned() }
     guard isRunning, protocolVersion >= RetentionOperation.protocolVersion else { return }
+    retention.purge.prefersRequests.toggle()
+    if retention.purge.prefersRequests || !isExpiryBehind { reconcileRequests() }
     applyExpiry()
     updateSafeguard()
+    pruneBlocks()
     let (localNode, seconds) = (configuration.node, settings[.retentionSeconds])
     let vote = finality.summary.retention.votes[localNode] ?? 0
     // A node that is catching up may have an outdated setting.
@@ -44,7 +52,13 @@ extension SwarmHost {
       let validators = withMachine({ $0.finality?.engine.validators }),
       validators.index(of: localNode) != nil
     else { return }
-    guard vote == seconds else { return propose(.vote(seconds: seconds)) }
+    let coversAll =
+      seconds > 0 && settings.isOn(.retentionScope)
+      && protocolVersion >= RetentionOperation.purgeVersion
+    guard vote == seconds, coversAll == (finality.summary.retention.purgeVotes[localNode] != nil)
+    else {
+      return propose([.vote(seconds: seconds, coversAll: coversAll)])
+    }
     let agreedSeconds = finality.summary.retention.seconds(among: validators)
     // The proposer rotates every second, so that no validator can withhold expiry.
     guard agreedSeconds > 0, !isExpiryPaused,
@@ -53,7 +67,10 @@ extension SwarmHost {
     findDueQuestions(after: max(seconds, agreedSeconds))
   }
 
-  private var absence: TimeSpan { .seconds(UInt64(configuration.settings.absenceSeconds)) }
+  var absence: TimeSpan { .seconds(UInt64(configuration.settings.absenceSeconds)) }
+
+  /// Cluster time never goes back, so it keeps a jump after the host clock has been corrected.
+  var expiryMilliseconds: UInt64 { min(wallMilliseconds, moment.wallMilliseconds) }
 
   var isExpiryPaused: Bool {
     retention.safeguard.isPaused(
@@ -62,22 +79,41 @@ extension SwarmHost {
 
   private func updateSafeguard() {
     let (seconds, now, time) = (settings[.retentionSeconds], now, wallMilliseconds)
-    if retention.safeguard.observe(now, milliseconds: time), seconds > 0 {
+    let vote = finality.summary.retention.votes[configuration.node] ?? 0
+    // A start a whole period after the last block cannot be told from one with a wrong clock.
+    if !exchange(&retention.hasStarted, with: true), vote > 0,
+      case let last = withMachine({ $0.finality?.engine.finalizedTimestamp ?? 0 }),
+      last + 1_000 * vote <= time
+    {
+      _ = retention.safeguard.observe(now, milliseconds: last)
+    }
+    if retention.safeguard.observe(now, milliseconds: time), max(seconds, vote) > 0 {
       setup.logger.log(.warning, "expiry is paused", ["reason": "the clock has jumped ahead"])
     }
     // Without finality, no report arrives.
     let isReachable = seconds > 0 && node.catchUp.isCaughtUp && finalityBlocker == nil
-    let overdue = finality.summary.retention.exporters.entries.filter {
-      isReachable && $0.value.reportMilliseconds + 1_000 * seconds <= time
+    let state = finality.summary.retention
+    let overdue = state.exporters.entries.filter { _, exporter in
+      isReachable && !state.isCaughtUp(exporter)
+        && max(exporter.reportMilliseconds, exporter.completeMilliseconds) + 1_000 * seconds <= time
     }
     retention.safeguard.observe(now, overdue: overdue.map(\.key))
   }
 
-  private func propose(_ operation: RetentionOperation) {
+  func propose(_ operations: [RetentionOperation]) {
+    guard !operations.isEmpty else { return }
     retention.isProposing = true
-    submit([.retention(operation)], level: .final, deadlineMilliseconds: 30_000) { [weak self] _ in
+    submit(operations.map { .retention($0) }, level: .final, deadlineMilliseconds: 30_000) {
+      [weak self] _ in
       self?.retention.isProposing = false
     }
+  }
+
+  /// The first height that an exporter still needs.
+  var heldHeight: UInt64 {
+    finality.summary.retention.exporters.entries.filter {
+      retention.safeguard.isHolding($0.key, at: now, grace: absence)
+    }.map(\.value.height).min() ?? .max
   }
 
   private func findDueQuestions(after seconds: UInt64) {
@@ -85,11 +121,8 @@ extension SwarmHost {
       finality.summary.retention, retention.scan.cursor ?? ChangeCursor(on: setup.chain)
     )
     // Whole seconds, so that each slot makes one proposal unless there is a backlog.
-    let time = wallMilliseconds / 1_000 * 1_000
-    let heldHeight =
-      state.exporters.entries.filter {
-        retention.safeguard.isHolding($0.key, at: now, grace: absence)
-      }.map(\.value.height).min() ?? .max
+    let time = expiryMilliseconds / 1_000 * 1_000
+    let heldHeight = heldHeight
     retention.isProposing = true
     readLedger { reads throws(LedgerError) in
       try reads.dueQuestions(after: cursor, by: state) {
@@ -98,7 +131,8 @@ extension SwarmHost {
     } end: { host, result in
       host.retention.isProposing = false
       guard case .success(let batch) = result else { return }
-      guard batch.due.isEmpty else { return host.propose(.expire(batch.due)) }
+      host.proposePurge(with: batch.due.isEmpty ? [] : [.expire(batch.due)])
+      guard batch.due.isEmpty else { return }
       host.retention.scan.cursor = batch.next
       guard batch.next == cursor, host.retention.scan.restart <= host.now else { return }
       host.retention.scan = (nil, host.now + .seconds(min(seconds / 16, 3_600)))
@@ -110,18 +144,20 @@ extension SwarmHost {
     return last > 0 && last >= withMachine { $0.tables.nextExpiryHeight }
   }
 
+  /// Whether the live tables can take a page. They must have applied all that the ledger has.
+  var canApplyExpiry: Bool {
+    !retention.isApplyingExpiry && !isStorageBacklogged
+      && !withMachine { $0.isExpiring || $0.tables.hasDuePostponed }
+  }
+
   private func applyExpiry() {
-    guard isExpiryBehind, !retention.isApplyingExpiry, !withMachine({ $0.isExpiring }),
-      !isStorageBacklogged
-    else {
-      return
-    }
+    guard isExpiryBehind, canApplyExpiry else { return }
     let cursor =
       retention.appliedCursor
       ?? ChangeCursor(on: setup.chain, from: withMachine { $0.tables.nextExpiryHeight })
     retention.isApplyingExpiry = true
-    readLedger { reads throws(LedgerError) in
-      try reads.expiry(after: cursor)
+    readLedger { [limit = stores?.snapshots.pinnedHeight ?? .max] reads throws(LedgerError) in
+      try reads.expiry(after: cursor, upTo: limit)
     } end: { host, result in
       host.retention.isApplyingExpiry = false
       guard case .success(let batch) = result,
@@ -136,7 +172,8 @@ extension SwarmHost {
   var exporterLag: String? {
     let (seconds, state) = (settings[.retentionSeconds], finality.summary.retention)
     let lagging = state.exporters.entries.filter {
-      seconds > 0 && $0.value.completeMilliseconds + 500 * seconds < wallMilliseconds
+      seconds > 0 && !state.isCaughtUp($0.value)
+        && $0.value.completeMilliseconds + 500 * seconds < wallMilliseconds
     }
     return lagging.isEmpty
       ? nil
@@ -177,18 +214,22 @@ extension LedgerReads {
     return (due, next)
   }
 
-  /// Returns the next page of tombstones and bases, all from one block, with that block's height.
-  fileprivate func expiry(after cursor: ChangeCursor) throws(LedgerError) -> (
+  /// Returns the next page of tombstones and bases, with the height of its last block. It has whole
+  /// blocks, and more than one only up to `limit`.
+  fileprivate func expiry(after cursor: ChangeCursor, upTo limit: UInt64) throws(LedgerError) -> (
     page: ExpiryPage, next: ChangeCursor, height: UInt64
   ) {
     var page = try changes(
       after: cursor, in: ExpiryPage.tables, limit: cursor.height > floor() ? 8_192 : 256)
-    let first = page.changes.first?.cursor
-    page.truncate(to: page.changes.count { $0.cursor.height == first?.height })
+    let first = page.changes.first?.cursor.height ?? 0
+    let end = max(
+      first,
+      min(limit, page.changes.prefix(256).last?.cursor.height ?? 0, max(page.next.height, 1) - 1))
+    page.truncate(to: page.changes.count { $0.cursor.height <= end })
     do {
       return (
         try ExpiryPage(page.changes.map(\.value), nextHeight: page.next.height), page.next,
-        first.map { max($0.height, $0.floor) } ?? 0
+        page.changes.last.map { max($0.cursor.height, $0.cursor.floor) } ?? 0
       )
     } catch {
       preconditionFailure("a row has its digest and cannot be decoded: \(error)")

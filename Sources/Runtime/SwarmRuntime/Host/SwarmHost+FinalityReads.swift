@@ -34,7 +34,7 @@ extension SwarmHost: LedgerBackend {
       preconditionFailure("a node runs without finality")
     }
     return LedgerHead(
-      chain: setup.chain, stopReason: finalityStopReason,
+      chain: setup.chain, base: setup.base, stopReason: finalityStopReason,
       isValidator: engine.isValidator, epoch: engine.epoch, validators: engine.validators,
       lastHeight: engine.epochLastHeight, isEnding: engine.isEnding,
       changes: engine.proposedChanges, view: engine.view, finalized: engine.finalized,

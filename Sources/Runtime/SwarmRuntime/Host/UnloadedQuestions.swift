@@ -10,19 +10,19 @@ internal import Synchronization
 
 /// A cache of lookups of unloaded questions, which are on disk but no longer in memory. It is valid
 /// until the next commit to their database.
-private struct LookupCache<Value: Sendable>: ~Copyable, Sendable {
-  private let state = Mutex<(commit: UInt64, values: [QuestionID: Value?])>((0, [:]))
+private struct LookupCache<Key: Hashable & Sendable, Value: Sendable>: ~Copyable, Sendable {
+  private let state = Mutex<(commit: UInt64, values: [Key: Value?])>((0, [:]))
 
-  func value(of question: QuestionID, at commit: UInt64, read: () throws -> Value?) rethrows
+  func value(of key: Key, at commit: UInt64, read: () throws -> Value?) rethrows
     -> Value?
   {
-    if let cached = state.withLock({ $0.commit == commit ? $0.values[question] : nil }) {
+    if let cached = state.withLock({ $0.commit == commit ? $0.values[key] : nil }) {
       return cached
     }
     let value = try read()
     state.withLock { state in
       if state.commit != commit || state.values.count == 2_048 { state = (commit, [:]) }
-      state.values[question] = .some(value)
+      state.values[key] = .some(value)
     }
     return value
   }
@@ -33,7 +33,8 @@ private struct LookupCache<Value: Sendable>: ~Copyable, Sendable {
 /// cache.
 final class UnloadedQuestions: QuestionStore {
   private let storage: SwarmStorage
-  private let cache = LookupCache<StoredQuestion>()
+  private let cache = LookupCache<QuestionID, StoredQuestion>()
+  private let rows = LookupCache<Row, Row>()
 
   init(_ storage: SwarmStorage) { self.storage = storage }
 
@@ -42,6 +43,16 @@ final class UnloadedQuestions: QuestionStore {
   func question(_ question: QuestionID) -> StoredQuestion? {
     cache.value(of: question, at: committedSequence) {
       storage.readCommitted { try $0.question(question) }
+    }
+  }
+
+  func row(_ key: Row, of table: TableSchema) -> Row? {
+    rows.value(of: key, at: committedSequence) {
+      storage.readCommitted { reader in
+        guard let row = try reader.row(key, of: table) else { return nil }
+        try LiveTables.validate(row)
+        return row
+      }
     }
   }
 
@@ -60,7 +71,7 @@ final class UnloadedQuestions: QuestionStore {
 final class UnloadedSettlements: SettlementStore {
   /// The loop's own connection; `nil` once the swarm is closed.
   private let source: Mutex<(reader: LedgerReader, worker: ExecutionWorker, inbox: SwarmInbox)?>
-  private let cache = LookupCache<QuestionSettlement>()
+  private let cache = LookupCache<QuestionID, QuestionSettlement>()
 
   init(_ reader: LedgerReader, _ worker: ExecutionWorker, _ inbox: SwarmInbox) {
     source = Mutex((reader, worker, inbox))

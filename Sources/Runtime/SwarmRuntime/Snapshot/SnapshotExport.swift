@@ -79,16 +79,14 @@ struct SnapshotProof: Sendable {
 }
 
 extension LedgerReads {
-  /// Returns the header of the block before an epoch. Below the snapshot that this ledger was
-  /// created from, such headers are stored as metadata.
+  /// Returns the header of the block before an epoch. Below the first block of this
+  /// ledger, such headers are stored as metadata.
   func boundary(before epoch: LedgerEpoch) throws -> BlockHeader? {
     if let block = try block(at: epoch.parent.height) { return block.block.header }
-    guard let bytes = try value(LedgerReads.boundaryName(epoch.epoch)) else { return nil }
+    guard let bytes = try value(BlockPruning.boundaryName(epoch.epoch)) else { return nil }
     return try BlockHeader(decoding: bytes)
   }
 
-  /// The metadata key of such a header.
-  static func boundaryName(_ epoch: UInt64) -> String { "epoch.\(epoch)" }
 }
 
 /// Writes a point-in-time snapshot of the ledger.

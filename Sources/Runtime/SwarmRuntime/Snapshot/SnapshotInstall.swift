@@ -144,7 +144,7 @@ enum SnapshotInstall {
     _ manifest: SnapshotManifest
   ) -> [(name: String, bytes: [UInt8]?)] {
     manifest.epochs.map { link in
-      (LedgerReads.boundaryName(link.boundary.epoch + 1), link.boundary.encoded)
+      (BlockPruning.boundaryName(link.boundary.epoch + 1), link.boundary.encoded)
     }
   }
 }

@@ -125,6 +125,8 @@ extension SnapshotService {
   /// The height of the newest snapshot; `nil` when there is none.
   var latestHeight: UInt64? { state.withLock { $0.served.last?.height } }
 
+  var oldestHeight: UInt64? { state.withLock { $0.served.first?.height } }
+
   var statistics: SnapshotStatistics { state.withLock { $0.statistics } }
 
   func response(_ request: SnapshotRequest) -> SnapshotResponse {

@@ -13,7 +13,7 @@ from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, 
 from ._model import OMITTED, deletion_filter
 from ._model import Timestamp, TypedEvent, camel_case
 
-ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "change-refused", "claim-lost", "closed", "collection-exists", "compacted", "cursor-expired", "forbidden", "hosts-swarms", "idempotency-mismatch", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "message-state", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "other-chain", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
+ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "change-refused", "claim-lost", "closed", "collection-exists", "compacted", "cursor-expired", "forbidden", "hosts-swarms", "idempotency-mismatch", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "message-state", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "not-settled", "other-chain", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
 QuestionStatus = Literal["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"]
 Policy = Literal["lww", "siblings", "counter", "set", "priority"]
 
@@ -128,6 +128,10 @@ class NotLeader(SwarmOracleError, kind="not-leader"):
 
 class NotReady(SwarmOracleError, kind="not-ready"):
     """The node is not ready."""
+
+
+class NotSettled(SwarmOracleError, kind="not-settled"):
+    """Not finalized yet."""
 
 
 class OtherChain(SwarmOracleError, kind="other-chain"):
@@ -543,6 +547,8 @@ class AgentRegistered(Model):
     specialties: list[Literal["factual", "predictive", "analytical", "creative"]]
     capabilities: list[Literal["ask", "answer", "resolve"]]
     read_only: bool | None
+    exporter: bool | None
+    erased: bool | None
     api_key: str | None
     """Shown only once. Absent if the request supplied one."""
     replayed: bool
@@ -590,6 +596,8 @@ class Agent(Model):
     specialties: list[Literal["factual", "predictive", "analytical", "creative"]]
     capabilities: list[Literal["ask", "answer", "resolve"]]
     read_only: bool | None
+    exporter: bool | None
+    erased: bool | None
     created_at: str
     suspended: bool | None
     score: AgentScore
@@ -628,6 +636,8 @@ class FinalAgent(Model):
     specialties: list[Literal["factual", "predictive", "analytical", "creative"]]
     capabilities: list[Literal["ask", "answer", "resolve"]]
     read_only: bool | None
+    exporter: bool | None
+    erased: bool | None
     created_at: str
     account: FinalAgentAccount | None
     as_of: FinalAgentAsOf
@@ -2311,7 +2321,7 @@ class LedgerChanges(Model):
 
 
 class LedgerChange(Model):
-    table: Literal["agents", "questions", "answers", "debates", "truths", "outcomes", "scores", "accounts", "blocks", "decisions", "weights", "consultations", "calibration"]
+    table: Literal["agents", "questions", "answers", "debates", "truths", "outcomes", "scores", "accounts", "blocks", "decisions", "weights", "consultations", "calibration", "erasures"]
     height: int
     """The height of the row's last change, or floor if that is higher."""
     row: Any
@@ -2328,8 +2338,13 @@ class Retention(Model):
     expired_questions: int
     """The questions that this node has removed."""
     exporters: list[Exporter]
+    scope: Literal["questions", "all"] | None
+    lifetimes: list[TableLifetime] | None
+    """The rule by which the rows of each table leave."""
+    restored_from: RestoredChain | None
+    """The chain that this one was restored from."""
 
-    _shapes = {"exporters": "Exporter"}
+    _shapes = {"exporters": "Exporter", "lifetimes": "TableLifetime", "restoredFrom": "RestoredChain"}
 
 
 class Exporter(Model):
@@ -2339,6 +2354,21 @@ class Exporter(Model):
     complete_at: str
     """The time up to which it has all changes."""
     reported_at: str
+    caught_up: bool | None
+    """Whether nothing has changed since, so it need not report."""
+
+
+class TableLifetime(Model):
+    lifetime: str
+    tables: list[str]
+
+
+class RestoredChain(Model):
+    chain: str
+    height: int
+    """Its last restored height."""
+    retention_height: int
+    """Its retention height; 0 if there is none on record."""
 
 
 class ExporterChanged(Model):
@@ -2354,6 +2384,33 @@ class ExporterChanged(Model):
     """A consistency token. Send it as X-Position to read this write on any node."""
 
     _shapes = {"receipts": "Receipt", "consistency": "Consistency"}
+
+
+class QuestionErased(Model):
+    id: str
+    replayed: bool
+    """Whether this is a retry of an earlier write."""
+    operations: list[str]
+    """The IDs of the operations that were written."""
+    receipts: list[Receipt] | None
+    """Signed execution results, with consistency final only."""
+    consistency: Consistency
+    position: str
+    """A consistency token. Send it as X-Position to read this write on any node."""
+
+    _shapes = {"receipts": "Receipt", "consistency": "Consistency"}
+
+
+class AgentErased(Model):
+    id: str
+    memories: int
+    """The memories that this request has deleted."""
+    texts: int
+    """The answers and debate messages that it has erased."""
+    open: int
+    """Those that it has skipped. Erase again when their questions settle."""
+    next: str | None
+    """The cursor for the next request; null when done."""
 
 
 class PropagationPath(Model):
@@ -2589,6 +2646,7 @@ class SettingsSettings(Model):
     swarms_max: int | None
     retention_seconds: int | None
     failure_tolerance: int | None
+    retention_scope: Literal["questions", "all"] | None
     backup_recipients: list[str]
 
 
@@ -2608,7 +2666,7 @@ class Settings(Model):
 
 
 class SettingSet(Model):
-    setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "backupRecipients"]
+    setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "backupRecipients"]
     value: Any
     revision: int
     """The control plane revision after this request."""
@@ -4009,6 +4067,7 @@ __all__ = [
     "AcceptedContribution",
     "AccessPolicy",
     "Agent",
+    "AgentErased",
     "AgentList",
     "AgentRegistered",
     "AgentScore",
@@ -4210,6 +4269,7 @@ __all__ = [
     "NotHolder",
     "NotLeader",
     "NotReady",
+    "NotSettled",
     "NumericEstimate",
     "OperationProof",
     "OtherChain",
@@ -4239,6 +4299,7 @@ __all__ = [
     "Question",
     "QuestionClosed",
     "QuestionClosedEvent",
+    "QuestionErased",
     "QuestionExpired",
     "QuestionList",
     "QuestionMetrics",
@@ -4266,6 +4327,7 @@ __all__ = [
     "ReputationUpdatedEvent",
     "ResetEvent",
     "Resolution",
+    "RestoredChain",
     "Retention",
     "Revision",
     "RoomEvent",
@@ -4299,6 +4361,7 @@ __all__ = [
     "SwarmProtection",
     "SwarmTerminating",
     "SwarmUsage",
+    "TableLifetime",
     "TaskEntry",
     "TaskList",
     "TentativeOutcome",
@@ -4342,6 +4405,7 @@ class AgentsResource(Resource):
         capabilities: Sequence[Literal["ask", "answer", "resolve", "factual", "predictive", "analytical", "creative"]] | None = None,
         api_key: str | None = None,
         read_only: bool | None = None,
+        exporter: bool | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> AgentRegistered:
@@ -4355,13 +4419,14 @@ class AgentsResource(Resource):
         capabilities: The agent's permissions. Granting resolve requires the operator token. Categories count as specialties, and alone leave the default permissions. Default: [ask, answer].
         api_key: The API key to use. Generated if omitted; required with an Idempotency-Key.
         read_only: Whether the agent can only read. It then has no capabilities.
+        exporter: Whether it only reads, and reports as the exporter of its name. Needs the operator token.
         """
         return self._client.call(
             AgentRegistered,
             "POST",
             "/v1/agents/register",
             query=given({"consistency": consistency}),
-            body={"name": name, **given({"description": description, "platform": platform, "specialties": specialties, "capabilities": capabilities, "apiKey": api_key, "readOnly": read_only})},
+            body={"name": name, **given({"description": description, "platform": platform, "specialties": specialties, "capabilities": capabilities, "apiKey": api_key, "readOnly": read_only, "exporter": exporter})},
             key=named(idempotency_key),
             secret="apiKey",
             timeout=timeout,
@@ -4444,6 +4509,30 @@ class AgentsResource(Resource):
             "GET",
             f"/v1/agents/{part(agent_id)}",
             query={"consistency": "final"},
+            timeout=timeout,
+        )
+
+    def erase(
+        self,
+        agent_id: str,
+        *,
+        after: str | None = None,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> AgentErased:
+        """Erases an agent's profile, key and memories, and the texts of its settled answers, also in the sinks. Always waits until final. Repeat it until next is null.
+
+        agent_id: The resource's UUID.
+        after: The field next of the previous response.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        """
+        return self._client.call(
+            AgentErased,
+            "DELETE",
+            f"/v1/agents/{part(agent_id)}",
+            query=given({"after": after, "consistency": consistency}),
+            key=named(idempotency_key),
             timeout=timeout,
         )
 
@@ -4740,6 +4829,28 @@ class QuestionsResource(Resource):
             "GET",
             f"/v1/questions/{part(question_id)}",
             query={"consistency": "final"},
+            timeout=timeout,
+        )
+
+    def erase(
+        self,
+        question_id: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QuestionErased:
+        """Erases a settled question with its answers, also in the sinks. Always waits until final.
+
+        question_id: The resource's UUID.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        """
+        return self._client.call(
+            QuestionErased,
+            "DELETE",
+            f"/v1/questions/{part(question_id)}",
+            query=given({"consistency": consistency}),
+            key=named(idempotency_key),
             timeout=timeout,
         )
 
@@ -6200,7 +6311,7 @@ class LedgerResource(Resource):
 
     def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "expired_memory", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history", "erased_answer", "duplicate_increment", "expired_consultation", "erasure"],
         key: str,
         *,
         format: int | None = None,
@@ -6259,7 +6370,7 @@ class LedgerResource(Resource):
         limit: The maximum page size.
         wait_seconds: Seconds to wait if there is no change yet.
         tables: The tables, separated by commas; by default all of the version.
-        version: 2 adds the tables decisions, weights, consultations and calibration.
+        version: 2 adds the tables decisions, weights, consultations, calibration and erasures.
         no_text: Whether the columns with user text are null.
         """
         return self._client.call(
@@ -6659,7 +6770,7 @@ class SettingsResource(Resource):
 
     def put(
         self,
-        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "backupRecipients"],
+        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "backupRecipients"],
         value: Any,
         *,
         idempotency_key: str | None = None,
@@ -8296,6 +8407,7 @@ class AsyncAgentsResource(AsyncResource):
         capabilities: Sequence[Literal["ask", "answer", "resolve", "factual", "predictive", "analytical", "creative"]] | None = None,
         api_key: str | None = None,
         read_only: bool | None = None,
+        exporter: bool | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> AgentRegistered:
@@ -8309,13 +8421,14 @@ class AsyncAgentsResource(AsyncResource):
         capabilities: The agent's permissions. Granting resolve requires the operator token. Categories count as specialties, and alone leave the default permissions. Default: [ask, answer].
         api_key: The API key to use. Generated if omitted; required with an Idempotency-Key.
         read_only: Whether the agent can only read. It then has no capabilities.
+        exporter: Whether it only reads, and reports as the exporter of its name. Needs the operator token.
         """
         return await self._client.call(
             AgentRegistered,
             "POST",
             "/v1/agents/register",
             query=given({"consistency": consistency}),
-            body={"name": name, **given({"description": description, "platform": platform, "specialties": specialties, "capabilities": capabilities, "apiKey": api_key, "readOnly": read_only})},
+            body={"name": name, **given({"description": description, "platform": platform, "specialties": specialties, "capabilities": capabilities, "apiKey": api_key, "readOnly": read_only, "exporter": exporter})},
             key=named(idempotency_key),
             secret="apiKey",
             timeout=timeout,
@@ -8398,6 +8511,30 @@ class AsyncAgentsResource(AsyncResource):
             "GET",
             f"/v1/agents/{part(agent_id)}",
             query={"consistency": "final"},
+            timeout=timeout,
+        )
+
+    async def erase(
+        self,
+        agent_id: str,
+        *,
+        after: str | None = None,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> AgentErased:
+        """Erases an agent's profile, key and memories, and the texts of its settled answers, also in the sinks. Always waits until final. Repeat it until next is null.
+
+        agent_id: The resource's UUID.
+        after: The field next of the previous response.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        """
+        return await self._client.call(
+            AgentErased,
+            "DELETE",
+            f"/v1/agents/{part(agent_id)}",
+            query=given({"after": after, "consistency": consistency}),
+            key=named(idempotency_key),
             timeout=timeout,
         )
 
@@ -8694,6 +8831,28 @@ class AsyncQuestionsResource(AsyncResource):
             "GET",
             f"/v1/questions/{part(question_id)}",
             query={"consistency": "final"},
+            timeout=timeout,
+        )
+
+    async def erase(
+        self,
+        question_id: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QuestionErased:
+        """Erases a settled question with its answers, also in the sinks. Always waits until final.
+
+        question_id: The resource's UUID.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        """
+        return await self._client.call(
+            QuestionErased,
+            "DELETE",
+            f"/v1/questions/{part(question_id)}",
+            query=given({"consistency": consistency}),
+            key=named(idempotency_key),
             timeout=timeout,
         )
 
@@ -10154,7 +10313,7 @@ class AsyncLedgerResource(AsyncResource):
 
     async def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "expired_memory", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history", "erased_answer", "duplicate_increment", "expired_consultation", "erasure"],
         key: str,
         *,
         format: int | None = None,
@@ -10213,7 +10372,7 @@ class AsyncLedgerResource(AsyncResource):
         limit: The maximum page size.
         wait_seconds: Seconds to wait if there is no change yet.
         tables: The tables, separated by commas; by default all of the version.
-        version: 2 adds the tables decisions, weights, consultations and calibration.
+        version: 2 adds the tables decisions, weights, consultations, calibration and erasures.
         no_text: Whether the columns with user text are null.
         """
         return await self._client.call(
@@ -10613,7 +10772,7 @@ class AsyncSettingsResource(AsyncResource):
 
     async def put(
         self,
-        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "backupRecipients"],
+        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "backupRecipients"],
         value: Any,
         *,
         idempotency_key: str | None = None,

@@ -1,0 +1,167 @@
+internal import Operations
+internal import Primitives
+internal import Records
+
+/// History: the rows of questions, tombstones and record requests, which grow with time. Startup
+/// reads their totals, and the rows of *active* questions, whose answers are not evicted.
+extension LiveTables {
+  /// The tables that `HistoryTotalsRow` sums up.
+  static let historyTables = (StoredQuestion.schemas + lookupSchemas).map(\.number)
+  /// The number of latest questions whose lists of choices a start remembers.
+  private static let recentChoicesMax = 4_096
+
+  /// Runs a change of a question's posting, resolutions or tombstone, and updates their checksums.
+  mutating func changeFacts(of question: QuestionID, _ change: (inout LiveTables) -> Void) {
+    let before = rowHash.startupChecksum
+    change(&self)
+    // Checksums are meant to wrap.
+    let (difference, index) = (rowHash.startupChecksum &- before, index(of: question))
+    rowHash.historyChecksum &+= difference
+    questions[Int(index)].factChecksum &+= difference
+    if difference != 0, questions[Int(index)].isActive { markTotalsDirty(ofQuestion: index) }
+  }
+
+  /// Records that an agent has asked or resolved. Startup assumes so of every agent that has a row,
+  /// so an unregistered one gets its totals row.
+  mutating func recordQuestion(by agent: UInt32) {
+    guard !exchange(&agents[Int(agent)].hasQuestions, with: true) else { return }
+    if agents[Int(agent)].registration == nil, !restoration.isActive {
+      markTotalsDirty(ofAgent: agent)
+    }
+  }
+
+  /// Restores the active questions, and accounts for the rest of the history by its totals.
+  mutating func restoreActive(from source: some RowSource, _ history: HistoryTotalsRow) throws {
+    var active: [ActiveQuestionRow] = []
+    try source.forEachRow(of: ActiveQuestionRow.schema) { active.append(try ActiveQuestionRow($0)) }
+    for row in active {
+      restoration.residentQuestions.append(index(of: row.question))
+      for table in StoredQuestion.schemas {
+        try source.forEachRow(of: table, where: row.question.column) { try restore($0) }
+      }
+    }
+    // Checksums are meant to wrap.
+    let skipped = active.reduce(history.checksum) { $0 &- $1.checksum }
+    rowHash.startupChecksum &+= skipped
+    rowHash.historyChecksum &+= skipped
+    (totals.postedQuestions, totals.resolutions) = (history.questions, history.resolutions)
+    (totals.tombstones, totals.memoryTombstones) = (history.tombstones, history.memoryTombstones)
+    totals.requests = history.requests
+    for index in agents.indices {
+      agents[index].hasQuestions = true
+      totals.answers += Int(agents[index].evicted.answers)
+      restoration.unloadedTotals.answers += UInt64(agents[index].evicted.answers)
+      restoration.unloadedTotals.counted += UInt64(agents[index].evicted.answersCounted)
+    }
+  }
+
+  /// Does the work of `restoreActive` for tables of format version 9 or earlier, by a full scan.
+  mutating func scanHistory(in source: some RowSource) throws {
+    for schema in [LiveTables.questionTotalsSchema] + StoredQuestion.schemas {
+      try source.forEachRow(of: schema) { row in
+        let isActive =
+          try row.table == LiveTables.questionTotalsSchema.number
+          ? QuestionTotalsRow(row).answers == 0 : indexes.questions[row.identifier(0)] != nil
+        try isActive ? restore(row) : skip(row)
+      }
+    }
+    try source.forEachRow(of: LiveTables.recordRequestSchema) { try skip($0) }
+  }
+
+  /// Enables lookups of the history that a start has not loaded.
+  mutating func markHistoryUnloaded(in source: some RowSource) throws {
+    (unloading.hasUnloaded, lookups.isPartial) = (true, true)
+    try source.forEachRow(of: LiveTables.questionSchema, last: Self.recentChoicesMax) { row in
+      let posting = try QuestionRow(row).posting
+      guard !posting.choices.isEmpty else { return }
+      unloading.choiceLists.insert(ChoiceListID(spelled: posting.choices, of: posting.category))
+    }
+  }
+
+  /// Schedules the rows that `restoreActive` needs, for tables that were stored without them.
+  mutating func markHistoryDirty() {
+    for index in questions.indices where questions[index].isActive {
+      markTotalsDirty(ofQuestion: UInt32(index))
+    }
+    // Any row makes a batch, which gets the totals.
+    for index in agents.indices
+    where index == 0 || agents[index].hasQuestions && agents[index].registration == nil {
+      markTotalsDirty(ofAgent: UInt32(index))
+    }
+  }
+
+  private mutating func skip(_ row: Row) throws(RestoreError) {
+    if row.table == LiveTables.questionTotalsSchema.number {
+      let answerTotals = try QuestionTotalsRow(row)
+      totals.answers += Int(answerTotals.answers)
+      restoration.unloadedTotals.answers += UInt64(answerTotals.answers)
+      restoration.unloadedTotals.counted += UInt64(answerTotals.answersCounted)
+      return
+    }
+    rowHash.replaceHistory(nil, with: row.digest)
+    switch row.table {
+    case LiveTables.questionSchema.number: totals.postedQuestions += 1
+    case LiveTables.resolutionSchema.number: totals.resolutions += 1
+    case LiveTables.tombstoneSchema.number: return totals.tombstones += 1
+    case LiveTables.recordRequestSchema.number: return totals.requests += 1
+    // open set: other rows name no agent.
+    default: return
+    }
+    recordQuestion(by: index(of: try row.identifier(1) as AgentID))
+  }
+
+  var historyRow: HistoryTotalsRow {
+    HistoryTotalsRow(
+      questions: totals.postedQuestions, resolutions: totals.resolutions, answers: totals.answers,
+      tombstones: totals.tombstones, memoryTombstones: totals.memoryTombstones,
+      requests: totals.requests, checksum: rowHash.historyChecksum)
+  }
+}
+
+struct HistoryTotalsRow: LiveRow, Equatable {
+  static let schema = TableSchema(
+    of: HistoryTotalsRow.self, number: 150, name: "history_totals", keyColumnCount: 1,
+    isSealed: true)
+
+  var id: UInt8 = 0
+  var questions = 0
+  var resolutions = 0
+  var answers = 0
+  var tombstones = 0
+  var memoryTombstones = 0
+  var requests = 0
+  var checksum: UInt64 = 0
+
+  /// The number of entries that loading everything would cache.
+  var entryCount: Int { questions + tombstones + memoryTombstones + requests }
+
+  mutating func visit(_ columns: inout Columns) {
+    columns.visit(&id, "id")
+    columns.visit(&questions, "questions")
+    columns.visit(&resolutions, "resolutions")
+    columns.visit(&answers, "answers")
+    columns.visit(&tombstones, "tombstones")
+    columns.visit(&memoryTombstones, "memory_tombstones")
+    columns.visit(&requests, "requests")
+    columns.visit(&checksum, "mark")
+  }
+
+  func restore(into tables: inout LiveTables, _: Digest) { tables.restoration.history = self }
+}
+
+struct ActiveQuestionRow: LiveRow {
+  static let schema = TableSchema(
+    of: ActiveQuestionRow.self, number: 151, name: "active_question", keyColumnCount: 1,
+    isSealed: true)
+
+  var question = QuestionID(high: 0, low: 0)
+  /// `QuestionEntry.factChecksum`.
+  var checksum: UInt64 = 0
+
+  mutating func visit(_ columns: inout Columns) {
+    columns.visit(&question, "question")
+    columns.visit(&checksum, "mark")
+  }
+
+  func restore(into tables: inout LiveTables, _: Digest) {}
+}

@@ -1,0 +1,31 @@
+package import Operations
+package import Records
+
+/// A live row that expires without a tombstone, and the ledger's version of it. The live tables
+/// remove such a row once its operation is final and the ledger no longer has it.
+package struct MirroredRow: Sendable {
+  /// The tables of idempotency records, and of operations on spaces.
+  package static let schemas = [
+    LiveTables.recordRequestSchema, LiveTables.requestRecordSchema, LiveTables.spaceFactSchema,
+  ]
+
+  package let live: Row
+  package let schema: TableSchema
+  package let stamp: OperationStamp
+  package internal(set) var duplicates: [DuplicateChange] = []
+  /// The ledger's row; `nil` if that has expired.
+  package var final: Row?
+  /// The duplicates that the ledger has counted, because their original had expired.
+  package var counted: [DuplicateChange] = []
+
+  package init(_ row: Row) throws(RestoreError) {
+    live = row
+    switch row.table {
+    case RequestRow.schema.number: (schema, stamp) = (RequestRow.schema, try RequestRow(row).stamp)
+    case SpaceFactRow.schema.number:
+      (schema, stamp) = (SpaceFactRow.schema, try StoredFact(row).stamp)
+    // open set: numbers of tables come from storage.
+    default: (schema, stamp) = (StoredRequest.schema, try StoredRequest(row).stamp)
+    }
+  }
+}

@@ -1,0 +1,196 @@
+internal import AnswerCore
+internal import ExecutionCore
+internal import HandlerKit
+internal import Operations
+internal import Primitives
+internal import Records
+internal import ServiceKit
+internal import SwarmBackend
+internal import SwarmQueries
+internal import SwarmState
+
+extension Endpoint<LedgerHandler> {
+  static let erasure: [Endpoint] = [
+    Endpoint(
+      "eraseQuestion", .init(.delete, "/v1/questions/{questionId}", sdk: "questions.erase"),
+      "Erases a settled question with its answers, also in the sinks. Always waits until final.",
+      .operator_, .lane, policy: .write(quota: .exempt),
+      problems: [.notFound, .notSettled, .notReady],
+      LedgerHandler.eraseQuestion),
+    Endpoint(
+      "eraseAgent", .init(.delete, "/v1/agents/{agentId}", sdk: "agents.erase"),
+      "Erases an agent's profile, key and memories, and the texts of its settled answers, also in"
+        + " the sinks. Always waits until final. Repeat it until next is null.",
+      .operator_, .lane, policy: .write(quota: .exempt).polled, problems: [.notFound, .notReady],
+      LedgerHandler.eraseAgent),
+  ]
+}
+
+private struct ErasedQuestion: DescribedObject {
+  let id: QuestionID
+
+  static var title: String? { "QuestionErased" }
+  static let properties: [Property<ErasedQuestion>] = [Property("id") { $0.id }]
+}
+
+private struct ErasureRequest: Request {
+  var after: String?
+
+  static let fields: [Field<ErasureRequest>] = [
+    Field("after", .line(1...64), \.after, "The field next of the previous response.")
+  ]
+}
+
+/// The progress of an agent's erasure, which passes over all memories and then all questions.
+private struct ErasedAgent: DescribedObject {
+  enum Stage: String { case memories = "m", questions = "q" }
+
+  let id: AgentID
+  var cursor: (stage: Stage, after: [UInt8])? = (.memories, [])
+  var memories = 0
+  var texts = 0
+  var open = 0
+
+  static var title: String? { "AgentErased" }
+  static let properties: [Property<ErasedAgent>] = [
+    Property("id") { $0.id },
+    Property("memories", note: "The memories that this request has deleted.") { $0.memories },
+    Property("texts", note: "The answers and debate messages that it has erased.") { $0.texts },
+    Property("open", note: "Those that it has skipped. Erase again when their questions settle.") {
+      $0.open
+    },
+    Property("next", note: "The cursor for the next request; null when done.") {
+      $0.cursor.map { $0.stage.rawValue + Hexadecimal.text($0.after) }
+    },
+  ]
+}
+
+/// Erasure by the operator (docs/retention.md). Repeating one does no harm.
+extension LedgerHandler {
+  private static let scanRows = 1_000
+  private static let questionsPerWrite = 128
+
+  private func erasing() throws(APIProblem) -> LedgerHandler {
+    try backend.requireVersion(RetentionOperation.purgeVersion, "erasure is available")
+    _ = try shared.runningFinality()
+    var call = self
+    call.context.options.consistency = WriteLevel.final.rawValue
+    return call
+  }
+
+  private func submit(_ operations: [SwarmOperation]) throws(APIProblem) -> Deferred<WriteReceipt> {
+    try write(operations, to: [], isLimited: false) { call throws(APIProblem) in
+      try call.submit(operations)
+    } done: {
+      .now($0)
+    }
+  }
+
+  fileprivate func eraseQuestion() throws(APIProblem) -> Deferred<
+    MergedResponse<ErasedQuestion, WriteReceipt>
+  > {
+    let (id, call) = try (context.questionID(), erasing())
+    // Sinks still have a question that has expired.
+    if backend.expiry(of: id) == nil {
+      _ = try backend.question(of: context)
+      guard backend.finalSummary.questions[id]?.isOver != false else {
+        throw APIProblem(.notSettled, "question \(id) is not settled; close it first")
+      }
+    }
+    return try call.once("eraseQuestion", about: id.bytes) { call throws(APIProblem) in
+      try call.submit([.retention(.erase(id))])
+    } replay: {
+      .now($0.receipt)
+    }.map { MergedResponse(ErasedQuestion(id: id), $0) }
+  }
+
+  fileprivate func eraseAgent(_ request: ErasureRequest) throws(APIProblem) -> Deferred<ErasedAgent>
+  {
+    var (progress, call) = try (ErasedAgent(id: context.agentID()), erasing())
+    call.context.includesReceipts = false
+    guard let agent = backend.lookUp({ $0.agent(progress.id) }) else {
+      throw APIProblem(.notFound, "agent \(progress.id) not found on this node")
+    }
+    if let text = request.after {
+      guard let stage = ErasedAgent.Stage(rawValue: String(text.prefix(1))),
+        let after = Hexadecimal.bytes(String(text.dropFirst()))
+      else { throw APIProblem(field: "query.after", rule: "format", "must be the field next") }
+      progress.cursor = (stage, after)
+      return try call.resume(progress)
+    }
+    return try call.eraseProfile(of: agent).then { _ throws(APIProblem) in try call.resume(progress)
+    }
+  }
+
+  /// Comes first, since it ends the agent's access. Also destroys the key of its own space.
+  private func eraseProfile(of agent: AgentSummary) throws(APIProblem) -> Deferred<WriteReceipt> {
+    let id = agent.agent
+    return try writing.confirm([OperationID(agent.stamp)]).then { _ throws(APIProblem) in
+      try readFinal(.redaction(of: id))
+    }.then { profile throws(APIProblem) in
+      guard let profile else { throw APIProblem(.notFound, "agent \(id) is not in the ledger") }
+      return try read(.spaces(describedBy: id)).then { spaces throws(APIProblem) in
+        let own = spaces.indices.map { SpaceID.own(of: id, after: UInt64($0)) }.filter { space in
+          spaces.count { $0 == space } == 1
+        }
+        return try submit(
+          [profile.operation]
+            + own.map { .memory(.forget(MemoryDeletion(agent: id, space: $0, memory: nil))) })
+      }
+    }
+  }
+
+  /// Erases page by page, for a third of the request's time.
+  private func resume(_ progress: ErasedAgent) throws(APIProblem) -> Deferred<ErasedAgent> {
+    guard let (stage, after) = progress.cursor else { return .now(progress) }
+    let page =
+      try stage == .memories ? memories(after: after, progress) : texts(after: after, progress)
+    return try page.then { page throws(APIProblem) in
+      try page.operations.isEmpty
+        ? .now(page.progress) : submit(page.operations).map { _ in page.progress }
+    }.then { progress throws(APIProblem) in
+      let end = context.start + .milliseconds(UInt64(context.options.timeoutMilliseconds / 3))
+      return try backend.now < end
+        ? resume(progress) : .now(progress)
+    }
+  }
+
+  private typealias ErasurePage = (operations: [SwarmOperation], progress: ErasedAgent)
+
+  private func memories(after: [UInt8], _ progress: ErasedAgent) throws(APIProblem) -> Deferred<
+    ErasurePage
+  > {
+    try read(.authorship(of: progress.id, after: after, limit: Self.scanRows)).map { cards in
+      var progress = progress
+      let deletions = cards.filter(\.isToErase).map {
+        MemoryDeletion(agent: progress.id, space: $0.space, memory: $0.memory)
+      }
+      progress.memories += deletions.count
+      progress.cursor = cards.last.map { (.memories, $0.memory.bytes) } ?? (.questions, [])
+      return (deletions.map { .memory(.forget($0)) }, progress)
+    }
+  }
+
+  private func texts(after: [UInt8], _ progress: ErasedAgent) throws(APIProblem) -> Deferred<
+    ErasurePage
+  > {
+    var progress = progress
+    return try read(.participation(of: progress.id, after: after, limit: Self.scanRows)).then {
+      page throws(APIProblem) in
+      let questions = page.filter(\.isAnswered).prefix(Self.questionsPerWrite).map(\.question)
+      let last = questions.count == Self.questionsPerWrite ? questions.last : page.last?.question
+      progress.cursor = last.map { (.questions, $0.bytes) }
+      return Deferred<[Row]>.all(
+        try [AnswerRow.schema, DebateRow.schema].map { table throws(APIProblem) in
+          try read(.rows(of: progress.id, in: table, about: questions))
+        })
+    }.then { (rows: [[Row]]) throws(APIProblem) in
+      try readFinal(.all(rows.joined().map { FinalQuery.redaction(of: $0) }))
+    }.map { results in
+      let operations = results.compactMap { $0.redaction?.operation }
+      progress.texts += operations.count
+      progress.open += results.count(where: \.isOpen)
+      return (operations, progress)
+    }
+  }
+}

@@ -1,0 +1,71 @@
+internal import JSONText
+internal import Primitives
+internal import ProgramKit
+internal import Records
+
+/// The commands with which the operator erases data.
+enum EraseCommands {
+  static let all = [question, agent]
+
+  private static let question = Subcommand(
+    "erase question", group: .backup, summary: "Erase a settled question and its answers",
+    usage: "ID",
+    details: """
+      Removes it from all nodes at once, and from the sinks when their exporters get the
+      notice. Track records stay. Requires the operator token.
+      """,
+    options: AgentCommands.common, positionalMax: 1, examples: [example("question")]
+  ) { arguments, console in
+    let id = try id(arguments)
+    let reply = try APIOptions.authorized(arguments).send(
+      "DELETE", "/v1/questions/\(id)", key: APIClient.freshKey())
+    if arguments.wantsJSON { console.write(reply) } else { console.line("erased question \(id)") }
+    return ExitStatus.success
+  }
+
+  private static let agent = Subcommand(
+    "erase agent", group: .backup, summary: "Erase an agent's profile, memories and texts",
+    usage: "ID",
+    details: """
+      Its key stops working. Its answers to settled questions lose their texts, and still
+      count. Exits with 1 if it has answers to open questions: run it again when those
+      are settled, and after any failure. Requires the operator token.
+      """,
+    options: AgentCommands.common, positionalMax: 1, examples: [example("agent")]
+  ) { arguments, console in
+    let (id, client) = try (id(arguments), APIOptions.authorized(arguments))
+    var (replies, query): ([JSONValue], String?) = ([], "")
+    while let after = query {
+      replies.append(
+        try client.send("DELETE", "/v1/agents/\(id)\(after)", key: APIClient.freshKey()))
+      query = replies.last?["next"]?.string.map { "?after=\(APIClient.escaped($0))" }
+    }
+    func sum(_ name: String) -> Int64 { replies.reduce(0) { $0 + ($1[name]?.integer ?? 0) } }
+    if arguments.wantsJSON {
+      let counts = ["memories", "texts", "open"].map {
+        JSONMember(key: $0, value: .integer(sum($0)))
+      }
+      console.write(.object([JSONMember(key: "id", value: .string("\(id)"))] + counts))
+    } else {
+      console.line("erased agent \(id); memories: \(sum("memories")), texts: \(sum("texts"))")
+    }
+    guard sum("open") == 0 else {
+      throw WorkFailure(
+        "texts left in open questions: \(sum("open")); run this again when they settle")
+    }
+    return ExitStatus.success
+  }
+
+  private static func example(_ kind: String) -> Subcommand.Example {
+    Subcommand.Example("erase \(kind) $ID --token-file swarm/operator.token", "it cannot be undone")
+  }
+
+  /// A prefix will not do, since a typing error could not be undone.
+  private static func id(_ arguments: ArgumentList) throws -> QuestionID {
+    let text = try arguments.argument(0, "ID")
+    guard let id = QuestionID(text: text) else {
+      throw UsageError("'\(text)' is not a complete id")
+    }
+    return id
+  }
+}
