@@ -159,6 +159,19 @@ class Upgrade(unittest.TestCase):
         for key, value in dict(same=1, own=2, later=2, pruned=39).items():
             self.assertEqual(self.values(key), [[value]] * 3, key)
 
+    def test_a_new_route_returns_no_overwritten_value(self):
+        self.put("a", direct=1, pruned=1, same=1)
+        self.sync("ab")
+        self.upgrade()
+        for value in range(2, 30):
+            self.put("a", pruned=value)
+        self.put("a", direct=2)
+        for routes in ("bc", "ca"), ("ba",), ("ab", "bc"):
+            self.sync(*routes)
+            self.assertEqual([self.values(key)[0] for key in ("direct", "pruned")], [[2], [29]], routes)
+        self.sync("ba", "ab", "bc")
+        self.assertEqual([self.values(key) for key in ("direct", "same")], [[[2]] * 3, [[1]] * 3])
+
     def test_a_cycle_loses_no_record(self):
         everywhere = "ab bc ca ba"
         for key in "klm":

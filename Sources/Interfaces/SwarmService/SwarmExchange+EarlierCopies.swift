@@ -1,16 +1,17 @@
-internal import SwarmBackend
-internal import RecordService
-internal import QuestionService
-internal import HandlerKit
 internal import AnswerCore
-internal import SwarmQueries
-internal import SwarmState
+internal import ControlCore
+internal import ExecutionCore
+internal import HandlerKit
+internal import JSONText
 internal import Operations
+internal import Primitives
+internal import QuestionService
+internal import RecordService
 internal import Records
 internal import ServiceKit
-internal import ControlCore
-internal import JSONText
-internal import Primitives
+internal import SwarmBackend
+internal import SwarmQueries
+internal import SwarmState
 
 /// Copies from before protocol version 8, which are ordinary writes of the peering's agent. Their
 /// idempotency key is the operation ID of their original.
@@ -22,9 +23,10 @@ extension SwarmExchange {
   {
     // Without the source's history, only the author identifies a copy, as in `copyWithoutOrigin`.
     let id = source.name.record
+    let lacksHistory = source.isPruned || shared.backend.finalSummary.retention.lastPurge != nil
     let candidates = shared.backend.lookUp { tables in
       (tables.record(id)?.writes ?? []).filter {
-        source.isPruned && tables.earlierWrites(of: id).contains($0.stamp)
+        lacksHistory && tables.earlierWrites(of: id).contains($0.stamp)
           && !source.writes.map(\.origin).contains($0.dot)
       }
     }
@@ -75,6 +77,40 @@ extension SwarmExchange {
     }
     source.superseded = Set(source.superseded + overwritten + replaceable.map(\.dot)).sorted()
     return source
+  }
+
+  /// Supersedes the earlier copies that return a value which this swarm has or had. They come
+  /// by a new route, if the route that made them has not run since the upgrade.
+  func supersedingReturnedCopies(_ source: SyncedRecord, as caller: Credentials) throws(APIProblem)
+    -> Deferred<SyncedRecord>
+  {
+    let id = source.name.record
+    let (live, earlier, isPruned) = shared.backend.lookUp {
+      ($0.record(id)?.writes ?? [], $0.earlierWrites(of: id), $0.hasFullHistory(id))
+    }
+    let copies = source.writes.filter { write in
+      write.fields["copy"] == .bool(true) && !live.contains { $0.dot == write.origin }
+        // A dot also covers the earlier writes of its lane.
+        && source.writes.first { $0.origin.lane == write.origin.lane }?.origin == write.origin
+        && shared.backend.lookUp { $0.predatesOrigins(write.origin.time) }
+    }
+    guard !copies.isEmpty, !live.isEmpty else { return .now(source) }
+    return try RecordHandler(shared: shared, context: context([source.name.collection], by: caller))
+      .readWrites(earlier.map { (id, $0) }).map { writes in
+        var source = source
+        for copy in copies {
+          let older = writes.map(\.row).filter { $0.stamp.time <= copy.origin.time }
+          let values = older.map { SyncedRecord.fields(of: $0, key: "", isCopy: false)["value"] }
+          // Only a write of this swarm that the source has not replaced can be the successor.
+          let hasSuccessor = live.contains { write in
+            !source.superseded.contains { $0.lane == write.dot.lane && write.dot.time <= $0.time }
+          }
+          if hasSuccessor, values.contains(copy.fields["value"]) || isPruned && older.isEmpty {
+            source.superseded = Set(source.superseded + [copy.origin]).sorted()
+          }
+        }
+        return source
+      }
   }
 
   /// Replaces a merge that would leave no live write; returns `nil` for any other.

@@ -25,7 +25,9 @@ extension SwarmExchange {
   // MARK: At the source
 
   /// Reads a page of live writes, deletions included, and waits until they are final.
-  func records(in collection: String, after key: String) throws(APIProblem) -> Deferred<[UInt8]> {
+  func records(in collection: String, after key: String, _ copiers: [AgentID]) throws(APIProblem)
+    -> Deferred<[UInt8]>
+  {
     var handler = RecordHandler(shared: shared, context: context([collection], level: "final"))
     handler.context.includesReceipts = false
     let (policy, limit) = (try handler.requireCollection().policy, Self.pageWrites)
@@ -46,7 +48,9 @@ extension SwarmExchange {
           var record = record
           let (id, key) = (record.name.record, record.name.key)
           record.writes = writes.map(\.row).filter { $0.record == id }.map {
-            .init(origin: $0.dot, fields: SyncedRecord.fields(of: $0, key: key))
+            .init(
+              origin: $0.dot,
+              fields: SyncedRecord.fields(of: $0, key: key, isCopy: copiers.contains($0.agent)))
           }
           return record.writes.first.map { keepsOrigins ? record.json : $0.fields }
         }
@@ -86,7 +90,7 @@ extension SwarmExchange {
   ) throws(APIProblem) -> Deferred<Int> {
     let collection = try MessageBody.read(message.spec).collection
     guard let writer = agent.flatMap(shared.backend.agent),
-      !shared.backend.isSuspended(writer.agent), writer.capabilities != .readOnly
+      !shared.backend.isSuspended(writer.agent), !writer.capabilities.contains(.readOnly)
     else {
       throw APIProblem(
         .notReady,
@@ -115,7 +119,9 @@ extension SwarmExchange {
           try records.map { record throws(APIProblem) in
             try keepsOrigins || record["writes"] != nil
               ? adoptingEarlierCopies(SyncedRecord(record, in: collection), of: caller).then {
-                source throws(APIProblem) in try merge(source, as: caller)
+                source throws(APIProblem) in
+                try supersedingReturnedCopies(source, as: caller)
+              }.then { source throws(APIProblem) in try merge(source, as: caller)
               }
               : copyWithoutOrigin(record, into: collection, as: caller)
           })

@@ -1,16 +1,16 @@
-internal import SwarmBackend
-internal import RecordService
-package import QuestionService
-package import HandlerKit
 internal import AnswerCore
+package import ControlCore
+package import HandlerKit
+internal import JSONText
+internal import Operations
+internal import Primitives
+package import QuestionService
+internal import RecordService
+package import Records
+package import ServiceKit
+internal import SwarmBackend
 internal import SwarmQueries
 internal import SwarmState
-internal import Operations
-internal import Records
-package import ServiceKit
-package import ControlCore
-internal import JSONText
-internal import Primitives
 
 /// Moves the content of messages between swarms: a host of the source reads it, and a host of the
 /// target writes it through the endpoints that clients use, so that the same rules apply.
@@ -48,12 +48,17 @@ package struct SwarmExchange {
   // MARK: At the source
 
   /// Reads what a message of this swarm refers to: a question, or the records after a key.
-  package func content(of message: QueuedMessage, after key: String) throws(APIProblem) -> Deferred<
-    [UInt8]
-  > {
+  /// `copiers` are the agents of its peerings.
+  package func content(of message: QueuedMessage, after key: String, copiers: [AgentID] = [])
+    throws(APIProblem) -> Deferred<
+      [UInt8]
+    >
+  {
     try shared.requireSwarm()
     let body = try MessageBody.read(message.spec)
-    guard let id = body.question else { return try records(in: body.collection, after: key) }
+    guard let id = body.question else {
+      return try records(in: body.collection, after: key, copiers)
+    }
     guard let summary = shared.backend.summary(of: id) else {
       throw shared.backend.unknownQuestion(id)
     }

@@ -10,7 +10,7 @@ internal import SwarmState
 struct SyncedRecord {
   struct Write {
     let origin: RecordDot
-    /// The fields of `SyncedRecord.fields(of:key:)`.
+    /// The fields of `SyncedRecord.fields(of:key:isCopy:)`.
     let fields: JSONValue
 
     /// The write without its context.
@@ -34,11 +34,11 @@ struct SyncedRecord {
   let isPruned: Bool
 
   /// Encodes one write. Before protocol version 8, a record is just this for its winning write.
-  static func fields(of write: WriteRow, key: String) -> JSONValue {
+  static func fields(of write: WriteRow, key: String, isCopy: Bool) -> JSONValue {
     [
       "key": .string(key), "operation": .string("\(OperationID(write.stamp))"),
       "origin": .string(RecordContext(record: write.record, versions: [write.dot]).text),
-      "priority": .integer(Int64(write.priority)),
+      "priority": .integer(Int64(write.priority)), "copy": .bool(isCopy),
       "value": write.isDelete ? .null : .string(Base64.urlText(Array(write.value.utf8))),
     ]
   }
