@@ -5,8 +5,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 # Bytecode is cached outside the sources: compiling the agent frameworks takes many seconds.
 unset PYTHONDONTWRITEBYTECODE
-export PYTHONPYCACHEPREFIX="$PWD/.build/pycache"
-export PYTHONPATH="$PWD/Tests/Clients:$PWD/Tests/Interop:$PWD/Tests/Load"
+export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONPATH="$PWD/Tests/Clients:$PWD/Tests/Interop"
 
 program="$(realpath "${1:-.build/release/swarmoracle}")"
 work="$(mktemp -d)"

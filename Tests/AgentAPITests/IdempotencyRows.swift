@@ -94,7 +94,7 @@ enum IdempotencyRows {
     },
     "eraseQuestion": {
       let path = "/v1/questions/\($0.http.ask($0.ada))"
-      $0.must(.post, "\(path)/close?consistency=final", "{}")
+      $0.must(.post, "\(path)/resolve?consistency=local", #"{"value":"Paris"}"#)
       return KeyedWrite(.delete, path, token: TestNode.operatorToken)
     },
     "closeQuestion": {

@@ -34,7 +34,7 @@ struct IdempotencyTests {
       ].contains(where: $0.template.hasPrefix)
     }
     .compactMap { $0.value["operationId"]?.string }.filter { readOnly[$0] == nil }
-    // It takes many writes, so a retry erases what is left. `Tests/Clients/lifetimes.py` repeats it.
+    // It is many writes, so a retry erases what is left. `Tests/Clients/lifetimes.py` repeats it.
     .filter { $0 != "eraseAgent" }
 
   /// Returns a fingerprint of all state that a request can change.

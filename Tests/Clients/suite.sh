@@ -13,6 +13,10 @@ case "$suite" in
   retention) needs postgresql nats-server libfaketime ;;
   sink_contracts) needs postgresql pgbouncer nats-server openssl ;;
   embedded) needs procps ;;
+  history)
+    needs postgresql nats-server
+    PYTHONPATH+=":$PWD/Tests/Load"
+    ;;
   network) needs nginx-light haproxy prometheus ;;
   *) needs ;;
 esac
