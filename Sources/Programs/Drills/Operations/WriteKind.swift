@@ -112,7 +112,9 @@ extension WriteKind {
 
   private static let erasedQuestion = WriteKind(name: "an erased question", levels: [.final]) {
     session in
-    let path = "/v1/questions/\(try ask(session, [:]))"
+    // Unlike `ask`, this expects no read of the question.
+    let reply = try session.send("POST", "/v1/questions", ["text": "Will this be erased?"])
+    let path = "/v1/questions/\(reply["id"]?.string ?? "")"
     try session.send("POST", "\(path)/resolve", ["value": "yes"])
     try session.send("DELETE", path, as: session.member.operatorToken)
     session.expect(path, status: 410)
