@@ -12,7 +12,7 @@ import unittest
 import uuid
 
 import tested_swarm
-from local_cluster import HTTP, node_settings
+from local_cluster import HTTP, eventually, node_settings
 from sinks import ExportCase, Postgres
 
 DATABASES = ["main/log.db", "main/state.db", "main/memories/texts.db", "finality/ledger/ledger.db"]
@@ -83,7 +83,8 @@ class LifetimeCase(ExportCase):
         def digests():
             return {self.query(node, DATABASES[1], "SELECT state FROM row_set")[0][0][:2048] for node in range(4)}
 
-        self.until(lambda: len(digests()) == 1)
+        # A node may be replacing its database.
+        eventually(lambda: len(digests()) == 1, ignoring=(sqlite3.Error, IndexError))
 
     def make_blocks(self, condition):
         self.until(lambda: [self.write("PUT", "/records/siblings/k", {"value": 1}) for _ in range(20)] and condition())

@@ -43,7 +43,7 @@ extension World {
   private func retries(_ round: UInt64) -> [SwarmOperation] {
     let number =
       round - min(round, chainRandom.next(in: 0...(chainRandom.next(below: 3) == 0 ? 30 : 1)))
-    let (agent, memory) = (World.retentionAgents[0], MemoryID(high: 0xe793, low: number))
+    let (agent, memory) = (World.retentionAgents[0], MemoryID(high: 0xd793, low: number))
     switch chainRandom.next(below: 5) {
     case 0:
       let replaced =
@@ -56,7 +56,7 @@ extension World {
       return [.memory(.remember(card))]
         + (number.isMultiple(of: 5) ? [] : [.memory(.forget(deletion))])
     case 1:
-      let id = KeyedRequestID(high: 0xe794, low: number)
+      let id = KeyedRequestID(high: 0xd794, low: number)
       return [
         .request(
           RequestRecord(
@@ -73,7 +73,7 @@ extension World {
       ]
     // open set: the other draws.
     default:
-      let request = RecordRequestID(high: 0xe795, low: number)
+      let request = RecordRequestID(high: 0xd795, low: number)
       return [
         .change(
           RecordChange(

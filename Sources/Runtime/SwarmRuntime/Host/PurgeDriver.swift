@@ -38,6 +38,8 @@ struct PurgeDriver {
   fileprivate var startedAt: Instant?
   /// An instant up to which this node has the writes of every member.
   fileprivate var completeAsOf: Instant?
+  /// The time by which a peer that was silent has reported its frontier again.
+  fileprivate var resyncedAt = Instant.origin
   fileprivate var pruneAt = Instant.origin
   fileprivate var stall: (height: UInt64, since: Instant)?
 }
@@ -56,11 +58,11 @@ extension SwarmHost {
     let silences = MemoryReplicator.replicaCandidates(of: self)
       .filter { !$0.isRemoved && $0.node != configuration.node }.map { links.silence(of: $0.node) }
     if !silences.contains(nil), let caughtUp = node.catchUp.completeAsOf {
-      let (uptime, silence) = (
-        now.since(.origin).nanoseconds, silences.compactMap { $0?.nanoseconds }.max() ?? 0
-      )
-      retention.purge.completeAsOf = min(
-        caughtUp, .origin + TimeSpan(nanoseconds: uptime - min(silence, uptime)))
+      let silence = silences.compactMap(\.self).max() ?? .zero
+      if silence > .seconds(1) { retention.purge.resyncedAt = now + silence + .seconds(5) }
+      if caughtUp >= retention.purge.resyncedAt, now >= .origin + silence {
+        retention.purge.completeAsOf = min(caughtUp, .origin + now.since(.origin + silence))
+      }
     }
     let (complete, clock) = (retention.purge.completeAsOf, expiryMilliseconds)
     let lag = now.since(min(complete ?? start, now))
