@@ -16,7 +16,9 @@ extension MemoryReplicator {
 
   func catchUp(until deadline: Instant, completion: @escaping (SwarmPosition?) -> Void) {
     let swarm = swarm
-    broadcast(.position, [], until: min(deadline, moment.instant + Self.barrierTimeout)) {
+    // The failure detector gives up on a slow host sooner than the barrier may.
+    let timeout = min(deadline, moment.instant + Self.barrierTimeout)
+    broadcast(.position, [], until: timeout, includesDown: true) {
       var positions = $0.compactMapValues { SwarmPosition(String(decoding: $0, as: UTF8.self)) }
       positions[swarm.configuration.node] = swarm.durablePosition
       // A majority intersects the one that has acknowledged a `quorum` write.
@@ -36,11 +38,11 @@ extension MemoryReplicator {
 
   /// Sends a request to the swarm's other reachable hosts, and collects the timely responses.
   func broadcast(
-    _ kind: RequestKind, _ body: [UInt8], until deadline: Instant,
+    _ kind: RequestKind, _ body: [UInt8], until deadline: Instant, includesDown: Bool = false,
     completion: @escaping ([NodeID: [UInt8]]) -> Void
   ) {
     let peers = Self.view(of: swarm).members.filter {
-      $0.isReachable && $0.node != swarm.configuration.node
+      (includesDown || $0.isReachable) && $0.node != swarm.configuration.node
     }
     if peers.isEmpty { loop.schedule(at: loop.now()) { completion([:]) } }
     var (responses, remaining) = ([NodeID: [UInt8]](), peers.count)

@@ -19,6 +19,8 @@ extension MemoryReplicator {
   private static let positionTimeout = TimeSpan.milliseconds(250)
   /// The backoff for incomplete results: a write's text or card may still be in flight.
   private static let retryDelays: [TimeSpan] = [.milliseconds(30), .milliseconds(250)]
+  /// The backoff while every host is reachable, so that a write that a replica lacks will arrive.
+  private static let lagRetryDelays = retryDelays + repeatElement(.milliseconds(250), count: 12)
   /// The backoff when only a write's vector is missing.
   private static let vectorRetryDelays: [TimeSpan] = [20, 50, 130, 300, 500, 500].map {
     .milliseconds($0)
@@ -46,10 +48,14 @@ extension MemoryReplicator {
         return response?.shortfall(of: query) ?? 0 > 0
       }
       let awaitsVectors = responses.contains { $0?.awaitsVectors == true }
-      let delays =
-        isIncomplete
-        ? MemoryReplicator.retryDelays : awaitsVectors ? MemoryReplicator.vectorRetryDelays : []
-      guard let self, let delay = delays.dropFirst(attempt).first,
+      guard let self else { return completion(responses) }
+      let isLagging =
+        responses.contains { $0?.isBehind == true } && driver.view.members.allSatisfy(\.isReachable)
+      let delays: [TimeSpan] =
+        if isLagging { Self.lagRetryDelays } else if isIncomplete { Self.retryDelays } else {
+          awaitsVectors ? Self.vectorRetryDelays : []
+        }
+      guard let delay = delays.dropFirst(attempt).first,
         moment.instant + delay + MemoryReplicator.replicaTimeout < deadline
       else { return completion(responses) }
       loop.schedule(at: loop.now() + delay.nanoseconds) {
