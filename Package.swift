@@ -106,7 +106,8 @@ let shims: [Target] = [
   .target(
     name: "CQUIC", path: "Sources/Shims/CQUIC", cSettings: cSettings,
     linkerSettings: [
-      .linkedLibrary("ngtcp2_crypto_gnutls"), .linkedLibrary("ngtcp2"), .linkedLibrary("gnutls"),
+      .linkedLibrary("ngtcp2_crypto_gnutls"), .linkedLibrary("ngtcp2"), .linkedLibrary("sodium"),
+      .linkedLibrary("gnutls"),
     ]),
   .target(name: "CVectors", path: "Sources/Shims/CVectors", cSettings: cSettings),
 ]
@@ -167,8 +168,14 @@ let cores: [Target] = [
 
 let adapters: [Target] = [
   module("Reactor", in: "Adapters", ["CPlatform", "Platform"]),
-  module("Platform", in: "Adapters", ["CPlatform"]),
+  module("Platform", in: "Adapters", ["CPlatform", "Crypto"]),
   module("ModelDisk", in: "Adapters", ["Platform", "Primitives"]),
+  module(
+    "VirtualOS", in: "Adapters",
+    [
+      "Platform", "CPlatform", "CSodium", "Crypto", "HTTPClient", "HTTPServer", "ModelDisk",
+      "Primitives", "Reactor",
+    ]),
   module(
     "LaneStorage", in: "Adapters",
     [
@@ -177,7 +184,7 @@ let adapters: [Target] = [
     ]),
   module(
     "QUICTransport", in: "Adapters",
-    ["Primitives", "Reactor", "CPlatform", "CQUIC", "Telemetry"]),
+    ["Primitives", "Reactor", "CPlatform", "CQUIC", "Telemetry", "Platform"]),
   module(
     "ControlStorage", in: "Adapters",
     ["Platform", "Primitives", "Wire", "Crypto", "Records", "Telemetry", "Journal"]),
@@ -194,11 +201,12 @@ let adapters: [Target] = [
   module("Postgres", in: "Adapters", ["CPostgres"]),
   module("JetStream", in: "Adapters", ["CNATS", "Platform"]),
   module("Compression", in: "Adapters", ["CZstandard"]),
-  module("TextSearch", in: "Adapters", ["Primitives", "Retrieval", "CPieces", "CVectors"]),
-  module("WebSockets", in: "Adapters", ["Primitives", "Reactor", "CWslay"]),
+  module(
+    "TextSearch", in: "Adapters", ["Primitives", "Retrieval", "CPieces", "CVectors", "Platform"]),
+  module("WebSockets", in: "Adapters", ["Primitives", "Reactor", "CWslay", "Platform"]),
   module(
     "Database", in: "Adapters",
-    ["CSQLite", "Platform", "Records", "Primitives", "Encryption"]),
+    ["CSQLite", "Platform", "Records", "Primitives", "Encryption", "Crypto"]),
   module("Encryption", in: "Adapters", ["CCipher", "Crypto", "Platform", "Primitives", "Wire"]),
   module("Journal", in: "Adapters", ["Crypto", "Platform", "Primitives", "Wire", "Encryption"]),
   module(
@@ -293,7 +301,7 @@ let interfaces: [Target] = [
       "AnswerCore", "ControlCore", "ControlService", "Crypto", "ExecutionCore", "FeedCore",
       "HandlerKit", "IdentityService", "JSONText", "MemoryService", "NodeCore", "Operations",
       "Primitives", "QuestionService", "Records", "ServiceKit", "SwarmBackend", "SwarmQueries",
-      "SwarmState", "WebhookCore", "Wire",
+      "SwarmState", "WebhookCore", "Wire", "Platform",
     ]),
   module(
     "SwarmService", in: "Interfaces",
@@ -316,7 +324,7 @@ let interfaces: [Target] = [
       "AgentService", "AnswerCore", "Assets", "ControlCore", "ControlService", "Crypto",
       "EventService", "GraphQLText", "HTTPServer", "HandlerKit", "JSONText", "LedgerService",
       "Operations", "PanelCore", "PanelService", "Primitives", "QuestionService", "Records",
-      "ServiceKit", "SwarmBackend", "SwarmState", "WebSockets",
+      "ServiceKit", "SwarmBackend", "SwarmState", "WebSockets", "Platform",
     ]),
   module(
     "ControlService", in: "Interfaces",
@@ -347,7 +355,9 @@ let interfaces: [Target] = [
 
 /// What other packages may take as a library: it needs no C library but libcurl.
 let clients: [Target] = [
-  module("SwarmOracleClient", in: "Clients", ["JSONText", "HTTPClient", "Platform", "Primitives"])
+  module(
+    "SwarmOracleClient", in: "Clients",
+    ["JSONText", "HTTPClient", "Platform", "Primitives", "Crypto"])
 ]
 
 let runtime: [Target] = [
@@ -399,7 +409,7 @@ let programs: [Target] = [
     [
       "SwarmOracleClient", "Primitives", "Crypto", "Records", "Telemetry", "JSONText", "SwarmState",
       "Platform", "LaneStorage", "AdminSocket", "HTTPClient", "Configuration", "Database",
-      "Operations", "Encryption",
+      "Operations", "Encryption", "CPlatform", "Reactor",
     ]),
   module(
     "LoadKit", in: "Programs",
@@ -422,7 +432,7 @@ let programs: [Target] = [
     [
       "ProgramKit", "LoadKit", "Primitives", "Crypto", "Records", "Telemetry", "JSONText",
       "Platform", "ControlCore", "LaneStorage", "Configuration", "Simulator", "Histories",
-      "ScenarioKit", "HTTPClient", "Database", "Encryption",
+      "ScenarioKit", "HTTPClient", "Database", "Encryption", "VirtualOS",
     ]),
   module(
     "Demo", in: "Programs",
@@ -448,7 +458,7 @@ let programs: [Target] = [
     "OfflineTools", in: "Programs",
     [
       "AnswerCore", "Configuration", "DecisionCore", "FinalitySimulator", "Histories", "JSONText",
-      "Platform", "Primitives", "ProgramKit", "ScenarioKit", "Simulator",
+      "Platform", "Primitives", "ProgramKit", "ScenarioKit", "Simulator", "Drills",
     ]),
   module(
     "CommandLineTool", in: "Programs",

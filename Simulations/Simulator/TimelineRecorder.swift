@@ -51,7 +51,8 @@ struct TimelineRecorder {
     case .slowDisk(let node, _, let duration):
       intervals.append(
         Interval(node: node, state: .slow, start: at, end: (now + duration).nanoseconds))
-    case .partition, .isolate, .heal, .slowNetwork, .isolateLeader, .isolateFollower, .crashLeader,
+    case .partition, .isolate, .heal, .slowNetwork, .hardware, .isolateLeader, .isolateFollower,
+      .crashLeader,
       .pauseLeader, .wipeLeader, .cutLeader,
       .clogLeader, .wipe, .corrupt, .failSync, .setRole, .remove, .transfer, .cut, .clog, .crash,
       .upgrade,

@@ -41,6 +41,10 @@ import Testing
     expectNoneInFiles(BoundaryRules.systemCalls)
   }
 
+  @Test func `reaches the host through System only`() {
+    expectNoneInFiles(BoundaryRules.hostAccess)
+  }
+
   @Test func `has no SQL in its services`() { expectNoneInFiles(BoundaryRules.queries) }
 
   @Test func `tests only with Swift Testing`() { expectNoneInFiles(ImportRules.testing) }

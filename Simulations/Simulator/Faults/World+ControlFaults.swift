@@ -70,38 +70,6 @@ extension World {
     return recovery
   }
 
-  /// Schedules the scenario's random control plane faults.
-  func scheduleControlChaos() {
-    let chaos = scenario.chaos
-    func schedule(_ count: Int, _ make: (_ duration: TimeSpan) -> Fault, isHealed: Bool = false) {
-      for _ in 0..<count {
-        let (start, end) = pickTimes()
-        queue.add(.fault(make(end.since(start))), at: start)
-        if isHealed { queue.add(.fault(.heal), at: end) }
-      }
-    }
-    func pick() -> Int { faultRandom.next(below: nodes.count) }
-    schedule(chaos.leaderCrashes) { .crashLeader($0) }
-    schedule(chaos.leaderIsolations, { _ in .isolateLeader }, isHealed: true)
-    schedule(chaos.leaderPauses) { .pauseLeader($0) }
-    schedule(chaos.transfers) { _ in .transfer }
-    schedule(chaos.wipes) { .wipe(pick(), $0) }
-    schedule(chaos.syncFailures) { .failSync(pick(), $0) }
-    for _ in 0..<chaos.corruptions {
-      let (start, end) = pickTimes()
-      let node = pick()
-      queue.add(.fault(.corrupt(node)), at: start)
-      queue.add(.fault(.crash(node)), at: start)
-      queue.add(.fault(.start(node)), at: end)
-    }
-    for _ in 0..<chaos.roleChanges {
-      let (start, end) = pickTimes()
-      let node = pick()
-      queue.add(.fault(.setRole(node, "learner")), at: start)
-      queue.add(.fault(.setRole(node, "voter")), at: end)
-    }
-  }
-
   /// Schedules the check that all nodes have detected a crash.
   func scheduleDetectionCheck(of index: Int) {
     guard let bound = scenario.detection else { return }

@@ -54,6 +54,7 @@ extension World {
       nodes[node].clockOffsetMilliseconds += milliseconds
     case .equivocate(let node, let only): equivocate(node, only)
     case .forge(let node): forge(node)
+    case .hardware: preconditionFailure("\(fault.label) needs the whole-node simulator")
     }
   }
 
@@ -116,51 +117,7 @@ extension World {
     queue.add(.convergenceCheck, at: now + .milliseconds(10))
   }
 
-  /// Schedules the scenario's random faults, all in the middle of the run.
   func scheduleChaos() {
-    let chaos = scenario.chaos
-    for _ in 0..<chaos.crashes {
-      let node = faultRandom.next(below: nodes.count)
-      let (start, end) = pickTimes()
-      queue.add(.fault(.crash(node)), at: start)
-      queue.add(.fault(.start(node)), at: end)
-    }
-    for _ in 0..<chaos.partitions {
-      let (start, end) = pickTimes()
-      var order = Array(nodes.indices)
-      faultRandom.shuffle(&order)
-      let split = 1 + faultRandom.next(below: max(1, nodes.count - 1))
-      queue.add(
-        .fault(.partition([Array(order.prefix(split)), Array(order.dropFirst(split))])), at: start)
-      queue.add(.fault(.heal), at: end)
-    }
-    for _ in 0..<chaos.cuts where nodes.count > 1 {
-      let (start, end) = pickTimes()
-      let from = faultRandom.next(below: nodes.count)
-      let to = (from + 1 + faultRandom.next(below: nodes.count - 1)) % nodes.count
-      queue.add(.fault(.cut(from: from, to: to)), at: start)
-      queue.add(.fault(.heal), at: end)
-    }
-    for _ in 0..<chaos.pauses {
-      let (start, end) = pickTimes()
-      queue.add(.fault(.pause(faultRandom.next(below: nodes.count), end.since(start))), at: start)
-    }
-    for _ in 0..<chaos.slowDisks {
-      let (start, end) = pickTimes()
-      let latency = TimeSpan.milliseconds(faultRandom.next(in: 20...500))
-      queue.add(
-        .fault(
-          .slowDisk(faultRandom.next(below: nodes.count), latency: latency, end.since(start))),
-        at: start)
-    }
-    scheduleControlChaos()
-  }
-
-  /// Returns random start and end times for a fault, at most a quarter of the run apart.
-  func pickTimes() -> (start: Instant, end: Instant) {
-    let length = scenario.duration.nanoseconds
-    let start = faultRandom.next(in: length / 20...length * 3 / 4)
-    let duration = faultRandom.next(in: min(50_000_000, length / 10)...length / 4)
-    return (Instant(nanoseconds: start), Instant(nanoseconds: min(start + duration, length)))
+    for step in scenario.chaosSteps(&faultRandom) { queue.add(.fault(step.fault), at: step.at) }
   }
 }

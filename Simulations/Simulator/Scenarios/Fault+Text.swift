@@ -41,6 +41,16 @@ extension Fault {
     case .equivocate(let node, let only):
       "equivocate \(node + 1)" + (only.map { " to \($0 + 1)" } ?? "")
     case .forge(let node): "forge \(node + 1)"
+    case .hardware(let fault, let nodes): Fault.text(fault, Fault.list(nodes))
+    }
+  }
+
+  private static func text(_ fault: HardwareFault, _ nodes: String) -> String {
+    switch fault {
+    case .powerLoss(let duration): "power loss \(nodes) for \(text(duration))"
+    case .flip(let file): "flip \(nodes)" + (file.map { " newest \($0)" } ?? "")
+    case .fullDisk(let duration): "full disk \(nodes) for \(text(duration))"
+    case .hungDisk(let duration): "hung disk \(nodes) for \(text(duration))"
     }
   }
 

@@ -170,6 +170,8 @@ package struct Scenario: Sendable {
   package var forbidsFalseDown = false
   /// The faults, in order of time.
   package var steps: [Step] = []
+  /// The statements that need the whole-node simulator.
+  package var full = Full()
   /// Random faults.
   package var chaos = Chaos()
   /// The time after the fault phase within which all nodes must converge.
@@ -284,4 +286,6 @@ package enum Fault: Hashable, Sendable {
   case equivocate(Int, only: Int?)
   /// The node receives every kind of forged message.
   case forge(Int)
+  /// A fault of the hardware of some nodes, which needs the whole-node simulator.
+  case hardware(HardwareFault, nodes: [Int])
 }

@@ -38,7 +38,7 @@ extension Scenario {
     case .partition, .isolate, .isolateLeader, .isolateFollower, .crashLeader, .pauseLeader,
       .wipeLeader, .cutLeader, .clogLeader, .corrupt, .failSync, .setRole, .remove, .transfer,
       .changeValidators, .rejoin, .cut, .clog, .heal, .crashFor, .upgrade, .pause, .clockJump,
-      .slowNetwork:
+      .slowNetwork, .hardware:
       throw reader.error("'\(fault.label)' applies to whole nodes, not to one swarm")
     }
     let number = try reader.number("the swarm number", 1...UInt64(swarmCount))
@@ -84,6 +84,7 @@ extension Scenario {
       let node = try reader.node(of: nodeCount)
       fault = .equivocate(node, only: reader.accept("to") ? try reader.node(of: nodeCount) : nil)
     case "forge": fault = .forge(try reader.node(of: nodeCount))
+    case "power", "flip", "full", "hung": fault = try readHardwareFault(word, &reader)
     default: fault = try readControlFault(word, &reader)
     }
     return fault
@@ -124,7 +125,8 @@ extension Scenario {
       throw reader.error(
         "unknown fault '\(word)'; use partition, isolate, cut, clog, heal, kill, start, "
           + "pause, wipe, damage, fail sync, slow disk, slow network, clock, role, remove, "
-          + "transfer, validators, rejoin, upgrade, equivocate or forge")
+          + "transfer, validators, rejoin, upgrade, power loss, flip, full disk, hung disk, "
+          + "equivocate or forge")
     }
   }
 
@@ -173,7 +175,7 @@ extension Scenario {
     return isOutbound
   }
 
-  private func readDuration(_ reader: inout WordReader) throws(ScenarioError) -> TimeSpan {
+  func readDuration(_ reader: inout WordReader) throws(ScenarioError) -> TimeSpan {
     if !reader.accept("--for") { try reader.expect("for") }
     return try reader.duration("the duration")
   }

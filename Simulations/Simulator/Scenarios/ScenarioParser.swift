@@ -69,14 +69,16 @@ extension Scenario {
     case "from": try readRepeatedStep(&reader)
     case "chaos": try readChaos(&reader)
     case "expect": try readExpectation(&reader)
-    default:
-      throw reader.error(
-        "unknown statement '\(word)'; use nodes, swarms, duration, network, distance, clients, "
-          + "commands, followers, clock, disk, relays, late, finality, questions, rules, outdated, "
-          + "protocol, memories, history, retention, moving, from, chaos, expect, or 'at "
-          + "TIME FAULT'"
-      )
+    default: if try !readFullStatement(word, &reader) { throw unknownStatement(word, reader) }
     }
+  }
+
+  private func unknownStatement(_ word: Substring, _ reader: WordReader) -> ScenarioError {
+    reader.error(
+      "unknown statement '\(word)'; use nodes, swarms, duration, network, distance, clients, "
+        + "commands, followers, clock, disk, relays, late, finality, questions, rules, outdated, "
+        + "protocol, memories, history, retention, moving, encrypted, backups, panels, queue, "
+        + "everything, procedure, seed, from, chaos, expect, or 'at TIME FAULT'")
   }
 
   private mutating func readFinality(_ reader: inout WordReader) throws(ScenarioError) {

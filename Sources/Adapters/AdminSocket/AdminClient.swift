@@ -1,4 +1,3 @@
-internal import CPlatform
 internal import Glibc
 internal import Platform
 internal import Reactor
@@ -16,7 +15,7 @@ package enum AdminClient {
     let request = try AdminLine.encode(line)
     var call = Call(path: path, timeoutMilliseconds: timeoutMilliseconds)
     let descriptor = try call.connect()
-    defer { _ = cplatform_close(descriptor) }
+    defer { _ = System.sockets.close(descriptor) }
     try call.send(request, on: descriptor)
     return try call.receive(on: descriptor, bytesPerRead: bytesPerRead)
   }
@@ -24,10 +23,10 @@ package enum AdminClient {
   /// Returns the PID of the process listening on a socket, even if it is stopped; `nil` if there is
   /// none or it is not visible to this process.
   package static func serverPID(path: String) -> Int32? {
-    let descriptor = cplatform_local_connect(path)
+    let descriptor = System.sockets.connect(path)
     guard descriptor >= 0 else { return nil }
-    defer { _ = cplatform_close(descriptor) }
-    let number = cplatform_local_peer(descriptor)
+    defer { _ = System.sockets.close(descriptor) }
+    let number = System.sockets.peerProcess(descriptor)
     return number > 0 ? number : nil
   }
 }
@@ -53,7 +52,7 @@ private struct Call {
 
   mutating func connect() throws(AdminSocketError) -> Int32 {
     while true {
-      let descriptor = cplatform_local_connect(path)
+      let descriptor = System.sockets.connect(path)
       switch descriptor {
       case 0...: return descriptor
       case -EAGAIN:
@@ -73,7 +72,7 @@ private struct Call {
     while offset < bytes.count {
       let count = bytes.withUnsafeBufferPointer { buffer in
         let unsent = UnsafeBufferPointer(rebasing: buffer[offset...])
-        return cplatform_local_send(descriptor, unsent.baseAddress, unsent.count)
+        return System.sockets.send(descriptor, unsent.baseAddress, unsent.count)
       }
       switch count {
       case 0...: offset += Int(count)
@@ -92,7 +91,7 @@ private struct Call {
     var buffer = [UInt8](repeating: 0, count: bytesPerRead)
     while true {
       let count = buffer.withUnsafeMutableBufferPointer {
-        cplatform_local_receive(descriptor, $0.baseAddress, $0.count)
+        System.sockets.receive(descriptor, $0.baseAddress, $0.count)
       }
       switch count {
       case 0, Int64(-ECONNRESET): throw .connectionLost(path)
@@ -118,7 +117,7 @@ private struct Call {
   {
     let remaining = min(deadline - min(deadline, SystemClock.nanoseconds), nanoseconds)
     guard remaining > 0 else { throw .timedOut(path, milliseconds: timeoutMilliseconds) }
-    let result = cplatform_wait(descriptor, writing, Int64(clamping: remaining))
+    let result = System.sockets.wait(descriptor, writing, Int64(clamping: remaining))
     guard result >= 0 else { throw failure(Int64(result), "ppoll") }
   }
 

@@ -1,5 +1,5 @@
-internal import CPlatform
 internal import Glibc
+internal import Platform
 internal import Reactor
 
 /// One client of the admin socket.
@@ -35,7 +35,7 @@ final class AdminConnection {
       }
     } catch {
       // The kernel is out of epoll watches; the client sees the connection close.
-      _ = cplatform_close(descriptor)
+      _ = System.sockets.close(descriptor)
       self.descriptor = -1
       return nil
     }
@@ -53,7 +53,7 @@ final class AdminConnection {
     guard isOpen else { return }
     if let registration { loop.deregister(registration) }
     if let timer { loop.cancel(timer) }
-    _ = cplatform_close(descriptor)
+    _ = System.sockets.close(descriptor)
     descriptor = -1
     server?.remove(self)
   }
@@ -94,7 +94,7 @@ final class AdminConnection {
     var count: Int64 = 0
     let chunk = [UInt8](unsafeUninitializedCapacity: AdminConnection.bytesPerRead) {
       buffer, filled in
-      count = cplatform_local_receive(descriptor, buffer.baseAddress, buffer.count)
+      count = System.sockets.receive(descriptor, buffer.baseAddress, buffer.count)
       filled = max(0, Int(count))
     }
     if count == Int64(-EAGAIN) || count == Int64(-EINTR) { return }
@@ -162,7 +162,7 @@ final class AdminConnection {
     while sent < outgoing.count {
       let count = outgoing.withUnsafeBufferPointer { bytes in
         let unsent = UnsafeBufferPointer(rebasing: bytes[sent...])
-        return cplatform_local_send(descriptor, unsent.baseAddress, unsent.count)
+        return System.sockets.send(descriptor, unsent.baseAddress, unsent.count)
       }
       if count == Int64(-EAGAIN) { return }
       guard count > 0 || count == Int64(-EINTR) else { return close() }

@@ -1,5 +1,5 @@
-internal import CPlatform
 internal import Glibc
+internal import Platform
 package import Reactor
 package import Telemetry
 
@@ -91,17 +91,17 @@ package final class AdminServer {
     guard listener >= 0 else { return }
     if let registration { loop.deregister(registration) }
     registration = nil
-    _ = cplatform_close(listener)
+    _ = System.sockets.close(listener)
     listener = -1
     // Another process may have bound the path since.
-    if let identity, FileIdentity(path) == identity { unlink(path) }
+    if let identity, FileIdentity(path) == identity { Files.discard(path) }
   }
 
   private static func listen(_ path: String, backlog: Int32) throws(AdminSocketError) -> Int32 {
-    var result = cplatform_local_listen(path, backlog)
+    var result = System.sockets.listen(path, backlog)
     if result == -EADDRINUSE {
       try removeStale(path)
-      result = cplatform_local_listen(path, backlog)
+      result = System.sockets.listen(path, backlog)
     }
     if result == -EADDRINUSE { throw .inUse(path) }
     if result == -ENAMETOOLONG { throw .pathTooLong(path) }
@@ -115,15 +115,15 @@ package final class AdminServer {
   private static func removeStale(_ path: String) throws(AdminSocketError) {
     guard let identity = FileIdentity(path) else { return }
     guard identity.isSocket else { throw .notSocket(path) }
-    let result = cplatform_local_connect(path)
+    let result = System.sockets.connect(path)
     if result >= 0 {
-      _ = cplatform_close(result)
+      _ = System.sockets.close(result)
       throw .inUse(path)
     }
     switch result {
     case -ECONNREFUSED:
-      guard unlink(path) == 0 || errno == ENOENT else {
-        throw .systemCall(path, SystemCallError(number: errno, call: "unlink"))
+      do { try Files.removeIfPresent(path) } catch {
+        throw .systemCall(path, SystemCallError(number: error.code, call: "unlink"))
       }
     case -ENOENT: return
     // A full backlog implies a live listener.
@@ -136,14 +136,14 @@ package final class AdminServer {
 
   private func accept() {
     while listener >= 0 {
-      let descriptor = cplatform_local_accept(listener)
+      let descriptor = System.sockets.accept(listener)
       if descriptor == -EAGAIN { return }
       if descriptor == -EINTR || descriptor == -ECONNABORTED { continue }
       guard descriptor >= 0 else { return pauseAccepting() }
       guard connections.count < limits.connectionsMax else {
         counters.connectionsRefused += 1
         logger.log(.warning, "rejected an admin connection", ["path": path])
-        _ = cplatform_close(descriptor)
+        _ = System.sockets.close(descriptor)
         continue
       }
       guard let connection = AdminConnection(descriptor: descriptor, server: self) else { continue }
@@ -182,15 +182,12 @@ package final class AdminServer {
 
 /// The device and inode of a path.
 private struct FileIdentity: Equatable {
-  let device: UInt64
-  let inode: UInt64
+  let identity: [UInt]
   let isSocket: Bool
 
   init?(_ path: String) {
-    var status = stat()
-    guard lstat(path, &status) == 0 else { return nil }
-    device = UInt64(status.st_dev)
-    inode = UInt64(status.st_ino)
-    isSocket = status.st_mode & S_IFMT == S_IFSOCK
+    // Binding reports why a path is unusable.
+    guard let status = try? Files.status(of: path, followsLinks: false) else { return nil }
+    (identity, isSocket) = (status.identity, status.kind == .socket)
   }
 }

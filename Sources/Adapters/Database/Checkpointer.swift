@@ -1,5 +1,4 @@
 internal import Platform
-internal import Synchronization
 
 /// Checkpoints a long write-ahead log on a background thread while the writer continues.
 ///
@@ -113,10 +112,10 @@ package final class Checkpointer: Sendable {
 
 /// The background thread's connection.
 package final class CheckpointWorker: Sendable {
-  private let connection: Mutex<SQLiteConnection>
+  private let connection: Lock<SQLiteConnection>
 
   package init(_ connection: sending SQLiteConnection) {
-    self.connection = Mutex(connection)
+    self.connection = Lock(connection)
   }
 
   /// Checkpoints until at most `remainingMax` pages are left, then syncs the database so that the

@@ -1,5 +1,4 @@
 package import Platform
-internal import Synchronization
 
 /// A file of independently encrypted and authenticated blocks (units), usable from any thread.
 package final class EncryptedFile: Sendable {
@@ -26,7 +25,7 @@ package final class EncryptedFile: Sendable {
   package let layout: UnitLayout
   private let keyring: Keyring
   private let lock: FileLock
-  private let coder: Mutex<UnitCoder>
+  private let coder: Lock<UnitCoder>
   /// The ciphertext I/O buffer, guarded by `coder`.
   private let buffer: AlignedBuffer
 
@@ -35,7 +34,7 @@ package final class EncryptedFile: Sendable {
     (self.file, self.keyring, layout) = (file, keyring, coder.layout)
     lock = keyring.locks.object(for: try file.status()) { FileLock() }
     buffer = AlignedBuffer(byteCount: EncryptedFile.batchUnits * layout.unitBytes)
-    self.coder = Mutex(coder)
+    self.coder = Lock(coder)
   }
 
   /// Wraps a file; `nil` if it is not in an encrypted directory.

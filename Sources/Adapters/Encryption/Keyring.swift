@@ -1,7 +1,6 @@
+internal import Glibc
 package import Platform
 internal import Primitives
-internal import Synchronization
-internal import Glibc
 
 /// The data keys of a directory and of everything below it that has no key file of its own.
 ///
@@ -36,13 +35,13 @@ package final class Keyring: Sendable {
   package let interception: FileInterception?
   let locks = SharedObjects<FileLock>()
   private let handle: DiskFile
-  private let state: Mutex<State>
+  private let state: Lock<State>
 
   private init(_ handle: DiskFile, _ interception: FileInterception?) throws {
     let found = try KeyFile.read(handle.stablePath, source: "\(handle.path)/\(KeyFile.name)")
     self.handle = handle
     self.interception = interception
-    state = Mutex(State(keys: found.keys, master: found.master))
+    state = Lock(State(keys: found.keys, master: found.master))
   }
 
   /// Opens the key file of a directory. All users in a process share one keyring.
@@ -150,13 +149,13 @@ package final class Keyring: Sendable {
 
 /// The lock that all writers of one file share.
 final class FileLock: Sendable {
-  let mutex = Mutex(())
+  let mutex = Lock(())
 }
 
 /// A weak cache of one object per file.
 final class SharedObjects<Object: AnyObject & Sendable>: Sendable {
   private struct Entry { weak var object: Object? }
-  private let entries = Mutex<[[UInt]: Entry]>([:])
+  private let entries = ProcessGlobal<[[UInt]: Entry]>([:])
 
   func existing(for file: FileStatus) -> Object? { entries.withLock { $0[file.identity]?.object } }
 

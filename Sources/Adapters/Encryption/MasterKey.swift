@@ -1,6 +1,6 @@
-package import Primitives
 internal import Crypto
-internal import Synchronization
+internal import Platform
+package import Primitives
 
 /// The key that wraps a node's data keys and secrets. It encrypts no data itself.
 ///
@@ -11,7 +11,7 @@ package struct MasterKey: Sendable {
   /// The bytes that wrapping adds.
   static let overheadBytes = idBytes + Cipher.trailerBytes
   private static let idBytes = 8
-  private static let loaded = Mutex<[String: MasterKey]>([:])
+  private static let loaded = ProcessGlobal<[String: MasterKey]>([:])
 
   private let secret: Digest
   private let fingerprint: [UInt8]

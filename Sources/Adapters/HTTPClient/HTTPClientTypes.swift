@@ -40,5 +40,9 @@ package struct HTTPClientError: Error, Equatable, Sendable, CustomStringConverti
   /// libcurl's error message.
   package let message: String
 
+  package init(url: String, reason: Reason, message: String) {
+    (self.url, self.reason, self.message) = (url, reason, message)
+  }
+
   package var description: String { "\(url): \(message)" }
 }

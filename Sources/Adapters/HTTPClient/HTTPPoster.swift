@@ -48,12 +48,28 @@ package struct HTTPPostResult: Hashable, Sendable {
   }
 }
 
+/// A sender of POST requests in the background.
+package protocol HTTPPosting: Sendable {
+  /// Queues a request.
+  func post(_ post: HTTPPost)
+  /// Aborts the requests in flight.
+  func stop()
+}
+
 /// Sends concurrent POST requests to client-supplied URLs, on a dedicated thread.
 ///
 /// Each address is checked at connect time, which defeats DNS rebinding. Redirects are not
 /// followed, proxies are not used, and only a response's status and `Retry-After` are kept.
 /// Connections are reused.
-package final class HTTPPoster: Sendable {
+package final class HTTPPoster: HTTPPosting {
+  /// Starts a poster on the network that the program was given.
+  ///
+  /// Safe: it is replaced only along with `System`.
+  nonisolated(unsafe) package static var start:
+    (EgressPolicy, @escaping @Sendable (HTTPPostResult) -> Void) -> any HTTPPosting = {
+      HTTPPoster(policy: $0, onComplete: $1)
+    }
+
   /// The maximum number of requests in flight; further ones are queued.
   package static let postsMax = 64
   /// The maximum number of requests in flight per queue, so that a slow receiver delays only its

@@ -1,7 +1,7 @@
 import CCurl
 import Glibc
+internal import Platform
 import Primitives
-import Synchronization
 
 /// The queue from other threads to the posting thread.
 ///
@@ -11,10 +11,10 @@ import Synchronization
 final class PostInbox: @unchecked Sendable {
   /// The libcurl multi handle.
   let multi: UnsafeMutableRawPointer
-  private let state = Mutex((posts: [HTTPPost](), isClosed: false))
+  private let state = Lock((posts: [HTTPPost](), isClosed: false))
 
   init() {
-    precondition(HTTPConnection.isInitialized, "libcurl cannot be set up")
+    precondition(CurlSession.isInitialized, "libcurl cannot be set up")
     guard let multi = curl_multi_init() else { preconditionFailure("no memory for libcurl") }
     self.multi = multi
   }

@@ -1,3 +1,5 @@
+package import Platform
+
 /// A node's memory budget for requests and responses, across all protocols.
 ///
 /// Work whose size is known or bounded reserves its bytes before it starts. A response is charged
@@ -11,7 +13,7 @@ package final class ByteBudget {
   /// The bytes that are reserved or charged.
   package private(set) var used = 0
   /// Called after bytes were released, by observer.
-  package var onReleased: [ObjectIdentifier: () -> Void] = [:]
+  package var onReleased = ObjectMap<() -> Void>()
 
   package init(limit: Int = 128 << 20) { self.limit = limit }
 

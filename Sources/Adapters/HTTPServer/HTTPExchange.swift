@@ -1,4 +1,4 @@
-package import Primitives
+internal import Primitives
 
 /// The state of one in-flight request and its response.
 final class HTTPExchange {
@@ -63,71 +63,21 @@ struct ParsedHead {
   let headers: HTTPHeaders
 }
 
-/// A handle for responding to a request exactly once, immediately or later, on the server's thread.
-///
-/// If the handler returns without responding, the request is parked: its connection is suspended
-/// and counted against `HTTPServerConfiguration.parkedMax`. Call `park()` before starting costly
-/// work; if it returns `false`, the request was already rejected with 503.
-package struct HTTPResponder {
-  private let exchange: HTTPExchange
+extension HTTPExchange: HTTPResponseChannel {
+  var isFinished: Bool { stage == .finished }
+  var isClientDisconnected: Bool { isFinished || server?.isClientDisconnected(self) ?? true }
 
-  init(_ exchange: HTTPExchange) {
-    self.exchange = exchange
+  func park() -> Bool { server?.park(self) ?? false }
+  func respond(_ response: HTTPResponse) { server?.respond(self, with: response) }
+
+  func openStream(status: Int, headers: [HTTPField]) -> HTTPStream {
+    server?.openStream(self, status: status, headers: headers) ?? .ended()
   }
 
-  /// The request's `HTTPRequest.id`.
-  package var id: UInt64 { exchange.id }
-
-  /// Whether a response can no longer reach the client, as far as the server knows.
-  package var isFinished: Bool { exchange.stage == .finished }
-
-  /// Whether the client has closed its side while waiting for a response. Costs a system call;
-  /// there is no notification, since a suspended connection is not read.
-  package var isClientDisconnected: Bool {
-    exchange.stage == .finished || exchange.server?.isClientDisconnected(exchange) ?? true
-  }
-
-  /// Reserves a slot for a deferred response, or sends 503 with `Retry-After: 1` and returns
-  /// `false`.
-  package func park() -> Bool {
-    exchange.server?.park(exchange) ?? false
-  }
-
-  /// Sends the response; responding twice is a programmer error.
-  ///
-  /// The response is dropped and counted if the client has disconnected or `park()` failed.
-  package func respond(_ response: HTTPResponse) {
-    precondition(!exchange.hasResponded, "request \(exchange.id) is answered twice")
-    exchange.hasResponded = true
-    exchange.server?.respond(exchange, with: response)
-  }
-
-  /// Starts a streaming response, which counts as the one response.
-  package func stream(
-    status: Int = 200, contentType: String, headers: [HTTPField] = []
-  ) -> HTTPStream {
-    precondition(!exchange.hasResponded, "request \(exchange.id) is answered twice")
-    exchange.hasResponded = true
-    guard let server = exchange.server else { return HTTPStream.ended() }
-    return server.openStream(
-      exchange, status: status, headers: [HTTPField("Content-Type", contentType)] + headers)
-  }
-
-  /// Upgrades the connection to a WebSocket, or rejects an invalid handshake; counts as the one
-  /// response. Returns the status sent.
-  ///
-  /// `completion` is called once, on the server's thread: with the connection after this call
-  /// returns, or with `nil` if the upgrade fails.
-  package func upgrade(
+  func upgrade(
     _ request: HTTPRequest, subprotocol: String?,
     completion: @escaping (UpgradedConnection?) -> Void
-  ) -> Int {
-    precondition(!exchange.hasResponded, "request \(exchange.id) is answered twice")
-    exchange.hasResponded = true
-    guard let server = exchange.server else {
-      completion(nil)
-      return 503
-    }
-    return server.upgrade(exchange, request, subprotocol: subprotocol, completion: completion)
+  ) -> Int? {
+    server?.upgrade(self, request, subprotocol: subprotocol, completion: completion)
   }
 }

@@ -71,10 +71,18 @@ extension HTTPServer {
       return HTTPStream.ended()
     case .receiving: preconditionFailure("request \(exchange.id) is answered before it is complete")
     }
-    let stream = HTTPStream(bytesMax: configuration.streamBytesMax)
-    stream.attach(
-      connection: exchange.connection, descriptor: connections.descriptor(slot: exchange.slot)
-    ) { [weak self] in self?.hasResumed = true }
+    let descriptor = connections.descriptor(slot: exchange.slot)
+    let stream = HTTPStream(bytesMax: configuration.streamBytesMax) {
+      [weak self, connection = exchange.connection] signal in
+      switch signal {
+      case .suspend: MHD_suspend_connection(connection)
+      case .resume:
+        MHD_resume_connection(connection)
+        self?.hasResumed = true
+      // The connection may be blocked on a full socket buffer; only a shutdown wakes it.
+      case .abort: shutdown(descriptor, Int32(SHUT_RDWR))
+      }
+    }
     exchange.stream = stream
     counters.streamsNow += 1
     let response = cmhd_stream_response(

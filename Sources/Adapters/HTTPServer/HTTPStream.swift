@@ -1,5 +1,4 @@
 import CMicroHTTPD
-import Glibc
 
 /// A streaming response body, such as server-sent events.
 ///
@@ -17,6 +16,11 @@ package final class HTTPStream {
     case tooSlow
     /// The server stopped.
     case serverStopped
+  }
+
+  /// A request to the stream's connection.
+  package enum Signal {
+    case suspend, resume, abort
   }
 
   private enum State {
@@ -37,20 +41,17 @@ package final class HTTPStream {
   private var state = State.open
   private var pending: [UInt8] = []
   private var sentCount = 0
-  /// Whether libmicrohttpd waits for `resume`.
+  /// Whether the connection waits for `resume`.
   private var isSuspended = false
-  private var connection: OpaquePointer?
-  private var descriptor: Int32 = -1
-  /// Notifies the server that it must run.
-  private var onResume: (() -> Void)?
+  private var connection: ((Signal) -> Void)?
 
-  init(bytesMax: Int) {
-    self.bytesMax = bytesMax
+  package init(bytesMax: Int, connection: ((Signal) -> Void)?) {
+    (self.bytesMax, self.connection) = (bytesMax, connection)
   }
 
   /// Returns a stream that has already ended.
   static func ended() -> HTTPStream {
-    let stream = HTTPStream(bytesMax: 0)
+    let stream = HTTPStream(bytesMax: 0, connection: nil)
     stream.state = .ended
     return stream
   }
@@ -80,8 +81,7 @@ package final class HTTPStream {
     state = .aborted
     pending = []
     sentCount = 0
-    // The connection may be blocked on a full socket buffer; only a shutdown wakes it.
-    shutdown(descriptor, Int32(SHUT_RDWR))
+    connection?(.abort)
     resume()
   }
 
@@ -94,24 +94,16 @@ package final class HTTPStream {
 
   // MARK: The server's side
 
-  func attach(
-    connection: OpaquePointer, descriptor: Int32, onResume: @escaping () -> Void
-  ) {
-    self.connection = connection
-    self.descriptor = descriptor
-    self.onResume = onResume
-  }
-
   /// Wakes the suspended connection; without effect when it is not suspended.
   func resume() {
     guard isSuspended, let connection else { return }
     isSuspended = false
-    MHD_resume_connection(connection)
-    onResume?()
+    connection(.resume)
   }
 
-  /// Copies pending bytes out, suspends the connection when there are none, or ends the body.
-  func read(into buffer: UnsafeMutableRawBufferPointer) -> Int {
+  /// Copies pending bytes out, suspends the connection when there are none, or ends the body with a
+  /// negative result.
+  package func read(into buffer: UnsafeMutableRawBufferPointer) -> Int {
     if pendingBytes == 0 && state == .open { onDrained?() }
     if pendingBytes > 0 {
       let count = min(pendingBytes, buffer.count)
@@ -133,7 +125,7 @@ package final class HTTPStream {
     case .open:
       guard let connection else { return cmhd_end_with_error() }
       isSuspended = true
-      MHD_suspend_connection(connection)
+      connection(.suspend)
       return 0
     case .closing: return cmhd_end_of_stream()
     case .aborted, .ended: return cmhd_end_with_error()
@@ -141,7 +133,7 @@ package final class HTTPStream {
   }
 
   /// Marks the stream as ended and returns the reason.
-  func end(isCompleted: Bool, isShutdown: Bool) -> End {
+  package func end(isCompleted: Bool, isShutdown: Bool) -> End {
     let end: End =
       switch state {
       case .aborted: .tooSlow
@@ -155,7 +147,7 @@ package final class HTTPStream {
   }
 
   /// Reports the end to the owner, once.
-  func report(_ end: End) {
+  package func report(_ end: End) {
     let callback = onClosed
     onClosed = nil
     onDrained = nil

@@ -42,7 +42,7 @@ package final class GroupWriter<Log: GroupLog>: Sendable {
   }
 
   private let queue: Monitor<Queue>
-  private let thread = Mutex<WorkerThread?>(nil)
+  private let thread = Lock<WorkerThread?>(nil)
   private let stepsMax: Int
   private let bytesMax: Int
   private let onDurable: @Sendable (UInt64) -> Void

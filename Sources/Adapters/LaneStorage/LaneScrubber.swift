@@ -2,7 +2,6 @@ internal import Database
 internal import Platform
 package import Primitives
 internal import Records
-internal import Synchronization
 internal import Telemetry
 
 /// The scrubber's counters since storage was opened.
@@ -47,7 +46,7 @@ final class LaneScrubber: Sendable {
   private static let startupDelayNanoseconds: UInt64 = 10_000_000_000
 
   let schedule: Scrubber<ScrubOutcome>
-  let statistics = Mutex(ScrubStatistics())
+  let statistics = Lock(ScrubStatistics())
   let onCorruption: @Sendable (StorageCorruption) -> Void
   private let directory: String
   private let tables: [TableSchema]

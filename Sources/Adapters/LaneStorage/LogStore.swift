@@ -26,14 +26,14 @@ final class LogStore: Sendable {
   let commits = Atomic<UInt64>(0)
   private let directory: String
   private let reserve: DiskReserve?
-  private let state: Mutex<State>
+  private let state: Lock<State>
   private let hasPending = Atomic(false)
   private let bypassUntil = Atomic<UInt64>(0)
 
   init(_ log: LogWriter, in directory: String, reserve: DiskReserve?) {
     self.directory = directory
     self.reserve = reserve
-    state = Mutex(State(log: log))
+    state = Lock(State(log: log))
   }
 
   func report(to onFailure: @escaping @Sendable (StorageFailure) -> Void) {

@@ -1,6 +1,5 @@
 internal import Database
 internal import Platform
-internal import Synchronization
 
 /// The scheduling class of a read. Reads never wait for those of another kind.
 package enum ReadKind: Sendable {
@@ -30,7 +29,7 @@ struct Readers: Sendable {
     let counts = [(short, options.readerCount), (long, options.longReaderCount), (urgent, 1)]
     do throws(SQLiteError) {
       for pool in counts.flatMap(repeatElement) {
-        let reader = Mutex(
+        let reader = Lock(
           try Reader(directory: directory, cacheBytes: options.readerCacheBytes, rowBuffer: rows))
         pool.start { pool in reader.withLock { while let work = pool.next() { work($0) } } }
       }

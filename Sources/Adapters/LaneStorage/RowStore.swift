@@ -1,7 +1,6 @@
 internal import Database
 internal import Platform
 internal import Records
-internal import Synchronization
 
 /// The write-behind buffer of `state.db`.
 ///
@@ -30,8 +29,8 @@ final class RowStore: Sendable {
   let checkpointer: Checkpointer
   let log: LogStore
   private let options: StorageOptions
-  private let writer: Mutex<StateWriter?>
-  private let buffer: Mutex<Buffer>
+  private let writer: Lock<StateWriter?>
+  private let buffer: Lock<Buffer>
   private let worker = Worker<Signal>(jobsMax: 2)
 
   init(
@@ -42,8 +41,8 @@ final class RowStore: Sendable {
   {
     self.options = options
     self.log = log
-    self.writer = Mutex(writer)
-    buffer = Mutex(Buffer(isLowOnSpace: WriteBehind.isLowOnSpace(directory)))
+    self.writer = Lock(writer)
+    buffer = Lock(Buffer(isLowOnSpace: WriteBehind.isLowOnSpace(directory)))
     checkpointer = try Checkpointer(
       DatabaseFile.state.file(in: directory), pagesMax: options.checkpointPages)
   }

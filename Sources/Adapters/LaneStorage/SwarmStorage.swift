@@ -29,7 +29,7 @@ package final class SwarmStorage: Sendable {
   private let files: Writer
   private let writer: GroupWriter<Writer>
   private let readers: Readers
-  private let directReader = Mutex<Reader?>(nil)
+  private let directReader = Lock<Reader?>(nil)
   private let scrubber: LaneScrubber
   private let scrubberThread: WorkerThread
   private let onCorruption: @Sendable (StorageCorruption) -> Void

@@ -199,11 +199,11 @@ struct LaneTreeBuilder {
 private final class LaneCheckQueue: Sendable {
   private let checks: [LaneCheck]
   private let next = Atomic<Int>(0)
-  private let results: Mutex<[LaneCheck.Outcome?]>
+  private let results: Lock<[LaneCheck.Outcome?]>
 
   init(_ checks: [LaneCheck]) {
     self.checks = checks
-    results = Mutex([LaneCheck.Outcome?](repeating: nil, count: checks.count))
+    results = Lock([LaneCheck.Outcome?](repeating: nil, count: checks.count))
   }
 
   /// Checks segments until none is left.

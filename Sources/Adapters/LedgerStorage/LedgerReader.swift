@@ -1,12 +1,12 @@
 internal import Database
+internal import Platform
 package import Records
-internal import Synchronization
 
 /// A read-only connection for threads that serve requests.
 ///
 /// Reads are serialized, so a reader should be shared by few threads at most.
 package final class LedgerReader: Sendable {
-  private let connection: Mutex<SQLiteConnection>
+  private let connection: Lock<SQLiteConnection>
   private let directory: String
   private let chain: ChainID
   private let tables: [TableSchema]
@@ -19,7 +19,7 @@ package final class LedgerReader: Sendable {
     self.chain = chain
     self.tables = tables
     do throws(SQLiteError) {
-      connection = Mutex(
+      connection = Lock(
         try LedgerSchema.database(in: directory).open(.reader, cacheBytes: cacheBytes))
     } catch {
       throw LedgerError(error, directory: directory)

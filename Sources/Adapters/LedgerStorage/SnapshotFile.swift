@@ -1,6 +1,5 @@
 internal import Journal
 package import Platform
-internal import Synchronization
 
 /// The parts of a snapshot in one file, in arrival order.
 ///
@@ -14,7 +13,7 @@ package final class SnapshotFile: Sendable {
   private static let headerBytes = 8
 
   private let file: StoredFile
-  private let state = Mutex(Layout())
+  private let state = Lock(Layout())
 
   /// The extent of each part, and the append offset.
   private struct Layout {

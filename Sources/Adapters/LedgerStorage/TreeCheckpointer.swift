@@ -43,7 +43,7 @@ package struct TreeCheckpointer {
 
   /// The state shared with the checkpoint thread.
   private final class Attempt: Sendable {
-    let result = Mutex<Result<SparseMerkleTrie, any Error>?>(nil)
+    let result = Lock<Result<SparseMerkleTrie, any Error>?>(nil)
     let isCancelled = Atomic(false)
   }
 

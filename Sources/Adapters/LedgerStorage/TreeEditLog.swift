@@ -1,7 +1,6 @@
 internal import Journal
 internal import Merkle
 internal import Platform
-internal import Synchronization
 
 /// The edits since a `TreeFile` was written, in an unlinked scratch file that is never synced:
 /// startup reads them from the database.
@@ -22,7 +21,7 @@ final class TreeEditLog: TrieEditLog {
   private let directory: String
   /// The index, whose slots have the first numbers.
   private let base: TreeIndexFile?
-  private let state = Mutex(State())
+  private let state = Lock(State())
 
   init(in directory: String, after index: TreeIndexFile?) {
     (self.directory, base) = (directory, index)

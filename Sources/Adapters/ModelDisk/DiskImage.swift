@@ -1,60 +1,14 @@
 internal import Platform
 internal import Primitives
 
-/// The bytes of a file, without its zero sectors. Copies share their storage.
-struct SparseBytes {
-  /// The unit that a power loss keeps or drops as a whole.
-  static let sectorBytes = 512
-  private static let zeros = [UInt8](repeating: 0, count: sectorBytes)
-
-  private(set) var count = 0
-  private var sectors: [Int: [UInt8]] = [:]
-
-  /// The parts of a range that lie in one sector each.
-  static func split(_ range: Range<Int>) -> [Range<Int>] {
-    stride(
-      from: range.lowerBound / sectorBytes * sectorBytes, to: range.upperBound, by: sectorBytes
-    ).map { ($0..<$0 + sectorBytes).clamped(to: range) }
-  }
-
-  func read(_ range: Range<Int>) -> [UInt8] {
-    Self.split(range.clamped(to: 0..<count)).reduce(into: []) { bytes, part in
-      let (index, start) = part.lowerBound.quotientAndRemainder(dividingBy: Self.sectorBytes)
-      bytes += (sectors[index] ?? Self.zeros)[start..<start + part.count]
-    }
-  }
-
-  /// Applies a change, or those of its sectors that `keeps` selects.
-  mutating func apply(_ change: ContentChange, keeps: () -> Bool = { true }) {
-    switch change {
-    case .write(let bytes, let offset):
-      for part in Self.split(offset..<offset + bytes.count) where keeps() {
-        let (index, start) = part.lowerBound.quotientAndRemainder(dividingBy: Self.sectorBytes)
-        var sector = sectors[index] ?? Self.zeros
-        sector[start..<start + part.count] = bytes[(part.lowerBound - offset)...].prefix(
-          part.count)
-        sectors[index] = sector == Self.zeros ? nil : sector
-        count = max(count, part.upperBound)
-      }
-    case .resize(let size):
-      guard keeps() else { return }
-      apply(.write(Self.zeros, at: size))
-      (sectors, count) = (sectors.filter { $0.key * Self.sectorBytes < size }, size)
-    }
-  }
-}
-
-enum ContentChange {
-  case write([UInt8], at: Int)
-  case resize(Int)
-}
-
 /// A file or directory, with its cached and its durable state.
 struct Inode {
   let kind: FileStatus.Kind
   let mode: UInt32
   var content = (cached: SparseBytes(), durable: SparseBytes())
-  var dirty: [ContentChange] = []
+  var dirty: [(serial: Int, change: ContentChange)] = []
+  var lastWrite: (serial: Int, range: Range<Int>)?
+  var openCount = 0
   var entries: (cached: [String: Int], durable: [String: Int]) = ([:], [:])
 }
 
@@ -65,37 +19,72 @@ struct DiskImage {
   var inodes = [Inode(kind: .directory, mode: 0o700)]
   /// The unsynced directory changes, in order. Each is atomic.
   private var dirty: [[Entry]] = []
+  /// The number of changes to contents so far.
+  private(set) var serial = 0
+  private var nameChangeCount = 0
 
   mutating func set(_ entries: Entry...) {
     for entry in entries { inodes[entry.directory].entries.cached[entry.name] = entry.inode }
     dirty.append(entries)
+    nameChangeCount += 1
+    if nameChangeCount.isMultiple(of: 256) { freeOrphans() }
   }
 
   mutating func apply(_ change: ContentChange, to inode: Int) {
     inodes[inode].content.cached.apply(change)
-    inodes[inode].dirty.append(change)
+    serial += 1
+    inodes[inode].dirty.append((serial, change))
+    if case .write(let bytes, let offset) = change, !SparseBytes.isZero(bytes[...]) {
+      inodes[inode].lastWrite = (serial, offset..<offset + bytes.count)
+    }
   }
 
-  mutating func sync(_ inode: Int) {
-    for change in exchange(&inodes[inode].dirty, with: []) {
-      inodes[inode].content.durable.apply(change)
+  /// Makes a directory's entries durable, or a file's changes up to a serial number.
+  mutating func sync(_ inode: Int, through serial: Int) {
+    let changes = exchange(&inodes[inode].dirty, with: [])
+    for entry in changes where entry.serial <= serial {
+      inodes[inode].content.durable.apply(entry.change)
     }
+    inodes[inode].dirty = changes.filter { $0.serial > serial }
     guard let last = dirty.lastIndex(where: { $0.contains { $0.directory == inode } }) else {
       return
     }
     commit(last)
+    dirty.removeAll(where: \.isEmpty)
   }
 
-  /// Drops the caches. Each dirty sector and directory change survives if `keeps` returns true.
-  mutating func losePower(keeps: () -> Bool) {
-    for index in dirty.indices where keeps() { commit(index) }
-    dirty = []
-    for index in inodes.indices {
-      for change in exchange(&inodes[index].dirty, with: []) {
+  /// Drops the caches of a directory tree. Each dirty sector and directory change survives if
+  /// `keeps` returns true.
+  mutating func losePower(below root: Int = 0, keeps: () -> Bool) {
+    let affected = reachable(from: [root])
+    let changes = dirty.indices.filter { dirty[$0].contains { affected.contains($0.directory) } }
+    for index in changes where keeps() { commit(index) }
+    for index in changes { dirty[index] = [] }
+    for index in affected.sorted() {
+      for (_, change) in exchange(&inodes[index].dirty, with: []) {
         inodes[index].content.durable.apply(change, keeps: keeps)
       }
       inodes[index].content.cached = inodes[index].content.durable
       inodes[index].entries.cached = inodes[index].entries.durable
+    }
+  }
+
+  /// The inodes that have a name below some directories, now or after a power loss.
+  private func reachable(from roots: [Int]) -> Set<Int> {
+    var (found, pending) = (Set<Int>(), roots)
+    let unsynced = Dictionary(grouping: dirty.joined(), by: \.directory)
+    while let inode = pending.popLast() {
+      guard found.insert(inode).inserted else { continue }
+      pending += inodes[inode].entries.durable.values
+      pending += unsynced[inode]?.compactMap(\.inode) ?? []
+    }
+    return found
+  }
+
+  private mutating func freeOrphans() {
+    let live = reachable(from: [0] + inodes.indices.filter { inodes[$0].openCount > 0 })
+    for index in inodes.indices where !live.contains(index) {
+      inodes[index] = Inode(kind: .regular, mode: 0)
     }
   }
 

@@ -1,4 +1,4 @@
-internal import Platform
+package import Platform
 internal import Primitives
 internal import Synchronization
 
@@ -26,15 +26,22 @@ package final class ModelDisk: Sendable {
 
   private static let lastDevice = Atomic<UInt>(1 << 48)
 
-  private let files: ModelFileSystem
-  private let volume: Volume
+  let files: ModelFileSystem
+  private let volume: Volume?
 
   package convenience init() { self.init(DiskImage()) }
 
-  private init(_ image: DiskImage) {
-    files = ModelFileSystem(image, device: Self.lastDevice.add(1, ordering: .relaxed).newValue)
-    volume = Volume.mount(files, at: files.root)
+  /// Returns a disk that is not mounted, to be the root file system of a simulation.
+  package static func unmounted() -> ModelDisk { ModelDisk(DiskImage(), isMounted: false) }
+
+  private init(_ image: DiskImage, isMounted: Bool = true) {
+    files = ModelFileSystem(
+      image, device: Self.lastDevice.add(1, ordering: .relaxed).newValue, root: isMounted ? nil : ""
+    )
+    volume = isMounted ? Volume.mount(files, at: files.root) : nil
   }
+
+  package var fileSystem: any FileSystem { files }
 
   /// The mount point.
   package var root: String { files.root }

@@ -12,25 +12,29 @@ final class ModelFile: OpenFile {
 
   init(_ inode: Int, path: String, flags: Int32, of files: ModelFileSystem) {
     (self.inode, self.path, self.flags, self.files) = (inode, path, flags, files)
+    files.image.withLock { $0.inodes[inode].openCount += 1 }
   }
 
   deinit {
-    let holder = ObjectIdentifier(self)
-    files.locks.update { $0.removeAll { $0.holder == holder } }
+    files.image.withLock { $0.inodes[inode].openCount -= 1 }
+    close()
   }
 
   var stablePath: String { "\(files.root)/#\(inode)" }
+
+  func close() {
+    let holder = ObjectIdentifier(self)
+    files.locks.update { $0.removeAll { $0.holder == holder } }
+  }
 
   func status() -> FileStatus { files.status(of: inode) }
 
   func read(into bytes: UnsafeMutableRawBufferPointer, at offset: Int?) -> Int {
     let start = offset ?? position.load(ordering: .relaxed)
-    let data = files.image.withLock {
-      $0.inodes[inode].content.cached.read(start..<start + bytes.count)
-    }
-    data.withUnsafeBytes { bytes.copyMemory(from: $0) }
-    if offset == nil { position.add(data.count, ordering: .relaxed) }
-    return data.count
+    let content = files.image.withLock { $0.inodes[inode].content.cached }
+    let count = content.read(into: bytes, at: start)
+    if offset == nil { position.add(count, ordering: .relaxed) }
+    return count
   }
 
   func write(_ bytes: UnsafeRawBufferPointer, at offset: Int?) throws(Errno) -> Int {
@@ -47,12 +51,14 @@ final class ModelFile: OpenFile {
   }
 
   func sync() throws(Errno) {
+    // A write that another thread makes during the sync is not covered by it.
+    let serial = files.image.withLock { $0.serial }
     switch files.hook.withLock({ $0 }).decide?(path) ?? .perform {
-    case .perform: files.image.withLock { $0.sync(inode) }
+    case .perform: files.image.withLock { $0.sync(inode, through: serial) }
     case .ignore: break
     case .fail:
       files.image.withLock {
-        $0.inodes[inode].dirty.removeAll { if case .write = $0 { true } else { false } }
+        $0.inodes[inode].dirty.removeAll { if case .write = $0.change { true } else { false } }
       }
       throw Errno(EIO)
     }

@@ -20,9 +20,10 @@ final class ModelFileSystem: FileSystem {
   let hook = Mutex(Hook())
   let locks = Monitor<[Lock]>([])
   private let device: UInt
+  private let owner = (geteuid(), getegid())
 
-  init(_ image: DiskImage, device: UInt) {
-    (self.device, root) = (device, "/model-disk-\(device)")
+  init(_ image: DiskImage, device: UInt, root: String?) {
+    (self.device, self.root) = (device, root ?? "/model-disk-\(device)")
     self.image = Mutex(image)
   }
 
@@ -46,9 +47,11 @@ final class ModelFileSystem: FileSystem {
 
   func status(of number: Int) -> FileStatus {
     let inode = image.withLock { $0.inodes[number] }
-    return FileStatus(
+    var status = FileStatus(
       inode.kind, byteCount: inode.content.cached.count, mode: inode.mode, device: device,
       inode: UInt(number))
+    status.owner = owner
+    return status
   }
 
   func names(in directory: String) throws(Errno) -> [String] {
@@ -90,7 +93,9 @@ final class ModelFileSystem: FileSystem {
 
   func space(at path: String) -> DiskSpace { DiskSpace(bytes: 1 << 40, isOutOfInodes: false) }
 
-  private func inode(at path: String) throws(Errno) -> Int {
+  func checkWritable(_ path: String) {}
+
+  func inode(at path: String) throws(Errno) -> Int {
     guard let inode = try find(path, in: image.withLock { $0 }).inode else { throw Errno(ENOENT) }
     return inode
   }
@@ -105,8 +110,9 @@ final class ModelFileSystem: FileSystem {
   private func find(_ path: String, in image: DiskImage) throws(Errno) -> DiskImage.Entry {
     guard path.hasPrefix(root) else { throw Errno(EXDEV) }
     var components: [DiskImage.Entry] = []
-    for name in path.dropFirst(root.count).split(separator: "/").map(String.init) where name != "."
-    {
+    for name in path.utf8.dropFirst(root.utf8.count).split(separator: UInt8(ascii: "/")).map({
+      String(Substring($0))
+    }) where name != "." {
       guard let directory = components.isEmpty ? 0 : components.last?.inode else {
         throw Errno(ENOENT)
       }

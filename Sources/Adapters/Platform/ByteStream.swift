@@ -3,7 +3,7 @@ internal import Glibc
 /// Blocking sequential I/O on a file, pipe, terminal or socket.
 package struct ByteStream: Sendable {
   /// Opening `/dev/stdin` is no substitute: that fails for a socket, and rewinds a file.
-  package static let standardInput = ByteStream(STDIN_FILENO, name: "standard input")
+  package static var standardInput: ByteStream { ByteStream(STDIN_FILENO, name: "standard input") }
 
   /// The name in errors.
   package let name: String
@@ -33,7 +33,8 @@ package struct ByteStream: Sendable {
 extension ByteStream {
   /// Borrows a descriptor.
   package init(_ descriptor: Int32, name: String) {
-    self.init(name: name, handle: HostFile(descriptor, isOwned: false), volume: .host)
+    self.init(
+      name: name, handle: System.processes.file(descriptor: descriptor), volume: System.rootVolume)
   }
 }
 

@@ -1,4 +1,3 @@
-internal import Synchronization
 internal import Glibc
 
 /// A process's exclusive lock on a directory: an `flock` on its file `lock`.
@@ -12,18 +11,18 @@ package final class DirectoryLock: Sendable {
     package let processIdentifier: Int32?
   }
 
-  private let file: Mutex<DiskFile?>
+  private let file: Lock<DiskFile?>
 
   /// Acquires the lock without waiting, or throws `Held` or an `IOError`.
   package init(directory: String) throws {
     let file = try DiskFile("\(directory)/lock", name: "the lock file", flags: O_RDWR | O_CREAT)
-    self.file = Mutex(file)
+    self.file = Lock(file)
     guard try file.lock(waiting: false) else {
       let digits = try file.read(at: 0, upTo: 16).prefix { $0 != UInt8(ascii: "\n") }
       throw Held(processIdentifier: Int32(String(decoding: digits, as: UTF8.self)))
     }
     // In place and at a fixed length, so that a full disk does not prevent startup.
-    let text = Array("\(getpid())\n".utf8)
+    let text = Array("\(System.processes.currentID)\n".utf8)
     try file.write(text + repeatElement(UInt8(ascii: " "), count: 12 - text.count), at: 0)
   }
 

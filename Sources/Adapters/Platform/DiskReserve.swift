@@ -1,5 +1,3 @@
-internal import Synchronization
-
 /// A ballast file that reserves disk space for when the disk fills up.
 ///
 /// A write that finds the disk full waits here and retries. The first one releases the reserve,
@@ -25,7 +23,7 @@ package final class DiskReserve: Sendable {
   private let path: String
   private let byteCount: Int
   private let phase: Monitor<Phase>
-  private let restorer = Mutex<WorkerThread?>(nil)
+  private let restorer = Lock<WorkerThread?>(nil)
   private let onChange: @Sendable (_ isFull: Bool) -> Void
 
   /// Allocates the reserve in an existing directory, or starts waiting for the space.

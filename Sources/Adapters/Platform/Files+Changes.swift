@@ -1,4 +1,4 @@
-internal import Synchronization
+internal import Crypto
 internal import Glibc
 
 /// File system mutations. Every change is durable when its call returns.
@@ -10,7 +10,7 @@ extension Files {
 
   /// Replaces a file atomically and durably, even while other processes do the same.
   package static func replace(_ path: String, with bytes: [UInt8], mode: UInt32 = 0o644) throws {
-    try replace(path, with: bytes, mode: mode, through: "\(path).new-\(getpid())")
+    try replace(path, with: bytes, mode: mode, through: "\(path).new-\(System.processes.currentID)")
   }
 
   /// Replaces a file of a locked directory atomically and durably. Only its owner may read it, and
@@ -50,8 +50,7 @@ extension Files {
     try syncName(target)
   }
 
-  private static let renamesBegun = Atomic(0)
-  private static let renamesEnded = Atomic(0)
+  private static let renameCounts = ProcessGlobal((begun: 0, ended: 0))
 
   /// Changes a name without a sync; false if that fails with the ignored error number.
   @discardableResult static func apply(
@@ -66,8 +65,8 @@ extension Files {
       case .unlink: ("remove", 0)
       case .removeDirectory: ("remove the directory", 0)
       }
-    renamesBegun.add(renames, ordering: .sequentiallyConsistent)
-    defer { renamesEnded.add(renames, ordering: .sequentiallyConsistent) }
+    renameCounts.withLock { $0.begun += renames }
+    defer { renameCounts.withLock { $0.ended += renames } }
     do {
       try Volume.perform(verb, at: path) { (files) throws(Errno) in
         try files.apply(change, to: path)
@@ -79,9 +78,9 @@ extension Files {
   /// Runs `body`; returns `nil` if this process renamed a file meanwhile, since a directory listing
   /// could have missed that file.
   package static func unlessRenaming<Value>(_ body: () throws -> Value) rethrows -> Value? {
-    let endedCount = renamesEnded.load(ordering: .sequentiallyConsistent)
+    let endedCount = renameCounts.withLock { $0.ended }
     let value = try body()
-    return renamesBegun.load(ordering: .sequentiallyConsistent) == endedCount ? value : nil
+    return renameCounts.withLock { $0.begun } == endedCount ? value : nil
   }
 
   /// Removes a file.
@@ -136,22 +135,27 @@ extension Files {
     try syncName(path)
   }
 
+  /// Creates a private directory that must not exist yet.
+  package static func makeNewDirectory(_ path: String) throws(IOError) {
+    try apply(.makeDirectory(mode: 0o700), to: path)
+    try syncName(path)
+  }
+
   /// Creates a private directory whose name begins with `prefix`, and returns its path.
   package static func makeUniqueDirectory(_ prefix: String, in parent: String) throws -> String {
     while true {
       let path = resolve("\(prefix)-\(uniqueSuffix)", in: parent)
-      do { try apply(.makeDirectory(mode: 0o700), to: path) } catch {
+      do { try makeNewDirectory(path) } catch {
         if error.code == EEXIST { continue }
         throw IOError("write to", parent, code: error.code)
       }
-      try syncName(path)
       return path
     }
   }
 
   /// Six random letters and digits.
   static var uniqueSuffix: String {
-    String(Int.random(in: 1 << 26..<1 << 31), radix: 36)
+    String(Entropy.number(in: 1 << 26..<1 << 31), radix: 36)
   }
 
   /// Makes the names in a directory durable.
@@ -188,7 +192,7 @@ extension Files {
   }
 
   /// Removes a file on a best-effort basis, without a sync.
-  static func discard(_ path: String) {
+  package static func discard(_ path: String) {
     // Any error surfaces when the path is next used.
     _ = try? apply(.unlink, to: path)
   }

@@ -1,5 +1,3 @@
-internal import Glibc
-
 /// File operations by path.
 package enum Files {
   /// Whether a path exists.
@@ -37,8 +35,9 @@ package enum Files {
 
   /// Throws when a directory exists in which this process cannot write.
   package static func checkWritable(_ path: String) throws {
-    guard access(path, W_OK) != 0, errno != ENOENT else { return }
-    throw failure("write to", path)
+    try Volume.perform("write to", at: path) { (files) throws(Errno) in
+      try files.checkWritable(path)
+    }
   }
 
   /// The names in a directory, sorted.
@@ -85,14 +84,5 @@ package enum Files {
   }
 
   /// The running program's file, or the kernel's link to it once it was replaced or removed.
-  package static var executable: String {
-    let link = "/proc/self/exe"
-    guard let path = realpath(link, nil) else { return link }
-    defer { free(path) }
-    return access(path, X_OK) == 0 ? String(validatingCString: path) ?? link : link
-  }
-
-  static func failure(_ verb: String, _ path: String) -> IOError {
-    IOError(verb, path, code: errno)
-  }
+  package static var executable: String { System.processes.executable }
 }

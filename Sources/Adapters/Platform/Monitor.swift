@@ -42,7 +42,7 @@ package final class Monitor<State: Sendable>: @unchecked Sendable {
     defer {
       // Unlock first: a woken thread often runs immediately and would block on the mutex.
       unlock()
-      _ = unsafe pthread_cond_broadcast(condition)
+      System.scheduler.broadcast(condition)
     }
     return body(&state)
   }
@@ -67,8 +67,7 @@ package final class Monitor<State: Sendable>: @unchecked Sendable {
     defer { unlock() }
     while true {
       if let result = body(&state) { return result }
-      let status = unsafe pthread_cond_wait(condition, mutex)
-      precondition(status == 0, "pthread_cond_wait failed with \(status)")
+      _ = System.scheduler.wait(for: condition, releasing: mutex, until: nil)
     }
   }
 
@@ -78,22 +77,16 @@ package final class Monitor<State: Sendable>: @unchecked Sendable {
   ) -> Result? {
     lock()
     defer { unlock() }
-    var deadline = timespec(
-      nanoseconds: SystemClock.nanoseconds + min(nanoseconds, Self.nanosecondsMax))
+    let deadline = SystemClock.nanoseconds + min(nanoseconds, Self.nanosecondsMax)
     while true {
       if let result = body(&state) { return result }
-      let status = unsafe pthread_cond_timedwait(condition, mutex, &deadline)
-      if status == ETIMEDOUT { return body(&state) }
-      precondition(status == 0, "pthread_cond_timedwait failed with \(status)")
+      guard System.scheduler.wait(for: condition, releasing: mutex, until: deadline) else {
+        return body(&state)
+      }
     }
   }
 
-  private func lock() {
-    let status = unsafe pthread_mutex_lock(mutex)
-    precondition(status == 0, "pthread_mutex_lock failed with \(status)")
-  }
+  private func lock() { System.scheduler.lock(mutex) }
 
-  private func unlock() {
-    _ = unsafe pthread_mutex_unlock(mutex)
-  }
+  private func unlock() { System.scheduler.unlock(mutex) }
 }

@@ -19,24 +19,13 @@ package enum SystemClock {
 
   /// Blocks the calling thread; returns at once unless `milliseconds` is positive.
   package static func pause(milliseconds: Int) {
-    if milliseconds > 0 { poll(nil, 0, Int32(clamping: milliseconds)) }
+    if milliseconds > 0 {
+      wait(until: nanoseconds + UInt64(Int32(clamping: milliseconds)) * 1_000_000)
+    }
   }
 
   /// Blocks the calling thread until a monotonic time in nanoseconds.
-  package static func wait(until deadline: UInt64) {
-    var time = timespec(nanoseconds: deadline)
-    while clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &time, nil) == EINTR {}
-  }
+  package static func wait(until deadline: UInt64) { System.scheduler.pause(until: deadline) }
 
-  private static func read(_ clock: clockid_t) -> UInt64 {
-    var time = timespec()
-    _ = unsafe clock_gettime(clock, &time)
-    return UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_nsec)
-  }
-}
-
-extension timespec {
-  init(nanoseconds: UInt64) {
-    self.init(tv_sec: Int(nanoseconds / 1_000_000_000), tv_nsec: Int(nanoseconds % 1_000_000_000))
-  }
+  private static func read(_ clock: clockid_t) -> UInt64 { System.scheduler.time(clock) }
 }

@@ -12,14 +12,13 @@ package final class Volume: Sendable {
     let start = Atomic<UInt64>(0)
   }
 
-  static let host = Volume(root: "", HostFileSystem(), slotCount: 0)
-  private static let mounts = Mutex<[Mount]>([])
+  private static let mounts = ProcessGlobal<[Mount]>([])
 
   let fileSystem: any FileSystem
   private let root: String
   private let slots: [Slot]
 
-  private init(root: String, _ fileSystem: any FileSystem, slotCount: Int) {
+  init(root: String, _ fileSystem: any FileSystem, slotCount: Int) {
     (self.root, self.fileSystem) = (root, fileSystem)
     slots = (0..<slotCount).map { _ in Slot() }
   }
@@ -36,7 +35,7 @@ package final class Volume: Sendable {
   package static func containing(_ path: String) -> Volume {
     let path = path + "/"
     return mounts.withLock { $0.compactMap(\.volume) }.last { path.utf8.starts(with: $0.root.utf8) }
-      ?? host
+      ?? System.rootVolume
   }
 
   /// Whether other processes can see the files.

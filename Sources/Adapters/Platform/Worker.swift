@@ -1,5 +1,3 @@
-internal import Synchronization
-
 /// The outcome of submitting a job to a bounded queue.
 package enum Admission: Hashable, Sendable {
   /// The job is queued.
@@ -40,7 +38,7 @@ package final class Worker<Job: Sendable>: Sendable {
   }
 
   private let queue = Monitor(Queue())
-  private let threads = Mutex<[WorkerThread]>([])
+  private let threads = Lock<[WorkerThread]>([])
   private let jobsMax: Int
   private let weightMax: Int
   private let weigh: @Sendable (Job) -> Int

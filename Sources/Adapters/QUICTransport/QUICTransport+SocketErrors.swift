@@ -1,7 +1,8 @@
-internal import Telemetry
 import CPlatform
 import CQUIC
+internal import Platform
 import Reactor
+internal import Telemetry
 
 /// ICMP and local device errors for packets sent earlier.
 ///
@@ -20,7 +21,7 @@ extension QUICTransport {
     var searches = 0
     var error = cplatform_udp_error()
     while count < QUICTransport.errorsPerDrain,
-      cplatform_udp_next_error(socket.descriptor, &error) > 0
+      System.sockets.nextError(socket.descriptor, &error) > 0
     {
       count += 1
       guard error.port_unreachable || error.path_bytes_max > 0 else { continue }

@@ -1,6 +1,7 @@
 import CPlatform
 import CQUIC
 import Glibc
+internal import Platform
 import Reactor
 
 extension QUICTransport {
@@ -17,7 +18,7 @@ extension QUICTransport {
     var fills = 0
     var failures = 0
     while fills < QUICTransport.fillsPerReadiness {
-      let count = cplatform_receiver_fill(receiver, socket.descriptor)
+      let count = System.sockets.receiveDatagrams(receiver, socket.descriptor)
       if count < 0, failures < QUICTransport.failuresPerCall {
         // The error is an ICMP message about an earlier packet; the queued datagrams are
         // unaffected.
@@ -29,7 +30,7 @@ extension QUICTransport {
       fills += 1
       let now = loop.refreshClock()
       for slot in 0..<Int(count) {
-        let datagrams = cplatform_receiver_slot(receiver, slot)
+        let datagrams = System.sockets.datagrams(receiver, slot)
         receive(datagrams, on: socket, at: now)
       }
       deliverEvents()
@@ -116,11 +117,11 @@ extension QUICTransport {
   ) -> Int64 {
     let start = bytes.baseAddress?.assumingMemoryBound(to: UInt8.self)
     guard var source else {
-      return cplatform_udp_send(
+      return System.sockets.sendDatagrams(
         socket.descriptor, nil, remote.baseAddress, UInt32(remote.count), start, bytes.count,
         segmentBytes, socket.segmentsOnSend)
     }
-    return cplatform_udp_send(
+    return System.sockets.sendDatagrams(
       socket.descriptor, &source, remote.baseAddress, UInt32(remote.count), start, bytes.count,
       segmentBytes, socket.segmentsOnSend)
   }

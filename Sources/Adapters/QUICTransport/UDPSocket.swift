@@ -1,5 +1,6 @@
 import CPlatform
 import CQUIC
+internal import Platform
 import Reactor
 
 /// A bound UDP socket, with any burst that did not fit in the kernel's send buffer.
@@ -30,10 +31,9 @@ final class UDPSocket {
       receive_buffer_bytes: UDPSocket.bufferBytes, send_buffer_bytes: UDPSocket.bufferBytes)
     var capabilities = cplatform_udp_abilities()
     let socket = try SystemCallError.check(
-      cplatform_udp_open(&kernel, &options, &capabilities), "bind \(requested)")
-    let boundAddress = withUnsafeBytes(of: kernel.bytes) { SocketAddress(kernelBytes: $0) }
-    guard let boundAddress else {
-      _ = cplatform_close(socket)
+      System.sockets.openDatagrams(&kernel, &options, &capabilities), "bind \(requested)")
+    guard let boundAddress = SocketAddress(kernel) else {
+      _ = System.sockets.close(socket)
       throw SystemCallError(number: 22, call: "getsockname")
     }
     descriptor = socket
@@ -43,7 +43,7 @@ final class UDPSocket {
     coalescesOnReceive = capabilities.coalesces_on_receive
   }
 
-  deinit { _ = cplatform_close(descriptor) }
+  deinit { _ = System.sockets.close(descriptor) }
 }
 
 /// The path for replying to a datagram: to its source and from its destination address, the only

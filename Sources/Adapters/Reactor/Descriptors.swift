@@ -1,4 +1,5 @@
 import CPlatform
+internal import Platform
 
 /// The open files and sockets of the process.
 package enum Descriptors {
@@ -7,7 +8,7 @@ package enum Descriptors {
 
   /// Raises the descriptor limit as far as permitted and returns the new limit.
   package static func raiseLimit() throws -> Int {
-    let limit = cplatform_descriptors_raise(targetLimit)
+    let limit = System.sockets.raiseLimit(targetLimit)
     return Int(try SystemCallError.check(Int32(clamping: limit), "getrlimit"))
   }
 

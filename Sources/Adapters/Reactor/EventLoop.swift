@@ -46,14 +46,14 @@ package final class EventLoop {
   /// - Throws: ``SystemCallError`` when the kernel has no descriptors left.
   package init() throws {
     owner = pthread_self()
-    poll = try SystemCallError.check(cplatform_poll_create(), "epoll_create1")
+    poll = try SystemCallError.check(System.sockets.makePoll(), "epoll_create1")
     do {
       waker = try Waker()
       try SystemCallError.check(
-        cplatform_poll_add(poll, waker.descriptor, CPLATFORM_READABLE, EventLoop.wakeTag),
+        System.sockets.watch(poll, waker.descriptor, CPLATFORM_READABLE, EventLoop.wakeTag),
         "epoll_ctl")
     } catch {
-      _ = cplatform_close(poll)
+      _ = System.sockets.close(poll)
       throw error
     }
     events = .allocate(capacity: EventLoop.eventsPerTurnMax)
@@ -67,7 +67,7 @@ package final class EventLoop {
   deinit {
     for entry in inboxes { entry.inbox.close() }
     events.deallocate()
-    _ = cplatform_close(poll)
+    _ = System.sockets.close(poll)
   }
 
   private static let wakeTag = UInt64.max
@@ -100,7 +100,7 @@ package final class EventLoop {
   ) throws -> Registration {
     requireOwnThread()
     let slot = registrations.insert(handler)
-    let result = cplatform_poll_add(poll, descriptor, interest.rawValue, slot.tag)
+    let result = System.sockets.watch(poll, descriptor, interest.rawValue, slot.tag)
     if result < 0 {
       registrations.remove(slot)
       throw SystemCallError(number: -result, call: "epoll_ctl")
@@ -113,7 +113,7 @@ package final class EventLoop {
     requireOwnThread()
     precondition(registrations.contains(registration.slot), "\(registration) is not registered")
     try SystemCallError.check(
-      cplatform_poll_modify(
+      System.sockets.rewatch(
         poll, registration.descriptor, interest.rawValue, registration.slot.tag), "epoll_ctl")
   }
 
@@ -123,7 +123,7 @@ package final class EventLoop {
     precondition(registrations.contains(registration.slot), "\(registration) is not registered")
     registrations.remove(registration.slot)
     // Failure means that the descriptor was closed already, which also ended the watch.
-    _ = cplatform_poll_remove(poll, registration.descriptor)
+    _ = System.sockets.unwatch(poll, registration.descriptor)
   }
 
   // MARK: Timers
@@ -260,7 +260,7 @@ package final class EventLoop {
       timeout = deadline > current ? Int64(clamping: deadline - current) : 0
     }
     wantsAnotherTurn = false
-    let count = cplatform_poll_wait(poll, events, Int32(EventLoop.eventsPerTurnMax), timeout)
+    let count = System.sockets.poll(poll, events, Int32(EventLoop.eventsPerTurnMax), timeout)
     return Int(try SystemCallError.check(count, "epoll_pwait"))
   }
 

@@ -1,4 +1,4 @@
-import Glibc
+internal import Platform
 
 /// Host name resolution.
 package enum HostLookup {
@@ -10,21 +10,10 @@ package enum HostLookup {
   /// Blocks on DNS, so call it on a dedicated thread.
   package static func addresses(of host: String, port: UInt16) -> [SocketAddress] {
     if let address = SocketAddress(host: host, port: port) { return [address] }
-    var hints = addrinfo()
-    // Otherwise every address is returned once per socket type.
-    hints.ai_socktype = Int32(SOCK_DGRAM.rawValue)
-    var head: UnsafeMutablePointer<addrinfo>?
-    guard getaddrinfo(host, nil, &hints, &head) == 0 else { return [] }
-    defer { freeaddrinfo(head) }
     var results: [SocketAddress] = []
-    var next = head
-    while let entry = next?.pointee, results.count < addressesMax {
-      let bytes = UnsafeRawBufferPointer(start: entry.ai_addr, count: Int(entry.ai_addrlen))
-      if let address = SocketAddress(kernelBytes: bytes)?.withPort(port), !results.contains(address)
-      {
-        results.append(address)
-      }
-      next = entry.ai_next
+    for bytes in System.sockets.resolve(host) where results.count < addressesMax {
+      let address = bytes.withUnsafeBytes { SocketAddress(kernelBytes: $0) }?.withPort(port)
+      if let address, !results.contains(address) { results.append(address) }
     }
     return results
   }

@@ -1,4 +1,4 @@
-import CPlatform
+internal import Platform
 import Synchronization
 
 /// The outcome of posting to a loop.
@@ -22,7 +22,7 @@ package final class Mailbox<Message: Sendable>: Sendable {
     var rejected: UInt64 = 0
   }
 
-  private let state = Mutex(State())
+  private let state = Lock(State())
   private let waker: Waker
   let flag = MailFlag()
   /// The maximum number of messages queued between two loop iterations.
@@ -119,18 +119,18 @@ final class Waker: Sendable {
   let descriptor: Int32
 
   init() throws {
-    descriptor = try SystemCallError.check(cplatform_wake_create(), "eventfd")
+    descriptor = try SystemCallError.check(System.sockets.makeWaker(), "eventfd")
   }
 
-  deinit { _ = cplatform_close(descriptor) }
+  deinit { _ = System.sockets.close(descriptor) }
 
   func wake() {
-    let result = cplatform_wake_signal(descriptor)
+    let result = System.sockets.wake(descriptor)
     precondition(result == 0, "writing to an eventfd failed with \(result)")
   }
 
   func drain() {
-    let result = cplatform_wake_drain(descriptor)
+    let result = System.sockets.drain(descriptor)
     precondition(result == 0, "reading an eventfd failed with \(result)")
   }
 }

@@ -89,6 +89,18 @@ package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
+  /// Parses a `sockaddr`.
+  package init?(_ address: cplatform_address) {
+    guard let parsed = withUnsafeBytes(of: address.bytes, SocketAddress.init(kernelBytes:)) else {
+      return nil
+    }
+    self = parsed
+  }
+
+  /// `127.0.0.1:0`.
+  package static let loopback = SocketAddress(
+    family: .ipv4, high: 0, low: 0x7f00_0001, scope: 0, port: 0)
+
   /// The address as a `sockaddr`.
   package var kernelAddress: cplatform_address {
     var result = cplatform_address()

@@ -1,5 +1,6 @@
 import CPlatform
 import Glibc
+internal import Platform
 
 /// Delivers termination signals as loop events, and ignores signals that would kill the process by
 /// accident.
@@ -20,10 +21,7 @@ package enum TerminationSignals {
     // A blocked signal reaches the signalfd even if it is ignored.
     if !exitsOnHangup { signal(SIGHUP, SIG_IGN) }
     for number in [SIGUSR1, SIGUSR2, SIGPIPE, SIGXFSZ, SIGTTOU] { signal(number, SIG_IGN) }
-    let result = numbers.withUnsafeBufferPointer { buffer in
-      cplatform_signals_block(buffer.baseAddress, buffer.count)
-    }
-    precondition(result == 0, "pthread_sigmask failed with \(result)")
+    System.processes.block(signals: numbers)
   }
 
   private static var hasTerminal: Bool {
@@ -40,11 +38,11 @@ package enum TerminationSignals {
   ) throws -> Registration {
     let descriptor = try numbers.withUnsafeBufferPointer { buffer in
       try SystemCallError.check(
-        cplatform_signals_create(buffer.baseAddress, buffer.count), "signalfd")
+        System.sockets.openSignals(buffer.baseAddress, buffer.count), "signalfd")
     }
     return try loop.register(descriptor: descriptor, interest: .readable) { _ in
       while true {
-        let number = cplatform_signals_next(descriptor)
+        let number = System.sockets.nextSignal(descriptor)
         guard number > 0 else { return }
         let terminates = number != SIGHUP || exitsOnHangup && (reload == nil || !hasTerminal)
         if terminates { handler(number) } else { reload?() }

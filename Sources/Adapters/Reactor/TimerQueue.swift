@@ -1,7 +1,7 @@
 /// An indexed binary heap of timers, in which rescheduling costs O(log n).
 ///
 /// Timers due at the same nanosecond fire in the order in which they were armed.
-struct TimerQueue {
+package struct TimerQueue {
   private struct Timer {
     var handler: () -> Void
     var repeats: Bool
@@ -24,16 +24,20 @@ struct TimerQueue {
   private var sequence: UInt64 = 0
 
   /// The earliest deadline, or `nil` when no timer is armed.
-  var earliest: UInt64? { heap.first?.deadline }
+  package var earliest: UInt64? { heap.first?.deadline }
 
-  mutating func insert(_ handler: @escaping () -> Void, repeats: Bool) -> TimerToken {
+  package init() {}
+
+  /// Adds a disarmed timer. Unless it `repeats`, it is removed when it fires.
+  package mutating func insert(_ handler: @escaping () -> Void, repeats: Bool) -> TimerToken {
     let slot = timers.insert(Timer(handler: handler, repeats: repeats))
     while positions.count <= Int(slot.index) { positions.append(-1) }
     positions[Int(slot.index)] = -1
     return TimerToken(slot: slot)
   }
 
-  mutating func arm(_ token: TimerToken, at deadline: UInt64) {
+  /// Arms or reschedules a timer.
+  package mutating func arm(_ token: TimerToken, at deadline: UInt64) {
     precondition(timers.contains(token.slot), "\(token) was armed after it was removed")
     let position = positions[Int(token.slot.index)]
     if position >= 0 {
@@ -57,13 +61,14 @@ struct TimerQueue {
     if position >= 0 { removeEntry(at: position) }
   }
 
-  mutating func remove(_ token: TimerToken) {
+  /// Removes a timer.
+  package mutating func remove(_ token: TimerToken) {
     disarm(token)
     timers.remove(token.slot)
   }
 
   /// Pops the next due timer and returns its handler, or `nil` if none is due.
-  mutating func popDue(at now: UInt64) -> (() -> Void)? {
+  package mutating func popDue(at now: UInt64) -> (() -> Void)? {
     guard let first = heap.first, first.deadline <= now else { return nil }
     removeEntry(at: 0)
     guard let timer = timers.value(at: first.slot) else {

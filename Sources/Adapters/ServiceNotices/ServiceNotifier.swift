@@ -2,7 +2,6 @@ internal import CPlatform
 internal import Glibc
 internal import Platform
 package import Reactor
-internal import Synchronization
 package import Telemetry
 
 /// A client of the sd_notify(3) protocol, which reports readiness and status to a service manager
@@ -22,14 +21,14 @@ package final class ServiceNotifier: Sendable {
   private let sender: Int32
   /// The interval between watchdog heartbeats; `nil` if the watchdog is disabled.
   private let heartbeatNanoseconds: UInt64?
-  private let state = Mutex(NotifyState())
+  private let state = Lock(NotifyState())
 
   /// Creates a client from the sd_notify variables, if set, and unsets them so that child processes
   /// do not inherit them. Call before starting other threads, which could read the environment
   /// concurrently.
   package static func takeFromEnvironment() -> ServiceNotifier? {
     let variables = variableNames.compactMap { name in
-      getenv(name).map { Variable(name, String(cString: $0)) }
+      System.processes.variable(name).map { Variable(name, $0) }
     }
     for name in variableNames { unsetenv(name) }
     return ServiceNotifier(variables)
@@ -45,7 +44,7 @@ package final class ServiceNotifier: Sendable {
     let sender = cplatform_local_sender()
     guard sender >= 0 else { return nil }
     // Watchdog settings for another PID were merely inherited.
-    let isWatched = value("WATCHDOG_PID").map { $0 == "\(getpid())" } ?? true
+    let isWatched = value("WATCHDOG_PID").map { $0 == "\(System.processes.currentID)" } ?? true
     let limit = isWatched ? value("WATCHDOG_USEC").flatMap { UInt64($0) } ?? 0 : 0
     self.path = path
     self.sender = sender

@@ -1,6 +1,6 @@
 internal import CVectors
+internal import Platform
 internal import Retrieval
-internal import Synchronization
 
 /// Scratch memory for searches, pooled across all indexes because most indexes are smaller than it.
 /// It carries no state between searches.
@@ -8,7 +8,7 @@ internal import Synchronization
 final class Workspace: @unchecked Sendable {
   /// The maximum number of pooled workspaces.
   private static let poolSizeMax = 4
-  private static let pool = Mutex<[Workspace]>([])
+  private static let pool = Lock<[Workspace]>([])
 
   /// Runs a search with exclusive use of a workspace.
   static func borrow<Result>(_ search: (Workspace) -> Result) -> Result {

@@ -1,3 +1,4 @@
+internal import Platform
 package import Primitives
 package import Reactor
 internal import Synchronization
@@ -52,7 +53,7 @@ package final class SocketServer {
       reference.server?.handle(reports)
     }
     let gauge = SocketGauge()
-    let mailbox = Mutex<Mailbox<SocketCommand>?>(nil)
+    let mailbox = Lock<Mailbox<SocketCommand>?>(nil)
     thread = try LoopThread { loop in
       let pool = SocketPool(on: loop, limits, reports: reports, gauge)
       loop.attach(pool)

@@ -1,7 +1,8 @@
-internal import Primitives
+internal import Crypto
 internal import HTTPClient
 package import JSONText
 internal import Platform
+internal import Primitives
 
 /// The HTTP client of the agent API, shared by commands, the demo, drills and benchmarks.
 ///
@@ -206,8 +207,8 @@ package final class APIClient {
 
   /// Generates a unique idempotency key.
   package static func freshKey() -> String {
-    var entropy = SystemRandomNumberGenerator()
-    return (0..<2).map { _ in String(entropy.next(), radix: 16) }.joined(separator: "-")
+    let words = Entropy.digest().words
+    return "\(String(words.0, radix: 16))-\(String(words.1, radix: 16))"
   }
 
   // MARK: Nodes

@@ -1,6 +1,5 @@
 internal import Dispatch
 internal import Platform
-internal import Synchronization
 
 /// Renews a lease on a dedicated thread, three times per TTL.
 final class LeaseKeeper: Sendable {
@@ -8,13 +7,13 @@ final class LeaseKeeper: Sendable {
   private let ttlMilliseconds: Int
   /// The local expiry time. It is counted from when the last confirmed renewal was sent, so it is
   /// never later than the nodes' expiry.
-  private let expiry: Mutex<Int>
+  private let expiry: Lock<Int>
   private let stopSignal = DispatchSemaphore(value: 0)
 
   init(lease: Int, ttlMilliseconds: Int, requestedAt: Int) {
     self.lease = lease
     self.ttlMilliseconds = ttlMilliseconds
-    expiry = Mutex(requestedAt + ttlMilliseconds)
+    expiry = Lock(requestedAt + ttlMilliseconds)
   }
 
   var isLost: Bool { expiry.withLock { SystemClock.milliseconds >= $0 } }

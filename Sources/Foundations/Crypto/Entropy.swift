@@ -19,6 +19,12 @@ package enum Entropy {
     return digest
   }
 
+  /// A fresh random number from a range of less than 2^32.
+  package static func number(in range: Range<Int>) -> Int {
+    Sodium.initialize()
+    return range.lowerBound + Int(randombytes_uniform(UInt32(range.count)))
+  }
+
   /// A fresh random identifier.
   package static func identifier<Kind>(_ kind: Kind.Type = Kind.self) -> Identifier<Kind> {
     Identifier(truncating: digest())

@@ -1,13 +1,14 @@
-internal import SwarmBackend
-internal import HandlerKit
-internal import EventService
-internal import ControlCore
-package import ServiceKit
 package import AgentService
+internal import ControlCore
 internal import ControlService
+internal import EventService
 package import HTTPServer
+internal import HandlerKit
 internal import JSONText
+internal import Platform
 package import Primitives
+package import ServiceKit
+internal import SwarmBackend
 package import WebSockets
 
 /// The callbacks for responding to one request: exactly one response is sent.
@@ -59,7 +60,7 @@ package final class AgentAPI {
   let subscriptions: MCPSubscriptions
   private let origins: OriginPolicy
   private let sockets: SocketServer?
-  private var openSockets: [ObjectIdentifier: WebSocket] = [:]
+  private var openSockets = ObjectMap<WebSocket>()
   private var parkedCount = 0
   private var swarm: String { service.shared.swarm }
   /// The topics with WebSocket subscribers; `nil` if WebSockets are not served.

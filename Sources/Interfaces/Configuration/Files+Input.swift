@@ -1,4 +1,3 @@
-internal import Glibc
 package import Platform
 
 /// Files and paths that users supply.
@@ -40,14 +39,17 @@ extension Files {
     var path = path
     while path.utf8.count > 1 && path.hasSuffix("/") { path.removeLast() }
     if path.hasPrefix("/") { return path }
-    guard let current = getcwd(nil, 0) else { throw IOError("resolve", path, code: errno) }
-    defer { free(current) }
+    let current: [UInt8]
+    do { current = try System.processes.workingDirectory() } catch {
+      throw IOError("resolve", path, code: error.code)
+    }
     var rest = path[...]
     while rest.hasPrefix("./") { rest = rest.dropFirst(2) }
     // Replacing invalid UTF-8 would name a different directory.
-    guard let start = String(validatingCString: current) else {
+    guard let start = String(validating: current, as: UTF8.self) else {
       throw ConfigurationError(
-        source: String(cString: current), reason: "the directory name is not valid UTF-8; rename it"
+        source: String(decoding: current, as: UTF8.self),
+        reason: "the directory name is not valid UTF-8; rename it"
       )
     }
     return rest.isEmpty || rest == "." ? start : resolve(String(rest), in: start)

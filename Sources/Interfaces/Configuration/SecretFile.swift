@@ -69,7 +69,7 @@ package enum SecretFile {
   /// Rejects files that other users can access. The error has one command that fixes them all,
   /// since copying may have lost the modes of every file.
   package static func check(_ paths: [String]) throws {
-    let groups = ownGroups
+    let groups = Environment.groups
     var exposed: [(path: String, mode: UInt32)] = []
     for path in paths {
       let status = try Files.status(of: path)
@@ -89,10 +89,4 @@ package enum SecretFile {
       reason: "other users can read or write this secret\(others); run: chmod 600 \(files)")
   }
 
-  /// The groups of this process.
-  private static var ownGroups: [UInt32] {
-    var groups = [gid_t](repeating: 0, count: max(0, Int(getgroups(0, nil))))
-    let count = getgroups(Int32(groups.count), &groups)
-    return [getegid()] + groups.prefix(max(0, Int(count)))
-  }
 }

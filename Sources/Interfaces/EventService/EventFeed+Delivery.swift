@@ -1,7 +1,8 @@
+internal import FeedCore
 internal import HandlerKit
 internal import IdentityService
-internal import FeedCore
 internal import Operations
+internal import Platform
 internal import Primitives
 internal import Records
 internal import ServiceKit

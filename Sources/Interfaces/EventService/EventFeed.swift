@@ -1,11 +1,12 @@
-internal import SwarmBackend
-package import QuestionService
-package import HandlerKit
 internal import ControlService
 internal import FeedCore
+package import HandlerKit
+internal import Platform
 internal import Primitives
+package import QuestionService
 package import Records
 package import ServiceKit
+internal import SwarmBackend
 internal import SwarmState
 
 /// The feed of this node's durable events, by topic, with cursors that are valid at every node.

@@ -1,5 +1,6 @@
 internal import FeedCore
 internal import Operations
+internal import Platform
 internal import Primitives
 internal import Records
 
@@ -16,7 +17,7 @@ final class SubscriberGroup {
   let parts: PositionParts
   /// A serial number that staggers the bookmarks of groups.
   let number: UInt64
-  var members: [ObjectIdentifier: EventSubscription] = [:]
+  var members = ObjectMap<EventSubscription>()
   /// The subscribers that receive the shared batches, in joining order.
   var caughtUp: [EventSubscription] = []
   /// The sequence number of the latest broadcast.

@@ -17,7 +17,11 @@ extension Tool {
     }
     let development: [[Subcommand]] = [
       DrillCommands.all(.thisProgram()),
-      [SimulateCommand.command, SimulateFinalityCommand.command, EvaluateCommand.command],
+      [
+        SimulateCommand.command {
+          standard(openAPI: openAPI, runNode: runNode).run($0, console: $1)
+        }, SimulateFinalityCommand.command, EvaluateCommand.command,
+      ],
       BenchCommands.all(.thisProgram(), bootstrap: BootstrapBench.command), [SpellingCommand.spell],
     ]
     let commands: [[Subcommand]] = [

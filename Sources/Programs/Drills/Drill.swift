@@ -1,8 +1,8 @@
-internal import Platform
 internal import Configuration
-internal import Glibc
+internal import Platform
 internal import ProgramKit
 internal import Telemetry
+internal import VirtualOS
 
 /// A `drill` command, which injects faults into a temporary cluster and checks the resulting state.
 protocol Drill: ParsedCommand {
@@ -56,6 +56,8 @@ struct DrillContext {
   let launcher: NodeLauncher
   let console: Console
   let signals: SignalWaiter
+  /// The simulated operating system, if the drill runs in one.
+  var kernel: VirtualKernel?
 
   /// Creates the directory, runs `body`, and removes the directory.
   static func with<Value>(
@@ -66,9 +68,7 @@ struct DrillContext {
     if let name = arguments.value("dir") {
       directory = try Files.absolute(name)
       // The directory must be new, because it is deleted at the end.
-      guard mkdir(directory, 0o700) == 0 else {
-        throw IOError("make directory", directory, code: errno)
-      }
+      try Files.makeNewDirectory(directory)
     } else {
       directory = try TemporaryDirectory.make("swarmoracle-drill")
     }

@@ -83,10 +83,9 @@ extension DrillCommands {
     _ verdict: ControlVerdict, _ report: DrillReport?, _ console: Console
   ) throws {
     guard let report else { return }
-    let violations = verdict.statistics.filter(\.isFailure).map { "\($0.name): \($0.value)" }
-    let unmet = verdict.expectations.filter { !$0.isMet }.map { "\($0.text): \($0.actual)" }
+
     report.publish(
-      verdict.scenario, isPassed: verdict.outcome == .pass, failures: violations + unmet,
+      verdict.scenario, isPassed: verdict.outcome == .pass, failures: verdict.failures,
       metrics: try JSONValue.parse(verdict.json), console)
   }
 
@@ -112,5 +111,13 @@ extension DrillCommands {
       base = String(path.dropLast(suffix.count))
     }
     return ("\(base).html", "\(base).svg")
+  }
+}
+
+extension ControlVerdict {
+  /// The violated guarantees and unmet expectations.
+  var failures: [String] {
+    let violations = statistics.filter(\.isFailure).map { "\($0.name): \($0.value)" }
+    return violations + expectations.filter { !$0.isMet }.map { "\($0.text): \($0.actual)" }
   }
 }

@@ -31,16 +31,17 @@ extension DrillContext {
       program: program ?? launcher.program, arguments: arguments, input: .nothing,
       output: .appending(files[0]), errorOutput: .appending(files[1]), relation: .group
     ).start()
-    var status: Int32 = 0
+    var status: Int32?
     do {
       let name = arguments.prefix(2).joined(separator: " ")
       try signals.wait(for: name, milliseconds: DrillContext.commandMilliseconds) {
         try meanwhile()
-        return waitpid(process, &status, WNOHANG) == process
+        status = System.processes.reap(process, waiting: false)
+        return status != nil
       }
     } catch {
-      kill(-process, SIGKILL)
-      waitpid(process, &status, 0)
+      System.processes.send(signal: SIGKILL, to: -process)
+      System.processes.reap(process, waiting: true)
       throw error
     }
     let texts = try files.map { file in

@@ -3,7 +3,6 @@ internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import Records
-internal import Synchronization
 
 /// The change feed of a swarm, read from whichever node suits a cursor best.
 struct FeedSource {
@@ -19,9 +18,9 @@ struct FeedSource {
 
   /// A client serves one thread at a time, so prefetches have their own.
   private final class PrefetchClients: Sendable {
-    let nodes: Mutex<[APIClient]>
+    let nodes: Lock<[APIClient]>
 
-    init(_ nodes: sending [APIClient]) { self.nodes = Mutex(nodes) }
+    init(_ nodes: sending [APIClient]) { self.nodes = Lock(nodes) }
   }
 
   private let prefetchClients: PrefetchClients

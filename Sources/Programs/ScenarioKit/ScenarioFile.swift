@@ -14,6 +14,7 @@ package struct ScenarioFile: Sendable {
   /// The file's path, or the name of a built-in scenario.
   package let path: String
   package let scenario: Scenario
+  package let text: String
 
   /// Loads a scenario by path, by name from `folder`, or from the built-in ones, in that order.
   package init(_ name: String, in folder: String = folder) throws {
@@ -31,7 +32,7 @@ package struct ScenarioFile: Sendable {
   }
 
   private init(path: String, text: String) throws {
-    self.path = path
+    (self.path, self.text) = (path, text)
     let title = path.split(separator: "/").last.map { $0.prefix { $0 != "." } } ?? ""
     do {
       scenario = try Scenario(name: String(title), parsing: text)

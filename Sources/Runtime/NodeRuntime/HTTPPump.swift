@@ -4,7 +4,7 @@ package import Reactor
 /// Runs an HTTP server inside the node's loop.
 package final class HTTPPump {
   private let loop: EventLoop
-  private let server: HTTPServer
+  private let server: any HTTPListener
   private let registration: Registration
   private var timer: TimerToken?
   private var isStopped = false
@@ -18,7 +18,7 @@ package final class HTTPPump {
     handler: @escaping HTTPServer.Handler
   ) throws {
     self.loop = loop
-    let server = try HTTPServer(configuration: configuration, budget: budget, handler: handler)
+    let server = try HTTPServer.listen(configuration, budget, handler)
     self.server = server
     registration = try loop.register(
       descriptor: server.pollDescriptor, interest: .readable

@@ -1,9 +1,9 @@
-package import Telemetry
 package import Configuration
 internal import Encryption
+internal import Glibc
 internal import Platform
 internal import SwarmRuntime
-internal import Glibc
+package import Telemetry
 
 /// The thread that changes a running node's key files: it rotates keys when they are due or the
 /// operator asks, resumes a rotation after a restart, and rewrites a corrupt key file.
@@ -121,7 +121,8 @@ package final class KeyRotator: Sendable {
       let rotation = KeyRotation(keyring) { [worker] in
         // Half of the time is left to the node's own work, unless an operator is waiting.
         if pauses, worker.pendingCount == 0 {
-          usleep(UInt32(min((SystemClock.nanoseconds - stepStart) / 1_000, 100_000)))
+          let now = SystemClock.nanoseconds
+          SystemClock.wait(until: now + min(now - stepStart, 100_000_000))
         }
         stepStart = SystemClock.nanoseconds
         return !worker.isClosed && Files.exists(directory)

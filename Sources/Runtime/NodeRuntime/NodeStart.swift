@@ -1,13 +1,12 @@
 internal import AgentAPI
-internal import HandlerKit
 internal import AgentService
 internal import BFTCore
 internal import Configuration
 internal import ControlCore
 internal import ControlStorage
 internal import Crypto
-internal import Glibc
 internal import HTTPServer
+internal import HandlerKit
 internal import MembershipCore
 internal import NodeCore
 internal import Platform
@@ -111,7 +110,7 @@ enum NodeStart {
   /// The protocol version that the node advertises. `SWARMORACLE_RULES` lowers it, so that tests
   /// can run an upgrade with one binary.
   private static var advertisedVersion: UInt16 {
-    guard let text = getenv("SWARMORACLE_RULES"), let version = UInt16(String(cString: text)) else {
+    guard let text = Environment.value("SWARMORACLE_RULES"), let version = UInt16(text) else {
       return ProtocolVersion.latest
     }
     return min(max(version, ProtocolVersion.initial), ProtocolVersion.latest)

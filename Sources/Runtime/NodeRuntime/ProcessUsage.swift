@@ -1,6 +1,5 @@
-internal import Platform
 internal import Configuration
-internal import Glibc
+internal import Platform
 internal import Primitives
 
 /// The process's CPU and memory usage, sampled cheaply on demand.
@@ -17,7 +16,7 @@ package struct ProcessUsage {
   static var memory: (resident: Int, anonymous: Int)? {
     // Without /proc nothing is known.
     let text = String(decoding: (try? Files.read("/proc/self/statm")) ?? [], as: UTF8.self)
-    let bytes = text.split(separator: " ").compactMap { Int($0) }.map { $0 * Int(getpagesize()) }
+    let bytes = text.split(separator: " ").compactMap { Int($0) }.map { $0 * Environment.pageBytes }
     return bytes.count > 2 ? (bytes[1], bytes[1] - bytes[2]) : nil
   }
 
@@ -33,7 +32,7 @@ package struct ProcessUsage {
 
   /// The lower of the cgroup's memory limit and the host's RAM.
   package static let memoryLimitBytes: UInt64 = {
-    let host = UInt64(max(0, sysconf(Int32(_SC_PHYS_PAGES)) * sysconf(Int32(_SC_PAGESIZE))))
+    let host = System.processes.memoryBytes
     // Hosts without cgroup v2 set no such limit.
     let groups = (try? Files.read("/proc/self/cgroup")) ?? []
     let cgroupPath = String(decoding: groups, as: UTF8.self).split(separator: "\n")

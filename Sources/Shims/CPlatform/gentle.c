@@ -5,6 +5,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
+#include <signal.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -52,3 +54,18 @@ void cplatform_run_gently(int32_t niceness) {
   attributes.runtime = 20 * 1000 * 1000;
   (void)syscall(SYS_sched_setattr, 0, &attributes, 0);
 }
+
+void cplatform_pin(int slot) {
+  cpu_set_t set;
+  if (sched_getaffinity(0, sizeof set, &set) != 0)
+    return;
+  int skipped = slot % CPU_COUNT(&set);
+  for (int cpu = 0; cpu < CPU_SETSIZE; cpu++)
+    if (CPU_ISSET(cpu, &set) && skipped-- != 0)
+      CPU_CLR(cpu, &set);
+  sched_setaffinity(0, sizeof set, &set);
+  // A thread that is woken then waits until the one that woke it blocks.
+  sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
+}
+
+void cplatform_end_with_parent(void) { prctl(PR_SET_PDEATHSIG, SIGKILL); }

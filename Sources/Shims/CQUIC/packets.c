@@ -1,11 +1,13 @@
 // Packets that belong to no connection: routing, Retry, version negotiation, stateless reset.
 #include "cquic_internal.h"
 
+#include <sodium.h>
 #include <string.h>
 
 void cquic_random(uint8_t *destination, size_t length) {
-  if (gnutls_rnd(GNUTLS_RND_RANDOM, destination, length) < 0)
-    __builtin_trap();
+  if (sodium_init() < 0)
+    abort();
+  randombytes_buf(destination, length);
 }
 
 static cquic_id id_of(const uint8_t *bytes, size_t length) {

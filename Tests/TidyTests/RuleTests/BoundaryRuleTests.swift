@@ -5,7 +5,7 @@ import Testing
     let file = SourceFile(path: "Sources/\(path).swift", text: text)
     let rules = [
       BoundaryRules.sqlite, BoundaryRules.frames, BoundaryRules.clocks, BoundaryRules.queries,
-      BoundaryRules.systemCalls,
+      BoundaryRules.systemCalls, BoundaryRules.hostAccess,
     ]
     return rules.flatMap { $0(file) }.count
   }
@@ -13,6 +13,10 @@ import Testing
   @Test(arguments: [
     ("fsync(descriptor)", "Adapters/Platform/A", "Interfaces/Archives/A"),
     ("pthread_create(&thread)", "Adapters/Platform/A", "Adapters/Reactor/A"),
+    ("import Glibc; usleep(1)", "Adapters/Platform/Host/A", "Runtime/NodeRuntime/A"),
+    ("import CPlatform; cplatform_close(1)", "Adapters/Platform/Host/A", "Adapters/Reactor/A"),
+    ("let a = Mutex(1)", "Adapters/Platform/Host/A", "Adapters/Journal/A"),
+    ("let a = Int.random(in: b)", "Adapters/Platform/Host/A", "Interfaces/Archives/A"),
     ("internal import CSQLite", "Adapters/Database/A", "Adapters/LaneStorage/A"),
     ("let a = sqlite3_open_v2(b)", "Adapters/Database/A", "Programs/Drills/Database/A"),
     ("let a = AlignedBuffer()", "Adapters/Journal/A", "Adapters/VoteStorage/A"),

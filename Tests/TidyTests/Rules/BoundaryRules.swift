@@ -1,3 +1,5 @@
+import Glibc
+
 /// Rules that keep each storage and platform mechanism in the one module that owns it.
 enum BoundaryRules {
   /// Rejects SQLite's C API outside `Database`, which thereby sees every file that is opened.
@@ -48,6 +50,57 @@ enum BoundaryRules {
     return confine(
       file, to: ["Platform"], "use `Files`, `DiskFile`, `WorkerThread` or `ProcessLaunch`",
       calls.contains)
+  }
+
+  /// Rejects every way around `System` in the code that a simulated node runs: functions of libc
+  /// and of the platform shim, and the standard library's clocks, locks, tasks and randomness.
+  static func hostAccess(_ file: SourceFile) -> [Finding] {
+    guard file.isSwift, let (layer, module) = Layer.location(of: file.path),
+      [.adapters, .interfaces, .runtime].contains(layer),
+      !hostDrivers.contains(where: file.path.contains)
+    else { return [] }
+    let code = file.code
+    let declared = Set(
+      zip(code, code.dropFirst()).filter { ["func", "let", "var", "_"].contains($0.0.text) }.map(
+        \.1.text))
+    let seesC = code.contains { ["Glibc", "CPlatform"].contains($0.text) }
+    return code.indices.dropFirst().dropLast().filter { index in
+      let (before, name, after) = (code[index - 1].text, code[index].text, code[index + 1].text)
+      guard code[index].kind == .word else { return false }
+      if hostTypes.contains(name) { return true }
+      guard after == "(", before != "func", before != "case" else { return false }
+      if before == "." {
+        return ["random", "randomElement", "shuffled"].contains(name)
+          || code[index - 2].text == "Glibc"
+      }
+      return seesC && !declared.contains(name) && !harmlessCalls.contains(where: name.hasPrefix)
+        && (name.hasPrefix("cplatform_") || isInLibC(name))
+    }.map { Finding(file, code[$0].line, "`\(code[$0].text)` in `\(module)`: use `Platform`") }
+  }
+
+  /// The implementations that the simulator replaces or provides, and modules that no node runs.
+  private static let hostDrivers = [
+    "/Platform/Host/", "/VirtualOS/", "/ModelDisk/", "/HTTPServer/HTTPServer", "/ListeningSocket.",
+    "/CurlSession.", "/PostLoop.",
+    "/WebSockets/", "/ServiceNotices/", "/TerminationSignals.", "/JetStream/",
+  ]
+  private static let hostTypes: Set = [
+    "Mutex", "ContinuousClock", "SuspendingClock", "SystemRandomNumberGenerator", "Dispatch",
+    "Task", "Foundation", "FoundationEssentials", "VirtualOS",
+  ]
+  /// Prefixes of the functions and C types that neither block nor can change the course of a run.
+  private static let harmlessCalls = [
+    "mem", "str", "calloc", "free", "mmap", "munmap", "inet_", "getpagesize", "geteuid", "getegid",
+    "getgroups", "pthread_self", "pthread_equal",
+    "pthread_condattr_", "pthread_mutex_init", "pthread_mutex_destroy", "pthread_cond_init",
+    "pthread_cond_destroy",
+    "cplatform_address", "cplatform_udp_options", "cplatform_udp_abilities", "cplatform_udp_error",
+    "cplatform_receiver_new", "cplatform_receiver_free",
+    "cplatform_direct_flag", "cplatform_write_gently", "cplatform_descriptors_fill_standard",
+  ]
+
+  private static func isInLibC(_ name: String) -> Bool {
+    dlsym(dlopen("libc.so.6", RTLD_LAZY), name) != nil
   }
 
   /// Rejects SQL in the services and the API.

@@ -1,6 +1,5 @@
 internal import CSQLite
 internal import Platform
-internal import Synchronization
 
 /// One connection's unencrypted database file.
 final class PlaintextPages: PagesFile {
@@ -47,7 +46,7 @@ final class PlaintextPages: PagesFile {
 /// A reference-counted descriptor of a database. Closing any descriptor drops the POSIX locks that
 /// SQLite holds on that file, so none is closed before the last connection.
 private final class SharedDescriptor {
-  private static let registry = Mutex<[[UInt]: (users: Int, files: [Bool: DiskFile])]>([:])
+  private static let registry = ProcessGlobal<[[UInt]: (users: Int, files: [Bool: DiskFile])]>([:])
 
   /// Owned by `registry`, so that the file closes under the registry's lock.
   unowned let file: DiskFile

@@ -1,4 +1,5 @@
 internal import CSQLite
+internal import Crypto
 internal import Glibc
 internal import Platform
 internal import Synchronization
@@ -20,7 +21,17 @@ enum PlatformVFS {
   }
 
   private static func register(_ name: String) -> String {
+    // SQLite seeds its generator, and so the salts of its logs, through the default VFS.
+    system.pointee.xRandomness = { _, count, result in
+      result?.update(
+        from: Entropy.bytes(Int(count)).map { CChar(truncatingIfNeeded: $0) }, count: Int(count))
+      return count
+    }
     var vfs = system.pointee
+    vfs.xSleep = { _, microseconds in
+      SystemClock.wait(until: SystemClock.nanoseconds + UInt64(microseconds) * 1_000)
+      return microseconds
+    }
     vfs.zName = UnsafePointer(strdup(name))
     vfs.szOsFile = Int32(MemoryLayout<Handle>.size)
     vfs.xOpen = { PlatformVFS.open($1, $2, flags: $3, $4, isEncrypted: PlatformVFS.encrypts($0)) }

@@ -1,6 +1,5 @@
 internal import Glibc
 internal import Platform
-internal import Synchronization
 
 /// The WAL index and the locks that the connections of one process to one database share
 /// (sqlite.org/walformat.html). A `-shm` file would show page numbers and checksums.
@@ -34,14 +33,14 @@ final class SharedIndex: Sendable {
   /// SQLite's own pending byte, so that other programs find the database locked.
   private static let ownerByte = 1 << 30
   private static let pinByte = 0
-  private static let registry = Mutex<[[UInt]: (index: SharedIndex, connections: Int)]>([:])
+  private static let registry = ProcessGlobal<[[UInt]: (index: SharedIndex, connections: Int)]>([:])
 
   private let identity: [UInt]
-  private let state: Mutex<State>
+  private let state: Lock<State>
 
   private init(_ file: DiskFile, _ identity: [UInt]) {
     self.identity = identity
-    state = Mutex(State(file: file))
+    state = Lock(State(file: file))
   }
 
   /// Adds a connection. Throws `EBUSY` for a writer while another process is the owner.

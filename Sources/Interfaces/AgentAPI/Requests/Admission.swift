@@ -1,5 +1,6 @@
 internal import AgentService
 internal import HTTPServer
+internal import Platform
 internal import Primitives
 internal import ServiceKit
 

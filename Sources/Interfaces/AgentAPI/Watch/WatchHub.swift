@@ -1,11 +1,12 @@
-internal import SwarmBackend
-internal import EventService
 internal import AgentService
 internal import ControlCore
 internal import ControlService
+internal import EventService
 internal import HTTPServer
+internal import Platform
 internal import Primitives
 internal import ServiceKit
+internal import SwarmBackend
 
 /// The watches of the control state, and the event streams, which share their limit and timer.
 ///
@@ -38,7 +39,7 @@ package final class WatchHub: ControlObserver {
   private unowned let service: AgentService
   /// The authorization checks of other streams, run at each keep-alive. A check closes its stream
   /// if the credentials are no longer valid.
-  private var authChecks: [ObjectIdentifier: () -> Void] = [:]
+  private var authChecks = ObjectMap<() -> Void>()
   /// The open event streams.
   var streams: [EventStream] = []
   /// The last batch and its encoding, shared by streams with the same topics.

@@ -1,7 +1,7 @@
 internal import JSONText
 package import ModelAgents
+internal import Platform
 package import ProgramKit
-internal import Synchronization
 
 /// The console log of running agents: one line per answer, and one each when an outage starts and
 /// ends.
@@ -22,7 +22,7 @@ package final class AgentRunLog: Sendable {
   static let readyMessage = "waiting for questions"
 
   private let console: Console
-  private let counts = Mutex(Counts())
+  private let counts = Lock(Counts())
 
   /// Whether agents keep retrying unavailable servers and models.
   private let retriesForever: Bool

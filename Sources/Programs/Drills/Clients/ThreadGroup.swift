@@ -4,7 +4,7 @@ internal import Synchronization
 /// Threads that work until they are done or cancelled.
 final class ThreadGroup: Sendable {
   private let cancelled = Atomic(false)
-  private let threads = Mutex<[WorkerThread]>([])
+  private let threads = Lock<[WorkerThread]>([])
 
   var isCancelled: Bool { cancelled.load(ordering: .relaxed) }
 

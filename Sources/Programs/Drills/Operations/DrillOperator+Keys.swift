@@ -23,7 +23,7 @@ extension DrillOperator {
     try withSwarm(on: Array(roster.members.prefix(4))) { _ in
       let victim = roster.members[round % roster.members.count]
       try keys("rotate", at: victim)
-      try cluster.kill(victim + 1)
+      try crash(victim)
       try keys("rewrap", "--master-key", "\(self[victim].dir).master-\(round).key", at: victim)
       try start(victim)
       for node in roster.members {

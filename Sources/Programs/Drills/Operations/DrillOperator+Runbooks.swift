@@ -4,6 +4,7 @@ internal import LoadKit
 internal import Platform
 internal import ProgramKit
 internal import Simulator
+internal import VirtualOS
 
 /// A procedure of the manual that needs real files or commands, and so is not in a simulated plan.
 enum Runbook: String, CaseIterable {
@@ -25,7 +26,12 @@ extension DrillOperator {
     case .keyRotation: try clients.underLoad { try rotateKeys(round: round) }
     case .nodeSettings: try changeSettings(of: node)
     case .edge: try addAndRemoveEdge()
-    case .fullDisk: try fillDisk(of: node)
+    case .fullDisk:
+      if let machine = context.kernel?.machine(self[node].dir) {
+        try fillDisk(of: node, fill: { machine.freeBytes = 0 }, free: { machine.freeBytes = nil })
+      } else {
+        try fillDisk(of: node)
+      }
     case .repair: try repair(node)
     case .lostVotes: try loseVotes()
     case .lostWrites: try loseWrites(of: node)
@@ -57,6 +63,12 @@ extension DrillOperator {
     try Files.create(
       script, Array("#!/bin/sh\nexec cp \"$1\" \(ShellText.quoted(offSite.directory))\n".utf8),
       mode: 0o700)
+    context.kernel?.programs[script] = { [directory = offSite.directory] paths in
+      // The node reports the exit status.
+      (try? Files.replace(
+        "\(directory)/\(Files.name(of: paths[0]))", with: Files.read(paths[0], limit: .max))) == nil
+        ? 1 : 0
+    }
     var settings = original
     (settings.isReadOnly, settings.historySeconds, settings.backup) = (
       true, 1, BackupSettings(directory: "backups")
@@ -110,18 +122,26 @@ extension DrillOperator {
     defer { cluster.launcher = launcher }
     try start(node)
     let filler = try DiskFile(creating: "/proc/\(self[node].pid)/cwd/data/filler")
-    try retry("the condition disk-full") {
+    try fillDisk(of: node) {
       try filler.reserve(filler.byteCount() + Int(DiskSpace(of: filler.path).bytes))
+    } free: {
+      try filler.truncate()
+    }
+    cluster.launcher = launcher
+    try take(.replaceDisk(node))
+  }
+
+  private func fillDisk(of node: Int, fill: () throws -> Void, free: () throws -> Void) throws {
+    try retry("the condition disk-full") {
+      try fill()
       // The node notices a full disk when a file must grow, and refuses writes from then on.
       _ = try? client(of: node).register(
         AgentRegistration(APIClient.freshKey(), "Fills a disk in a drill"), level: "quorum")
       try expectCondition("the disk is full", at: node)
     }
-    try filler.truncate()
+    try free()
     try waitUntilReady(node)
     try writeAtQuorum()
-    cluster.launcher = launcher
-    try take(.replaceDisk(node))
   }
 
   private func expectCondition(_ name: String, at node: Int) throws {

@@ -21,11 +21,7 @@ extension DrillOperator {
       (writes.peer, writes.pauseMilliseconds) = (peer, 1_000)
       return writes
     }
-    for writes in standingSwarms {
-      _ = try operatorClient.send(
-        "PUT", "\(writes.swarm.path)/peerings/\(writes.peer ?? "")",
-        ["send": ["notify"], "accept": ["notify"]], retryPolicy: .faultTolerant)
-    }
+    for writes in standingSwarms { try writes.addPeering(by: operatorClient) }
     try syncRecord(into: standingSwarms[1])
   }
 

@@ -37,7 +37,7 @@ extension DrillOperator {
       try $0.send(method, "\(swarm.path)/hosts/\(self[node].id)")
     }
     if let victim {
-      try cluster.kill(victim + 1)
+      try crash(victim)
       try cluster.start([victim + 1])
     }
     try callAnyMember("the end of a change of hosts") { client in
@@ -53,12 +53,8 @@ extension DrillOperator {
       "drill", ["hosts": .strings(hosts.map { self[$0].id }), "encrypted": .bool(isEncrypted)],
       by: client(of: hosts[0]),
       at: roster.members.map { self[$0].api })
-    _ = try swarm.admin().send(
-      "PUT", "/v1/settings/retentionSeconds", ["value": .number(5)], key: APIClient.freshKey())
-    _ = try swarm.admin().send(
-      "PUT", "/v1/settings/retentionScope", ["value": "all"], key: APIClient.freshKey())
     var writes = SwarmWrites(swarm)
-    writes.hasRetention = true
+    try writes.setRetention(seconds: 5, scope: "all")
     try writes.during { try body(swarm) }
     try writes.verify()
     try retry("settled questions to expire") { try writes.verifyExpiry() }

@@ -1,10 +1,11 @@
-internal import LoadKit
 internal import Configuration
 internal import Glibc
+internal import LoadKit
 internal import Platform
 internal import ProgramKit
 internal import ScenarioKit
 internal import Simulator
+internal import VirtualOS
 
 /// The simulated operator of `drill operations`, which manages the node processes and the active
 /// fault.
@@ -96,6 +97,12 @@ final class DrillOperator {
     }
   }
 
+  /// Kills a node; a simulated one loses its power too.
+  func crash(_ node: Int) throws {
+    if let kernel = context.kernel { kernel.losePower(kernel.machine(self[node].dir)) }
+    try cluster.kill(node + 1)
+  }
+
   /// Stops a node as a service manager does.
   func stop(_ node: Int) throws {
     guard try cluster.process(node + 1).isAlive else {
@@ -173,7 +180,7 @@ final class DrillOperator {
 
   private func begin(_ disturbance: OperationsPlan.Disturbance) throws {
     switch disturbance.kind {
-    case .crash(let node): try cluster.kill(node + 1)
+    case .crash(let node): try crash(node)
     case .pause(let node): try cluster.process(node + 1).send(SIGSTOP)
     case .partition(let side):
       var links = LinkFaults(nodeCount: cluster.file.nodes.count, network: nil)

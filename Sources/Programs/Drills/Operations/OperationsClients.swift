@@ -1,3 +1,4 @@
+internal import Crypto
 internal import HTTPClient
 internal import Platform
 internal import ProgramKit
@@ -21,6 +22,9 @@ struct OperationsClients: Sendable {
   private static let explainedStatuses: Set = [401, 404, 503, 504]
 
   let fixture: WriteFixture
+  /// The kinds that the load writes.
+  var kinds = WriteKind.all.filter { !$0.isSlow }
+  var pauseMilliseconds = load.pauseMilliseconds
   let writes = Monitor(AcknowledgedWrites())
   /// The members that the load writes to.
   let members = Monitor<[Member]>([])
@@ -31,19 +35,28 @@ struct OperationsClients: Sendable {
   func underLoad(_ body: () throws -> Void) rethrows {
     let threads = ThreadGroup()
     defer { threads.stop() }
-    for client in 0..<Self.load.clients {
-      threads.start { writeRoundRobin(from: client * 5, isCancelled: { threads.isCancelled }) }
-    }
+    start(in: threads)
     try body()
   }
 
+  func start(in threads: ThreadGroup) {
+    for _ in 0..<Self.load.clients {
+      threads.start {
+        writeRoundRobin(
+          from: Entropy.number(in: kinds.indices), isCancelled: { threads.isCancelled })
+      }
+    }
+  }
+
   private func writeRoundRobin(from start: Int, isCancelled: @escaping @Sendable () -> Bool) {
-    let kinds = WriteKind.all.filter { !$0.isSlow }
+
     let retryPolicy = RetryPolicy.probe(milliseconds: 2 * WriteSession.timeoutMilliseconds)
     var iteration = start
     while !isCancelled() {
       let kind = kinds[iteration % kinds.count]
-      if let member = members.value.randomElement(), let level = kind.levels.randomElement() {
+      if case let members = members.value, !members.isEmpty {
+        let member = members[Entropy.number(in: members.indices)]
+        let level = kind.levels[Entropy.number(in: kind.levels.indices)]
         do {
           try kind.write(session(kind, level, member, retryPolicy, isCancelled))
         } catch  where Self.isExplained(error) {
@@ -54,7 +67,7 @@ struct OperationsClients: Sendable {
         }
       }
       iteration += 1
-      SystemClock.pause(milliseconds: Self.load.pauseMilliseconds)
+      SystemClock.pause(milliseconds: pauseMilliseconds)
     }
   }
 

@@ -32,9 +32,12 @@ struct OperationsDrill: Drill {
       "drill operations --seed 7 --nodes 3 --episodes 2": "the first two episodes, on three nodes",
     ])
 
-  private enum Procedure {
+  enum Procedure {
     case planned(OperationsPlan.Episode)
     case runbook(Runbook)
+    /// Replaces the hosts of a swarm.
+    case swarmMove
+    case panelFaults
 
     var plan: OperationsPlan.Episode? {
       if case .planned(let episode) = self { episode } else { nil }
@@ -45,6 +48,8 @@ struct OperationsDrill: Drill {
       switch self {
       case .planned(let episode): episode.procedure.rawValue
       case .runbook(let runbook): runbook.rawValue
+      case .swarmMove: "swarm move"
+      case .panelFaults: "panel faults"
       }
     }
   }
@@ -79,6 +84,11 @@ struct OperationsDrill: Drill {
 
   private let plan: OperationsPlan
   private let isEncrypted: Bool
+  private let procedures: [Procedure]
+
+  init(_ plan: OperationsPlan, _ procedures: [Procedure], isEncrypted: Bool) {
+    (self.plan, self.procedures, self.isEncrypted) = (plan, procedures, isEncrypted)
+  }
 
   init(_ options: inout OptionReader) {
     let size = Option.value(
@@ -92,6 +102,7 @@ struct OperationsDrill: Drill {
         "episodes", "number of episodes", in: 1...OperationsPlan.episodesMax,
         default: OperationsPlan.defaultEpisodeCount))
     isEncrypted = options.flag("encrypt", "encrypt the nodes, and rotate their keys")
+    procedures = Self.procedures(of: plan, isEncrypted: isEncrypted)
   }
 
   var nodes: Int { plan.founderCount }
@@ -104,10 +115,12 @@ struct OperationsDrill: Drill {
     if isEncrypted { settings.masterKeyFile = LocalCluster.masterKeyFile }
   }
 
-  private var procedures: [Procedure] {
+  static func procedures(of plan: OperationsPlan, isEncrypted: Bool) -> [Procedure] {
     plan.episodes.enumerated().flatMap { index, episode -> [Procedure] in
       [.planned(episode)] + (isEncrypted && index.isMultiple(of: 4) ? [.runbook(.keyRotation)] : [])
-    } + Runbook.allCases.filter { $0 != .keyRotation }.map(Procedure.runbook)
+    } + Runbook.allCases.filter { $0 != .keyRotation }.map(Procedure.runbook) + [
+      .swarmMove, .panelFaults,
+    ]
   }
 
   func run(_ cluster: inout LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
@@ -159,6 +172,11 @@ struct OperationsDrill: Drill {
   ) throws -> [String] {
     let clients = driver.clients
     switch procedure {
+    case .swarmMove: try driver.moveSwarm()
+    case .panelFaults:
+      try PanelFaults(driver).run()
+      // Its panel stays, so a consultation would now have to name one.
+      return []
     case .runbook(let runbook): try driver.run(runbook, round: number)
     case .planned(let episode) where !episode.isLoaded: try driver.run(episode)
     // The standing swarms' clients cannot tell which of their writes follow the backup.
@@ -188,11 +206,8 @@ struct OperationsDrill: Drill {
     return []
   }
 
-  /// Moves a swarm, injects faults into a panel, reads everything at every member, and verifies
-  /// their data.
+  /// Reads everything at every member, and verifies their data.
   private func finish(_ driver: DrillOperator) throws -> [String] {
-    try driver.moveSwarm()
-    try PanelFaults(driver).run()
     let failures = try interruptible(driver.context) { [clients = driver.clients] isCancelled in
       try clients.readEverything(round: nil, isCancelled: isCancelled)
     }

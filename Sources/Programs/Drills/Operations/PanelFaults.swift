@@ -26,7 +26,7 @@ struct PanelFaults {
     for (index, phase) in Self.phases.enumerated() {
       try complete(killingIn: phase, "a node", through: index) { _ in
         let node = nodes[index % nodes.count].node
-        try driver.cluster.kill(node + 1)
+        try driver.crash(node)
         try driver.cluster.start([node + 1])
         return nil
       }

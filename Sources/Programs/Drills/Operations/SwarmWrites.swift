@@ -10,7 +10,7 @@ struct SwarmWrites: Sendable {
   /// The read path of each write, and a string that its response must contain.
   private let expectedReads = Monitor<[(path: String, text: String)]>([])
   /// Whether to also ask questions that retention must remove.
-  var hasRetention = false
+  private var hasRetention = false
   /// The peer that it sends messages to.
   var peer: String?
   var pauseMilliseconds: UInt64 = 30
@@ -59,21 +59,51 @@ struct SwarmWrites: Sendable {
   /// Writes through all nodes round-robin while `body` runs, and once more afterwards.
   func during(_ body: () throws -> Void) throws {
     try write(through: 0)
-    let isStopped = Monitor(false)
-    let writer = WorkerThread {
+    let threads = ThreadGroup()
+    start(in: threads)
+    let result = Result(catching: body)
+    threads.stop()
+    try result.get()
+    try write(through: 1)
+  }
+
+  func start(in threads: ThreadGroup) {
+    threads.start {
       for node in 0... {
         // A write that fails during a fault was not acknowledged.
         try? write(through: node)
-        if isStopped.wait(nanoseconds: pauseMilliseconds * 1_000_000, { $0 ? true : nil }) != nil {
+        guard threads.wait(until: SystemClock.nanoseconds + pauseMilliseconds * 1_000_000) else {
           return
         }
       }
     }
-    let result = Result(catching: body)
-    isStopped.update { $0 = true }
-    writer.join()
-    try result.get()
-    try write(through: 1)
+  }
+
+  /// Lets the swarm's history expire, and adds questions that must do so.
+  mutating func setRetention(seconds: UInt64, scope: String?) throws {
+    hasRetention = true
+    let settings: [(String, JSONValue?)] = [
+      ("Seconds", .number(seconds)), ("Scope", scope.map(JSONValue.string)),
+    ]
+    for case (let name, let value?) in settings {
+      _ = try swarm.admin().send(
+        "PUT", "/v1/settings/retention\(name)", ["value": value], key: APIClient.freshKey())
+    }
+  }
+
+  /// Lets the swarm exchange messages with its peer.
+  func addPeering(by operatorClient: APIClient) throws {
+    guard let peer else { return }
+    _ = try operatorClient.send(
+      "PUT", "\(swarm.path)/peerings/\(peer)", ["send": ["notify"], "accept": ["notify"]],
+      retryPolicy: .faultTolerant)
+  }
+
+  /// Stops expecting what only the Raft log held.
+  func loseRaftLog() {
+    expectedReads.update {
+      $0.removeAll { $0.path.hasPrefix("/v1/kv/") || $0.path.hasPrefix("/v1/outbox/") }
+    }
   }
 
   /// Reads everything back, through the nodes round-robin.

@@ -67,7 +67,7 @@ extension WriteKind {
     session.expect("/v1/agents/me", as: agent.token, status: 403)
   }
 
-  private static let consultation = WriteKind(name: "a consultation", levels: [.final]) { session in
+  static let consultation = WriteKind(name: "a consultation", levels: [.final]) { session in
     let (text, member) = (JSONValue.string(session.name), session.fixture.partner.token)
     let path = "/v1/consultations/" + (try session.create("/v1/consultations", ["text": text]))
     try session.send("PUT", path + "/steps/0", ["content": text], as: member)

@@ -12,6 +12,8 @@ struct DrillTarget: Sendable {
   /// The scratch swarm of a deployed cluster and its admin token; `nil` for `main`.
   var scratch: (name: String, adminToken: String)?
   var authorityFile: String?
+  /// Whether clients may bypass `HTTPConnection` and open sockets of their own.
+  var allowsPlainConnections = false
 
   /// The token that may register agents and read the swarm.
   var adminToken: String { scratch?.adminToken ?? operatorToken }
@@ -37,10 +39,11 @@ struct DrillTarget: Sendable {
 }
 
 extension DrillTarget {
-  init(_ cluster: LocalCluster) throws {
+  init(_ cluster: LocalCluster, allowsPlainConnections: Bool) throws {
     self.init(
       ids: cluster.file.nodes.map(\.id), urls: cluster.endpoints,
-      operatorToken: try SecretFile.read(cluster.file.operatorTokenFile))
+      operatorToken: try SecretFile.read(cluster.file.operatorTokenFile),
+      allowsPlainConnections: allowsPlainConnections)
   }
 }
 
@@ -48,19 +51,19 @@ extension DrillTarget {
 enum NodeConnection {
   /// To a local process, which may be killed at any time.
   case plain(PlainConnection)
-  /// To a deployed node, by name and with TLS.
-  case remote(HTTPConnection, endpoint: String)
+  /// To a deployed node, by name and with TLS, or to a simulated one.
+  case remote(HTTPConnection, endpoint: String, isDeployed: Bool)
 
   /// The status and body of a response.
   typealias Response = (status: Int, body: [UInt8])
 
   init(to node: Int, of target: DrillTarget) {
-    if target.scratch == nil, let address = PlainAddress(target.urls[node]) {
+    if target.allowsPlainConnections, let address = PlainAddress(target.urls[node]) {
       self = .plain(PlainConnection(address))
     } else {
       self = .remote(
         HTTPConnection(certificateAuthorityPath: target.authorityFile),
-        endpoint: target.endpoints[node])
+        endpoint: target.endpoints[node], isDeployed: target.scratch != nil)
     }
   }
 
@@ -71,7 +74,7 @@ enum NodeConnection {
     case .plain(let connection):
       let response = try connection.send(request, timeoutMilliseconds: timeoutMilliseconds)
       return (response.status, response.body)
-    case .remote(let connection, let endpoint):
+    case .remote(let connection, let endpoint, let isDeployed):
       var headers = [HTTPField("Authorization", "Bearer \(request.token ?? "")")]
       if !request.body.isEmpty { headers.append(HTTPField("Content-Type", "application/json")) }
       // libcurl retries a request when a keep-alive connection turns out to be closed.
@@ -85,6 +88,7 @@ enum NodeConnection {
           body: request.body, timeoutMilliseconds: timeoutMilliseconds)
         return (response.status, response.body)
       } catch {
+        if error.reason == .cannotConnect, !isDeployed { throw .unreachable }
         throw error.reason == .timedOut ? .timedOut : .broken
       }
     }

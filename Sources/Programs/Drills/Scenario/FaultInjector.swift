@@ -45,6 +45,11 @@ final class FaultInjector {
   private(set) var down: Set<Int> = []
   private(set) var paused: Set<Int> = []
   private(set) var removed: Set<Int> = []
+  /// The last time at which each node lost data, and with it perhaps its `local` writes.
+  private(set) var dataLosses: [Int: UInt64] = [:]
+  /// Runs before a node is started.
+  var onStart: (_ node: Int) throws -> Void = { _ in }
+  var onDataLoss: (_ node: Int) -> Void = { _ in }
   /// The time of the last recovery or operator request, from which agreement is timed.
   private(set) var healedAt: UInt64?
   /// The nodes that have not received their current link faults yet.
@@ -59,8 +64,12 @@ final class FaultInjector {
     pendingNodes = Set(target.ids.indices)
   }
 
-  convenience init(_ cluster: LocalCluster, network: Scenario.Network?, seed: UInt64) throws {
-    self.init(try DrillTarget(cluster), remote: nil, network: network, seed: seed)
+  convenience init(
+    _ cluster: LocalCluster, isSimulated: Bool = false, network: Scenario.Network?, seed: UInt64
+  ) throws {
+    self.init(
+      try DrillTarget(cluster, allowsPlainConnections: !isSimulated), remote: nil, network: network,
+      seed: seed)
     processes = cluster
   }
 
@@ -106,10 +115,17 @@ final class FaultInjector {
   func wipe(_ node: Int, _ fault: Fault) throws {
     try kill(node, fault)
     try Files.removeTree(Files.resolve("data", in: try cluster.node(node + 1).dir))
+    recordDataLoss(node)
+  }
+
+  func recordDataLoss(_ node: Int) {
+    dataLosses[node] = SystemClock.nanoseconds
+    onDataLoss(node)
   }
 
   func start(_ node: Int) throws {
     guard down.contains(node) else { return }
+    try onStart(node)
     try cluster.start([node + 1])
     down.remove(node)
     pendingNodes.insert(node)
@@ -234,14 +250,14 @@ final class FaultInjector {
 
   // MARK: Recording
 
-  private func record(_ fault: Fault, _ node: Int?) {
+  func record(_ fault: Fault, _ node: Int?) {
     let isDisruptive: Bool
     switch fault {
     case .heal, .start, .setRole, .remove, .transfer, .changeValidators: isDisruptive = false
     case .partition, .isolate, .isolateLeader, .isolateFollower, .crashLeader, .pauseLeader,
       .wipeLeader, .cutLeader, .clogLeader, .wipe, .corrupt, .failSync, .cut, .clog, .crash,
       .crashFor, .pause, .slowDisk, .clockJump, .equivocate, .forge, .rejoin, .upgrade,
-      .slowNetwork:
+      .slowNetwork, .hardware:
       isDisruptive = true
     }
     if !isDisruptive { recordRecovery() }
@@ -251,7 +267,7 @@ final class FaultInjector {
         isDisruptive: isDisruptive))
   }
 
-  private func recordRecovery() { healedAt = SystemClock.nanoseconds }
+  func recordRecovery() { healedAt = SystemClock.nanoseconds }
 
   private func begin(_ kind: FaultInterval.Kind, _ node: Int) {
     faultIntervals.append(

@@ -44,12 +44,14 @@ final class QuestionClients: Sendable {
 
   /// Waits until the questions have settled on `nodes`, which must agree, and reads which answers
   /// count.
-  func finish(at nodes: [Int], _ signals: SignalWaiter) throws {
+  func finish(at nodes: [Int], mayBeLost: Bool, _ signals: SignalWaiter) throws {
     let readers = nodes.map {
       clients.target.client($0, .untilConfirmed(attemptTimeoutMilliseconds: 5_000))
     }
     let end = SystemClock.milliseconds + DrillCheck.timeoutMilliseconds
     for (index, question) in questions.value.enumerated() {
+      // It was asked at `local`.
+      if mayBeLost, readers.allSatisfy({ read(index, by: $0) == nil }) { continue }
       for (node, reader) in zip(nodes, readers) {
         let isSettled = try signals.wait(milliseconds: end - SystemClock.milliseconds) {
           read(index, by: reader) == true

@@ -15,6 +15,7 @@ struct ScenarioChecker {
   let monitor: DrillMonitor
   let context: DrillContext
   let questions: QuestionClients
+  let features: FeatureLoad?
 
   /// The nodes that are still members at the end.
   private var members: [Int] { injector.ids.indices.filter { !injector.removed.contains($0) } }
@@ -28,7 +29,7 @@ struct ScenarioChecker {
     verdict.nanoseconds = end - start
     verdict.hadFaults = injector.events.contains(where: \.isDisruptive)
     try checkHealing(&verdict, loadEnd: loadEnd)
-    try questions.finish(at: members, context.signals)
+    try questions.finish(at: members, mayBeLost: !injector.dataLosses.isEmpty, context.signals)
     var log = clients.log.value
     // Read every key through every node, so that a lost acknowledged write appears in the history.
     log.history = FinalReader(log.history).read(members, of: injector.target)
@@ -36,7 +37,8 @@ struct ScenarioChecker {
     verdict.tiers = WriteGaps.ofAllTiers(in: log.attempts, faults: faultTimes, from: start, to: end)
     verdict.leaderChanges = max(0, monitor.leaderIntervals.count - 1)
     verdict.check(log.history)
-    for write in try missing(log.acknowledged) { verdict.addLost(write) }
+    for write in try missing(log.acknowledged.filter(mustSurvive)) { verdict.addLost(write) }
+    verdict.expectations += features?.check(at: members) ?? []
     try listConflicts(&verdict)
     checkWorkload(&verdict, log, during: start...end)
     checkExpectations(&verdict, log)
@@ -92,6 +94,10 @@ struct ScenarioChecker {
 
   // MARK: Lanes
 
+  private func mustSurvive(_ write: ScenarioLog.LaneWrite) -> Bool {
+    write.tier != .local || write.call > write.node.flatMap { injector.dataLosses[$0] } ?? 0
+  }
+
   /// Returns the acknowledged writes that some node lacks. Nodes are queried in parallel.
   private func missing(_ writes: [ScenarioLog.LaneWrite]) throws -> [String] {
     context.console.error("looking for \(writes.count) acknowledged writes on every node")
@@ -106,6 +112,8 @@ struct ScenarioChecker {
           } catch let refusal as APIRefusal where refusal.status == 404 {
             missing.append(
               "node \(node + 1) is missing \(operation), acknowledged at \(write.tier.rawValue)")
+          } catch let refusal as APIRefusal where refusal.status == 410 {
+            // Only a bundle that was executed is pruned.
           }
         }
       }
@@ -143,12 +151,20 @@ struct ScenarioChecker {
     let report = WorkloadReport(availability, questions.records)
     verdict.workload = report
     verdict.expectations += scenario.expectations(of: log.attempts, report, during: run)
-    guard report.timely > 0, doQuorumsIntersect else { return }
+    guard report.timely > 0, doQuorumsIntersect, areClocksClose, injector.dataLosses.isEmpty else {
+      return
+    }
     verdict.expectations.append(
       .init(
         "answers acknowledged at quorum before the deadline count",
         actual: "\(report.timely - report.timelyRefused) of \(report.timely)",
         isMet: report.timelyRefused == 0))
+  }
+
+  /// Whether the clocks stay within the 250 ms of each other that deadlines assume.
+  private var areClocksClose: Bool {
+    scenario.clockSkew <= .milliseconds(100)
+      && !scenario.steps.contains { if case .clockJump = $0.fault { true } else { false } }
   }
 
   /// Whether every majority of voters intersects every quorum of validators. A quorum of ten

@@ -28,6 +28,7 @@ final class ScenarioDrill {
     case start(Int)
     case resume(Int)
     case release(from: Int, to: Int)
+    case recover(() throws -> Void)
   }
 
   /// The timeout for the nodes to agree on one view before the load starts.
@@ -40,6 +41,7 @@ final class ScenarioDrill {
   private let seed: UInt64
   private let context: DrillContext
   private var queue: [(at: UInt64, action: Action)] = []
+  private var hosts: SimulatedHosts?
 
   init(_ scenario: Scenario, command: String, seed: UInt64, _ context: DrillContext) {
     self.scenario = scenario
@@ -50,8 +52,10 @@ final class ScenarioDrill {
 
   /// Runs the scenario on a temporary cluster. No node is left running, even on errors.
   func run() throws -> Result {
-    try context.withCluster(of: scenario.nodeCount) { cluster in
-      try run(FaultInjector(cluster, network: network, seed: seed))
+    hosts = context.kernel.map { SimulatedHosts(scenario, seed: seed, $0, context) }
+    return try context.withCluster(of: scenario.nodeCount, changing: { hosts?.configure(&$0) }) {
+      cluster in
+      try run(FaultInjector(cluster, isSimulated: hosts != nil, network: network, seed: seed))
     }
   }
 
@@ -77,7 +81,7 @@ final class ScenarioDrill {
         guard let versions = (try? operatorClient.get("/v1/control"))?["rules"],
           (try? client.text("/ready")) != nil
         else { return false }
-        return versions["inForce"] == versions["known"]
+        return !scenario.outdated.isEmpty || versions["inForce"] == versions["known"]
       }
     }
   }
@@ -99,7 +103,10 @@ final class ScenarioDrill {
     let clients = try ScenarioClients(scenario, injector.target, seed: seed)
     let (questions, threads, watchers) = (QuestionClients(clients), ThreadGroup(), ThreadGroup())
     defer { for group in [threads, watchers] { group.stop() } }
+    let features = try hosts.map { _ in try FeatureLoad(scenario, injector, context) }
+    hosts?.begin(injector) { [unowned self] in schedule(.recover($1), after: $0) }
     let start = SystemClock.nanoseconds
+    features?.start(in: threads)
     clients.start(in: threads)
     questions.start(at: start, load: threads, pollers: watchers)
     try runSchedule(injector, monitor, from: start)
@@ -111,9 +118,10 @@ final class ScenarioDrill {
     context.console.error("the clients have stopped; waiting for the nodes to converge")
     let checker = ScenarioChecker(
       scenario: scenario, injector: injector, monitor: monitor, context: context,
-      questions: questions)
+      questions: questions, features: features)
     var verdict = ControlVerdict(scenario: scenario.name, command: command, seed: seed)
-    verdict.skippedStatements = ScenarioPlan.skipped(of: scenario)
+    verdict.skippedStatements =
+      ScenarioPlan.skipped(of: scenario, isSimulated: hosts != nil) + (hosts?.skippedFaults ?? [])
     for case (_, .fault(let fault)) in queue where fault != .heal {
       verdict.skippedStatements.append("\(fault.label): the duration was over")
     }
@@ -136,6 +144,7 @@ final class ScenarioDrill {
         try perform(next.action, dueAt: next.at, injector, monitor)
       }
       injector.applyLinkFaults()
+      try hosts?.supervise(injector)
       try injector.remote?.check()
       let now = SystemClock.nanoseconds
       let due = min(queue.first?.at ?? end, end)
@@ -155,10 +164,16 @@ final class ScenarioDrill {
     _ action: Action, dueAt due: UInt64, _ injector: FaultInjector, _ monitor: DrillMonitor
   ) throws {
     switch action {
+    case .recover(let body): try body()
     case .start(let node): try injector.start(node)
     case .resume(let node): try injector.resume(node)
     case .release(let from, let to): injector.release(from: from, to: to)
-    case .fault(let fault): try inject(fault, dueAt: due, injector)
+    case .fault(let fault):
+      if try hosts?.inject(fault, injector) != true {
+        do { try inject(fault, dueAt: due, injector) } catch
+          where hosts?.skip(fault, after: error) == true
+        {}
+      }
     }
     monitor.updateNodes(from: injector)
     monitor.resetAgreement()
@@ -198,7 +213,8 @@ final class ScenarioDrill {
     case .remove(let node): try injector.remove(node, fault)
     case .changeValidators(let added, let removed):
       try injector.changeValidators(added, removed, fault)
-    case .corrupt, .failSync, .slowDisk, .clockJump, .equivocate, .forge, .rejoin, .upgrade:
+    case .corrupt, .failSync, .slowDisk, .clockJump, .equivocate, .forge, .rejoin, .upgrade,
+      .hardware:
       preconditionFailure("\(fault) was not refused")
     }
   }
@@ -235,7 +251,7 @@ final class ScenarioDrill {
     case .transfer: try injector.transfer(fault)
     case .partition, .isolate, .wipe, .corrupt, .failSync, .setRole, .remove, .cut, .clog, .heal,
       .crash, .crashFor, .start, .pause, .slowDisk, .clockJump, .equivocate, .forge,
-      .changeValidators, .rejoin, .upgrade, .slowNetwork:
+      .changeValidators, .rejoin, .upgrade, .slowNetwork, .hardware:
       preconditionFailure("\(fault) does not target the leader")
     }
   }
@@ -256,6 +272,7 @@ final class ScenarioDrill {
   /// Resumes and restarts all members, and heals partitions.
   private func healAll(_ injector: FaultInjector, _ monitor: DrillMonitor) throws {
     for node in injector.paused.sorted() { try injector.resume(node) }
+    try hosts?.repair(injector)
     for node in injector.down.sorted() where !injector.removed.contains(node) {
       try injector.start(node)
     }

@@ -11,6 +11,8 @@ struct ScenarioLog: Sendable {
     let tier: WriteTier
     /// The operation ids that the node returned.
     let operations: [String]
+    let node: Int?
+    let call: UInt64
   }
 
   /// The history of control plane operations.
@@ -28,7 +30,7 @@ struct ScenarioLog: Sendable {
   {
     let (outcome, reply): (WriteAttempt.Outcome, JSONValue?) =
       switch result {
-      case .response(let response): read(response, tier)
+      case .response(let response): read(response, tier, node: node, call: call)
       case .refused: (.refused, nil)
       case .unknown: (.unknown, nil)
       }
@@ -38,7 +40,9 @@ struct ScenarioLog: Sendable {
     return reply
   }
 
-  private mutating func read(_ response: NodeConnection.Response, _ tier: WriteTier) -> (
+  private mutating func read(
+    _ response: NodeConnection.Response, _ tier: WriteTier, node: Int?, call: UInt64
+  ) -> (
     WriteAttempt.Outcome, JSONValue?
   ) {
     let text = String(decoding: response.body.prefix(300), as: UTF8.self)
@@ -49,7 +53,7 @@ struct ScenarioLog: Sendable {
       let reached = json?["consistency"]?["reached"]?.string
       let operations = json?["operations"]?.array?.compactMap(\.string) ?? []
       if reached == tier.rawValue || tier == .local && reached != nil, !operations.isEmpty {
-        acknowledged.append(LaneWrite(tier: tier, operations: operations))
+        acknowledged.append(LaneWrite(tier: tier, operations: operations, node: node, call: call))
         return (.acknowledged, json)
       }
     case 421, 503: return (.refused, nil)

@@ -7,7 +7,7 @@ package enum ScenarioPlan {
   /// Returns the scenario statements that real processes do not support; empty if the scenario can
   /// run.
   package static func refusals(of scenario: Scenario, isDeployed: Bool = false) -> [String] {
-    var unsupported: [String] = []
+    var unsupported = scenario.fullStatements
     if scenario.clockSkew > .zero || scenario.clockDriftMillionths > 0 {
       unsupported.append("clock")
     }
@@ -31,16 +31,18 @@ package enum ScenarioPlan {
   }
 
   /// The statements that have no effect on real nodes.
-  package static func skipped(of scenario: Scenario) -> [String] {
+  package static func skipped(of scenario: Scenario, isSimulated: Bool = false) -> [String] {
     let simulated = [
       "disk latency", "finality epochs", "history", "retention", "memories", "followers", "late",
     ]
-    var names = simulated.filter(scenario.statements.contains)
+    var names = (isSimulated ? ["finality epochs", "followers", "late"] : simulated).filter(
+      scenario.statements.contains)
     if scenario.commands.lockers > 0 { names.append("lockers") }
     if scenario.commands.watchers > 0 { names.append("watchers") }
     let isOlder =
-      scenario.statements.contains("rules") && scenario.protocolVersion < ProtocolVersion.latest
-    return names.map { "\($0): only in the simulator" }
+      scenario.outdated.isEmpty && scenario.statements.contains("rules")
+      && scenario.protocolVersion < ProtocolVersion.latest
+    return names.map { "\($0): only in the \(isSimulated ? "core " : "")simulator" }
       + (isOlder
         ? ["rules \(scenario.protocolVersion): the nodes run their own protocol version"] : [])
   }
@@ -59,7 +61,7 @@ package enum ScenarioPlan {
       .crashFor, .start, .pause, .changeValidators:
       isDeployed ? String(fault.label.prefix { $0 != " " }) : nil
     case .partition, .isolate, .isolateLeader, .isolateFollower, .cutLeader, .clogLeader, .cut,
-      .clog, .slowNetwork, .heal:
+      .clog, .slowNetwork, .heal, .hardware:
       nil
     }
   }
@@ -88,6 +90,7 @@ package enum ScenarioPlan {
     case .rejoin: return "rejoin\(suffix)"
     case .cut(let from, let to): return "cut \(from + 1) -> \(to + 1)"
     case .clog(let from, let to, _): return "clog \(from + 1) -> \(to + 1)"
+    case .hardware: return fault.label
     case .heal: return "heal"
     case .start: return "start\(suffix)"
     case .slowDisk: return "slow disk\(suffix)"

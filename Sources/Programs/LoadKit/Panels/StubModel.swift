@@ -1,4 +1,3 @@
-internal import Glibc
 internal import HTTPServer
 internal import JSONText
 package import Platform
@@ -49,7 +48,8 @@ package final class StubModel: Sendable {
 
   private static func serve(_ state: Monitor<State>, agrees: Bool) throws {
     var pendingReplies: [(call: Call, reply: JSONValue, responder: HTTPResponder)] = []
-    let server = try HTTPServer(configuration: HTTPServerConfiguration()) { request, responder in
+    let server = try HTTPServer.listen(HTTPServerConfiguration(), ByteBudget()) {
+      request, responder in
       let (call, content) = reply(to: String(decoding: request.body, as: UTF8.self), agrees: agrees)
       state.update { $0.calls[call, default: 0] += 1 }
       let reply: JSONValue = [
@@ -60,8 +60,8 @@ package final class StubModel: Sendable {
     defer { server.stop() }
     state.update { [port = server.boundPort] in $0.port = port }
     while !state.value.isStopped {
-      var entry = pollfd(fd: server.pollDescriptor, events: Int16(POLLIN), revents: 0)
-      poll(&entry, 1, Int32(min(server.timeoutMilliseconds ?? 20, 20)))
+      let timeout = Int64(min(server.timeoutMilliseconds ?? 20, 20)) * 1_000_000
+      _ = System.sockets.wait(server.pollDescriptor, false, timeout)
       server.run()
       let heldPhase = state.value.heldPhase
       for item in pendingReplies where item.call.phase != heldPhase {

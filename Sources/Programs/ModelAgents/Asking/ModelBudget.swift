@@ -1,7 +1,6 @@
-internal import Operations
 internal import JSONText
+internal import Operations
 internal import Platform
-internal import Synchronization
 
 /// An agent's daily limits on requests and tokens. Days begin at midnight UTC.
 ///
@@ -43,7 +42,7 @@ package final class ModelBudget: Sendable {
 
   let limits: Limits
   private let path: String?
-  private let usage: Mutex<Usage>
+  private let usage: Lock<Usage>
 
   /// Restores the usage from the file at `path`, and keeps that file up to date.
   package init(_ limits: Limits, path: String?) {
@@ -52,7 +51,7 @@ package final class ModelBudget: Sendable {
       JSONValue(parsing: String(decoding: $0, as: UTF8.self))
     }
     let number = { (key: String) in Int(min(max(json?[key]?.integer ?? 0, 0), 1 << 50)) }
-    usage = Mutex(Usage(day: number("day"), requests: number("requests"), tokens: number("tokens")))
+    usage = Lock(Usage(day: number("day"), requests: number("requests"), tokens: number("tokens")))
   }
 
   /// Reserves a request with as many of its output tokens as are left. If it `mayWait`, it throws

@@ -1,5 +1,5 @@
 internal import Crypto
-internal import Synchronization
+internal import Platform
 
 /// A thread-safe circuit breaker, shared by all agents that use one model.
 package final class ModelBreaker: Sendable {
@@ -27,11 +27,11 @@ package final class ModelBreaker: Sendable {
     }
   }
 
-  private let state: Mutex<State>
+  private let state: Lock<State>
 
   /// Creates a closed breaker. `backoff` sets the delays between probes of a failing model.
   package init(backoff: ModelRetryPolicy = ModelRetryPolicy(delayMilliseconds: 2_000)) {
-    state = Mutex(State(breaker: CircuitBreaker(backoff: backoff, seed: Entropy.seed())))
+    state = Lock(State(breaker: CircuitBreaker(backoff: backoff, seed: Entropy.seed())))
   }
 
   /// Whether the breaker has opened so often that recovery is unlikely.

@@ -1,8 +1,8 @@
 internal import FinalitySimulator
+internal import Platform
 internal import ProgramKit
 internal import ScenarioKit
 internal import Simulator
-internal import Synchronization
 
 extension NightlyCampaign {
   /// Returns every campaign: cluster scenarios, operations plans, BFT consensus scenarios, planted
@@ -32,7 +32,7 @@ extension NightlyCampaign {
   ) -> NightlyCampaign {
     let mutants = MutantCase.all
     return NightlyCampaign(name: "\(mutants.count) planted cluster-level bugs") {
-      let failures = Mutex<[Failure]>([])
+      let failures = Lock<[Failure]>([])
       Threads.forEach(mutants.count, threads: threads) { index in
         guard let failure = failure(of: mutants[index], files) else { return }
         failures.withLock { $0.append(failure) }

@@ -1,3 +1,4 @@
+package import Drills
 internal import Platform
 package import ProgramKit
 internal import ScenarioKit
@@ -5,61 +6,94 @@ internal import Simulator
 
 /// `simulate`: runs seeded simulations of entire clusters in virtual time.
 package enum SimulateCommand {
-  package static let command = Subcommand(
-    "simulate", group: .check,
-    summary: "Simulate clusters in virtual time and check all invariants",
-    usage: "[SCENARIO | generated | operations | membership]",
-    details: """
-      SCENARIO is a file or the name of a built-in scenario; an unknown name lists them.
-      Nodes run the production state machines; network, disks, clocks and clients are
-      simulated. Runs are deterministic: a seed reproduces its run exactly. If an
-      invariant is violated, the command prints how to reproduce the run and exits 1.
+  private static let details = """
+    SCENARIO is a file or the name of a built-in scenario; an unknown name lists them.
+    Network, disks and clocks are simulated, and a seed reproduces its run exactly. If
+    an invariant is violated, the command prints how to reproduce the run and exits 1.
 
-      `generated` makes a scenario from each seed; 200 consecutive seeds pair every
-      workload with every fault. A failure prints its scenario.
+    With --full, whole nodes run under a drill's clients and checks, and disks can lose
+    power, flip bits, fill up or hang. The first failing seed is shrunk to a short file,
+    failure-NAME-SEED.txt. Without it only the protocols' state machines run, which is
+    faster and allows hundreds of nodes and Byzantine ones.
 
-      `operations` generates a sequence of documented procedures from each seed: rolling
-      restarts, disk replacements, membership and validator changes, leader transfers,
-      backup and restore, mixed with crashes, pauses and partitions. After each episode,
-      every kind of write must succeed on every node, and every acknowledged write must be
-      readable. A failure prints its sequence.
+    `generated` makes a scenario from each seed; without --full, 200 consecutive seeds
+    pair every workload with every fault. A failure prints its scenario.
 
-      `membership` grows one node to four, replaces one and drains one, under faults. Then a
-      Byzantine member tries to change the validators without the operator key.
+    `operations` generates a sequence of documented procedures from each seed: rolling
+    restarts, disk replacements, membership and validator changes, leader transfers,
+    backup and restore, mixed with crashes, pauses and partitions. After each episode,
+    every kind of write must succeed on every node, and every acknowledged write must be
+    readable. A failure prints its sequence.
 
-      `--nightly` runs the campaigns that are too slow for every commit: all scenarios and
-      `operations` over many seeds, the scenarios and campaigns of `simulate-finality`,
-      and a search for every planted bug. It takes hours on two cores.
-      """,
-    options: [
-      .value("seed", "S", "run one seed"),
-      .value("seeds", "A..B", "run every seed from A to B (default: 1..20)"),
-      .value("nodes", "N", "operations: start with N nodes, 3 to 7 (default: chosen by the seed)"),
-      .value("episodes", "N", "operations: run N episodes (default: 10)"),
-      .flag("all", "run every built-in scenario"),
-      .flag("nightly", "run every long campaign (default seeds: 1..100)"),
-      .flag("trace", "print every event; requires --seed"),
-      .value("threads", "N", "number of seeds to run in parallel (default: 2)"),
-      .value(
-        "plant", "BUG", choices: Mutant.allCases.map(\.rawValue),
-        "plant a bug that the checkers must find"),
-      .value("history", "FILE", "write the client history to FILE; for one seed"),
-      .value("picture", "FILE", "write an HTML timeline of the run to FILE; for one seed"),
-      .output,
-    ], positionalMax: 1,
-    examples: [
-      Subcommand.Example(
-        "simulate partition-heals --seeds 1..200", "200 runs of a partition scenario"),
-      Subcommand.Example("simulate chaos --seed 7 --trace", "one run, event by event"),
-      Subcommand.Example(
-        "simulate leader-crash --seed 3 --history run.jsonl --picture run.html",
-        "export a run for external checkers and for viewing"),
-      Subcommand.Example("simulate operations --seeds 1..500", "random sequences of procedures"),
-      Subcommand.Example("simulate --all", "every scenario"),
-      Subcommand.Example("simulate --nightly", "every long campaign"),
-    ]
-  ) { arguments, console in
+    `membership` grows one node to four, replaces one and drains one, under faults. Then a
+    Byzantine member tries to change the validators without the operator key.
+
+    `--nightly` runs the campaigns that are too slow for every commit: all scenarios and
+    `operations` over many seeds, the scenarios and campaigns of `simulate-finality`,
+    and a search for every planted bug. It takes hours on two cores.
+    """
+
+  /// Returns the command. With `--full`, its simulated processes run `program`.
+  package static func command(_ program: @escaping SimulatedDrill.Program) -> Subcommand {
+    Subcommand(
+      "simulate", group: .check,
+      summary: "Simulate clusters in virtual time and check all invariants",
+      usage: "[SCENARIO | generated | operations | membership]",
+      details: details,
+      options: [
+        .flag("full", "run whole nodes: stores, recovery, QUIC and the API"),
+        .flag("no-shrink", "with --full: do not shrink a failure"),
+        .value("seed", "S", "run one seed"),
+        .value("seeds", "A..B", "run every seed from A to B (default: 1..20; with --full, 1)"),
+        .value(
+          "nodes", "N", "operations: start with N nodes, 3 to 7 (default: chosen by the seed)"),
+        .value("episodes", "N", "operations: run N episodes (default: 10)"),
+        .flag("all", "run every built-in scenario"),
+        .flag("nightly", "run every long campaign (default seeds: 1..100)"),
+        .flag("trace", "print every event; requires --seed"),
+        .value("threads", "N", "number of seeds to run in parallel (default: 2)"),
+        .value(
+          "plant", "BUG", choices: Mutant.allCases.map(\.rawValue),
+          "plant a bug that the checkers must find"),
+        .value("history", "FILE", "write the client history to FILE; for one seed"),
+        .value("picture", "FILE", "write an HTML timeline of the run to FILE; for one seed"),
+        .output,
+      ], positionalMax: 1,
+      examples: [
+        Subcommand.Example("simulate generated --full --seeds 1..20", "random features and faults"),
+        Subcommand.Example(
+          "simulate partition-heals --seeds 1..200", "200 runs of a partition scenario"),
+        Subcommand.Example("simulate chaos --seed 7 --trace", "one run, event by event"),
+        Subcommand.Example(
+          "simulate leader-crash --seed 3 --history run.jsonl --picture run.html",
+          "export a run for external checkers and for viewing"),
+        Subcommand.Example("simulate operations --seeds 1..500", "random sequences of procedures"),
+        Subcommand.Example("simulate --all", "every scenario"),
+        Subcommand.Example("simulate --nightly", "every long campaign"),
+      ]
+    ) { arguments, console in
+      guard let slot = Environment.value(SimulatedDrill.slotVariable).flatMap({ Int32($0) }) else {
+        return try run(arguments, console)
+      }
+      try SimulatedDrill.run(
+        name: arguments.argument(0, "SCENARIO"), slot: Int(slot), isTraced: arguments.has("trace"),
+        program)
+      return ExitStatus.success
+    }
+  }
+
+  private static func run(_ arguments: ArgumentList, _ console: Console) throws -> Int32 {
     let subjects = try subjects(arguments)
+    let threads = try arguments.integer("threads", in: 1...64, default: 2)
+    if arguments.has("full") {
+      return try FullSimulation(arguments: arguments, console: console, threads: threads).run(
+        subjects)
+    }
+    for case .scenario(let file) in subjects {
+      if let first = file.scenario.fullStatements.first {
+        throw UsageError("\(file.path): '\(first)' requires --full")
+      }
+    }
     if arguments.has("nightly") { return try runNightly(arguments, console) }
     let seeds = try seeds(arguments)
     var options = Simulation.Options()
@@ -67,13 +101,7 @@ package enum SimulateCommand {
     options.isTraced = arguments.has("trace")
     options.keepsHistory = arguments.value("history") != nil
     options.drawsTimeline = arguments.value("picture") != nil
-    for name in ["trace", "history", "picture"]
-    where (arguments.has(name) || arguments.value(name) != nil)
-      && (seeds.count > 1 || subjects.count > 1)
-    {
-      throw UsageError("--\(name) requires one scenario and one --seed")
-    }
-    let threads = try arguments.integer("threads", in: 1...64, default: 2)
+    try checkSingleRun(arguments, runCount: seeds.count * subjects.count)
     var reports: [SimulationReport] = []
     for subject in subjects {
       if case .scenario(let file) = subject, let notice = file.scenario.versionNotice {
@@ -86,6 +114,12 @@ package enum SimulateCommand {
     }
     if arguments.wantsJSON { console.write(SimulationReport.json(reports)) }
     return reports.allSatisfy(\.isPassed) ? ExitStatus.success : ExitStatus.failure
+  }
+
+  static func checkSingleRun(_ arguments: ArgumentList, runCount: Int) throws {
+    if runCount > 1, let name = ["trace", "history", "picture"].first(where: arguments.has) {
+      throw UsageError("--\(name) requires one scenario and one --seed")
+    }
   }
 
   private static func runNightly(

@@ -1,7 +1,6 @@
 internal import Platform
 internal import ProgramKit
 internal import Simulator
-internal import Synchronization
 
 /// Runs the seeds of one scenario on several threads.
 enum SimulationRuns {
@@ -11,7 +10,7 @@ enum SimulationRuns {
     threads: Int
   ) -> SimulationReport {
     let start = SystemClock.nanoseconds
-    let verdicts = Mutex<[Verdict]>([])
+    let verdicts = Lock<[Verdict]>([])
     Threads.forEach(seeds.count, threads: threads) { index in
       let verdict = subject.run(seed: seeds.lowerBound + UInt64(index), options: options)
       verdicts.withLock { $0.append(verdict) }

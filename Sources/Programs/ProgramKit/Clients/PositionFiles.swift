@@ -1,13 +1,12 @@
-internal import Platform
 internal import Configuration
+internal import Platform
 internal import Records
-internal import Synchronization
 
 /// Files that persist the latest position (consistency token) between invocations of the program,
 /// for read-your-writes on any node.
 package struct PositionFiles: PositionStoring {
   /// Held while files are written: several agents of one process may share one.
-  private static let writeLock = Mutex(())
+  private static let writeLock = ProcessGlobal(())
 
   private let paths: [String]
 

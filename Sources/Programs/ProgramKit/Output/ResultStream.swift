@@ -1,6 +1,5 @@
 internal import Glibc
 internal import Platform
-internal import Synchronization
 
 /// A failure to write results to standard output.
 package struct OutputError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -21,7 +20,7 @@ package struct OutputError: Error, Hashable, Sendable, CustomStringConvertible {
 package final class ResultStream: Sendable {
   private let send: @Sendable ([UInt8]) -> Int32
   private let probe: @Sendable () -> Int32
-  private let fault = Mutex<Int32>(0)
+  private let fault = Lock<Int32>(0)
 
   /// Wraps a sink that returns an `errno` value, or 0. `probe` returns the error that the next
   /// write is certain to hit, or 0.

@@ -1,6 +1,9 @@
-internal import Platform
+internal import CPlatform
 package import Configuration
+internal import Crypto
 internal import Glibc
+internal import Platform
+internal import Reactor
 
 /// A reservation of free ports on the loopback interface.
 ///
@@ -11,7 +14,7 @@ package final class PortReservation {
 
   package init() {}
 
-  deinit { for descriptor in descriptors { close(descriptor) } }
+  deinit { for descriptor in descriptors { _ = System.sockets.close(descriptor) } }
 
   /// The kinds of ports.
   package enum Kind: Sendable {
@@ -20,12 +23,6 @@ package final class PortReservation {
     /// For peers.
     case udp
 
-    fileprivate var socketType: Int32 {
-      switch self {
-      case .tcp: Int32(SOCK_STREAM.rawValue)
-      case .udp: Int32(SOCK_DGRAM.rawValue)
-      }
-    }
   }
 
   /// Whether an address is already bound, so that a node could not listen on it.
@@ -39,26 +36,13 @@ package final class PortReservation {
   }
 
   private static func bindError(_ address: NetworkAddress, _ kind: Kind) -> Int32? {
-    var hints = addrinfo()
-    hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV
-    hints.ai_socktype = kind.socketType
-    var info: UnsafeMutablePointer<addrinfo>?
-    guard getaddrinfo(address.host, "\(address.port)", &hints, &info) == 0, let info else {
+    guard var address = SocketAddress(host: address.host, port: address.port)?.kernelAddress else {
       return EINVAL
     }
-    defer { freeaddrinfo(info) }
-    let descriptor = socket(
-      info.pointee.ai_family, kind.socketType | Int32(SOCK_CLOEXEC.rawValue), 0)
-    guard descriptor >= 0 else { return errno }
-    defer { close(descriptor) }
-    var yes: Int32 = 1
-    let size = socklen_t(MemoryLayout<Int32>.size)
-    // The node's own options: ignore sockets in TIME_WAIT, and keep IPv6 separate from IPv4.
-    if kind == .tcp { setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &yes, size) }
-    if address.isIPv6 {
-      setsockopt(descriptor, Int32(IPPROTO_IPV6), IPV6_V6ONLY, &yes, size)
-    }
-    return bind(descriptor, info.pointee.ai_addr, info.pointee.ai_addrlen) == 0 ? nil : errno
+    // Like the node, ignore sockets in TIME_WAIT.
+    let result = System.sockets.reserve(&address, isTCP: kind == .tcp, isReusable: kind == .tcp)
+    if result >= 0 { _ = System.sockets.close(result) }
+    return result < 0 ? -result : nil
   }
 
   /// Binds `port`, or any free port if it is 0, and returns its number.
@@ -69,38 +53,21 @@ package final class PortReservation {
     guard port == 0 else { return try bindPort(kind, port, isExplicit: true) }
     for _ in 0..<256 {
       // If the port is in use, try another.
-      if let port = try? bindPort(kind, .random(in: 20_000..<32_768)) { return port }
+      if let port = try? bindPort(kind, UInt16(Entropy.number(in: 20_000..<32_768))) { return port }
     }
     return try bindPort(kind, 0)
   }
 
   private func bindPort(_ kind: Kind, _ port: UInt16, isExplicit: Bool = false) throws -> UInt16 {
-    let descriptor = socket(AF_INET, kind.socketType | Int32(SOCK_CLOEXEC.rawValue), 0)
-    guard descriptor >= 0 else { throw failure("socket", kind, port) }
-    descriptors.append(descriptor)
-    if kind == .tcp, isExplicit {
-      // A connection of an earlier node that lingers in TIME_WAIT must not count as taken. Only for
-      // an explicit port: with this option two reservations could get the same one.
-      var yes: Int32 = 1
-      setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &yes, socklen_t(MemoryLayout<Int32>.size))
+    var address = SocketAddress.loopback.withPort(port).kernelAddress
+    // A connection of an earlier node that lingers in TIME_WAIT must not count as taken. Only for
+    // an explicit port: with this option two reservations could get the same one.
+    let result = System.sockets.reserve(
+      &address, isTCP: kind == .tcp, isReusable: kind == .tcp && isExplicit)
+    guard result >= 0, let bound = SocketAddress(address) else {
+      throw IOError("bind", "\(kind == .tcp ? "TCP" : "UDP") port 127.0.0.1:\(port)", code: -result)
     }
-    var address = sockaddr_in()
-    address.sin_family = sa_family_t(AF_INET)
-    address.sin_port = port.bigEndian
-    address.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
-    var length = socklen_t(MemoryLayout<sockaddr_in>.size)
-    let status = withUnsafeMutablePointer(to: &address) { pointer in
-      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { socketAddress in
-        bind(descriptor, socketAddress, length) == 0
-          ? getsockname(descriptor, socketAddress, &length) : -1
-      }
-    }
-    guard status == 0 else { throw failure("bind", kind, port) }
-    return UInt16(bigEndian: address.sin_port)
-  }
-
-  private func failure(_ operation: String, _ kind: Kind, _ port: UInt16) -> IOError {
-    let name = kind == .tcp ? "TCP" : "UDP"
-    return IOError(operation, "\(name) port 127.0.0.1:\(port)", code: errno)
+    descriptors.append(result)
+    return bound.port
   }
 }

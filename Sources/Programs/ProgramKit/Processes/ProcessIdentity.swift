@@ -79,11 +79,11 @@ package struct ProcessIdentity: Hashable, Sendable {
 
   /// Sends a signal, unless the process has ended; returns whether it was sent.
   @discardableResult package func send(_ signal: Int32) -> Bool {
-    isAlive && kill(pid, signal) == 0
+    isAlive && System.processes.send(signal: signal, to: pid) == 0
   }
 
   /// Whether the process runs, and this one may send it signals.
-  var canBeSignaled: Bool { isAlive && (kill(pid, 0) == 0 || errno != EPERM) }
+  var canBeSignaled: Bool { isAlive && System.processes.send(signal: 0, to: pid) != EPERM }
 
   /// Waits at most `milliseconds` for the process to exit, and returns whether it has.
   ///
@@ -95,7 +95,7 @@ package struct ProcessIdentity: Hashable, Sendable {
       guard backoff.wait() else { return false }
     }
     // 0 would mean any child.
-    if pid > 0 { waitpid(pid, nil, WNOHANG) }
+    if pid > 0 { System.processes.reap(pid, waiting: false) }
     return true
   }
 

@@ -3,7 +3,7 @@ internal import Platform
 
 /// Synchronous waiting for signals, instead of signal handlers.
 package struct SignalWaiter: Sendable {
-  private var set = sigset_t()
+  private var signals: [Int32] = []
 
   package init() {}
 
@@ -12,10 +12,8 @@ package struct SignalWaiter: Sendable {
   ///
   /// Without `hangUp`, SIGHUP is left alone: a blocked signal arrives even if it is ignored.
   package mutating func begin(hangUp: Bool = true) {
-    sigemptyset(&set)
-    for signal in [SIGINT, SIGTERM, SIGCHLD] { sigaddset(&set, signal) }
-    if hangUp { sigaddset(&set, SIGHUP) }
-    pthread_sigmask(SIG_BLOCK, &set, nil)
+    signals = [SIGINT, SIGTERM, SIGCHLD] + (hangUp ? [SIGHUP] : [])
+    System.processes.block(signals: signals)
   }
 
   /// The next signal, or `nil` after `milliseconds`.
@@ -23,11 +21,9 @@ package struct SignalWaiter: Sendable {
 
   /// The next signal, and whether it is a Ctrl-C, which the whole process group has received.
   package func next(milliseconds: Int) -> (signal: Int32, isFromTerminal: Bool)? {
-    var (set, details) = (set, siginfo_t())
-    var time = timespec(tv_sec: milliseconds / 1_000, tv_nsec: milliseconds % 1_000 * 1_000_000)
-    let signal = sigtimedwait(&set, &details, &time)
-    // Processes send signals with a code of 0 or less.
-    return signal > 0 ? (signal, signal == SIGINT && details.si_code > 0) : nil
+    System.processes.nextSignal(of: signals, milliseconds: milliseconds).map {
+      ($0.signal, $0.signal == SIGINT && $0.isFromKernel)
+    }
   }
 
   /// Sleeps briefly, and throws on a termination signal.

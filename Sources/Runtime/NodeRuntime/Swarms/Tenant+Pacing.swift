@@ -1,9 +1,9 @@
-internal import HandlerKit
 internal import AgentService
 internal import Configuration
 internal import ControlCore
 internal import CoreKit
-internal import Glibc
+internal import HandlerKit
+internal import Platform
 internal import Primitives
 
 /// The pacing of bulk writes in favor of a swarm with a greater weight.
@@ -13,7 +13,7 @@ internal import Primitives
 /// so that no two start at once.
 extension Tenant {
   /// Several times the processing cost of a byte, so that few small writes overlap a bulk write.
-  private static let nanosecondsPerByte = 20_000 / max(sysconf(Int32(_SC_NPROCESSORS_ONLN)), 1)
+  private static let nanosecondsPerByte = 20_000 / System.processes.cpuCount
   private static let pauseMax = TimeSpan.seconds(2)
   /// The longest time for which one swarm's bulk write delays the bulk writes of other swarms.
   private static let spacingMax = TimeSpan.milliseconds(100)

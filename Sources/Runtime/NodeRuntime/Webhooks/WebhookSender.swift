@@ -23,7 +23,7 @@ final class WebhookSender: WebhookBackend {
   private let swarm: SwarmNumber?
   private var timer: TimerToken?
   private var results: Mailbox<HTTPPostResult>?
-  private var poster: HTTPPoster?
+  private var poster: (any HTTPPosting)?
   /// The completions of in-flight deliveries, by number.
   private var inFlight: [UInt64: (WebhookDeliveryQueue.Outcome) -> Void] = [:]
   private var postCount: UInt64 = 0
@@ -120,10 +120,10 @@ final class WebhookSender: WebhookBackend {
         headers: message.headers.map { HTTPField($0.name, $0.value) }, body: message.body))
   }
 
-  private func ensurePoster() -> HTTPPoster {
+  private func ensurePoster() -> any HTTPPosting {
     if let poster { return poster }
     let results = results
-    let poster = HTTPPoster(policy: service.shared.webhookHosts) { _ = results?.post($0) }
+    let poster = HTTPPoster.start(service.shared.webhookHosts) { _ = results?.post($0) }
     self.poster = poster
     return poster
   }

@@ -18,25 +18,20 @@ final class BackupCopyCommand: Sendable {
   /// The file that lists the copied archives, one per line.
   static let listFileName = "copied"
 
-  private struct State {
-    var isStopped = false
-    var hasExited = false
-  }
-
   private let path: String
-  private let state = Monitor(State())
+  private let isStopped = Monitor(false)
 
   init(_ path: String) { self.path = path }
 
   /// Kills the running command and prevents further runs.
-  func stop() { state.update { $0.isStopped = true } }
+  func stop() { isStopped.update { $0 = true } }
 
   /// Runs the command, in order, for each archive in `names` that has not been copied yet.
   func copy(_ names: [String], in directory: String) throws {
     let listPath = Files.resolve(BackupCopyCommand.listFileName, in: directory)
     let lines = Files.exists(listPath) ? try Files.readText(listPath) : []
     var copied = String(decoding: lines, as: UTF8.self).split(separator: "\n").map(String.init)
-    for name in names where !copied.contains(name) && !state.read({ $0.isStopped }) {
+    for name in names where !copied.contains(name) && !isStopped.read({ $0 }) {
       let path = Files.resolve(name, in: directory)
       // It may have been deleted while others were being copied.
       guard Files.exists(path) else { continue }
@@ -47,34 +42,28 @@ final class BackupCopyCommand: Sendable {
     }
   }
 
+  /// Returns the command's wait status. Kills its process group at the timeout or at shutdown.
+  private func wait(for process: Int32, copying archive: String) throws -> Int32 {
+    let deadline = SystemClock.nanoseconds + Self.timeoutSeconds * 1_000_000_000
+    while SystemClock.nanoseconds < deadline,
+      isStopped.wait(nanoseconds: 20_000_000, { $0 ? true : nil }) == nil
+    {
+      if let status = System.processes.reap(process, waiting: false) { return status }
+    }
+    System.processes.send(signal: SIGKILL, to: -process)
+    System.processes.reap(process, waiting: true)
+    if isStopped.read({ $0 }) { throw Failure(description: "the node is stopping") }
+    throw Failure(
+      description: "\(path) did not finish within \(Self.timeoutSeconds) s for \(archive)")
+  }
+
   /// Runs the command to completion.
   private func run(with argument: String) throws {
-    state.update { $0.hasExited = false }
     let process = try ProcessLaunch(
       program: path, arguments: [argument], input: .nothing, output: .inherited,
       errorOutput: .inherited, relation: .group
     ).start()
-    let watcher = WorkerThread { [state] in
-      // It stays a zombie until it is reaped below, so that its PID cannot be reused.
-      var information = siginfo_t()
-      while waitid(P_PID, id_t(process), &information, WEXITED | WNOWAIT) != 0 && errno == EINTR {}
-      state.update { $0.hasExited = true }
-    }
-    let isStopped = state.wait(nanoseconds: BackupCopyCommand.timeoutSeconds * 1_000_000_000) {
-      state in
-      state.hasExited ? false : state.isStopped ? true : nil
-    }
-    // Kill the whole process group.
-    if isStopped != false { kill(-process, SIGKILL) }
-    watcher.join()
-    var status: Int32 = 0
-    while waitpid(process, &status, 0) < 0 && errno == EINTR {}
-    guard let isStopped else {
-      throw Failure(
-        description:
-          "\(path) did not finish within \(BackupCopyCommand.timeoutSeconds) s for \(argument)")
-    }
-    if isStopped { throw Failure(description: "the node is stopping") }
+    let status = try wait(for: process, copying: argument)
     guard status != 0 else { return }
     let signal = status & 0x7f
     let end = signal == 0 ? "status \(status >> 8 & 0xff)" : "signal \(signal)"

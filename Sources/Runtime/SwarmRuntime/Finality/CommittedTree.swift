@@ -1,13 +1,13 @@
 internal import ExecutionCore
 internal import Merkle
-internal import Synchronization
+internal import Platform
 
 /// The ledger's Merkle tree as of the last commit, for threads other than the execution thread.
 final class CommittedTree: Sendable {
-  private let newest: Mutex<(height: UInt64, tree: SparseMerkleTrie)>
+  private let newest: Lock<(height: UInt64, tree: SparseMerkleTrie)>
 
   init(_ ledger: borrowing Ledger) {
-    newest = Mutex((ledger.height, ledger.trie))
+    newest = Lock((ledger.height, ledger.trie))
   }
 
   /// Publishes the ledger's current tree.

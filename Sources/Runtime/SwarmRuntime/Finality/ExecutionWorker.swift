@@ -6,7 +6,6 @@ internal import NodeCore
 internal import Platform
 internal import Primitives
 internal import Records
-internal import Synchronization
 
 /// Executes final blocks and reads stored ones, on a thread of its own.
 final class ExecutionWorker: Sendable {
@@ -63,9 +62,9 @@ final class ExecutionWorker: Sendable {
   }
 
   let preparedBundles: PreparedBundles
-  private let flushState = Mutex(FlushState())
+  private let flushState = Lock(FlushState())
   private let queue = Worker<Job>(weightMax: readsMax) { $0.isRead ? 1 : 0 }
-  private let state: Mutex<ExecutionState>
+  private let state: Lock<ExecutionState>
 
   private let onCorruption: @Sendable (StorageCorruption) -> Void
 
@@ -74,7 +73,7 @@ final class ExecutionWorker: Sendable {
     _ state: sending ExecutionState, onCorruption: @escaping @Sendable (StorageCorruption) -> Void
   ) {
     preparedBundles = state.preparedBundles
-    self.state = Mutex(state)
+    self.state = Lock(state)
     self.onCorruption = onCorruption
   }
 

@@ -1,9 +1,8 @@
-internal import Platform
 internal import BFTCore
 internal import CoreKit
 internal import Crypto
+internal import Platform
 internal import Records
-internal import Synchronization
 internal import Wire
 
 /// The thread that decodes BFT messages from peers and verifies their signatures. Only `Verified`
@@ -33,18 +32,18 @@ final class FinalityVerifierWorker: Sendable {
   }
 
   /// Never contended: the loop takes it only while the thread is idle.
-  private let verifier: Mutex<FinalityVerifier>
+  private let verifier: Lock<FinalityVerifier>
   private let worker = Worker<Job>(weightMax: pendingBytesMax) {
     if case .frame(let bytes, _) = $0 { weight(bytes) } else { 0 }
   }
   /// Bytes that each peer has submitted since the thread last emptied the queue.
-  private let byteCounts = Mutex<[PeerIndex: Int]>([:])
+  private let byteCounts = Lock<[PeerIndex: Int]>([:])
 
   /// This node's votes, which the verifier marks as trusted before the next frame.
-  private let localVotes = Mutex<[Vote]>([])
+  private let localVotes = Lock<[Vote]>([])
 
   init(chain: ChainID) {
-    verifier = Mutex(FinalityVerifier(chain: chain))
+    verifier = Lock(FinalityVerifier(chain: chain))
   }
 
   private static func weight(_ bytes: [UInt8]) -> Int { bytes.count + 128 }

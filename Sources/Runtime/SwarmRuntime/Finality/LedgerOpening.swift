@@ -1,5 +1,4 @@
 internal import ExecutionCore
-internal import Glibc
 internal import LedgerStorage
 internal import Merkle
 internal import Platform
@@ -159,7 +158,7 @@ extension TreeCheckpointer.Options {
   /// tests can use small ledgers.
   static var fromEnvironment: TreeCheckpointer.Options {
     var options = TreeCheckpointer.Options()
-    if let text = getenv("SWARMORACLE_TREE_ROWS"), let rows = Int(String(cString: text)) {
+    if let text = Environment.value("SWARMORACLE_TREE_ROWS"), let rows = Int(text) {
       options.rowsMin = rows
     }
     return options

@@ -1,20 +1,24 @@
+internal import Platform
 internal import Records
 internal import SwarmState
-internal import Synchronization
 
 /// A bounded cache of bundles that were decoded for the live tables, for reuse by execution.
 /// Bundles that do not fit are read from the log and decoded again.
 final class PreparedBundles: Sendable {
   /// The budget of all swarms of the process.
   private static let bytesMax = 64 << 20
-  private static let byteCount = Atomic(0)
+  private static let byteCount = ProcessGlobal(0)
 
-  private let bundles = Mutex<[LanePosition: PreparedBundle]>([:])
+  private let bundles = Lock<[LanePosition: PreparedBundle]>([:])
 
   deinit { bundles.withLock { for bundle in $0.values { PreparedBundles.release(bundle) } } }
 
   func insert(_ prepared: PreparedBundle) {
-    guard Self.byteCount.add(prepared.memoryByteCount, ordering: .relaxed).newValue <= Self.bytesMax
+    let total = Self.byteCount.withLock {
+      $0 += prepared.memoryByteCount
+      return $0
+    }
+    guard total <= Self.bytesMax
     else { return Self.release(prepared) }
     let position = LanePosition(
       lane: prepared.bundle.header.lane, number: prepared.bundle.header.number)
@@ -30,6 +34,6 @@ final class PreparedBundles: Sendable {
   }
 
   private static func release(_ bundle: PreparedBundle) {
-    byteCount.subtract(bundle.memoryByteCount, ordering: .relaxed)
+    byteCount.withLock { $0 -= bundle.memoryByteCount }
   }
 }

@@ -3,7 +3,6 @@ internal import LedgerStorage
 internal import Platform
 internal import Primitives
 internal import Reactor
-internal import Synchronization
 internal import VoteStorage
 
 /// The files and worker threads of a swarm, from one opening to the next closing.
@@ -26,7 +25,7 @@ final class SwarmStores: Sendable {
   let join: SnapshotJoin
   /// The last executed height and its root at the opening.
   let executed: (height: UInt64, root: Digest)
-  private let scrubberThread = Mutex<WorkerThread?>(nil)
+  private let scrubberThread = Lock<WorkerThread?>(nil)
 
   init(
     _ storage: SwarmStorage, _ finality: FinalityStart.Opened, _ join: SnapshotJoin,
@@ -96,7 +95,7 @@ final class SwarmInbox: Sendable {
     var wakeup: Mailbox<Bool>?
   }
 
-  private let state = Mutex(State())
+  private let state = Lock(State())
 
   /// The first corruption that any thread has found; the lanes take precedence over the rows.
   var corruption: StorageCorruption? { state.withLock { $0.corruption } }

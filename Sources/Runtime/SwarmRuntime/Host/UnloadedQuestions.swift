@@ -1,17 +1,17 @@
-internal import Primitives
-internal import Records
-internal import Operations
-internal import SwarmState
 internal import ExecutionCore
 internal import LaneStorage
 internal import LedgerStorage
+internal import Operations
+internal import Platform
+internal import Primitives
+internal import Records
 internal import SwarmQueries
-internal import Synchronization
+internal import SwarmState
 
 /// A cache of lookups of unloaded questions, which are on disk but no longer in memory. It is valid
 /// until the next commit to their database.
 private struct LookupCache<Key: Hashable & Sendable, Value: Sendable>: ~Copyable, Sendable {
-  private let state = Mutex<(commit: UInt64, values: [Key: Value?])>((0, [:]))
+  private let state = Lock<(commit: UInt64, values: [Key: Value?])>((0, [:]))
 
   func value(of key: Key, at commit: UInt64, read: () throws -> Value?) rethrows
     -> Value?
@@ -70,11 +70,11 @@ final class UnloadedQuestions: QuestionStore {
 /// The ledger rows of unloaded questions, read like `UnloadedQuestions`.
 final class UnloadedSettlements: SettlementStore {
   /// The loop's own connection; `nil` once the swarm is closed.
-  private let source: Mutex<(reader: LedgerReader, worker: ExecutionWorker, inbox: SwarmInbox)?>
+  private let source: Lock<(reader: LedgerReader, worker: ExecutionWorker, inbox: SwarmInbox)?>
   private let cache = LookupCache<QuestionID, QuestionSettlement>()
 
   init(_ reader: LedgerReader, _ worker: ExecutionWorker, _ inbox: SwarmInbox) {
-    source = Mutex((reader, worker, inbox))
+    source = Lock((reader, worker, inbox))
   }
 
   func close() { source.withLock { $0 = nil } }

@@ -1,8 +1,8 @@
-internal import Primitives
 internal import Configuration
-internal import Glibc
 internal import HTTPClient
 internal import JSONText
+internal import Platform
+internal import Primitives
 
 /// Requests to an embedding server, over one connection. Used by one thread.
 package final class EmbeddingClient {
@@ -34,7 +34,7 @@ package final class EmbeddingClient {
   init(_ settings: EmbeddingSettings, key: String?, isCancelled: @escaping @Sendable () -> Bool) {
     (self.settings, endpoints) = (settings, settings.endpoints)
     connection = HTTPConnection(
-      responseBytesMax: 16 << 20, proxies: HTTPProxies { getenv($0).map { String(cString: $0) } },
+      responseBytesMax: 16 << 20, proxies: HTTPProxies { System.processes.variable($0) },
       isCancelled: isCancelled)
     if let key { headers.append(HTTPField("Authorization", "Bearer \(key)")) }
   }

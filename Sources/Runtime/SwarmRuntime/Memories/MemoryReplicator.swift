@@ -128,7 +128,7 @@ final class MemoryReplicator: MemoryBackend {
     _ work: @escaping @Sendable (MemoryEngine) throws -> Value, timeout: TimeSpan,
     completion: @escaping (Result<Value, MemoryFault>) -> Void
   ) {
-    let expiry = SuspendingClock.now + .nanoseconds(timeout.nanoseconds)
+    let expiry = SystemClock.nanoseconds + timeout.nanoseconds
     let wait = swarm.begin(.reading, onTimeout: .failure(.busy), completion: completion)
 
     let now = node.wallMilliseconds
@@ -141,7 +141,9 @@ final class MemoryReplicator: MemoryBackend {
           try engine.catchUp(afterChanges: changeCount)
           return try work(engine)
         }.mapError(MemoryFault.init)
-        if case .failure(.engine(.indexing)) = result, SuspendingClock.now < expiry { return nil }
+        if case .failure(.engine(.indexing)) = result, SystemClock.nanoseconds < expiry {
+          return nil
+        }
         // Without an engine there are no owners to report.
         let owners = (try? engine.get())?.takeOwners() ?? []
         return { failure in

@@ -1,4 +1,5 @@
 internal import LedgerStorage
+internal import Platform
 internal import Records
 internal import Synchronization
 

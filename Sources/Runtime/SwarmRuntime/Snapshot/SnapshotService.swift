@@ -1,5 +1,5 @@
-internal import LaneStorage
 internal import ExecutionCore
+internal import LaneStorage
 internal import LedgerStorage
 internal import Platform
 internal import Primitives
@@ -71,7 +71,7 @@ final class SnapshotService: Sendable {
   let logger: Logger
   /// Opens the live rows, which have the texts of answers.
   let openTexts: @Sendable () throws -> Reader
-  let state = Mutex(State())
+  let state = Lock(State())
   let isStopping = Atomic(false)
 
   /// Loads the snapshots of an earlier run, skipping unreadable ones.

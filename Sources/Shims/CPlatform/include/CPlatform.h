@@ -134,6 +134,11 @@ void cplatform_write_gently(void);
 
 // Has the calling thread, and those that it starts, yield the CPU to others. Failure is ignored.
 void cplatform_run_gently(int32_t niceness);
+// Confines the calling thread, and those that it starts, to one of its CPUs, chosen by `slot`.
+// Failure is ignored.
+void cplatform_pin(int slot);
+// Has the process killed when the thread that started it ends.
+void cplatform_end_with_parent(void);
 // pwrite, with that.
 int64_t cplatform_write(int descriptor, const void *data, size_t length, int64_t offset);
 

@@ -44,6 +44,10 @@ struct HostFileSystem: FileSystem {
     }
   }
 
+  func checkWritable(_ path: String) throws(Errno) {
+    if access(path, W_OK) != 0, errno != ENOENT { throw Errno(errno) }
+  }
+
   func space(at path: String) throws(Errno) -> DiskSpace {
     var status = statvfs()
     try check(statvfs(path, &status))
@@ -139,9 +143,16 @@ private func check(_ result: Int32) throws(Errno) { if result < 0 { throw Errno(
 
 extension FileStatus {
   fileprivate init(_ raw: stat) {
-    let type = raw.st_mode & S_IFMT
+    let kind: Kind =
+      switch raw.st_mode & S_IFMT {
+      case S_IFREG: .regular
+      case S_IFDIR: .directory
+      case S_IFLNK: .link
+      case S_IFSOCK: .socket
+      default: .other
+      }
     self.init(
-      type == S_IFREG ? .regular : type == S_IFDIR ? .directory : type == S_IFLNK ? .link : .other,
+      kind,
       byteCount: raw.st_size, mode: raw.st_mode & 0o7777, device: raw.st_dev, inode: raw.st_ino)
     owner = (raw.st_uid, raw.st_gid)
   }

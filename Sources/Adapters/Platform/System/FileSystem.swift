@@ -17,6 +17,8 @@ package protocol FileSystem: Sendable {
   func names(in directory: String) throws(Errno) -> [String]
   /// Changes a directory entry.
   func apply(_ change: NameChange, to path: String) throws(Errno)
+  /// Throws if a path exists to which the process may not write.
+  func checkWritable(_ path: String) throws(Errno)
   /// Returns the free space.
   func space(at path: String) throws(Errno) -> DiskSpace
 }
@@ -55,9 +57,9 @@ package protocol OpenFile: AnyObject, Sendable {
 
 /// The metadata of a file.
 package struct FileStatus: Sendable {
-  /// The type of a file; `other` is a pipe, socket or device.
+  /// The type of a file; `other` is a pipe or device.
   package enum Kind: Sendable {
-    case regular, directory, link, other
+    case regular, directory, link, socket, other
   }
 
   package let kind: Kind

@@ -1,0 +1,84 @@
+internal import HTTPClient
+internal import HTTPServer
+internal import Platform
+internal import Primitives
+internal import Reactor
+
+/// The client of `VirtualHTTPServer`s, with one connection per request.
+struct VirtualHTTPSession: HTTPSession {
+  let kernel: VirtualKernel
+
+  func perform(
+    _ transfer: HTTPTransfer, method: String, url: String, headers: [HTTPField], body: [UInt8],
+    timeoutMilliseconds: Int
+  ) throws(HTTPClientError) -> Int {
+    func failure(_ reason: HTTPClientError.Reason) -> HTTPClientError {
+      HTTPClientError(url: url, reason: reason, message: "\(reason)")
+    }
+    let scheduler = kernel.scheduler
+    let deadline =
+      timeoutMilliseconds > 0 ? scheduler.now + UInt64(timeoutMilliseconds) * 1_000_000 : .max
+    scheduler.pause(until: scheduler.now + kernel.networkDelay())
+    let host = url.split(separator: "/", maxSplits: 2).dropFirst().first ?? url[...]
+    guard let address = SocketAddress(String(host)),
+      let port = kernel.ports.listener(.tcp(address)) as? HTTPPort, port.isAccepting
+    else { throw failure(.cannotConnect) }
+    guard let method = HTTPMethod(rawValue: method),
+      let request = HTTPRequest(
+        method, String(url[host.endIndex...]), headers: [HTTPField("Host", String(host))] + headers,
+        body: body)
+    else { throw failure(.other) }
+    let call = HTTPCall(request)
+    let connection = kernel.process.add(ClientConnection(call))
+    defer { _ = System.sockets.close(connection) }
+    port.backlog.append(call)
+    port.notify(kernel)
+    while scheduler.now < deadline {
+      scheduler.wait(on: call.waiters, until: min(deadline, scheduler.now + 1_000_000_000)) {
+        call.isComplete || call.isClosed || !call.body.isEmpty
+      }
+      // The receiver of a chunk may block, and more may arrive meanwhile.
+      let (chunk, isComplete, isClosed) = (
+        exchange(&call.body, with: []), call.isComplete, call.isClosed
+      )
+      chunk.withUnsafeBytes { scheduler.audit.add($0) }
+      transfer.headers = call.head?.headers ?? []
+      let wantsMore = chunk.isEmpty || chunk.withUnsafeBytes(transfer.receiveBody)
+      if transfer.isTooLarge { throw failure(.responseTooLarge) }
+      if let head = call.head, isComplete || !wantsMore { return head.status }
+      if isClosed { throw failure(.connectionLost) }
+      if transfer.isCancelled?() == true { throw failure(.cancelled) }
+    }
+    throw failure(.timedOut)
+  }
+}
+
+/// The client's end of a call, which closes when its process is killed.
+private final class ClientConnection: Descriptor {
+  private let call: HTTPCall
+
+  init(_ call: HTTPCall) { self.call = call }
+
+  override func close(_ kernel: VirtualKernel) { call.isClosed = true }
+}
+
+/// A poster that sends one request at a time.
+struct VirtualHTTPPoster: HTTPPosting {
+  private let worker = Worker<HTTPPost>()
+
+  init(onComplete: @escaping @Sendable (HTTPPostResult) -> Void) {
+    worker.start { worker in
+      while let post = worker.next() {
+        do throws(HTTPClientError) {
+          let response = try HTTPConnection { worker.isClosed }.send(
+            method: "POST", url: post.url, headers: post.headers, body: post.body)
+          onComplete(
+            HTTPPostResult(number: post.number, outcome: .responded(status: response.status)))
+        } catch { onComplete(HTTPPostResult(number: post.number, outcome: .failed(error.reason))) }
+      }
+    }
+  }
+
+  func post(_ post: HTTPPost) { _ = worker.submit(post) }
+  func stop() { worker.cancel() }
+}

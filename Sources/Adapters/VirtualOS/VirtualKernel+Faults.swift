@@ -1,0 +1,47 @@
+internal import Glibc
+internal import ModelDisk
+internal import Platform
+internal import Primitives
+
+/// The faults of machines.
+extension VirtualKernel {
+  /// Kills a machine's processes and drops its caches. Its unsynced writes are lost or torn.
+  package func losePower(_ machine: VirtualMachine) {
+    machine.isPowered = false
+    for process in processes where process.machine === machine {
+      terminate(process, status: SIGKILL)
+    }
+    let percent = [0, 0, 50, 90][random.next(below: 4)]
+    disk.losePower(below: machine.directory, keepingPercent: percent, seed: random.next())
+    log(machine, "the power fails, and \(percent) % of the unsynced sectors survive")
+    scheduler.exitIfKilled()
+  }
+
+  /// Flips a bit in one of some files; see `ModelDisk.flipBit`.
+  package func flipBit(of machine: VirtualMachine, in paths: [String], isNewest: Bool) {
+    guard let place = disk.flipBit(in: paths, isNewest: isNewest, &random) else { return }
+    log(machine, "a bit flips in byte \(place.offset) of \(place.path)")
+  }
+
+  /// Lets a sync take its time, and decides how it ends.
+  func sync(_ path: String) -> ModelDisk.SyncVerdict {
+    let (machine, start) = (process.machine, scheduler.now)
+    let (extra, end) = machine.slowdown
+    scheduler.pause(
+      until: start + random.next(in: machine.syncLatency) + min(extra, end - min(end, start)))
+    if machine.crashPointMillionths > 0, path.contains("/control/"),
+      random.next(below: 1_000_000) < machine.crashPointMillionths
+    {
+      machine.hasFailed = true
+      losePower(machine)
+    }
+    guard exchange(&machine.failsNextSync, with: false) else { return .perform }
+    machine.hasFailed = true
+    log(machine, "the sync of \(path) fails")
+    return .fail
+  }
+
+  private func log(_ machine: VirtualMachine, _ text: String) {
+    onOutput(machine.directory, "fault: \(text)\n")
+  }
+}

@@ -1,0 +1,176 @@
+internal import Configuration
+internal import Histories
+internal import JSONText
+internal import LoadKit
+internal import Platform
+internal import ProgramKit
+internal import Simulator
+
+/// The clients of `drill operations` that a simulated scenario adds for its features, and their
+/// checks.
+struct FeatureLoad {
+  private let scenario: Scenario
+  private let cluster: LocalCluster
+  private let target: DrillTarget
+  private let context: DrillContext
+  private var clients: OperationsClients?
+  private var swarms: [SwarmWrites] = []
+
+  /// Creates agents and swarms, before any fault is injected.
+  init(_ scenario: Scenario, _ injector: FaultInjector, _ context: DrillContext) throws {
+    (self.scenario, cluster, target, self.context) = (
+      scenario, injector.cluster, injector.target, context
+    )
+    let features = scenario.full.features
+    if features.contains(.backups) { try DrillBackups(context).setRecipient(cluster) }
+    var kinds = features.contains(.everything) ? WriteKind.all.filter { !$0.isSlow } : []
+    if scenario.memoriesPerSecond > 0 {
+      kinds += [.memory, .memoryFacts, .space, .erasure, .exportImport]
+    }
+    if features.contains(.panels) { kinds.append(.consultation) }
+    if !kinds.isEmpty {
+      clients = OperationsClients(
+        fixture: try WriteFixture(target.urls, operatorToken: target.operatorToken), kinds: kinds)
+      // There are two clients, and a kind has about eight writes.
+      if scenario.memoriesPerSecond > 0 {
+        clients?.pauseMilliseconds = Int(16_000 / scenario.memoriesPerSecond)
+      }
+      setMembers(Array(target.ids.indices))
+      injector.onDataLoss = { [clients] node in clients?.writes.update { $0.loseDisk(of: node) } }
+    }
+    try createSwarms()
+  }
+
+  func start(in threads: ThreadGroup) {
+    clients?.start(in: threads)
+    for swarm in swarms { swarm.start(in: threads) }
+    guard let count = scenario.movingHosts else { return }
+    threads.start { [target, path = swarms[0].swarm.path] in
+      Self.moveHosts(count, of: path, target, threads)
+    }
+  }
+
+  /// Reads everything back, and checks that every swarm finalizes again.
+  func check(at members: [Int]) -> [ControlVerdict.Expectation] {
+    setMembers(members)
+    var checks: [(String, () throws -> Void)] = [
+      (
+        "every node takes a final write",
+        {
+          for node in members {
+            _ = try target.client(node, .untilConfirmed(attemptTimeoutMilliseconds: 5_000))
+              .register(AgentRegistration("last \(node)", "Ends a drill"), level: "final")
+          }
+        }
+      )
+    ]
+    if let clients {
+      checks.append(
+        (
+          "every kind of write reads back",
+          {
+            let failures =
+              try clients.readEverything(round: nil) { false } + clients.writes.value.unexplained
+            if let first = failures.first { throw WorkFailure(first) }
+          }
+        ))
+    }
+    checks += swarms.map { writes in
+      ("\(writes.swarm.name) has all its writes", { try check(writes, at: members) })
+    }
+    if scenario.full.features.contains(.backups) {
+      checks.append(("the backups are valid", { try checkBackups(of: members) }))
+    }
+    return checks.map { text, check in
+      do { try check() } catch { return .init(text, actual: "\(error)", isMet: false) }
+      return .init(text, actual: "as expected", isMet: true)
+    }
+  }
+
+  private func setMembers(_ nodes: [Int]) {
+    clients?.members.update {
+      $0 = nodes.map {
+        .init(node: $0, endpoint: target.urls[$0], operatorToken: target.operatorToken)
+      }
+    }
+  }
+
+  private mutating func createSwarms() throws {
+    let (hasQueue, admin) = (
+      scenario.full.features.contains(.queue), target.operatorClient(0, .faultTolerant)
+    )
+    let count = max(scenario.swarmCount, hasQueue ? 3 : scenario.retentionSeconds == nil ? 1 : 2)
+    for number in stride(from: 2, through: count, by: 1) {
+      let hosts = number == 2 ? target.ids.prefix(scenario.movingHosts ?? 4) : target.ids.suffix(4)
+      var writes = SwarmWrites(
+        try TrialSwarm(
+          "swarm-\(number)", ["hosts": .strings(Array(hosts))], by: admin, at: target.urls))
+      writes.pauseMilliseconds = 300
+      if hasQueue, number < 4 { writes.peer = "swarm-\(5 - number)" }
+      if let seconds = scenario.retentionSeconds {
+        try writes.setRetention(seconds: seconds, scope: scenario.purges ? "all" : nil)
+      }
+      swarms.append(writes)
+    }
+    for writes in swarms { try writes.addPeering(by: admin) }
+  }
+
+  /// Keeps adding a host to a swarm and removing another.
+  private static func moveHosts(
+    _ count: Int, of path: String, _ target: DrillTarget, _ threads: ThreadGroup
+  ) {
+    var (attempt, step) = (0, 0)
+    while count < target.ids.count, threads.wait(until: SystemClock.nanoseconds + 500_000_000) {
+      attempt += 1
+      let client = target.operatorClient(attempt % target.ids.count, .probe(milliseconds: 2_000))
+      let isAdding = step.isMultiple(of: 2)
+      let host = target.ids[(step / 2 + (isAdding ? count : 0)) % target.ids.count]
+      // A request that a fault has failed is repeated.
+      guard let hosts = try? client.get(path)["hosts"]?.array,
+        hosts.allSatisfy({ $0["state"] == "active" })
+      else { continue }
+      if (try? client.send(isAdding ? "PUT" : "DELETE", "\(path)/hosts/\(host)")) != nil {
+        step += 1
+      }
+    }
+  }
+
+  private func check(_ writes: SwarmWrites, at members: [Int]) throws {
+    var writes = writes
+    writes.swarm.nodes = members.map { target.urls[$0] }
+    if try target.operatorClient(members[0], .faultTolerant).text("/v1/status").contains(
+      "swarms-orphaned")
+    {
+      let directory = cluster.file.nodes[members[0]].dir
+      try context.command([
+        "swarm", "recover", writes.swarm.name, "--dir", directory, "--from", directory, "--apply",
+      ])
+      writes.loseRaftLog()
+    }
+    try retry { try SwarmWrites(writes.swarm, level: "final").write(through: 0) }
+    try retry(writes.verify)
+    if scenario.retentionSeconds ?? .max <= 10 { try retry(writes.verifyExpiry) }
+  }
+
+  private func checkBackups(of members: [Int]) throws {
+    let directories = members.map { "\(cluster.file.nodes[$0].dir)/backups" }.filter {
+      Files.namesIfReadable(in: $0).contains { $0.hasSuffix(".soar") }
+    }
+    guard !directories.isEmpty else { throw WorkFailure("no node has made one") }
+    for directory in directories {
+      try retry {
+        try context.command([
+          "backup", "verify", directory, "--secret", DrillBackups(context).secret,
+        ])
+      }
+    }
+  }
+
+  private func retry(_ attempt: () throws -> Void) throws {
+    var backoff = Backoff(
+      milliseconds: DrillCheck.timeoutMilliseconds, delayMin: 250, delayMax: 4_000)
+    while true {
+      do { return try attempt() } catch { guard backoff.wait() else { throw error } }
+    }
+  }
+}

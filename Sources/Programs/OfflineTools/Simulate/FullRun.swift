@@ -1,0 +1,83 @@
+internal import Configuration
+internal import Drills
+internal import Glibc
+internal import JSONText
+internal import Platform
+internal import ProgramKit
+
+/// The result of one whole-node simulation.
+///
+/// Each runs in a child process: the kernel cannot be removed again, hash tables need a fixed seed
+/// from the start, and a node's failed assertion is a finding like any other.
+struct FullRun: Sendable {
+  let scenario: FullScenario
+  let result: JSONValue
+
+  /// Runs a scenario on the CPU of a slot, with the trace and the files that `arguments` ask for.
+  init(_ scenario: FullScenario, slot: Int, _ arguments: ArgumentList?, _ console: Console) throws {
+    self.scenario = scenario
+    result = try TemporaryDirectory.with("swarmoracle-simulation", console) { directory in
+      try Files.save("\(directory)/scenario", Array(scenario.text.utf8))
+      var launch = ProcessLaunch(
+        program: Files.executable,
+        arguments: ["simulate", scenario.name]
+          + (arguments?.has("trace") == true ? ["--trace"] : []),
+        input: .nothing, output: .inherited, errorOutput: .appending("\(directory)/errors"),
+        relation: .shared, directory: directory)
+      launch.environment = [
+        SimulatedDrill.slotVariable: "\(slot)", "SWIFT_DETERMINISTIC_HASHING": "1",
+      ]
+      let status = System.processes.reap(try launch.start(), waiting: true) ?? -1
+      guard status == 0 else {
+        let errors = String(
+          decoding: try Files.readEnd("\(directory)/errors", limit: 4_096), as: UTF8.self)
+        let reason =
+          switch status & 0x7f {
+          case SIGALRM: "the virtual time stopped"
+          case SIGILL, SIGTRAP, SIGABRT, SIGSEGV, SIGBUS:
+            "the program crashed with signal \(status & 0x7f)"
+          default:
+            throw WorkFailure(
+              "seed \(scenario.seed) was interrupted (wait status \(status)) \(errors)")
+          }
+        return ["failures": .strings([reason, errors].filter { !$0.isEmpty })]
+      }
+      for name in ["history", "picture"] {
+        if let path = arguments?.value(name) {
+          try Files.save(path, Files.read("\(directory)/\(name)", limit: .max))
+        }
+      }
+      return try JSONValue.parse(Files.read("\(directory)/result"))
+    }
+  }
+
+  var failures: [String] { result["failures"]?.array?.compactMap(\.string) ?? [] }
+  var virtualMilliseconds: Int64 { result["virtualMilliseconds"]?.integer ?? 0 }
+
+  /// The first failure without its numbers and details; `nil` if the run passed.
+  var symptom: [Substring]? {
+    failures.first.map {
+      Array(
+        $0.split(whereSeparator: \.isWhitespace).filter { !$0.contains(where: \.isNumber) }.prefix(
+          8))
+    }
+  }
+
+  /// Runs scenarios on several threads, and returns the results in order.
+  static func all(
+    _ scenarios: [FullScenario], threads: Int, _ arguments: ArgumentList? = nil, _ console: Console,
+    onResult: @escaping @Sendable (FullRun) -> Void = { _ in }
+  ) throws -> [FullRun] {
+    let pending = Monitor(Array(scenarios.enumerated())[...])
+    return try Threads.map(Array(0..<min(threads, scenarios.count))) { thread in
+      var runs: [(index: Int, run: FullRun)] = []
+      while let (index, scenario) = pending.update({ $0.popFirst() }) {
+        let run = try FullRun(
+          scenario, slot: Int(System.processes.currentID) + thread, arguments, console)
+        onResult(run)
+        runs.append((index, run))
+      }
+      return runs
+    }.joined().sorted { $0.index < $1.index }.map(\.run)
+  }
+}
