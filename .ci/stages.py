@@ -94,6 +94,7 @@ PHASES = [
     # These saturate the CPUs, have latency limits, or use fixed ports.
     Phase(1, [
         Stage("wheels", "configs/build-release; Tests/Install/release.sh", SMOKE),
+        Stage("whole-nodes", f"{SUITE} whole_nodes", "{} Quick", timeout_minutes=90),
         Stage("scenarios", 'Tests/Campaigns/scenarios.sh "$PROGRAM"'),
         Stage("drills", 'Tests/Campaigns/drills.sh "$PROGRAM"'),
         Stage("benchmarks", 'Tests/Campaigns/benchmarks.sh "$PROGRAM"'),

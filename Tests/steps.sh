@@ -28,17 +28,13 @@ clean_up() {
 trap clean_up EXIT
 
 # Runs a step, for ten minutes at most; shows what it wrote only when it fails.
-# A failure whose output contains $skip_reason counts as skipped.
 step() {
   local name="$1" start="$SECONDS" status=0
   shift
   running_step="$name"
   timeout 600 "$@" >"$work/output" 2>&1 || status=$?
   running_step=
-  if [ "$status" -ne 0 ] && [ -n "${skip_reason:-}" ] && grep -q "$skip_reason" "$work/output"; then
-    printf 'skipped: %s: %s\n' "$name" "$(grep -o "$skip_reason.*" "$work/output")"
-    return
-  elif [ "$status" -ne 0 ]; then
+  if [ "$status" -ne 0 ]; then
     printf 'failed: %s (status %d)\n' "$name" "$status" >&2
     cat "$work/output" >&2
     return 1

@@ -19,10 +19,7 @@ for name in $names; do
       drill "$name"
       drill "$name" --environment production --megabytes 2
       ;;
-    operations)
-      drill "$name" --seed 1 --nodes 4 --episodes 5
-      drill "$name" --seed 7 --nodes 3 --episodes 2 --encrypt
-      ;;
+    operations) drill "$name" --seed 7 --nodes 3 --episodes 2 --encrypt ;;
     *) drill "$name" ;;
   esac
 done

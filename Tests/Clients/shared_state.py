@@ -283,11 +283,17 @@ class Memories(Case):
         self.assertRaises(NotFound, right.get, loser)
 
     def test_a_fresh_read_sees_a_local_write_of_a_slow_node(self):
+        def refresh_in_time(reader):
+            """A refresh leaves out a host that a busy machine stalls for a second."""
+            start = time.monotonic()
+            reader.refresh()
+            return time.monotonic() - start < 1
+
         self.cluster.run("cluster", "slow", 1, "--delay", "30ms")
         writer, readers = self.at(1), [self.at(node) for node in (2, 3, 4)]
         for number, reader in enumerate(readers * 7):
             writer.remember(f"Version {number}", key="k")
-            reader.refresh()
+            eventually(lambda reader=reader: refresh_in_time(reader))
             self.assertEqual([one.text for one in reader.list(key="k")], [f"Version {number}"])
 
     def test_filters(self):

@@ -1,5 +1,6 @@
 import Crypto
 import LaneStorage
+import ModelDisk
 import Platform
 import Primitives
 import Records
@@ -42,6 +43,31 @@ struct ModelDiskTests {
   ) throws {
     #expect(try trial(isEncrypted).powerLosses() + trial(isEncrypted).failedSyncs() == [])
     #expect(try trial(isEncrypted).powerLosses(ignoringSyncs: true) != [])
+  }
+
+  @Test func `tables survive a power loss, and rows that it undid get new IDs`() throws {
+    var tables = TestTables.all
+    let index = try #require(tables.firstIndex { !$0.isGrouped })
+    tables[index].hasAscendingRowIDs = true
+    func lastRowID(_ disk: ModelDisk) throws -> [[ColumnValue]] {
+      try Reader(reading: "\(disk.root)/main").rows(
+        "SELECT max(rowid) FROM \(tables[index].name)", limit: 1)
+    }
+    func write(_ disk: ModelDisk) throws -> ModelDisk {
+      var generator = BatchGenerator(seed: 1)
+      let (storage, _) = try SwarmStorage.open(
+        directory: "\(disk.root)/main", tables: tables, logger: .silent, onDurable: { _ in },
+        onFailure: { _ in })
+      let opened = disk.snapshot
+      for _ in 1...6 { _ = storage.submit(generator.next()) }
+      try storage.close()
+      return opened.afterPowerLoss()
+    }
+    let before = ModelDisk()
+    let after = try write(before)
+    #expect(try lastRowID(after) == [[.null]])
+    _ = try write(after)
+    #expect(try lastRowID(after) != lastRowID(before))
   }
 
   @Test(arguments: [false, true]) func `a flipped bit in any frame loses nothing`(isEncrypted: Bool)

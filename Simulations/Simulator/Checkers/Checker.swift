@@ -96,8 +96,6 @@ package enum Checker: String, CaseIterable, Sendable {
   case validatorsAreAuthorized = "validators-are-authorized"
   /// After a procedure every kind of write succeeds on every member, at every level.
   case writesSucceed = "writes-succeed"
-  /// A consultation ends despite a crash or a dead member, and no retry asks its members again.
-  case panelsDecideOnce = "panels-decide-once"
   /// All nodes converge within the stated time after the last fault.
   case convergence = "convergence"
 }

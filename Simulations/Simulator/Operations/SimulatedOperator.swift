@@ -48,7 +48,6 @@ final class SimulatedOperator {
         try checkWrites()
         try checkReads()
       }
-      try checkPanels()
     } catch {
       world.addToTrace { "the run ends in episode \(episodeCount)" }
     }

@@ -306,3 +306,22 @@ extension WriteKind {
     return name
   }
 }
+
+extension Contribution {
+  /// Creates a first draft that is unique to the member.
+  init(draftOf member: AgentID, in id: ConsultationID) {
+    self.init()
+    (consultation, self.member, kind, text.partCount) = (id, member, .answer, 1)
+    value = KeyedHash(high: 0, low: member.low)
+  }
+}
+
+extension SimulatedNode {
+  /// A finished consultation, recounted from the node's ledger.
+  func outcome(of id: ConsultationID) -> Consultation? {
+    // A row that cannot be replayed is reported as missing.
+    chain?.row(of: PanelTables.outcome, key: [.bytes(id.bytes)]).flatMap {
+      try? PanelTables.consultation($0)
+    }
+  }
+}

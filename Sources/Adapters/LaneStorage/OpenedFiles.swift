@@ -99,7 +99,10 @@ struct OpenedState {
       try connection.transaction { () throws(SQLiteError) in
         try StateSchema.create(missing, of: layout, in: connection)
       }
+      // A backup or a recovery reads the file without creating its tables.
+      try makeDurable(connection)
     }
+    try StateSchema.skipRowIDs(of: layout, in: connection)
     let applied = try applied(connection)
     guard let rowsHash = try rowsHash(connection, applied: applied) else {
       throw connection.corruption("the row hash does not match the applied bundles")

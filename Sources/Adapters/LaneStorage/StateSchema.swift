@@ -1,3 +1,4 @@
+internal import Crypto
 internal import Database
 internal import Records
 
@@ -125,8 +126,16 @@ enum StateSchema {
   }
 
   /// The statement that records the highest row ID of a table before rows are deleted.
-  static func rowIDUpdate(of table: TableSchema) -> String {
-    "INSERT OR REPLACE INTO state_meta VALUES ('\(table.name)', \(lastRowID(of: table)))"
+  static func rowIDUpdate(of table: TableSchema, skipping gap: Int = 0) -> String {
+    "INSERT OR REPLACE INTO state_meta VALUES ('\(table.name)', \(lastRowID(of: table)) + \(gap))"
+  }
+
+  /// Leaves a random gap before the next row IDs. Rows that a power loss has undone are replayed in
+  /// another order, and other databases that refer to their old IDs must not find them there.
+  static func skipRowIDs(of tables: [TableSchema], in state: SQLiteConnection) throws(SQLiteError) {
+    for table in tables where table.hasAscendingRowIDs {
+      try state.execute(rowIDUpdate(of: table, skipping: Entropy.number(in: 0..<1 << 24)))
+    }
   }
 
   private static func lastRowID(of table: TableSchema) -> String {

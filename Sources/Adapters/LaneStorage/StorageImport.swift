@@ -24,6 +24,7 @@ package final class StorageImport {
     log = try DatabaseFile.log.file(in: directory).open(.bulk)
     state = try DatabaseFile.state.file(in: directory).open(.bulk, cacheBytes: RowRuns.cacheBytes)
     try StateSchema.create(StateSchema.definition(of: tables), of: tables, in: state)
+    try StateSchema.skipRowIDs(of: tables, in: state)
   }
 
   /// Adds rows; a later row replaces an earlier one with the same key.

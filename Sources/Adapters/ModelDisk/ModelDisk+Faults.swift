@@ -15,8 +15,8 @@ extension ModelDisk {
     files.image.withLock { $0.losePower(below: root) { random.next(below: 100) < percent } }
   }
 
-  /// Flips a bit of a nonzero byte in one of some files: near the end of their last write if
-  /// `isNewest`, or else anywhere. Returns the place.
+  /// Flips a bit of a nonzero byte in one of some files: in their last write if
+  /// `isNewest`, unless that is a header block, or else anywhere. Returns the place.
   package func flipBit(in paths: [String], isNewest: Bool, _ random: inout Xoshiro256) -> (
     path: String, offset: Int
   )? {
@@ -28,13 +28,15 @@ extension ModelDisk {
       }
     }
     random.shuffle(&candidates)
-    if isNewest { candidates.sort { $0.write.serial > $1.write.serial } }
+    if isNewest {
+      candidates.removeAll { $0.write.range.upperBound <= DiskBlock.byteCount }
+      candidates.sort { $0.write.serial > $1.write.serial }
+    }
     for (path, inode, write) in candidates {
       let content = image.inodes[inode].content.cached
       let offsets = (isNewest ? write.range : 0..<content.count).filter { content[$0] != 0 }
       guard !offsets.isEmpty else { continue }
-      let offset = offsets[
-        offsets.count - 1 - random.next(below: min(offsets.count, isNewest ? 64 : .max))]
+      let offset = offsets[random.next(below: offsets.count)]
       let bit = UInt8(1) << (random.next(below: 8) as Int)
       files.image.withLock {
         $0.inodes[inode].content.cached[offset] ^= bit

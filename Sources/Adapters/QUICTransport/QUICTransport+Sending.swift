@@ -7,6 +7,8 @@ extension QUICTransport {
   private static let silenceNanoseconds: UInt64 = 500_000_000
   /// The minimum time between two datagrams to a silent peer.
   private static let probeIntervalNanoseconds: UInt64 = 100_000_000
+  /// The silence after which a connection that cannot even probe is replaced.
+  private static let stallNanoseconds: UInt64 = 4_000_000_000
 
   /// Queues a frame on a channel.
   ///
@@ -31,6 +33,10 @@ extension QUICTransport {
       datagram.count <= QUICConfiguration.datagramBytesMax,
       "a datagram of \(datagram.count) bytes does not fit the smallest path")
     guard let connection = announcedConnection(id) else { return .notConnected }
+    guard !isStalled(connection) else {
+      abandon(id)
+      return .notConnected
+    }
     guard connection.datagrams.count < configuration.datagramsQueuedMax else {
       counters.datagramsDropped += 1
       return .full
@@ -58,6 +64,13 @@ extension QUICTransport {
     guard now >= connection.nextProbeAt else { return false }
     connection.nextProbeAt = now &+ QUICTransport.probeIntervalNanoseconds
     return true
+  }
+
+  /// Whether stream data has filled the congestion window of a long silent peer. Dialling then
+  /// notices its recovery sooner than QUIC's own probes do.
+  private func isStalled(_ connection: Connection) -> Bool {
+    connection.datagrams.count > 1
+      && loop.now() - min(loop.now(), connection.unresponsiveSince) > Self.stallNanoseconds
   }
 
   /// Sends a request. The response arrives as frames followed by one end event.

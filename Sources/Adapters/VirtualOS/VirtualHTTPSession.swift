@@ -45,11 +45,29 @@ struct VirtualHTTPSession: HTTPSession {
       transfer.headers = call.head?.headers ?? []
       let wantsMore = chunk.isEmpty || chunk.withUnsafeBytes(transfer.receiveBody)
       if transfer.isTooLarge { throw failure(.responseTooLarge) }
-      if let head = call.head, isComplete || !wantsMore { return head.status }
+      if let head = call.head, isComplete || !wantsMore {
+        if method != .get || head.status >= 400 {
+          trace(call, at: address, status: head.status, chunk)
+        }
+        return head.status
+      }
       if isClosed { throw failure(.connectionLost) }
       if transfer.isCancelled?() == true { throw failure(.cancelled) }
     }
     throw failure(.timedOut)
+  }
+
+  private func trace(_ call: HTTPCall, at address: SocketAddress, status: Int, _ response: [UInt8])
+  {
+    guard let onOutput = kernel.onOutput, let server = kernel.ports.bindings[.tcp(address)]?.process
+    else { return }
+    let bodies = [call.request.body, response].map {
+      String(decoding: $0.prefix(400), as: UTF8.self)
+    }
+    onOutput(
+      server.machine.directory,
+      "HTTP \(call.request.method.rawValue) \(call.request.target) \(bodies[0]) -> \(status) \(bodies[1])"
+    )
   }
 }
 

@@ -42,6 +42,6 @@ extension VirtualKernel {
   }
 
   private func log(_ machine: VirtualMachine, _ text: String) {
-    onOutput(machine.directory, "fault: \(text)\n")
+    onOutput?(machine.directory, "fault: \(text)\n")
   }
 }

@@ -29,8 +29,8 @@ package final class VirtualKernel: @unchecked Sendable {
   package var duplicateMillionths: UInt64 = 0
   /// The sync latency of new machines, in nanoseconds.
   package var syncLatency: ClosedRange<UInt64> = 100_000...1_000_000
-  /// Receives what is written to standard streams, with the directory of the machine.
-  package var onOutput: (_ machine: String, _ text: String) -> Void = { _, _ in }
+  /// Receives standard streams, faults, and HTTP writes and errors, with the directory of the machine.
+  package var onOutput: ((_ machine: String, _ text: String) -> Void)?
 
   let scheduler: VirtualScheduler
   let disk = ModelDisk.unmounted()

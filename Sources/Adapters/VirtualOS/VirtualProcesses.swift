@@ -18,7 +18,7 @@ struct VirtualProcesses: Processes {
 
   func file(descriptor: Int32) -> any OpenFile {
     PseudoFile { [kernel] bytes in
-      kernel.onOutput(kernel.process.machine.directory, String(decoding: bytes, as: UTF8.self))
+      kernel.onOutput?(kernel.process.machine.directory, String(decoding: bytes, as: UTF8.self))
       guard let file = kernel.process.streams[descriptor] else { return }
       // The model disk itself never fails a write.
       _ = try? file.write(bytes, at: file.status().byteCount)

@@ -143,7 +143,8 @@ extension LedgerHandler {
       guard let proof else {
         throw APIProblem(
           .notFound,
-          "operation \(operation) not found on this node; it may not have replicated yet")
+          "operation \(operation) not found on this node; it may not have replicated yet, or be "
+            + "older than the node's history")
       }
       return ProofView(operation: operation, proof: proof)
     }

@@ -5,7 +5,8 @@ package import Records
 /// so a late copy of its card cannot bring it back.
 package struct MemoryTombstone: LiveRow, StoredRow, Hashable {
   package static let schema = TableSchema(
-    of: MemoryTombstone.self, number: 143, name: "expired_memory", keyColumnCount: 2)
+    of: MemoryTombstone.self, number: 143, name: "expired_memory", keyColumnCount: 2,
+    hasAscendingRowIDs: true)
   /// The column of `LiveTables.memoryFactSchema` that has the memory.
   package static let factColumn = 5
 

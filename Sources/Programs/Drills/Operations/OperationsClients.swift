@@ -76,6 +76,7 @@ struct OperationsClients: Sendable {
       return error is Interruption || error is HTTPClientError
     }
     return explainedStatuses.contains(refusal.status)
+      || refusal.detail.contains(ScenarioLog.diskFullText)
   }
 
   // MARK: Checks

@@ -101,19 +101,24 @@ struct ScenarioChecker {
   /// Returns the acknowledged writes that some node lacks. Nodes are queried in parallel.
   private func missing(_ writes: [ScenarioLog.LaneWrite]) throws -> [String] {
     context.console.error("looking for \(writes.count) acknowledged writes on every node")
+    let (isPruned, losses) = (context.kernel != nil && scenario.pruning != nil, injector.dataLosses)
     return try Threads.map(members) { [target = injector.target] node in
+      // A node has no proofs from before its snapshot. Its rows equal those of the others.
+      let hasHistory = !isPruned && losses[node] == nil
       // Retry when a node reports overload.
       let client = target.client(node, .untilConfirmed(attemptTimeoutMilliseconds: 5_000))
       var missing: [String] = []
       for write in writes {
-        for operation in write.operations {
-          do {
-            _ = try client.get("/v1/operations/\(operation)/proof")
-          } catch let refusal as APIRefusal where refusal.status == 404 {
+        // An operation id alone could have been reused after a loss.
+        let paths =
+          (write.question.map { ["/v1/questions/\($0)"] } ?? [])
+          + (hasHistory ? write.operations.map { "/v1/operations/\($0)/proof" } : [])
+        for path in paths {
+          do { _ = try client.text(path) } catch let refusal as APIRefusal
+            where refusal.status == 404
+          {
             missing.append(
-              "node \(node + 1) is missing \(operation), acknowledged at \(write.tier.rawValue)")
-          } catch let refusal as APIRefusal where refusal.status == 410 {
-            // Only a bundle that was executed is pruned.
+              "node \(node + 1) is missing \(path), acknowledged at \(write.tier.rawValue)")
           }
         }
       }

@@ -4,6 +4,9 @@ internal import Platform
 
 /// The outcomes that the clients of a scenario have seen.
 struct ScenarioLog: Sendable {
+  /// Part of the refusal of a node whose disk is full.
+  static let diskFullText = "is full; try another node"
+
   /// The nodes that have refused their last connection.
   var down: Set<Int> = []
   /// A write to a lane that was acknowledged.
@@ -13,6 +16,8 @@ struct ScenarioLog: Sendable {
     let operations: [String]
     let node: Int?
     let call: UInt64
+    /// The id of a question that it asked.
+    let question: String?
   }
 
   /// The history of control plane operations.
@@ -53,10 +58,14 @@ struct ScenarioLog: Sendable {
       let reached = json?["consistency"]?["reached"]?.string
       let operations = json?["operations"]?.array?.compactMap(\.string) ?? []
       if reached == tier.rawValue || tier == .local && reached != nil, !operations.isEmpty {
-        acknowledged.append(LaneWrite(tier: tier, operations: operations, node: node, call: call))
+        acknowledged.append(
+          LaneWrite(
+            tier: tier, operations: operations, node: node, call: call,
+            question: json?["deadline"] == nil ? nil : json?["id"]?.string))
         return (.acknowledged, json)
       }
     case 421, 503: return (.refused, nil)
+    case 500 where text.contains(Self.diskFullText): return (.refused, nil)
     case 504: return (.unknown, nil)
     case 409 where text.contains("record-full"): return (.refused, nil)
     // open set: HTTP statuses

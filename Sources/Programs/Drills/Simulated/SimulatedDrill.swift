@@ -28,13 +28,13 @@ package enum SimulatedDrill {
     kernel.syncLatency =
       scenario.diskLatency.shortest.nanoseconds...scenario.diskLatency.longest.nanoseconds
     kernel.programs[Files.executable] = { program($0, console) }
-    kernel.onOutput = { machine, text in
-      guard isTraced else { return }
+    func print(machine: String, text: String) {
       let source =
         "\(kernel.elapsedNanoseconds / 1_000_000) ms \(machine == "/" ? "operator" : Files.name(of: machine))"
       // A reader that has gone away does not change the result.
       try? trace.write(text.split(separator: "\n").flatMap { "\(source): \($0)\n".utf8 })
     }
+    if isTraced { kernel.onOutput = print }
     var result: JSONValue
     do { result = try run(scenario, kernel, history: outputs[1], picture: outputs[2]) } catch {
       result = ["failures": [.string("\(error)")]]
@@ -84,7 +84,7 @@ package enum SimulatedDrill {
     return [
       "failures": .strings(
         verdict.outcome != .pass && verdict.failures.isEmpty
-          ? [verdict.outcome.rawValue] : verdict.failures),
+          ? [verdict.outcome.rawValue] : verdict.failures + verdict.lostWrites.prefix(1)),
       "text": .string(verdict.text + "\n"), "verdict": try JSONValue.parse(verdict.json),
     ]
   }

@@ -77,6 +77,10 @@ final class SimulatedHosts {
       }
       // Only in a larger cluster does a node discard its log by itself.
       if scenario.nodeCount < 3 { try recover(node) }
+      if scenario.nodeCount == 1 {
+        try Files.removeIfPresent(
+          "\(machines[node].directory)/\(NodeConfiguration.foundedFileName)")
+      }
     }
   }
 
@@ -145,7 +149,12 @@ final class SimulatedHosts {
     for (node, machine) in machines.enumerated() where machine.hasFailed || corrupt.contains(node) {
       try injector.kill(node, .crash(node))
       guard corrupt.contains(node) else { continue }
-      try recover(node)
+      do { try recover(node) } catch
+        where "\(error)".contains("the data keys are missing or corrupt")
+      {
+        // Both copies are hit, which costs the disk.
+        try injector.wipe(node, .crash(node))
+      }
       injector.recordDataLoss(node)
     }
   }
@@ -199,7 +208,10 @@ final class SimulatedHosts {
     if let last = lastVictim, last != victim, !injector.removed.contains(last) {
       // A node that does not respond has not recovered.
       let health = try? injector.target.operatorClient(last, injector.target.polling).get("/ready")
-      guard let health, health["troubles"] ?? [] == [], pendingDamage.isEmpty else { return false }
+      guard let health,
+        (health["troubles"]?.array ?? []).allSatisfy({ $0["name"] == "network-disturbed" }),
+        pendingDamage.isEmpty
+      else { return false }
     }
     lastVictim = victim
     return true

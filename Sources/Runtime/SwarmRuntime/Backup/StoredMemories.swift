@@ -24,6 +24,8 @@ final class StoredMemories: MemorySource {
   private let isCancelled: () -> Bool
   private let reader: Reader
   private let facts: FactReader
+  /// A stopped node of an older release lacks their table.
+  private let hasTombstones: Bool
   private var stores: [String: MemoryStore] = [:]
 
   init(
@@ -37,6 +39,10 @@ final class StoredMemories: MemorySource {
     self.isCancelled = isCancelled
     let reader = try Reader(reading: SwarmSetup(configuration).paths.swarm.installed)
     self.reader = reader
+    hasTombstones = try !reader.rows(
+      "SELECT 1 FROM sqlite_schema WHERE name = ?",
+      parameters: [.text(MemoryTombstone.schema.name)], limit: 1
+    ).isEmpty
     facts = FactReader { try reader.rows($0, parameters: $1, limit: $2) }
   }
 
@@ -71,7 +77,7 @@ final class StoredMemories: MemorySource {
   }
 
   func isPurged(_ memory: MemoryID, in space: SpaceID) throws -> Bool {
-    try facts.hasTombstone(memory, in: space)
+    try hasTombstones && facts.hasTombstone(memory, in: space)
   }
 
   func query(_ member: NodeID, for request: BackupRequest) throws -> BackupResponse? {

@@ -35,7 +35,8 @@ package struct ControlRepair {
   /// A description of the repair for the operator.
   package var plan: String {
     memberCount == 1
-      ? "keep a copy, and cut the log off before the damage if possible; later changes are lost"
+      ? "keep a copy, and cut the log off before the damage if possible; later changes are lost; "
+        + "if it is set aside instead, also delete the file \(NodeConfiguration.foundedFileName)"
       : "set it aside: the node loses its votes and rejoins as a new incarnation, first as a "
         + "learner; a majority of the voters must be running, or another node be made "
         + "the --sole-voter"

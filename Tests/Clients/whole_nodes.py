@@ -1,0 +1,86 @@
+"""The whole-node simulator: its determinism, its shrinker, the corpus and random seeds.
+
+    python whole_nodes.py EXECUTABLE [TEST...]
+"""
+
+import json
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+from local_cluster import PROGRAM
+
+CORPUS = Path(__file__).resolve().parents[2] / "Simulations/Corpus/Full"
+
+
+class Case(unittest.TestCase):
+    maxDiff = None
+
+    def setUp(self):
+        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def simulate(self, *arguments):
+        command = [PROGRAM, "simulate", "--full", "-o", "json", *arguments]
+        result = subprocess.run(command, cwd=self.directory, capture_output=True, text=True, check=False)
+        self.assertTrue(result.stdout, result.stderr)
+        report = json.loads(result.stdout)
+        self.assertEqual(result.returncode, 0 if report["passed"] else 1)
+        return [run for scenario in report["scenarios"] for run in scenario["runs"]]
+
+    def passing(self, *arguments):
+        runs = self.simulate("--no-shrink", *arguments)
+        self.assertEqual([(run["seed"], run["statements"], run["failures"]) for run in runs if run["failures"]], [])
+        return [run["audit"] for run in runs]
+
+    def check_determinism(self, count):
+        audits = self.passing("generated", "--seeds", f"1..{count}")
+        self.assertEqual(len(set(audits)), count)
+        with subprocess.Popen([sys.executable, "-c", "while True: pass"]) as busy:
+            try:
+                self.assertEqual(self.passing("generated", "--seeds", f"1..{count}", "--threads", "3"), audits)
+            finally:
+                busy.kill()
+
+
+class Quick(Case):
+    def test_runs_are_equal_beside_a_busy_loop(self):
+        self.check_determinism(4)
+
+    def test_random_seeds(self):
+        self.passing("generated", "--seeds", "5..55")
+
+    def test_the_corpus(self):
+        files = sorted(CORPUS.glob("*.txt"))
+        self.assertTrue(files)
+        for file in files:
+            with self.subTest(file.name):
+                self.passing(file)
+
+    def test_a_failure_is_shrunk_to_a_file_that_replays(self):
+        needed = ["nodes 1", "duration 4s", "expect local within 1s", "at 1s hung disk 1 for 2s"]
+        (self.directory / "stall.txt").write_text("\n".join([*needed, "encrypted", "at 3.5s power loss 1 for 10ms"]))
+        self.assertTrue(self.simulate("stall.txt", "--seed", "7")[0]["failures"])
+        self.assertEqual((self.directory / "failure-stall-7.txt").read_text().splitlines(), ["seed 7", *needed])
+        first, second = (self.simulate("failure-stall-7.txt", "--no-shrink") for _ in range(2))
+        self.assertTrue(first[0]["failures"])
+        self.assertEqual(first, second)
+
+
+class Campaigns(Case):
+    def test_twenty_runs_are_equal_beside_a_busy_loop(self):
+        self.check_determinism(20)
+
+    def test_random_seeds(self):
+        self.passing("generated", "--seeds", "56..400")
+
+    def test_operations(self):
+        self.passing("operations", "--seeds", "1..2", "--nodes", "4", "--episodes", "5")
+
+    def test_the_shipped_scenarios(self):
+        self.passing("--all")
+
+
+if __name__ == "__main__":
+    unittest.main()
