@@ -555,7 +555,7 @@ let testTargets: [Target] = [
     "LaneStorageTests",
     [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry",
-      "Platform", "LaneStorage", "CSQLite", "Database", "StorageTestKit",
+      "Platform", "LaneStorage", "CSQLite", "Database", "StorageTestKit", "ModelDisk",
     ]),
   tests("QUICTransportTests", ["Reactor", "QUICTransport", "Telemetry", "Primitives"]),
   tests("HTTPServerTests", ["CMicroHTTPD", "Primitives", "JSONText", "HTTPServer", "HTTPClient"]),

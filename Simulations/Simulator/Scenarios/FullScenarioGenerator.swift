@@ -13,7 +13,7 @@ package struct FullScenarioGenerator {
   ]
 
   /// Placeholders: S start, E end, D duration, R a moment of the recovery that begins at E, L later;
-  /// A and B two nodes, V the one node that may lose data; J a journal, X one of `recoveryFaults`.
+  /// A and B two nodes, V the one node that may lose data; J each journal, X one of `recoveryFaults`.
   private static let localFaults = [
     "S power loss all for D", "S power loss A for D", "S kill A for D",
     "S power loss all for D; R X", "S kill A for D; R X",
@@ -21,6 +21,7 @@ package struct FullScenarioGenerator {
     "S full disk all for D",
     "S hung disk A for D", "S slow disk A 200ms for D; E power loss A for 500ms", "S pause A for D",
     "S power loss all for D; S flip A newest J; S start A",
+    "S power loss all for D; S flip all newest J; S start A",
   ]
   private static let clusterFaults = [
     "S isolate A; E heal", "S partition A | B; E heal", "S cut A -> B; E heal",
@@ -80,10 +81,12 @@ package struct FullScenarioGenerator {
       "S": "\(start)ms", "E": "\(end)ms", "D": "\(length)ms", "L": "\(end + 1_000)ms",
       "R": "\(end + random.next(in: 1...pick([20, 200, 1_000])))ms", "A": "\(first + 1)",
       "B": "\((first + 1) % nodeCount + 1)", "V": "\(victim)",
-      "J": pick(HardwareFault.journals),
+
     ]
     return template.replacing("X", with: pick(Self.recoveryFaults)).split(separator: "; ").map {
       "at " + $0.map { values[$0] ?? String($0) }.joined()
+    }.flatMap { line in
+      line.hasSuffix("J") ? HardwareFault.journals.map { line.dropLast() + $0 } : [line]
     }
   }
 

@@ -9,6 +9,8 @@ struct Inode {
   var dirty: [(serial: Int, change: ContentChange)] = []
   var lastWrite: (serial: Int, range: Range<Int>)?
   var openCount = 0
+  /// The last byte that a fault has changed.
+  var flip: (offset: Int, value: UInt8)?
   var entries: (cached: [String: Int], durable: [String: Int]) = ([:], [:])
 }
 

@@ -34,11 +34,16 @@ extension ModelDisk {
     }
     for (path, inode, write) in candidates {
       let content = image.inodes[inode].content.cached
+      // Parity covers one bad block, so the next flip waits until the last one is overwritten.
+      if isNewest, let flip = image.inodes[inode].flip, content[flip.offset] == flip.value {
+        continue
+      }
       let offsets = (isNewest ? write.range : 0..<content.count).filter { content[$0] != 0 }
       guard !offsets.isEmpty else { continue }
       let offset = offsets[random.next(below: offsets.count)]
       let bit = UInt8(1) << (random.next(below: 8) as Int)
       files.image.withLock {
+        $0.inodes[inode].flip = (offset, content[offset] ^ bit)
         $0.inodes[inode].content.cached[offset] ^= bit
         $0.inodes[inode].content.durable[offset] ^= bit
       }

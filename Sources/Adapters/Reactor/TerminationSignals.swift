@@ -21,6 +21,8 @@ package enum TerminationSignals {
     // A blocked signal reaches the signalfd even if it is ignored.
     if !exitsOnHangup { signal(SIGHUP, SIG_IGN) }
     for number in [SIGUSR1, SIGUSR2, SIGPIPE, SIGXFSZ, SIGTTOU] { signal(number, SIG_IGN) }
+    // If the parent ignores it, no child's status could be collected.
+    signal(SIGCHLD, SIG_DFL)
     System.processes.block(signals: numbers)
   }
 

@@ -17,18 +17,20 @@ extension VirtualKernel {
     scheduler.exitIfKilled()
   }
 
-  /// Flips a bit in one of some files; see `ModelDisk.flipBit`.
-  package func flipBit(of machine: VirtualMachine, in paths: [String], isNewest: Bool) {
-    guard let place = disk.flipBit(in: paths, isNewest: isNewest, &random) else { return }
+  /// Flips a bit in one of some files and returns its path; see `ModelDisk.flipBit`.
+  package func flipBit(of machine: VirtualMachine, in paths: [String], isNewest: Bool) -> String? {
+    guard let place = disk.flipBit(in: paths, isNewest: isNewest, &random) else { return nil }
     log(machine, "a bit flips in byte \(place.offset) of \(place.path)")
+    return place.path
   }
 
   /// Lets a sync take its time, and decides how it ends.
   func sync(_ path: String) -> ModelDisk.SyncVerdict {
     let (machine, start) = (process.machine, scheduler.now)
-    let (extra, end) = machine.slowdown
+    machine.slowdowns.removeAll { $0.until <= start }
+    let extra = machine.slowdowns.map { min($0.nanoseconds, $0.until - start) }.max() ?? 0
     scheduler.pause(
-      until: start + random.next(in: machine.syncLatency) + min(extra, end - min(end, start)))
+      until: start + random.next(in: machine.syncLatency) + extra)
     if machine.crashPointMillionths > 0, path.contains("/control/"),
       random.next(below: 1_000_000) < machine.crashPointMillionths
     {

@@ -12,8 +12,8 @@ package final class VirtualMachine: @unchecked Sendable {
   package var clockDriftMillionths: Int64 = 0
   /// In nanoseconds.
   package var syncLatency: ClosedRange<UInt64>
-  /// The latency that a sync has on top, until a monotonic time at most.
-  package var slowdown: (nanoseconds: UInt64, until: UInt64) = (0, 0)
+  /// The latencies that a sync has on top, each until a monotonic time at most.
+  package var slowdowns: [(nanoseconds: UInt64, until: UInt64)] = []
   /// The space that is left; `nil` for plenty.
   package var freeBytes: Int?
   package var failsNextSync = false

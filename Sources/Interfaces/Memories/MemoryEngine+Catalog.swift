@@ -110,7 +110,8 @@ extension MemoryEngine {
       }
     }
     if let last = try store.tombstoneCheckpoint(),
-      try facts.tombstones(after: last.row - 1, limit: 1).first?.tombstone.memory.bytes
+      let found = try facts.tombstones(after: last.row - 1, limit: 1).first, found.row == last.row,
+      found.tombstone.memory.bytes
         == last.fingerprint
     {
       indexing.tombstoneRow = last.row

@@ -44,16 +44,18 @@ final class LaneClient {
   func run(_ threads: ThreadGroup) {
     var next = SystemClock.nanoseconds + random.next(in: 0...intervalNanoseconds)
     while threads.wait(until: next) {
-      let (request, call) = (nextRequest(), SystemClock.nanoseconds)
+      let ((request, read), call) = (nextRequest(), SystemClock.nanoseconds)
       next = call + random.next(in: 0...(2 * intervalNanoseconds))
       let outcome = selector.send(
         request, nodeTimeoutMilliseconds: clients.timeoutMilliseconds, &random
       ) { $0 >= 500 }
-      clients.log.update { _ = $0.record(outcome, tier, call: call, node: selector.lastNode) }
+      clients.log.update {
+        _ = $0.record(outcome, tier, call: call, node: selector.lastNode, expecting: read)
+      }
     }
   }
 
-  private func nextRequest() -> PlainRequest {
+  private func nextRequest() -> (PlainRequest, ScenarioLog.Read?) {
     writes += 1
     let text = "\(number)-\(tier.rawValue)-\(writes)"
     let record = "record-\(random.next(below: LaneClient.records))"
@@ -64,7 +66,8 @@ final class LaneClient {
       // open set: random numbers below 4
       default: ("POST", "/v1/records/drill-tags/\(record)/set", ["add": .string(text)])
       }
-    return clients.request(
-      method, path, body, tier, token: clients.tokens[number % clients.tokens.count])
+    let token = clients.tokens[number % clients.tokens.count]
+    let read = body["add"].map { ("/v1/records/drill-tags/\(record)", $0.compactText) }
+    return (clients.request(method, path, body, tier, token: token), read)
   }
 }

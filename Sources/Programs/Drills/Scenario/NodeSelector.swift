@@ -60,6 +60,11 @@ struct NodeSelector {
           return $0.down.count < nodes.count
         }
         if canFailOver { lastNode = nil }
+        if canFailOver, avoidedUntil.contains(where: { $0 <= SystemClock.nanoseconds }) {
+          return send(
+            request, nodeTimeoutMilliseconds: nodeTimeoutMilliseconds, &random,
+            shouldAvoid: shouldAvoid)
+        }
       }
       return error == .unreachable ? .refused : .unknown
     }

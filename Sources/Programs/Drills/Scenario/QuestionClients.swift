@@ -10,6 +10,7 @@ internal import Simulator
 final class QuestionClients: Sendable {
   private struct TrackedQuestion: Sendable {
     let id: String
+    let askedAt: UInt64
     var record: QuestionRecord
   }
 
@@ -44,14 +45,16 @@ final class QuestionClients: Sendable {
 
   /// Waits until the questions have settled on `nodes`, which must agree, and reads which answers
   /// count.
-  func finish(at nodes: [Int], mayBeLost: Bool, _ signals: SignalWaiter) throws {
+  func finish(at nodes: [Int], lastDataLoss: UInt64, _ signals: SignalWaiter) throws {
     let readers = nodes.map {
       clients.target.client($0, .untilConfirmed(attemptTimeoutMilliseconds: 5_000))
     }
     let end = SystemClock.milliseconds + DrillCheck.timeoutMilliseconds
     for (index, question) in questions.value.enumerated() {
       // It was asked at `local`.
-      if mayBeLost, readers.allSatisfy({ read(index, by: $0) == nil }) { continue }
+      if question.askedAt < lastDataLoss, readers.allSatisfy({ read(index, by: $0) == nil }) {
+        continue
+      }
       for (node, reader) in zip(nodes, readers) {
         let isSettled = try signals.wait(milliseconds: end - SystemClock.milliseconds) {
           read(index, by: reader) == true
@@ -93,7 +96,8 @@ final class QuestionClients: Sendable {
     let index = questions.update {
       $0.append(
         TrackedQuestion(
-          id: id, record: QuestionRecord(deadline: deadline, answerCount: plan.answers.count)))
+          id: id, askedAt: call,
+          record: QuestionRecord(deadline: deadline, answerCount: plan.answers.count)))
       return $0.count - 1
     }
     let helpers = ThreadGroup()

@@ -29,7 +29,8 @@ struct ScenarioChecker {
     verdict.nanoseconds = end - start
     verdict.hadFaults = injector.events.contains(where: \.isDisruptive)
     try checkHealing(&verdict, loadEnd: loadEnd)
-    try questions.finish(at: members, mayBeLost: !injector.dataLosses.isEmpty, context.signals)
+    try questions.finish(
+      at: members, lastDataLoss: injector.dataLosses.values.max() ?? 0, context.signals)
     var log = clients.log.value
     // Read every key through every node, so that a lost acknowledged write appears in the history.
     log.history = FinalReader(log.history).read(members, of: injector.target)
@@ -110,16 +111,14 @@ struct ScenarioChecker {
       var missing: [String] = []
       for write in writes {
         // An operation id alone could have been reused after a loss.
-        let paths =
-          (write.question.map { ["/v1/questions/\($0)"] } ?? [])
-          + (hasHistory ? write.operations.map { "/v1/operations/\($0)/proof" } : [])
-        for path in paths {
-          do { _ = try client.text(path) } catch let refusal as APIRefusal
-            where refusal.status == 404
-          {
-            missing.append(
-              "node \(node + 1) is missing \(path), acknowledged at \(write.tier.rawValue)")
-          }
+        let proofs = hasHistory ? write.operations.map { ("/v1/operations/\($0)/proof", "{") } : []
+        for (path, text) in proofs + (write.read.map { [$0] } ?? []) {
+          do {
+            if try client.text(path).contains(text) { continue }
+          } catch let refusal as APIRefusal where refusal.status == 404 {}
+          missing.append(
+            "node \(node + 1) is missing \(write.operations[0]), acknowledged at "
+              + "\(write.tier.rawValue), in \(path)")
         }
       }
       return missing
@@ -156,7 +155,9 @@ struct ScenarioChecker {
     let report = WorkloadReport(availability, questions.records)
     verdict.workload = report
     verdict.expectations += scenario.expectations(of: log.attempts, report, during: run)
-    guard report.timely > 0, doQuorumsIntersect, areClocksClose, injector.dataLosses.isEmpty else {
+    guard report.timely > 0, doQuorumsIntersect, areClocksClose,
+      context.kernel == nil || injector.dataLosses.isEmpty
+    else {
       return
     }
     verdict.expectations.append(

@@ -104,6 +104,10 @@ final class ScenarioDrill {
     let (questions, threads, watchers) = (QuestionClients(clients), ThreadGroup(), ThreadGroup())
     defer { for group in [threads, watchers] { group.stop() } }
     let features = try hosts.map { _ in try FeatureLoad(scenario, injector, context) }
+    injector.onDataLoss = { node in
+      clients.log.update { _ = $0.emptied.insert(node) }
+      features?.loseDisk(of: node)
+    }
     hosts?.begin(injector) { [unowned self] in schedule(.recover($1), after: $0) }
     let start = SystemClock.nanoseconds
     features?.start(in: threads)
@@ -171,7 +175,7 @@ final class ScenarioDrill {
     case .fault(let fault):
       if try hosts?.inject(fault, injector) != true {
         do { try inject(fault, dueAt: due, injector) } catch
-          where hosts?.skip(fault, after: error) == true
+          where hosts?.skip(fault, after: error, injector) == true
         {}
       }
     }

@@ -9,6 +9,10 @@ struct ScenarioLog: Sendable {
 
   /// The nodes that have refused their last connection.
   var down: Set<Int> = []
+  /// The nodes that have lost their data, and so may not know an agent or a collection yet.
+  var emptied: Set<Int> = []
+  typealias Read = (path: String, text: String)
+
   /// A write to a lane that was acknowledged.
   struct LaneWrite: Sendable {
     let tier: WriteTier
@@ -16,8 +20,8 @@ struct ScenarioLog: Sendable {
     let operations: [String]
     let node: Int?
     let call: UInt64
-    /// The id of a question that it asked.
-    let question: String?
+    /// A read whose response must contain a text, unless later writes may replace this one.
+    let read: Read?
   }
 
   /// The history of control plane operations.
@@ -30,12 +34,15 @@ struct ScenarioLog: Sendable {
   var unexpected: [String] = []
 
   /// Records a write to a lane that has just ended; returns the response if it was acknowledged.
-  mutating func record(_ result: NodeSelector.Outcome, _ tier: WriteTier, call: UInt64, node: Int?)
+  mutating func record(
+    _ result: NodeSelector.Outcome, _ tier: WriteTier, call: UInt64, node: Int?,
+    expecting expected: Read? = nil
+  )
     -> JSONValue?
   {
     let (outcome, reply): (WriteAttempt.Outcome, JSONValue?) =
       switch result {
-      case .response(let response): read(response, tier, node: node, call: call)
+      case .response(let response): read(response, tier, node: node, call: call, expected)
       case .refused: (.refused, nil)
       case .unknown: (.unknown, nil)
       }
@@ -46,7 +53,8 @@ struct ScenarioLog: Sendable {
   }
 
   private mutating func read(
-    _ response: NodeConnection.Response, _ tier: WriteTier, node: Int?, call: UInt64
+    _ response: NodeConnection.Response, _ tier: WriteTier, node: Int?, call: UInt64,
+    _ expected: Read?
   ) -> (
     WriteAttempt.Outcome, JSONValue?
   ) {
@@ -58,14 +66,16 @@ struct ScenarioLog: Sendable {
       let reached = json?["consistency"]?["reached"]?.string
       let operations = json?["operations"]?.array?.compactMap(\.string) ?? []
       if reached == tier.rawValue || tier == .local && reached != nil, !operations.isEmpty {
+        let question = json?["deadline"] == nil ? nil : json?["id"]?.string
         acknowledged.append(
           LaneWrite(
             tier: tier, operations: operations, node: node, call: call,
-            question: json?["deadline"] == nil ? nil : json?["id"]?.string))
+            read: question.map { ("/v1/questions/\($0)", $0) } ?? expected))
         return (.acknowledged, json)
       }
     case 421, 503: return (.refused, nil)
     case 500 where text.contains(Self.diskFullText): return (.refused, nil)
+    case 401, 404: if node.map(emptied.contains) == true { return (.refused, nil) }
     case 504: return (.unknown, nil)
     case 409 where text.contains("record-full"): return (.refused, nil)
     // open set: HTTP statuses

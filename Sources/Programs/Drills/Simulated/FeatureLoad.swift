@@ -36,10 +36,12 @@ struct FeatureLoad {
         clients?.pauseMilliseconds = Int(16_000 / scenario.memoriesPerSecond)
       }
       setMembers(Array(target.ids.indices))
-      injector.onDataLoss = { [clients] node in clients?.writes.update { $0.loseDisk(of: node) } }
+
     }
     try createSwarms()
   }
+
+  func loseDisk(of node: Int) { clients?.writes.update { $0.loseDisk(of: node) } }
 
   func start(in threads: ThreadGroup) {
     clients?.start(in: threads)
@@ -58,8 +60,10 @@ struct FeatureLoad {
         "every node takes a final write",
         {
           for node in members {
-            _ = try target.client(node, .untilConfirmed(attemptTimeoutMilliseconds: 5_000))
-              .register(AgentRegistration("last \(node)", "Ends a drill"), level: "final")
+            try retry {
+              _ = try target.client(node, .once).register(
+                AgentRegistration("last \(node)", "Ends a drill"), level: "final")
+            }
           }
         }
       )
@@ -67,7 +71,7 @@ struct FeatureLoad {
     if let clients {
       checks.append(
         (
-          "every kind of write reads back",
+          "\(clients.writes.value.recent.count) other writes read back",
           {
             let failures =
               try clients.readEverything(round: nil) { false } + clients.writes.value.unexplained
@@ -76,7 +80,7 @@ struct FeatureLoad {
         ))
     }
     checks += swarms.map { writes in
-      ("\(writes.swarm.name) has all its writes", { try check(writes, at: members) })
+      ("\(writes.swarm.name) has its \(writes.count) writes", { try check(writes, at: members) })
     }
     if scenario.full.features.contains(.backups) {
       checks.append(("the backups are valid", { try checkBackups(of: members) }))
@@ -138,9 +142,11 @@ struct FeatureLoad {
   private func check(_ writes: SwarmWrites, at members: [Int]) throws {
     var writes = writes
     writes.swarm.nodes = members.map { target.urls[$0] }
-    if try target.operatorClient(members[0], .faultTolerant).text("/v1/status").contains(
-      "swarms-orphaned")
-    {
+    if scenario.nodeCount == 1, scenario.steps.contains(where: { $0.fault == .corrupt(0) }) {
+      try retry {
+        guard try target.operatorClient(0, .once).text("/v1/status").contains("swarms-orphaned")
+        else { throw WorkFailure("it is not kept as an orphan") }
+      }
       let directory = cluster.file.nodes[members[0]].dir
       try context.command([
         "swarm", "recover", writes.swarm.name, "--dir", directory, "--from", directory, "--apply",
@@ -149,7 +155,11 @@ struct FeatureLoad {
     }
     try retry { try SwarmWrites(writes.swarm, level: "final").write(through: 0) }
     try retry(writes.verify)
-    if scenario.retentionSeconds ?? .max <= 10 { try retry(writes.verifyExpiry) }
+    // Rows that a clock jump has stamped too late stay that much longer.
+    let delay = scenario.steps.reduce(Int(scenario.retentionSeconds ?? 0) * 1_000) { sum, step in
+      if case .clockJump(_, let jump) = step.fault { sum + Int(max(0, jump)) } else { sum }
+    }
+    if delay <= 600_000 { try retry(extraMilliseconds: delay, writes.verifyExpiry) }
   }
 
   private func checkBackups(of members: [Int]) throws {
@@ -166,9 +176,10 @@ struct FeatureLoad {
     }
   }
 
-  private func retry(_ attempt: () throws -> Void) throws {
+  private func retry(extraMilliseconds: Int = 0, _ attempt: () throws -> Void) throws {
     var backoff = Backoff(
-      milliseconds: DrillCheck.timeoutMilliseconds, delayMin: 250, delayMax: 4_000)
+      milliseconds: DrillCheck.timeoutMilliseconds + extraMilliseconds, delayMin: 250,
+      delayMax: 4_000)
     while true {
       do { return try attempt() } catch { guard backoff.wait() else { throw error } }
     }

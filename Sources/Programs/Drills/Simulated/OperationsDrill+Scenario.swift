@@ -26,13 +26,24 @@ extension OperationsDrill {
       }
   }
 
+  private static func requirement(of name: String) -> String {
+    if Int(name) != nil {
+      return "must be 1 to \(OperationsPlan.episodesMax), precede the named procedures, and follow "
+        + "every earlier episode that changes the members"
+    }
+    if name == named[0].key { return "needs 'encrypted', and must precede the other named ones" }
+    return (named.contains { $0.key == name } ? "is out of order" : "is unknown")
+      + "; the order is " + named.map(\.key).joined(separator: ", ")
+  }
+
   /// Throws unless the procedures can run in their order. A number is an episode of the seed's plan.
   init(_ scenario: Scenario, seed: UInt64) throws {
     let allowed = ["procedure", "nodes", "seed", "encrypted", "protocol", "disk", "disk latency"]
-    guard OperationsPlan.sizes.contains(scenario.nodeCount),
-      scenario.statements.allSatisfy(allowed.contains)
-    else {
-      throw UsageError("'procedure' needs 3 to 7 nodes, and brings its own clients and faults")
+    guard OperationsPlan.sizes.contains(scenario.nodeCount) else {
+      throw UsageError("'procedure' needs 3 to 7 nodes")
+    }
+    if let other = scenario.statements.first(where: { !allowed.contains($0) }) {
+      throw UsageError("'procedure' has its own clients, faults and checks: remove '\(other)'")
     }
     let plan = OperationsPlan(
       seed: seed, nodes: scenario.nodeCount, episodes: OperationsPlan.episodesMax)
@@ -48,10 +59,7 @@ extension OperationsDrill {
       if name == Self.named[0].key, isEncrypted, roster != nil { return Self.named[0].value }
       (roster, remaining) = (nil, remaining.drop { $0.key != name })
       guard let entry = remaining.popFirst() else {
-        throw UsageError(
-          "'procedure \(name)' cannot run here; first come the numbers of episodes, none skipped "
-            + "that changes the members, and key-rotation if encrypted; then, in this order: "
-            + Self.named.dropFirst().map(\.key).joined(separator: ", "))
+        throw UsageError("'procedure \(name)' \(Self.requirement(of: name))")
       }
       return entry.value
     }

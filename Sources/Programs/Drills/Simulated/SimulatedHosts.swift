@@ -25,6 +25,10 @@ final class SimulatedHosts {
   private var pendingDamage: Set<Int> = []
   /// The nodes that may need `recover`.
   private var corrupt: Set<Int> = []
+  /// The nodes with damage that only a start would find.
+  private var needsRestart: Set<Int> = []
+  /// The number of active `full disk` faults by node.
+  private var fillCounts: [Int: Int] = [:]
   private var lastVictim: Int?
   /// The end of the fault phase.
   private var end = UInt64.max
@@ -68,6 +72,7 @@ final class SimulatedHosts {
     for machine in machines { machine.crashPointMillionths = scenario.crashPointMillionths }
     injector.onStart = { [unowned self] node in
       machines[node].hasFailed = machines[node].freeBytes != nil
+      needsRestart.remove(node)
       guard pendingDamage.remove(node) != nil else { return }
       let control = "\(machines[node].directory)/data/control"
       for name in Files.namesIfReadable(in: control)
@@ -93,7 +98,9 @@ final class SimulatedHosts {
     }
     switch fault {
     case .hardware(let kind, let nodes): try inject(kind, nodes, injector)
-    case .corrupt(let node): pendingDamage.insert(node)
+    case .corrupt(let node):
+      pendingDamage.insert(node)
+      needsRestart.insert(node)
     case .clockJump(let node, let milliseconds):
       machines[node].clockOffsetMilliseconds += milliseconds
     case .slowDisk(let node, let latency, let duration):
@@ -120,7 +127,8 @@ final class SimulatedHosts {
   }
 
   /// Records an action that other faults have kept from happening; false if it must not fail.
-  func skip(_ fault: Fault, after error: any Error) -> Bool {
+  func skip(_ fault: Fault, after error: any Error, _ injector: FaultInjector) -> Bool {
+    guard injector.events.contains(where: \.isDisruptive) else { return false }
     switch fault {
     case .start, .crash, .crashFor, .wipe, .remove: return false
     default: skippedFaults.append("\(fault.label): \(error)")
@@ -143,10 +151,11 @@ final class SimulatedHosts {
   func repair(_ injector: FaultInjector) throws {
     try supervise(injector)
     for machine in machines {
-      (machine.freeBytes, machine.slowdown) = (nil, (0, 0))
+      (machine.freeBytes, machine.slowdowns) = (nil, [])
       (machine.failsNextSync, machine.crashPointMillionths) = (false, 0)
     }
-    for (node, machine) in machines.enumerated() where machine.hasFailed || corrupt.contains(node) {
+    for (node, machine) in machines.enumerated()
+    where machine.hasFailed || corrupt.union(needsRestart).contains(node) {
       try injector.kill(node, .crash(node))
       guard corrupt.contains(node) else { continue }
       do { try recover(node) } catch
@@ -171,16 +180,23 @@ final class SimulatedHosts {
         let paths = files(below: "\(machine.directory)/data").filter {
           name.map($0.contains) ?? true
         }
-        if paths.isEmpty { skippedFaults.append("flip \(node + 1): it had no such file") }
-        kernel.flipBit(of: machine, in: paths, isNewest: name != nil)
-        if !HardwareFault.journals.contains(name ?? "") { corrupt.insert(node) }
+        guard let path = kernel.flipBit(of: machine, in: paths, isNewest: name != nil) else {
+          skippedFaults.append("flip \(node + 1): no such file had intact data")
+          continue
+        }
+        needsRestart.insert(node)
+        if name == nil || !HardwareFault.journals.contains(where: path.contains) {
+          corrupt.insert(node)
+        }
       case .hungDisk(let duration): slowDown(node, by: duration, for: duration, injector)
       case .fullDisk(let duration):
         machine.freeBytes = 0
         // A node must survive this, unless it is just starting.
         if !AdminRequests.isRunning(machine.directory) { machine.hasFailed = true }
-        after(duration) {
-          machine.freeBytes = nil
+        fillCounts[node, default: 0] += 1
+        after(duration) { [self] in
+          fillCounts[node]? -= 1
+          if fillCounts[node] == 0 { machine.freeBytes = nil }
           injector.recordRecovery()
         }
       }
@@ -190,9 +206,8 @@ final class SimulatedHosts {
   private func slowDown(
     _ node: Int, by latency: TimeSpan, for duration: TimeSpan, _ injector: FaultInjector
   ) {
-    machines[node].slowdown = (
-      latency.nanoseconds, min(end, SystemClock.nanoseconds + duration.nanoseconds)
-    )
+    machines[node].slowdowns.append(
+      (latency.nanoseconds, min(end, SystemClock.nanoseconds + duration.nanoseconds)))
     after(duration, injector.recordRecovery)
   }
 

@@ -22,7 +22,9 @@ struct FullRun: Sendable {
         program: Files.executable,
         arguments: ["simulate", scenario.name]
           + (arguments?.has("trace") == true ? ["--trace"] : []),
-        input: .nothing, output: .inherited, errorOutput: .appending("\(directory)/errors"),
+        input: .nothing,
+        output: arguments?.wantsJSON == true ? .descriptor(STDERR_FILENO) : .inherited,
+        errorOutput: .appending("\(directory)/errors"),
         relation: .shared, directory: directory)
       launch.environment = [
         SimulatedDrill.slotVariable: "\(slot)", "SWIFT_DETERMINISTIC_HASHING": "1",
@@ -43,9 +45,10 @@ struct FullRun: Sendable {
         return ["failures": .strings([reason, errors].filter { !$0.isEmpty })]
       }
       for name in ["history", "picture"] {
-        if let path = arguments?.value(name) {
-          try Files.save(path, Files.read("\(directory)/\(name)", limit: .max))
-        }
+        guard let path = arguments?.value(name) else { continue }
+        let bytes = try Files.read("\(directory)/\(name)", limit: .max)
+        if bytes.isEmpty { console.error("note: this run has no \(name), so \(path) is empty") }
+        try Files.save(path, bytes)
       }
       return try JSONValue.parse(Files.read("\(directory)/result"))
     }

@@ -54,10 +54,13 @@ struct FullSimulation {
     let start = SystemClock.milliseconds
     let runs = try FullRun.all(scenarios, threads: threads, arguments, console) { run in
       if scenarios.count == 1, let text = run.result["text"]?.string { show(text) }
+      let skipped = (run.result["verdict"]?["skipped"]?.array ?? []).map {
+        "skipped \($0.string ?? "")"
+      }
       let audit = run.result["audit"]?.string.map { ", audit \($0)" } ?? ""
       show(
         (["seed \(run.scenario.seed): \(run.failures.isEmpty ? "passed" : "failed")\(audit)"]
-          + run.failures).joined(separator: "\n  "))
+          + run.failures + skipped).joined(separator: "\n  "))
     }
     let (wall, virtual) = (
       Int64(max(1, SystemClock.milliseconds - start)), runs.map(\.virtualMilliseconds).reduce(0, +)
@@ -87,7 +90,10 @@ struct FullSimulation {
 
   /// Saves a short scenario with the same symptom, and returns its text.
   private func shrink(_ failure: FullRun, name: String) throws -> String {
-    console.error("shrinking seed \(failure.scenario.seed); --no-shrink skips this")
+    let path = "failure-\(name)-\(failure.scenario.seed).txt"
+    // In case shrinking is interrupted. The second attempt reports an error.
+    try? Files.save(path, Array(failure.scenario.text.utf8))
+    console.error("shrinking \(path); --no-shrink skips this")
     let text = try failure.scenario.shrunk { candidates in
       for start in stride(from: 0, to: candidates.count, by: threads) {
         let runs = try FullRun.all(
@@ -99,8 +105,7 @@ struct FullSimulation {
       return nil
     }.text
     show("\n" + text)
-    guard text != failure.scenario.text || !name.hasPrefix("failure-") else { return text }
-    let path = "failure-\(name)-\(failure.scenario.seed).txt"
+
     do {
       try Files.save(path, Array(text.utf8))
       console.error(

@@ -18,7 +18,7 @@ extension MemoryReplicator {
     let swarm = swarm
     // The failure detector gives up on a slow host sooner than the barrier may.
     let timeout = min(deadline, moment.instant + Self.barrierTimeout)
-    broadcast(.position, [], until: timeout, includesDown: true) {
+    broadcast(.position, [], until: timeout, toleratingSilence: Self.barrierTimeout) {
       var positions = $0.compactMapValues { SwarmPosition(String(decoding: $0, as: UTF8.self)) }
       positions[swarm.configuration.node] = swarm.durablePosition
       // A majority intersects the one that has acknowledged a `quorum` write.
@@ -38,11 +38,13 @@ extension MemoryReplicator {
 
   /// Sends a request to the swarm's other reachable hosts, and collects the timely responses.
   func broadcast(
-    _ kind: RequestKind, _ body: [UInt8], until deadline: Instant, includesDown: Bool = false,
+    _ kind: RequestKind, _ body: [UInt8], until deadline: Instant,
+    toleratingSilence limit: TimeSpan = .zero,
     completion: @escaping ([NodeID: [UInt8]]) -> Void
   ) {
     let peers = Self.view(of: swarm).members.filter {
-      (includesDown || $0.isReachable) && $0.node != swarm.configuration.node
+      ($0.isReachable || swarm.links.silence(of: $0.node) ?? limit < limit)
+        && $0.node != swarm.configuration.node
     }
     if peers.isEmpty { loop.schedule(at: loop.now()) { completion([:]) } }
     var (responses, remaining) = ([NodeID: [UInt8]](), peers.count)
