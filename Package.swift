@@ -409,7 +409,7 @@ let programs: [Target] = [
     [
       "SwarmOracleClient", "Primitives", "Crypto", "Records", "Telemetry", "JSONText", "SwarmState",
       "Platform", "LaneStorage", "AdminSocket", "HTTPClient", "Configuration", "Database",
-      "Operations", "Encryption", "CPlatform", "Reactor",
+      "Operations", "Encryption", "Reactor",
     ]),
   module(
     "LoadKit", in: "Programs",

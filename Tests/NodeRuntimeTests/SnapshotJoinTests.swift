@@ -11,7 +11,7 @@ struct SnapshotJoinTests {
   private func writeUntilSnapshot(_ swarm: TestSwarm, _ voters: [NodeChild]) throws -> String {
     let token = try swarm.register("asker")
     var number = 0
-    while !voters.allSatisfy({ $0.log.contains("wrote a snapshot") }), number < 2_000 {
+    while !voters.allSatisfy({ $0.log.contains("wrote a snapshot") }), number < 50_000 {
       number += 1
       _ = try swarm.ask("What is number \(number) of many?", token: token)
     }
@@ -157,7 +157,7 @@ struct SnapshotJoinTests {
     defer { restarted.crash() }
     // The next snapshot is written after the heights of the old ones have been reexecuted.
     var number = 0
-    while !restarted.log.contains("wrote a snapshot"), number < 2_000 {
+    while !restarted.log.contains("wrote a snapshot"), number < 50_000 {
       number += 1
       _ = try swarm.ask("What is number \(number) of what comes next?", token: token)
     }

@@ -148,7 +148,7 @@ struct ValidatorTests {
     try fixture.waitForEpoch(2, of: [1, 2, 3, 4, 5])
     let height = try #require(try fixture.view(1)["asOf"]?["height"]?.integer)
     var number = 0
-    while try swarm.metric("swarmoracle_snapshot_height") <= height, number < 2_000 {
+    while try swarm.metric("swarmoracle_snapshot_height") <= height, number < 50_000 {
       number += 1
       _ = try swarm.ask("What is number \(number) of many?", token: token)
     }

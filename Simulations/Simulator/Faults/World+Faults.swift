@@ -48,8 +48,7 @@ extension World {
     case .pause(let node, let duration): pause(node, for: duration)
     case .slowNetwork(let delay, let duration): change { $0.slowdown = (delay, now + duration) }
     case .slowDisk(let node, let latency, let duration):
-      nodes[node].slowLatency = latency
-      nodes[node].slowUntil = now + duration
+      (nodes[node].slowLatency, nodes[node].slowUntil) = (latency, now + duration)
     case .clockJump(let node, let milliseconds):
       nodes[node].clockOffsetMilliseconds += milliseconds
     case .equivocate(let node, let only): equivocate(node, only)

@@ -1,6 +1,6 @@
 internal import Primitives
 
-/// Scenario files for the whole-node simulator. Each seed turns on a few features and a few kinds of
+/// Scenario files for the whole-node simulator. Each seed turns on only a few features and kinds of
 /// faults, since a run with all of them would reach the deep states of none.
 package struct FullScenarioGenerator {
   private static let features = [
@@ -12,8 +12,9 @@ package struct FullScenarioGenerator {
     ["network delay 1ms..15ms loss 1% duplicate 1%", "network delay 5ms"],
   ]
 
-  /// Placeholders: S start, E end, D duration, R a moment of the recovery that begins at E, L later;
-  /// A and B two nodes, V the one node that may lose data; J each journal, X one of `recoveryFaults`.
+  /// Placeholders: S start, E end, D duration, R a moment of the recovery that begins at E, and L
+  /// later; A and B two nodes, and V the one node that may lose data; J each journal; X one of
+  /// `recoveryFaults`.
   private static let localFaults = [
     "S power loss all for D", "S power loss A for D", "S kill A for D",
     "S power loss all for D; R X", "S kill A for D; R X",

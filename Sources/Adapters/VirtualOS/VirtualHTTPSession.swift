@@ -66,7 +66,8 @@ struct VirtualHTTPSession: HTTPSession {
     }
     onOutput(
       server.machine.directory,
-      "HTTP \(call.request.method.rawValue) \(call.request.target) \(bodies[0]) -> \(status) \(bodies[1])"
+      "HTTP \(call.request.method.rawValue) \(call.request.target) \(bodies[0]) "
+        + "-> \(status) \(bodies[1])"
     )
   }
 }

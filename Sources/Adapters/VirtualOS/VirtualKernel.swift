@@ -29,7 +29,7 @@ package final class VirtualKernel: @unchecked Sendable {
   package var duplicateMillionths: UInt64 = 0
   /// The sync latency of new machines, in nanoseconds.
   package var syncLatency: ClosedRange<UInt64> = 100_000...1_000_000
-  /// Receives standard streams, faults, and HTTP writes and errors, with the directory of the machine.
+  /// Receives standard streams, faults, and HTTP writes and errors, with their machine.
   package var onOutput: ((_ machine: String, _ text: String) -> Void)?
 
   let scheduler: VirtualScheduler

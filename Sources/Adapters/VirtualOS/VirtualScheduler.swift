@@ -3,7 +3,7 @@ internal import Platform
 internal import Primitives
 internal import Reactor
 
-/// A discrete-event scheduler of threads. Computing takes no time; a thread that is woken runs after
+/// A discrete-event scheduler of threads. Computing takes no time; a woken thread runs after
 /// a random latency, and so the seed decides the interleaving.
 ///
 /// Safe: one thread runs at a time (V1).

@@ -61,18 +61,22 @@ enum BoundaryRules {
     else { return [] }
     let code = file.code
     let declared = Set(
-      zip(code, code.dropFirst()).filter { ["func", "let", "var", "_"].contains($0.0.text) }.map(
+      zip(code, code.dropFirst()).filter {
+        ["func", "let", "var", "_", "enum", "struct"].contains($0.0.text)
+      }.map(
         \.1.text))
     let seesC = code.contains { ["Glibc", "CPlatform"].contains($0.text) }
     return code.indices.dropFirst().dropLast().filter { index in
       let (before, name, after) = (code[index - 1].text, code[index].text, code[index + 1].text)
       guard code[index].kind == .word else { return false }
-      if hostTypes.contains(name) { return true }
+      if hostTypes.contains(name) { return !declared.contains(name) }
       guard after == "(", before != "func", before != "case" else { return false }
       if before == "." {
         return ["random", "randomElement", "shuffled"].contains(name)
           || code[index - 2].text == "Glibc"
       }
+      // The transport's own methods shadow these.
+      if file.path.contains("/QUICTransport+"), ["send", "close"].contains(name) { return false }
       return seesC && !declared.contains(name) && !harmlessCalls.contains(where: name.hasPrefix)
         && (name.hasPrefix("cplatform_") || isInLibC(name))
     }.map { Finding(file, code[$0].line, "`\(code[$0].text)` in `\(module)`: use `Platform`") }

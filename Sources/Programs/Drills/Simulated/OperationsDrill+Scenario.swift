@@ -36,7 +36,7 @@ extension OperationsDrill {
       + "; the order is " + named.map(\.key).joined(separator: ", ")
   }
 
-  /// Throws unless the procedures can run in their order. A number is an episode of the seed's plan.
+  /// Throws unless the procedures can run in order. A number is an episode of the seed's plan.
   init(_ scenario: Scenario, seed: UInt64) throws {
     let allowed = ["procedure", "nodes", "seed", "encrypted", "protocol", "disk", "disk latency"]
     guard OperationsPlan.sizes.contains(scenario.nodeCount) else {

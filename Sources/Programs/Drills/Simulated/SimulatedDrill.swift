@@ -29,8 +29,8 @@ package enum SimulatedDrill {
       scenario.diskLatency.shortest.nanoseconds...scenario.diskLatency.longest.nanoseconds
     kernel.programs[Files.executable] = { program($0, console) }
     func print(machine: String, text: String) {
-      let source =
-        "\(kernel.elapsedNanoseconds / 1_000_000) ms \(machine == "/" ? "operator" : Files.name(of: machine))"
+      let host = machine == "/" ? "operator" : Files.name(of: machine)
+      let source = "\(kernel.elapsedNanoseconds / 1_000_000) ms \(host)"
       // A reader that has gone away does not change the result.
       try? trace.write(text.split(separator: "\n").flatMap { "\(source): \($0)\n".utf8 })
     }

@@ -68,8 +68,8 @@ struct FullSimulation {
     let failed = runs.filter { !$0.failures.isEmpty }
     show(
       (failed.isEmpty ? console.colored("PASS", .green) : console.colored("FAIL", .red))
-        + " \(name): \(failed.count) of \(runs.count) seeds failed; \(virtual / 1_000) virtual seconds "
-        + "in \(wall / 1_000).\(wall / 100 % 10) s")
+        + " \(name): \(failed.count) of \(runs.count) seeds failed; "
+        + "\(virtual / 1_000) virtual seconds in \(wall / 1_000).\(wall / 100 % 10) s")
     let shrinks = !["no-shrink", "trace"].contains(where: arguments.has)
     return [
       "scenario": .string(name), "passed": .bool(failed.isEmpty), "seeds": .number(runs.count),

@@ -1,4 +1,3 @@
-internal import CPlatform
 package import Configuration
 internal import Crypto
 internal import Glibc
