@@ -126,9 +126,11 @@ final class SimulatedHosts {
     return true
   }
 
-  /// Records an action that other faults have kept from happening; false if it must not fail.
+  /// Records an action that earlier ones have kept from happening; false if it must not fail.
   func skip(_ fault: Fault, after error: any Error, _ injector: FaultInjector) -> Bool {
-    guard injector.events.contains(where: \.isDisruptive) else { return false }
+    guard injector.events.count > 1 || injector.events.contains(where: \.isDisruptive) else {
+      return false
+    }
     switch fault {
     case .start, .crash, .crashFor, .wipe, .remove: return false
     default: skippedFaults.append("\(fault.label): \(error)")
