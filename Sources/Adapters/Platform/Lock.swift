@@ -8,6 +8,7 @@ public struct Lock<Value: ~Copyable>: ~Copyable, @unchecked Sendable {
   @usableFromInline let handle: LockHandle
   @usableFromInline let value: UnsafeMutablePointer<Value>
 
+  /// Guards `value`.
   public init(_ initialValue: consuming sending Value) {
     (handle, value) = (LockHandle(), .allocate(capacity: 1))
     value.initialize(to: initialValue)
