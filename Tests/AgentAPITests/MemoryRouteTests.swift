@@ -225,6 +225,19 @@ struct MemoryRouteTests {
     #expect(memories.replicatedBatches.count == 2)
   }
 
+  @Test
+  func `replicas that fail after the card is written leave the outcome unknown until a retry`() {
+    (memories.acceptsEarly, memories.areReplicasReachable) = (true, false)
+    let before = http.node.calls.submitted.count
+    let headers = [HTTPField("X-Consistency", "quorum"), HTTPField("Idempotency-Key", "once")]
+    let post = {
+      http.post("/v1/memories", token: ada.token, #"{"text":"Must last"}"#, headers: headers)
+    }
+    #expect(post().problem == "outcome-unknown" && post().problem == "outcome-unknown")
+    memories.areReplicasReachable = true
+    #expect(post().status == 200 && http.node.calls.submitted.count == before + 1)
+  }
+
   @Test func `an unresponsive model is reported, and unreachable replicas are an error`() throws {
     memories.hasEmbeddingModel = true
     let note = try remember(#"{"text":"My dog sleeps in the kitchen."}"#)

@@ -18,6 +18,7 @@ for name in $names; do
     gossip) bench "$name" --nodes 4 --events 5 --rounds 1 --vs serf ;;
     ingest) bench "$name" --seconds 1 --repeats 1 --encrypt ;;
     kv) for peer in etcd nats redis; do bench kv "${once[@]}" --clients 16 --vs "$peer"; done ;;
+    latency) bench "$name" --seconds 1 --rates 20,200 --sync-delay 1 --rtt 1 --out "$work" ;;
     panel) bench "$name" --seconds 1 ;;
     scale)
       bench "$name" "${once[@]}" --nodes 1,3 --agents 100 --answers 10 --history 1000 --out "$work"

@@ -30,13 +30,15 @@ extension Scenario {
     package var seed: UInt64?
     /// The procedures of `drill operations` that run instead of clients and faults.
     package var procedures: [String] = []
+    /// The most serial syncs of a lone write at `local`, `quorum` and `final`; empty if unchecked.
+    package var syncsMax: [UInt64] = []
   }
 
   /// The statements that need the whole-node simulator.
   package var fullStatements: [String] {
     let fault = steps.first { if case .hardware = $0.fault { true } else { false } }?.fault
     return full.features.map(\.rawValue) + ["seed", "procedure"].filter(statements.contains)
-      + (fault.map { [$0.label] } ?? [])
+      + (full.syncsMax.isEmpty ? [] : ["expect syncs"]) + (fault.map { [$0.label] } ?? [])
   }
 
   /// Returns false for another kind of statement.

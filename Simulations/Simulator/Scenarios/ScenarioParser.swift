@@ -167,6 +167,10 @@ extension Scenario {
       } else {
         gapBounds.append(GapBound(tier: tier, longest: bound, isPerNode: isPerNode))
       }
+    case "syncs":
+      full.syncsMax = try ["local", "quorum", "final"].map { level throws(ScenarioError) in
+        try reader.number("the syncs of a \(level) write", 1...100)
+      }
     case "settled":
       try reader.expect("within")
       settleBound = try reader.duration("the time from a deadline to its settlement")
@@ -185,7 +189,7 @@ extension Scenario {
       throw reader.error(
         "expected are 'converged within', 'commands within', 'detection within', "
           + "'local within', 'quorum within', 'final within', 'settled within', "
-          + "'at most N leaders' and 'no false downs', not '\(word)'")
+          + "'syncs N N N', 'at most N leaders' and 'no false downs', not '\(word)'")
     }
   }
 

@@ -105,8 +105,11 @@ struct ControlDisk: GroupLog {
       try log.append(batch.entries, slotCounter: hardStateFile.slot.counter, commit: newCommit)
     }
     commit = max(commit, batch.hardState?.commit ?? 0)
-    if let snapshot = batch.localSnapshot { try storeLocalSnapshot(snapshot, prepared) }
-    if let through = batch.compactedThrough { try log.drop(through: min(through, snapshotIndex)) }
+    guard batch.localSnapshot != nil || batch.compactedThrough != nil else { return }
+    try BackgroundJob.snapshot.hold { () throws(IOError) in
+      if let snapshot = batch.localSnapshot { try storeLocalSnapshot(snapshot, prepared) }
+      if let through = batch.compactedThrough { try log.drop(through: min(through, snapshotIndex)) }
+    }
   }
 
   /// Writes a slot if the term, vote or incarnation changed. A change of the commit index alone
@@ -195,11 +198,11 @@ struct ControlDisk: GroupLog {
     snapshotBytes = byteCount
   }
 
-  var idleDelay: UInt64? { log.wantsPreparation ? 0 : mark?.idleDelay }
+  var hasIdleWork: Bool { log.wantsPreparation }
 
-  /// Prepares the next segment in steps, and then syncs the mark.
+  /// Prepares the next segment in steps.
   mutating func idle() throws(IOError) {
-    if log.wantsPreparation { try log.prepare() } else { try mark?.sync() }
+    try BackgroundJob.checkpoint.hold { () throws(IOError) in try log.prepare() }
   }
 
   /// Writes final slots, so that recovery knows where the log ended.

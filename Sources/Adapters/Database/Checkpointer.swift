@@ -44,7 +44,7 @@ package final class Checkpointer: Sendable {
     thread = WorkerThread {
       WorkerThread.paceWrites()
       while Checkpointer.waitForRequest(phase) {
-        let outcome = worker.checkpoint(leaving: pagesMax / 8, rounds: Checkpointer.roundsMax) {
+        let outcome = worker.checkpoint(leaving: pagesMax / 64, rounds: Checkpointer.roundsMax) {
           phase.read { if case .requested(let pages) = $0 { pages } else { 0 } }
         }
         phase.update { phase in
@@ -68,20 +68,33 @@ package final class Checkpointer: Sendable {
   ///   unknown.
   package func advance(_ writer: SQLiteConnection) throws(SQLiteError) -> Bool {
     switch phase.read({ $0 }) {
-    case .idle:
-      if writer.walPages >= pagesMax { phase.update { $0 = .requested(pages: writer.walPages) } }
-      return false
-    case .requested:
-      phase.update { if case .requested = $0 { $0 = .requested(pages: writer.walPages) } }
+    case .idle, .requested:
+      observe(writer)
       return false
     case .copied:
-      try writer.checkpointUnlessBlocked()
+      _ = try BackgroundJob.checkpoint.hold { () throws(SQLiteError) in
+        try writer.checkpointUnlessBlocked()
+      }
       phase.update { $0 = .idle }
       return true
     case .failed(let error): throw error
     case .stopping: return false
     }
   }
+
+  /// Starts a checkpoint if the log is long. Call after the writer's commits.
+  package func observe(_ writer: SQLiteConnection) {
+    guard writer.walPages >= pagesMax else { return }
+    phase.update { phase in
+      switch phase {
+      case .idle, .requested: phase = .requested(pages: writer.walPages)
+      case .copied, .failed, .stopping: break
+      }
+    }
+  }
+
+  /// Whether `advance` would finish a checkpoint, which takes several syncs.
+  package var isReadyToFinish: Bool { phase.read { if case .copied = $0 { true } else { false } } }
 
   /// Stops the thread after its current checkpoint. Idempotent.
   package func stop() {

@@ -12,6 +12,10 @@ package enum WriteBehind {
   /// Whether a buffer of this size must be committed now.
   package static func isFull(rows: Int, bytes: Int) -> Bool { rows >= 32_768 || bytes >= 16 << 20 }
 
+  /// Whether a buffer that many small steps have filled is to be committed. Their clients would
+  /// notice a long commit, whereas a bulk load fills the buffer in a few steps and prefers one.
+  package static func isDue(rows: Int, steps: Int) -> Bool { rows >= 1_024 && steps >= 16 }
+
   /// Whether the disk is so full that buffered rows might not fit, which would make acknowledged
   /// writes unreadable.
   package static func isLowOnSpace(_ path: String) -> Bool {

@@ -16,8 +16,8 @@ package protocol GroupLog: Sendable {
   /// Makes steps durable in order, and calls `acknowledge` for each durable prefix.
   mutating func write(_ steps: [Step], for writer: GroupWriter<Self>) throws(Failure)
 
-  /// The time that background work should wait, in nanoseconds; `nil` when there is none.
-  var idleDelay: UInt64? { get }
+  /// Whether there is background work.
+  var hasIdleWork: Bool { get }
 
   /// Does some background work while no step is queued.
   mutating func idle() throws(Failure)
@@ -28,7 +28,7 @@ package protocol GroupLog: Sendable {
 
 extension GroupLog {
   package mutating func beginGroup(_ shared: inout SharedState) {}
-  package var idleDelay: UInt64? { nil }
+  package var hasIdleWork: Bool { false }
   package mutating func idle() throws(Failure) {}
   package mutating func finish(for writer: GroupWriter<Self>) throws(Failure) {}
 }

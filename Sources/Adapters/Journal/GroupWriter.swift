@@ -173,15 +173,11 @@ package final class GroupWriter<Log: GroupLog>: Sendable {
 
   private func run(_ initialLog: Log) {
     var log = initialLog
-    var idleAt: UInt64?
     do throws(Log.Failure) {
       while true {
-        // Groups do not postpone background work that is already waiting.
-        idleAt = log.idleDelay.map { min(idleAt ?? .max, SystemClock.nanoseconds + $0) }
-        switch nextAction(&log, idlingAt: idleAt) {
+        switch nextAction(&log) {
         case .group(let steps): try log.write(steps, for: self)
         case .idle:
-          idleAt = nil
           try log.idle()
         case .finish:
           try log.finish(for: self)
@@ -194,9 +190,8 @@ package final class GroupWriter<Log: GroupLog>: Sendable {
     }
   }
 
-  private func nextAction(_ log: inout Log, idlingAt deadline: UInt64?) -> Action {
-    let delay = deadline.map { $0 - min($0, SystemClock.nanoseconds) }
-    func action(_ queue: inout Queue) -> Action? {
+  private func nextAction(_ log: inout Log) -> Action {
+    queue.wait { queue in
       if case .stopped = queue.phase { return .end }
       if !queue.steps.isEmpty || queue.isRequested {
         log.beginGroup(&queue.shared)
@@ -204,9 +199,7 @@ package final class GroupWriter<Log: GroupLog>: Sendable {
         return .group(queue.removeSteps())
       }
       if case .draining = queue.phase { return .finish }
-      return delay == 0 ? .idle : nil
+      return log.hasIdleWork ? .idle : nil
     }
-    guard let delay else { return queue.wait(action) }
-    return queue.wait(nanoseconds: delay, action) ?? .idle
   }
 }

@@ -1,7 +1,6 @@
 internal import Crypto
 internal import Encryption
 package import Platform
-internal import Synchronization
 internal import Wire
 
 /// A store's durable high-water mark, kept beside its directory. A store that ends before its mark
@@ -9,7 +8,7 @@ internal import Wire
 ///
 /// The mark is written between each sync and its acknowledgement, so every version is a valid lower
 /// bound. It need not be durable: it survives a process crash, and after a power loss it is at most
-/// a few seconds old.
+/// a few seconds old. A thread of its own syncs it, so that no write waits for that.
 package final class JournalMark: Sendable {
   /// The suffix appended to the directory's name.
   package static let suffix = ".mark"
@@ -20,8 +19,16 @@ package final class JournalMark: Sendable {
 
   private let file: DiskFile
   private let encryptedFile: EncryptedFile?
-  /// The time of the first write since the last sync, or 0.
-  private let dirtySince = Atomic<UInt64>(0)
+  private let state = Monitor(SyncState())
+  private let thread = Lock<WorkerThread?>(nil)
+
+  private struct SyncState {
+    var isDirty = false
+    /// Whether the thread will look at `isDirty` again. It ends when the store is idle.
+    var isWatched = false
+    var isStopping = false
+    var failure: IOError?
+  }
 
   /// Opens the mark of a locked directory; `nil` on a disk that is too full for it.
   package init?(of directory: String) throws(IOError) {
@@ -31,6 +38,8 @@ package final class JournalMark: Sendable {
     { return nil }
     encryptedFile = try EncryptedFile(ifCovered: file)
   }
+
+  deinit { stopSyncing() }
 
   /// Reads the counters, padded with zeros to eight. With a concurrent writer, call this before
   /// reading the store.
@@ -65,29 +74,37 @@ package final class JournalMark: Sendable {
       // The previous mark is still a valid lower bound.
       return
     }
-    let now = SystemClock.nanoseconds
-    let dirtyTime = dirtySince.compareExchange(expected: 0, desired: now, ordering: .relaxed)
-      .original
-    // A saturated store is never idle.
-    if dirtyTime > 0, now - dirtyTime > 5 * Self.syncDelay { try sync() }
-  }
-
-  /// The `idleDelay` after which the store calls `sync`.
-  package var idleDelay: UInt64? { dirtySince.load(ordering: .relaxed) > 0 ? Self.syncDelay : nil }
-
-  /// Syncs a write that is a second old, or returns the monotonic time at which its sync is due.
-  package func syncIfDue() throws(IOError) -> UInt64? {
-    let dirtyTime = dirtySince.load(ordering: .relaxed)
-    guard dirtyTime > 0 else { return nil }
-    guard SystemClock.nanoseconds - dirtyTime >= Self.syncDelay else {
-      return dirtyTime + Self.syncDelay
+    // Waking the thread would cost a context switch per commit.
+    let (wasWatched, failure) = state.wait { state in
+      state.isDirty = true
+      return (exchange(&state.isWatched, with: true), state.failure)
     }
-    try sync()
-    return nil
+    if let failure { throw failure }
+    guard !wasWatched else { return }
+    let next = WorkerThread { [state, file] in Self.keepSynced(file, state) }
+    thread.withLock { exchange(&$0, with: next) }?.join()
   }
 
-  /// Makes the last write durable.
+  /// Makes the last write durable. Not concurrently with `write`.
   package func sync() throws(IOError) {
-    if dirtySince.exchange(0, ordering: .relaxed) > 0 { try file.sync() }
+    stopSyncing()
+    if let failure = state.read(\.failure) { throw failure }
+    if state.update({ exchange(&$0, with: SyncState()).isDirty }) { try file.sync() }
+  }
+
+  private func stopSyncing() {
+    state.update { $0.isStopping = true }
+    thread.withLock { $0.take() }?.join()
+  }
+
+  private static func keepSynced(_ file: DiskFile, _ state: Monitor<SyncState>) {
+    while state.wait(nanoseconds: syncDelay, { $0.isStopping ? true : nil }) == nil {
+      let isDirty = state.update { state in
+        state.isWatched = exchange(&state.isDirty, with: false)
+        return state.isWatched
+      }
+      guard isDirty else { return }
+      do { try file.sync() } catch { return state.update { $0.failure = error } }
+    }
   }
 }

@@ -50,7 +50,7 @@ struct OpenedLog {
     try LogReader.checkHeads(connection, lanes: lanes)
     proofs = try LogReader.proofs(connection)
     withheld = try WithheldTable.all(connection)
-    store = LogStore(writer, in: directory, reserve: options.reserve)
+    store = try LogStore(writer, in: directory, options)
   }
 }
 

@@ -17,6 +17,8 @@ final class RowStore: Sendable {
     /// The number of steps committed so far.
     var committedCount = 0
     var isTimerSet = false
+    var isFlushRequested = false
+    var isMaintenanceRequested = false
     var isLowOnSpace: Bool
     var commits: UInt64 = 0
     var committedSequence: UInt64 = 0
@@ -24,14 +26,18 @@ final class RowStore: Sendable {
     var onFailure: (@Sendable (StorageFailure) -> Void)?
   }
 
-  private enum Signal { case startTimer, flush }
+  private enum Job {
+    case startTimer, flush, maintainLog
+    case run(@Sendable () -> Void)
+  }
 
   let checkpointer: Checkpointer
   let log: LogStore
   private let options: StorageOptions
   private let writer: Lock<StateWriter?>
   private let buffer: Lock<Buffer>
-  private let worker = Worker<Signal>(jobsMax: 2)
+  /// The queue has at most one job of each kind.
+  private let worker = Worker<Job>()
 
   init(
     _ writer: sending StateWriter, behind log: LogStore, in directory: String,
@@ -54,21 +60,42 @@ final class RowStore: Sendable {
   func start(onFailure: @escaping @Sendable (StorageFailure) -> Void) {
     buffer.withLock { $0.onFailure = onFailure }
     worker.start { [self] worker in
-      while var signals = worker.nextBatch() {
-        let start = SystemClock.nanoseconds
-        while !signals.contains(.flush) {
-          let (due, now) = (
-            start + options.rowDelayNanoseconds(buffer.withLock { $0.rowCount }),
-            SystemClock.nanoseconds
-          )
-          guard now < due else { break }
-          guard let next = worker.nextBatch(timeoutNanoseconds: due - now) else { return }
-          signals = next
+      var timerStart: UInt64?
+      var remaining: UInt64? {
+        timerStart.map { start in
+          let due = start + options.rowDelayNanoseconds(buffer.withLock { $0.rowCount })
+          return due - min(due, SystemClock.nanoseconds)
         }
-        buffer.withLock { $0.isTimerSet = false }
-        // The error was already reported to `onFailure`.
-        try? flush()
       }
+      // Errors have been reported to `onFailure`.
+      while let jobs = worker.nextBatch(timeoutNanoseconds: remaining) {
+        for job in jobs {
+          switch job {
+          case .startTimer: timerStart = SystemClock.nanoseconds
+          case .run(let body): body()
+          case .flush:
+            try? commitRows()
+            buffer.withLock { $0.isFlushRequested = false }
+          case .maintainLog:
+            try? log.maintain()
+            buffer.withLock { $0.isMaintenanceRequested = false }
+          }
+        }
+        guard remaining == 0 else { continue }
+        timerStart = nil
+        buffer.withLock { $0.isTimerSet = false }
+        try? log.maintain()
+        try? commitRows()
+      }
+    }
+  }
+
+  /// Runs work beside the writer, unless the store stops first.
+  func runInBackground(_ body: @escaping @Sendable () -> Void) { _ = worker.submit(.run(body)) }
+
+  func requestMaintenance() {
+    if buffer.withLock({ !exchange(&$0.isMaintenanceRequested, with: true) }) {
+      _ = worker.submit(.maintainLog)
     }
   }
 
@@ -95,22 +122,23 @@ final class RowStore: Sendable {
     var tables: [UInt16] = []
     for row in step.rows where !tables.contains(row.table) { tables.append(row.table) }
     let isWriteThrough = isLowOnSpace || tables.contains(where: options.writeThroughTables.contains)
-    let (isBlocking, signal) = buffer.withLock { buffer -> (Bool, Signal?) in
-      let wasFull = WriteBehind.isFull(rows: buffer.rowCount, bytes: buffer.byteCount)
+    let (isBlocking, jobs) = buffer.withLock { buffer -> (Bool, [Job]) in
       buffer.steps.append(step)
       for table in tables { buffer.lastSteps[table] = buffer.committedCount + buffer.steps.count }
       buffer.rowCount += step.rows.count
       buffer.byteCount += step.byteCount
       let isBlocking =
         isWriteThrough || WriteBehind.isFull(rows: buffer.rowCount / 2, bytes: buffer.byteCount / 2)
-      if !wasFull, WriteBehind.isFull(rows: buffer.rowCount, bytes: buffer.byteCount) {
-        return (isBlocking, .flush)
-      }
-      return (isBlocking, exchange(&buffer.isTimerSet, with: true) ? nil : .startTimer)
+      var jobs: [Job] = exchange(&buffer.isTimerSet, with: true) ? [] : [.startTimer]
+      // A block covers about four groups.
+      let isDue =
+        WriteBehind.isFull(rows: buffer.rowCount, bytes: buffer.byteCount)
+        || WriteBehind.isDue(rows: buffer.rowCount, steps: buffer.steps.count / 4)
+      if isDue, !exchange(&buffer.isFlushRequested, with: true) { jobs.append(.flush) }
+      return (isBlocking, jobs)
     }
-    if isBlocking { try commitRows() }
-    // A full queue leads to a flush as well.
-    if let signal { _ = worker.submit(signal) }
+    if isBlocking { try BackgroundJob.rowFlush.hold(commitRows) }
+    for job in jobs { _ = worker.submit(job) }
   }
 
   /// Whether any of `tables` has an uncommitted row.

@@ -37,7 +37,7 @@ extension SwarmStorage {
     let storage = SwarmStorage(
       directory: directory, options: options, lock: lock,
       files: Writer(
-        core: core, checkpointer: parts.checkpointer, owner: options.owner?.node,
+        core: core, owner: options.owner?.node,
         markFile: markFile, mark: mark),
       readers: parts.readers, scrubber: scrubber, onDurable: onDurable
     ) { failure in
@@ -120,17 +120,17 @@ private struct Opener: Sendable {
     return (try RowStore(writer, behind: log, in: directory, options), applied, rowsHash, origin)
   }
 
-  /// Opens the read and checkpoint connections.
+  /// Opens the read connections.
   func connections(
     _ content: RecoveredContent, _ rows: RowStore
   ) throws(OpenStorageError) -> (
-    recovery: Recovery, checkpointer: Checkpointer,
+    recovery: Recovery,
     readers: Readers
   ) {
     do throws(SQLiteError) {
       return (
         try Recovery(content, directory: directory),
-        try Checkpointer(DatabaseFile.log.file(in: directory), pagesMax: options.checkpointPages),
+
         try Readers(directory: directory, options: options, rows: rows)
       )
     } catch {

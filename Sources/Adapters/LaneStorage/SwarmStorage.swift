@@ -68,8 +68,8 @@ package final class SwarmStorage: Sendable {
   /// Submits a step to be made durable after all earlier ones. Sequences must increase; unless the
   /// result is `accepted`, the caller keeps the step. Rows are durable only through the bundles
   /// that they derive from, so a step with only rows is not synced and should use `submitReplay`.
-  package func submit(_ batch: StorageBatch) -> Admission {
-    enqueue(QueuedStep(batch))
+  package func submit(_ batch: StorageBatch, attachments: [Attachment] = []) -> Admission {
+    enqueue(QueuedStep(batch, attachments: attachments))
   }
 
   /// Submits rows derived from already stored bundles; `applied` is the resulting frontier. The
@@ -86,7 +86,7 @@ package final class SwarmStorage: Sendable {
   }
 
   /// Prunes lanes up to `positions`, which must be stored and applied, or as far as one short
-  /// transaction allows. `completion` receives the new bases on the writer thread once they are
+  /// transaction allows. `completion` receives the new bases on another thread once they are
   /// durable. If a bundle to prune is corrupt, it receives none and `onCorruption` is called. Only
   /// one request may be pending.
   package func prune(
@@ -116,6 +116,7 @@ package final class SwarmStorage: Sendable {
       statistics.batches = queue.steps
       statistics.rowCommits = files.core.state.commits
       statistics.logCommits = files.core.log.commits.load(ordering: .relaxed)
+      statistics.checkpoints = files.core.log.checkpoints.load(ordering: .relaxed)
       return statistics
     }
   }
@@ -242,7 +243,7 @@ package final class SwarmStorage: Sendable {
     scrubber.schedule.stop()
     let wasOpen = writer.finish()
     stopThreads()
-    for checkpointer in [files.checkpointer, files.core.state.checkpointer] {
+    for checkpointer in [files.core.log.checkpointer, files.core.state.checkpointer] {
       if let error = checkpointer.failure { writer.fail(StorageFailure(.checkpoint, error)) }
     }
     defer {
@@ -258,7 +259,7 @@ package final class SwarmStorage: Sendable {
   private func stopThreads() {
     scrubber.schedule.stop()
     scrubberThread.join()
-    files.checkpointer.stop()
+    files.core.log.checkpointer.stop()
     readers.stop()
     directReader.withLock { $0 = nil }
     files.core.state.stop()

@@ -12,17 +12,24 @@ private struct TailRecord: FramePayload {
 
   var bundles: [SignedBundle] = []
 
-  var itemCount: Int { bundles.count }
+  var attachments: [[UInt8]] = []
+
+  /// The upper 16 bits count the attachments, which frames lack up to format 9.
+  var itemCount: Int { bundles.count | attachments.count << 16 }
 
   func encode(into writer: inout WireWriter) {
     for bundle in bundles { bundle.encode(into: &writer) }
+    for attachment in attachments { writer.writeBytes(attachment) }
   }
 }
 
 extension TailRecord {
   init(itemCount: Int, from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError)
   {
-    for _ in 0..<itemCount { bundles.append(try SignedBundle(from: span, at: &cursor)) }
+    for _ in 0..<itemCount & 0xffff { bundles.append(try SignedBundle(from: span, at: &cursor)) }
+    for _ in 0..<itemCount >> 16 {
+      attachments.append(try cursor.readBytes(span, limit: FrameLimits.bytesMax))
+    }
   }
 }
 
@@ -31,12 +38,14 @@ extension TailRecord {
 ///
 /// Two header blocks hold the salt of the frames, so that a torn or corrupt one loses nothing. A
 /// new salt invalidates all frames.
-package struct TailJournal {
+package struct TailJournal: Sendable {
   package static let name = "log.tail"
   /// The blocks before the frames.
   package static let headerBlocks = 2
   /// The size of the largest group that is cheaper to write twice than to commit by itself.
   static let groupBytesMax = 16 << 10
+  /// The size of the largest group that is written twice to avoid a wait.
+  static let urgentBytesMax = 256 << 10
   private static let byteCount = 2 << 20
   /// The size up to format 9, whose frames have no parity.
   private static let byteCountMin = 1 << 20
@@ -46,6 +55,10 @@ package struct TailJournal {
   private var file: JournalFile
   private let blocks = BlockWriter()
   private var chain = FrameChain<TailRecord>(at: framesStart, salt: .none)
+  /// The attachments in the frames.
+  private(set) var attachments: [Attachment] = []
+
+  var isNearlyFull: Bool { chain.end > TailJournal.byteCount - 2 * TailJournal.urgentBytesMax }
 
   /// Creates the file atomically.
   init(creatingIn directory: Directory) throws(IOError) {
@@ -58,10 +71,11 @@ package struct TailJournal {
   }
 
   /// Makes bundles durable with one write; false if they do not fit.
-  mutating func append(_ bundles: [SignedBundle]) throws(IOError) -> Bool {
-    let payload = EncodedPayload(TailRecord(bundles: bundles))
+  mutating func append(_ bundles: [SignedBundle], _ added: [Attachment]) throws(IOError) -> Bool {
+    let payload = EncodedPayload(TailRecord(bundles: bundles, attachments: added.map(\.bytes)))
     guard chain.end + payload.frameBytes(in: file) <= TailJournal.byteCount else { return false }
     try chain.append(payload, to: file, using: blocks)
+    attachments += added
     return true
   }
 
@@ -72,7 +86,9 @@ package struct TailJournal {
     for copy in 0..<TailJournal.headerBlocks {
       try blocks.commit(block, to: file, at: copy * DiskBlock.byteCount)
     }
-    chain = FrameChain(at: TailJournal.framesStart, salt: salt)
+    // An attachment must not outlive the deletion of its original.
+    if !attachments.isEmpty { try blocks.zero(file, from: TailJournal.framesStart, to: chain.end) }
+    (chain, attachments) = (FrameChain(at: TailJournal.framesStart, salt: salt), [])
   }
 
   /// Removes the file durably, if there is one.
@@ -85,6 +101,7 @@ package struct TailJournal {
   struct Scan {
     /// The bundles of all valid frames, in order.
     var bundles: [SignedBundle] = []
+    var attachments: [[UInt8]] = []
     /// Corruption that no torn write explains.
     var corruption: JournalCorruption?
     /// The first bundle after all corruption, if there is one.
@@ -123,6 +140,7 @@ package struct TailJournal {
         scan.afterCorruption = frame.payload.bundles[0].header
       }
       scan.bundles += frame.payload.bundles
+      scan.attachments += frame.payload.attachments
       chain.advance(past: frame, in: name)
     }
     (scan.restorableBlocks, scan.lastFrame) = (chain.restorableBlocks, chain.lastFrame)

@@ -3,14 +3,12 @@ internal import Database
 internal import Journal
 internal import Records
 
-/// The `GroupLog` of the lanes. It writes metadata, then all queued steps with one sync, then
-/// prunes and checkpoints.
+/// The `GroupLog` of the lanes. It writes metadata, then all queued steps with one sync.
 struct Writer: GroupLog {
   static let closed = StorageFailure(.closed)
 
   let core: WriterCore
-  /// The checkpointer of the log.
-  let checkpointer: Checkpointer
+
   let owner: NodeID?
   let markFile: JournalMark?
   var mark: LaneMark
@@ -33,19 +31,18 @@ struct Writer: GroupLog {
       writer.acknowledge(through: last, stepCount: group.count) { $0.statistics.groups += 1 }
     }
     if let pruning = requests.pruning {
-      pruning.completion(try core.prune(to: pruning.positions))
+      core.state.runInBackground { [core] in
+        do throws(StorageFailure) {
+          pruning.completion(try core.prune(to: pruning.positions))
+        } catch { writer.fail(error) }
+      }
     }
-    let isFinished = try core.log.withWriter(.checkpoint) {
-      [checkpointer] log throws(SQLiteError) in try checkpointer.advance(log.connection)
-    }
-    if isFinished { writer.update { $0.statistics.checkpoints += 1 } }
+    if core.log.needsMaintenance { core.state.requestMaintenance() }
   }
 
-  var idleDelay: UInt64? { markFile?.idleDelay }
-
-  func idle() throws(StorageFailure) { try withMark { (file) throws(IOError) in try file.sync() } }
-
-  func finish(for writer: GroupWriter<Writer>) throws(StorageFailure) { try idle() }
+  func finish(for writer: GroupWriter<Writer>) throws(StorageFailure) {
+    try withMark { (file) throws(IOError) in try file.sync() }
+  }
 
   private func withMark(_ body: (JournalMark) throws(IOError) -> Void) throws(StorageFailure) {
     do { try markFile.map(body) } catch { throw StorageFailure(.log, SQLiteError(error)) }

@@ -7,10 +7,12 @@ struct QueuedStep: Sendable {
   let batch: StorageBatch
   /// The resulting applied frontier, for a step that replays stored bundles.
   let applied: Frontier?
+  let attachments: [Attachment]
   /// The approximate memory size.
   let byteCount: Int
 
-  init(_ batch: StorageBatch, applied: Frontier? = nil) {
+  init(_ batch: StorageBatch, applied: Frontier? = nil, attachments: [Attachment] = []) {
+    self.attachments = attachments
     self.batch = batch
     self.applied = applied
     let otherBytes = batch.withheld.reduce(batch.rowsHash.count + batch.rowByteCount) {
@@ -32,7 +34,7 @@ struct WriterCore: Sendable {
   func commit(_ group: [QueuedStep]) throws(StorageFailure) {
     let batches = group.map(\.batch)
     let rows = batches.flatMap(\.rows)
-    try log.commit(batches, mayUseTail: !state.isLowOnSpace)
+    try log.commit(batches, group.flatMap(\.attachments), mayUseTail: !state.isLowOnSpace)
     var applied: [LaneID: UInt64] = [:]
     for step in group {
       for head in step.batch.heads {
@@ -78,7 +80,7 @@ struct WriterCore: Sendable {
     }
     return try log.withWriter(.log) { log throws(SQLiteError) in
       do {
-        return .success(try log.prune(to: positions))
+        return .success(try BackgroundJob.expiry.hold { try log.prune(to: positions) })
       } catch let error as SQLiteError {
         guard error.isDiskFull else { throw error }
         return .success([])
@@ -94,10 +96,8 @@ struct WriterCore: Sendable {
     try state.withWriter { (writer) throws(SQLiteError) in
       try writer.connection.checkpointUnlessBlocked(truncating: true)
     }
+    try log.removeTail()
     try log.withWriter(.checkpoint) { log throws(SQLiteError) in
-      do throws(IOError) { try TailJournal.remove(from: directory) } catch {
-        throw SQLiteError(error)
-      }
       do throws(SQLiteError) {
         try LogSchema.setMeta(LogSchema.cleanKey, [1], in: log.connection)
         try log.connection.checkpointUnlessBlocked(truncating: true)

@@ -4,7 +4,7 @@ internal import Records
 /// A request to prune lanes.
 struct PruneRequest: Sendable {
   let positions: [LanePosition]
-  /// Called on the writer thread with the new bases.
+  /// Called on a background thread with the new bases.
   let completion: @Sendable (Result<[LaneHead], StoredValueError>) -> Void
 }
 

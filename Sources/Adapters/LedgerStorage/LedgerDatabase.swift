@@ -104,9 +104,6 @@ package final class LedgerDatabase {
   /// Records the durable height in a `JournalMark` from now on.
   package func startMarking() throws(IOError) { mark = try JournalMark(of: directory) }
 
-  /// Syncs the high-water mark if it is due; otherwise returns the time of any pending sync.
-  package func syncMarkIfDue() throws(IOError) -> UInt64? { try mark?.syncIfDue() }
-
   /// Makes every commit durable and unlocks the directory. Otherwise the next `open` checks all
   /// pages, or sets `isUnchecked` for a large file.
   package func close() throws(LedgerError) {
@@ -116,6 +113,7 @@ package final class LedgerDatabase {
     isStopped = true
     if let failure = checkpointer.failure { throw LedgerError(failure, directory: directory) }
     try LedgerError.wrapping(in: directory) {
+      try mark?.sync()
       try connection.setDurability(.commit)
       try connection.transaction { () throws(SQLiteError) in
         try LedgerMeta.write(LedgerMeta.clean, [1], connection)

@@ -7,7 +7,7 @@ package import Telemetry
 /// lower parts.
 ///
 /// ```
-/// many changes ─► copy ─► a thread writes the next file ─► apply newer changes ─► swap
+/// many changes ─► copy ─► a thread writes the next file and applies newer changes ─► swap
 /// ```
 ///
 /// Every commit stores its trie edits until a file includes them. So after a crash at any step,
@@ -36,6 +36,7 @@ package struct TreeCheckpointer {
 
   /// Commits after a failure until the next attempt.
   private static let retryDelayCommits = 64
+  private static let catchUpRounds = 4
   /// The longest delay of a shutdown for writing the index.
   private static let closeNanosecondsMax: UInt64 = 3_000_000_000
 
@@ -45,14 +46,20 @@ package struct TreeCheckpointer {
   private final class Attempt: Sendable {
     let result = Lock<Result<SparseMerkleTrie, any Error>?>(nil)
     let isCancelled = Atomic(false)
+    /// The edits that the new trie lacks.
+    let backlog = Lock<[TrieEdit]>([])
+
+    func catchUp(_ tree: inout SparseMerkleTrie) throws(TrieFileError) {
+      try tree.apply(inOrder: backlog.withLock { exchange(&$0, with: []) })
+    }
   }
 
   private struct PendingWrite {
     let height: UInt64
     let attempt: Attempt
     let thread: WorkerThread
-    /// The edits since the copy was taken.
-    var changes: [TrieEdit] = []
+    /// The number of edits since the copy was taken.
+    var changeCount = 0
   }
 
   /// Called on the checkpoint thread when a write ends.
@@ -109,7 +116,8 @@ package struct TreeCheckpointer {
     _ transaction: LedgerTransaction, _ tree: SparseMerkleTrie, rows: Int, height: UInt64
   ) throws(TrieFileError) -> SparseMerkleTrie? {
     changeCount += transaction.treeChanges.count
-    pending?.changes += transaction.treeChanges
+    pending?.changeCount += transaction.treeChanges.count
+    pending?.attempt.backlog.withLock { $0 += transaction.treeChanges }
     commitsUntilRetry = max(0, commitsUntilRetry - 1)
     if pending != nil { return try finishCheckpoint(tree) }
     let isLarge = rows >= options.rowsMin
@@ -129,12 +137,15 @@ package struct TreeCheckpointer {
     let attempt = Attempt()
     let thread = WorkerThread(isBackground: true) { [directory, options, onWritten] in
       let result = Result {
-        try TreeFile.write(
+        var next = try TreeFile.write(
           tree, height: height, in: directory, isIndexOnly: isIndexOnly,
           freeBytesMin: options.freeBytesMin
         ) {
           if attempt.isCancelled.load(ordering: .relaxed) { throw Cancelled() }
         }
+        // Each round leaves less for the execution thread.
+        for _ in 0..<Self.catchUpRounds { try attempt.catchUp(&next) }
+        return next
       }
       attempt.result.withLock { $0 = result }
       onWritten()
@@ -151,11 +162,11 @@ package struct TreeCheckpointer {
     self.pending = nil
     switch result {
     case .success(var next):
-      try next.apply(inOrder: pending.changes)
+      try pending.attempt.catchUp(&next)
       guard next.root == tree.root else {
         throw TrieFileError("the file of height \(pending.height) contains a different tree")
       }
-      changeCount = pending.changes.count
+      changeCount = pending.changeCount
       checkpointHeight = pending.height
       return next
     case .failure(let fault as TrieFileError): throw fault
@@ -177,7 +188,7 @@ package struct TreeCheckpointer {
     if case .success(let next)? = last?.attempt.result.withLock({ $0 }) {
       tree = next
       // After any error, startup replays the stored changes.
-      guard (try? tree.apply(inOrder: last?.changes ?? [])) != nil else { return }
+      guard (try? last?.attempt.catchUp(&tree)) != nil else { return }
     }
     guard let file = tree.file as? TreeFile, file.height < height || file.index == nil else {
       return

@@ -8,11 +8,16 @@ final class TreeEditLog: TrieEditLog {
   /// The number of edits per write. This many written edits also stay in memory, because a failed
   /// append to an encrypted file can corrupt the preceding block.
   private static let chunkCount = 4_096
+  /// The edits that stay in memory under load, in 18 MB. Reading one back costs a system call.
+  private static let cachedMax = 262_144
 
   private struct State {
     var file: StoredFile?
     /// The latest edits, including all unwritten ones.
     var recent: [TrieEdit] = []
+    /// The earliest edits, in chunks. They are read most, since each stays in use until the next file.
+    var cache: [[TrieEdit]] = []
+    var cachedCount = 0
     var count = 0
     var writtenCount = 0
     var hasFailed = false
@@ -34,10 +39,21 @@ final class TreeEditLog: TrieEditLog {
 
   var count: Int { state.withLock { $0.count } }
 
+  func evictCache() { state.withLock { ($0.cache, $0.cachedCount) = ([], 0) } }
+
   func append(_ edits: [TrieEdit]) -> UInt32? {
     state.withLock { state in
       guard !state.hasFailed, baseCount + state.count + edits.count <= UInt32.max else {
         return nil
+      }
+      for edit in edits.prefix(state.cachedCount == state.count ? Self.cachedMax - state.count : 0)
+      {
+        if state.cachedCount.isMultiple(of: Self.chunkCount) {
+          state.cache.append([])
+          state.cache[state.cache.count - 1].reserveCapacity(Self.chunkCount)
+        }
+        state.cache[state.cache.count - 1].append(edit)
+        state.cachedCount += 1
       }
       state.recent += edits
       state.count += edits.count
@@ -56,7 +72,10 @@ final class TreeEditLog: TrieEditLog {
     {
       return edit
     }
-    let (recent, file) = state.withLock { state in
+    let (recent, file) = state.withLock { state -> (TrieEdit?, StoredFile?) in
+      if (0..<state.cachedCount).contains(index) {
+        return (state.cache[index / Self.chunkCount][index % Self.chunkCount], nil)
+      }
       let offset = index - (state.count - state.recent.count)
       return (offset >= 0 ? state.recent[offset] : nil, state.file)
     }

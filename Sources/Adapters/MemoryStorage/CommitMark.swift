@@ -39,9 +39,7 @@ struct CommitMark {
     markedCount = count
   }
 
-  func sync() throws(IOError) { try mark?.sync() }
-
-  private static func count(in connection: SQLiteConnection) throws(SQLiteError) -> Int32 {
+  static func count(in connection: SQLiteConnection) throws(SQLiteError) -> Int32 {
     Int32(truncatingIfNeeded: try connection.integer("PRAGMA application_id") ?? 0)
   }
 }

@@ -13,8 +13,8 @@ final class MemoryDatabase {
 
   /// The maximum number of deferred statements; their pages fit the cache.
   private static let deferredMax = 256
-  /// The write-ahead log size that triggers a checkpoint.
-  private static let checkpointPages = 4_096
+  /// The write-ahead log size that triggers a checkpoint, during which requests wait.
+  private static let checkpointPages = 1_024
 
   /// Large enough for the scattered pages that a batch touches in the id indexes.
   private static let cacheBytes = 16 << 20
@@ -204,7 +204,9 @@ final class MemoryDatabase {
   func checkpointIfDue() throws(SQLiteError) {
     guard transaction == nil, connection.walPages > MemoryDatabase.checkpointPages else { return }
     do throws(SQLiteError) {
-      _ = try guarded { () throws(SQLiteError) in try connection.checkpointPassively() }
+      _ = try BackgroundJob.checkpoint.hold { () throws(SQLiteError) in
+        try guarded { () throws(SQLiteError) in try connection.checkpointPassively() }
+      }
     } catch  where error.isDiskFull || error.isBusy {
       if error.isDiskFull { reserve?.reportFull() }
     }

@@ -91,7 +91,6 @@ package struct MemoryMaintenance {
 
   private mutating func work(at now: UInt64, _ events: inout [Event]) {
     do {
-      for database in [store.keys, store.texts] { try database.mark?.sync() }
       if now >= compactionDue, try compact(at: now) {
         nextStep = now + MemoryMaintenance.stepDelay
         return

@@ -31,6 +31,10 @@ package final class MemoryStore {
   package private(set) var isSynced = true
   /// The number of transactions so far, by which a reader knows that nothing has changed.
   package private(set) var changeCount: UInt64 = 0
+  /// The duration of the last sync.
+  package private(set) var syncNanoseconds: UInt64 = 0
+  /// Texts that a read-only store lacks after a power loss, and that the next start inserts.
+  package var recoveredTexts: [MemoryID: EncryptedContent] = [:]
   /// The error that stopped the store.
   private var failure: SQLiteError?
   /// Corrupt texts that were deleted since the store was opened.
@@ -59,11 +63,20 @@ package final class MemoryStore {
   /// Whether no sync has failed and no database is known to be corrupt.
   package var isUsable: Bool { failure == nil && texts.corruption == nil && keys.corruption == nil }
 
-  /// Makes the changes since the last sync durable.
-  package func sync() throws(SQLiteError) {
+  /// The number of the last commit of texts, which wraps.
+  package func commitNumber() throws(SQLiteError) -> Int32 {
+    try CommitMark.count(in: texts.connection)
+  }
+
+  /// Makes the changes since the last sync durable. `onCommit` receives the number of their commit
+  /// when only the sync of the texts remains.
+  package func sync(onCommit: (Int32) -> Void = { _ in }) throws(SQLiteError) {
     if let failure { throw failure }
     guard !isSynced else { return }
     try texts.reserve.retryWhileFull(\.isDiskFull) { () throws(SQLiteError) in try commit() }
+    onCommit(texts.mark?.count ?? 0)
+    let start = SystemClock.nanoseconds
+    defer { syncNanoseconds = SystemClock.nanoseconds - start }
     do throws(SQLiteError) {
       try texts.connection.syncLog()
       try texts.mark?.write()
@@ -206,7 +219,7 @@ extension MemoryStore {
     if texts.isBatching, let cached = texts.recent.texts[memory] { return cached }
     var content: EncryptedContent?
     try forEachText(where: "memory = ?", memory.bytes) { content = $0 }
-    return content
+    return content ?? recoveredTexts[memory]
   }
 
   /// Calls `body` with every intact stored text of a space.

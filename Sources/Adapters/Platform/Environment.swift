@@ -2,6 +2,9 @@ internal import Glibc
 
 /// The process's environment.
 package enum Environment {
+  /// The variable that slows down every sync of a process.
+  package static let syncDelayName = "SWARMORACLE_SYNC_DELAY_MICROSECONDS"
+
   /// The value of a variable that is set and not empty.
   package static func value(_ name: String) -> String? {
     System.processes.variable(name).flatMap { $0.isEmpty ? nil : $0 }

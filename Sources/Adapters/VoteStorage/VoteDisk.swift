@@ -112,7 +112,9 @@ struct VoteDisk: GroupLog {
     let records = steps[(checkpoint ?? 0)...].flatMap(\.records)
     if !records.isEmpty { try marker.set() }
     if checkpoint != nil {
-      try beginGeneration(records, endsRecovery: steps.contains { $0.endsRecovery })
+      try BackgroundJob.checkpoint.hold { () throws(IOError) in
+        try beginGeneration(records, endsRecovery: steps.contains { $0.endsRecovery })
+      }
     } else {
       for part in VoteRecords.split(records) { try append(part) }
     }
@@ -151,12 +153,8 @@ struct VoteDisk: GroupLog {
     try wipeHeader(of: previousIndex)
   }
 
-  var idleDelay: UInt64? { mark?.idleDelay }
-
-  mutating func idle() throws(IOError) { try mark?.sync() }
-
   mutating func finish(for writer: GroupWriter<Self>) throws(IOError) {
-    try idle()
+    try mark?.sync()
     guard chain.lastFrame > 0 else { return }
     let block = VoteMark.encoded(lastFrame: chain.lastFrame, salt: header.salt)
     try blocks.commit(block, to: files[current], at: VoteMark.offset)

@@ -186,7 +186,7 @@ extension BFT {
 
   /// Whether one of this node's votes is durable (B1).
   func isReleased(_ vote: Vote) -> Bool {
-    !heldVotes.contains { $0.vote.value == vote }
+    unsentProposal?.vote.value != vote && !heldVotes.contains { $0.vote.value == vote }
       && !stepsInFlight.contains { $0.votes.contains { $0.vote.value == vote } }
   }
 

@@ -134,7 +134,9 @@ extension BFT {
       executedRoot: attested.root, validatorSetHash: validators.hash)
     let block = Block(header: header, body: body)
     insert(block)
-    blocks.setVerdict(block.hash, .valid)
+    // The application may still be syncing the content, concurrently with the journal.
+    if body.advances.isEmpty { blocks.setVerdict(block.hash, .valid) }
+    _ = validateBody(block, into: &effects)
     guard
       let vote = signingGuard.sign(block.notarizeStatement, as: ownIndex, with: configuration.key)
     else { return }

@@ -1,4 +1,5 @@
 internal import CoreKit
+internal import Crypto
 internal import Primitives
 internal import Records
 internal import Wire
@@ -11,6 +12,9 @@ extension BFT {
       let votes = uncountedVotes
       uncountedVotes = []
       for vote in votes { add(vote, at: now, into: &effects) }
+    }
+    if let proposal = unsentProposal.take(), proposal.vote.value.statement.view == view {
+      release(proposal, at: now, into: &effects)
     }
     resolveDoubt()
     beginEpoch(at: now, into: &effects)

@@ -62,7 +62,7 @@ extension BFT {
     }
   }
 
-  private mutating func release(
+  mutating func release(
     _ heldVote: HeldVote, at now: Moment, into effects: inout BFTEffects
   ) {
     let vote = heldVote.vote.value
@@ -72,6 +72,10 @@ extension BFT {
       return
     }
     guard vote.statement.epoch == epoch else { return }
+    if heldVote.proposal != nil, blocks.verdict(on: vote.statement.hash) == .missing {
+      unsentProposal = heldVote
+      return
+    }
     send(heldVote, into: &effects)
     if vote.statement.kind == .reconfigure {
       receiveConsent(vote, added: heldVote.change.added, removed: heldVote.change.removed)

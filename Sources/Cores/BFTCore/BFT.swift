@@ -96,6 +96,8 @@ package struct BFT: ProtocolCore {
   // Journal.
   var records: [[UInt8]] = []
   var heldVotes: [HeldVote] = []
+  /// This node's journaled proposal, while the application syncs the data that it covers.
+  var unsentProposal: HeldVote?
   /// A new notarization for the next leader. It waits for this iteration's journal step, if there
   /// is one, to share a packet with the finalize vote.
   var pendingNotarization: Certificate?

@@ -113,7 +113,7 @@ extension Endpoint<MemoryHandler> {
   ]
 }
 
-/// Storing memories: first the texts, then their cards in the lane.
+/// Storing memories: their texts, and their cards in the lane.
 extension MemoryHandler {
   fileprivate typealias RememberResponse = MergedResponse<RememberedView, WriteReceipt>
 
@@ -275,7 +275,7 @@ extension MemoryHandler {
     }
   }
 
-  /// Stores the texts and then writes their cards, unless an earlier attempt has done both.
+  /// Stores the texts and writes their cards, unless an earlier attempt has done both.
   private func store<Result>(
     _ memories: [NewMemory], in spaceName: SpaceName,
     retry: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<Result>,
@@ -285,7 +285,7 @@ extension MemoryHandler {
     // A rate-limited write stores no text; a retry of a completed write is not limited.
     let refusal = writing.admit(memories.count).refusal
     let isLimited = refusal != nil
-    let staged = try replicating { engine, isRenewing in
+    return try replicating(overlaps: true) { engine, isRenewing in
       let space = spaceName.space(of: agent, in: engine.directory)
       let reader = try engine.reader(of: space)
       if isLimited, try memories.contains(where: { try reader.memory($0.memory) == nil }) {
@@ -294,8 +294,7 @@ extension MemoryHandler {
       let staged = try engine.stageMemories(
         memories, in: space, by: agent, atMilliseconds: now, renewingKey: isRenewing)
       return ((space: space, kept: staged), staged.batch)
-    }
-    return try staged.then { result throws(APIProblem) in
+    } writeCards: { result throws(APIProblem) in
       let (space, admitted) = result
       guard let staged = admitted else {
         throw refusal ?? APIProblem(.tooManyWrites, "the agent exceeded its write rate limit")
@@ -308,6 +307,8 @@ extension MemoryHandler {
           })
       }
       return try requireReadable(staged.remote).then { _ throws(APIProblem) in
+        try requireLevel(of: staged.remote)
+      }.then { _ throws(APIProblem) in
         if staged.existing.count == memories.count {
           return try writing.confirm(staged.existing.map { OperationID($0) }).map {
             done(views, $0)

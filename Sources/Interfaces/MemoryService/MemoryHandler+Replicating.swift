@@ -5,28 +5,65 @@ internal import Operations
 internal import Records
 internal import ServiceKit
 
-/// Replication of texts before their cards are written, and queries for lost memories.
+/// Replication of texts, and queries for lost memories.
 extension MemoryHandler {
   /// Stores texts on this node with `stage` and replicates its batch at the request's level. If no
   /// replica has the key, `stage` runs once more with `true`, to use an additional key.
-  func replicating<Value: Sendable>(
-    renewing: Bool = false,
-    _ stage:
-      @escaping @Sendable (MemoryEngine, Bool) throws -> (value: Value, payload: ReplicaBatch)
-  ) throws(APIProblem) -> Deferred<Value> {
+  func replicating<Value: Sendable>(renewing: Bool = false, _ stage: @escaping Staging<Value>)
+    throws(APIProblem) -> Deferred<Value>
+  {
+    try replicating(renewing: renewing, overlaps: false, stage) { .now($0) }
+  }
+
+  /// A function that stores texts, with an additional key if its flag is set.
+  typealias Staging<Value> =
+    @Sendable (MemoryEngine, Bool) throws -> (value: Value, payload: ReplicaBatch)
+
+  /// Also writes the cards; with `overlaps`, possibly while the texts are being synced.
+  func replicating<Value: Sendable, Output>(
+    renewing: Bool = false, overlaps: Bool, _ stage: @escaping Staging<Value>,
+    writeCards: @escaping (Value) throws(APIProblem) -> Deferred<Output>
+  ) throws(APIProblem) -> Deferred<Output> {
+    let (memories, isQuorum) = (try memoryBackend(), context.options.level > .local)
     // The lane would reject the cards, and waiting for free space would block every read of
     // memories.
-    if try memoryBackend().isDiskFull {
+    if memories.isDiskFull {
       throw APIProblem(
         .storageFailed, "nothing was written: this node's disk is full; try another node")
     }
-    return try withEngine { try stage($0, renewing) }.then { staged throws(APIProblem) in
-      try replicate(staged.payload).then { outcome throws(APIProblem) in
-        switch outcome {
-        case .replicated: return .now(staged.value)
-        case .needsKey where !renewing: return try replicating(renewing: true, stage)
-        case .needsKey, .unavailable: throw Self.tooFewReplicas
+    return .later { done in
+      var cards: (() throws(APIProblem) -> Deferred<Output>)?
+      memories.store({ try stage($0, renewing) }, isQuorum: isQuorum, until: context.deadline) {
+        value in
+        if overlaps { cards = Deferred.start { () throws(APIProblem) in try writeCards(value) } }
+      } completion: { result in
+        Deferred.run(done) { () throws(APIProblem) in
+          switch (result, cards) {
+          case (.success((_, .replicated)), let cards?): return try cards()
+          // A replica has confirmed the key, and then not responded; the text is on this disk.
+          case (.success((_, .needsKey)), let cards?) where !isQuorum: return try cards()
+          case (_, let cards?):
+            return try cards().map { _ throws(APIProblem) in throw writing.abandon() }
+          case (.failure(let fault), nil): throw APIProblem(fault)
+          case (.success((let value, .replicated)), nil): return try writeCards(value)
+          case (.success((_, .needsKey)), nil) where !renewing:
+            return try replicating(renewing: true, stage).then(writeCards)
+          case (.success, nil): throw Self.tooFewReplicas
+          }
         }
+      }
+    }
+  }
+
+  /// Fails unless the texts of an earlier attempt at another node have reached the request's level.
+  func requireLevel(of summaries: [MemorySummary]) throws(APIProblem) -> Deferred<Void> {
+    guard let space = summaries.first?.card.space, context.options.level > .local else {
+      return .now(())
+    }
+    let memories = try memoryBackend()
+    return .later { done in
+      memories.confirmMajority(has: summaries.map(\.textID), in: space, until: context.deadline) {
+        done($0 ? .success(()) : .failure(writing.abandon()))
       }
     }
   }

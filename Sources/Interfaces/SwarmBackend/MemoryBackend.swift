@@ -39,6 +39,18 @@ package protocol MemoryBackend: HandoverBackend {
   func replicate(
     _ batch: ReplicaBatch, isQuorum: Bool, until deadline: Instant,
     completion: @escaping (ReplicaOutcome) -> Void)
+  /// Stores texts with `stage`, and replicates its batch as far as the level requires. If the
+  /// cards may be written before that is complete, `onAccepted` is called first.
+  func store<Value: Sendable>(
+    _ stage: @escaping @Sendable (MemoryEngine) throws -> (value: Value, payload: ReplicaBatch),
+    isQuorum: Bool, until deadline: Instant, onAccepted: @escaping (Value) -> Void,
+    completion: @escaping (Result<(Value, ReplicaOutcome), MemoryFault>) -> Void)
+
+  /// Completes with whether a majority of the replicas have texts that this node lacks.
+  func confirmMajority(
+    has texts: [MemoryID], in space: SpaceID, until deadline: Instant,
+    completion: @escaping (Bool) -> Void)
+
   /// Whether the node has an embedding model in addition to the built-in static embeddings.
   var hasEmbeddingModel: Bool { get }
   /// Embeds a query with the model; completes with `nil` on timeout.

@@ -6,15 +6,19 @@ package enum BenchCommands {
   /// supplies it: this module then builds without waiting for the runtime.
   package static func all(_ launcher: NodeLauncher, bootstrap: Subcommand) -> [Subcommand] {
     [
-      IngestBench.subcommand(launcher, adding: [.output, BenchContext.encrypt]),
-      FinalityBench.subcommand(launcher, adding: [.output, BenchContext.encrypt]), bootstrap,
-      KVBench.subcommand(launcher, adding: [BenchContext.encrypt]),
+      IngestBench.subcommand(launcher, adding: [.output, BenchContext.encrypt] + Delays.options),
+      FinalityBench.subcommand(launcher, adding: [.output, BenchContext.encrypt] + Delays.options),
+      bootstrap,
+      KVBench.subcommand(launcher, adding: [BenchContext.encrypt] + Delays.options),
+      LatencyBench.subcommand(launcher, adding: [.output, BenchContext.encrypt] + Delays.options),
       DetectionBench.subcommand(launcher),
       IdleBench.subcommand(launcher), SocketBench.subcommand(launcher),
-      GossipBench.subcommand(launcher), AgentsBench.subcommand(launcher),
-      PanelBench.subcommand(launcher), SwarmsBench.subcommand(launcher),
+      GossipBench.subcommand(launcher, adding: Delays.options),
+      AgentsBench.subcommand(launcher, adding: Delays.options),
+      PanelBench.subcommand(launcher, adding: Delays.options),
+      SwarmsBench.subcommand(launcher, adding: Delays.options),
       SpreadBench.subcommand(launcher, adding: [.output]),
-      ScaleBench.subcommand(launcher, adding: [.output]),
+      ScaleBench.subcommand(launcher, adding: [.output] + Delays.options),
     ]
   }
 }

@@ -1,14 +1,15 @@
-internal import SwarmBackend
 internal import CausalClocks
 internal import ControlCore
 internal import ControlStorage
 internal import CoordinatorCore
 internal import MembershipCore
 internal import NodeCore
+internal import Platform
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
 internal import ServiceKit
+internal import SwarmBackend
 internal import SwarmRuntime
 
 extension NodeHost: MetricSource {
@@ -27,6 +28,12 @@ extension NodeHost: MetricSource {
   func writeMetrics(into text: inout MetricsText) {
     let control = core.control
     text.write(self)
+    text.family(
+      "swarmoracle_background_hold_longest_seconds", .gauge,
+      "Longest time that a background job held a thread or lock that writes need.")
+    for job in BackgroundJob.allCases {
+      text.sample(millionths: job.longestHoldNanoseconds / 1_000, [("job", job.rawValue)])
+    }
     text.write(links.counters)
     text.write(links.transport.counters)
     text.write(control)

@@ -76,7 +76,7 @@ package final class SwarmHost {
       hasMemories: Bool
     )] = []
   /// Batches waiting for space in the storage queue, oldest first.
-  private var pendingBatches: [StorageBatch] = []
+  private var pendingBatches: [(StorageBatch, [Attachment])] = []
   /// Query results, cached until the rows change.
   var rowCache = RowCache()
   /// The last computed health, and the time of its loop iteration.
@@ -250,7 +250,8 @@ package final class SwarmHost {
     }
     batchesInFlight.append(
       (batch.sequence, batch.heads, batch.rowsHash, batch.bundles, hasMemories))
-    pendingBatches.append(batch)
+    let hasLocalBundle = batch.bundles.contains { $0.header.node == configuration.node }
+    pendingBatches.append((batch, hasLocalBundle ? memories?.overlap.takeAttachments() ?? [] : []))
     submitPendingBatches()
   }
 
@@ -259,8 +260,8 @@ package final class SwarmHost {
   /// One operation can change as many rows as a question has answers, so a single loop iteration
   /// can fill the queue despite flow control.
   private func submitPendingBatches() {
-    while let batch = pendingBatches.first, let storage = stores?.storage {
-      switch storage.submit(batch) {
+    while let (batch, attachments) = pendingBatches.first, let storage = stores?.storage {
+      switch storage.submit(batch, attachments: attachments) {
       case .accepted: pendingBatches.removeFirst()
       case .busy: return
       case .stopped: return storageFailed("storage has stopped")

@@ -159,4 +159,6 @@ package enum RequestKind: UInt8 {
   case escrows = 29
   /// Response: the member's durable lanes, as the text of a `SwarmPosition`.
   case position = 30
+  /// A `ReplicaProbe`. Response: one byte, 1 if it holds.
+  case probe = 31
 }

@@ -18,6 +18,7 @@ final class LocalMemories: MemoryBackend {
   private let engine: MemoryEngine
   /// Whether the other replicas acknowledge batches.
   var areReplicasReachable = true
+  var acceptsEarly = false
   /// Whether any replica responds to space queries.
   var hasReplica = true
   /// The handover states that members report, in order, followed by `.complete`.
@@ -97,6 +98,30 @@ final class LocalMemories: MemoryBackend {
     node.later { [areReplicasReachable] in
       completion(areReplicasReachable ? .replicated : .unavailable)
     }
+  }
+
+  func store<Value: Sendable>(
+    _ stage: @escaping @Sendable (MemoryEngine) throws -> (value: Value, payload: ReplicaBatch),
+    isQuorum: Bool, until deadline: Instant, onAccepted: @escaping (Value) -> Void,
+    completion: @escaping (Result<(Value, ReplicaOutcome), MemoryFault>) -> Void
+  ) {
+    withEngine(stage) { [self] result in
+      guard case .success(let (value, batch)) = result, !batch.isEmpty else {
+        return completion(result.map { ($0.value, .replicated) })
+      }
+      if acceptsEarly { onAccepted(value) }
+      replicate(batch, isQuorum: isQuorum, until: deadline) {
+        completion(
+          .success((value, batch.needsConfirmation(isQuorum: isQuorum) ? $0 : .replicated)))
+      }
+    }
+  }
+
+  func confirmMajority(
+    has texts: [MemoryID], in space: SpaceID, until deadline: Instant,
+    completion: @escaping (Bool) -> Void
+  ) {
+    node.later { [areReplicasReachable] in completion(areReplicasReachable) }
   }
 
   func handover(

@@ -59,6 +59,10 @@ struct HostFileSystem: FileSystem {
 
 /// A file descriptor.
 final class HostFile: OpenFile {
+  /// The time added to every sync, with which benchmarks imitate a slower disk.
+  private static let syncDelayNanoseconds =
+    UInt64(Environment.value(Environment.syncDelayName).flatMap { UInt32($0) } ?? 0) * 1_000
+
   private let descriptor: Int32
   private let flags: Int32
   private let isOwned: Bool
@@ -85,7 +89,8 @@ final class HostFile: OpenFile {
   }
 
   func write(_ bytes: UnsafeRawBufferPointer, at offset: Int?) throws(Errno) -> Int {
-    try transfer(POLLOUT) {
+    if flags & O_DSYNC != 0 { delaySync() }
+    return try transfer(POLLOUT) {
       guard let offset else { return Glibc.write(descriptor, bytes.baseAddress, bytes.count) }
       // Only cached writes leave dirty pages that a background thread must pace.
       return flags & cplatform_direct_flag() == 0
@@ -105,6 +110,7 @@ final class HostFile: OpenFile {
   }
 
   func sync() throws(Errno) {
+    delaySync()
     try check(flags & O_DIRECTORY == 0 ? fdatasync(descriptor) : fsync(descriptor))
   }
 
@@ -125,6 +131,11 @@ final class HostFile: OpenFile {
       guard errno == EINTR else { throw Errno(errno) }
     }
     return true
+  }
+
+  private func delaySync() {
+    guard Self.syncDelayNanoseconds > 0 else { return }
+    SystemClock.wait(until: SystemClock.nanoseconds + Self.syncDelayNanoseconds)
   }
 
   /// Blocks even if a process that shares the descriptor has made it non-blocking.

@@ -32,7 +32,7 @@ package enum CutBuilder {
   /// all of them in memory.
   package static let bytesMax = 16 << 20
 
-  /// Returns the advances to the highest closed cut above `base` that is fully on this node's disk:
+  /// Returns the advances to the highest closed cut above `base` that this node may propose:
   /// at most `BlockLimits.laneAdvanceMax` bundles per lane, with `operationsMax` and `bytesMax`
   /// split evenly. With `validators`, includes only bundles that a quorum of them has acknowledged.
   package static func advances(
@@ -44,7 +44,7 @@ package enum CutBuilder {
       let from = base.number(of: lane, over: windows)
       // Bundles after a fork can be included only once the winning branch is final.
       if isForked(lane, gossip) { continue }
-      var to = min(gossip.synced(lane), window.last, from + BlockLimits.laneAdvanceMax)
+      var to = min(proposableEnd(lane, gossip), window.last, from + BlockLimits.laneAdvanceMax)
       if let validators { to = min(to, quorumSynced(lane, validators, gossip)) }
       if to > from { ends.append((lane, from, to)) }
       if ends.count == BlockLimits.entriesMax { break }
@@ -78,12 +78,18 @@ package enum CutBuilder {
     return load
   }
 
-  /// Whether any lane has durable bundles beyond the final cut.
+  /// Returns the bound on a lane's proposable bundles. A peer's are durable at that peer, so the
+  /// leader syncs them while it journals its proposal; the engine sends that after both.
+  static func proposableEnd(_ lane: LaneID, _ gossip: borrowing Gossip) -> UInt64 {
+    lane == gossip.ownLane ? gossip.synced(lane) : .max
+  }
+
+  /// Whether any lane has proposable bundles beyond the final cut.
   package static func hasAdvance(
     _ windows: SortedMap<LaneID, LaneWindow>, _ gossip: borrowing Gossip
   ) -> Bool {
     for (lane, window) in windows.entries
-    where min(gossip.synced(lane), window.last) > window.final && !isForked(lane, gossip) {
+    where min(proposableEnd(lane, gossip), window.last) > window.final && !isForked(lane, gossip) {
       return true
     }
     return false

@@ -50,14 +50,16 @@ extension FinalityPlane {
     return true
   }
 
-  /// Counts the operations in demanded, durable bundles that a block after `chain` can include.
+  /// Counts the operations in demanded bundles that a block after `chain` can include.
   mutating func demandedOperations(after chain: [Block], _ gossip: borrowing Gossip) -> Int {
     let base = CutBase(after: chain)
-    var durable: [LanePosition] = []
+    var proposable: [LanePosition] = []
     for bundle in demand.recent where bundle.number > base.number(of: bundle.lane, over: windows) {
-      if bundle.number <= gossip.synced(bundle.lane) { durable.append(bundle) }
+      if bundle.number <= CutBuilder.proposableEnd(bundle.lane, gossip) {
+        proposable.append(bundle)
+      }
     }
-    return operationCount(of: durable)
+    return operationCount(of: proposable)
   }
 
   private mutating func operationCount(of bundles: [LanePosition]) -> Int {

@@ -78,7 +78,7 @@ package struct FinalityPlane: Sendable {
   var lanesChanged = false
   /// Whether a window may have capacity for outlines that are on the disk and not in memory.
   var isRefillDue = true
-  /// Whether any lane has durable bundles beyond the final cut, as of the last check.
+  /// Whether any lane has proposable bundles beyond the final cut, as of the last check.
   var hasAdvance = false
   /// A fork proof against a validator that can still be slashed; only the first, since each can
   /// fill much of a block.
@@ -174,6 +174,7 @@ package struct FinalityPlane: Sendable {
     // In place: a window taken out and put back would be copied.
     if windows[header.lane] == nil { windows[header.lane] = LaneWindow() }
     windows[header.lane]?.append(BundleOutline(bundle.signedHeader, load: load), at: header.number)
+    lanesChanged = true
     if bundle.operations.contains(where: SwarmOperation.awaitsBlock) {
       recordDemand(
         .bundle(LanePosition(lane: header.lane, number: header.number)), isAnnounced: false)

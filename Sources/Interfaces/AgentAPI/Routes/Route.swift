@@ -153,9 +153,9 @@ final class Route: Sendable {
       case .literal: continue
       case .name: names.append(segments[index])
       case .names: names += segments[index...]
-      case .rest where index == segments.count - 1: names.append(segments[index])
-      // Joining is specialized for arrays only.
-      case .rest: names.append(Array(segments[index...]).joined(separator: "/"))
+      case .rest:
+        // `joined` is not specialized for strings, and takes longer than the routing.
+        names.append(segments[(index + 1)...].reduce(segments[index]) { $0 + "/" + $1 })
       }
     }
     return names

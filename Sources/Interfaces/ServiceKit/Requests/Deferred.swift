@@ -79,6 +79,19 @@ package enum Deferred<Value> {
     }
   }
 
+  /// Starts `body` at once, and returns a function that continues with its result.
+  package static func start(_ body: () throws(APIProblem) -> Deferred<Value>) -> ()
+    throws(APIProblem) -> Deferred<Value>
+  {
+    var result: Result<Value, APIProblem>?
+    var completion: ((Result<Value, APIProblem>) -> Void)?
+    run({ if let completion { completion($0) } else { result = $0 } }, body)
+    return { () throws(APIProblem) in
+      guard let result else { return .later { completion = $0 } }
+      return .now(try result.get())
+    }
+  }
+
   /// Runs steps concurrently, and returns their values or the first problem.
   package static func all(_ steps: [Deferred<Value>]) -> Deferred<[Value]> {
     guard steps.contains(where: { if case .later = $0 { true } else { false } }) else {

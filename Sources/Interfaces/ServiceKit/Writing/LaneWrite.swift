@@ -177,9 +177,7 @@ package struct LaneWrite {
         position: position(after: operations, areNew: !isReplayed))
       return level == .final ? signed(receipt) : .now(receipt)
     case .undecided(let reached, let operations):
-      writer.metrics.writesUndecided += 1
-      if let creation = context.creation { writer.undecided.record(creation, at: backend.now) }
-      throw unknownOutcome(of: operations, reached)
+      throw abandon(operations, reached: reached)
     case .overloaded(let seconds, let reason):
       writer.metrics.writesOverloaded += 1
       throw .overloaded(seconds, reason)
@@ -187,6 +185,13 @@ package struct LaneWrite {
       writer.metrics.writesFailed += 1
       throw APIProblem(.storageFailed, "nothing was written: \(reason); try another node")
     }
+  }
+
+  /// Stops waiting for a write that may still reach its level, and returns the problem.
+  package func abandon(_ operations: [OperationID] = [], reached: WriteLevel? = nil) -> APIProblem {
+    writer.metrics.writesUndecided += 1
+    if let creation = context.creation { writer.undecided.record(creation, at: backend.now) }
+    return unknownOutcome(of: operations, reached)
   }
 
   /// Returns the problem for a write whose outcome is unknown (A3).

@@ -14,9 +14,11 @@ protocol Benchmark: ParsedCommand {
 extension Benchmark {
   static func subcommand(_ launcher: NodeLauncher, adding more: [Option] = []) -> Subcommand {
     subcommand(adding: more) { benchmark, arguments, console in
+      let delays = try Delays(arguments)
+      try delays.begin(arguments, console)
       do {
         return try benchmark.run(
-          BenchContext(arguments: arguments, launcher: launcher, console: console))
+          BenchContext(arguments: arguments, launcher: launcher, console: console, delays: delays))
       } catch let end as BenchContext.Interrupted {
         return 128 + end.signal
       }
@@ -38,7 +40,8 @@ extension ClusterBenchmark {
   func run(_ context: BenchContext) throws -> Int32 {
     var context = context
     context.launcher.relation = relation
-    let sync = DiskSync.fields.json(of: try DiskSync.measure(context.console))
+    let sync = DiskSync.fields.json(of: try DiskSync.measure(context.console)).appending(
+      context.delays.json)
     context.console.write(
       try context.withCluster(of: nodes) { [context] in try measure($0, sync: sync, context.console)
       })
@@ -56,11 +59,14 @@ struct BenchContext: Sendable {
   let arguments: ArgumentList
   var launcher: NodeLauncher
   let console: Console
+  let delays: Delays
   /// Changes the settings with which every node starts.
   var configure: @Sendable (inout NodeSettings) -> Void = { _ in }
 
   /// Prints a report in the format that the command line asks for.
-  func report(_ json: JSONValue, _ text: String) { console.write(arguments, json, text) }
+  func report(_ json: JSONValue, _ text: String) {
+    console.write(arguments, delays.isEmpty ? json : json.appending(delays.json), text)
+  }
 
   /// Starts nodes, waits until they agree on leader and membership, and measures. The nodes are
   /// stopped afterwards, even after Ctrl-C.
@@ -80,6 +86,7 @@ struct BenchContext: Sendable {
       try cluster.start(cluster.indices)
       try cluster.waitUntilReady(cluster.indices)
       try cluster.waitForView()
+      try delays.apply(to: cluster)
       let (result, signal) = signals.during({ [cluster] in try measure(cluster) }) {
         console.error("\nstopping everything …")
         StopRequest.request()

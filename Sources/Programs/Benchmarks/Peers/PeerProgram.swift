@@ -51,15 +51,16 @@ enum PeerProgram: String, CaseIterable, Sendable {
 extension OptionReader {
   /// Declares `--vs`, which names one of the programs that a benchmark can be compared with.
   mutating func peer(_ summary: String, of peers: [PeerProgram]) -> PeerProgram? {
-    value(.value("vs", "PEER", summary)) { name in
+    value(.value("vs", "PEER", summary)) { [arguments] name -> PeerProgram? in
       guard let peer = peers.first(where: { $0.rawValue == name }) else {
         let names = peers.map(\.rawValue).joined(separator: ", ")
         throw UsageError("--vs accepts \(names), not \(name)")
       }
+      guard try Delays(arguments).isEmpty else { return nil }
       // Fails before anything is started if the program is missing.
       _ = try peer.path()
       return peer
-    }
+    }.flatMap(\.self)
   }
 }
 

@@ -5,6 +5,7 @@ internal import LoadKit
 internal import Platform
 internal import ProgramKit
 internal import Simulator
+internal import VirtualOS
 
 /// The clients of `drill operations` that a simulated scenario adds for its features, and their
 /// checks.
@@ -88,7 +89,13 @@ struct FeatureLoad {
     return checks.map { text, check in
       do { try check() } catch { return .init(text, actual: "\(error)", isMet: false) }
       return .init(text, actual: "as expected", isMet: true)
-    }
+    } + countSyncs(at: members)
+  }
+
+  private func countSyncs(at members: [Int]) -> [ControlVerdict.Expectation] {
+    let machines = cluster.file.nodes.compactMap { context.kernel?.machine($0.dir) }
+    return SyncCounter(target: target, machines: machines).check(
+      scenario.full.syncsMax, at: members)
   }
 
   private func setMembers(_ nodes: [Int]) {

@@ -51,7 +51,8 @@ extension ParsedCommand {
 /// The source of a ``ParsedCommand``'s option values. An invalid value reads as the default; the
 /// first error is thrown before the command runs.
 package struct OptionReader {
-  fileprivate let arguments: ArgumentList?
+  /// The command line; `nil` while the options are being collected.
+  package let arguments: ArgumentList?
   fileprivate var options: [Option] = []
   fileprivate var failure: (any Error)?
 

@@ -79,7 +79,7 @@ final class BackupScheduler {
     status.directory = Files.resolve(settings.directory, in: configuration.directory)
     status.intervalSeconds = settings.everySeconds
     progress = BackupProgress(everySeconds: settings.everySeconds, at: SystemClock.wallMilliseconds)
-    let timer = swarm.loop.makeTimer { [weak self] in self?.tick() }
+    let timer = swarm.loop.makeTimer { [weak self] in BackgroundJob.backup.hold { self?.tick() } }
     swarm.loop.arm(timer, at: swarm.loop.now())
     self.timer = timer
   }

@@ -99,7 +99,12 @@ final class StoredMemories: MemorySource {
       let files = MemoryFiles(SwarmSetup(configuration).paths, key: configuration.nodeKey)
       let store =
         try stores[files.directory] ?? MemoryStore(reading: files.directory, secret: files.secret)
-      stores[files.directory] = store
+      if stores.updateValue(store, forKey: files.directory) == nil {
+        let copies = try AttachedTexts.recovered(SwarmSetup(configuration).paths)
+        for text in try AttachedTexts.lost(among: copies, by: store) {
+          store.recoveredTexts[text.memory] = text
+        }
+      }
       return try BackupResponse(for: request, from: store, to: keyRecipients)
     } catch {
       logger.log(.warning, "cannot read this node's memories for a backup", ["reason": "\(error)"])

@@ -92,6 +92,8 @@ struct ExecutionState {
   private var isHistoryInvalid = false
   private var reportedSummaryVersion = 0
   private var tree: TreeCheckpointer
+  /// The last height whose history has a replaced tree, and the time to release that.
+  private var rebase: (height: UInt64, dueNanoseconds: UInt64)?
   private var eviction: (edits: Int, dueNanoseconds: UInt64?) = (0, nil)
   /// The tree as of the last commit, which the scrubber checks rows against.
   let committedTree: CommittedTree
@@ -151,8 +153,10 @@ struct ExecutionState {
     }
     guard !reports.isEmpty else { return [] }
     try commit(&transaction)
-    snapshots?.committed(
-      blocks.prefix(reports.count).map(\.block), ledger, database.reads, handovers, &candidates)
+    BackgroundJob.snapshot.hold {
+      snapshots?.committed(
+        blocks.prefix(reports.count).map(\.block), ledger, database.reads, handovers, &candidates)
+    }
     return reports
   }
 
@@ -268,12 +272,11 @@ struct ExecutionState {
     // Only expiry reads or changes rows of questions that are not yet evicted to the database.
     let overlay =
       hasUnflushedExpiry || input.hasRemovals ? unflushed.overlay(on: reads) : nil
-    let count = try reads.inTransaction {
-      try ledger.load(for: input) {
-        try overlay?($0) ?? reads.read($0)
-      }
+    func loadRows() throws -> Int {
+      try reads.inTransaction { try ledger.load(for: input) { try overlay?($0) ?? reads.read($0) } }
     }
-    unflushed.loadedCount += count
+    unflushed.loadedCount +=
+      try input.hasRemovals ? BackgroundJob.expiry.hold(loadRows) : loadRows()
     return input
   }
 
@@ -361,9 +364,12 @@ struct ExecutionState {
     if unflushed.dueNanoseconds ?? .max <= SystemClock.nanoseconds { try flush() }
     if eviction.dueNanoseconds ?? .max <= SystemClock.nanoseconds {
       eviction.dueNanoseconds = nil
-      ledger.trie.evictCaches()
+      BackgroundJob.tree.hold { TreeFile.evictCaches(of: ledger.trie) }
     }
-    return [unflushed.dueNanoseconds, eviction.dueNanoseconds, try database.syncMarkIfDue()]
+    if rebase?.dueNanoseconds ?? .max <= SystemClock.nanoseconds {
+      BackgroundJob.tree.hold { releaseOldTree() }
+    }
+    return [unflushed.dueNanoseconds, eviction.dueNanoseconds, rebase?.dueNanoseconds]
       .compactMap(\.self).min()
   }
 
@@ -375,6 +381,10 @@ struct ExecutionState {
 
   /// Makes the buffered results durable, with the row metadata that startup needs.
   private mutating func flush(with transaction: inout LedgerTransaction) throws {
+    try BackgroundJob.ledgerFlush.hold { try commitRows(with: &transaction) }
+  }
+
+  private mutating func commitRows(with transaction: inout LedgerTransaction) throws {
     let (buffer, protocolVersion) = (unflushed, ledger.activeVersions)
     unflushed = UnflushedRows(expecting: buffer.rows.count)
     let abridges = snapshots != nil && !hasSingleValidator
@@ -404,14 +414,23 @@ struct ExecutionState {
     tree.onWritten = onWritten
     // The checkpointer knows only of committed edits.
     try flush()
-    guard let newTree = try tree.finishCheckpoint(ledger.trie) else { return }
-    replaceTree(newTree)
-    committedTree.update(ledger)
+    try BackgroundJob.tree.hold {
+      if let newTree = try tree.finishCheckpoint(ledger.trie) { replaceTree(newTree) }
+    }
   }
 
   private mutating func replaceTree(_ tree: SparseMerkleTrie) {
     ledger.replaceTree(tree)
-    history.rebase(ledger)
+    committedTree.update(ledger)
+    rebase = (ledger.height, SystemClock.nanoseconds + Self.idleThreshold.nanoseconds)
+  }
+
+  /// Frees the replaced tree, if later blocks have not pushed it out of the history by now.
+  private mutating func releaseOldTree() {
+    guard let height = rebase.take()?.height else { return }
+    var garbage = Optional((history, trimmedHistory.take()))
+    if history.firstHeight <= height { history.rebase(ledger) }
+    deallocator.take(&garbage, weight: 0)
   }
 
   /// Updates the history and the handovers after a commit.

@@ -175,7 +175,7 @@ final class ExecutionWorker: Sendable {
       guard try height > state.database.reads.firstHeight() else { return }
       var transaction = LedgerTransaction()
       transaction.firstHeight = height
-      try state.database.commit(transaction, durable: false)
+      try BackgroundJob.expiry.hold { try state.database.commit(transaction, durable: false) }
     case .inspect(let body): body(state)
     case .flush:
       try state.flush()

@@ -32,6 +32,7 @@ struct UnflushedRows {
 
   var isFull: Bool {
     WriteBehind.isFull(rows: rows.count + loadedCount, bytes: byteCount)
+      || WriteBehind.isDue(rows: rows.count, steps: executed.count)
       || executed.count >= 3 * ExecutionState.blocksPerCommit
   }
 

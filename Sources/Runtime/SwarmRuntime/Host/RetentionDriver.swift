@@ -6,6 +6,7 @@ internal import ExecutionCore
 internal import LedgerStorage
 internal import NodeCore
 internal import Operations
+internal import Platform
 internal import Primitives
 internal import Reactor
 internal import Records
@@ -34,7 +35,7 @@ extension SwarmHost {
   func tickRetention() {
     let isActive = settings[.retentionSeconds] > 0 || isExpiryBehind || areRequestsBehind
     retention.timer = loop.schedule(at: loop.now() + (isActive ? 100_000_000 : 1_000_000_000)) {
-      [weak self] in self?.tickRetention()
+      [weak self] in BackgroundJob.expiry.hold { self?.tickRetention() }
     }
     // A lost ledger is at the first protocol version.
     if isRunning { rejoinIfBlocksArePruned() }

@@ -97,6 +97,7 @@ extension SwarmHost {
       let answers = try HiddenAnswerBatch(decoding: body).answers
       // Two nodes that leave together must not count on each other.
       links.respond(id, isLeavingCluster ? [0] : machine.thresholds(of: answers))
+    case .probe: memories.serve(try ReplicaProbe(decoding: body), id)
     case .recall: memories.serveQuery(body, id)
     case .handover:
       links.respond(id, [(body == [1] ? prepareForRemoval() : memories.isHandedOver) ? 1 : 0])

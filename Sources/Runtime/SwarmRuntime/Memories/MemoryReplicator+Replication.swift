@@ -107,7 +107,7 @@ extension MemoryReplicator {
   func tick() {
     guard !driver.isTicking else { return driver.isTickPending = true }
     driver.isTicking = true
-    step(.tick) { [self] _ in
+    step(.tick, onCommit: nil) { [self] _ in
       driver.isTicking = false
       if driver.isTickPending { scheduleTick(after: .milliseconds(1)) }
       driver.isTickPending = false
@@ -115,8 +115,10 @@ extension MemoryReplicator {
   }
 
   /// Passes the current view and an event to the core. `completion` receives `nil` on failure.
+  /// With `onCommit`, a write's requests are sent while this node syncs its texts.
   private func step(
-    _ event: ReplicationEvent?, completion: ((ReplicationEffects?) -> Void)? = nil
+    _ event: ReplicationEvent?, onCommit: (() -> Void)? = nil,
+    completion: ((ReplicationEffects?) -> Void)? = nil
   ) {
     guard isRunning else {
       loop.schedule(at: loop.now()) { completion?(nil) }
@@ -128,7 +130,14 @@ extension MemoryReplicator {
     let now = Moment(instant: moment.instant, wallMilliseconds: node.wallMilliseconds)
     // If the step fails, the replicas fetch these batches themselves.
     let batches = exchange(&driver.bufferedBatches, with: [])
-    withEngine { engine -> Step in
+    var areRequestsSent = false
+    let sendRequests = { [weak self] (step: Step) in
+      guard !exchange(&areRequestsSent, with: true) else { return }
+      onCommit?()
+      self?.send(step.effects)
+    }
+    let listener = onCommit == nil ? nil : overlap.listen(sendRequests)
+    consult { engine -> Step in
       var effects = ReplicationEffects()
       if engine.replication.view != view {
         try engine.handle(.cluster(view), at: now, into: &effects)
@@ -139,10 +148,15 @@ extension MemoryReplicator {
         effects: effects, status: engine.replication.status,
         counters: engine.replication.counters, deadline: engine.replication.nextDeadline,
         batchDue: engine.replication.batchDue)
+    } pacing: { [inbox] step, completion in
+      guard let listener, case .write(let write) = event else { return }
+      completion.announceCommit(of: write.batch, step, to: listener, inbox)
     } completion: { [weak self] result in
       guard let self else { return }
+      if let listener { overlap.remove(listener) }
       switch result {
       case .success(let step):
+        sendRequests(step)
         perform(step, number)
         completion?(step.effects)
       case .failure(let fault):
@@ -163,7 +177,15 @@ extension MemoryReplicator {
       scheduleTick(after: max(wait, .milliseconds(1)))
     }
     for (write, outcome) in step.effects.outcomes { end(write, outcome) }
-    for (id, member, request) in step.effects.requests {
+    guard !step.effects.operations.isEmpty else { return }
+    // The core repeats operations until it has seen them applied.
+    swarm.submit(
+      step.effects.operations.map { .memory($0) }, level: .local, deadlineMilliseconds: 5_000
+    ) { _ in }
+  }
+
+  private func send(_ effects: ReplicationEffects) {
+    for (id, member, request) in effects.requests {
       let deadline = moment.instant + MemoryReplicator.requestTimeout
       sendRequest(request.kind == .keep ? .keep : .fetch, request.body, of: member, until: deadline)
       {
@@ -173,11 +195,6 @@ extension MemoryReplicator {
         self?.step(.response(id, hasDiskSpace ? try? result.get() : nil))
       }
     }
-    guard !step.effects.operations.isEmpty else { return }
-    // The core repeats operations until it has seen them applied.
-    swarm.submit(
-      step.effects.operations.map { .memory($0) }, level: .local, deadlineMilliseconds: 5_000
-    ) { _ in }
   }
 
   // MARK: Writes
@@ -197,6 +214,13 @@ extension MemoryReplicator {
       loop.schedule(at: loop.now()) { completion(.replicated) }
       return
     }
+    beginWrite(batch, isQuorum: isQuorum, until: deadline, onCommit: nil, completion: completion)
+  }
+
+  func beginWrite(
+    _ batch: ReplicaBatch, isQuorum: Bool, until deadline: Instant, onCommit: (() -> Void)?,
+    completion: @escaping (ReplicaOutcome) -> Void
+  ) {
     driver.lastWrite += 1
     let id = driver.lastWrite
     driver.writes[id] = swarm.waits.begin(.reading, until: deadline, onTimeout: .unavailable) {
@@ -205,7 +229,7 @@ extension MemoryReplicator {
       completion(outcome)
     }
     let write = ReplicaWrite(id: id, batch: batch, isQuorum: isQuorum, deadline: deadline)
-    step(.write(write)) { [self] effects in
+    step(.write(write), onCommit: onCommit) { [self] effects in
       if effects == nil { end(id, .unavailable) }
     }
   }
@@ -222,7 +246,8 @@ extension MemoryReplicator {
       swarm.links.cancelResponse(id)
       return
     }
-    step(.request(0, ReplicaRequest(kind, body: body), from: member)) { [self] effects in
+    step(.request(0, ReplicaRequest(kind, body: body), from: member), onCommit: nil) {
+      [self] effects in
       if let response = effects?.responses.first?.body {
         _ = swarm.links.finishResponse(id, [response])
       } else {

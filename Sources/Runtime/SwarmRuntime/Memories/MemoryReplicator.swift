@@ -48,6 +48,7 @@ final class MemoryReplicator: MemoryBackend {
   /// On the event loop's clock.
   private var nextTickTime: UInt64?
   var driver: ReplicationDriver
+  var overlap = SyncOverlap()
   /// The number of durable batches that changed memories.
   private var changeCount: UInt64 = 0
   var counters = MemoryCounters()
@@ -118,14 +119,16 @@ final class MemoryReplicator: MemoryBackend {
     _ work: @escaping @Sendable (MemoryEngine) throws -> Value,
     completion: @escaping (Result<Value, MemoryFault>) -> Void
   ) {
-    consult(work, timeout: MemoryReplicator.indexingTimeout, completion: completion)
+    consult(work, completion: completion)
   }
 
   /// The time that work waits for the engine's indexing, unless its request has a deadline.
-  private static let indexingTimeout = TimeSpan.seconds(25)
+  static let indexingTimeout = TimeSpan.seconds(25)
 
   func consult<Value: Sendable>(
-    _ work: @escaping @Sendable (MemoryEngine) throws -> Value, timeout: TimeSpan,
+    _ work: @escaping @Sendable (MemoryEngine) throws -> Value,
+    timeout: TimeSpan = MemoryReplicator.indexingTimeout,
+    pacing: @escaping @Sendable (Value, inout MemoryWorker.Completion) -> Void = { _, _ in },
     completion: @escaping (Result<Value, MemoryFault>) -> Void
   ) {
     let expiry = SystemClock.nanoseconds + timeout.nanoseconds
@@ -146,7 +149,7 @@ final class MemoryReplicator: MemoryBackend {
         }
         // Without an engine there are no owners to report.
         let owners = (try? engine.get())?.takeOwners() ?? []
-        return { failure in
+        var completion = MemoryWorker.Completion { failure in
           inbox.call { host in
             for (space, owner) in owners { host.memories?.owners[space] = owner }
             if let failure, (failure as? SQLiteError).map(MemoryStore.isFatal) ?? true {
@@ -155,6 +158,8 @@ final class MemoryReplicator: MemoryBackend {
             host.waits.end(wait, with: failure.map { .failure(MemoryFault($0)) } ?? result)
           }
         }
+        if case .success(let value) = result { pacing(value, &completion) }
+        return completion
       }
     if !isAccepted {
       loop.schedule(at: loop.now()) { [weak swarm] in

@@ -1,8 +1,9 @@
-internal import SwarmBackend
-internal import Synchronization
+internal import LaneStorage
 internal import Memories
 internal import MemoryStorage
 internal import Platform
+internal import SwarmBackend
+internal import Synchronization
 
 /// The thread that owns a `MemoryEngine`, behind one bounded queue.
 ///
@@ -12,8 +13,15 @@ internal import Platform
 /// Background work uses at most a third of the time: a request visits this thread several times,
 /// and would otherwise wait for a slice each time.
 final class MemoryWorker: Sendable {
-  /// Completes a request, with the error of the sync if that failed.
-  typealias Completion = @Sendable ((any Error)?) -> Void
+  /// The end of a job.
+  struct Completion: Sendable {
+    /// Whether the result is given at once, because a later job of the request waits for the sync.
+    var skipsSync = false
+    /// Called before the sync, if there is one; the attachment learns its outcome.
+    var onCommit: (@Sendable (_ number: Int32) -> Attachment)?
+    /// Completes the request, with the error of the sync if that failed.
+    var finish: @Sendable ((any Error)?) -> Void
+  }
   /// A job, which receives the engine or the reason why it is unavailable. It returns `nil` to be
   /// retried in the next round.
   typealias Work = @Sendable (Result<MemoryEngine, any Error>) -> Completion?
@@ -64,7 +72,7 @@ final class MemoryWorker: Sendable {
   func scrubNow() {
     isScrubRequested.store(true, ordering: .relaxed)
     // A full queue wakes the thread as well.
-    _ = submit { _ in { _ in } }
+    _ = submit { _ in Completion { _ in } }
   }
 
   /// Queues a job. Returns false if the queue is full.
@@ -72,7 +80,8 @@ final class MemoryWorker: Sendable {
 
   /// Stops the thread after its current work, and fails the queued jobs.
   func stop() {
-    queue.cancel { work in work(.failure(MemoryEngineClosed(reason: "the node is stopping")))?(nil)
+    queue.cancel { work in
+      work(.failure(MemoryEngineClosed(reason: "the node is stopping")))?.finish(nil)
     }
   }
 
@@ -99,7 +108,10 @@ final class MemoryWorker: Sendable {
       let isDue = sliceStart >= pauseEnd || engine.lastFactRow > rowsMax || !engine.store.isUsable
       guard isDue || !deferredJobs.isEmpty else { continue }
       // A failure here also fails the next request, and corruption is reported below.
-      let progress = (try? engine.workInBackground()) ?? (isCurrent: false, hasMore: false)
+      let progress =
+        (try? BackgroundJob.memories.hold(engine.workInBackground)) ?? (
+          isCurrent: false, hasMore: false
+        )
       // The store keeps any failure that the next commit does not resolve. Successive slices change
       // the same pages, so they share a commit.
       if progress.isCurrent || !progress.hasMore { try? engine.store.endBatch() }
@@ -109,7 +121,7 @@ final class MemoryWorker: Sendable {
       }
       if isScrubRequested.exchange(false, ordering: .relaxed) { maintenance.scrubNow() }
       let before = maintenance.statistics
-      let events = maintenance.step(at: now)
+      let events = BackgroundJob.memories.hold { maintenance.step(at: now) }
       let (end, isUrgent) = (now, !progress.isCurrent && progress.hasMore || !deferredJobs.isEmpty)
       // Recalls wait for vectors, and embedding starts only from here.
       let isAwaited = progress.hasMore || engine.model != nil
@@ -147,19 +159,25 @@ final class MemoryWorker: Sendable {
         deferredJobs.append(work)
         continue
       }
-      if case .success(let engine) = engine, !engine.isSynced {
+      if case .success(let engine) = engine, !engine.isSynced, !completion.skipsSync {
         completions.append(completion)
       } else {
-        completion(nil)
+        completion.finish(nil)
       }
     }
     guard !completions.isEmpty, case .success(let engine) = engine else { return deferredJobs }
-    let outcome = Result { try engine.sync() }
+    var attachments: [Attachment] = []
+    let outcome = Result {
+      try engine.store.sync { number in
+        attachments = completions.compactMap { $0.onCommit?(number) }
+      }
+    }
     // Restarts the count of unsynced bytes, or small commits would wait for the disk twice.
     WorkerThread.paceWrites()
     var failure: (any Error)?
     if case .failure(let error) = outcome { failure = error }
-    for completion in completions { completion(failure) }
+    for attachment in attachments { attachment.finish(isSynced: failure == nil) }
+    for completion in completions { completion.finish(failure) }
     return deferredJobs
   }
 }

@@ -15,6 +15,8 @@ struct CurveChart {
 
   let panels: [Panel]
 
+  init(panels: [Panel]) { self.panels = panels }
+
   /// Plots the report fields named by `keys` for all points.
   init(_ points: [ScalePoint], keys: [String]) {
     let fields = ScalePoint.fields.filter { keys.contains($0.key) }
@@ -113,7 +115,7 @@ private struct Scale {
   init(_ numbers: [Double], from start: Double, to end: Double) {
     self.start = start
     self.end = end
-    var ticks = [1.0]
+    var ticks = [0.1]
     while let last = ticks.last, last < numbers.max() ?? 1 { ticks.append(last * 10) }
     while ticks.count > 2, ticks[1] <= numbers.min() ?? 1 { ticks.removeFirst() }
     self.ticks = ticks.count > 1 ? ticks : [1, 10]
