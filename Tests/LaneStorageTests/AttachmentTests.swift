@@ -45,7 +45,8 @@ struct AttachmentTests {
   @Test mutating func `the copy outlives a failed sync of the original`() throws {
     #expect(commit(generator.next(), [attachment]))
     attachment.finish(isSynced: false)
-    #expect(throws: StorageFailure.self) { [storage] in try storage.close() }
+    let storage = storage
+    #expect(throws: StorageFailure.self) { try storage.close() }
     #expect(try LaneStorage.Attachment.recovered(in: directory.path) == [Self.bytes])
   }
 
