@@ -50,6 +50,9 @@ struct BFTCluster {
   var isLost: (FinalityMessage) -> Bool = { _ in false }
   /// Whether journal records become durable as soon as they are written.
   var syncsAutomatically = true
+  /// The body to propose, whose verdicts the test gives.
+  var unsyncedBody: BlockBody?
+  var awaitedVerdicts: [(engine: Int, block: Digest)] = []
   /// Engines whose final blocks wait in `unexecuted` until the test executes them.
   var slow: Set<Int> = []
   var unexecuted: [[FinalizedBlock]] = [[], [], [], []]
@@ -123,9 +126,15 @@ struct BFTCluster {
         .blocksLoaded(
           first: wanted.first, found.blocks, found.certificate, handover: nil, to: wanted.peer))
     }
-    for wanted in effects.validationRequests { step(index, .verdict(wanted.block.hash, .valid)) }
+    for wanted in effects.validationRequests {
+      if unsyncedBody == nil {
+        step(index, .verdict(wanted.block.hash, .valid))
+      } else {
+        awaitedVerdicts.append((index, wanted.block.hash))
+      }
+    }
     for wanted in effects.bodyRequests {
-      step(index, .body(BlockBody(), parent: wanted.parent.hash, view: wanted.view))
+      step(index, .body(unsyncedBody ?? BlockBody(), parent: wanted.parent.hash, view: wanted.view))
     }
     if syncsAutomatically { syncJournal(index) }
   }

@@ -68,6 +68,20 @@ import Testing
       })
   }
 
+  @Test func `a journaled proposal is not sent before its content is synced`() throws {
+    var cluster = try BFTCluster()
+    cluster.unsyncedBody = BlockBody(advances: [
+      CutAdvance(lane: LaneID(digest: .zero), number: 1, digest: .zero)
+    ])
+    for index in 0..<4 { cluster.step(index, .work(true)) }
+    cluster.deliver()
+    try #require(cluster.awaitedVerdicts.count == 1)
+    let (leader, block) = cluster.awaitedVerdicts[0]
+    cluster.step(leader, .verdict(block, .valid))
+    cluster.deliver()
+    #expect(cluster.awaitedVerdicts.count == 4)
+  }
+
   @Test(arguments: 0..<4) func `three of four validators make progress`(down: Int) throws {
     var cluster = try BFTCluster()
     cluster.down = [down]

@@ -56,6 +56,31 @@ class DiskCase(ClusterCase):
         return runs[0].returncode != 0
 
 
+class TornTexts(DiskCase):
+    def upsert(self):
+        memories = [{"key": f"key {number}", "text": random.randbytes(300).hex()} for number in range(20)]
+        stored = self.send("POST", "/v1/memories/batch", {"memories": memories})["memories"]
+        return {entry["id"]: memory["text"] for entry, memory in zip(stored, memories, strict=True)}
+
+    def test_cards_that_outlive_the_commit_of_their_texts_get_them_back(self):
+        self.up("1")
+        self.tool("cluster kill 1")
+        self.tool("cluster start 1", SWARMORACLE_SYNC_DELAY_MICROSECONDS="50000")
+        self.upsert()
+        log, mark = (self.node / f"data/main/memories/texts.db{suffix}" for suffix in ("-wal", ".mark"))
+        tail = self.node / "data/main/log.tail"
+        # Right after a flush has zeroed the tail, the next one is five seconds away.
+        self.until(lambda: not any(tail.read_bytes()[8192:]))
+        self.send("POST", "/v1/questions?consistency=final", {"text": "Is the tail in use again?"})
+        old_mark, old_size = mark.read_bytes(), log.stat().st_size
+        texts = self.upsert()
+        self.tool("cluster kill 1")
+        mark.write_bytes(old_mark)
+        log.write_bytes(log.read_bytes()[:old_size + 5 * 4120])
+        self.tool("cluster start 1")
+        self.assertEqual({name: self.send("GET", f"/v1/memories/{name}")["text"] for name in texts}, texts)
+
+
 class WithPeers(DiskCase):
     def survive(self, pattern, fault):
         data = self.node / "data"

@@ -7,7 +7,7 @@ import Testing
 
 /// Write-behind buffering and archiving of rows.
 struct WriteBehindTests {
-  @Test func `a thousand writes commit no rows until they are read`() throws {
+  @Test func `writes below the size of a flush commit no rows until they are read`() throws {
     let directory = try TemporaryDirectory()
     let durable = Monitor<UInt64>(0)
     var options = StorageOptions()
@@ -16,12 +16,11 @@ struct WriteBehindTests {
       directory: directory.path, tables: TestTables.all, options: options, logger: .silent,
       onDurable: { sequence in durable.update { $0 = sequence } }, onFailure: { _ in })
     var generator = BatchGenerator(seed: 1)
-    for sequence in UInt64(1)...1_000 {
+    for sequence in UInt64(1)...63 {
       #expect(storage.submit(generator.next()) == .accepted)
       durable.wait { $0 == sequence ? () : nil }
     }
-    // The log is committed only when its tail is full.
-    #expect(storage.statistics.rowCommits == 0 && storage.statistics.logCommits <= 4)
+    #expect(storage.statistics.rowCommits == 0 && storage.statistics.logCommits == 0)
 
     let image = try TemporaryDirectory()
     try TestFiles.copyImage(from: directory.path, to: image.path)

@@ -169,7 +169,7 @@ extension Scenario {
       }
     case "syncs":
       full.syncsMax = try ["local", "quorum", "final"].map { level throws(ScenarioError) in
-        try reader.number("the syncs of a \(level) write", 1...100)
+        try reader.number("the number of syncs of a \(level) write", 1...100)
       }
     case "settled":
       try reader.expect("within")

@@ -15,7 +15,8 @@ final class TreeEditLog: TrieEditLog {
     var file: StoredFile?
     /// The latest edits, including all unwritten ones.
     var recent: [TrieEdit] = []
-    /// The earliest edits, in chunks. They are read most, since each stays in use until the next file.
+    /// The earliest edits, in chunks. They are read most, since each stays in use until the next
+    /// file.
     var cache: [[TrieEdit]] = []
     var cachedCount = 0
     var count = 0

@@ -39,7 +39,9 @@ struct CommitMark {
     markedCount = count
   }
 
-  static func count(in connection: SQLiteConnection) throws(SQLiteError) -> Int32 {
+  func sync() throws(IOError) { try mark?.sync() }
+
+  private static func count(in connection: SQLiteConnection) throws(SQLiteError) -> Int32 {
     Int32(truncatingIfNeeded: try connection.integer("PRAGMA application_id") ?? 0)
   }
 }

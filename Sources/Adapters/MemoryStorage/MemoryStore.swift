@@ -63,18 +63,13 @@ package final class MemoryStore {
   /// Whether no sync has failed and no database is known to be corrupt.
   package var isUsable: Bool { failure == nil && texts.corruption == nil && keys.corruption == nil }
 
-  /// The number of the last commit of texts, which wraps.
-  package func commitNumber() throws(SQLiteError) -> Int32 {
-    try CommitMark.count(in: texts.connection)
-  }
-
-  /// Makes the changes since the last sync durable. `onCommit` receives the number of their commit
-  /// when only the sync of the texts remains.
-  package func sync(onCommit: (Int32) -> Void = { _ in }) throws(SQLiteError) {
+  /// Makes the changes since the last sync durable. `onCommit` runs when only
+  /// the sync of the texts remains.
+  package func sync(onCommit: () -> Void = {}) throws(SQLiteError) {
     if let failure { throw failure }
     guard !isSynced else { return }
     try texts.reserve.retryWhileFull(\.isDiskFull) { () throws(SQLiteError) in try commit() }
-    onCommit(texts.mark?.count ?? 0)
+    onCommit()
     let start = SystemClock.nanoseconds
     defer { syncNanoseconds = SystemClock.nanoseconds - start }
     do throws(SQLiteError) {
@@ -133,6 +128,12 @@ package final class MemoryStore {
     try keys.truncateLog()
     try texts.truncateLog()
     isSynced = true
+  }
+
+  /// Leaves the databases and their marks complete.
+  package func close() throws {
+    try truncateLogs()
+    for database in [keys, texts] { try database.mark?.sync() }
   }
 
   /// Destroys a space's keys, then deletes its texts. No trace of them, or of earlier deletions,

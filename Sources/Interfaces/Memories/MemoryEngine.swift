@@ -116,7 +116,7 @@ package final class MemoryEngine {
   package func sync() throws { try store.sync() }
 
   /// Checkpoints the write-ahead logs into the databases.
-  package func close() throws { try store.truncateLogs() }
+  package func close() throws { try store.close() }
 
   // MARK: Catching up with the lanes
 

@@ -12,8 +12,9 @@ struct LatencyBench: Benchmark {
       Starts a cluster in a temporary directory, and submits single answers at fixed rates
       at each consistency level. The load is open-loop: latency counts from a request's
       scheduled start, also if it has to wait for a free connection. Then it kills one
-      validator and measures again. Writes a chart, DIR/latency.svg. Clients and nodes
-      share this host's CPUs. Use a release build.
+      validator and measures again. Requests that are rejected, time out or stay unsent
+      for as long again count as failed. Writes a chart, DIR/latency.svg. Clients and
+      nodes share this host's CPUs. Use a release build.
       """,
     examples: [
       "bench latency": "about five minutes",
@@ -36,7 +37,9 @@ struct LatencyBench: Benchmark {
     ReportField("p50Milliseconds", "P50 MS") { .decimal($0.result.medianMilliseconds, 1) },
     ReportField("p99Milliseconds", "P99 MS") { .decimal($0.result.p99Milliseconds, 1) },
     ReportField("maxMilliseconds", "MAX MS") { .decimal($0.result.maxMilliseconds, 1) },
-    ReportField("failed", "FAILED") { .number($0.result.refusals.values.reduce(0, +)) },
+    ReportField("failed", "FAILED") {
+      .number($0.result.refusals.values.reduce($0.result.failedConnections, +))
+    },
   ]
 
   private let nodes: Int
@@ -76,8 +79,11 @@ struct LatencyBench: Benchmark {
         "points": ReportValue.rows(Self.fields, points).json
       ]),
       Self.fields.table(of: points).text(context.console) + DiskSync.fields.prose(of: sync))
-    try Files.replace(
-      Files.resolve("latency.svg", in: directory), with: Array(Self.chart(points).text.utf8))
+    let path = Files.resolve("latency.svg", in: directory)
+    let chart = Self.chart(
+      points, caption: "Latency in ms on \(nodes) nodes \(context.delays.text.dropLast())")
+    try Files.replace(path, with: Array(chart.text.utf8))
+    context.console.error("wrote \(path)")
     return ExitStatus.success
   }
 
@@ -86,16 +92,20 @@ struct LatencyBench: Benchmark {
   {
     // The first nodes are validators in a cluster of any size.
     let endpoints = Array(cluster.endpoints.dropFirst(downCount))
+    console.error("asking \(AnswerLoad.questionCount) questions …")
     var load = try AnswerLoad(endpoints: endpoints, clientCount: clients, bytes: 256)
     for index in cluster.indices.prefix(downCount) { try cluster.kill(index) }
     func run(_ level: String, rate: Int, seconds: Int) throws -> LoadStatistics {
+      try StopRequest.check()
       guard FinalitySettlement.wait(endpoints, timeoutMilliseconds: 180_000) != nil else {
         throw WorkFailure("the nodes have not executed the last load after three minutes")
       }
       let interval = UInt64(1_000_000_000 * clients / rate)
-      return try load.run(
+      let result = try load.run(
         AnswerPattern(phase: .single, level: level, intervalNanoseconds: interval), seconds: seconds
-      ).validated()
+      )
+      if let fault = result.fault { console.error(fault) }
+      return result
     }
     // Registers the agents, and lets the validators notice a silent one.
     _ = try run("final", rate: 50, seconds: 2 * LoadGenerator.warmUpSeconds)
@@ -109,8 +119,9 @@ struct LatencyBench: Benchmark {
     }
   }
 
-  private static func chart(_ points: [Point]) -> CurveChart {
+  private static func chart(_ points: [Point], caption: String) -> CurveChart {
     CurveChart(
+      caption: caption,
       panels: levels.map { level in
         let curves = ["", ", one down"].enumerated().flatMap {
           downCount, suffix -> [CurveChart.Curve] in

@@ -69,7 +69,10 @@ package struct IngestClient: Sendable {
     counts.latencies.reserveCapacity(16_384)
     let size = pattern.phase == .single ? 1 : pattern.batchCount
     var due = firstDue
-    while SystemClock.nanoseconds < end {
+    // Overdue requests are the slowest ones, so they get as long again, and then count as timeouts.
+    let limit =
+      pattern.intervalNanoseconds == nil ? end : end + max(end - min(end, due), 1_000_000_000)
+    while SystemClock.nanoseconds < limit {
       if nextQuestion + size > workload.questions.count { try register() }
       var start = SystemClock.nanoseconds
       if let interval = pattern.intervalNanoseconds {
@@ -81,6 +84,9 @@ package struct IngestClient: Sendable {
       }
       try send(pattern, nextQuestion..<nextQuestion + size, on: connection, since: start, &counts)
       nextQuestion += size
+    }
+    if let interval = pattern.intervalNanoseconds, due < end {
+      counts.refusals[504, default: 0] += Int((end - due - 1) / interval + 1)
     }
   }
 

@@ -1,7 +1,7 @@
 internal import Platform
 internal import ProgramKit
 
-/// The closed-loop load generator of benchmarks and drills, and LoadKit's main type: it runs
+/// The load generator of benchmarks and drills, and LoadKit's main type: it runs
 /// clients for a time, and measures throughput, latency, CPU time and memory.
 ///
 /// Clients with prebuilt requests share one thread and raw sockets (`ConnectionGroup`). The clients
@@ -73,7 +73,10 @@ package struct LoadGenerator: Sendable {
       barrier.update { $0.start = start }
       let results = try threads.map { try $0.value() }
       clients.replaceSubrange(..<count, with: results.map(\.client))
-      return (LoadCounts(merging: results.map(\.counts)), results.map(\.end).max() ?? start)
+      return (
+        LoadCounts(merging: results.map(\.counts)),
+        results.map(\.end).reduce(start + UInt64(seconds) * 1_000_000_000, max)
+      )
     }
   }
 

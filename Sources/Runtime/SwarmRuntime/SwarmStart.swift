@@ -56,8 +56,8 @@ package enum SwarmStart {
       do {
         try Files.makeDirectory(setup.paths.root)
         try setup.paths.syncNames()
-        // A repair removes the tail journal.
-        let attachedTexts = try AttachedTexts.recovered(setup.paths)
+        // First, because any repair of the lanes removes their tail journal.
+        let memoryRepair = try AttachedTexts.restore(setup)
         try SwarmRepair.runIfMarked(setup)
         let isRejoining = try Rejoin.begin(setup)
         if !Files.exists(setup.paths.swarm.installed) {
@@ -67,9 +67,8 @@ package enum SwarmStart {
         let join = try SnapshotDownload.bootstrap(
           setup, isRequired: isRejoining, &state, fetch: fetch)
         if isRejoining { try Rejoin.finish(setup) }
-        let memoryRepair = try MemoryStoreMonitor.repair(setup)
-        try AttachedTexts.restore(attachedTexts, setup)
-        return try openStores(setup, join, &state, memoryRepair: memoryRepair)
+        return try openStores(
+          setup, join, &state, memoryRepair: MemoryStoreMonitor.repair(setup) ?? memoryRepair)
       } catch {
         try SwarmRepair.record(error, setup)
         try SwarmRepair.begin(after: error, setup)

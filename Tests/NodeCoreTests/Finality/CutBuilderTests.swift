@@ -24,27 +24,30 @@ struct CutBuilderTests {
         == [Self.advance(second), Self.advance(third)].sorted { $0.lane < $1.lane })
   }
 
-  @Test func `unsynced bundles are not proposed`() throws {
+  @Test func `a peer's unsynced bundles are proposed, but get no vote`() throws {
     var rig = try LanesRig()
     var second = LaneAuthor(2)
     rig.receive(second.write())
     rig.receive(second.write(), isSynced: false)
-    #expect(rig.advances() == [Self.advance(second, 1)])
+    #expect(rig.advances() == [Self.advance(second, 2)] && rig.validate(rig.advances()) == .missing)
     #expect(CutBuilder.hasAdvance(rig.windows, rig.gossip))
-    rig.windows[second.lane]?.finalize(through: 1)
+    rig.windows[second.lane]?.finalize(through: 2)
     #expect(rig.advances().isEmpty)
     #expect(!CutBuilder.hasAdvance(rig.windows, rig.gossip))
   }
 
   @Test func `a cut is reduced until it covers the context of every bundle`() throws {
     var rig = try LanesRig()
-    var (second, third, fourth) = (LaneAuthor(2), LaneAuthor(3), LaneAuthor(4))
-    // A causal chain over three lanes, whose first bundle is not synced.
-    rig.receive(second.write(), isSynced: false)
-    rig.receive(third.write(context: [second.end]))
+    var (third, fourth) = (LaneAuthor(3), LaneAuthor(4))
+    // A causal chain over three lanes, whose first bundle is local and not synced.
+    let first = rig.own.write()
+    rig.gossip.appendOwn(first, at: LanesRig.moment, into: &rig.effects)
+    rig.windows[rig.own.lane] = LaneWindow()
+    rig.windows[rig.own.lane]?.append(BundleOutline(first.value.signedHeader), at: 1)
+    rig.receive(third.write(context: [rig.own.end]))
     rig.receive(fourth.write(context: [third.end]))
     #expect(rig.advances().isEmpty)
-    rig.gossip.markSynced([second.end], at: LanesRig.moment, into: &rig.effects)
+    rig.gossip.markSynced([rig.own.end], at: LanesRig.moment, into: &rig.effects)
     #expect(rig.advances().count == 3)
     #expect(rig.validate(rig.advances()) == .valid)
   }

@@ -1,8 +1,8 @@
 internal import CoreKit
 internal import Crypto
 internal import Operations
-internal import Primitives
-internal import Records
+package import Primitives
+package import Records
 internal import Wire
 
 /// A memory's cards as recorded in the lanes.
@@ -185,7 +185,7 @@ struct TextChanges {
 
 extension Identifier where Kind == MemoryKind {
   /// Returns the id under which the text with a digest is kept as a spare.
-  static func spare(_ digest: Digest) -> MemoryID { MemoryID(truncating: digest) }
+  package static func spare(_ digest: Digest) -> MemoryID { MemoryID(truncating: digest) }
 }
 
 extension EncryptedContent {

@@ -65,7 +65,8 @@ struct BenchContext: Sendable {
 
   /// Prints a report in the format that the command line asks for.
   func report(_ json: JSONValue, _ text: String) {
-    console.write(arguments, delays.isEmpty ? json : json.appending(delays.json), text)
+    console.write(
+      arguments, delays.isEmpty ? json : json.appending(delays.json), text + delays.text)
   }
 
   /// Starts nodes, waits until they agree on leader and membership, and measures. The nodes are

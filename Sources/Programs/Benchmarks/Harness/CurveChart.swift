@@ -14,8 +14,9 @@ struct CurveChart {
   typealias Panel = (title: String, curves: [Curve])
 
   let panels: [Panel]
+  private var caption = ""
 
-  init(panels: [Panel]) { self.panels = panels }
+  init(caption: String, panels: [Panel]) { (self.caption, self.panels) = (caption, panels) }
 
   /// Plots the report fields named by `keys` for all points.
   init(_ points: [ScalePoint], keys: [String]) {
@@ -45,6 +46,7 @@ struct CurveChart {
       <rect width="100%" height="100%" fill="white"/>
 
       """
+    if !caption.isEmpty { text += label(width / 2, 18, caption, "middle") }
     for (number, panel) in panels.enumerated() {
       text += draw(panel, top: CurveChart.panelHeight * Double(number) + 24)
     }
@@ -150,6 +152,7 @@ private struct Scale {
     switch tick {
     case 1_000_000...: "\(Int(tick / 1_000_000))M"
     case 1_000...: "\(Int(tick / 1_000))k"
+    case ..<1: "\(tick)"
     // open set: smaller numbers need no suffix
     default: "\(Int(tick))"
     }

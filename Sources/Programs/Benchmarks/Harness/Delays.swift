@@ -9,8 +9,8 @@ internal import ScenarioKit
 /// The latencies that a benchmark adds to imitate slower disks and distant hosts.
 struct Delays: Sendable {
   static let options: [Option] = [
-    .value("sync-delay", "MS", "milliseconds added to every fsync, such as 2 or 0.5"),
-    .value("rtt", "MS", "milliseconds added to every round trip between nodes"),
+    .value("sync-delay", "MS", "milliseconds added to every fsync, such as 0.5; disables --vs"),
+    .value("rtt", "MS", "milliseconds added to round trips between nodes; disables --vs"),
   ]
 
   private let syncMicroseconds: UInt64
@@ -30,6 +30,12 @@ struct Delays: Sendable {
   }
 
   var isEmpty: Bool { syncMicroseconds == 0 && roundTripMicroseconds == 0 }
+
+  var text: String {
+    isEmpty
+      ? ""
+      : "with \(syncMicroseconds) µs added per sync and \(roundTripMicroseconds) µs to the RTT\n"
+  }
 
   var json: JSONValue {
     isEmpty

@@ -21,7 +21,7 @@ struct SyncCounter {
     defer { for machine in machines { machine.slowdowns = [] } }
     return zip(["local", "quorum", "final"], limits).flatMap { level, limit in
       ["questions", "memories"].map { kind in
-        let text = "\(kind) at \(level): at most \(limit) serial syncs"
+        let text = "serial syncs of \(kind) at \(level), at most \(limit)"
         do {
           let counts = try count("/v1/\(kind)?consistency=\(level)", at: nodes)
           return .init(

@@ -100,8 +100,7 @@ final class StoredMemories: MemorySource {
       let store =
         try stores[files.directory] ?? MemoryStore(reading: files.directory, secret: files.secret)
       if stores.updateValue(store, forKey: files.directory) == nil {
-        let copies = try AttachedTexts.recovered(SwarmSetup(configuration).paths)
-        for text in try AttachedTexts.lost(among: copies, by: store) {
+        for text in try AttachedTexts.recovered(SwarmSetup(configuration).paths) {
           store.recoveredTexts[text.memory] = text
         }
       }

@@ -4,57 +4,47 @@ internal import LaneStorage
 internal import MemoryCore
 internal import MemoryStorage
 internal import Platform
+internal import Primitives
 internal import Records
 internal import Wire
 
 /// The copy of a write's texts that the lane journals with their cards while `texts.db` syncs.
-struct AttachedTexts: WireCodable {
-  /// The commit of `texts.db` that has them.
-  private let commitNumber: Int32
-  private var batch = ReplicaBatch()
-
-  init(_ texts: [EncryptedContent], commitNumber: Int32) {
-    self.commitNumber = commitNumber
+enum AttachedTexts {
+  static func attachment(_ texts: [EncryptedContent]) -> Attachment {
+    var batch = ReplicaBatch()
     batch.texts = texts
+    return Attachment(batch.encoded)
   }
 
   /// Reads the copies that a crash has left.
-  static func recovered(_ paths: SwarmPaths) throws -> [AttachedTexts] {
-    try Attachment.recovered(in: paths.swarm.installed).map { try AttachedTexts(decoding: $0) }
+  static func recovered(_ paths: SwarmPaths) throws -> [EncryptedContent] {
+    try Attachment.recovered(in: paths.swarm.installed).flatMap {
+      try ReplicaBatch(decoding: $0).texts
+    }
   }
 
-  /// Returns the texts whose commits a store has lost. Others may have been deleted since.
-  static func lost(among copies: [AttachedTexts], by store: MemoryStore) throws
-    -> [EncryptedContent]
-  {
-    let last = try store.commitNumber()
-    // The numbers wrap.
-    return copies.filter { $0.commitNumber &- last > 0 }.flatMap(\.batch.texts)
-  }
-
-  /// Durably stores the lost texts.
-  static func restore(_ copies: [AttachedTexts], _ setup: SwarmSetup) throws {
-    guard !copies.isEmpty else { return }
+  /// Durably stores the texts that a power loss has undone, and returns the summary of any repair
+  /// that this needed. Replication's sweep removes those whose memories were deleted meanwhile.
+  static func restore(_ setup: SwarmSetup) throws -> String? {
+    let texts = try recovered(setup.paths)
+    guard !texts.isEmpty else { return nil }
+    let repair = try MemoryStoreMonitor.repair(setup)
     let files = MemoryFiles(setup.paths, key: setup.configuration.nodeKey)
-    try Files.makeDirectory(setup.paths.swarm.installed)
     try Files.makeDirectory(files.directory)
     let store = try MemoryStore(
       directory: files.directory, secret: files.secret, reserve: setup.reserve)
     do {
-      try store.insert(lost(among: copies, by: store))
+      for text in texts {
+        let stored = try store.text(of: text.memory)
+        guard stored != text else { continue }
+        let id = stored == nil ? text.memory : .spare(text.digest)
+        try store.insert([EncryptedContent(memory: id, space: text.space, bytes: text.bytes)])
+      }
       try store.sync()
-    } catch let error as SQLiteError where error.isCorruption {
+    } catch {
+      guard error.isCorruption else { throw error }
       throw MemoryCorruption(file: .texts, finding: "\(error)")
     }
-  }
-
-  func encode(into writer: inout WireWriter) {
-    writer.write(UInt32(bitPattern: commitNumber))
-    batch.encode(into: &writer)
-  }
-
-  init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
-    commitNumber = Int32(bitPattern: try cursor.readUInt32(span))
-    batch = try ReplicaBatch(from: span, at: &cursor)
+    return repair
   }
 }

@@ -69,7 +69,7 @@ extension MemoryReplicator {
     consult { [node = swarm.configuration.node] in
       try isReady && probe.holds(at: node, $0)
     } pacing: { _, completion in
-      completion.skipsSync = probe.texts.isEmpty
+      completion.skipsSync = probe.texts.isEmpty && probe.publicKeys.isEmpty
     } completion: { [weak self] result in
       // A failure counts as a denial.
       _ = self?.swarm.links.finishResponse(id, [[(try? result.get()) == true ? 1 : 0]])

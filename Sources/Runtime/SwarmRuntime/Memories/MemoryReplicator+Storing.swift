@@ -41,8 +41,8 @@ extension MemoryWorker.Completion {
     of batch: ReplicaBatch, _ value: Value, to listener: SyncOverlap.Listener<Value>,
     _ inbox: SwarmInbox
   ) {
-    onCommit = { number in
-      let attachment = Attachment(AttachedTexts(batch.texts, commitNumber: number).encoded)
+    onCommit = {
+      let attachment = AttachedTexts.attachment(batch.texts)
       inbox.call { $0.memories?.overlap.add(attachment, for: listener.number)?(value) }
       return attachment
     }

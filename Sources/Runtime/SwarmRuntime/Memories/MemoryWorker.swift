@@ -18,7 +18,7 @@ final class MemoryWorker: Sendable {
     /// Whether the result is given at once, because a later job of the request waits for the sync.
     var skipsSync = false
     /// Called before the sync, if there is one; the attachment learns its outcome.
-    var onCommit: (@Sendable (_ number: Int32) -> Attachment)?
+    var onCommit: (@Sendable () -> Attachment)?
     /// Completes the request, with the error of the sync if that failed.
     var finish: @Sendable ((any Error)?) -> Void
   }
@@ -168,8 +168,8 @@ final class MemoryWorker: Sendable {
     guard !completions.isEmpty, case .success(let engine) = engine else { return deferredJobs }
     var attachments: [Attachment] = []
     let outcome = Result {
-      try engine.store.sync { number in
-        attachments = completions.compactMap { $0.onCommit?(number) }
+      try engine.store.sync {
+        attachments = completions.compactMap { $0.onCommit?() }
       }
     }
     // Restarts the count of unsynced bytes, or small commits would wait for the disk twice.
