@@ -113,6 +113,9 @@ let shims: [Target] = [
 ]
 
 let foundations: [Target] = [
+  module(
+    "ProofFiles", in: "Foundations",
+    ["Primitives", "Wire", "Crypto", "Merkle", "Records", "JSONText"]),
   module("Primitives", in: "Foundations", []),
   module("Wire", in: "Foundations", ["Primitives"]),
   module("Crypto", in: "Foundations", ["Primitives", "CSodium"]),
@@ -149,7 +152,9 @@ let cores: [Target] = [
     "SnapshotCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit"]),
   module("MembershipCore", in: "Cores", ["Primitives", "Wire", "Records", "CoreKit"]),
   module("CoordinatorCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Records", "CoreKit"]),
-  module("PanelCore", in: "Cores", ["Crypto", "Operations", "Primitives", "Records", "Wire"]),
+  module(
+    "PanelCore", in: "Cores",
+    ["Crypto", "Operations", "Primitives", "Records", "Wire", "JSONText"]),
   module("FeedCore", in: "Cores", ["Primitives", "Records"]),
   module(
     "MemoryCore", in: "Cores",
@@ -227,12 +232,7 @@ let interfaces: [Target] = [
       "ControlCore", "Crypto", "Encryption", "JSONText", "Platform", "Primitives", "Records",
       "Telemetry", "Wire",
     ]),
-  module(
-    "ProofFiles", in: "Interfaces",
-    [
-      "Primitives", "Wire", "Crypto", "Merkle", "Records",
-      "JSONText",
-    ]),
+
   module(
     "Archives", in: "Interfaces",
     [
@@ -266,7 +266,7 @@ let interfaces: [Target] = [
     [
       "AnswerCore", "ControlService", "Crypto", "ExecutionCore", "HandlerKit", "JSONText",
       "Operations", "Primitives", "Records", "ServiceKit", "SwarmBackend", "SwarmQueries",
-      "SwarmState",
+      "SwarmState", "ProofFiles",
     ]),
   module(
     "LedgerService", in: "Interfaces",
@@ -357,7 +357,10 @@ let interfaces: [Target] = [
 let clients: [Target] = [
   module(
     "SwarmOracleClient", in: "Clients",
-    ["JSONText", "HTTPClient", "Platform", "Primitives", "Crypto"])
+    [
+      "JSONText", "HTTPClient", "Platform", "Primitives", "Crypto", "AnswerCore", "Operations",
+      "PanelCore", "ProofFiles", "Records", "Wire",
+    ])
 ]
 
 let runtime: [Target] = [
@@ -380,7 +383,7 @@ let runtime: [Target] = [
       "LaneStorage", "LedgerStorage", "MembershipCore", "Memories", "MemoryCore", "MemoryStorage",
       "Merkle", "NodeCore", "Operations", "Platform", "Primitives", "QUICTransport", "Reactor",
       "Records", "ServiceKit", "SnapshotCore", "SwarmBackend", "SwarmQueries", "SwarmState",
-      "Telemetry", "TextSearch", "VoteStorage", "Wire",
+      "Telemetry", "TextSearch", "VoteStorage", "Wire", "PanelCore",
     ]),
 ]
 
@@ -409,7 +412,7 @@ let programs: [Target] = [
     [
       "SwarmOracleClient", "Primitives", "Crypto", "Records", "Telemetry", "JSONText", "SwarmState",
       "Platform", "LaneStorage", "AdminSocket", "HTTPClient", "Configuration", "Database",
-      "Operations", "Encryption", "Reactor",
+      "Operations", "Encryption", "Reactor", "PanelService", "ServiceKit",
     ]),
   module(
     "LoadKit", in: "Programs",
@@ -432,7 +435,8 @@ let programs: [Target] = [
     [
       "ProgramKit", "LoadKit", "Primitives", "Crypto", "Records", "Telemetry", "JSONText",
       "Platform", "ControlCore", "LaneStorage", "Configuration", "Simulator", "Histories",
-      "ScenarioKit", "HTTPClient", "Database", "Encryption", "VirtualOS",
+      "ScenarioKit", "HTTPClient", "Database", "Encryption", "VirtualOS", "AnswerCore",
+      "ExecutionCore", "Operations", "PanelCore", "ProofFiles", "Wire",
     ]),
   module(
     "Demo", in: "Programs",
@@ -469,7 +473,7 @@ let programs: [Target] = [
       "LaneStorage", "LedgerStorage", "MemoryStorage", "ModelAgents", "NodeCore", "NodeRuntime",
       "OfflineTools", "Operations", "PanelCore", "PanelService", "Platform", "Primitives",
       "ProgramKit", "ProofFiles", "Reactor", "Records", "ScenarioKit", "ServiceKit", "SwarmRuntime",
-      "SwarmState", "Telemetry", "VoteStorage", "Wire",
+      "SwarmState", "Telemetry", "VoteStorage", "Wire", "SwarmOracleClient",
     ]),
   .executableTarget(
     name: "swarmoracle",
@@ -509,7 +513,8 @@ let testTargets: [Target] = [
     "ExecutionCoreTests",
     [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "SwarmState",
-      "AnswerCore", "ExecutionCore", "Operations", "PanelCore", "AllocationCounter",
+      "AnswerCore", "ExecutionCore", "Operations", "PanelCore", "AllocationCounter", "JSONText",
+      "TestTier",
     ]),
   tests(
     "SnapshotCoreTests",
@@ -620,7 +625,8 @@ let testTargets: [Target] = [
       "JSONText", "GossipCore", "Configuration", "NodeRuntime", "HTTPClient", "HTTPServer",
       "QUICTransport", "Reactor", "AdminSocket", "Archives", "BFTCore", "CoreKit", "ProofFiles",
       "SnapshotCore", "ExecutionCore", "LaneStorage", "ServerTestKit", "AgentAPI", "Database",
-      "Platform", "ServiceKit", "SwarmRuntime", "Encryption", "Polling",
+      "Platform", "ServiceKit", "SwarmRuntime", "Encryption", "Polling", "Operations",
+      "SwarmOracleClient",
     ], exclude: ["Golden"]),
   .target(name: "Polling", path: "Tests/Polling", cSettings: cSettings),
   .target(

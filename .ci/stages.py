@@ -84,6 +84,7 @@ PHASES = [
         Stage("membership", f"{SUITE} membership", SAME),
         Stage("embedded", f"{SUITE} embedded", SAME),
         Stage("shared-state", f"{SUITE} shared_state", SAME),
+        Stage("signed", f"{SUITE} signed", SAME),
         Stage("growth", 'Tests/Hosts/growth.sh "$PROGRAM"', SAME),
         Stage("encryption", f"{SUITE} encryption"),
         Stage("write-path", f"{SUITE} write_path"),

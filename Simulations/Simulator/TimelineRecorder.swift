@@ -57,7 +57,7 @@ struct TimelineRecorder {
       .clogLeader, .wipe, .corrupt, .failSync, .setRole, .remove, .transfer, .cut, .clog, .crash,
       .upgrade,
       .changeValidators, .rejoin,
-      .crashFor, .start, .clockJump, .equivocate, .forge:
+      .crashFor, .start, .clockJump, .equivocate, .forge, .lie:
       break
     }
   }

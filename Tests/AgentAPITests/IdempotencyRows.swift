@@ -1,11 +1,14 @@
 import AnswerCore
+import Crypto
 import ExecutionCore
 import HTTPServer
 import JSONText
+import Operations
 import Primitives
 import Records
 import SwarmState
 import Testing
+import Wire
 
 /// A write request prepared against a fixture.
 struct KeyedWrite {
@@ -238,6 +241,18 @@ enum IdempotencyRows {
   ]
 
   private static let cluster: Rows = [
+    "revokeAgent": { fixture in
+      let node = fixture.http.node
+      node.authority = SigningAuthority(
+        chain: TestNode.chain, admin: AgentID(publicKey: TestNode.key.publicKey))
+      let envelopes = node.calls.submitted.joined().compactMap(\.author).suffix(1).map {
+        Base64.text(
+          Envelope(.revoke(AgentRevocation($0)), on: TestNode.chain, by: TestNode.key).encoded)
+      }
+      let body: JSONValue = ["signed": ["envelopes": .strings(envelopes)]]
+      return KeyedWrite(
+        .post, "/v1/agents/\(fixture.bob.id)/revoke", body.compactText, token: admin)
+    },
     "putSetting": { fixture in
       KeyedWrite(.put, "/v1/settings/votersMax", #"{"value":3}"#, token: admin) {
         fixture.must(.put, "/v1/settings/votersMax", #"{"value":5}"#, token: admin)

@@ -15,6 +15,8 @@ private struct Hosts {
   var skews: [Int64]
   /// The nodes that are partitioned from all others.
   var isolated: Set<Int> = []
+  /// The voters, unless all nodes vote.
+  var voters: [NodeID]?
   var milliseconds: UInt64 = 0
 
   init(_ skews: [Int64], latestStored: [Int64?] = []) {
@@ -55,7 +57,7 @@ private struct Hosts {
         let isIsolated = isolated.contains(index)
         let alive = ids.indices.filter { $0 == index || !isIsolated && !isolated.contains($0) }
         clocks[index].review(
-          [ids], alive: alive.map { ids[$0] }, node: ids[index], at: host(index))
+          [voters ?? ids], alive: alive.map { ids[$0] }, node: ids[index], at: host(index))
         guard !isIsolated, milliseconds % 500 == 50 * UInt64(index) else { continue }
         let reported = clocks[index].read(host(index)).reportedMilliseconds
         for other in alive where other != index {
@@ -80,6 +82,19 @@ private struct Hosts {
     hosts.skews[1] = 0
     hosts.run(seconds: 5) { hosts in #expect(abs(hosts.error(1)) <= 60) }
     #expect(!hosts.clocks[1].isHostSkewed)
+  }
+
+  @Test(arguments: [-Hosts.hour, 30_000, 24 * 365 * Hosts.hour], [false, true])
+  func `a sole voter moves an anchored clock by at most a minute`(lie: Int64, isAnchored: Bool) {
+    var hosts = Hosts([0, lie])
+    (hosts.voters, hosts.clocks[0].isAnchored) = ([hosts.ids[1]], isAnchored)
+    for skew in [lie, 2 * lie, -lie] {
+      hosts.skews[1] = skew
+      hosts.run(seconds: 90) { #expect(!isAnchored || abs($0.error(0)) <= 60_000) }
+      if skew == lie, lie > 0 {
+        #expect(abs(hosts.error(0) - (isAnchored ? min(lie, 60_000) : lie)) <= 60)
+      }
+    }
   }
 
   @Test func `a jump of one host's clock affects no node`() {

@@ -68,7 +68,7 @@ class Retention(ExportCase):
         self.decide("112", "2", type="integer", unit="km")
         self.tool(f"export {database.flags} --once")
         database.query(
-            "SELECT 1; DROP TABLE decisions, weights, consultations, calibration, erasures CASCADE;"
+            "SELECT 1; DROP TABLE decisions, weights, consultations, calibration, erasures, verdicts CASCADE;"
             "ALTER TABLE export_cursor DROP height_offset;"
             f"ALTER TABLE questions DROP unit; UPDATE export_cursor SET version = 1, selection = '{INITIAL_SELECTION}'"
         )

@@ -23,6 +23,25 @@ struct FullScenarioTests {
     #expect(ScenarioPlan.refusals(of: scenario) == [text])
   }
 
+  @Test(arguments: Lie.allCases)
+  func `a lie keeps its text, and needs whole nodes that are not deployed`(lie: Lie) throws {
+    let scenario = try Scenario(name: "test", parsing: "nodes 4\nat 1s lie 4 \(lie)")
+    #expect(scenario.steps.map(\.fault.label) == ["lie 4 \(lie)"])
+    #expect(scenario.liars == [3] && scenario.fullStatements == ["lie"])
+    #expect(ScenarioPlan.refusals(of: scenario) == [])
+    #expect(ScenarioPlan.refusals(of: scenario, isDeployed: true) == ["lie"])
+  }
+
+  @Test(arguments: [
+    ("at 1s lie 1", "a behaviour"), ("at 1s lie 1 boast", "unknown behaviour 'boast'"),
+    ("nodes 3\nat 1s lie 1 omit", "4 to 16 nodes"), ("nodes 17\nat 1s lie 1 omit", "4 to 16 nodes"),
+    ("nodes 6\nat 1s lie 1 omit\nat 2s lie 2 swap", "fewer than a third"),
+  ])
+  func `an invalid lie is rejected`(text: String, reason: String) {
+    let error = #expect(throws: ScenarioError.self) { try Scenario(name: "test", parsing: text) }
+    #expect(error.map { "\($0)".contains(reason) } == true)
+  }
+
   @Test func `shrinking keeps only what the failure needs`() {
     var scenario = FullScenario(seed: 1)
     let needed = ["encrypted", "at 3s kill 1", "at 9s kill 1"]

@@ -16,6 +16,8 @@ struct History {
   let swarm: SwarmID
   let epoch: UInt64
   var ledger: Ledger
+  /// `nil` unless the swarm is signed.
+  var authority: SigningAuthority?
   var changes = LedgerChanges()
   var stored = SortedMap<Digest, Row>()
   private(set) var lastChanges = LedgerChanges()
@@ -59,7 +61,12 @@ struct History {
     lane: Int, at milliseconds: UInt64, context: [LanePosition] = [],
     _ operations: [SwarmOperation]
   ) -> SignedBundle {
-    let bodies = operations.map(\.encoded)
+    bundle(lane: lane, at: milliseconds, context: context, bodies: operations.map(\.encoded))
+  }
+
+  mutating func bundle(
+    lane: Int, at milliseconds: UInt64, context: [LanePosition] = [], bodies: [[UInt8]]
+  ) -> SignedBundle {
     let previous = last[lane]?.header
     let floor = (previous?.lastTime.raw ?? 0) + 1
     let header = BundleHeader(
@@ -89,7 +96,7 @@ struct History {
     return BlockToExecute(
       epoch: epoch, height: ledger.height + 1, timestamp: timestamp, endsEpoch: endsEpoch,
       body: BlockBody(advances: ends.entries.map(\.value), transactions: transactions),
-      bundles: bundles)
+      bundles: bundles, authority: authority)
   }
 
   /// Executes a block and stores the rows it writes.

@@ -50,6 +50,14 @@ import Testing
     #expect(try history.restored().root == history.ledger.root)
   }
 
+  @Test(arguments: [false, true])
+  func `only an unsigned swarm drops below four validators`(isSigned: Bool) throws {
+    var history = try isSigned ? SignedSwarm().history : History(version: ProtocolVersion.latest)
+    let removal = change(removed: [History.validators.members[1]])
+    let result = try history.run(history.block(at: 9_000, transactions: [removal], endsEpoch: true))
+    #expect(result.nextValidators?.count == (isSigned ? 4 : 3))
+  }
+
   @Test func `a change without a quorum, for another epoch or duplicated is rejected`() throws {
     var history = try History()
     let added = [ReconfigurationTests.newcomer]

@@ -18,6 +18,7 @@ load memories "$program" 10000
 load parts --program "$program" --seconds 1
 load relevance "$program" translations /usr/share/locale de ja
 load requests --program "$program" --seconds 1
+load signatures "$program" 20
 attempt users "$tools/python" Tests/Load/users.py --program "$program" --users 50 --seconds 15
 attempt recall Tests/Load/recall/recall.sh texts20 words
 finish

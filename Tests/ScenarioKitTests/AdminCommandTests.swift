@@ -152,9 +152,11 @@ import Testing
     ("", "not valid JSON"), ("[]", "not a JSON object"), ("{}", "command must be a string"),
     (
       #"{"command":"explode"}"#,
-      "expected acknowledge-loss, backup, backup-elsewhere, consent, faults, grow, heal, purge,"
-        + " restore, resume-voting, rotate-keys, scrub, status, transfer or trust"
+      "expected acknowledge-loss, backup, backup-elsewhere, consent, faults, grow, heal, inject,"
+        + " purge, restore, resume-voting, rotate-keys, scrub, status, transfer or trust"
     ),
+    (#"{"command":"inject","operations":[]}"#, "operations must be 1 to 1024"),
+    (#"{"command":"inject","operations":["AQ==","?"]}"#, "non-empty Base64 strings"),
     (#"{"command":"heal","seed":1}"#, "seed is unknown"),
     (#"{"command":"faults"}"#, "faults must be an array"),
     (#"{"command":"faults","faults":[1]}"#, "faults[0] is not a JSON object"),

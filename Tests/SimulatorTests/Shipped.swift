@@ -46,10 +46,11 @@ enum Shipped {
     .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
     .appending(path: "Simulations")
 
-  /// The names of all scenarios.
+  /// The names of the scenarios that the core simulator runs.
   static func names() throws -> [String] {
     try FileManager.default.contentsOfDirectory(atPath: folder.appending(path: "Scenarios").path())
       .filter { $0.hasSuffix(".txt") }.map { String($0.dropLast(4)) }.sorted()
+      .filter { try scenario($0).fullStatements.isEmpty }
   }
 
   static func scenario(_ name: String) throws -> Scenario {

@@ -23,6 +23,17 @@ import Testing
     #expect(world.fetch.nextDeadline == nil)
   }
 
+  @Test(arguments: [1_024, 1_025] as [UInt64])
+  func `ignores offers below its minimum height`(heightMin: UInt64) throws {
+    var world = try FetchHarness(Self.state(), servers: [.good, .bad(.staleManifest)], seed: 1)
+    world.fetch.heightMin = heightMin
+    world.finish(within: 60)
+    #expect(world.manifest?.height == (heightMin == 1_024 ? 1_024 : nil))
+    if heightMin > 1_024 { world.state = try Self.state(height: 2_048) }
+    world.finish()
+    #expect(world.hasFullSnapshot)
+  }
+
   @Test(arguments: BadSnapshotServer.allCases, 1...3 as ClosedRange<UInt64>)
   func `completes despite Byzantine servers and bans no honest peer`(
     bad: BadSnapshotServer, seed: UInt64

@@ -38,7 +38,7 @@ import Wire
     }
   }
 
-  @Test(arguments: [UInt8(0), 22, 128, 255])
+  @Test(arguments: [UInt8(0), 22, 56, 128, 255])
   func `an unknown tag is rejected`(tag: UInt8) {
     var bytes = Samples.all[0].encoded
     bytes[0] = tag

@@ -53,7 +53,7 @@ extension World {
       nodes[node].clockOffsetMilliseconds += milliseconds
     case .equivocate(let node, let only): equivocate(node, only)
     case .forge(let node): forge(node)
-    case .hardware: preconditionFailure("\(fault.label) needs the whole-node simulator")
+    case .hardware, .lie: preconditionFailure("\(fault.label) needs the whole-node simulator")
     }
   }
 

@@ -41,6 +41,7 @@ extension Fault {
     case .equivocate(let node, let only):
       "equivocate \(node + 1)" + (only.map { " to \($0 + 1)" } ?? "")
     case .forge(let node): "forge \(node + 1)"
+    case .lie(let node, let lie): "lie \(node + 1) \(lie.rawValue)"
     case .hardware(let fault, let nodes): Fault.text(fault, Fault.list(nodes))
     }
   }

@@ -1,4 +1,5 @@
 package import Primitives
+internal import Records
 
 /// A fault of a host or its disk.
 package enum HardwareFault: Hashable, Sendable {
@@ -14,6 +15,11 @@ package enum HardwareFault: Hashable, Sendable {
 
   /// The files whose frames have parity, so that a flipped bit must cost nothing.
   package static let journals = ["control/log-", "log.tail", "votes-"]
+}
+
+/// A misbehaviour of a host of a signed swarm.
+package enum Lie: String, CaseIterable, Sendable {
+  case forge, replay, swap, omit, control, silent
 }
 
 /// The part of the language that only `simulate --full` runs.
@@ -34,11 +40,17 @@ extension Scenario {
     package var syncsMax: [UInt64] = []
   }
 
+  /// The nodes that lie at some time, ascending.
+  package var liars: [Int] {
+    Set(steps.compactMap { if case .lie(let node, _) = $0.fault { node } else { nil } }).sorted()
+  }
+
   /// The statements that need the whole-node simulator.
   package var fullStatements: [String] {
     let fault = steps.first { if case .hardware = $0.fault { true } else { false } }?.fault
     return full.features.map(\.rawValue) + ["seed", "procedure"].filter(statements.contains)
       + (full.syncsMax.isEmpty ? [] : ["expect syncs"]) + (fault.map { [$0.label] } ?? [])
+      + (liars.isEmpty ? [] : ["lie"])
   }
 
   /// Returns false for another kind of statement.
@@ -53,6 +65,19 @@ extension Scenario {
       full.features.append(feature)
     }
     return true
+  }
+
+  func readLie(_ reader: inout WordReader) throws(ScenarioError) -> Fault {
+    let (node, name) = try (reader.node(of: nodeCount), reader.next("a behaviour"))
+    guard let lie = Lie(rawValue: String(name)) else {
+      throw reader.error(
+        "unknown behaviour '\(name)'; use " + Lie.allCases.map(\.rawValue).joined(separator: ", "))
+    }
+    guard 3 * Set(liars + [node]).count < nodeCount, nodeCount <= SwarmGenesis.hostsMax else {
+      throw reader.error(
+        "'lie' needs 4 to \(SwarmGenesis.hostsMax) nodes, of which fewer than a third lie")
+    }
+    return .lie(node, lie)
   }
 
   func readHardwareFault(_ word: Substring, _ reader: inout WordReader) throws(ScenarioError)

@@ -288,4 +288,6 @@ package enum Fault: Hashable, Sendable {
   case forge(Int)
   /// A fault of the hardware of some nodes, which needs the whole-node simulator.
   case hardware(HardwareFault, nodes: [Int])
+  /// A host of a signed swarm misbehaves once. Only whole nodes can.
+  case lie(Int, Lie)
 }

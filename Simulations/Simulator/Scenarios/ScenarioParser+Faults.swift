@@ -38,7 +38,7 @@ extension Scenario {
     case .partition, .isolate, .isolateLeader, .isolateFollower, .crashLeader, .pauseLeader,
       .wipeLeader, .cutLeader, .clogLeader, .corrupt, .failSync, .setRole, .remove, .transfer,
       .changeValidators, .rejoin, .cut, .clog, .heal, .crashFor, .upgrade, .pause, .clockJump,
-      .slowNetwork, .hardware:
+      .slowNetwork, .hardware, .lie:
       throw reader.error("'\(fault.label)' applies to whole nodes, not to one swarm")
     }
     let number = try reader.number("the swarm number", 1...UInt64(swarmCount))
@@ -84,6 +84,7 @@ extension Scenario {
       let node = try reader.node(of: nodeCount)
       fault = .equivocate(node, only: reader.accept("to") ? try reader.node(of: nodeCount) : nil)
     case "forge": fault = .forge(try reader.node(of: nodeCount))
+    case "lie": fault = try readLie(&reader)
     case "power", "flip", "full", "hung": fault = try readHardwareFault(word, &reader)
     default: fault = try readControlFault(word, &reader)
     }
@@ -126,7 +127,7 @@ extension Scenario {
         "unknown fault '\(word)'; use partition, isolate, cut, clog, heal, kill, start, "
           + "pause, wipe, damage, fail sync, slow disk, slow network, clock, role, remove, "
           + "transfer, validators, rejoin, upgrade, power loss, flip, full disk, hung disk, "
-          + "equivocate or forge")
+          + "lie, equivocate or forge")
     }
   }
 

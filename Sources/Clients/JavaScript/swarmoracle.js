@@ -1,4 +1,5 @@
 // The JavaScript SDK for SwarmOracle: one module without dependencies, for browsers and Node 18 or later.
+// Only a client with a signing key also needs the folder `signing`.
 //
 //   const swarm = new SwarmOracle(["http://127.0.0.1:8001", "http://127.0.0.1:8002"], { token });
 //   const question = await swarm.questions.ask("What is the capital of Australia?");
@@ -8,6 +9,15 @@
 // would break browsers and their bundlers.
 function builtin(name) {
   return import(/* webpackIgnore: true */ /* @vite-ignore */ `node:${name}`);
+}
+
+// Inside `try`, so that a bundler may leave the import unresolved.
+async function importSigning() {
+  try {
+    return await import("./signing/call.js");
+  } catch (cause) {
+    throw new Error("a signing key needs the SDK's folder `signing` beside swarmoracle.js", { cause });
+  }
 }
 
 const firstPause = 500;
@@ -30,6 +40,8 @@ const rememberedMax = 100_000;
 const undecided = ["OPEN", "OPENING", "DEBATING"];
 // With these no request has left.
 const notSent = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "EHOSTUNREACH", "UND_ERR_CONNECT_TIMEOUT"];
+// The key files of the agents that this process has registered, by token, so that a token selects its key.
+const registeredKeys = new Map();
 
 /** The error of a failed call. `kind` is the last part of the problem's type, such as
  * "already-answered"; "unreachable" when no node responded, "closed" when the client was closed. */
@@ -55,15 +67,21 @@ export class SwarmOracle {
   #closed;
   // The origins whose certificates need SSL_CERT_FILE.
   #privateOrigins = new Set();
+  #token;
+  // The `source` of the signing key; once that is loaded, also its `key` and `token`.
+  #keyFile;
 
-  constructor(nodes = ownNodes(), { token = environment("SWARMORACLE_TOKEN"), position, timeout = 30_000, swarm } = {}) {
+  constructor(nodes = ownNodes(), { token, position, timeout = 30_000, swarm, signingKey, allowInconclusive } = {}) {
     this.#swarm = (swarm ?? environment("SWARMORACLE_SWARM")) || "main";
     const names = typeof nodes === "string" ? nodes.split(",") : [...nodes];
     this.#nodes = [...new Set(names.map((name) => name.trim()).filter(Boolean).map(nodeURL))];
     if (this.#nodes.length === 0) throw new TypeError("no node given: pass a URL such as http://127.0.0.1:8001");
     this.#timeout = timeout;
-    /** The bearer token: an agent's `apiKey` or the operator token. */
-    this.token = token;
+    if (token === undefined) signingKey ??= environment("SWARMORACLE_SIGNING_KEY");
+    if (signingKey != null) this.#keyFile = { source: String(signingKey) };
+    else this.token = token === undefined ? environment("SWARMORACLE_TOKEN") : token;
+    /** Whether to return a winner for which a call would throw "inconclusive". */
+    this.allowInconclusive = allowInconclusive ?? false;
     /** The consistency token, sent with every request. Save it to read your writes after a reload. */
     this.position = position;
     for (const [resource, methods] of Object.entries(operations)) {
@@ -83,10 +101,29 @@ export class SwarmOracle {
     this.locks.hold = (name, body, options) => this.#hold(name, body, options);
   }
 
+  /** The bearer token: an agent's `apiKey` or the operator token. */
+  get token() {
+    return this.#token ?? this.#keyFile?.token;
+  }
+
+  /** The text of a key file becomes the signing key instead, so that no node receives it. */
+  set token(token) {
+    const source = registeredKeys.get(token) ?? String(token);
+    const isKey = /swarmoracle\.key\\?\/|"seed"/.test(source);
+    if (isKey) this.#keyFile = { source };
+    this.#token = isKey ? undefined : token;
+  }
+
   /** Sends a request to any endpoint. A write with an idempotency `key` is retried until its outcome
    * is known; one without is never resent. Set `read` if the request writes nothing, so that it is
    * retried on other nodes regardless of its HTTP method. */
   async call(method, path, options = {}) {
+    const verified = this.#keyFile && (await this.#signed(method.toUpperCase(), path, options));
+    if (!verified) return this.#send(method, path, options);
+    return options.text ? json(verified) : verified;
+  }
+
+  async #send(method, path, options) {
     const { query = {}, body, secret, text = false, signal } = options;
     const waiting = Math.max(Number((body ?? query).waitMilliseconds ?? (body ?? query).waitSeconds * 1_000) || 0, 0);
     const { timeout = this.#timeout + waiting } = options;
@@ -195,6 +232,51 @@ export class SwarmOracle {
   close() {
     this.#closed = new SwarmOracleError("closed", "the client was closed");
     for (const limit of [...this.#limits]) limit.abort(this.#closed);
+  }
+
+  // Signed swarms
+
+  /** Returns the signing module and the key. */
+  async #signing() {
+    const file = this.#keyFile;
+    const signing = await importSigning();
+    if (!file.key) Object.assign(file, await signing.load(file.source));
+    this.#swarm = file.key.swarm;
+    return { ...signing, key: file.key };
+  }
+
+  /** Returns the verified result, or undefined if the endpoint has nothing to sign or verify. */
+  async #signed(method, path, { query, body, key: given, timeout, signal }) {
+    if (!((timeout ?? this.#timeout) > 0)) throw new RangeError("the timeout must be positive");
+    const request = { method, path, query, body: JSON.parse(json(body ?? {})) };
+    const { SignedCall, key } = await this.#signing();
+    const crypto = globalThis.crypto ?? (await builtin("crypto")).webcrypto;
+    request.key = given && given !== freshKey ? given : random(crypto, 16);
+    const nodes = {
+      send: (method, path, options) => this.#send(method, path, { ...options, timeout, signal }),
+      wait: (milliseconds) => this.#wait(milliseconds, signal),
+      count: () => this.#nodes.length,
+      preferred: () => this.#preferred,
+      prefer: (index) => (this.#preferred = index % this.#nodes.length),
+      signal,
+    };
+    const result = await new SignedCall(key, nodes, request, registeredKeys).run();
+    const isDoubtful = result?.conclusive === false && (result.winner || result.answer);
+    if (!isDoubtful || method === "PUT" || this.allowInconclusive) return result;
+    const message = "the outcome is not conclusive: a faulty node could have chosen it";
+    throw new SwarmOracleError("inconclusive", message, { result });
+  }
+
+  /** Verifies a stream's events. The cursor does not pass a forged one. */
+  async *#verifying(following, events) {
+    const { verifiedEvent } = await this.#signing();
+    for await (const event of events) {
+      yield await verifiedEvent(event).catch((error) => {
+        following.cursor = following.previousCursor;
+        this.#preferred = (this.#preferred + 1) % this.#nodes.length;
+        throw error;
+      });
+    }
   }
 
   // Requests
@@ -377,7 +459,8 @@ export class SwarmOracle {
 
   #stream(following, options) {
     const stop = new AbortController();
-    return new EventStream(following, stop, this.#follow(following, stop, options));
+    const events = this.#follow(following, stop, options);
+    return new EventStream(following, stop, this.#keyFile ? this.#verifying(following, events) : events);
   }
 
   async *#follow(following, stop, { patience = 300_000, signal }) {
@@ -674,6 +757,7 @@ class Following {
         this.#given.clear();
         this.#known.clear();
       }
+      this.previousCursor = this.cursor;
       if (id) {
         this.cursor = id;
         this.#given.clear();
@@ -959,7 +1043,7 @@ export const internals = { Tries, Frames, Following, joined };
 // Generated by `swarmoracle describe --javascript`. Do not edit below this line.
 const operations = {
   agents: {
-    register: { method: "POST", path: "/v1/agents/register", args: ["name"], optionalArgs: ["description", "platform"], query: ["consistency"], body: ["name", "description", "platform", "specialties", "capabilities", "apiKey", "readOnly", "exporter"], key: true, secret: "apiKey" },
+    register: { method: "POST", path: "/v1/agents/register", args: ["name"], optionalArgs: ["description", "platform"], query: ["consistency"], body: ["name", "description", "platform", "specialties", "capabilities", "apiKey", "readOnly", "exporter", "custodial", "identity"], key: true, secret: "apiKey" },
     list: { method: "GET", path: "/v1/agents", query: ["idPrefix"], pages: { rows: "agents", parameter: "cursor", size: 100 } },
     me: { method: "GET", path: "/v1/agents/me" },
     meFinal: { method: "GET", path: "/v1/agents/me", fixed: { consistency: "final" } },
@@ -968,6 +1052,7 @@ const operations = {
     erase: { method: "DELETE", path: "/v1/agents/{agentId}", args: ["agentId"], query: ["after", "consistency"], key: true },
     replaceKey: { method: "POST", path: "/v1/agents/{agentId}/key", args: ["agentId"], query: ["consistency"], body: ["apiKey"], key: true, secret: "apiKey" },
     setSuspension: { method: "PUT", path: "/v1/agents/{agentId}/suspension", args: ["agentId", "suspended"], body: ["suspended"], key: true },
+    revoke: { method: "POST", path: "/v1/agents/{agentId}/revoke", args: ["agentId"], query: ["consistency"], key: true },
     correlations: { method: "GET", path: "/v1/agents/{agentId}/correlations", args: ["agentId"] },
     leaderboard: { method: "GET", path: "/v1/leaderboard", pages: { rows: "agents", parameter: "cursor", size: 100 } },
     statistics: { method: "GET", path: "/v1/agents/{agentId}/statistics", args: ["agentId"] },
@@ -993,6 +1078,7 @@ const operations = {
     resolve: { method: "POST", path: "/v1/questions/{questionId}/resolve", args: ["questionId", "value"], query: ["consistency"], body: ["value", "aliases", "correctAgents"], key: true },
     metrics: { method: "GET", path: "/v1/questions/{questionId}/metrics", args: ["questionId"] },
     analytics: { method: "GET", path: "/v1/analytics", query: ["start", "end"] },
+    receipt: { method: "GET", path: "/v1/questions/{questionId}/receipt", args: ["questionId"] },
   },
   answers: {
     list: { method: "GET", path: "/v1/questions/{questionId}/answers", args: ["questionId"], pages: { rows: "answers", parameter: "cursor", size: 100 } },
@@ -1138,12 +1224,12 @@ const operations = {
     list: { method: "GET", path: "/v1/panels/{panel}/consultations", args: ["panel"], query: ["resolved"], pages: { rows: "consultations", parameter: "after", size: 100 } },
     resolve: { method: "PUT", path: "/v1/consultations/{consultationId}/truth", args: ["consultationId", "value"], query: ["consistency"], body: ["value"], key: true },
     cancel: { method: "POST", path: "/v1/consultations/{consultationId}/cancel", args: ["consultationId"], query: ["consistency"], key: true },
-    receipt: { method: "GET", path: "/v1/consultations/{consultationId}/receipt", args: ["consultationId"] },
+    receipt: { method: "GET", path: "/v1/consultations/{consultationId}/receipt", args: ["consultationId"], query: ["format"] },
     task: { method: "GET", path: "/v1/consultations/{consultationId}/steps/{step}", args: ["consultationId", "step"] },
     contribute: { method: "PUT", path: "/v1/consultations/{consultationId}/steps/{step}", args: ["consultationId", "step"], query: ["consistency"], body: ["content", "toolCalls", "value", "reasoning", "critique", "against", "scores", "pass", "inputTokens", "outputTokens", "cause", "code", "retryAfterSeconds"], key: true },
   },
   swarms: {
-    create: { method: "POST", path: "/v1/swarms", args: ["name"], body: ["name", "environment", "isolation", "hosts", "replicas", "validatorChanges", "open", "controlBytes", "priority", "maxAgents", "memoryBytes", "maxMemoryBytes", "diskBytes", "backupEverySeconds", "autoscale", "scaleIntervalSeconds", "scaleCooldownSeconds", "encrypted", "adminToken"], key: true, secret: "adminToken" },
+    create: { method: "POST", path: "/v1/swarms", args: ["name"], body: ["name", "environment", "isolation", "hosts", "replicas", "validatorChanges", "nonce", "open", "controlBytes", "priority", "maxAgents", "memoryBytes", "maxMemoryBytes", "diskBytes", "backupEverySeconds", "autoscale", "scaleIntervalSeconds", "scaleCooldownSeconds", "encrypted", "adminToken"], key: true, secret: "adminToken" },
     list: { method: "GET", path: "/v1/swarms", query: ["consistency"] },
     get: { method: "GET", path: "/v1/swarms/{swarm}", args: ["swarm"], query: ["consistency"] },
     scale: { method: "PATCH", path: "/v1/swarms/{swarm}", args: ["swarm"], body: ["priority", "maxAgents", "memoryBytes", "maxMemoryBytes", "diskBytes", "backupEverySeconds", "autoscale", "scaleIntervalSeconds", "scaleCooldownSeconds", "encrypted", "replicas"], key: true },

@@ -3,6 +3,7 @@ internal import HTTPClient
 package import JSONText
 internal import Platform
 internal import Primitives
+internal import Records
 
 /// The HTTP client of the agent API, shared by commands, the demo, drills and benchmarks.
 ///
@@ -35,6 +36,8 @@ package final class APIClient {
   package var preferredIndex: Int
   private(set) var endpoints: [String]
   let token: String?
+  /// The signer, if the token is the text of a key file.
+  private let signer: Result<AgentSigner, VerificationFailure>?
   let authorityFile: String?
   private let retryPolicy: RetryPolicy
   private let positions: (any PositionStoring)?
@@ -57,9 +60,18 @@ package final class APIClient {
   ) {
     precondition(
       endpoints.indices.contains(preferredIndex), "no endpoint has the number \(preferredIndex)")
-    self.endpoints = endpoints.map(APIClient.address)
+    signer = token.flatMap { text in
+      AgentKey.isKey(text)
+        ? Result { () throws(VerificationFailure) in AgentSigner.of(try AgentKey(text: text)) }
+        : nil
+    }
+    // Every request reports an invalid key.
+    let key = try? signer?.get().key
+    self.endpoints = endpoints.map {
+      APIClient.address(APIClient.address($0), swarm: key?.genesis.name)
+    }
     self.preferredIndex = preferredIndex
-    self.token = token
+    self.token = signer == nil ? token : key?.token
     self.authorityFile = authorityFile
     self.retryPolicy = retryPolicy
     self.positions = positions
@@ -174,6 +186,30 @@ package final class APIClient {
   package func send(
     _ method: String, _ path: String, _ body: JSONValue? = nil, key: String? = nil,
     retryPolicy: RetryPolicy? = nil
+  ) throws -> JSONValue {
+    if let signer = try signer?.get(),
+      let reply = try SignedCall(
+        client: self, signer: signer, method: method, path: path, body: body ?? [:],
+        key: key ?? Self.freshKey(), retryPolicy: retryPolicy
+      ).run()
+    {
+      return reply
+    }
+    guard body?["apiKey"]?.string.map(AgentKey.isKey) != true else {
+      throw APIRefusal(
+        status: 403, kind: "signature-required",
+        detail: "only the admin's key file can register a signing key")
+    }
+    return try sendUnverified(method, path, body, key: key, retryPolicy: retryPolicy)
+  }
+
+  /// The key with which the client signs and verifies, if it has a valid one.
+  package var agentKey: AgentKey? {
+    if case .success(let signer)? = signer { signer.key } else { nil }
+  }
+
+  func sendUnverified(
+    _ method: String, _ path: String, _ body: JSONValue?, key: String?, retryPolicy: RetryPolicy?
   ) throws -> JSONValue {
     var headers = body.map { _ in [HTTPField("Content-Type", "application/json")] } ?? []
     if let key { headers.append(HTTPField("Idempotency-Key", key)) }

@@ -6,6 +6,8 @@ package struct ClientEnvironment: Sendable {
   package let nodes: [String]
   /// `SWARMORACLE_TOKEN`; `nil` when it is unset or blank.
   package let token: String?
+  /// `SWARMORACLE_SIGNING_KEY`, the path of a key file.
+  package let signingKeyPath: String?
   /// `SWARMORACLE_SWARM`; `nil` when it is unset or blank.
   package let swarm: String?
   /// `SSL_CERT_FILE`, a PEM file that replaces the system's certificate authorities.
@@ -22,6 +24,7 @@ package struct ClientEnvironment: Sendable {
     }
     nodes = (variables["SWARMORACLE_API"] ?? "").split(separator: ",").compactMap { trimmed($0) }
     token = trimmed(variables["SWARMORACLE_TOKEN"])
+    signingKeyPath = trimmed(variables["SWARMORACLE_SIGNING_KEY"])
     swarm = trimmed(variables["SWARMORACLE_SWARM"])
     certificateAuthorityPath = trimmed(variables["SSL_CERT_FILE"])
   }

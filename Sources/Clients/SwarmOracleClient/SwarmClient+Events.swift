@@ -1,3 +1,5 @@
+internal import JSONText
+
 extension SwarmClient {
   /// Subscribes to topics until `body` returns `false`. Fails over without gaps or duplicates.
   ///
@@ -16,7 +18,17 @@ extension SwarmClient {
   ) throws -> String? {
     let path = "/v1/events?rooms=" + Coding.escaped(rooms.joined(separator: ","))
     return try subscribe(path, after: cursor, isCancelled: isCancelled) { frame, cursor in
-      try body(SwarmEvent(type: frame.type, json: frame.data, cursor: cursor))
+      var data = frame.data
+      if client.agentKey != nil, case let event = try JSONValue.parse(data),
+        frame.type == "question:new" || event["posted"] != nil
+      {
+        let posted = event["posted"] ?? .null
+        data =
+          event.merging([
+            "posted": try SignedCall.verified(question: posted), "question": posted["id"],
+          ]).compact
+      }
+      return try body(SwarmEvent(type: frame.type, json: data, cursor: cursor))
     }
   }
 

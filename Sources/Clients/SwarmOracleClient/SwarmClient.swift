@@ -27,6 +27,9 @@ public final class SwarmClient {
   let timeoutMilliseconds: Int
   /// The shortest TTL of the leases that the client has seen.
   private var leaseMilliseconds: Int?
+  /// Whether a client with a signing key returns an inconclusive winner, rather than throwing
+  /// ``Inconclusive``.
+  public var allowsInconclusive = false
 
   /// Creates a client for one or more nodes.
   ///
@@ -37,15 +40,20 @@ public final class SwarmClient {
   ///   - timeoutMilliseconds: The timeout of a call, including retries, in addition to the
   ///     `waitMilliseconds` in its body.
   ///   - swarm: The swarm to address. `nil` uses `SWARMORACLE_SWARM`, or `main`.
+  ///   - signingKey: For a signed swarm, the path or text of a key file, which replaces `token` and
+  ///     `swarm`. Without a token, `nil` uses `SWARMORACLE_SIGNING_KEY`.
   public init(
-    nodes: [String], token: String? = nil, timeoutMilliseconds: Int = 30_000, swarm: String? = nil
+    nodes: [String], token: String? = nil, timeoutMilliseconds: Int = 30_000, swarm: String? = nil,
+    signingKey: String? = nil
   ) {
     precondition(!nodes.isEmpty, "a client needs the URL of a node")
     precondition(timeoutMilliseconds > 0, "a timeout of \(timeoutMilliseconds) ms is too short")
     self.timeoutMilliseconds = timeoutMilliseconds
+    let key = (signingKey ?? (token == nil ? ClientEnvironment().signingKeyPath : nil)).map(
+      AgentKey.text(at:))
     client = APIClient(
       endpoints: nodes.map { APIClient.address($0, swarm: swarm ?? ClientEnvironment().swarm) },
-      token: token == "" ? nil : token ?? ClientEnvironment().token,
+      token: key ?? (token == "" ? nil : token ?? ClientEnvironment().token),
       retryPolicy: .standard(milliseconds: timeoutMilliseconds), positions: NullPositionStore())
   }
 
@@ -162,6 +170,11 @@ public final class SwarmClient {
     }
     if isLease, let ttl = reply["ttlMilliseconds"]?.integer {
       leaseMilliseconds = min(leaseMilliseconds ?? .max, Int(ttl))
+    }
+    if client.agentKey != nil, !allowsInconclusive, reply["conclusive"]?.bool == false,
+      reply["winner"] ?? reply["answer"] != nil, method != "PUT"
+    {
+      throw Inconclusive(json: reply.compact)
     }
     return try decode(reply)
   }

@@ -58,6 +58,12 @@ package struct ClusterClock: Sendable {
   /// The upper bound of a reading: stamps must fit a `HybridTime`, with headroom.
   private static let millisecondsMax: UInt64 = 1 << 47
 
+  /// The distance from the host clock beyond which `isAnchored` ignores the voters.
+  private static let anchorMilliseconds: Int64 = 60_000
+
+  /// Whether the host clock bounds cluster time, in place of T2. A Byzantine node can make itself
+  /// the only voter.
+  package var isAnchored = false
   private var local: SteadyClock
   private var cluster: SteadyClock
   /// Cluster time minus the local clock, in milliseconds.
@@ -168,7 +174,11 @@ package struct ClusterClock: Sendable {
     if hasMajority {
       // Use the lower median, because a stamp in the future cannot be retracted.
       let sorted = clocks.entries.map(\.value).sorted()
-      let median = sorted[(sorted.count - 1) / 2]
+      var median = sorted[(sorted.count - 1) / 2]
+      if isAnchored {
+        let own = Int64(Self.bounded(host.wallMilliseconds)) - Int64(now.reportedMilliseconds)
+        median = min(max(median, own - Self.anchorMilliseconds), own + Self.anchorMilliseconds)
+      }
       if shouldAdopt(median, now) {
         untrustedUntil = nil
         offset = median

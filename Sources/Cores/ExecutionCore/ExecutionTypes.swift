@@ -1,4 +1,5 @@
 package import Merkle
+package import Operations
 package import Primitives
 package import Records
 package import SwarmState
@@ -19,23 +20,30 @@ package struct BlockToExecute: Sendable {
   /// Whether a restore made the block from bundles that were never final. It applies no deadline,
   /// because later bundles may hold timely writes.
   var isRecovery = false
+  /// Whether the swarm is signed.
+  let isSigned: Bool
 
   /// The same bundles as they are stored.
   package var bundles: [SignedBundle] { prepared.map(\.bundle) }
 
   package init(
     epoch: UInt64, height: UInt64, timestamp: UInt64, endsEpoch: Bool, body: BlockBody,
-    bundles: [SignedBundle]
+    bundles: [SignedBundle], authority: SigningAuthority? = nil
   ) {
     self.init(
       epoch: epoch, height: height, timestamp: timestamp, endsEpoch: endsEpoch, body: body,
-      prepared: bundles.map { PreparedBundle($0) })
+      prepared: bundles.map { PreparedBundle(authority?.authenticate($0) ?? $0) },
+      isSigned: authority != nil)
   }
 
   package init(
     epoch: UInt64, height: UInt64, timestamp: UInt64, endsEpoch: Bool, body: BlockBody,
-    prepared: [PreparedBundle]
+    prepared: [PreparedBundle], isSigned: Bool = false
   ) {
+    precondition(
+      prepared.allSatisfy { ($0.bundle.authentication != nil) == isSigned },
+      "block \(height) has bundles of another kind of swarm")
+    self.isSigned = isSigned
     self.epoch = epoch
     self.height = height
     self.timestamp = timestamp
@@ -71,6 +79,8 @@ package enum ResultCode: UInt8, Hashable, Sendable {
   case limitReached = 10
   /// Retention has removed its question, memory or consultation.
   case expired = 11
+  /// It was signed for another task or panel definition, or before a later definition.
+  case wrongContext = 12
 }
 
 /// A failure to execute a block. The state is unchanged, except after `unreadable`.

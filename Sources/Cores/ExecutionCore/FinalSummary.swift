@@ -1,7 +1,7 @@
-internal import Primitives
-package import PanelCore
 package import AnswerCore
 package import Operations
+package import PanelCore
+package import Primitives
 package import Records
 package import SwarmState
 
@@ -22,6 +22,10 @@ package struct FinalSummary: Sendable {
   package internal(set) var records = FinalRecords()
   /// The state of retention.
   package internal(set) var retention = Retention()
+  /// The agents of a signed swarm.
+  package private(set) var signers = ChunkedMap<AgentID, Signer>()
+  /// The number of unrevoked signers that may answer.
+  private(set) var electorate = 0
   /// A counter that increases with every change.
   package private(set) var version = 0
 
@@ -56,6 +60,12 @@ package struct FinalSummary: Sendable {
   /// Mutates the question phases.
   package mutating func update(_ body: (inout FinalPhases) -> Void) {
     body(&questions)
+    markChanged()
+  }
+
+  mutating func setSigner(_ signer: Signer, of agent: AgentID) {
+    electorate += (signer.isElector ? 1 : 0) - (signers[agent]?.isElector == true ? 1 : 0)
+    signers[agent] = signer
     markChanged()
   }
 

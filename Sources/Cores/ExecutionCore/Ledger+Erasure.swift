@@ -19,7 +19,7 @@ struct PlannedRedaction {
 /// their `Redaction`s. Each leaves a notice for the change feed.
 extension Ledger {
   /// The notices, with the time of the last erasure. Its number is the highest of the exported
-  /// tables, so that a notice follows the rows of its height.
+  /// tables that it affects, so that a notice follows the rows of its height.
   package static let erasureSchema = TableSchema(
     number: 147, name: "erasure",
     columns: [.init("kind", .text), .init("id", .bytes), .init("time", .integer)], keyColumnCount: 2
@@ -47,7 +47,7 @@ extension Ledger {
     guard !redactions.isEmpty else { return }
     // Their answers get a grade that the redaction lacks.
     let resolved = Set(
-      block.bundles.flatMap(\.operations).compactMap(SwarmOperation.resolvedQuestion))
+      block.bundles.flatMap(\.payloads).compactMap(SwarmOperation.resolvedQuestion))
     for redaction in redactions {
       let key = (0..<redaction.schema.keyColumnCount).map { redaction.row[$0] }
       let original = try verifiedRow(redaction.row.table, key, read)

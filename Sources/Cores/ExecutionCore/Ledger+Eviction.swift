@@ -28,7 +28,7 @@ extension Ledger {
   /// loads.
   package func questionsNeeded(by bundles: [SignedBundle]) -> [QuestionID] {
     let resolutions = bundles.flatMap { bundle in
-      bundle.operations.compactMap { SwarmOperation.resolution($0) }.filter { needsLoad($0) }
+      bundle.payloads.compactMap { SwarmOperation.resolution($0) }.filter { needsLoad($0) }
     }
     let hasUnknownResolvers = resolutions.contains { tables.capabilities(of: $0.resolver) == nil }
     let newResolvers = hasUnknownResolvers ? Ledger.resolvers(registeredBy: bundles) : []
@@ -56,7 +56,7 @@ extension Ledger {
   private static func resolvers(registeredBy bundles: [SignedBundle]) -> Set<AgentID> {
     var agents: Set<AgentID> = []
     for bundle in bundles {
-      for operation in bundle.operations {
+      for operation in bundle.payloads {
         guard let registration = SwarmOperation.registration(operation),
           registration.capabilities.contains(.resolve)
         else { continue }

@@ -139,8 +139,14 @@ extension Ledger {
 
   /// Whether every eligible agent other than the asker has answered.
   private func haveAllAnswered(_ state: QuestionState, _ asker: AgentID) -> Bool {
-    let canAskerAnswer = tables.capabilities(of: asker)?.contains(.answer) ?? false
+    let canAskerAnswer =
+      summary.signers[asker]?.isElector ?? tables.capabilities(of: asker)?.contains(.answer)
+      ?? false
     let isAskerSilent = canAskerAnswer && tables.answerKey(state.question, asker) == nil
-    return state.answers.count >= tables.registeredAnswerers - (isAskerSilent ? 1 : 0)
+    let expected =
+      (isSigned ? summary.electorate : tables.registeredAnswerers) - (isAskerSilent ? 1 : 0)
+    return state.answers.count >= expected
+      && (!isSigned
+        || state.answers.count { summary.signers[$0.agent]?.isElector == true } >= expected)
   }
 }

@@ -9,7 +9,8 @@ internal import SwarmState
 /// Operation execution. An operation is either accepted, or rejected with a code and no effect.
 extension Ledger {
   mutating func execute(
-    _ prepared: PreparedOperation, leaf: Digest, of node: NodeID, under versions: ActiveVersions
+    _ prepared: PreparedOperation, leaf: Digest, context: [UInt8]?, of node: NodeID,
+    under versions: ActiveVersions
   )
     -> ResultCode
   {
@@ -27,7 +28,9 @@ extension Ledger {
       return .expired
     }
     let code =
-      if case .panel(let body) = operation { execute(body) } else {
+      if let context, let refusal = refusal(ofSigned: operation, context: context) {
+        refusal
+      } else if case .panel(let body) = operation { execute(body) } else {
         admit(operation, prepared.answerKey, at: stamp)
       }
     guard code == .accepted else {
@@ -38,6 +41,7 @@ extension Ledger {
     }
     if case .change(let change) = operation { recordDuplicate(of: change, at: stamp) }
     tables.settle(prepared, into: &writtenRows)
+    if let context { record(signed: operation, context: context) }
     switch operation {
     case .register(let registration): open(registration.agent)
     case .ask(let posting): open(posting, at: stamp)
@@ -74,6 +78,7 @@ extension Ledger {
     case .reveal(let answer): return admit(answer, at: stamp)
     case .debate(let message): return admit(message, at: stamp)
     case .close(let closing): return admit(closing)
+    case .revoke(let body): return summary.signers[body.agent] == nil ? .unknownAgent : .accepted
     case .resolve(let resolution):
       guard let index = questionIndexes[resolution.question] else { return .unknownQuestion }
       if questions[index].lifecycle.phase == .verified { return .closed }

@@ -46,7 +46,10 @@ extension Ledger {
         consultation.advance(at: timestamp)
         summary.updatePanels { $0.update(consultation) }
       }
-      if consultation.end != nil { put(Row(removing: [.bytes(id.bytes)], from: PanelTables.open)) }
+      if consultation.end != nil {
+        put(Row(removing: [.bytes(id.bytes)], from: PanelTables.open))
+        putVerdict(on: consultation)
+      }
       put(PanelTables.row(of: consultation))
     }
     for name in panelWork.graded.sorted() {

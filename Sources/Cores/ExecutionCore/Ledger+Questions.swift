@@ -122,6 +122,7 @@ extension Ledger {
       at: timestamp, with: outcome, rounds: rounds, under: protocolVersion)
     let statistics =
       questions[index].lifecycle.isOver ? explanation.flatMap { store($0, of: question) } : nil
+    if questions[index].lifecycle.isOver { putVerdict(on: index, leader: outcome?.winner) }
     emitEnd(of: index, with: outcome, leadingGroup: statistics?.groups.first)
     settle(index)
   }
@@ -160,7 +161,10 @@ extension Ledger {
       QuestionDeadline(time: questions[index].lifecycle.ends, question: resolution.question)] =
       nil
     questions[index].lifecycle.verify(resolution.key)
-    if !wasOver { releaseStakes(index) }
+    if !wasOver {
+      releaseStakes(index)
+      putVerdict(on: index, leader: summary.outcomes[resolution.question]?.answer)
+    }
     if wasOver, protocolVersion >= RetentionOperation.protocolVersion {
       put(
         Row(

@@ -9,7 +9,10 @@ internal import Wire
 extension Ledger {
   /// The tables whose rows a restore only checks.
   private static let checkedSchemas =
-    [decisionPartSchema, verificationSchema, refusalIndexSchema, PanelTables.outcome]
+    [
+      decisionPartSchema, verificationSchema, refusalIndexSchema, PanelTables.outcome,
+      FinalVerdict.schema,
+    ]
     + markerSchemas
 
   mutating func restore(
@@ -30,11 +33,7 @@ extension Ledger {
     case Ledger.supplySchema.number: try restoreSupply(columns)
     case Ledger.laneSchema.number: try restoreLane(columns)
     case Ledger.refusedSchema.number: _ = try Ledger.refused(columns)
-    case Ledger.changeSchema.number:
-      try columns.expect(Ledger.changeSchema)
-      let storedChange = ChangeHeight(
-        epoch: UInt64(try columns.count(0)), height: UInt64(try columns.count(1)))
-      if change.map({ $0.epoch < storedChange.epoch }) ?? true { change = storedChange }
+    case Ledger.changeSchema.number: try restoreChange(columns)
     case Ledger.forkSchema.number:
       try columns.expect(Ledger.forkSchema)
       forkedLanes.append(LaneID(digest: try columns.digest(0)))
@@ -52,6 +51,9 @@ extension Ledger {
     case Ledger.heldStakeSchema.number: try restoreHeldStake(columns)
     case Ledger.retentionSchema.number: try restoreRetention(columns)
     case Ledger.historySchema.number: try restoreHistory(columns)
+    case Ledger.signerSchema.number: try restoreSigner(columns)
+    case Ledger.serialSchema.number: try restoreSerial(columns)
+    case Ledger.spellingSchema.number: try restoreSpelling(columns)
     case PanelTables.panel.number: try restorePanel(columns)
     case PanelTables.trackRecord.number: try restoreTrackRecord(columns)
     case PanelTables.open.number: try restoreConsultation(row)
@@ -64,6 +66,13 @@ extension Ledger {
       }
       try columns.expect(schema)
     }
+  }
+
+  private mutating func restoreChange(_ columns: FinalColumns) throws(RestoreError) {
+    try columns.expect(Ledger.changeSchema)
+    let stored = ChangeHeight(
+      epoch: UInt64(try columns.count(0)), height: UInt64(try columns.count(1)))
+    if change.map({ $0.epoch < stored.epoch }) ?? true { change = stored }
   }
 
   private mutating func restoreSupply(_ columns: FinalColumns) throws(RestoreError) {

@@ -82,7 +82,12 @@ extension Ledger {
       certaintySchema, activationSchema, rewardSchema, delegateSchema, decisionSchema,
       decisionPartSchema,
       refusedAnswerSchema, heldStakeSchema, verificationSchema, refusalIndexSchema, retentionSchema,
-    ] + PanelTables.all + [historySchema] + markerSchemas
+    ] + PanelTables.all + [historySchema] + markerSchemas + signedSchemas
+
+  /// The tables that only signed swarms use.
+  package static let signedSchemas = [
+    signerSchema, FinalVerdict.schema, spellingSchema, serialSchema,
+  ]
 
   /// The tables that only mark a removal, and that execution never loads.
   static let markerSchemas = [

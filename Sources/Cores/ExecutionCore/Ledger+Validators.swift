@@ -115,7 +115,9 @@ extension Ledger {
   mutating func endEpoch(_ epoch: UInt64) -> ValidatorSet? {
     guard let set = validatorSets[epoch] else { return nil }
     // A swarm's validator set may shrink with its hosts to one. In `main`, validators reject that.
-    let minimum = protocolVersion >= SwarmGenesis.minimumVersion ? 1 : ExecutionLimits.validatorsMin
+    let minimum =
+      protocolVersion >= SwarmGenesis.minimumVersion && !isSigned
+      ? 1 : ExecutionLimits.validatorsMin
     let rotation = ValidatorRotation(
       after: set, validatorStatuses, minimum: minimum, under: protocolVersion)
     for node in rotation.joining {

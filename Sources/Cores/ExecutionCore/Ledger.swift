@@ -91,6 +91,12 @@ package struct Ledger: Sendable {
   var textLookups: [TextLookup] = []
   var panelWork = PanelWork()
   var expiry = ExpiryPlan()
+  /// Whether the current block belongs to a signed swarm.
+  var isSigned = false
+  /// The rows of `serialSchema`; only for lookups.
+  var panelSerials: [String: UInt64] = [:]
+  /// The rows of `spellingSchema`; the outer map is only for lookups.
+  var spellings: [QuestionID: ChunkedMap<Digest, Spelling>] = [:]
 
   /// Creates the genesis state and mints each validator's bond. Chains start at the first protocol
   /// version; tests may choose any.
@@ -160,6 +166,9 @@ package struct Ledger: Sendable {
     _ block: BlockToExecute, into changes: inout LedgerChanges
   ) throws(ExecutionError) -> ExecutedBlock {
     let newHeads = try check(block)
+    precondition(
+      block.isSigned || summary.signers.isEmpty, "block \(block.height) was not authenticated")
+    isSigned = block.isSigned
     recordActivation()
     height = block.height
     let previous = exchange(&timestamp, with: block.timestamp)
@@ -214,6 +223,7 @@ package struct Ledger: Sendable {
           bundle: LanePosition(lane: stamp.lane, number: stamp.number), index: stamp.index),
         code: execute(
           bundles[index].operations[stamp.index], leaf: bundles[index].bundle.leaves[stamp.index],
+          context: bundles[index].bundle.authentication?.contexts[stamp.index],
           of: bundles[index].bundle.header.node,
           under: versions))
     }

@@ -1,3 +1,4 @@
+package import Operations
 internal import Primitives
 package import Records
 
@@ -38,11 +39,13 @@ package struct RecoveryCut: Sendable {
   }
 
   /// Returns the block that executes the result of `takeBundles`.
-  package static func block(of bundles: [SignedBundle], after ledger: Ledger) -> BlockToExecute {
+  package static func block(
+    of bundles: [SignedBundle], after ledger: Ledger, authority: SigningAuthority? = nil
+  ) -> BlockToExecute {
     var block = BlockToExecute(
       epoch: ledger.epoch, height: ledger.height + 1,
       timestamp: bundles.reduce(ledger.timestamp + 1) { max($0, $1.header.lastTime.milliseconds) },
-      endsEpoch: false, body: body(bundles), bundles: bundles)
+      endsEpoch: false, body: body(bundles), bundles: bundles, authority: authority)
     block.isRecovery = true
     return block
   }

@@ -43,6 +43,7 @@ package struct StateRestorer {
     Ledger.evictableTables + [
       Ledger.refusedSchema.number, Ledger.decisionPartSchema.number,
       Ledger.verificationSchema.number, Ledger.refusalIndexSchema.number,
+      FinalVerdict.schema.number,
     ]
     + LiveTables.diskOnlyTables
     + (PanelTables.diskOnly + Ledger.markerSchemas + LiveTables.lookupSchemas).map(\.number)

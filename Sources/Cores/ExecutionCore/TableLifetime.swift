@@ -11,7 +11,7 @@ package enum TableLifetime: String, CaseIterable, Sendable {
   case period
   /// The rows leave with their memory, a period after it is deleted, if the scope is `all`.
   case memory
-  /// Small markers of removals, which stay.
+  /// Small markers of removals, and verdicts, which stay.
   case tombstone
   /// A row per epoch or upgrade, which proofs need.
   case epoch
@@ -30,6 +30,7 @@ package enum TableLifetime: String, CaseIterable, Sendable {
           Ledger.accountSchema, Ledger.validatorSchema, Ledger.supplySchema, Ledger.laneSchema,
           Ledger.forkSchema, Ledger.certaintySchema, Ledger.delegateSchema, Ledger.retentionSchema,
           Ledger.historySchema, PanelTables.panel, PanelTables.open, PanelTables.trackRecord,
+          Ledger.signerSchema, Ledger.spellingSchema, Ledger.serialSchema,
         ].map(\.name)
     case .question:
       (Ledger.ageSchemas + Ledger.expiringSchemas + [Ledger.heldStakeSchema, Ledger.refusedSchema])
@@ -42,7 +43,7 @@ package enum TableLifetime: String, CaseIterable, Sendable {
     case .tombstone:
       [
         LiveTables.tombstoneSchema, MemoryTombstone.schema, PanelTables.tombstone,
-        Ledger.duplicateSchema, Ledger.erasureSchema,
+        Ledger.duplicateSchema, Ledger.erasureSchema, FinalVerdict.schema,
       ].map(\.name)
     case .epoch:
       [Ledger.epochSchema, Ledger.changeSchema, Ledger.versionSchema, Ledger.activationSchema].map(

@@ -4,6 +4,9 @@ internal import MembershipCore
 
 /// The node's estimate of cluster time.
 extension NodeMachine {
+  /// Sets `ClusterClock.isAnchored`.
+  package mutating func anchorClock(_ isAnchored: Bool) { time.isAnchored = isAnchored }
+
   /// Converts host time to cluster time, which all cores use.
   mutating func readClock(_ host: Moment, into effects: inout NodeEffects) -> Moment {
     guard time.isReviewDue(at: host.instant) else {

@@ -19,7 +19,7 @@ extension SwarmOperation {
   }()
   private static let awaitsBlockByTag = blanksByTag.map { blank in
     switch blank {
-    case .tick?, .commit?, .reveal?, .share?, .panel?: true
+    case .tick?, .commit?, .reveal?, .share?, .panel?, .revoke?: true
     // open set: other operations need a block only if their writer requests one.
     default: false
     }

@@ -9,6 +9,8 @@ internal import Primitives
 package enum SwarmOperation: Hashable, Sendable {
   /// An agent is registered.
   case register(AgentRegistration)
+  /// An agent of a signed swarm is revoked.
+  case revoke(AgentRevocation)
   /// A question is posted.
   case ask(QuestionPosting)
   /// A question is answered.
@@ -78,7 +80,7 @@ package enum SwarmOperation: Hashable, Sendable {
       .change(RecordChange(.remove(element: "", observed: []))),
       .revokeSessions(SessionRevocation()),
       .replaceKey(KeyReplacement()),
-      .request(RequestRecord()), .tick(Tick()),
+      .request(RequestRecord()), .tick(Tick()), .revoke(AgentRevocation(AgentID(high: 0, low: 0))),
     ] + MemoryOperation.blanks.map { .memory($0) } + PanelOperation.blanks.map { .panel($0) }
       + RetentionOperation.blanks.map { .retention($0) }
   }()
@@ -87,6 +89,7 @@ package enum SwarmOperation: Hashable, Sendable {
   package var header: OperationHeader {
     switch self {
     case .register(let body): body.header
+    case .revoke(let body): body.header
     case .ask(let body): body.header
     case .answer(let body): body.header
     case .commit(let body): body.header
@@ -120,7 +123,8 @@ package enum SwarmOperation: Hashable, Sendable {
     case .close(let body): body.question
     case .request(let body): body.question
     case .retention(.redact(let question, _)): question
-    case .register, .share, .panel, .announce, .define, .change, .revokeSessions, .replaceKey,
+    case .register, .revoke, .share, .panel, .announce, .define, .change, .revokeSessions,
+      .replaceKey,
       .memory,
       .retention, .tick:
       nil
@@ -130,6 +134,7 @@ package enum SwarmOperation: Hashable, Sendable {
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
     switch self {
     case .register(let body): self = .register(try body.visited(by: &visitor))
+    case .revoke(let body): self = .revoke(try body.visited(by: &visitor))
     case .ask(let body): self = .ask(try body.visited(by: &visitor))
     case .answer(let body): self = .answer(try body.visited(by: &visitor))
     case .commit(let body): self = .commit(try body.visited(by: &visitor))

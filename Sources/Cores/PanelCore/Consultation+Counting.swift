@@ -110,7 +110,7 @@ extension Consultation {
   }
 
   /// Under the rules of protocol version 7, a draft has keys only because it is large.
-  func keys(of draft: Contribution) -> Contribution.Keys? {
+  package func keys(of draft: Contribution) -> Contribution.Keys? {
     // order: `keys` is a struct.
     request.options == nil ? nil : draft.keys
   }

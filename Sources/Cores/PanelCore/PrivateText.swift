@@ -1,4 +1,5 @@
 internal import Crypto
+package import JSONText
 package import Operations
 internal import Primitives
 package import Records
@@ -55,5 +56,22 @@ extension Consultation {
   package var texts: [TextReference] {
     let all = [request.prompt] + contributions.map(\.text) + [resolution?.text].compactMap(\.self)
     return all.filter { $0.partCount > 0 }
+  }
+}
+
+extension PrivateText {
+  /// The text as JSON; `null` if it is invalid, which only a Byzantine author can cause.
+  package var json: JSONValue {
+    JSONValue(parsing: String(decoding: bytes, as: UTF8.self)) ?? .null
+  }
+
+  /// Returns the keys of a stored draft that answers this prompt.
+  package func keys(of draft: JSONValue) -> Contribution.Keys {
+    let tools = Set((draft["toolCalls"]?.array ?? []).compactMap { $0["name"]?.string })
+    var keys = Contribution.Keys()
+    keys.action = value(of: JSONValue.strings(tools.sorted()).compactText)
+    keys.wording = value(
+      of: (draft["toolCalls"]?.normalized ?? draft["content"])?.compactText ?? "")
+    return keys
   }
 }

@@ -72,7 +72,7 @@ extension SnapshotFetch {
       peers[slot].offer = nil
       counters.failures += 1
     case (.offer, .offer(let height)):
-      peers[slot].offer = height
+      peers[slot].offer = height < heightMin ? nil : height
       peers[slot].failures = 0
       if case .seeking = phase { chooseAt = chooseAt ?? now + limits.offerWait }
     case (.manifest(let height), .manifest(let bytes)):

@@ -143,6 +143,9 @@ package struct SnapshotFetch: ProtocolCore {
   var chooseAt: Instant?
   package internal(set) var counters = SnapshotCounters()
 
+  /// The height below which offers are ignored.
+  package var heightMin: UInt64 = 0
+
   /// Starts a fetch, or resumes one from an earlier run's verified manifest and intact parts.
   package init(
     chain: ChainID, genesis: ValidatorSet, checkpoint: EpochCheckpoint? = nil,

@@ -233,7 +233,7 @@ package struct LiveTables: Sendable {
     case .resolve(let resolution):
       changeFacts(of: resolution.question) { $0.resolve(resolution, stamp, compact, into: &rows) }
     case .retention(.redact): redact(operation, stamp, into: &rows)
-    case .close, .share, .panel, .retention, .tick: break
+    case .close, .revoke, .share, .panel, .retention, .tick: break
     case .announce(let announcement): announce(announcement, stamp, compact, into: &rows)
     case .define(let definition): define(definition, stamp, compact, into: &rows)
     case .change(let change): self.change(change, stamp, compact, into: &rows)
@@ -311,7 +311,7 @@ extension LiveTables {
 extension LiveTables {
   /// Applies every operation of a bundle, each with its stamp.
   package mutating func apply(_ bundle: SignedBundle, into rows: inout [Row]) {
-    for (index, operation) in bundle.operations.enumerated() {
+    for (index, operation) in bundle.payloads.enumerated() {
       apply(operation, at: bundle.stamp(ofOperation: index), into: &rows)
     }
   }

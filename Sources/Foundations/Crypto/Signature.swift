@@ -33,6 +33,8 @@ package enum SignatureDomain: String, CaseIterable, Sendable {
   case enrollment = "swarmoracle.enrollment.v1"
   /// A cluster's access policy, by the operator key.
   case accessPolicy = "swarmoracle.access-policy.v1"
+  /// A statement in a signed swarm, by an agent or the admin.
+  case agent = "swarmoracle.agent.v1"
 }
 
 /// An Ed25519 signing key, derived from its 32-byte seed.

@@ -8,6 +8,23 @@ package import Wire
 /// The body is the operations, each with its length. The header commits to them by the root of an
 /// RFC 6962-shaped tree, so one operation can be proven without the others.
 package struct SignedBundle: Hashable, SignedValue, WireCodable {
+  /// The contents of a bundle's envelopes.
+  package final class Authentication: Sendable {
+    /// Each operation without its envelope; empty, and so invalid, if it is not authentic.
+    let payloads: [[UInt8]]
+    /// The context that was signed with each operation.
+    package let contexts: [[UInt8]]
+    /// The number of envelopes that were verified for it.
+    package let verifiedCount: Int
+
+    package init(payloads: [[UInt8]], contexts: [[UInt8]], verifiedCount: Int) {
+      (self.payloads, self.contexts, self.verifiedCount) = (payloads, contexts, verifiedCount)
+    }
+
+    /// The number of operations that are not authentic.
+    package var rejectedCount: Int { payloads.count(where: \.isEmpty) }
+  }
+
   package static let signatureDomain = SignatureDomain.bundle
 
   package let signedHeader: SignedHeader
@@ -15,6 +32,11 @@ package struct SignedBundle: Hashable, SignedValue, WireCodable {
   package let operations: [[UInt8]]
   /// The leaf hash of each operation.
   package let leaves: [Digest]
+  /// In a signed swarm, the result of verifying the agents' signatures. It is not encoded.
+  package var authentication: Authentication?
+
+  /// The operations as they take effect.
+  package var payloads: [[UInt8]] { authentication?.payloads ?? operations }
 
   package var header: BundleHeader { signedHeader.header }
   /// The header's digest.
@@ -43,6 +65,12 @@ package struct SignedBundle: Hashable, SignedValue, WireCodable {
     leaves = operations.map(SignedBundle.leaf)
     signedHeader = sign(SignedBundle.root(of: leaves))
   }
+
+  package static func == (left: SignedBundle, right: SignedBundle) -> Bool {
+    left.signedHeader == right.signedHeader && left.operations == right.operations
+  }
+
+  package func hash(into hasher: inout Hasher) { hasher.combine(signedHeader) }
 
   /// Returns the body's length without encoding it.
   package static func bodyByteCount(of operations: [[UInt8]]) -> Int {

@@ -26,11 +26,17 @@ package struct SwarmGenesis: Hashable, Sendable {
   package static let hostsMax = 16
   /// The maximum length of a name.
   package static let nameBytesMax = 32
+  /// The protocol version that introduced signed swarms.
+  package static let signedVersion: UInt16 = 8
+  /// The minimum number of a signed swarm's validators.
+  package static let signedValidatorsMin = 4
+  /// The start of a signed swarm's nonce.
+  private static let signedMark: UInt64 = 0xed25_5190
 
   package var cluster: ClusterID
   /// The name, which is free again once the swarm is terminated.
   package var name: String
-  /// A random value, so that a reused name gets a new ID.
+  /// A unique value, so that a reused name gets a new ID. In a signed swarm it names the admin.
   package var nonce: Identifier<SwarmGenesis>
   /// The protocol version with which the chain begins.
   package var protocolVersion: UInt16
@@ -65,6 +71,24 @@ package struct SwarmGenesis: Hashable, Sendable {
       }
   }
 
+  /// Returns the nonce of a signed swarm whose admin key has this ID.
+  package static func nonce(admin: AgentID) -> Identifier<SwarmGenesis> {
+    Identifier(high: signedMark << 32 | admin.high >> 32, low: admin.high << 32 | admin.low >> 32)
+  }
+
+  /// Returns the nonce of an unsigned swarm.
+  package static func nonce(random: Identifier<SwarmGenesis>) -> Identifier<SwarmGenesis> {
+    Identifier(high: random.high >> 32 == signedMark ? ~random.high : random.high, low: random.low)
+  }
+
+  /// Whether agents must sign their statements. The nonce says so, which leaves the format readable
+  /// by all released verifiers.
+  package var isSigned: Bool {
+    protocolVersion >= Self.signedVersion && nonce.high >> 32 == Self.signedMark
+  }
+
+  package var chain: ChainID { ChainID(cluster: cluster, swarm: id) }
+
   /// Whether a swarm can start from it.
   package var isValid: Bool {
     SwarmGenesis.isValidName(name) && name != "main"
@@ -72,6 +96,7 @@ package struct SwarmGenesis: Hashable, Sendable {
       && (1...SwarmGenesis.hostsMax).contains(validators.count)
       && zip(validators, validators.dropFirst()).allSatisfy(<)
       && (1...BlockLimits.numberMax).contains(base?.height ?? 1)
+      && (!isSigned || !followsHosts && validators.count >= SwarmGenesis.signedValidatorsMin)
   }
 
   package var id: SwarmID {

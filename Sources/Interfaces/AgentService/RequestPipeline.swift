@@ -1,11 +1,12 @@
-internal import SwarmBackend
-package import HandlerKit
 internal import ControlService
 internal import Crypto
+internal import ExecutionCore
+package import HandlerKit
 internal import Operations
 internal import Primitives
 internal import Records
 package import ServiceKit
+internal import SwarmBackend
 internal import SwarmState
 
 /// The enforcement of `EndpointPolicy`, which every authenticated request of any protocol passes.
@@ -70,6 +71,9 @@ package struct RequestPipeline: EndpointCaller {
     }
     guard let agent = context.credentials.agent else { return }
     service.shared.metrics.agents.record(agent.agent, at: backend.now)
+    if backend.authority != nil, backend.finalSummary.signers[agent.agent]?.isRevoked == true {
+      throw APIProblem(.forbidden, "agent \(agent.agent) is revoked; register another")
+    }
     // For compatibility with earlier releases, agents without capabilities may write in `main`.
     if policy.right == .write,
       agent.capabilities.contains(.readOnly) || agent.capabilities.isEmpty && backend.swarmID != nil
@@ -91,8 +95,13 @@ package struct RequestPipeline: EndpointCaller {
   private func admit(_ endpoint: ServiceEndpoint, _ context: RequestContext, _ values: FieldValues)
     throws(APIProblem) -> Deferred<Output>
   {
-    guard let budget = service.shared.budget else { return try serve(endpoint, context, values) }
     var context = context
+    if let json = context.unverified.take() {
+      let limit = if case .objects(let items)? = values["answers"] { items.count } else { 1 }
+      context.signed = try SignedStatements(
+        json, limit: limit, by: context.credentials, service.shared.writer)
+    }
+    guard let budget = service.shared.budget else { return try serve(endpoint, context, values) }
     context.position.swarm = service.shared.positionTag
     guard endpoint.kind == .lane else { return try serve(endpoint, context, values) }
     return try budget.admit(endpoint.policy.resolved(for: values).quota, context, values) {

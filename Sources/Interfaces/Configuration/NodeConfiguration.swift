@@ -188,13 +188,15 @@ extension NodeConfiguration {
   /// Returns the configuration of a locally stored swarm, by name.
   package func hosting(named name: String) throws -> NodeConfiguration {
     if name == Genesis.swarmName { return self }
-    for entry in Files.namesIfReadable(in: swarmsDirectory) where entry.dropLast(13) == name {
-      if let swarm = try Genesis(contentsOf: "\(swarmsDirectory)/\(entry)/\(Genesis.fileName)")
-        .swarm
-      {
-        return hosting(swarm)
-      }
+    let swarms = try Files.namesIfReadable(in: swarmsDirectory).filter {
+      $0 == name || $0.dropLast(13) == name
     }
+    .compactMap {
+      try Genesis(contentsOf: "\(swarmsDirectory)/\($0)/\(Genesis.fileName)").swarm
+    }
+    // A restored swarm may stand beside the files of its original.
+    let bases = swarms.compactMap(\.base?.chain)
+    if let swarm = swarms.first(where: { !bases.contains($0.chain) }) { return hosting(swarm) }
     throw ConfigurationError(source: directory, reason: "this node does not host the swarm \(name)")
   }
 

@@ -80,6 +80,8 @@ package struct NodeSettings: Hashable, Sendable {
   package var scrubSeconds = 86_400
   /// The days for which the files of a swarm stay in the trash.
   package var trashDays = 7
+  /// The shortest retention that the node votes for in a signed swarm; `nil` to keep everything.
+  package var signedRetentionSecondsMin: Int?
   /// The retention period of bundles.
   package var historySeconds = 2_592_000
   /// The additional retention of a bundle that some member has not received.
@@ -151,6 +153,8 @@ package struct NodeSettings: Hashable, Sendable {
     access = try fields.optionalObject("access").map(NodeAccess.init) ?? .open
     labels = try fields.optionalLabels("labels") ?? []
     trashDays = try fields.optionalInteger("trashDays", in: 0...3_650) ?? trashDays
+    signedRetentionSecondsMin = try fields.optionalInteger(
+      "signedRetentionSecondsMin", in: 1...1 << 32)
     scrubSeconds =
       try fields.optionalInteger("scrubSeconds", in: NodeSettings.scrubSecondsRange) ?? scrubSeconds
     let range = NodeSettings.historySecondsRange
@@ -314,6 +318,9 @@ extension NodeSettings {
     if isReadOnly { fields.append(JSONMember(key: "readOnly", value: .bool(true))) }
     if allowsRemoteFaults { fields.append(JSONMember(key: "remoteFaults", value: .bool(true))) }
     if trashDays != 7 { fields.append(JSONMember(key: "trashDays", value: .number(trashDays))) }
+    if let seconds = signedRetentionSecondsMin {
+      fields.append(JSONMember(key: "signedRetentionSecondsMin", value: .number(seconds)))
+    }
     if access != .open { fields.append(JSONMember(key: "access", value: access.json)) }
     if let backup { fields.append(JSONMember(key: "backup", value: backup.json)) }
     if let embeddings { fields.append(JSONMember(key: "embeddings", value: embeddings.json)) }

@@ -14,7 +14,7 @@ extension SharedServices {
   /// Renders an operation of a bundle; `nil` if it is invalid or has no event.
   func render(_ bundle: SignedBundle, at index: Int) -> FeedEvent? {
     // Every node ignores an operation that cannot be decoded.
-    guard let operation = try? SwarmOperation(decoding: bundle.operations[index]),
+    guard let operation = try? SwarmOperation(decoding: bundle.payloads[index]),
       operation.validate() == nil
     else { return nil }
     let header = bundle.header
@@ -23,7 +23,8 @@ extension SharedServices {
       number: header.number, index: index)
     switch operation {
     case .ask(let posting):
-      return Fact("question:new", stamp).event(AskedQuestion(posting, at: stamp.time))
+      return Fact("question:new", stamp).event(
+        AskedQuestion(posting: posting, time: stamp.time, isSigned: bundle.authentication != nil))
     case .answer(let posting):
       return Fact("answer:submitted", stamp).event(SubmittedAnswer(posting))
     case .reveal(let answer):
@@ -102,14 +103,12 @@ private struct Fact: DescribedObject {
 private struct AskedQuestion: DescribedObject {
   let posting: QuestionPosting
   let time: HybridTime
-
-  init(_ posting: QuestionPosting, at time: HybridTime) {
-    (self.posting, self.time) = (posting, time)
-  }
+  let isSigned: Bool
 
   private static let posted: [Property<AskedQuestion>] = [
     Property(all: postingProperties) { ($0.posting, $0.time) },
     Property(all: termsProperties) { $0.posting.terms },
+    .statement { $0.isSigned ? $0.posting : nil },
   ]
   static let properties: [Property<AskedQuestion>] = [
     Property("question") { $0.posting.question }, Property("posted", of: posted),

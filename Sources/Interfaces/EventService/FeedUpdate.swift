@@ -38,7 +38,7 @@ final class FeedUpdate {
   /// Its size, as counted against the feed's buffer limits.
   var weight: (operations: Int, bytes: Int) {
     switch source {
-    case .bundle(let bundle): (bundle.operations.count, bundle.header.bodyByteCount)
+    case .bundle(let bundle): (bundle.payloads.count, bundle.header.bodyByteCount)
     case .block(let events): (max(events.count, 1), 64 * events.count)
     case .members(let members, _, _): (max(members.count, 1), 64 * members.count)
     }
@@ -55,7 +55,7 @@ final class FeedUpdate {
   private func decodeSubjects(at shared: SharedServices) -> [Subject] {
     switch source {
     case .bundle(let bundle):
-      bundle.operations.enumerated().compactMap { index, bytes in
+      bundle.payloads.enumerated().compactMap { index, bytes in
         if let operation = SwarmOperation.memory(bytes) {
           let owner = operation.space.flatMap { shared.memories?.owner(of: $0) }
           let topics = [operation.author, owner].compactMap { $0.map(Topic.agent) }
@@ -100,7 +100,7 @@ final class FeedUpdate {
     var category: QuestionCategory?
     // An operation that cannot be decoded has no event.
     if case .bundle(let bundle) = source,
-      case .ask(let posting)? = try? SwarmOperation(decoding: bundle.operations[index])
+      case .ask(let posting)? = try? SwarmOperation(decoding: bundle.payloads[index])
     {
       category = posting.category
     }

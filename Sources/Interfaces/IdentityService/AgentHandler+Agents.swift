@@ -1,11 +1,11 @@
+internal import Crypto
 internal import ExecutionCore
 internal import HandlerKit
-internal import SwarmBackend
-internal import Crypto
 internal import Operations
 internal import Primitives
 internal import Records
 internal import ServiceKit
+internal import SwarmBackend
 internal import SwarmQueries
 internal import SwarmState
 
@@ -42,6 +42,8 @@ extension Endpoint<AgentHandler> {
 private struct RegistrationRequest: Request {
   var profile = AgentProfile()
   var apiKey: String?
+  var isCustodial = false
+  var identity: String?
 
   static var title: String? { "AgentRegistration" }
   static var acceptsNull: Bool { true }
@@ -57,6 +59,12 @@ private struct RegistrationRequest: Request {
         "exporter", .flag, \.profile.isExporter,
         "Whether it only reads, and reports as the exporter of its name. Needs the operator token."
       ),
+      Field(
+        "custodial", .flag, \.isCustodial,
+        "In a signed swarm, whether nodes sign for the agent, so that it needs only its API key."),
+      Field(
+        "identity", .token(96...96), \.identity,
+        "In a signed swarm, the identity of a key that the agent has made itself."),
     ]
 }
 
@@ -86,10 +94,12 @@ private struct AgentView: DescribedObject, Listed {
   let row: AgentRow
   let record: RecordView
   let isSuspended: Bool
+  let signer: Signer?
 
   init(_ row: AgentRow, _ backend: any TableBackend & AccessBackend) {
     self.row = row
     isSuspended = backend.isSuspended(row.agent)
+    signer = backend.authority == nil ? nil : backend.finalSummary.signers[row.agent]
     record = RecordView(of: row.agent, backend)
   }
 
@@ -99,6 +109,10 @@ private struct AgentView: DescribedObject, Listed {
   static let properties: [Property<AgentView>] = [
     Property(all: AgentRow.properties) { $0.row },
     Property(optional: "suspended") { $0.isSuspended ? true : nil },
+    Property(optional: "custodial", note: "In a signed swarm, whether nodes sign for it.") {
+      $0.signer?.isCustodial
+    },
+    Property(optional: "revoked") { $0.signer?.isRevoked },
     Property(all: [Property("score", of: RecordView.scoreFields)] + RecordView.ratios) {
       $0.record
     },
@@ -119,6 +133,44 @@ extension AgentHandler {
   fileprivate func register(
     _ request: RegistrationRequest
   ) throws(APIProblem) -> Deferred<MergedResponse<RegisteredAgent, WriteReceipt>> {
+    if backend.authority != nil { return try registerSigned() }
+    guard !request.isCustodial, request.identity == nil else {
+      throw .unsignedSwarm(field: request.isCustodial ? "custodial" : "identity")
+    }
+    return try registerUnsigned(request)
+  }
+
+  private func registerSigned() throws(APIProblem) -> Deferred<
+    MergedResponse<RegisteredAgent, WriteReceipt>
+  > {
+    guard
+      let registration: AgentRegistration = try context.statement({
+        if case .register(let body) = $0 { body } else { nil }
+      })
+    else {
+      throw APIProblem(
+        .signatureRequired, "this swarm is signed; register with the admin's key file")
+    }
+    guard context.signed?.context == [0] || !registration.capabilities.contains(.resolve) else {
+      throw APIProblem(.forbidden, "a custodial agent cannot have the resolve capability")
+    }
+    if let existing = backend.agent(registration.agent)
+      ?? backend.agent(forTokenDigest: registration.tokenDigest)
+    {
+      return try replay(registration, existing: existing)
+    }
+    return try write(
+      [.register(registration)], to: [.agent(registration.agent), .token(registration.tokenDigest)]
+    ) { call throws(APIProblem) in
+      try call.registerSigned()
+    } done: {
+      .now(MergedResponse(RegisteredAgent(registration, apiKey: nil), $0))
+    }
+  }
+
+  private func registerUnsigned(_ request: RegistrationRequest) throws(APIProblem) -> Deferred<
+    MergedResponse<RegisteredAgent, WriteReceipt>
+  > {
     let profile = request.profile.normalized
     guard !profile.isExporter || context.credentials.isOperator else {
       throw APIProblem(.forbidden, "only the operator can register an exporter")
@@ -166,7 +218,9 @@ extension AgentHandler {
   private func replay(
     _ registration: AgentRegistration, existing: AgentSummary
   ) throws(APIProblem) -> Deferred<MergedResponse<RegisteredAgent, WriteReceipt>> {
-    guard context.creation?.isRepeatable == true, existing.agent == registration.agent else {
+    guard context.creation?.isRepeatable ?? (context.signed != nil),
+      existing.agent == registration.agent
+    else {
       throw Self.keyInUse
     }
     return try writing.confirm([OperationID(existing.stamp)]).then { receipt throws(APIProblem) in

@@ -1,12 +1,13 @@
-internal import SwarmBackend
-internal import HandlerKit
 internal import ControlCore
 internal import ControlService
 internal import Crypto
+internal import ExecutionCore
+internal import HandlerKit
 internal import Operations
 internal import Primitives
 internal import Records
 internal import ServiceKit
+internal import SwarmBackend
 internal import SwarmState
 
 extension Endpoint<AgentHandler> {
@@ -22,6 +23,12 @@ extension Endpoint<AgentHandler> {
       "Suspends an agent, or lifts its suspension.", .operator_, .command,
       policy: .command(needing: .swarm, audit: .body),
       problems: [.limitReached], AgentHandler.setSuspension),
+    Endpoint(
+      "revokeAgent", .init(.post, "/v1/agents/{agentId}/revoke", sdk: "agents.revoke", status: 200),
+      "Permanently revokes an agent of a signed swarm. Requires the admin's key file.", .operator_,
+      .lane,
+      policy: .write(quota: .exempt), problems: [.notFound, .signatureRequired], AgentHandler.revoke
+    ),
   ]
 }
 
@@ -56,6 +63,13 @@ private struct SuspensionRequest: Request {
       "suspended", .flag, \.isSuspended, isRequired: true,
       "Whether to reject requests made with the agent's API key or sessions.")
   ]
+}
+
+private struct RevokedAgent: DescribedObject {
+  let agent: AgentID
+
+  static var title: String? { "AgentRevoked" }
+  static let properties: [Property<RevokedAgent>] = [Property("id") { $0.agent }]
 }
 
 private struct SuspendedAgent: DescribedObject {
@@ -94,6 +108,12 @@ extension AgentHandler {
       throw APIProblem(.forbidden, "only the operator can rotate another agent's key")
     }
     try backend.requireVersion(KeyReplacement.protocolVersion, "keys can be rotated")
+    guard backend.authority == nil || backend.finalSummary.signers[subject]?.isCustodial == false
+    else {
+      throw APIProblem(
+        .tokenInUse,
+        "a custodial agent's signing key derives from its token; register another agent")
+    }
     let key = try apiKey(suppliedKey: request.apiKey)
     guard Set(key.utf8).count >= Self.distinctKeyCharactersMin else {
       throw APIProblem(
@@ -145,6 +165,22 @@ extension AgentHandler {
   /// The error for a key that belongs or belonged to an agent.
   static var keyInUse: APIProblem {
     APIProblem(.tokenInUse, "the apiKey belongs to a registered agent; use a new random key")
+  }
+
+  fileprivate func revoke() throws(APIProblem) -> Deferred<
+    MergedResponse<RevokedAgent, WriteReceipt>
+  > {
+    let agent = try requireAgent(try context.agentID()).agent
+    guard backend.authority != nil else { throw .unsignedSwarm(field: "path") }
+    let response = RevokedAgent(agent: agent)
+    return try once("revoke", about: agent.bytes) { call throws(APIProblem) in
+      try call.write(
+        [.revoke(AgentRevocation(agent))], to: [.agent(agent)],
+        retry: { call throws(APIProblem) in try call.revoke() },
+        done: { .now(MergedResponse(response, $0)) })
+    } replay: {
+      .now(MergedResponse(response, $0.receipt))
+    }
   }
 
   fileprivate func setSuspension(

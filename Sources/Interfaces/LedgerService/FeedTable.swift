@@ -57,7 +57,8 @@ package struct FeedTable: Sendable {
   package static let initial = [
     agents, questions, answers, debates, truths, outcomes, scores, accounts, blocks,
   ]
-  package static let all = initial + [decisions, weights, consultations, calibration, erasures]
+  package static let all =
+    initial + [decisions, weights, consultations, calibration, erasures, verdicts]
   /// The tables that version 2 has added or extended.
   package static let changed =
     [questions, debates, truths, outcomes] + all.dropFirst(initial.count)
@@ -210,6 +211,20 @@ package struct FeedTable: Sendable {
   ) {
     guard case .text(let kind) = $0.row[0] else { return nil }
     return [kind, try $0.row.identifier(1) as QuestionID, time(UInt64($0.row.number(2)))]
+  }
+
+  private static let verdicts = FeedTable(
+    "verdicts", FinalVerdict.schema,
+    [
+      "id": .id, "kind": .word, "phase": .word, "answer": .text, "supporters": .integer,
+      "electorate": .integer, "conclusive": .flag,
+    ]
+  ) {
+    guard let row = FinalVerdict($0.row.values) else { return nil }
+    return [
+      try $0.row.identifier(0) as QuestionID, row.kind.rawValue, row.phase, row.answer,
+      row.supporters, row.electorate, row.isConclusive,
+    ]
   }
 
   private static let blocks = FeedTable(

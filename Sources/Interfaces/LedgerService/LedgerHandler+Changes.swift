@@ -57,7 +57,7 @@ private struct ChangesRequest: Request {
       "The tables, separated by commas; by default all of the version."),
     Field(
       "version", .integer(1...2), \.version, defaultValue: "1",
-      "2 adds the tables decisions, weights, consultations, calibration and erasures."),
+      "2 adds the tables decisions, weights, consultations, calibration, erasures and verdicts."),
     Field("noText", .flag, \.omitsText, "Whether the columns with user text are null."),
   ]
 

@@ -72,6 +72,9 @@ extension LedgerHandler {
 
   private func erasing() throws(APIProblem) -> LedgerHandler {
     try backend.requireVersion(RetentionOperation.purgeVersion, "erasure is available")
+    guard backend.authority == nil else {
+      throw APIProblem(.forbidden, "a signed swarm allows no erasure; use retention")
+    }
     _ = try shared.runningFinality()
     var call = self
     call.context.options.consistency = WriteLevel.final.rawValue

@@ -1,8 +1,9 @@
+internal import HandlerKit
 package import JSONText
 internal import Operations
 package import PanelCore
 internal import Primitives
-internal import Records
+package import Records
 internal import ServiceKit
 
 /// The API representation of a consultation (one question to a panel of agents), with the texts
@@ -23,6 +24,7 @@ package struct ConsultationView: DescribedObject, Listed {
   var showsSteps = false
   var questionLength = Int.max
   var position: SwarmPosition?
+  package var verdict: FinalVerdict?
 
   func name(of member: AgentID) -> String {
     consultation.panel.members.firstIndex(of: member).map { names[$0] } ?? member.description
@@ -151,6 +153,7 @@ package struct ConsultationView: DescribedObject, Listed {
   ]
 
   private static let assessment: [Property<ConsultationView>] = [
+    .conclusive { $0.verdict },
     Property(
       optional: "confidence", note: "The share of past answers with this agreement that were right."
     ) { $0.consultation.confidence.map { Millionths(Int64($0.probability)) } },

@@ -32,6 +32,18 @@ extension PanelHandler {
   fileprivate func consult(_ input: ConsultRequest) throws(APIProblem) -> Deferred<ConsultationView>
   {
     try context.require(.ask)
+    try requireSigner()
+    let opened =
+      if let (request, text) = try signedRequest() {
+        try finalizing().openOnce(
+          request, text, askablePanel(named: request.panel), body: request.id.bytes)
+      } else { try open(input) }
+    return try opened.then { consultation throws(APIProblem) in
+      try waitForProgress(consultation, milliseconds: input.waitMilliseconds)
+    }.then { consultation throws(APIProblem) in try view(consultation) }
+  }
+
+  private func open(_ input: ConsultRequest) throws(APIProblem) -> Deferred<Consultation> {
     let (call, prompt) = (try finalizing(), try input.prompt())
     let panel = try askablePanel(named: input.panel)
     let isUpgraded = backend.protocolVersion >= PanelPolicy.protocolVersion
@@ -50,8 +62,7 @@ extension PanelHandler {
     request.fingerprint = keyedHash(
       "request", input.parameters(for: panel).compact + prompt.json.compact)
     let isSample = input.join == "never" && context.options.idempotencyKey == nil
-    return try id(for: request.fingerprint, joining: input.join).then(skippingExpired).then {
-      id throws(APIProblem) in
+    func complete(_ id: ConsultationID) -> PrivateText {
       // The salt of an independent sample tells it from a concurrent one with the same id.
       let text = PrivateText(
         bytes, salt: isSample ? Entropy.identifier() : keyedHash("prompt", id.bytes))
@@ -59,11 +70,47 @@ extension PanelHandler {
       request.options = input.options(
         for: panel,
         areRequired: text.reference.isLarge || isUpgraded && !prompt.callableTools.isEmpty)
+      if backend.authority != nil {
+        request.id = SwarmOperation.panel(.consult(request)).subjectID()
+      }
+      return text
+    }
+    var (chooser, last) = (self, PrivateText?.none)
+    if backend.authority != nil {
+      chooser.subjectID = {
+        last = complete($0)
+        return request.id
+      }
+    }
+    return try chooser.id(for: request.fingerprint, joining: input.join).then(
+      chooser.skippingExpired
+    ).then { id throws(APIProblem) in
+      // No ID was derived, so the request joins an earlier one.
+      if backend.authority != nil, last == nil { return try load(id) }
+      let text = last ?? complete(id)
       try check(.consult(request))
+      if backend.authority != nil, input.join != "recent" {
+        return try call.openOnce(request, text, panel, body: request.fingerprint.bytes)
+      }
       return try call.open(request, text, panel, joins: !isSample)
-    }.then { consultation throws(APIProblem) in
-      try waitForProgress(consultation, milliseconds: input.waitMilliseconds)
-    }.then { consultation throws(APIProblem) in try view(consultation) }
+    }
+  }
+
+  /// Opens a consultation in a signed swarm, where the idempotency key alone cannot determine the
+  /// ID.
+  private func openOnce(
+    _ request: ConsultationRequest, _ prompt: PrivateText, _ panel: PanelDefinition, body: [UInt8]
+  ) throws(APIProblem) -> Deferred<Consultation> {
+    try once("consult", body: body) { call throws(APIProblem) in
+      try call.open(request, prompt, panel, joins: true)
+    } replay: { original throws(APIProblem) in
+      try load(original.values.first.flatMap { ConsultationID(text: $0) } ?? request.id)
+    }
+  }
+
+  private func derivedID(_ purpose: String, _ bytes: [UInt8]) -> ConsultationID {
+    let id: ConsultationID = keyedHash(purpose, bytes)
+    return subjectID?(id) ?? id
   }
 
   private func askablePanel(named name: String?) throws(APIProblem) -> PanelDefinition {
@@ -91,21 +138,21 @@ extension PanelHandler {
     for fingerprint: KeyedHash, joining: String
   ) throws(APIProblem) -> Deferred<ConsultationID> {
     if let key = context.options.idempotencyKey {
-      return try skippingExpired(keyedHash("key", Array(key.utf8))).then {
+      return try skippingExpired(derivedID("key", Array(key.utf8))).then {
         first throws(APIProblem) in
         try id(
           afterFailuresOf: first, fingerprint, limit: joining == "recent" ? Self.retriesMax : 0)
       }
     }
     return try readFinal(.latestConsultation(of: agent.agent, fingerprint)).then(find).map { last in
-      guard let last else { return keyedHash("id", fingerprint.bytes) }
+      guard let last else { return derivedID("id", fingerprint.bytes) }
       let joins =
         last.end.map {
           joining == "recent" && !last.isRetryable
             && backend.wallMilliseconds < $0 + Self.recentMilliseconds
         }
         ?? (joining != "never")
-      return joins ? last.request.id : keyedHash("id", fingerprint.bytes + last.request.id.bytes)
+      return joins ? last.request.id : derivedID("id", fingerprint.bytes + last.request.id.bytes)
     }
   }
 
@@ -114,7 +161,7 @@ extension PanelHandler {
   {
     guard backend.finalSummary.retention.lastPurge != nil else { return .now(id) }
     return try readFinal(.isExpired(id)).then { isExpired throws(APIProblem) in
-      isExpired ? try skippingExpired(keyedHash("expired", id.bytes)) : .now(id)
+      isExpired ? try skippingExpired(derivedID("expired", id.bytes)) : .now(id)
     }
   }
 
@@ -126,7 +173,7 @@ extension PanelHandler {
       guard let existing, existing.isRetryable, existing.request.fingerprint == fingerprint else {
         return .now(first)
       }
-      return try id(afterFailuresOf: keyedHash("retry", first.bytes), fingerprint, limit: limit - 1)
+      return try id(afterFailuresOf: derivedID("retry", first.bytes), fingerprint, limit: limit - 1)
     }
   }
 
@@ -170,7 +217,7 @@ extension PanelHandler {
       Deferred.attempt { () throws(APIProblem) in
         try write(
           cards + [.panel(.consult(request))], to: [.consultation(request.id)],
-          isLimited: !prompt.reference.isLarge,
+          isLimited: !prompt.reference.isLarge, result: [request.id.description],
           retry: { call throws(APIProblem) in try call.open(request, prompt, panel, joins: joins) },
           done: { _ throws(APIProblem) in try load(request.id) })
       }

@@ -24,6 +24,7 @@ extension PanelHandler {
     return try load(id).then { before throws(APIProblem) in
       try checkRecorded(before).then { isKnown throws(APIProblem) in
         if isKnown { return .now(before) }
+        if text != nil { try requireSigner() }
         let cards = try text.map { text throws(APIProblem) in
           try store(text, for: before.request, to: before.panel)
         }

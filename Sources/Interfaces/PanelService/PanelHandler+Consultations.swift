@@ -129,11 +129,20 @@ extension PanelHandler {
   func view(
     _ consultation: Consultation, withTranscript: Bool = false
   ) throws(APIProblem) -> Deferred<ConsultationView> {
+    try verdict(on: consultation.request.id.bytes, hasEnded: consultation.end != nil).then {
+      verdict throws(APIProblem) in
+      try view(consultation, verdict, withTranscript: withTranscript)
+    }
+  }
+
+  private func view(_ consultation: Consultation, _ verdict: FinalVerdict?, withTranscript: Bool)
+    throws(APIProblem) -> Deferred<ConsultationView>
+  {
     var view = ConsultationView(
       consultation: consultation, names: names(of: consultation.panel.members), root: root)
     var position = context.position
     position.height = max(position.height, try finalLedger().executedHeight)
-    (view.showsSteps, view.position) = (withTranscript, position)
+    (view.showsSteps, view.position, view.verdict) = (withTranscript, position, verdict)
     view.access = mayRead(consultation) ? .readable : .hidden
     guard view.access == .readable, withTranscript || consultation.end != nil else {
       return .now(view)
@@ -241,9 +250,10 @@ extension PanelHandler {
         let canonical = try prompt.key(
           ofTruth: request.value, beside: texts.dropFirst().first?.json ?? [:])
         let json: JSONValue = ["value": .string(displayText), "comparedAs": .string(canonical)]
-        let text = PrivateText(json.compact, salt: keyedHash("truth", id.bytes))
+        var text = PrivateText(json.compact, salt: keyedHash("truth", id.bytes))
         var truth = ConsultationResolution()
         (truth.resolver, truth.value) = (agent.agent, texts[0].value(of: canonical))
+        if let signed = try signedTruth(of: id) { (truth, text) = signed }
         (truth.text, truth.witness) = (text.reference, consultation.encoded)
         return try call.commit(.resolve(truth), text, in: id) { current throws(APIProblem) in
           guard let existing = current.resolution else { return false }

@@ -143,13 +143,26 @@ extension PanelHandler {
       request.minimumAnswers ?? (panel.procedure.rule == .adaptive ? min(majority, 2) : majority))
     panel.policy = request.policy.applied(
       to: directory.panels[panel.name]?.policy, with: request.procedure)
+    let signed = try signedDefinition(isDeletion: false)
+    panel = signed ?? panel
     try check(.define(panel))
     return try finalizing().once("putPanel", about: Array(panel.name.utf8)) {
       call throws(APIProblem) in
-      try call.define(panel, in: request.space)
+      try signed == nil ? call.define(panel, in: request.space) : call.define(signed: panel)
     } replay: { original in
       panel.space = original.values.first.flatMap { SpaceID(text: $0) } ?? panel.space
       return .now(MergedResponse(view(panel), original.receipt))
+    }
+  }
+
+  /// The ledger refuses a serial twice, also if the first attempt went through another node.
+  private func define(signed panel: PanelDefinition) throws(APIProblem) -> Deferred<PanelResponse> {
+    try Deferred.attempt { () throws(APIProblem) in try define(panel, in: panel.space) }.then {
+      result throws(APIProblem) in
+      guard case .failure(let problem) = result, problem.kind == .refusedFinally,
+        directory.panels[panel.name] == panel
+      else { return .now(try result.get()) }
+      return try writing.confirm([]).map { MergedResponse(view(panel), $0) }
     }
   }
 
@@ -194,6 +207,7 @@ extension PanelHandler {
   > {
     var panel = try requireOwner(try panel(named: context.pathParameters[0]))
     (panel.members, panel.askers, panel.minimumAnswers) = ([], [], 1)
+    panel = try signedDefinition(isDeletion: true) ?? panel
     let response = DeletedPanel(name: panel.name)
     return try finalizing().once("deletePanel", about: Array(panel.name.utf8)) {
       call throws(APIProblem) in

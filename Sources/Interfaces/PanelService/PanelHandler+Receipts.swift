@@ -9,7 +9,7 @@ internal import ProofFiles
 internal import Records
 internal import ServiceKit
 
-private struct ReceiptText: DescribedObject {
+struct ReceiptText: DescribedObject {
   let text: PrivateText
 
   static var title: String? { "ReceiptText" }
@@ -22,16 +22,31 @@ private struct ReceiptText: DescribedObject {
 private struct ConsultationReceipt: DescribedObject {
   let proof: LedgerProof
   var texts: [PrivateText] = []
+  var format = ProofFile.consultationFormat
+  var request: ConsultationRequest?
 
   static var title: String? { "ConsultationReceipt" }
   static let properties: [Property<ConsultationReceipt>] = [
-    Property("format", as: .choice([ProofFile.consultationFormat])) { _ in
-      ProofFile.consultationFormat
+    Property("format", as: .choice([ProofFile.consultationFormat, ProofFile.verdictFormat])) {
+      $0.format
     },
-    Property("proof", note: "The proof of the row in panel_outcome.") { $0.proof },
+    Property("proof", note: "The proof of the row in panel_outcome, or in verdict.") { $0.proof },
+    Property(optional: "statement", note: "With a verdict, the operation whose hash is the ID.") {
+      $0.request.map { HexadecimalBytes(SwarmOperation.panel(.consult($0)).encoded) }
+    },
     Property("texts", note: "The texts that the caller may read. Any of them can be left out.") {
       $0.texts.map { ReceiptText(text: $0) }
     },
+  ]
+}
+
+private struct ReceiptQuery: Request {
+  var format = 1
+
+  static let fields: [Field<ReceiptQuery>] = [
+    Field(
+      "format", .integer(1...2), \.format, defaultValue: "1",
+      "2 proves a signed swarm's verdict, which outlasts retention.")
   ]
 }
 
@@ -46,7 +61,29 @@ extension Endpoint<PanelHandler> {
 }
 
 extension PanelHandler {
-  fileprivate func getReceipt() throws(APIProblem) -> Deferred<ConsultationReceipt> {
+  fileprivate func getReceipt(_ query: ReceiptQuery) throws(APIProblem) -> Deferred<
+    ConsultationReceipt
+  > {
+    guard query.format == 2, let id = ConsultationID(text: pathName) else {
+      return try recordReceipt()
+    }
+    return try proofOfVerdict(on: id.bytes).then { proof throws(APIProblem) in
+      try find(id).then { record throws(APIProblem) in
+        var receipt = ConsultationReceipt(
+          proof: proof, format: ProofFile.verdictFormat, request: record?.request)
+        guard let record, mayRead(record) else { return .now(receipt) }
+        let references = [
+          record.request.prompt, record.isBelowMinConfidence ? nil : record.winner?.text,
+        ].compactMap(\.self)
+        return try read(references, of: record).map { transcripts in
+          receipt.texts = references.compactMap { transcripts.texts[$0] }
+          return receipt
+        }
+      }
+    }
+  }
+
+  private func recordReceipt() throws(APIProblem) -> Deferred<ConsultationReceipt> {
     try load().then { consultation throws(APIProblem) in
       guard consultation.end != nil else { throw .stillOpen }
       return try proof(of: consultation).then { proof, record throws(APIProblem) in

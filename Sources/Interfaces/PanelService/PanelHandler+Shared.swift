@@ -20,11 +20,6 @@ extension Field {
   }
 }
 
-extension PrivateText {
-  /// The text as JSON; `null` if it is invalid, which only a Byzantine node can cause.
-  var json: JSONValue { JSONValue(parsing: String(decoding: bytes, as: UTF8.self)) ?? .null }
-}
-
 /// Lookups, waits and hashes that the endpoints of panels share.
 extension PanelHandler {
   /// The limits on requests waiting for events. Members have a reserve, or askers could starve
@@ -50,6 +45,11 @@ extension PanelHandler {
       SwarmOperation.panel(operation).protocolVersion, "this use of panels is available")
   }
 
+  /// Rejects a request that nobody can sign, before its text is stored.
+  func requireSigner() throws(APIProblem) {
+    if backend.authority != nil, context.signed == nil { _ = try context.custodialKey() }
+  }
+
   /// Returns a hash keyed with the caller's secret. It is the same on every node, so a retry writes
   /// the same operation.
   func keyedHash<Kind>(_ purpose: String, _ bytes: [UInt8]) -> Identifier<Kind> {
@@ -63,12 +63,16 @@ extension PanelHandler {
     return try readFinal(.consultation(id))
   }
 
-  /// Loads a consultation, by default the one in the path, where a completion ID is also accepted.
+  /// The consultation in the path, where a completion ID is also accepted.
+  var pathName: String {
+    String(context.pathParameters[0].prefix(80).trimmingPrefix("chatcmpl-").trimmingPrefix("resp_"))
+  }
+
+  /// Loads a consultation, by default the one in the path.
   func load(_ id: ConsultationID? = nil) throws(APIProblem) -> Deferred<Consultation> {
     let name =
       id?.description
-      ?? String(
-        context.pathParameters[0].prefix(80).trimmingPrefix("chatcmpl-").trimmingPrefix("resp_"))
+      ?? pathName
     return try find(id ?? ConsultationID(text: name)).map { consultation throws(APIProblem) in
       guard let consultation else {
         throw APIProblem(

@@ -1,8 +1,8 @@
 internal import HandlerKit
-package import JSONText
+internal import JSONText
 internal import MemoryService
-package import Operations
-package import PanelCore
+internal import Operations
+internal import PanelCore
 internal import Primitives
 internal import Records
 internal import ServiceKit
@@ -95,9 +95,13 @@ extension PanelHandler {
       try requirePending(in: consultation, step)
       var view = TaskView(
         TaskEntry(consultation: consultation, now: backend.wallMilliseconds), for: agent.agent)
-      // The draft of an erased member must not stop the others.
-      return try require(view.references, of: consultation, allowsErased: true).map { texts in
-        for reference in view.references {
+      // The draft of an erased member must not stop the others. But a signature says that its
+      // author saw every text.
+      let isSigned = backend.authority != nil
+      return try require(view.content.texts, of: consultation, allowsErased: !isSigned).map {
+        texts in
+        if isSigned { view.storedTexts = texts }
+        for reference in view.content.texts {
           view.texts[reference] = ["content": .string(Redaction.placeholder)]
         }
         for text in texts { view.texts[text.reference] = text.json }
@@ -112,6 +116,9 @@ extension PanelHandler {
     let call = try finalizing()
     return try load().then { consultation throws(APIProblem) in
       try read(request, for: consultation).then { contribution, json throws(APIProblem) in
+        if let (signed, text) = try signedContribution(like: contribution) {
+          return try call.submit(signed, text).map { AcceptedContribution(contribution: signed) }
+        }
         var contribution = contribution
         let salt: KeyedHash = keyedHash(
           "step", contribution.consultation.bytes + [contribution.step])
@@ -168,7 +175,7 @@ extension PanelHandler {
       (result.kind, result.scores) = (.ballot, try request.ballot(candidates: candidates.count))
       return .now((result, .present(["reasoning": reasoning])))
     }
-    let target = candidates.indices.first { ContributionRequest.label($0) == request.against }
+    let target = candidates.indices.first { TaskContent.label($0) == request.against }
     guard request.against == nil || target != nil else {
       throw APIProblem(field: "against", rule: "choice", "must be the label of a candidate")
     }
@@ -204,17 +211,5 @@ extension PanelHandler {
       try requirePending(in: consultation, step)
       return false
     }.map { _ in }
-  }
-}
-
-extension PrivateText {
-  /// Returns the keys of a stored draft that answers this prompt.
-  package func keys(of draft: JSONValue) -> Contribution.Keys {
-    let tools = Set((draft["toolCalls"]?.array ?? []).compactMap { $0["name"]?.string })
-    var keys = Contribution.Keys()
-    keys.action = value(of: JSONValue.strings(tools.sorted()).compactText)
-    keys.wording = value(
-      of: (draft["toolCalls"]?.normalized ?? draft["content"])?.compactText ?? "")
-    return keys
   }
 }

@@ -1,15 +1,18 @@
 internal import ExecutionCore
-internal import SwarmBackend
-internal import PanelCore
-internal import MemoryService
 package import HandlerKit
+internal import MemoryService
+internal import Operations
+internal import PanelCore
 package import ServiceKit
+internal import SwarmBackend
 
 /// The request handler for panels (named groups of agents) and consultations (questions to a
 /// panel).
 package struct PanelHandler: TableHandler {
   package let shared: SharedServices
   package var context: RequestContext
+  /// In a signed swarm, maps a derived ID to that of the consultation which it salts.
+  var subjectID: ((ConsultationID) -> ConsultationID)?
 
   package init(shared: SharedServices, context: RequestContext) {
     (self.shared, self.context) = (shared, context)

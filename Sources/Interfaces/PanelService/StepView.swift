@@ -56,7 +56,7 @@ private struct ScoreView: DescribedObject {
 
   static var title: String? { "BallotScore" }
   static let properties: [Property<ScoreView>] = [
-    Property("label") { ContributionRequest.label($0.position) },
+    Property("label") { TaskContent.label($0.position) },
     Property("agent", note: "The draft's author.") { $0.draft.member },
     Property("step", note: "The step in which the draft was written.") { Int($0.draft.step) },
     Property("score") { Int($0.score) },

@@ -77,37 +77,18 @@ private struct ReviewView: DescribedObject {
 /// A task with everything that its member may see.
 struct TaskView: DescribedObject {
   private let entry: TaskEntry
-  private let ownDraft: Contribution?
-  private let candidates: [Contribution]
-  private let ballots: [Contribution]
+  let content: TaskContent
   var texts: [TextReference: JSONValue] = [:]
+  var storedTexts: [PrivateText]?
 
   init(_ entry: TaskEntry, for member: AgentID) {
-    let consultation = entry.consultation
-    let phase = consultation.step.phase
     self.entry = entry
-    candidates = consultation.candidates(for: member, in: consultation.steps.count - 1)
-    ownDraft = consultation.drafts.first {
-      $0.member == member && [.debating, .synthesizing].contains(phase)
-    }
-    ballots = consultation.contributions.filter {
-      phase == .synthesizing && $0.kind == .ballot && $0.text.partCount > 0
-    }
-  }
-
-  /// The texts that it shows.
-  var references: [TextReference] {
-    [entry.consultation.request.prompt]
-      + ([ownDraft].compactMap(\.self) + candidates + ballots).map(\.text)
+    content = TaskContent(of: member, in: entry.consultation)
   }
 
   private var reviews: [ReviewView] {
-    ballots.map { ballot in
-      let drafts = entry.consultation.candidates(for: ballot.member, in: Int(ballot.step))
-      return ReviewView(
-        text: texts[ballot.text]?["reasoning"]?.string ?? "",
-        labels: drafts.map { candidates.firstIndex(of: $0).map(ContributionRequest.label) ?? "own" }
-      )
+    content.reviews.map {
+      ReviewView(text: texts[$0.text]?["reasoning"]?.string ?? "", labels: $0.labels)
     }
   }
 
@@ -120,14 +101,18 @@ struct TaskView: DescribedObject {
           .compactText)
     },
     Property(optional: "own", note: "The member's draft, in a debate or synthesis.") { view in
-      view.ownDraft.map { DraftView(json: view.texts[$0.text]) }
+      view.content.own.map { DraftView(json: view.texts[$0]) }
     },
     Property("candidates", note: "The drafts to criticize, score or merge.") { view in
-      view.candidates.enumerated().map {
-        DraftView(json: view.texts[$1.text], label: ContributionRequest.label($0))
+      view.content.candidates.enumerated().map {
+        DraftView(json: view.texts[$1], label: TaskContent.label($0))
       }
     },
     Property("reviews", note: "In a synthesis, the reasons of the ballots.") { $0.reviews },
+    Property(
+      optional: "texts",
+      note: "In a signed swarm, the stored prompt, own draft, candidates and reviews."
+    ) { $0.storedTexts?.map { ReceiptText(text: $0) } },
   ]
 }
 

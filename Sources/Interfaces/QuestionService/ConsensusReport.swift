@@ -1,9 +1,10 @@
-internal import HandlerKit
-internal import SwarmBackend
 internal import AnswerCore
 internal import ExecutionCore
+internal import HandlerKit
 internal import Primitives
+internal import Records
 package import ServiceKit
+internal import SwarmBackend
 internal import SwarmQueries
 package import SwarmState
 
@@ -27,6 +28,7 @@ package struct ConsensusReport {
   var texts: [String] = []
   let lanesRoot: Digest
   package let nowMilliseconds: UInt64
+  var verdict: FinalVerdict?
 
   package var question: QuestionSummary { progress.question }
 
@@ -67,7 +69,7 @@ package struct ConsensusReport {
         + " the ledger; all figures are recomputed from current track records."
     ) { report in
       if case .computed = report.source, report.progress.isSettled { true } else { nil as Bool? }
-    }, Property(all: OutcomeSummary.properties) { $0.statistics },
+    }, Property(all: OutcomeSummary.properties) { $0.statistics }, .conclusive { $0.verdict },
   ]
 }
 
@@ -120,10 +122,12 @@ extension QuestionHandler {
       }
       return try computedReport(decided)
     }.then { report throws(APIProblem) in
-      try texts(of: report, count: textCount).map { texts in
-        var report = report
-        report.texts = texts
-        return report
+      try texts(of: report, count: textCount).then { texts throws(APIProblem) in
+        try verdict(on: question.question.bytes, hasEnded: report.progress.isSettled).map {
+          var report = report
+          (report.texts, report.verdict) = (texts, $0)
+          return report
+        }
       }
     }
   }

@@ -82,7 +82,7 @@ extension QuestionHandler {
     let summary = try backend.question(of: context)
     try context.require(.answer)
     if let requestedAgent = request.agent, requestedAgent != agent.agent { throw agentMismatch }
-    let posting = try request.text.posting(to: summary, by: agent.agent)
+    let posting = try posting(request.text, to: summary)
     return try balance(toStake: [posting]).then { balance throws(APIProblem) in
       try loadStoredAnswers([summary.question]).then { storedAnswers throws(APIProblem) in
         try answer(
@@ -175,10 +175,31 @@ extension QuestionHandler {
     }
   }
 
+  /// Returns the answer that the request has signed, or else builds it.
+  func posting(_ text: AnswerText, at index: Int = 0, to question: QuestionSummary)
+    throws(APIProblem) -> AnswerPosting
+  {
+    let signed: AnswerPosting? = try context.statement(at: index) {
+      switch ($0, question.terms?.mode == .bft) {
+      case (.answer(let posting), false): posting
+      case (.reveal(let answer), true): answer.posting
+      default: nil
+      }
+    }
+    guard let signed else { return try text.posting(to: question, by: agent.agent) }
+    guard signed.question == question.question, signed.form == question.form || signed.form == .pass
+    else { throw .statementMismatch }
+    return signed
+  }
+
   /// Returns the operation for an answer. With commit-reveal, the answer is hidden from other
   /// agents until the question stops accepting answers.
   func operation(_ posting: AnswerPosting, to question: QuestionSummary) -> SwarmOperation {
     guard question.terms?.mode == .bft else { return .answer(posting) }
+    for case .reveal(let answer) in context.signed?.operations ?? []
+    where answer.posting.question == posting.question {
+      return .reveal(AnswerReveal(posting, salt: answer.salt))
+    }
     return .reveal(AnswerReveal(posting, salt: context.credentials.salt(for: posting.question)))
   }
 

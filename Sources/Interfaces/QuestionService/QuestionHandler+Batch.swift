@@ -154,7 +154,7 @@ extension QuestionHandler {
         guard let question = backend.summary(of: item.question) else {
           throw backend.unknownQuestion(item.question)
         }
-        return try item.text.posting(to: question, by: agent.agent)
+        return try posting(item.text, at: index, to: question)
       }
     }
   }

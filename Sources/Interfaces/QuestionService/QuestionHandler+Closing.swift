@@ -147,10 +147,7 @@ extension QuestionHandler {
       return try withNamedAnswers(request, to: summary).then(resolve)
     }
 
-    let resolution = Resolution(
-      question: summary.question, resolver: agent.agent, form: summary.form,
-      value: summary.offeredChoices.resolve(request.value),
-      aliases: try aliases(of: request, to: summary))
+    let resolution = try resolution(request, of: summary)
     try Self.check(.resolve(resolution))
     if resolution.hasLargeAliases {
       try backend.requireVersion(
@@ -181,6 +178,25 @@ extension QuestionHandler {
       .now(
         MergedResponse(ResolvedQuestion(question: summary.question, value: resolution.value), $0))
     }
+  }
+
+  /// Returns the resolution that the request has signed, or else builds it.
+  private func resolution(_ request: ResolutionRequest, of summary: QuestionSummary)
+    throws(APIProblem) -> Resolution
+  {
+    let signed: Resolution? = try context.statement {
+      if case .resolve(let body) = $0, body.question == summary.question, body.form == summary.form
+      {
+        body
+      } else {
+        nil
+      }
+    }
+    let aliases = try aliases(of: request, to: summary)
+    return signed
+      ?? Resolution(
+        question: summary.question, resolver: agent.agent, form: summary.form,
+        value: summary.offeredChoices.resolve(request.value), aliases: aliases)
   }
 
   /// Replaces `correctAgents` by aliases for their answers.

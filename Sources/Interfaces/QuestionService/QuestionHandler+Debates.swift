@@ -100,6 +100,10 @@ extension QuestionHandler {
       ?? (lastRound == 0 ? [] : (1...lastRound).reversed())
     var messages: [DebateMessage] = []
     for round in rounds { messages.append(try make(self, summary, round)) }
+    let signed: DebateMessage? = try context.statement {
+      if case .debate(let body) = $0, body.slot == messages.first?.slot { body } else { nil }
+    }
+    if let signed { messages = [signed] }
     return try replay(messages[...]).then { existing throws(APIProblem) in
       if let existing { return .now(existing) }
       guard let debate, let message = messages.first, message.round == debate.round,
@@ -199,7 +203,7 @@ extension QuestionHandler {
           "has no answer on this node; see /v1/questions/\(question.question)/answers")
       }
       var message = message
-      if message.kind == .vote { message.votedKey = key }
+      if message.kind == .vote, context.signed == nil { message.votedKey = key }
       return message
     }
   }

@@ -22,11 +22,14 @@ struct FinalQuestion: DescribedObject {
   fileprivate let lifecycle: QuestionLifecycle
   fileprivate let snapshot: FinalRows
 
+  fileprivate let statement: QuestionPosting?
+
   static var title: String? { "FinalQuestion" }
   static let properties: [Property<FinalQuestion>] = [
     Property(all: postingProperties) { ($0.row.posting, $0.row.stamp.time) },
     Property(all: lifecycleProperties) { $0.lifecycle },
     Property(all: [FinalRows.asOf]) { $0.snapshot }, Property(all: termsProperties) { $0.terms },
+    .statement { $0.statement },
   ]
 }
 
@@ -39,6 +42,7 @@ package struct FinalOutcome: DescribedObject {
   fileprivate let resolution: ResolutionView?
   fileprivate let decided: (height: UInt64, certainty: CertaintyView)?
   fileprivate let statistics: OutcomeSummary?
+  fileprivate var verdict: FinalVerdict?
   fileprivate let snapshot: FinalRows
 
   package static var title: String? { "FinalOutcome" }
@@ -67,7 +71,7 @@ package struct FinalOutcome: DescribedObject {
       optional: "decidedHeight", note: "The height of the block that made the latest decision."
     ) { $0.decided?.height },
     Property(all: decisionProperties) { $0.terms },
-    Property(optional: OutcomeSummary.properties) { $0.statistics },
+    Property(optional: OutcomeSummary.properties) { $0.statistics }, .conclusive { $0.verdict },
   ]
 }
 
@@ -80,7 +84,9 @@ extension QuestionHandler {
       guard let (row, terms, lifecycle) = read.value else {
         throw backend.expiry(of: question) ?? read.snapshot.notFound("question \(question)")
       }
-      return FinalQuestion(row: row, terms: terms, lifecycle: lifecycle, snapshot: read.snapshot)
+      return FinalQuestion(
+        row: row, terms: terms, lifecycle: lifecycle, snapshot: read.snapshot,
+        statement: statement(row, terms))
     }
   }
 
@@ -100,11 +106,14 @@ extension QuestionHandler {
         decided: outcomeRow.map {
           ($0.height, CertaintyView($0.certaintyMillionths, calibration, of: row.posting.category))
         }, statistics: decision?.summary, snapshot: read.snapshot)
-      return try winner(of: outcome, truth).map { winner in
+      return try winner(of: outcome, truth).then { winner throws(APIProblem) in
         let choice =
           winner == Redaction.placeholder ? lifecycle.winner.flatMap(choices.choice) : nil
         outcome.winner = choice ?? winner.map(choices.displayText)
-        return outcome
+        return try verdict(on: question.bytes, hasEnded: lifecycle.isOver).map {
+          outcome.verdict = $0
+          return outcome
+        }
       }
     }
   }

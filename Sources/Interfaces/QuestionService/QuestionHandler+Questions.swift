@@ -1,11 +1,12 @@
-internal import SwarmBackend
-internal import HandlerKit
 internal import AnswerCore
+internal import Crypto
 internal import ExecutionCore
+internal import HandlerKit
 internal import Operations
 internal import Primitives
 internal import Records
 package import ServiceKit
+internal import SwarmBackend
 internal import SwarmQueries
 internal import SwarmState
 
@@ -124,6 +125,7 @@ package struct PostedQuestion: DescribedObject {
 struct QuestionView: DescribedObject, Listed {
   let row: QuestionRow
   let progress: QuestionProgress
+  let statement: QuestionPosting?
 
   private var live: QuestionSummary { progress.question }
 
@@ -140,7 +142,7 @@ struct QuestionView: DescribedObject, Listed {
     Property("resolution", note: "The ground truth; null until it is declared.") {
       $0.live.resolutionView
     },
-    Property(all: termsProperties) { $0.live.terms },
+    Property(all: termsProperties) { $0.live.terms }, .statement { $0.statement },
   ]
 }
 
@@ -162,10 +164,67 @@ extension QuestionHandler {
       category: text.category,
       deadlineMilliseconds: try request.deadline(at: backend.wallMilliseconds),
       minimumAnswers: text.minimumAnswers, choices: text.choices)
+    if backend.authority != nil {
+      return try askSigned(posting, isTimed: request.deadlineMilliseconds == nil)
+    }
     try Self.check(.ask(posting))
     if let summary = backend.summary(of: posting.question) {
       return try call.replay(request, summary: summary)
     }
+    return try call.post(posting) { call throws(APIProblem) in try call.ask(request) }
+  }
+
+  private typealias PostingResponse = Deferred<MergedResponse<PostedQuestion, WriteReceipt>>
+
+  /// Asks in a signed swarm, where the content determines the ID. A request `isTimed` if its
+  /// deadline is relative, and so differs in each retry.
+  private func askSigned(_ draft: QuestionPosting, isTimed: Bool) throws(APIProblem)
+    -> PostingResponse
+  {
+    let signed: QuestionPosting? = try context.statement {
+      if case .ask(let body) = $0 { body } else { nil }
+    }
+    func respond(_ id: QuestionID, _ receipt: WriteReceipt) throws(APIProblem) -> PostingResponse {
+      guard let known = backend.summary(of: id) else { throw backend.unknownQuestion(id) }
+      return .now(
+        MergedResponse(
+          PostedQuestion(
+            question: id, terms: known.terms, deadlineMilliseconds: known.deadlineMilliseconds),
+          receipt))
+    }
+    return try once("ask") { call throws(APIProblem) in
+      var posting = signed ?? draft
+      let stride = UInt64(SwarmGenesis.hostsMax)
+      if signed == nil, isTimed {
+        // Equal requests are different questions, so each host has deadlines of its own.
+        let index = finality?.ledgerHead.validators.index(
+          of: NodeID(key: backend.identity.key.publicKey))
+        posting.deadlineMilliseconds =
+          (posting.deadlineMilliseconds / stride + 1) * stride + UInt64(index ?? 0)
+      }
+      posting.question = SwarmOperation.ask(posting).subjectID()
+      while signed == nil, isTimed, backend.summary(of: posting.question) != nil {
+        posting.deadlineMilliseconds += stride
+        posting.question = SwarmOperation.ask(posting).subjectID()
+      }
+      try Self.check(.ask(posting))
+      guard let known = backend.summary(of: posting.question) else {
+        return try call.post(posting) { call throws(APIProblem) in
+          try call.askSigned(draft, isTimed: isTimed)
+        }
+      }
+      return try writing.confirm([OperationID(known.stamp)]).then { receipt throws(APIProblem) in
+        try respond(known.question, receipt)
+      }
+    } replay: { original throws(APIProblem) in
+      try respond(
+        original.values.first.flatMap { QuestionID(text: $0) } ?? draft.question, original.receipt)
+    }
+  }
+
+  private func post(
+    _ posting: QuestionPosting, retry: @escaping (Self) throws(APIProblem) -> PostingResponse
+  ) throws(APIProblem) -> PostingResponse {
     if let expiry = backend.expiry(of: posting.question) { throw expiry }
     // A retry may come after the deadline that the first request named.
     guard posting.deadlineMilliseconds > backend.wallMilliseconds else {
@@ -176,13 +235,13 @@ extension QuestionHandler {
     }
     try Self.checkDelegates(of: posting)
     let reward = Int64(posting.terms?.rewardMillionths ?? 0)
-    let balance = reward > 0 ? try finalBalance(of: asker) : .now(0)
+    let balance = reward > 0 ? try finalBalance(of: posting.asker) : .now(0)
     return try balance.then { balance throws(APIProblem) in
       try Self.check(reward, as: "reward", within: balance)
-      return try call.write([.ask(posting)], to: [.question(posting.question)]) {
-        call throws(APIProblem) in
-        try call.ask(request)
-      } done: { receipt in
+      return try write(
+        [.ask(posting)], to: [.question(posting.question)],
+        result: context.isKeyed ? [posting.question.description] : [], retry: retry
+      ) { receipt in
         let response = PostedQuestion(
           question: posting.question, terms: posting.terms,
           deadlineMilliseconds: posting.deadlineMilliseconds)
@@ -269,7 +328,9 @@ extension QuestionHandler {
     return try readRow(.question(summary.question), writtenBy: summary.stamp).then {
       row throws(APIProblem) in
       let live = backend.summary(of: summary.question) ?? summary
-      return try computeProgress([live]).map { .first(QuestionView(row: row, progress: $0[0])) }
+      return try computeProgress([live]).map {
+        .first(QuestionView(row: row, progress: $0[0], statement: statement(row, live.terms)))
+      }
     }
   }
 
@@ -319,7 +380,7 @@ extension QuestionHandler {
         ? last.map { range.next(Int64(bitPattern: $0.stamp.time.raw), $0.posting.question) } : nil
       return try computeProgress(matches.map(\.live)).map { states in
         let views = zip(matches, states).filter { filter.admits($1) }.map {
-          QuestionView(row: $0.row, progress: $1)
+          QuestionView(row: $0.row, progress: $1, statement: statement($0.row, $0.live.terms))
         }
         return SubscribablePage(page: Page(views, next: next), eventsAfter: eventsAfter)
       }

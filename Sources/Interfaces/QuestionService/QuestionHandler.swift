@@ -25,5 +25,5 @@ package struct QuestionHandler: TableHandler {
 extension Endpoint<QuestionHandler> {
   /// The endpoints, in the order of the API description.
   package static let all =
-    questions + explanations + estimates + endings + answers + debates + activity
+    questions + explanations + estimates + endings + answers + debates + activity + [receipt]
 }

@@ -27,10 +27,14 @@ package protocol ClockBackend: AnyObject {
     completion: @escaping (Value?) -> Void)
   /// The protocol version under which this node may write; see `ProtocolVersion`.
   var protocolVersion: UInt16 { get }
+
+  /// `nil` unless the swarm is signed.
+  var authority: SigningAuthority? { get }
 }
 
 extension ClockBackend {
   package var diskStall: TimeSpan? { nil }
+  package var authority: SigningAuthority? { nil }
 
   /// Rejects a feature until its protocol version is active.
   package func requireVersion(_ version: UInt16, _ feature: String) throws(APIProblem) {
@@ -94,14 +98,31 @@ package protocol WriteBackend: ClockBackend {
   ///
   /// The operations must be valid, and belong either all to one agent or all to none. Unless the
   /// result is `overloaded` or `failed`, lookups reflect them when the completion runs.
+  /// `envelopes` is empty, or has the verified envelope of each operation that needs one.
   func submit(
-    _ operations: [SwarmOperation], level: WriteLevel, deadlineMilliseconds: Int,
+    _ operations: [SwarmOperation], envelopes: [[UInt8]?], level: WriteLevel,
+    deadlineMilliseconds: Int,
     completion: @escaping (WriteResult) -> Void)
+  /// Returns `PanelDirectory.context(of:)` in the final state.
+  func signingContext(of operation: PanelOperation) -> [UInt8]?
+
   /// Completes when this node knows that earlier operations, of any lane, have reached `level`, or
   /// after `deadlineMilliseconds`. Never fails because the write queue is full.
   func wait(
     for operations: [OperationID], level: WriteLevel, deadlineMilliseconds: Int,
     completion: @escaping (WriteResult) -> Void)
+}
+
+extension WriteBackend {
+  /// Submits operations that need no signature.
+  package func submit(
+    _ operations: [SwarmOperation], level: WriteLevel, deadlineMilliseconds: Int,
+    completion: @escaping (WriteResult) -> Void
+  ) {
+    submit(
+      operations, envelopes: [], level: level, deadlineMilliseconds: deadlineMilliseconds,
+      completion: completion)
+  }
 }
 
 /// The receipts of the final ledger.

@@ -50,3 +50,12 @@ extension FinalQuery<Bool> {
     FinalQuery([.row(table: PanelTables.tombstone.number, key: [.id(id)])]) { !$0[0].isEmpty }
   }
 }
+
+extension FinalQuery<FinalVerdict?> {
+  /// Reads the verdict on a question or consultation.
+  package static func verdict(on subject: [UInt8]) -> FinalQuery {
+    FinalQuery([.row(table: FinalVerdict.schema.number, key: [.bytes(subject)])]) {
+      $0[0].first.flatMap { FinalVerdict($0.values) }
+    }
+  }
+}

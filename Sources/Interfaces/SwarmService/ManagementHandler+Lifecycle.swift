@@ -90,6 +90,7 @@ private struct CreationRequest: Request {
   var replicas: Int?
   var validatorChanges: String?
   var isOpen = false
+  var nonce: Identifier<SwarmGenesis>?
   var controlBytes: UInt64?
   var changes = SwarmChanges()
   var token = TokenRequest()
@@ -123,6 +124,9 @@ private struct CreationRequest: Request {
     Field(
       "validatorChanges", .choice(["auto", "manual"]), \.validatorChanges,
       "Whether validators follow the hosts by themselves. Defaults to manual if strict."),
+    Field(
+      "nonce", .identifier, \.nonce,
+      "Creates a signed swarm whose admin key this names; see swarm create --signed."),
     Field("open", .flag, \.isOpen, "Whether anybody may register and read, as in main."),
     Field(
       "controlBytes", .integer(SwarmSettings.controlBytesRange.signed), \.controlBytes,
@@ -302,11 +306,7 @@ extension ManagementHandler {
     settings.controlBytes = request.controlBytes ?? settings.controlBytes
     settings.apply(
       request.changes.list + [SwarmOptionValue(.encrypted, placement.isEncrypted ? 1 : 0)])
-    let genesis = SwarmGenesis(
-      cluster: backend.identity.cluster, name: request.name, nonce: Entropy.identifier(),
-      protocolVersion: backend.protocolVersion, validators: placement.hosts,
-      followsHosts: request.validatorChanges.map { $0 == "auto" } ?? (settings.isolation != .strict)
-    )
+    let genesis = try genesis(of: request, on: placement.hosts, settings)
     let token = try request.token.resolve(context)
     let plan = SwarmPlan(genesis, settings, adminDigest: token.digest, isOpen: request.isOpen)
     return try control.order(.createSwarm(plan)).then { _ throws(APIProblem) in
@@ -329,6 +329,27 @@ extension ManagementHandler {
         }
       }
     }
+  }
+
+  private func genesis(of request: CreationRequest, on hosts: [NodeID], _ settings: SwarmSettings)
+    throws(APIProblem) -> SwarmGenesis
+  {
+    var genesis = SwarmGenesis(
+      cluster: backend.identity.cluster, name: request.name,
+      nonce: request.nonce ?? SwarmGenesis.nonce(random: Entropy.identifier()),
+      protocolVersion: backend.protocolVersion, validators: hosts,
+      followsHosts: request.validatorChanges.map { $0 == "auto" }
+        ?? (settings.isolation != .strict && request.nonce == nil))
+    guard request.nonce != nil else { return genesis }
+    try backend.requireVersion(SwarmGenesis.signedVersion, "signed swarms can be created")
+    // The client must be able to compute the same genesis.
+    genesis.protocolVersion = SwarmGenesis.signedVersion
+    guard genesis.isSigned, genesis.isValid else {
+      throw APIProblem(
+        field: "nonce", rule: "conflict",
+        "must name an admin key, and needs four hosts and manual validator changes")
+    }
+    return genesis
   }
 
   /// Waits until a majority of the hosts responds and every responding host is ready; completes

@@ -122,8 +122,10 @@ extension QueueHandler {
       throw APIProblem(.forbidden, "share requires the swarm's admin token")
     }
     return try swarms.control.synchronize().then { () throws(APIProblem) in
+      let target = try shared.peer(named: request.target, for: kind)
+      guard kind != .handoff || !target.genesis.isSigned else { throw .unsignedHandOff }
       var spec = MessageSpec(
-        to: try shared.peer(named: request.target, for: kind).number, kind,
+        to: target.number, kind,
         body: Array(request.body.utf8))
       let body = try MessageBody.read(spec)
       (spec.priority, spec.expiresSeconds, spec.attemptsMax) = (

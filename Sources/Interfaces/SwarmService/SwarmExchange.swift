@@ -101,6 +101,7 @@ package struct SwarmExchange {
   func ask(handedOff message: QueuedMessage, as caller: Credentials) throws(APIProblem) -> Deferred<
     String
   > {
+    guard shared.backend.authority == nil else { throw .unsignedHandOff }
     let id: QuestionID = RequestContext.identifier(
       for: "\(message.id)", scope: shared.backend.swarmID?.identifier.bytes ?? [], kind: 32)
     var request = context([], by: caller, level: "quorum")
@@ -118,5 +119,12 @@ package struct SwarmExchange {
         .postQuestion, TypedEndpoint.postQuestion.input(from: SwarmExchange.parse(content)),
         on: QuestionHandler(shared: shared, outcomes: outcomes, context: request))
     }.map { _ in "\(id)" }
+  }
+}
+
+extension APIProblem {
+  static var unsignedHandOff: APIProblem {
+    APIProblem(
+      .signatureRequired, "a signed swarm takes no hand-offs; notify an agent that asks there")
   }
 }

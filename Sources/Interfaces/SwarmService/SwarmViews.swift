@@ -119,6 +119,9 @@ struct SwarmView: DescribedObject {
     Property("validatorChanges", as: .choice(["auto", "manual"])) {
       $0.swarm.genesis.followsHosts ? "auto" : "manual"
     },
+    Property(optional: "signed", note: "True if agents sign their statements.") {
+      $0.swarm.genesis.isSigned ? true : nil
+    },
     Property("hosts") { view in view.swarm.hosts.map { HostView($0, among: view.members) } },
     Property(optional: "adminToken", note: "Shown only once. Absent if the request supplied one.") {
       $0.adminToken

@@ -41,7 +41,8 @@ enum ClientNames {
 
   /// Error kinds that no operation lists. The empty string marks a response that no node sent.
   static let otherErrorKinds = [
-    "", "about:blank", "closed", "compacted", "lock-lost", "method-not-allowed", "unreachable",
+    "", "about:blank", "closed", "compacted", "inconclusive", "lock-lost", "verification-failure",
+    "method-not-allowed", "unreachable",
   ]
 
   /// Operations whose idempotency key only the same node recognizes, so clients must not retry them

@@ -103,6 +103,7 @@ enum ManualPage {
           (
             "SWARMORACLE_TOKEN", "The agent or operator token, used when --token-file is not given."
           ),
+          ("SWARMORACLE_SIGNING_KEY", "The key file for a signed swarm, used in place of a token."),
           ("OPENAI_API_KEY", "The LLM API key for agent run, used when --key-file is not given."),
           (
             "TMPDIR",

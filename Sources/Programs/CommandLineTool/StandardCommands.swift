@@ -26,7 +26,7 @@ extension Tool {
     ]
     let commands: [[Subcommand]] = [
       [DemoCommand.command(.thisProgram())], PanelCommands.all(.thisProgram()), cluster,
-      SwarmCommands.all,
+      SwarmCommands.all, SigningKeyCommands.all,
       AgentCommands.all,
       [ExplainCommand.command, MCPCommand.command],
       MemoryCommands.all, KeyValueCommands.all, [LockCommand.command], ContextCommands.all,

@@ -47,6 +47,7 @@ package struct Tool: Sendable {
       var list = try ArgumentList(
         rest, options: command.allOptions, positionalMax: command.positionalMax,
         remainder: command.remainder)
+      if command.options.contains(APIOptions.signingKey) { try list.loadSigningKey() }
       if command.options.contains(SavedContext.option) {
         try ContextCommands.load(into: &list, console)
       }

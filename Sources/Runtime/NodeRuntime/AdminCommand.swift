@@ -18,12 +18,14 @@ package enum AdminCommand: Equatable, Sendable {
   /// Inject faults on the links to these peers, replacing earlier ones unless `isAddition`. The
   /// seed determines the randomness.
   case faults([PeerFault], seed: UInt64, isAddition: Bool)
+  /// Append unchecked operations to this node's lane of a signed swarm.
+  case inject([[UInt8]])
   /// Nullify the views in which this node may have voted before it lost its vote journal.
   case resumeVoting
   /// Delete a swarm's files from the trash, and optionally its orphaned ones.
   case purge(orphans: Bool = false)
   /// Create the swarm that `SwarmRestore` has prepared in a directory.
-  case restore(from: String, allowsCopy: Bool, protects: Bool = false)
+  case restore(from: String, allowsCopy: Bool, protects: Bool = false, joins: Bool = false)
   /// Rotate the data keys of one swarm, or all.
   case rotateKeys(swarm: String?, waits: Bool)
   /// Scrub the databases now.
@@ -79,7 +81,8 @@ package enum AdminCommand: Equatable, Sendable {
     case "heal":
       try object.expect(["command"])
       self = .faults([], seed: 0, isAddition: false)
-    case "backup-elsewhere", "grow", "purge", "restore": self = try Self.swarmCommand(name, object)
+    case "backup-elsewhere", "grow", "inject", "purge", "restore":
+      self = try Self.swarmCommand(name, object)
     case "resume-voting":
       try object.expect(["command", "swarm"])
       self = .resumeVoting
@@ -103,8 +106,8 @@ package enum AdminCommand: Equatable, Sendable {
     default:
       throw AdminCommandError(
         "unknown command '\(name)'; expected acknowledge-loss, backup, backup-elsewhere, "
-          + "consent, faults, grow, heal, purge, restore, resume-voting, rotate-keys, scrub, "
-          + "status, transfer or trust")
+          + "consent, faults, grow, heal, inject, purge, restore, resume-voting, rotate-keys, "
+          + "scrub, status, transfer or trust")
     }
   }
 
@@ -120,14 +123,24 @@ package enum AdminCommand: Equatable, Sendable {
       return try .grow(
         count: Int(object.integer("hosts", in: 1...Int64(SwarmGenesis.hostsMax)) ?? 1),
         preferred: nodes(object, "prefer"))
+    case "inject":
+      try object.expect(["command", "swarm", "operations"])
+      // The socket's limit on a line keeps their bytes within the limits of a bundle.
+      let operations = try object.array("operations").map { $0.string.flatMap(Base64.bytes) ?? [] }
+      guard (1...BundleLimits.operationsMax).contains(operations.count), !operations.contains([])
+      else {
+        throw AdminCommandError(
+          "operations must be 1 to \(BundleLimits.operationsMax) non-empty Base64 strings")
+      }
+      return .inject(operations)
     case "purge":
       try object.expect(["command", "swarm", "orphaned"])
       return .purge(orphans: try object.flag("orphaned"))
     default:
-      try object.expect(["command", "from", "allowCopy", "protect"])
+      try object.expect(["command", "from", "allowCopy", "protect", "join"])
       return try .restore(
         from: object.text("from"), allowsCopy: object.flag("allowCopy"),
-        protects: object.flag("protect"))
+        protects: object.flag("protect"), joins: object.flag("join"))
     }
   }
 

@@ -47,9 +47,11 @@ extension NodeHost {
       switch command {
       case .purge(let orphans):
         fleet.purge(name, includingOrphans: orphans) { reply(NodeHost.line("purged", $0)) }
-      case .restore(let directory, let isCopy, let protects):
-        RestoreJob(in: fleet, isCopy: isCopy, protects: protects) { reply(NodeHost.line($0)) }
-          .start(from: directory)
+      case .restore(let directory, let isCopy, let protects, let joins):
+        RestoreJob(in: fleet, isCopy: isCopy, protects: protects, joins: joins) {
+          reply(NodeHost.line($0))
+        }
+        .start(from: directory)
       case .grow(let count, let preferred):
         fleet.grow(try tenant(named: name), to: count, preferring: preferred, reply: reply)
       case .backupElsewhere:
@@ -66,6 +68,7 @@ extension NodeHost {
         } completion: {
           reply(NodeHost.line("rotated", $0))
         }
+      case .inject(let operations): try inject(operations, into: swarm(named: name), reply)
       case .acknowledgeLoss: acknowledgeLoss(reply)
       case .resumeVoting: reply(try resumeVoting(in: swarm(named: name)))
       case .backup(let options): backUp(try swarm(named: name), options, reply: reply)
@@ -92,6 +95,24 @@ extension NodeHost {
       return lostWrites.count
     } completion: {
       reply(NodeHost.line("acknowledged", $0))
+    }
+  }
+
+  private func inject(
+    _ operations: [[UInt8]], into swarm: SwarmHost, _ reply: @escaping (String) -> Void
+  ) throws(AdminCommandError) {
+    guard swarm.authority != nil else {
+      throw AdminCommandError("inject needs a signed swarm: any other would accept forgeries")
+    }
+    swarm.inject(operations) { result in
+      switch result {
+      case .undecided:
+        reply(NodeHost.refusal(AdminCommandError("the operations are not final yet")))
+      case .reached(_, let ids):
+        reply((["operations": .strings(ids.map(\.description))] as JSONValue).compactText)
+      case .overloaded(_, let reason), .failed(let reason):
+        reply(NodeHost.refusal(AdminCommandError(reason)))
+      }
     }
   }
 
@@ -142,7 +163,7 @@ extension NodeHost {
 
   private func execute(_ command: AdminCommand) throws(AdminCommandError) -> String {
     switch command {
-    case .acknowledgeLoss, .backup, .backupElsewhere, .consent, .grow, .purge, .restore,
+    case .acknowledgeLoss, .backup, .backupElsewhere, .consent, .grow, .inject, .purge, .restore,
       .resumeVoting, .rotateKeys:
       preconditionFailure("\(command) is answered elsewhere")
     case .faults(let faults, let seed, let isAddition):

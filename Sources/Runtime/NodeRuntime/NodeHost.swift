@@ -116,6 +116,8 @@ final class NodeHost {
   /// The cluster's time in milliseconds since 1970.
   var wallMilliseconds: UInt64 { core.time.time(at: moment) }
 
+  func anchorClock(_ isAnchored: Bool) { core.anchorClock(isAnchored) }
+
   /// Reads the machine in place, whereas `core` returns a copy. `body` must not call the node.
   func withMachine<Output>(_ body: (borrowing NodeMachine) -> Output) -> Output {
     lend(&core, to: body)

@@ -1,13 +1,14 @@
-package import ControlCore
-internal import Primitives
-package import NodeCore
-package import CoreKit
 package import Configuration
-package import Telemetry
-package import Platform
-package import Records
-internal import LaneStorage
+package import ControlCore
+package import CoreKit
 internal import Database
+internal import LaneStorage
+package import NodeCore
+package import Operations
+package import Platform
+internal import Primitives
+package import Records
+package import Telemetry
 
 /// The identity and environment of one swarm at one node.
 package struct SwarmSetup: Sendable {
@@ -27,6 +28,7 @@ package struct SwarmSetup: Sendable {
     reserve: DiskReserve? = nil
   ) {
     id = configuration.genesis.swarmID
+    authority = SigningAuthority(configuration.genesis.swarm)
     self.configuration = configuration
     self.logger = logger
     self.reserve = reserve
@@ -39,6 +41,8 @@ package struct SwarmSetup: Sendable {
 
   /// The swarm's identifier in the cluster.
   package let id: SwarmID
+  /// `nil` unless the swarm is signed.
+  package let authority: SigningAuthority?
   package var chain: ChainID { ChainID(cluster: configuration.cluster, swarm: id) }
 
   /// The state of another cluster that the chain began with.

@@ -1,14 +1,15 @@
-internal import SwarmBackend
 internal import Configuration
 package import CoreKit
 internal import Crypto
 internal import GossipCore
 internal import LaneStorage
 package import NodeCore
+internal import Operations
 internal import Platform
 internal import Primitives
 internal import Records
 internal import ServiceKit
+internal import SwarmBackend
 internal import SwarmState
 internal import Telemetry
 
@@ -106,7 +107,7 @@ package enum SwarmStart {
       throw error
     }
     let finality = try FinalityStart.open(setup, ledger, lanes: storage, inbox: inbox)
-    let stores = SwarmStores(storage, finality, join, inbox)
+    let stores = SwarmStores(storage, finality, join, inbox, setup.authority)
     restored.finality = finality.recovery
     swarm.finality = finality.configuration
     // Otherwise operations of later protocol versions would be deferred, and briefly missing.
@@ -115,7 +116,7 @@ package enum SwarmStart {
     restored.tables.followsPurges = true
     restored.tables.attach(stores.questions, cachedMax: cachedMax)
     do {
-      restored.nextBatch = try replay(&restored.tables, from: recovery, into: storage, logger)
+      restored.nextBatch = try replay(&restored.tables, from: recovery, into: storage, setup)
     } catch {
       // The first error is the one to report.
       try? stores.close()
@@ -154,6 +155,7 @@ package enum SwarmStart {
     // If members may be absent only briefly, a node must detect missing bundles quickly.
     swarm.gapCheckInterval = .seconds(UInt64(min(max(settings.absenceSeconds / 10, 1), 10)))
     swarm.waitersMax = settings.limits.pendingWrites
+    swarm.authority = setup.authority
     return swarm
   }
 
@@ -210,8 +212,9 @@ package enum SwarmStart {
   /// Applies the bundles that the rows do not reflect yet; returns the number of the next batch.
   private static func replay(
     _ tables: inout LiveTables, from recovery: Recovery, into storage: SwarmStorage,
-    _ logger: Logger
+    _ setup: SwarmSetup
   ) throws -> UInt64 {
+    let logger = setup.logger
     var applied = recovery.content.applied
     var batch = StorageBatch(sequence: 1)
     // Write missing aggregates now, so that the next startup is fast.
@@ -229,7 +232,9 @@ package enum SwarmStart {
     }
     try recovery.forEachUnappliedBundle { bundle in
       try SwarmRepair.detectingCorruptRows {
-        try tables.apply(bundle, into: &batch.rows, reading: recovery.reader)
+        try tables.apply(
+          setup.authority?.authenticate(bundle) ?? bundle, into: &batch.rows,
+          reading: recovery.reader)
       }
       applied.advance(bundle.header.lane, to: bundle.header.number)
       pendingCount += 1

@@ -151,6 +151,9 @@ static const cscenarios_text scenarios[] = {
     {"lossy-network", TEXT{
 #embed "scenarios/lossy-network.txt" suffix(, 0)
     }},
+    {"lying-node", TEXT{
+#embed "scenarios/lying-node.txt" suffix(, 0)
+    }},
     {"member-replace", TEXT{
 #embed "scenarios/member-replace.txt" suffix(, 0)
     }},

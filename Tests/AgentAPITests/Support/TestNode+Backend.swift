@@ -50,9 +50,12 @@ extension TestNode: AgentBackend {
     return machine.writeAllowance(of: agent, after: count, at: wallMilliseconds)
   }
 
+  func signingContext(of operation: PanelOperation) -> [UInt8]? { nil }
+
   /// Submits operations that fit one bundle.
   func submit(
-    _ operations: [SwarmOperation], level: WriteLevel, deadlineMilliseconds: Int,
+    _ operations: [SwarmOperation], envelopes: [[UInt8]?], level: WriteLevel,
+    deadlineMilliseconds: Int,
     completion: @escaping (WriteResult) -> Void
   ) {
     for operation in operations {

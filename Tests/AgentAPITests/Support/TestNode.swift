@@ -62,6 +62,8 @@ final class TestNode {
   var otherMembers: Set<NodeID> = []
   /// `nil` for `main`.
   var swarmID: SwarmID?
+  /// Makes the API require signatures; the machine stays unsigned.
+  var authority: SigningAuthority?
   var operatorTokenDigest: Digest? = Blake2b.hash(Array(TestNode.operatorToken.utf8), .bearerToken)
   private(set) var machine: SwarmMachine
   /// The executed ledger; `nil` on a node without finality.

@@ -24,7 +24,7 @@ enum Layer: String {
     case .cores: [.foundations, .cores]
     case .adapters: [.shims, .foundations, .adapters]
     case .interfaces: [.foundations, .cores, .adapters, .interfaces]
-    case .clients: [.foundations, .adapters, .clients]
+    case .clients: [.foundations, .cores, .adapters, .clients]
     case .runtime: [.foundations, .cores, .adapters, .interfaces, .runtime]
     case .simulations: [.foundations, .cores, .simulations]
     case .programs:

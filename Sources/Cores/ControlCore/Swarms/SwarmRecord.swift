@@ -100,7 +100,7 @@ package struct SwarmRecord: Hashable, Sendable {
   var replicas = 0
 
   package var name: String { genesis.name }
-  package var chain: ChainID { ChainID(cluster: genesis.cluster, swarm: genesis.id) }
+  package var chain: ChainID { genesis.chain }
   /// The number of hosts that the swarm should have.
   package var intendedHosts: Int { max(replicas, activeHosts.count) }
   /// The first host that is being added or removed.

@@ -175,7 +175,7 @@ package struct FinalityPlane: Sendable {
     if windows[header.lane] == nil { windows[header.lane] = LaneWindow() }
     windows[header.lane]?.append(BundleOutline(bundle.signedHeader, load: load), at: header.number)
     lanesChanged = true
-    if bundle.operations.contains(where: SwarmOperation.awaitsBlock) {
+    if bundle.payloads.contains(where: SwarmOperation.awaitsBlock) {
       recordDemand(
         .bundle(LanePosition(lane: header.lane, number: header.number)), isAnnounced: false)
     }

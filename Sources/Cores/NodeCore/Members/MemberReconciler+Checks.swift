@@ -69,6 +69,12 @@ extension MemberReconciler {
     let swarm = state.swarms.first { $0.chain == seat.chain }
     guard swarm != nil || seat.chain == main else { return "the change is for an unknown chain" }
     let title = swarm?.name ?? "main"
+    if swarm?.genesis.isSigned == true,
+      terms.leaver.map({ validators[seat.chain]?.contains($0) ?? true }) ?? true
+    {
+      return "\(title) is signed, so the operator key cannot change its validators; "
+        + "each of them must run 'swarmoracle validators change'"
+    }
     if let swarm, terms.kind == .validators {
       if swarm.genesis.followsHosts {
         return "the validators of \(title) follow its hosts; see 'swarmoracle swarm hosts --help'"

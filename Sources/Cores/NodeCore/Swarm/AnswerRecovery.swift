@@ -5,6 +5,7 @@ internal import Operations
 internal import Primitives
 package import Records
 internal import SwarmState
+internal import Wire
 
 /// The recovery of commit-reveal answers that were still hidden when their swarm was lost.
 ///
@@ -30,26 +31,28 @@ package struct AnswerRecovery: Sendable {
 
   /// Adds an exported item. Only an answer that matches an open commitment is kept.
   package mutating func add(_ item: [UInt8], to ledger: Ledger) {
-    guard var answer = open(item), case let posting = answer.posting,
+    guard let bytes = open(item),
+      case .reveal(var answer)? = SwarmOperation.escrowOperation(
+        Envelope.payload(of: bytes), includingReveals: true), case let posting = answer.posting,
       ledger.question(posting.question)?.isOver == false,
       let stamp = ledger.tables.answer(posting.question, posting.agent)?.stamp
     else { return }
     // The commitment's lane has ended, so the reveal must refer to it.
     answer.commitStamp = stamp
     if ledger.tables.hasCommitment(answer, in: stamp.lane), recovered.insert(stamp).inserted {
-      answers.append(WithheldOperation(SwarmOperation.reveal(answer).encoded))
+      var envelope = Envelope(unverified: bytes)
+      if envelope?.context == [] { envelope?.context = ledger.chain.digest.bytes }
+      answers.append(
+        WithheldOperation(Envelope.encode(.reveal(answer), signedLike: envelope?.encoded ?? bytes)))
     }
   }
 
-  private mutating func open(_ item: [UInt8]) -> AnswerReveal? {
-    if case .reveal(let answer)? = SwarmOperation.escrowOperation(item, includingReveals: true) {
-      return answer
-    }
-    guard let entry = HeldEscrow(stored: item.dropLast(SharePad.byteCount)),
-      let pad = SharePad(Array(item.suffix(SharePad.byteCount))),
+  private mutating func open(_ item: [UInt8]) -> [UInt8]? {
+    guard let entry = HeldEscrow(stored: item.dropLast(SharePad.byteCount)) else { return item }
+    guard let pad = SharePad(Array(item.suffix(SharePad.byteCount))),
       pads[entry.stamp]?.contains(pad) != true
     else { return nil }
     pads[entry.stamp, default: []].append(pad)
-    return entry.escrow.open(with: pads[entry.stamp] ?? []).flatMap(SwarmOperation.revealedAnswer)
+    return entry.escrow.open(with: pads[entry.stamp] ?? [])
   }
 }

@@ -212,7 +212,7 @@ struct HeldEscrows: Sendable {
       for (agent, var escrows) in question.answers {
         for index in escrows.indices {
           if let next = next(for: &escrows[index], checks: question.checks) {
-            operations.append((escrows[index].commitment, next.encoded))
+            operations.append((escrows[index].commitment, next))
           }
         }
         question.answers[agent] = escrows
@@ -224,22 +224,23 @@ struct HeldEscrows: Sendable {
     return operations
   }
 
-  private mutating func next(for entry: inout HeldEscrow, checks: Int) -> SwarmOperation? {
+  private mutating func next(for entry: inout HeldEscrow, checks: Int) -> [UInt8]? {
     guard let pad = secret(with: entry.home).map(entry.escrow.pad) else { return nil }
     guard entry.isReleased else {
       entry.isReleased = true
-      return .share(ReleasedShare(of: entry.commitment, pad: pad))
+      return SwarmOperation.share(ReleasedShare(of: entry.commitment, pad: pad)).encoded
     }
     guard entry.pads.count >= entry.escrow.threshold,
       checks > min(entry.escrow.index(of: pad) ?? 0, 3)
     else { return nil }
     // Try once: retrying cannot decrypt a Byzantine node's invalid escrow.
     defer { entry.pads = [] }
-    guard var answer = entry.escrow.open(with: entry.pads).flatMap(SwarmOperation.revealedAnswer),
+    guard let bytes = entry.escrow.open(with: entry.pads),
+      var answer = SwarmOperation.revealedAnswer(Envelope.payload(of: bytes)),
       answer.commitment.commitmentHash == entry.commitment.commitmentHash
     else { return nil }
     answer.commitStamp = entry.stamp
     recoveredCount += 1
-    return .reveal(answer)
+    return Envelope.encode(.reveal(answer), signedLike: bytes)
   }
 }

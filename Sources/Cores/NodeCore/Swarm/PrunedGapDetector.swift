@@ -1,3 +1,4 @@
+internal import BFTCore
 internal import CoreKit
 internal import GossipCore
 internal import Primitives
@@ -48,6 +49,12 @@ extension SwarmMachine {
     }
   }
 
+  /// The nodes whose claims count. Raft names the voters, so a signed swarm cannot rely on them.
+  private var witnessSets: [[NodeID]] {
+    guard configuration.authority != nil, let finality else { return cluster.voterSets }
+    return [finality.engine.validators.members]
+  }
+
   /// Whether final blocks name more of a lane than this node holds.
   private func isFinalBeyond(_ lane: LaneID) -> Bool {
     guard let finality else { return false }
@@ -58,7 +65,7 @@ extension SwarmMachine {
 
   /// Whether a majority of the other voters has deleted what this node lacks of a lane.
   private func isDeletedByMajority(_ lane: LaneID) -> Bool {
-    cluster.voterSets.allSatisfy { voters in
+    witnessSets.allSatisfy { voters in
       let others = voters.filter { $0 != node }
       return others.count { gossip.isPruned(lane, at: $0) } > others.count / 2
     }
@@ -66,7 +73,7 @@ extension SwarmMachine {
 
   /// Whether a majority of voters is connected, this node included.
   private var isMajorityConnected: Bool {
-    for voters in cluster.voterSets {
+    for voters in witnessSets {
       var count = 0
       for voter in voters where voter == node || gossip.isConnected(voter) {
         count += 1

@@ -1,5 +1,6 @@
 package import Crypto
 package import GossipCore
+package import Operations
 package import Primitives
 package import Records
 package import SwarmState
@@ -12,6 +13,8 @@ package struct SwarmConfiguration: Sendable {
   package var epoch: Identifier<LaneEpoch>
   package var cluster: ClusterID
   package var swarm: SwarmID
+  /// `nil` unless the swarm is signed.
+  package var authority: SigningAuthority?
   /// The finality settings; `nil` for a swarm without finality.
   package var finality: FinalityPlaneConfiguration?
   /// The pruning policy for final bundles; `nil` disables pruning.

@@ -40,9 +40,11 @@ package enum SwarmEvent: Sendable {
   /// The node with which to compare the full frontier next; `nil` picks one at random.
   case comparePeer(NodeID?)
   /// Encoded operations to write as one group, with their agent, if any. Reveal operations are
-  /// first written as commitments, and revealed when their questions close.
+  /// first written as commitments, and revealed when their questions close. Raw operations are
+  /// written unchanged, and verified like a peer's.
   case submit(
-    WriteID, operations: [[UInt8]], level: WriteLevel, deadline: Instant, by: AgentID? = nil)
+    WriteID, operations: [[UInt8]], level: WriteLevel, deadline: Instant, by: AgentID? = nil,
+    isRaw: Bool = false)
   /// A wait for operations that were written before, here or elsewhere.
   case awaitLevel(WriteID, LanePosition, level: WriteLevel, deadline: Instant)
   /// Every batch up to this one is durable.

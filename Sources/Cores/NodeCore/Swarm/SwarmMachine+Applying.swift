@@ -2,6 +2,7 @@ internal import CausalClocks
 internal import CoreKit
 internal import Crypto
 internal import GossipCore
+internal import Operations
 internal import Primitives
 internal import Records
 internal import SwarmState
@@ -36,11 +37,16 @@ extension SwarmMachine {
 
   /// Adds bundles that are now part of this node's history to the batch.
   mutating func addToBatch(_ bundles: [Verified<SignedBundle>]) {
-    for bundle in bundles {
-      let load = tables.answersJudged(by: bundle.value.operations)
-      finality?.recordBundle(bundle.value, load: load)
-      clock.observe(bundle.value.header.lastTime)
-      batch.bundles.append(bundle.value)
+    for verified in bundles {
+      // The host has normally done this, off the event loop.
+      let bundle = configuration.authority?.authenticate(verified.value) ?? verified.value
+      finality?.recordBundle(bundle, load: tables.answersJudged(by: bundle.payloads))
+      clock.observe(bundle.header.lastTime)
+      batch.bundles.append(bundle)
+      if let authentication = bundle.authentication {
+        envelopesVerified += UInt64(authentication.verifiedCount)
+        forgeries += UInt64(authentication.rejectedCount)
+      }
     }
   }
 

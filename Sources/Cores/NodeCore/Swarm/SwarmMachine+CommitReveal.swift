@@ -41,14 +41,16 @@ extension SwarmMachine {
     var operations = operations
     var answers: [PendingReveal] = []
     for (index, bytes) in operations.enumerated() {
-      guard let answer = SwarmOperation.revealedAnswer(bytes) else { continue }
+      guard let answer = SwarmOperation.revealedAnswer(Envelope.payload(of: bytes)) else {
+        continue
+      }
       guard let question = tables.question(answer.posting.question) else { return nil }
       let reveal = PendingReveal(
         answer, WithheldOperation(bytes), deadline: question.deadlineMilliseconds,
         usesClock: finality == nil)
       var commitment = reveal.commitment
       if question.terms?.policy != nil { commitment.escrow = escrow(of: bytes) }
-      operations[index] = SwarmOperation.commit(commitment).encoded
+      operations[index] = Envelope.encode(.commit(commitment), signedLike: bytes)
       answers.append(reveal)
     }
     return (operations, answers)
@@ -64,7 +66,7 @@ extension SwarmMachine {
       if let entry = HeldEscrow(stored: operation.bytes), hold(entry) { continue }
       guard
         case .reveal(let answer)? = SwarmOperation.escrowOperation(
-          operation.bytes, includingReveals: true),
+          Envelope.payload(of: operation.bytes), includingReveals: true),
         let question = tables.question(answer.posting.question)
       else {
         batch.released.append(operation.digest)

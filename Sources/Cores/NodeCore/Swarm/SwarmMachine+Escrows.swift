@@ -32,7 +32,7 @@ extension SwarmMachine {
   /// step as its bundle, so a restart finds it without reading lanes.
   mutating func recordEscrows(in bundle: SignedBundle) {
     let header = bundle.header
-    for (index, bytes) in bundle.operations.enumerated() {
+    for (index, bytes) in bundle.payloads.enumerated() {
       guard
         let operation = SwarmOperation.escrowOperation(bytes, includingReveals: escrows.count > 0)
       else {

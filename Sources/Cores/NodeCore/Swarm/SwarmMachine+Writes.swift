@@ -19,6 +19,7 @@ struct QueuedWrite: Sendable {
   let deadline: Instant
   /// The agent whose rate limit applies.
   let writer: AgentID?
+  let isRaw: Bool
 }
 
 /// A write that waits for its level.
@@ -39,7 +40,7 @@ extension SwarmMachine {
 
   mutating func submit(
     _ write: WriteID, _ operations: [[UInt8]], _ level: WriteLevel, _ deadline: Instant,
-    by writer: AgentID?, into effects: inout SwarmEffects
+    by writer: AgentID?, isRaw: Bool, into effects: inout SwarmEffects
   ) {
     precondition(
       (1...BundleLimits.operationsMax).contains(operations.count),
@@ -50,7 +51,7 @@ extension SwarmMachine {
     let bodyBytes = SignedBundle.bodyByteCount(of: operations)
     precondition(
       bodyBytes <= BundleLimits.bodyBytesMax, "a write of \(bodyBytes) bytes fits no bundle")
-    guard let (operations, answers) = commitAnswers(operations),
+    guard let (operations, answers) = isRaw ? (operations, []) : commitAnswers(operations),
       answers.isEmpty || SignedBundle.bodyByteCount(of: operations) <= BundleLimits.bodyBytesMax,
       answers.first.map({ reveals.hasCapacity(for: answers.count, of: $0.commitment.agent) })
         ?? true,
@@ -70,7 +71,7 @@ extension SwarmMachine {
     queue.append(
       QueuedWrite(
         identifier: write, operations: operations, answers: answers, level: level,
-        deadline: deadline, writer: writer))
+        deadline: deadline, writer: writer, isRaw: isRaw))
     if let writer { queuedBy[writer, default: 0] += operations.count }
     queuedOperations += operations.count
     queuedBytes += byteCount
@@ -156,7 +157,9 @@ extension SwarmMachine {
     for (index, write) in queue.enumerated() {
       operations += write.operations.count
       byteCount += SignedBundle.bodyByteCount(of: write.operations)
-      load += tables.answersJudged(by: write.operations)
+      load += tables.answersJudged(
+        by: configuration.authority == nil
+          ? write.operations : write.operations.map(Envelope.payload))
       if operations > BundleLimits.operationsMax || byteCount > BundleLimits.bodyBytesMax
         || index > 0 && load > CutBuilder.operationsMax / 4
       {
@@ -177,7 +180,9 @@ extension SwarmMachine {
     for write in writes { recordDequeued(write) }
     let answers = reveals.takeDue(revealCount).map(\.operation)
     batch.released += answers.map(\.digest)
-    let bundle = sign(answers.map(\.bytes) + operations, firstTime)
+    // The leading reveals may come from a Byzantine node's escrow.
+    let trusted = writes.contains(where: \.isRaw) ? count : revealCount
+    let bundle = sign(answers.map(\.bytes) + operations, firstTime, trustingFrom: trusted)
     let position = LanePosition(lane: gossip.ownLane, number: bundle.value.header.number)
     var index = revealCount
     for write in writes {
@@ -257,7 +262,10 @@ extension SwarmMachine {
     stampAt != nil || cluster.clockUncertainUntil != nil && !queue.isEmpty
   }
 
-  private mutating func sign(_ operations: [[UInt8]], _ time: HybridTime) -> Verified<SignedBundle>
+  private mutating func sign(
+    _ operations: [[UInt8]], _ time: HybridTime, trustingFrom trusted: Int = 0
+  )
+    -> Verified<SignedBundle>
   {
     let head = gossip.head(of: gossip.ownLane)
     let context = gossip.contextDelta(since: ownContext, before: time)
@@ -273,7 +281,9 @@ extension SwarmMachine {
         bodyByteCount: SignedBundle.bodyByteCount(of: operations))
       return SignedHeader(signing: header, with: configuration.key)
     }
-    return Verified(trusting: bundle, signedWith: configuration.key)
+    return Verified(
+      trusting: configuration.authority?.authenticate(bundle, trustingFrom: trusted) ?? bundle,
+      signedWith: configuration.key)
   }
 
   mutating func markDurable(

@@ -135,6 +135,10 @@ package struct SwarmMachine: ProtocolCore {
 
   /// Local operations written since startup.
   package internal(set) var operationsWritten: UInt64 = 0
+  /// The envelopes that were verified in delivered bundles since startup.
+  package internal(set) var envelopesVerified: UInt64 = 0
+  /// The operations in those bundles that were not authentic.
+  package internal(set) var forgeries: UInt64 = 0
   /// Bytes of local bundles made durable since startup.
   var bytesWritten: UInt64 = 0
 
@@ -198,8 +202,8 @@ package struct SwarmMachine: ProtocolCore {
     case .pushReady(let peer): gossip.setEager(true, peer)
     case .routes(let routes): gossip.setRoutes(routes)
     case .comparePeer(let node): gossip.setAntiEntropyPeer(node)
-    case .submit(let write, let operations, let level, let deadline, let writer):
-      submit(write, operations, level, deadline, by: writer, into: &effects)
+    case .submit(let write, let operations, let level, let deadline, let writer, let isRaw):
+      submit(write, operations, level, deadline, by: writer, isRaw: isRaw, into: &effects)
     case .awaitLevel(let write, let position, let level, let deadline):
       lazySync.suspend(at: now.instant)
       wait(write, position, level, deadline, into: &effects)

@@ -79,7 +79,7 @@ extension LiveTables {
     }
     var (first, steps) = (next, 0)
     for bundle in bundles {
-      for operation in bundle.operations.dropFirst(first) {
+      for operation in bundle.payloads.dropFirst(first) {
         guard list.capacity > 0, steps < LiveTables.prefetchScanMax else { return list.requests }
         steps += 1
         if let header = SwarmOperation.peekAction(of: operation) { add(header.question, to: &list) }

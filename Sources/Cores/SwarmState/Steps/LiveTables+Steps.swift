@@ -27,15 +27,15 @@ extension LiveTables {
   ) -> Bool {
     if next == 0 { recordOwner(bundle.header.node, of: bundle.header.lane) }
     var isComplete = resume(within: &budget, into: &rows)
-    while isComplete, next < bundle.operations.count, budget > 0 {
+    while isComplete, next < bundle.payloads.count, budget > 0 {
       let operation = PreparedOperation(
-        bundle.operations[next], at: bundle.stamp(ofOperation: next)
+        bundle.payloads[next], at: bundle.stamp(ofOperation: next)
       ) { canonicalForms.entry(for: $0) }
       prepared.append(operation)
       isComplete = apply(operation, within: &budget, into: &rows)
       next += 1
     }
-    return isComplete && next == bundle.operations.count
+    return isComplete && next == bundle.payloads.count
   }
 
   /// Applies a whole bundle, reading evicted answers synchronously; for callers that may block.

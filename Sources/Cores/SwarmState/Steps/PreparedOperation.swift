@@ -92,7 +92,7 @@ package struct PreparedBundle: Sendable {
     self.operations =
       operations
       ?? bundle.operations.indices.map {
-        PreparedOperation(bundle.operations[$0], at: bundle.stamp(ofOperation: $0))
+        PreparedOperation(bundle.payloads[$0], at: bundle.stamp(ofOperation: $0))
       }
     precondition(self.operations.count == bundle.operations.count, "a bundle is partly prepared")
   }

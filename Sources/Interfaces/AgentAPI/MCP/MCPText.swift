@@ -48,10 +48,11 @@ enum MCPText {
 
   /// Renders a panel's answer, or instructions to wait for it.
   static func consultationSummary(_ view: JSONValue) -> String {
-    let fields = ["answer", "drafts", "summary", "decidedBy", "dissent", "receipt"].compactMap {
-      key in
-      view[key].map { JSONMember(key: key, value: $0) }
-    }
+    let fields = ["answer", "drafts", "summary", "decidedBy", "dissent", "conclusive", "receipt"]
+      .compactMap {
+        key in
+        view[key].map { JSONMember(key: key, value: $0) }
+      }
     guard view["receipt"] == nil else { return lines(.object(fields)) }
     return
       "The panel is still working; call await_consultation with consultation \(format(view["id"]))."

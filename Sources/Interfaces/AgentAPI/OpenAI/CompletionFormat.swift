@@ -1,8 +1,9 @@
-internal import PanelCore
-internal import Operations
-internal import PanelService
 internal import JSONText
+internal import Operations
+internal import PanelCore
+internal import PanelService
 internal import Primitives
+internal import Records
 internal import ServiceKit
 
 /// A wire format of OpenAI's API: Chat Completions or Responses.
@@ -81,6 +82,7 @@ extension ConsultationView {
       "question": .string(id), "decidedBy": .text(consultation.basis?.rawValue),
       "asked": .number(askedCount), "askedEveryone": .bool(consultation.askedEveryone),
       "answered": .number(consultation.drafts.count),
+      "conclusive": verdict.map { .bool($0.isConclusive) },
       "agreeing": .number(consultation.agreeingCount),
       "author": .text(author),
       "final": .bool(true), "value": answer?["value"], "summary": .string(summary),

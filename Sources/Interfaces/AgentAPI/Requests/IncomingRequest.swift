@@ -117,17 +117,26 @@ final class IncomingRequest {
     }
     let query = try route.endpoint.query.read(query: request.query.map { ($0.name, $0.value) })
       .get()
-    let body = try readBody()
+    var signed: JSONValue?
+    let body = try readBody(signed: &signed)
     var context = RequestContext(
       by: credentials, after: position, try options(query),
       path: route.names(in: segments), bytes: request.body, since: start,
       isDisconnected: isDisconnected)
     context.readOnlyOrigin = entry.readOnlyNode
+    context.unverified = signed
     return (context, body ?? query)
   }
 
-  private func readBody() throws(APIProblem) -> FieldValues? {
+  private func readBody(signed: inout JSONValue?) throws(APIProblem) -> FieldValues? {
     guard let rule = route.endpoint.body else {
+      // Anything else is rejected below.
+      if route.endpoint.isLaneWrite, let fields = (try? JSONValue.parse(request.body))?.object,
+        fields.map(\.key) == ["signed"]
+      {
+        signed = fields[0].value
+        return nil
+      }
       // Many clients send an empty object with every POST.
       guard
         request.body.isEmpty
@@ -149,7 +158,8 @@ final class IncomingRequest {
     } catch {
       throw problem(for: error)
     }
-    return try rule.read(value).get()
+    if route.endpoint.isLaneWrite { signed = value["signed"] }
+    return try rule.read(signed == nil ? value : value.merging(["signed": nil])).get()
   }
 
   func problem(for error: JSONError) -> APIProblem {

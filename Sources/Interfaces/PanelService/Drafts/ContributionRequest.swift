@@ -62,15 +62,9 @@ struct ContributionRequest: Request {
       "With a temporary cause, the time until the member can answer again."),
   ]
 
-  /// The anonymous name of a candidate: A to Z, then AA and so on.
-  static func label(_ position: Int) -> String {
-    let letter = String(UnicodeScalar(UInt8(65 + position % 26)))
-    return position < 26 ? letter : "A" + letter
-  }
-
   /// Returns a ballot's scores in the order of its candidates.
   func ballot(candidates count: Int) throws(APIProblem) -> [UInt8] {
-    let (json, labels) = (JSONValue(parsing: scores ?? ""), (0..<count).map(Self.label))
+    let (json, labels) = (JSONValue(parsing: scores ?? ""), (0..<count).map(TaskContent.label))
     let values = labels.compactMap { json?[$0]?.fixedPoint(scale: 0).flatMap(UInt8.init(exactly:)) }
     guard json?.object?.count == count, values.count(where: { $0 <= PanelLimits.scoreMax }) == count
     else {

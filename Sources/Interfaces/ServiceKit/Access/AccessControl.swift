@@ -114,8 +114,9 @@ package final class AccessControl {
   ) throws(APIProblem) -> Deferred<Credentials> {
     let digest = Blake2b.hash(token, .bearerToken)
     var secret: Digest { Blake2b.hash(token, .answerSalt) }
+    let custody = backend.authority == nil ? nil : token
     if let agent = backend.agent(forTokenDigest: digest) {
-      return .now(Credentials(agent: agent, secret: secret, keyDigest: digest))
+      return .now(Credentials(agent: agent, secret: secret, keyDigest: digest, token: custody))
     }
     if isOperator(digest) {
       if acceptsOperator { return .now(Credentials(isOperator: true, keyDigest: digest)) }
@@ -125,7 +126,7 @@ package final class AccessControl {
     let problem = acceptsOperator ? unknownBearer : Self.unknownAgent
     return try awaitAgent(problem) { [self] in
       backend.agent(forTokenDigest: digest)
-    }.map { Credentials(agent: $0, secret: secret, keyDigest: digest) }
+    }.map { Credentials(agent: $0, secret: secret, keyDigest: digest, token: custody) }
   }
 
   private static let unknownAgent = APIProblem(

@@ -22,16 +22,19 @@ package final class Credentials: Sendable {
   package let secret: Digest
   /// The digest of the request's API key.
   let keyDigest: Digest?
+  /// In a signed swarm, the request's API key, from which a custodial agent's signing key derives.
+  let token: [UInt8]?
 
   package init(
     agent: AgentSummary? = nil, session: SessionToken? = nil, isOperator: Bool = false,
-    secret: Digest = .zero, keyDigest: Digest? = nil
+    secret: Digest = .zero, keyDigest: Digest? = nil, token: [UInt8]? = nil
   ) {
     self.agent = agent
     self.session = session
     self.isOperator = isOperator
     self.secret = secret
     self.keyDigest = keyDigest
+    self.token = token
   }
 
   /// The agent's capabilities, restricted to those of the session.

@@ -51,6 +51,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
   case claimLost = "claim-lost"
   case messageState = "message-state"
   case isolation = "isolation"
+  case signatureRequired = "signature-required"
   case wrongNode = "wrong-node"
   case swarmFull = "swarm-full"
 
@@ -62,7 +63,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     switch self {
     case .malformedJSON: 400
     case .unauthenticated: 401
-    case .forbidden, .isolation: 403
+    case .forbidden, .isolation, .signatureRequired: 403
     case .notFound, .unknownSwarm: 404
     case .methodNotAllowed: 405
     case .notAcceptable: 406
@@ -94,7 +95,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     switch self {
     case .malformedJSON: "The body is not valid JSON"
     case .unauthenticated: "A valid bearer token is required"
-    case .forbidden: "Permission denied"
+    case .forbidden, .signatureRequired: "Permission denied"
     case .notFound: "Resource not found"
     case .methodNotAllowed: "Method not allowed"
     case .notAcceptable: "No acceptable media type is available"

@@ -1,3 +1,4 @@
+package import JSONText
 package import Primitives
 package import Records
 package import SwarmState
@@ -40,6 +41,10 @@ package struct RequestContext {
   package var isInternal = false
   /// The durations of the write's phases, if the API reports them.
   package var timing: WriteTiming?
+  /// The body's field `signed`, until the pipeline has verified it.
+  package var unverified: JSONValue?
+  /// The statements that the client has signed.
+  package var signed: SignedStatements?
 
   package init(
     by credentials: Credentials, after position: SwarmPosition,

@@ -73,10 +73,12 @@ package struct LaneWrite {
     if isLimited, let refusal = admit(operations.count).refusal { throw refusal }
     let level = releasesEarly ? .local : context.options.level
     let group = record(of: operations, result: result).map { operations + [$0] } ?? operations
+    let envelopes = try envelopes(of: group)
     let submission: Deferred<WriteResult> = .later { done in
       writer.inFlight.formUnion(objects)
       backend.submit(
-        group, level: level, deadlineMilliseconds: context.remainingMilliseconds(at: backend.now)
+        group, envelopes: envelopes, level: level,
+        deadlineMilliseconds: context.remainingMilliseconds(at: backend.now)
       ) {
         writer.inFlight.subtract(objects)
         unlock()

@@ -83,6 +83,7 @@ package struct WriteMetrics {
   var writesLimited: UInt64 = 0
   var writesFailed: UInt64 = 0
   var replays: UInt64 = 0
+  var envelopesVerified: UInt64 = 0
 }
 
 extension WriteMetrics: MetricSource {
@@ -92,6 +93,8 @@ extension WriteMetrics: MetricSource {
       ("reached", \.writesReached), ("undecided", \.writesUndecided),
       ("overloaded", \.writesOverloaded), ("limited", \.writesLimited),
       ("failed", \.writesFailed)),
+    "swarmoracle_request_envelopes_verified_total": Metric(
+      "Agents' envelopes that were verified in requests.", \.envelopesVerified),
     "swarmoracle_replays_total": Metric(
       "Retried writes that returned the result of an earlier request.", \.replays),
   ]

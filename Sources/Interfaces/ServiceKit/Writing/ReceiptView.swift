@@ -111,6 +111,7 @@ extension ResultCode {
     case .wrongDelegates: "the question named the wrong delegates"
     case .limitReached: "there were too many panels, open consultations or exporters"
     case .expired: "retention had removed the question"
+    case .wrongContext: "it was signed for another task or version of the panel"
     case nil: "the operation was rejected with code \(code)"
     }
   }

@@ -10,6 +10,7 @@ extension AgentCommands {
       isSuspended: true),
     suspension(
       "reinstate", "Reinstate a suspended agent", "its key works again", isSuspended: false),
+    revoke,
   ]
 
   private static let exampleAgent = "a41b77c2"
@@ -38,6 +39,22 @@ extension AgentCommands {
     let replacement = try KeyReplacer(agent: agent, arguments)
     let reply = try replacement.run(console)
     return print(reply, ["id"], arguments, console, extra: [("token", "in \(replacement.target)")])
+  }
+
+  private static let revoke = Subcommand(
+    "agent revoke", group: .agent, summary: "Revoke an agent of a signed swarm for good",
+    usage: "ID",
+    details: "Requires the admin's key file. The agent leaves the electorate.", options: common,
+    positionalMax: 1,
+    examples: [.init("agent revoke \(exampleAgent) --signing-key admin.key", "it cannot be undone")]
+  ) { arguments, console in
+    let (text, client) = try (
+      checkedAgent(arguments.argument(0, "ID")), APIOptions.authorized(arguments)
+    )
+    let agent = try client.agentID(text)
+    console.write(
+      arguments, try client.post("/v1/agents/\(agent)/revoke", [:]), "agent \(agent) is revoked\n")
+    return ExitStatus.success
   }
 
   private static func suspension(

@@ -33,6 +33,8 @@ enum AgentCommands {
         "ask, answer, resolve or a category; may be repeated (default: ask and answer)"),
       .flag("read-only", "an agent that can only read, such as a dashboard"),
       .flag("exporter", "a read-only agent for export --name NAME; needs the operator token"),
+      .flag("custodial", "in a signed swarm, let nodes sign for it; it gets a plain token"),
+      .value("identity", "HEX", "in a signed swarm, register a key from signing-key create"),
       .value("save", "FILE", "write the token to FILE, readable only by you"),
     ],
     examples: [
@@ -53,10 +55,22 @@ enum AgentCommands {
     guard !(body.isReadOnly || body.isExporter) || body.capabilities.isEmpty else {
       throw UsageError("--read-only and --exporter cannot be combined with --capability")
     }
-    let token = body.token
+
     let client = try APIOptions.client(
       arguments, token: try APIOptions.tokenOrOperator(arguments),
       positions: APIOptions.positions(arguments, tokenFile: arguments.value("save")))
+    body.isCustodial = arguments.has("custodial")
+    if let identity = arguments.value("identity") {
+      guard !arguments.has("save") else { throw UsageError("--identity creates no key to --save") }
+      let agent = try client.post(
+        "/v1/agents/register", body.body.merging(["identity": .string(identity)]))
+      return print(agent, ["id", "name", "capabilities"], arguments, console)
+    }
+    body = body.keyed(by: client)
+    let token = body.token
+    guard arguments.has("save") || !AgentKey.isKey(token) else {
+      throw UsageError("--save is missing: name the agent's key file")
+    }
     // A token that cannot be saved or printed must not be registered.
     let tokenPath = arguments.value("save")
     if let tokenPath {
@@ -66,7 +80,9 @@ enum AgentCommands {
     }
     let agent: JSONValue
     do {
-      agent = try client.post(path("/v1/agents/register", arguments), body.body)
+      agent = try client.post(path("/v1/agents/register", arguments), body.body).merging([
+        "apiKey": nil, "signingKey": nil,
+      ])
     } catch {
       if let tokenPath { try cleanUpToken(tokenPath, after: error, client, console) }
       throw error

@@ -57,8 +57,12 @@ enum AgentList {
       table.append(
         kind.columns.map { column in
           let value = find(column.path, in: entry)
-          if column.path == "name", entry["suspended"]?.bool == true {
-            return Table.Cell("\(value.map(cell) ?? "") (suspended)")
+          if column.path == "name",
+            let mark = ["revoked", "suspended", "custodial"].first(where: {
+              entry[$0]?.bool == true
+            })
+          {
+            return Table.Cell("\(value.map(cell) ?? "") (\(mark))")
           }
           return Table.Cell(
             column.path == "accuracyBound" ? OutcomeText.percent(value) : value.map(cell) ?? "-")

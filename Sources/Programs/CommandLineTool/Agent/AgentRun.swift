@@ -78,6 +78,9 @@ enum AgentRun {
   static func clientSettings(
     _ arguments: ArgumentList, token: String, tokenFile: String?
   ) throws -> QuestionClient.Settings {
+    if AgentKey.isKey(token), let tokenFile {
+      try AgentSigner.of(AgentKey(text: token)).keepJournal(in: tokenFile + ".pending")
+    }
     var clientSettings = QuestionClient.Settings(
       endpoints: try APIOptions.endpoints(arguments), token: token)
     clientSettings.consistency = arguments.value("consistency") ?? "local"

@@ -39,9 +39,13 @@ struct KeyReplacer {
     let client = try APIOptions.authorized(arguments)
     let isResumed = Files.exists(stagedPath)
     if !isResumed {
-      try Files.create(stagedPath, Array("\(AgentRegistration.freshToken())\n".utf8), mode: 0o600)
+      let token = AgentRegistration.freshToken()
+      var own = agent == nil ? client.agentKey : nil
+      own?.token = token
+      try Files.create(stagedPath, Array("\(own?.text ?? token)\n".utf8), mode: 0o600)
     }
-    let key = try APIOptions.validatedSecret(SecretFile.read(stagedPath), from: stagedPath)
+    let staged = try APIOptions.validatedSecret(SecretFile.read(stagedPath), from: stagedPath)
+    let key = try AgentKey.isKey(staged) ? AgentKey(text: staged).token : staged
     // Identical for every attempt with this key, without revealing it.
     let idempotencyKey = Blake2b.hash(Array("replace-key \(key)".utf8), .bearerToken).hexadecimal
     let reply: JSONValue

@@ -39,8 +39,15 @@ struct OutcomeText {
     let winner = OutcomeText.text(outcome["winner"]).map { "leading answer: \($0)" }
     var lines = [
       "\(phase == "CLOSED" ? "CLOSED without consensus" : phase), "
-        + (winner ?? "too few answers for an outcome")
+        + (winner
+          ?? (outcome["winner"] == nil && outcome["settled"]?.bool == false
+            ? "no verdict yet" : "too few answers for an outcome"))
     ]
+    if let isConclusive = outcome["conclusive"]?.bool {
+      lines.append(
+        isConclusive ? "conclusive" : "not conclusive: a faulty node could have chosen this outcome"
+      )
+    }
     if let truth = OutcomeText.text(outcome["resolution"]?["value"]) {
       let aliases = (outcome["resolution"]?["aliases"]?.array ?? []).map(AgentList.cell)
       lines.append("ground truth: \(([truth] + aliases).joined(separator: " or "))")

@@ -4,6 +4,7 @@ internal import JSONText
 internal import LaneStorage
 internal import Platform
 internal import ProgramKit
+internal import Records
 internal import SwarmRuntime
 internal import Telemetry
 
@@ -64,7 +65,7 @@ enum BackupCreateCommand {
     let (target, recipients) = (
       try arguments.value("to").map(Files.absolute), arguments.values("recipient")
     )
-    if AdminRequests.isRunning(directory) {
+    if AdminRequests.isRunning(directory), !isSignedOrphan(swarm, at: directory) {
       let line = AdminRequests.backup(
         to: target, isFull: arguments.has("full"), recipients: recipients)
       return try AdminRequests.send(
@@ -76,6 +77,18 @@ enum BackupCreateCommand {
       try ArchiveRecipient(text: $0, source: "--recipient")
     }
     return try backUpOffline(directory, swarm ?? Genesis.swarmName, request)
+  }
+
+  /// Whether a running node has closed a signed swarm, and only keeps its files.
+  private static func isSignedOrphan(_ swarm: String?, at directory: String) -> Bool {
+    // Without access to the node's files, the node itself is asked.
+    guard let swarm, let node = try? NodeConfiguration(loading: directory),
+      (try? node.hosting(named: swarm))?.genesis.swarm?.isSigned == true,
+      let copies = try? Survivor.all(of: node, isRunning: true).filter({
+        $0.name == swarm || Files.name(of: $0.directory) == swarm
+      })
+    else { return false }
+    return copies.allSatisfy { $0.log != nil && $0.state != .hosted }
   }
 
   private static func backUpAll(in directory: String, _ arguments: ArgumentList, _ console: Console)

@@ -1,11 +1,13 @@
-internal import Platform
 internal import Configuration
 internal import ExecutionCore
 internal import JSONText
+internal import Operations
+internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import ProofFiles
 internal import Records
+internal import SwarmOracleClient
 
 /// The `verify-proof` command, which verifies a proof or receipt against only the genesis.
 enum VerifyProofCommand {
@@ -14,7 +16,7 @@ enum VerifyProofCommand {
     summary: "Verify a proof or a receipt offline against the genesis", usage: "FILE",
     details: """
       FILE is a response from /v1/proofs/operation, /v1/proofs/row,
-      /v1/operations/../receipt or /v1/consultations/../receipt, which is also recounted;
+      or the receipt of an operation, a question or a consultation, which is recounted;
       - reads standard input. No node is contacted. Exits 1 if the proof is invalid.
       """,
     options: [LedgerArguments.genesis, .output], positionalMax: 1,
@@ -58,12 +60,16 @@ enum VerifyProofCommand {
           "this is an exported ledger: verify it with \(ThisProgram.name) ledger verify")
       }
       let value = try ProofFile.parse(bytes)
+      guard value["verdict"] == nil else {
+        throw .format("this is a result; its field verdict is the receipt")
+      }
       switch value["format"]?.string {
       case ProofFile.receiptFormat:
         let file = try ReceiptFile(json: value)
         try file.receipt.verify(trust.chain, with: file.proof)
         add(file.receipt, isInitialMember: genesis.voter(file.receipt.node) != nil)
         if let proof = file.proof { add(proof, try proof.verify(trust, tables: Ledger.schemas)) }
+      case ProofFile.verdictFormat: add(try VerdictReceipt(value, trust))
       case ProofFile.consultationFormat:
         let verified = try VerifiedConsultation(value, trust)
         lines = verified.lines
@@ -86,6 +92,21 @@ enum VerifyProofCommand {
             + (isInitialMember ? ", an initial member" : ", not an initial member")
         ),
       ]
+    }
+
+    private mutating func add(_ receipt: VerdictReceipt) {
+      let (verdict, draft) = (receipt.verdict, receipt.draft)
+      let message = receipt.prompt?["messages"]?.array?.last { $0["role"] == "user" }
+      let facts: [(String, String?)] = [
+        ("verdict", QuestionID(verdict.subject)?.description),
+        ("question", receipt.question?.text ?? message?["content"]?.string),
+        ("phase", verdict.phase),
+        ("answer", draft?["toolCalls"]?.compactText ?? draft?["content"]?.string ?? verdict.answer),
+        ("supporters", "\(verdict.supporters) of \(verdict.electorate)"),
+        ("conclusive", verdict.isConclusive ? "yes" : "no"),
+      ]
+      lines = facts.compactMap { name, value in value.map { (name, $0) } }
+      add(receipt.state)
     }
 
     private mutating func add(_ proof: LedgerProof, _ state: ProvenState) {

@@ -22,8 +22,12 @@ enum MCPCommand {
       try urls.isEmpty
       ? APIOptions.endpoints(arguments)
       : urls.map { APIClient.address(String($0), swarm: arguments.swarm) }
+    let token = try APIOptions.token(arguments)
+    guard token.map(AgentKey.isKey) != true else {
+      throw UsageError("MCP cannot sign; use an agent that was registered with --custodial")
+    }
     let bridge = MCPBridge(
-      endpoints, token: try APIOptions.token(arguments),
+      endpoints, token: token,
       authorityFile: try APIOptions.trustedAuthority(arguments), console)
     // Some clients connect stdio to sockets, which cannot be opened by path. A read error counts as
     // the end of input.

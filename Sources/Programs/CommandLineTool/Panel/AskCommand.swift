@@ -26,6 +26,8 @@ enum AskCommand {
         "the answer type, such as integer or date"),
       .value("truth", "ANSWER", "afterwards declare this the correct answer, for panel report"),
       .flag("everyone", "ask and await every member, so that the truth is learned from"),
+      .flag(
+        "allow-inconclusive", "in a signed swarm, accept an answer that a node could have chosen"),
       .value("receipt", "FILE", "save the receipt, with all texts, for verify-proof"),
     ] + PanelSetting.ofQuestions.map(\.option) + PanelHome.options, positionalMax: 1,
     examples: [
@@ -78,9 +80,24 @@ enum AskCommand {
       consultation = try client.send("PUT", path + "/truth", ["value": .string(truth)])
     }
     if let file = arguments.value("receipt") {
-      try Files.save(file, JSONLayout.bytes(try client.get(path + "/receipt")))
+      try Files.save(
+        file, JSONLayout.bytes(consultation["verdict"] ?? client.get(path + "/receipt")))
     }
-    guard consultation["answer"] == nil else { return ExitStatus.success }
+    return try status(
+      of: consultation, at: path, allowsInconclusive: arguments.has("allow-inconclusive"))
+  }
+
+  private static func status(of consultation: JSONValue, at path: String, allowsInconclusive: Bool)
+    throws -> Int32
+  {
+    if consultation["answer"] != nil {
+      guard consultation["conclusive"]?.bool == false, !allowsInconclusive else {
+        return ExitStatus.success
+      }
+      throw WorkFailure(
+        "the answer is not conclusive: a faulty node could have chosen it; see --allow-inconclusive"
+      )
+    }
     let reason =
       consultation["phase"] == "failed" || consultation["drafts"] != nil
       ? consultation["summary"]?.string : nil
@@ -103,6 +120,7 @@ enum AskCommand {
         ("value", consultation["answer"]?["value"].map(excerpt)),
         ("reasoning", consultation["answer"]?["reasoning"].map(excerpt)),
         ("agreement", consultation["summary"]?.string),
+        ("conclusive", consultation["conclusive"]?.bool.map { $0 ? "yes" : "no" }),
         ("confidence", consultation["confidence"].map { String($0.compactText.prefix(4)) }),
       ]
       + (dissent.isEmpty ? ["none"] : dissent).map {

@@ -11,6 +11,7 @@ internal import ProgramKit
 /// D/panels/NAME/panel.json    its options and nodes, and the process of its members
 ///               owner.token   the agent that defines it
 ///               api.key       the agent that asks it
+///               asker.key     in a signed swarm, the agent with which `ask` signs
 ///               members/      the members' tokens and budget counters
 ///               panel.log     the members' output
 /// ```
@@ -19,6 +20,8 @@ struct PanelHome {
     "name", "NAME", "the panel (default: the only one in DIR, or swarm)")
   static let directory = Option.value(
     "dir", letter: "d", "DIR", "directory of the cluster and its panels (default: swarm)")
+  /// The default swarm of `panel up --signed`.
+  static let signedSwarm = "signed"
   /// The options of commands that use a panel.
   static let options = [
     name, directory, APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output,
@@ -44,12 +47,17 @@ struct PanelHome {
 
   init(_ arguments: ArgumentList) throws {
     let root = arguments.value("dir") ?? LocalCluster.defaultDirectory
-    let all = Self.all(in: root).filter { $0.swarm == arguments.swarm }
+    let homes = Self.all(in: root)
+    let isSigned =
+      !homes.isEmpty
+      && homes.allSatisfy { $0.swarm == Self.signedSwarm && Files.exists($0.askerFile) }
+    let swarm = arguments.swarm ?? (isSigned ? Self.signedSwarm : nil)
+    let all = homes.filter { $0.swarm == swarm }
     let runningPanels = all.filter { $0.process != nil }
     let defaultName = [runningPanels, all].first { $0.count == 1 }?[0].name
     try self.init(
       arguments.value("name") ?? defaultName ?? PanelDefinition.defaultName, in: root,
-      swarm: arguments.swarm)
+      swarm: swarm)
   }
 
   static func all(in root: String) -> [PanelHome] {
@@ -64,6 +72,7 @@ struct PanelHome {
   var path: String { "\(root)/panels/\(name)" + (swarm.map { "@\(APIClient.escaped($0))" } ?? "") }
   var keyFile: String { path + "/api.key" }
   var ownerFile: String { path + "/owner.token" }
+  var askerFile: String { path + "/asker.key" }
   var logFile: String { path + "/panel.log" }
   /// The marker file showing that `panel up` started the nodes, with their pids and start times.
   var clusterMarker: String { root + "/panels/.cluster" }
@@ -134,7 +143,7 @@ struct PanelHome {
     let nodes = try endpoints(arguments).map(APIClient.address)
     try requireRunning(nodes)
     let usesPanelNodes = nodes.allSatisfy { state?["nodes"]?.array?.contains(.string($0)) == true }
-    let file = asOwner ? ownerFile : keyFile
+    let file = asOwner ? ownerFile : Files.exists(askerFile) ? askerFile : keyFile
     let token =
       try usesPanelNodes && arguments.value("token-file") == nil
       ? APIOptions.validatedSecret(SecretFile.read(file), from: file)

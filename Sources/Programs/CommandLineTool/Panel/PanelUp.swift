@@ -26,6 +26,7 @@ struct PanelUp {
       .value("asker", "ID", "also admit this agent as an asker; may be repeated"),
       .value("nodes", "N", "size of a new cluster (default: 1)"),
       .value("base-port", "PORT", "node i of a new cluster uses PORT + i (default: any)"),
+      .flag("signed", "use a signed swarm of the local cluster, on four nodes"),
       .flag("detach", "run the members in the background (the default)"),
       .flag("foreground", "run the members until Ctrl-C, then as panel down"),
       .flag("keep", "with --foreground, stop only the members: clients get 503, and retry"),
@@ -80,7 +81,8 @@ struct PanelUp {
     file = try ModelRun.file(arguments, at: arguments.positional.first)
     home = try PanelHome(
       arguments.value("name") ?? file.name ?? PanelDefinition.defaultName,
-      in: arguments.value("dir") ?? LocalCluster.defaultDirectory, swarm: arguments.swarm)
+      in: arguments.value("dir") ?? LocalCluster.defaultDirectory,
+      swarm: arguments.swarm ?? (arguments.has("signed") ? PanelHome.signedSwarm : nil))
     members = try ModelRun.members(of: file, arguments, isPanel: true, console)
     for option in ["member", "asker"] {
       if let text = arguments.values(option).first(where: { AgentID(text: $0) == nil }) {
@@ -185,7 +187,7 @@ struct PanelUp {
     let open = { try LocalCluster(opening: home.root, launcher: launcher) }
     let isNew = !LocalCluster.exists(in: home.root)
     if try isNew || open().running.isEmpty {
-      let size = arguments.value("nodes") ?? (isNew ? "1" : nil)
+      let size = arguments.value("nodes") ?? (isNew ? arguments.has("signed") ? "4" : "1" : nil)
       let cluster = try ClusterUp(arguments, console, launcher, size: size).start().0
       try Files.replace(home.clusterMarker, with: PanelCommands.marker(of: cluster))
     }
@@ -196,6 +198,9 @@ struct PanelUp {
           + " it, or choose another --dir"
       )
     }
+    if arguments.has("signed"), let swarm = home.swarm {
+      try SwarmCreation.createSigned(swarm, in: cluster, console)
+    }
     let running = cluster.running
     return (running + cluster.indices.filter { !running.contains($0) }).map {
       cluster.endpoints[$0 - 1]
@@ -203,11 +208,16 @@ struct PanelUp {
   }
 
   private func define(at nodes: [String], _ credentials: APICredentials) throws {
+    let isSigned = credentials.client(nodes).agentKey != nil
+    guard isSigned || !arguments.has("signed") else {
+      throw UsageError("--signed with other nodes needs the admin's --signing-key")
+    }
     let prefix = home.name.prefix(40)
     let owner = try ensureAgent(
       "\(prefix) owner", "Defines a panel.", home.ownerFile, nodes, credentials)
-    let asker = try ensureAgent(
-      "\(prefix) asker", "Asks a panel.", home.keyFile, nodes, credentials)
+    let askers = try ([home.keyFile] + (isSigned ? [home.askerFile] : [])).map {
+      try ensureAgent("\(prefix) asker", "Asks a panel.", $0, nodes, credentials).id
+    }
     let ids = try members.map {
       try ensureAgent(
         $0.name, ModelRun.summary, "\(home.path)/members/\($0.file).token", nodes, credentials
@@ -215,7 +225,7 @@ struct PanelUp {
     }
     let body = procedure.merging([
       "members": .strings(ids + arguments.values("member")),
-      "askers": .strings([asker.id] + arguments.values("asker")),
+      "askers": .strings(askers + arguments.values("asker")),
     ])
     let path = "/v1/panels/\(home.name)"
     // Members on other hosts may poll fewer nodes.
@@ -245,7 +255,10 @@ struct PanelUp {
   ) throws -> (id: String, client: APIClient) {
     let retries = RetryPolicy.standard(milliseconds: 15_000)
     let registrar = credentials.client(nodes, retryPolicy: retries)
-    let agent = try ProgramKit.AgentRegistration(name, summary, "ask").keeping(tokenIn: path)
+    var registration = ProgramKit.AgentRegistration(name, summary, "ask")
+    // OpenAI clients cannot sign.
+    registration.isCustodial = path == home.keyFile && registrar.agentKey != nil
+    let agent = try registration.keyed(by: registrar).keeping(tokenIn: path)
     let client = APICredentials(
       token: agent.registration.token, authorityFile: credentials.authorityFile
     ).client(nodes, retryPolicy: retries)

@@ -7,7 +7,7 @@ internal import ProgramKit
 struct SavedPanelOptions {
   /// The options that concern one run, or the cluster, which saves its own.
   private static let unsaved: Set = [
-    "nodes", "base-port", "detach", "foreground", "keep", "dir", "output",
+    "nodes", "base-port", "detach", "foreground", "keep", "signed", "dir", "output",
   ]
   private static let paths: Set = ["key-file", "ca-file", "token-file"]
   private static let keySources: Set = ["key-file", "key-variable"]
@@ -33,7 +33,9 @@ struct SavedPanelOptions {
       }
     }
     var restored = try ArgumentList(
-      words + ["--name=\(home.name)"] + earlier.positional, options: all, positionalMax: 1)
+      words + ["--name=\(home.name)"]
+        + (given.has("swarm") ? [] : home.swarm.map { ["--swarm=\($0)"] } ?? [])
+        + earlier.positional, options: all, positionalMax: 1)
     if restored.has("context") { try restored.loadContext() }
     return restored
   }

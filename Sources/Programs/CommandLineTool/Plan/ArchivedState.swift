@@ -29,7 +29,10 @@ struct ArchivedState {
   /// The swarms that are left out for lack of `--all`.
   var skipped: [String] = []
 
-  var exitStatus: Int32 { missing.isEmpty ? ExitStatus.success : ExitStatus.failure }
+  var exitStatus: Int32 {
+    missing.isEmpty && !swarms.contains(where: Self.isSigned)
+      ? ExitStatus.success : ExitStatus.failure
+  }
 
   /// Returns the closure that builds the initial members' data and reports its progress.
   func initialState(_ console: Console) -> ClusterBootstrap.StateBuilder {
@@ -66,12 +69,22 @@ struct ArchivedState {
     }
   }
 
+  private static func isSigned(_ archives: ArchiveSet) -> Bool {
+    // The replay reports an unreadable genesis.
+    (try? archives.genesis())?.swarm?.isSigned == true
+  }
+
   /// Replays the other swarms, and places them on the new members in turn.
   private func restoreSwarms(
     of cluster: Genesis, in directory: String, _ masterKey: MasterKey?, _ console: Console
   ) throws -> [(files: RestoredCluster, swarm: SwarmRestore)] {
     var nodes = cluster.voters.map(\.node)
-    return try swarms.map { archives in
+    return try swarms.compactMap { archives in
+      guard !Self.isSigned(archives) else {
+        console.error(
+          "missing: the signed swarm \(archives.name), whose hosts must each run swarm restore")
+        return nil
+      }
       console.error("replaying the backups of \(archives.name) up to height \(archives.height)")
       let original = try ArchivedSwarm(archives).record
       let (hosts, staging) = (

@@ -1,10 +1,12 @@
-internal import Primitives
-internal import Crypto
 internal import Configuration
-internal import Platform
 internal import ControlCore
+internal import Crypto
 internal import JSONText
+internal import Operations
+internal import Platform
+internal import Primitives
 internal import ProgramKit
+internal import Records
 
 /// The commands that create admin tokens: `swarm create` and `swarm token`.
 enum SwarmCreation {
@@ -18,6 +20,8 @@ enum SwarmCreation {
       environment supplies the defaults of the other options. Only the swarm's admin token
       can register agents, and reads need one of the swarm's tokens, unless you pass --open.
       With --shards, it creates NAME-0, NAME-1 and so on, and --save names a prefix.
+      With --signed, it saves the admin's key file (default: DIR/NAME.admin.key). The hosts
+      are complete IDs in --hosts, or else the first validators of the cluster's genesis.
       """,
     options: ControlTarget.options + [
       .value(
@@ -33,6 +37,8 @@ enum SwarmCreation {
         "validator-changes", "HOW", choices: ["auto", "manual"],
         "auto, or manual (default if strict)"),
       .flag("open", "let anybody register and read"),
+      .flag("signed", "agents sign, so that no faulty node can forge an outcome"),
+      .value("genesis", "FILE", "with --signed, the cluster's genesis (default: DIR/genesis.json)"),
       .value("control-bytes", "SIZE", "quota of its key-value store (default: 1M)"), save,
     ] + SwarmLimits.options, positionalMax: 1,
     examples: [
@@ -47,11 +53,18 @@ enum SwarmCreation {
       ? try (0..<arguments.integer("shards", in: 1...64, default: 1)).map { "-\($0)" } : [""]
     var isReady = true
     for suffix in suffixes {
-      let file = arguments.value("save").map { $0 + suffix } ?? target.tokenFile(of: name + suffix)
+      let file =
+        arguments.value("save").map { $0 + suffix }
+        ?? target.tokenFile(of: name + suffix, isKey: arguments.has("signed"))
       if let file, arguments.has("save"), Files.exists(file) {
         throw UsageError("\(file) exists; choose another --save")
       }
-      let swarm = try create(name + suffix, fields, target.client(), file: file, console)
+      let key = try arguments.has("signed") ? adminKey(of: name + suffix, arguments, target) : nil
+      let swarm = try create(name + suffix, fields, target.client(), file: file, key: key, console)
+      if key == nil, let stale = target.tokenFile(of: name + suffix, isKey: true) {
+        // It would take the place of the new token.
+        try Files.moveIfPresent(stale, to: "\(stale).\(SystemClock.wallMilliseconds)")
+      }
       console.write(arguments, swarm, SwarmCommands.text(of: swarm, console))
       isReady = isReady && swarm["state"] == "active"
     }
@@ -61,14 +74,20 @@ enum SwarmCreation {
 
   static let token = Subcommand(
     "swarm token", group: .swarm, summary: "Replace a swarm's admin token", usage: "NAME",
-    details: "Requires the present admin token or the operator token. The node logs it.",
+    details: "Requires the present admin token or the operator token. The node logs it.\n"
+      + "If --save names a key file, the token in it is replaced.",
     options: ControlTarget.options + [save], positionalMax: 1,
     examples: [.init("swarm token testing --save admin.token", "revoke the old token")]
   ) { arguments, console in
     let (name, target) = try (arguments.swarmName(), ControlTarget(arguments))
+    let file =
+      arguments.value("save")
+      ?? target.tokenFile(
+        of: name, isKey: target.tokenFile(of: name, isKey: true).map(Files.exists) == true)
+    let old = String(decoding: file.flatMap(Files.contents) ?? [], as: UTF8.self)
     let swarm = try post(
-      "/v1/swarms/\(name)/admin-token", [], target.client(),
-      file: arguments.value("save") ?? target.tokenFile(of: name), console)
+      "/v1/swarms/\(name)/admin-token", [], target.client(), file: file,
+      key: AgentKey.isKey(old) ? AgentKey(text: old) : nil, console)
     console.write(arguments, swarm, swarm["adminToken"]?.string.map { $0 + "\n" } ?? "")
     return ExitStatus.success
   }
@@ -100,23 +119,88 @@ enum SwarmCreation {
     return try (settings.object ?? []).filter { !$0.value.isNull } + SwarmLimits.fields(arguments)
   }
 
+  /// Creates a signed swarm in a local cluster, unless it has its admin key.
+  static func createSigned(_ name: String, in cluster: LocalCluster, _ console: Console) throws {
+    let file = APICredentials.adminKeyFile(of: name, in: cluster.directory)
+    guard !Files.exists(file) else { return }
+    let genesis = try Genesis(contentsOf: Files.resolve(Genesis.fileName, in: cluster.directory))
+    _ = try create(
+      name, [], cluster.credentials.client(cluster.endpoints), file: file,
+      key: adminKey(of: name, in: genesis, on: Array(genesis.validators.prefix(4))), console)
+  }
+
+  private static func adminKey(of name: String, _ arguments: ArgumentList, _ target: ControlTarget)
+    throws -> AgentKey
+  {
+    guard
+      let path = arguments.value("genesis")
+        ?? target.directory.map({ Files.resolve(Genesis.fileName, in: $0) }),
+      arguments.has("save") || target.directory != nil
+    else {
+      throw UsageError("--signed needs --genesis and --save, or the cluster's --dir")
+    }
+    let genesis = try Genesis(contentsOf: path)
+    // A node that resolved names could choose the validators.
+    let hosts = try arguments.list("hosts").map { text in
+      guard
+        let key = Digest(hexadecimal: target.localNodes.first { "\($0.index)" == text }?.id ?? text)
+      else {
+        throw UsageError("--hosts has '\(text)': a signed swarm needs complete node IDs")
+      }
+      return NodeID(key: key)
+    }
+    let count = try arguments.integer("replicas", in: 1...SwarmGenesis.hostsMax, default: 4)
+    guard !hosts.isEmpty || count <= max(genesis.validators.count, 4) else {
+      throw UsageError("the genesis has fewer validators; name the --hosts")
+    }
+    return try adminKey(
+      of: name, in: genesis, on: hosts.isEmpty ? Array(genesis.validators.prefix(count)) : hosts)
+  }
+
+  private static func adminKey(of name: String, in cluster: Genesis, on hosts: [NodeID]) throws
+    -> AgentKey
+  {
+    let key = SigningKey(seed: Entropy.digest())
+    let genesis = SwarmGenesis(
+      cluster: cluster.cluster, name: name,
+      nonce: SwarmGenesis.nonce(admin: AgentID(publicKey: key.publicKey)),
+      protocolVersion: SwarmGenesis.signedVersion, validators: hosts, followsHosts: false)
+    guard genesis.isValid else {
+      throw UsageError("a signed swarm needs a name other than main, and 4 to 16 different hosts")
+    }
+    return AgentKey(genesis, token: "", seed: key.seed)
+  }
+
   private static func create(
-    _ name: String, _ fields: [JSONMember], _ client: APIClient, file: String?, _ console: Console
+    _ name: String, _ fields: [JSONMember], _ client: APIClient, file: String?,
+    key: AgentKey? = nil, _ console: Console
   ) throws -> JSONValue {
-    try post(
-      "/v1/swarms", [JSONMember(key: "name", value: .string(name))] + fields, client, file: file,
-      console)
+    var body = JSONValue.object(fields).merging(["name": .string(name)])
+    if let genesis = key?.genesis {
+      body = body.merging([
+        "nonce": .string(genesis.nonce.description),
+        "hosts": .strings(genesis.validators.map(\.key.hexadecimal)), "replicas": nil,
+      ])
+      if let file, Files.exists(file) {
+        throw UsageError("\(file) exists; move it, or pass --save")
+      }
+    }
+    let swarm = try post("/v1/swarms", body.object ?? [], client, file: file, key: key, console)
+    if let key { console.error("its chain ID is \(key.genesis.chain.digest.hexadecimal)") }
+    return swarm
   }
 
   /// Sends a request with a new admin token. The token is on disk before the request leaves, and
   /// replaces the file only once it is in effect.
   private static func post(
-    _ path: String, _ fields: [JSONMember], _ client: APIClient, file: String?, _ console: Console
+    _ path: String, _ fields: [JSONMember], _ client: APIClient, file: String?, key: AgentKey?,
+    _ console: Console
   ) throws -> JSONValue {
     let secret = "so_admin_" + Entropy.digest().hexadecimal
     let token = [JSONMember(key: "adminToken", value: .string(secret))]
     let newFile = file.map { "\($0).\(APIClient.freshKey().prefix(8))" }
-    if let newFile { try Files.create(newFile, Array("\(secret)\n".utf8), mode: 0o600) }
+    let text = key.map { AgentKey($0.genesis, token: secret, seed: $0.seed).text } ?? secret
+    if let newFile { try Files.create(newFile, Array("\(text)\n".utf8), mode: 0o600) }
     let swarm: JSONValue
     do {
       swarm = try client.send(
@@ -134,14 +218,17 @@ enum SwarmCreation {
     if let warning = swarm["warning"]?.string { console.error("warning: \(warning)") }
     guard let file, let newFile else { return .object((swarm.object ?? []) + token) }
     try Files.move(newFile, to: file)
-    console.error("the admin token of \(swarm["name"]?.string ?? "") is in \(file)")
+    console.error(
+      "the admin \(key == nil ? "token" : "key") of \(swarm["name"]?.string ?? "") is in \(file)")
     return swarm
   }
 }
 
 extension ControlTarget {
-  fileprivate func tokenFile(of swarm: String) -> String? {
-    directory.map { APICredentials.adminTokenFile(of: swarm, in: $0) }
+  fileprivate func tokenFile(of swarm: String, isKey: Bool) -> String? {
+    directory.map {
+      (isKey ? APICredentials.adminKeyFile : APICredentials.adminTokenFile)(swarm, $0)
+    }
   }
 
   /// Returns the ID of a node, given its name, its number in a local cluster, or a prefix of the

@@ -53,7 +53,7 @@ enum SwarmFileCommands {
       BackupCommands.finalOnly,
       .flag("allow-copy", "restore beside the original, with paused webhooks"),
       SwarmInstaller.timeout,
-    ], positionalMax: 1,
+    ] + SwarmInstaller.signedOptions, positionalMax: 1,
     examples: [
       .init("swarm restore testing --dir swarm/node-1 --from backups", "after the swarm was lost")
     ]

@@ -12,12 +12,19 @@ internal import SwarmRuntime
 struct SwarmInstaller {
   static let timeout = Option.value(
     "timeout", "TIME", "how long to wait for the other hosts (default: 30m)")
+  static let signedOptions: [Option] = [
+    .value(
+      "validators", "ID,…", "for a signed swarm, the nodes that each run this command, in order"),
+    .value("admin", "ID", "for a signed swarm, the ID of a new key from signing-key create"),
+  ]
   private static let requestMilliseconds = 600_000
 
   let node: NodeConfiguration
   private let name: String
   private let protects: Bool
   private let isCopy: Bool
+  private let admin: AgentID?
+  private let validators: [NodeID]
   private let waitMilliseconds: Int
   private let console: Console
 
@@ -27,6 +34,17 @@ struct SwarmInstaller {
     )
     waitMilliseconds = try arguments.milliseconds("timeout", in: 0...86_400_000) ?? 1_800_000
     node = try NodeConfiguration(loading: Files.absolute(arguments.required("dir")))
+    admin = arguments.value("admin").flatMap { AgentID(text: $0) }
+    let listed = arguments.list("validators")
+    validators =
+      listed.isEmpty ? [node.node] : listed.compactMap { Digest(hexadecimal: $0).map(NodeID.init) }
+    guard
+      listed.isEmpty && !arguments.has("admin")
+        || admin != nil && validators.count == listed.count && validators.contains(node.node)
+    else {
+      throw UsageError(
+        "--admin needs a key's ID, and --validators complete node IDs, including this node's")
+    }
     // Checks that the node is running before the replay, which may take long.
     _ = try send(["command": "status"])
   }
@@ -34,6 +52,9 @@ struct SwarmInstaller {
   /// Returns the exit status.
   func install(_ archives: ArchiveSet, trust: Genesis?) throws -> Int32 {
     let original = try ArchivedSwarm(archives)
+    guard trust != nil || !original.record.genesis.isSigned else {
+      throw UsageError("a signed swarm is restored only with its trusted --genesis")
+    }
     let (reply, memories) = try create(from: archives, trust: trust)
     console.line(
       reply["resumed"]?.bool == true
@@ -44,7 +65,8 @@ struct SwarmInstaller {
     }
     let missing =
       protects
-      ? try grow(like: original.record) + (reply["missing"]?.array?.compactMap(\.string) ?? [])
+      ? try (admin == nil ? grow(like: original.record) : [])
+        + (reply["missing"]?.array?.compactMap(\.string) ?? [])
       : gaps(original)
     for line in missing { console.error("missing: \(line)") }
     if !protects, !missing.isEmpty {
@@ -59,13 +81,21 @@ struct SwarmInstaller {
     try TemporaryDirectory.withExclusive("swarm", in: "\(node.dataDirectory)/restoring") {
       staging in
       let restored = try SwarmRestore.prepare(
-        archives, trust: trust, as: name, on: [node.node], of: node.genesis, under: node.masterKey,
+        archives, trust: trust, as: name, on: validators, of: node.genesis, admin: admin,
+        under: node.masterKey,
         in: staging)
       let report = try restored.complete([(node.nodeKey, restored.data)], console)
+      if admin != nil {
+        console.error("the new chain ID is \(restored.genesis.chain.digest.hexadecimal)")
+        console.error(
+          "its genesis will be \(node.swarmsDirectory)/"
+            + "\(restored.genesis.swarm?.directoryName ?? name)/\(Genesis.fileName)")
+
+      }
       return (
         try send([
           "command": "restore", "from": .string(staging), "allowCopy": .bool(isCopy),
-          "protect": .bool(protects),
+          "protect": .bool(protects), "join": .bool(validators.first != node.node),
         ]), report.memories
       )
     }
@@ -74,7 +104,7 @@ struct SwarmInstaller {
   /// Describes the protection that a plain restore leaves out.
   private func gaps(_ original: ArchivedSwarm) -> [String] {
     let (count, peers) = (original.record.intendedHosts, original.peers.map(\.name))
-    return (count > 1 ? ["\(count - 1) of \(count) hosts and validators"] : [])
+    return (count > 1 && admin == nil ? ["\(count - 1) of \(count) hosts and validators"] : [])
       + (peers.isEmpty || isCopy
         ? []
         : [

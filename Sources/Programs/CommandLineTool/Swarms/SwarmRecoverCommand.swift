@@ -31,10 +31,10 @@ struct SwarmRecoverCommand {
       .value("dir", letter: "d", "DIR", "a running node; for main, the new cluster's directory"),
       .flag("apply", "found the swarm"), .value("as", "NAME", "the new name (default: NAME)"),
       .flag("allow-copy", "recover beside the original, with paused webhooks"),
-      SwarmInstaller.timeout,
+      SwarmInstaller.timeout, .value("genesis", "FILE", "refuse a swarm with another genesis"),
       .value("nodes", "N", "for main on this host: the number of nodes (default: 4)"),
       .value("base-port", "P", "for main on this host: node i uses port P+i"),
-    ] + PlanCommand.memberOptions, positionalMax: .max,
+    ] + SwarmInstaller.signedOptions + PlanCommand.memberOptions, positionalMax: .max,
     examples: [
       .init("swarm recover testing --from swarm", "show what a local cluster has of it"),
       .init("swarm recover testing --from n1 --from n2 --dir n1 --apply", "merge two survivors"),
@@ -55,6 +55,11 @@ struct SwarmRecoverCommand {
     let search = try SurvivorSearch(arguments.values("from"))
     let swarm = try search.swarm(
       named: name, isRerun: isApplied && !isCopy && !arguments.has("as"), console)
+    if let reason = try arguments.value("genesis").flatMap({
+      swarm.genesis.mismatch(with: try Genesis(contentsOf: $0))
+    }) {
+      throw WorkFailure("\(name) does not have that genesis: \(reason)")
+    }
     let others =
       name == Genesis.swarmName ? search.swarms(besides: swarm) : (found: [], missing: [])
     if !isCopy, let location = swarm.runningAt {

@@ -144,9 +144,9 @@ extension DrillOperator {
     try writeAtQuorum()
   }
 
-  private func expectCondition(_ name: String, at node: Int) throws {
-    let health = try context.execute(["node", "health", "--dir", self[node].dir]).output
-    guard health.contains(name) else { throw WorkFailure(health) }
+  func expectCondition(_ name: String, at node: Int) throws {
+    let health = try context.execute(["node", "health", "--dir", self[node].dir])
+    guard (health.output + health.errors).contains(name) else { throw WorkFailure(health.output) }
   }
 
   private func repair(_ node: Int) throws {
@@ -230,7 +230,7 @@ extension DrillOperator {
       let lost = hosts.filter(lostNodes.contains)
       // Validators that still have their quorum must consent, in a strict swarm by hand.
       if swarm.name == "strict", !lost.isEmpty, 3 * lost.count < hosts.count {
-        try changeValidators([], lost, of: hosts, in: swarm.name)
+        try changeValidators([], lost, of: hosts, in: swarm.name, reader: swarm.admin())
       }
       try retry("the eviction") { try evict(lostNodes.sorted(), from: swarm) }
     }

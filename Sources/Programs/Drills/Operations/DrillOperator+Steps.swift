@@ -99,7 +99,8 @@ extension DrillOperator {
 
   /// Pending consent expires at the end of an epoch, so it is resent.
   func changeValidators(
-    _ added: [Int], _ removed: [Int], of current: [Int], in swarm: String? = nil
+    _ added: [Int], _ removed: [Int], of current: [Int], in swarm: String? = nil,
+    reader: APIClient? = nil
   ) throws {
     let request = AdminRequests.consent(
       add: added.map { self[$0].id }, remove: removed.map { self[$0].id })
@@ -107,7 +108,7 @@ extension DrillOperator {
       (current.filter { !removed.contains($0) } + added).map { self[$0].id })
     var consent = (atMilliseconds: Int.min, refusal: "none")
     _ = try callAnyMember("the change of validators") { client in
-      let reader = standingSwarms.first { $0.swarm.name == swarm }?.swarm.admin() ?? client
+      let reader = reader ?? client
       let validators = try reader.get("/v1/ledger/validators")["validators"]?.array ?? []
       guard
         Set(validators.compactMap { $0["node"]?.string }) != targetSet

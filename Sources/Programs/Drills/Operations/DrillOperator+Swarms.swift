@@ -23,18 +23,18 @@ extension DrillOperator {
     try withSwarm(on: Array(members.prefix(count))) { swarm in
       for index in 0..<count {
         let (old, new) = (members[index], members[(index + count) % members.count])
-        try changeHost("PUT", new, of: swarm, killing: index == 0 ? new : nil)
+        try changeHost("PUT", new, at: swarm.path, killing: index == 0 ? new : nil)
         try changeHost(
-          "DELETE", old, of: swarm, killing: index == 0 ? nil : members[index + index % 2])
+          "DELETE", old, at: swarm.path, killing: index == 0 ? nil : members[index + index % 2])
       }
     }
   }
 
-  func changeHost(_ method: String, _ node: Int, of swarm: TrialSwarm, killing victim: Int? = nil)
+  func changeHost(_ method: String, _ node: Int, at path: String, killing victim: Int? = nil)
     throws
   {
     _ = try callAnyMember("a change of hosts") {
-      try $0.send(method, "\(swarm.path)/hosts/\(self[node].id)")
+      try $0.send(method, "\(path)/hosts/\(self[node].id)")
     }
     if let victim {
       try crash(victim)
@@ -42,8 +42,8 @@ extension DrillOperator {
     }
     try callAnyMember("the end of a change of hosts") { client in
       guard
-        try client.get(swarm.path)["hosts"]?.array?.allSatisfy({ $0["state"] == "active" }) == true
-      else { throw WorkFailure(try client.text("\(swarm.path)/health")) }
+        try client.get(path)["hosts"]?.array?.allSatisfy({ $0["state"] == "active" }) == true
+      else { throw WorkFailure(try client.text("\(path)/health")) }
     }
   }
 

@@ -29,6 +29,9 @@ final class DrillOperator {
   var skippedProcedures: [String] = []
   /// A strict and a three-host swarm, which live through all episodes.
   var standingSwarms: [SwarmWrites] = []
+  var signedSwarm: SignedSwarm?
+  /// The hosts of the signed swarm; empty while it does not run.
+  var signedHosts: [Int] = []
   private var fault: (kind: OperationsPlan.Disturbance.Kind, endMilliseconds: Int)?
 
   init(_ cluster: LocalCluster, _ context: DrillContext, isEncrypted: Bool) throws {
@@ -43,6 +46,7 @@ final class DrillOperator {
     // The plan decides who votes and validates.
     try asOperator("settings", "failureTolerance", "0")
     try createStandingSwarms()
+    try checkSignedSwarm()
   }
 
   /// Performs the steps of an episode with its fault, and waits until all members are ready.

@@ -155,6 +155,9 @@ struct OperationsDrill: Drill {
     verdict.addTable("episodes", episodes, Self.columns)
     verdict.add("sequence", ReportValue(.strings(sequence)))
     verdict.add("troubles", ReportValue(.strings(conditions)))
+    if driver.signedSwarm == nil {
+      driver.skippedProcedures.append("signed swarm: it needs four nodes")
+    }
     if !driver.skippedProcedures.isEmpty {
       verdict.add("skipped", .text(driver.skippedProcedures.joined(separator: "; ")), "skipped")
     }
@@ -171,10 +174,12 @@ struct OperationsDrill: Drill {
     _ procedure: Procedure, number: Int, _ driver: DrillOperator
   ) throws -> [String] {
     let clients = driver.clients
+    try driver.prepareSignedSwarm(for: procedure)
     switch procedure {
     case .swarmMove: try driver.moveSwarm()
     case .panelFaults:
       try PanelFaults(driver).run()
+      try driver.checkSignedSwarm()
       // Its panel stays, so a consultation would now have to name one.
       return []
     case .runbook(let runbook): try driver.run(runbook, round: number)
@@ -186,6 +191,7 @@ struct OperationsDrill: Drill {
       try clients.underLoad { try driver.withStandingLoad { try driver.runWithSwarm(episode) } }
     }
     try driver.checkStandingSwarms()
+    try driver.checkSignedSwarm()
     let failures = try interruptible(driver.context) { isCancelled in
       let failures = try clients.writeEverything(round: number, isCancelled: isCancelled)
       return try failures.isEmpty

@@ -257,7 +257,7 @@ final class FaultInjector {
     case .partition, .isolate, .isolateLeader, .isolateFollower, .crashLeader, .pauseLeader,
       .wipeLeader, .cutLeader, .clogLeader, .wipe, .corrupt, .failSync, .cut, .clog, .crash,
       .crashFor, .pause, .slowDisk, .clockJump, .equivocate, .forge, .rejoin, .upgrade,
-      .slowNetwork, .hardware:
+      .slowNetwork, .hardware, .lie:
       isDisruptive = true
     }
     if !isDisruptive { recordRecovery() }

@@ -16,6 +16,7 @@ struct ScenarioChecker {
   let context: DrillContext
   let questions: QuestionClients
   let features: FeatureLoad?
+  let lies: LieChecker?
 
   /// The nodes that are still members at the end.
   private var members: [Int] { injector.ids.indices.filter { !injector.removed.contains($0) } }
@@ -40,6 +41,7 @@ struct ScenarioChecker {
     verdict.check(log.history)
     for write in try missing(log.acknowledged.filter(mustSurvive)) { verdict.addLost(write) }
     verdict.expectations += features?.check(at: members) ?? []
+    verdict.expectations += lies?.check(injector.events) ?? []
     try listConflicts(&verdict)
     checkWorkload(&verdict, log, during: start...end)
     checkExpectations(&verdict, log)

@@ -1,3 +1,4 @@
+internal import Configuration
 internal import Histories
 internal import JSONText
 internal import Platform
@@ -42,6 +43,7 @@ final class ScenarioDrill {
   private let context: DrillContext
   private var queue: [(at: UInt64, action: Action)] = []
   private var hosts: SimulatedHosts?
+  private var lies: LieChecker?
 
   init(_ scenario: Scenario, command: String, seed: UInt64, _ context: DrillContext) {
     self.scenario = scenario
@@ -53,7 +55,7 @@ final class ScenarioDrill {
   /// Runs the scenario on a temporary cluster. No node is left running, even on errors.
   func run() throws -> Result {
     hosts = context.kernel.map { SimulatedHosts(scenario, seed: seed, $0, context) }
-    return try context.withCluster(of: scenario.nodeCount, changing: { hosts?.configure(&$0) }) {
+    return try context.withCluster(of: scenario.nodeCount, changing: configure) {
       cluster in
       try run(FaultInjector(cluster, isSimulated: hosts != nil, network: network, seed: seed))
     }
@@ -67,6 +69,12 @@ final class ScenarioDrill {
   }
 
   private var network: Scenario.Network? { scenario.network.isExplicit ? scenario.network : nil }
+
+  private func configure(_ settings: inout NodeSettings) {
+    hosts?.configure(&settings)
+    // The trash must not hide a deletion.
+    if !scenario.liars.isEmpty { settings.trashDays = 0 }
+  }
 
   /// Waits until every node serves the swarm under the newest protocol version.
   private func waitForVersion(_ target: DrillTarget) throws {
@@ -104,6 +112,8 @@ final class ScenarioDrill {
     let (questions, threads, watchers) = (QuestionClients(clients), ThreadGroup(), ThreadGroup())
     defer { for group in [threads, watchers] { group.stop() } }
     let features = try hosts.map { _ in try FeatureLoad(scenario, injector, context) }
+    lies = try LieChecker(scenario, injector, context)
+    defer { lies?.stop(abandoning: true) }
     injector.onDataLoss = { node in
       clients.log.update { _ = $0.emptied.insert(node) }
       features?.loseDisk(of: node)
@@ -118,11 +128,12 @@ final class ScenarioDrill {
     let end = SystemClock.nanoseconds
     try healAll(injector, monitor)
     threads.join()
+    lies?.stop(abandoning: false)
     let loadEnd = SystemClock.nanoseconds
     context.console.error("the clients have stopped; waiting for the nodes to converge")
     let checker = ScenarioChecker(
       scenario: scenario, injector: injector, monitor: monitor, context: context,
-      questions: questions, features: features)
+      questions: questions, features: features, lies: lies)
     var verdict = ControlVerdict(scenario: scenario.name, command: command, seed: seed)
     verdict.skippedStatements =
       ScenarioPlan.skipped(of: scenario, isSimulated: hosts != nil) + (hosts?.skippedFaults ?? [])
@@ -213,6 +224,10 @@ final class ScenarioDrill {
       }
       for (from, to) in pairs { schedule(.release(from: from, to: to), after: duration) }
     case .heal: injector.heal()
+    case .lie(let node, .silent): injector.change(fault, node: node) { $0.isolate(node) }
+    case .lie(let node, let lie):
+      injector.record(fault, node)
+      lies?.enqueue(lie, by: node)
     case .setRole(let node, let role): try injector.setRole(node, role, fault)
     case .remove(let node): try injector.remove(node, fault)
     case .changeValidators(let added, let removed):
@@ -255,7 +270,7 @@ final class ScenarioDrill {
     case .transfer: try injector.transfer(fault)
     case .partition, .isolate, .wipe, .corrupt, .failSync, .setRole, .remove, .cut, .clog, .heal,
       .crash, .crashFor, .start, .pause, .slowDisk, .clockJump, .equivocate, .forge,
-      .changeValidators, .rejoin, .upgrade, .slowNetwork, .hardware:
+      .changeValidators, .rejoin, .upgrade, .slowNetwork, .hardware, .lie:
       preconditionFailure("\(fault) does not target the leader")
     }
   }

@@ -7,7 +7,7 @@ package enum ScenarioPlan {
   /// Returns the scenario statements that real processes do not support; empty if the scenario can
   /// run.
   package static func refusals(of scenario: Scenario, isDeployed: Bool = false) -> [String] {
-    var unsupported = scenario.fullStatements
+    var unsupported = scenario.fullStatements.filter { $0 != "lie" }
     if scenario.clockSkew > .zero || scenario.clockDriftMillionths > 0 {
       unsupported.append("clock")
     }
@@ -58,7 +58,7 @@ package enum ScenarioPlan {
     case .rejoin: "rejoin"
     case .upgrade: "upgrade"
     case .crashLeader, .pauseLeader, .wipeLeader, .wipe, .setRole, .remove, .transfer, .crash,
-      .crashFor, .start, .pause, .changeValidators:
+      .crashFor, .start, .pause, .changeValidators, .lie:
       isDeployed ? String(fault.label.prefix { $0 != " " }) : nil
     case .partition, .isolate, .isolateLeader, .isolateFollower, .cutLeader, .clogLeader, .cut,
       .clog, .slowNetwork, .heal, .hardware:
@@ -90,7 +90,7 @@ package enum ScenarioPlan {
     case .rejoin: return "rejoin\(suffix)"
     case .cut(let from, let to): return "cut \(from + 1) -> \(to + 1)"
     case .clog(let from, let to, _): return "clog \(from + 1) -> \(to + 1)"
-    case .hardware: return fault.label
+    case .hardware, .lie: return fault.label
     case .heal: return "heal"
     case .start: return "start\(suffix)"
     case .slowDisk: return "slow disk\(suffix)"

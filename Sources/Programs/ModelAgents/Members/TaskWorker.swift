@@ -57,7 +57,7 @@ struct TaskWorker {
     } catch {
       report(.refused(question: job.consultation, reason: "\(error)"))
       // If the texts were erased, this ends the step early; otherwise it is over anyway.
-      _ = try? client.send("PUT", job.path, ["pass": "failed"])
+      if client.agentKey == nil { _ = try? client.send("PUT", job.path, ["pass": "failed"]) }
     }
   }
 
@@ -106,6 +106,12 @@ struct TaskWorker {
     case .unreadable, .refused, .malformed, .transport: break
     }
     report(.failed(question: job.consultation, logged))
+    // A signed pass counts as taking part, so a node must not get one by stating an early deadline.
+    if client.agentKey != nil,
+      fault.passCause.isOutage || fault.isTimeout || fault == .cancelled || kind == "budget"
+    {
+      return
+    }
     let pass: JSONValue = ["pass": kind, "reasoning": .string(ReplyText.prefix("\(fault)", 1_000))]
     let delay = max(
       settings.breaker.pausedMilliseconds(at: SystemClock.milliseconds),

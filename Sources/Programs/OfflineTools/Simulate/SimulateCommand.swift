@@ -130,7 +130,7 @@ package enum SimulateCommand {
       throw UsageError("--nightly and --\(name) are mutually exclusive")
     }
     let campaigns = NightlyCampaign.all(
-      try ScenarioFile.all(), seeds: try seeds(arguments, default: 1...100),
+      try shipped(arguments), seeds: try seeds(arguments, default: 1...100),
       threads: try arguments.integer("threads", in: 1...64, default: 2))
     return try NightlyCampaign.run(campaigns, on: console)
   }
@@ -178,10 +178,15 @@ package enum SimulateCommand {
     if let name = ["nodes", "episodes"].first(where: arguments.has) {
       throw UsageError("--\(name) applies only to `simulate operations`")
     }
-    guard all == nil else { return try ScenarioFile.all().map(SimulationSubject.scenario) }
+    guard all == nil else { return try shipped(arguments).map(SimulationSubject.scenario) }
     if arguments.positional.first == ScenarioGenerator.name { return [.generated] }
     if arguments.positional.first == Simulation.membershipName { return [.membership] }
     return [.scenario(try ScenarioFile(try arguments.argument(0, "SCENARIO")))]
+  }
+
+  /// Returns the shipped scenarios; those that need whole nodes only with `--full`.
+  private static func shipped(_ arguments: ArgumentList) throws -> [ScenarioFile] {
+    try ScenarioFile.all().filter { arguments.has("full") || $0.scenario.fullStatements.isEmpty }
   }
 
   private static func operations(_ arguments: ArgumentList) throws -> SimulationSubject {

@@ -1,4 +1,5 @@
 internal import Platform
+internal import Records
 
 /// An invalid command line; the exit status is 64.
 package struct UsageError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -121,6 +122,28 @@ package struct ArgumentList: Sendable {
 
   /// The value of `--dir`, where it names a cluster.
   var clusterDirectory: String? { acceptsClusterDirectory ? value("dir") : nil }
+
+  /// Makes a key file the token file, and its swarm the default.
+  package mutating func loadSigningKey() throws {
+    guard !has("token-file") || !has("signing-key") else {
+      throw UsageError("use either --signing-key or --token-file")
+    }
+    // The members of a panel have their own keys.
+    let fallback = has("tokens") ? nil : ClientEnvironment().signingKeyPath
+    guard !has("token-file"), let path = value("signing-key") ?? fallback
+    else { return }
+    // The value may be the key itself, so the error does not quote it.
+    guard Files.exists(path) else {
+      throw UsageError("--signing-key or SWARMORACLE_SIGNING_KEY does not name a file")
+    }
+    values.removeAll { $0.name == "signing-key" }
+    values += [("signing-key", path), ("token-file", path)]
+    let name = try AgentKey(text: APIOptions.token(self) ?? "").genesis.name
+    guard value("swarm") ?? name == name else {
+      throw UsageError("\(path) is for the swarm \(name)")
+    }
+    if !has("swarm") { values.append(("swarm", name)) }
+  }
 
   /// Loads the context, unless the cluster is named in another way: its token is for its own nodes.
   package mutating func loadContext() throws {

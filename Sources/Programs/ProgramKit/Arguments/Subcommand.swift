@@ -95,6 +95,9 @@ package struct Subcommand: Sendable {
     var command = self
     command.options.append(
       .value("swarm", "NAME", "the swarm to address (default: $SWARMORACLE_SWARM, main)"))
+    if options.contains(where: { $0.name == "token-file" }) {
+      command.options.append(APIOptions.signingKey)
+    }
     return command
   }
 

@@ -34,6 +34,11 @@ package struct APICredentials: Sendable {
     "\(directory)/\(APIClient.escaped(swarm)).admin.token"
   }
 
+  /// The file in which a local cluster keeps a signed swarm's admin key.
+  package static func adminKeyFile(of swarm: String, in directory: String) -> String {
+    "\(directory)/\(APIClient.escaped(swarm)).admin.key"
+  }
+
   /// Fills in missing credentials for a swarm, using its admin token instead of the operator token.
   package func completed(from directory: String, swarm: String?) -> APICredentials {
     var result = self
@@ -43,7 +48,9 @@ package struct APICredentials: Sendable {
     // Open nodes need no token, and the others report that it is missing.
     if token == nil,
       let storedToken = try? swarm.map({
-        try SecretFile.read(Self.adminTokenFile(of: $0, in: directory))
+        let key = Self.adminKeyFile(of: $0, in: directory)
+        return try SecretFile.read(
+          Files.exists(key) ? key : Self.adminTokenFile(of: $0, in: directory))
       }
       ) ?? OperatorToken(contentsOf: path).text
     {

@@ -9,6 +9,9 @@ package enum APIOptions {
   /// `--token-file`.
   package static let tokenFile = Option.value(
     "token-file", "FILE", "file that contains the token (default: $SWARMORACLE_TOKEN)")
+  /// `--signing-key`: a `--token-file` that must be a key file.
+  package static let signingKey = Option.value(
+    "signing-key", "FILE", "key file for a signed swarm (default: $SWARMORACLE_SIGNING_KEY)")
   /// `--ca-file`.
   package static let caFile = Option.value(
     "ca-file", "FILE", "CA certificate for nodes with TLS (default: $SSL_CERT_FILE)")
@@ -21,7 +24,12 @@ package enum APIOptions {
   /// Returns the token from `--token-file`, the environment or the context, if any.
   package static func token(_ arguments: ArgumentList) throws -> String? {
     if let path = arguments.value("token-file") {
-      return try validatedSecret(SecretFile.read(path), from: path)
+      let text = try validatedSecret(SecretFile.read(path), from: path)
+      guard AgentKey.isKey(text) || !arguments.has("signing-key") else {
+        throw ConfigurationError(
+          source: path, reason: "it is not a key file; pass a token with --token-file")
+      }
+      return text
     }
     // An empty variable counts as unset.
     guard let text = Environment.value("SWARMORACLE_TOKEN")?.trimmed, !text.isEmpty else {
@@ -53,6 +61,12 @@ package enum APIOptions {
   package static func validatedSecret(
     _ secret: String, from source: String, named name: String = "token"
   ) throws -> String {
+    if AgentKey.isKey(secret), name == "token" {
+      do { AgentSigner.of(try AgentKey(text: secret)).rules = NodeTextRules() } catch {
+        throw ConfigurationError(source: source, reason: error.description)
+      }
+      return secret
+    }
     guard !secret.isEmpty, !secret.contains(where: \.isWhitespace) else {
       throw ConfigurationError(
         source: source,

@@ -1,8 +1,9 @@
 internal import Configuration
-internal import Platform
 internal import Crypto
 package import JSONText
+internal import Platform
 internal import Primitives
+package import SwarmOracleClient
 
 /// An agent's registration request. It includes the token, which makes retries idempotent.
 package struct AgentRegistration: Sendable {
@@ -14,6 +15,8 @@ package struct AgentRegistration: Sendable {
   package var capabilities: [String] = []
   package var isReadOnly = false
   package var isExporter = false
+  /// In a signed swarm, whether nodes sign for the agent.
+  package var isCustodial = false
   /// The agent's API key; random by default.
   package var token = AgentRegistration.freshToken()
 
@@ -24,6 +27,14 @@ package struct AgentRegistration: Sendable {
     self.name = name
     self.summary = summary
     self.capabilities = capabilities
+  }
+
+  /// Returns a copy whose token is the text of a new key file, if the registrar's swarm needs one.
+  package func keyed(by registrar: APIClient) -> Self {
+    guard let admin = registrar.agentKey, !isCustodial else { return self }
+    var copy = self
+    copy.token = AgentKey(admin.genesis, token: token, seed: Entropy.digest()).text
+    return copy
   }
 
   /// Returns a copy that uses the token in the file at `path`, creating the file if it is missing.
@@ -49,6 +60,7 @@ package struct AgentRegistration: Sendable {
       fields.append(JSONMember(key: "capabilities", value: .strings(capabilities)))
     }
     if isExporter { fields.append(JSONMember(key: "exporter", value: .bool(true))) }
+    if isCustodial { fields.append(JSONMember(key: "custodial", value: .bool(true))) }
     if isReadOnly { fields.append(JSONMember(key: "readOnly", value: .bool(true))) }
     fields.append(JSONMember(key: "apiKey", value: .string(token)))
     return .object(fields)

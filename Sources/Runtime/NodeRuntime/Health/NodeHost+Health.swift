@@ -90,7 +90,7 @@ extension NodeHost {
       findings.append(
         (
           .swarmsOrphaned,
-          "no command has terminated \(NodeHost.list(orphans)), but the control state "
+          "this node keeps \(NodeHost.list(orphans)), but the control state "
             + "does not assign them to this node"
         ))
     }

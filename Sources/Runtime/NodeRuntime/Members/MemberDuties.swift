@@ -40,7 +40,10 @@ final class MemberDuties {
     // A node that replays the Raft log passes through changes that were revoked since.
     guard !changes.isEmpty, node.main.isOpen, node.fleet.main.catchUp.isCaughtUp else { return }
     if let change = ownChange, change.phase == .joined { reportWhenCaughtUp(change) }
-    let manual = node.fleet.hosted.filter { $0.swarmRecord?.genesis.followsHosts != true }.map(
+    let manual = node.fleet.hosted.filter {
+      // Whoever holds the operator key could otherwise replace a signed swarm's validators.
+      $0.swarmRecord?.genesis.followsHosts != true && $0.swarm.authority == nil
+    }.map(
       \.swarm)
     retired = retired.filter { entry in manual.contains { $0.setup.chain == entry.key } }
     for swarm in manual where swarm.isOpen { consent(in: swarm) }

@@ -44,7 +44,7 @@ extension NodeHost {
     do throws(ValidatorChange.Fault) {
       transition = try change.rotation(
         after: engine.validators, statuses,
-        minimum: swarm === main ? ExecutionLimits.validatorsMin : 1,
+        minimum: swarm === main || swarm.authority != nil ? ExecutionLimits.validatorsMin : 1,
         under: swarm.machine.finality?.protocolVersion.current ?? ProtocolVersion.initial)
     } catch {
       throw AdminCommandError(error.description)

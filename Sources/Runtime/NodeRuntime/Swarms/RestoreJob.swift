@@ -34,6 +34,8 @@ final class RestoreJob {
   private unowned let fleet: SwarmFleet
   private let isCopy: Bool
   private let protects: Bool
+  /// Whether another validator has created the signed swarm, so that this one only installs it.
+  private let joins: Bool
   private let completion: (Result<Outcome, any Error>) -> Void
   private var outcome = Outcome()
   private var busyDirectory: String?
@@ -42,9 +44,10 @@ final class RestoreJob {
   }
 
   init(
-    in fleet: SwarmFleet, isCopy: Bool, protects: Bool,
+    in fleet: SwarmFleet, isCopy: Bool, protects: Bool, joins: Bool,
     completion: @escaping (Result<Outcome, any Error>) -> Void
   ) {
+    self.joins = joins
     (self.fleet, self.isCopy, self.protects, self.completion) = (
       fleet, isCopy, protects, completion
     )
@@ -76,6 +79,7 @@ final class RestoreJob {
 
   private func resume(_ restore: SwarmRestore) {
     let (node, genesis) = (fleet.node.configuration, restore.plan.genesis)
+    if genesis.isSigned { return resumeSigned(restore) }
     guard let earlier = fleet.controlState.swarm(named: genesis.name),
       earlier.genesis.base?.chain == genesis.base?.chain,
       earlier.genesis.validators == [node.node]
@@ -94,6 +98,22 @@ final class RestoreJob {
         create(restore)
       }
     }
+  }
+
+  /// Every validator derives the genesis itself, so equal documents mean equal states.
+  private func resumeSigned(_ restore: SwarmRestore) {
+    guard let swarm = fleet.controlState.swarm(restore.plan.genesis) else {
+      guard joins else { return create(restore) }
+      return finish(
+        StartError(
+          "the cluster has no swarm with this genesis; restore on the first of --validators first, "
+            + "and use the same backups and options everywhere"))
+    }
+    guard fleet.isIdle(swarm.genesis.directoryName) else {
+      outcome.wasResumed = true
+      return link(restore.original, to: swarm)
+    }
+    if joins { install(restore, as: swarm.number) } else { fillScope(restore, of: swarm.number) }
   }
 
   private func create(_ restore: SwarmRestore) {
@@ -117,12 +137,15 @@ final class RestoreJob {
         return finish(StartError("\(problem.kind.title.lowercased()): \(problem.detail)"))
       }
       guard let result, !result.isRefused else { return finish(Self.interruption) }
-      propose(
-        restore.original.scopeOperations(
-          for: result.revision, in: fleet.controlState, isCopy: isCopy)[...]
-      ) { [self] refused in
-        if refused == 0 { install(restore, as: result.revision) } else { finish(Self.interruption) }
-      }
+      fillScope(restore, of: result.revision)
+    }
+  }
+
+  private func fillScope(_ restore: SwarmRestore, of number: SwarmNumber) {
+    propose(
+      restore.original.scopeOperations(for: number, in: fleet.controlState, isCopy: isCopy)[...]
+    ) { [self] refused in
+      if refused == 0 { install(restore, as: number) } else { finish(Self.interruption) }
     }
   }
 
@@ -147,7 +170,7 @@ final class RestoreJob {
 
   /// Restores peerings and messages. A copy gets neither: its peers agreed to the original.
   private func link(_ original: ArchivedSwarm, to swarm: SwarmRecord) {
-    guard protects, !isCopy else { return finish(nil) }
+    guard protects, !isCopy, !joins else { return finish(nil) }
     outcome.missing = original.missingPeers(in: fleet.controlState).map {
       "the peering and messages with \($0), which is gone; restore it, and run this command again"
     }

@@ -55,6 +55,7 @@ final class SwarmFleet {
     self.node = node
     files = SwarmFiles(configuration: node.configuration)
     stored = files.stored
+    node.anchorClock(stored.values.contains(where: \.genesis.isSigned))
   }
 
   /// All swarms, `main` first.
@@ -147,7 +148,9 @@ final class SwarmFleet {
     let (state, localNode) = (controlState, node.configuration.node)
     let assignedSwarms = state.swarms.filter { $0.host(localNode) != nil }
     for swarm in tenants {
-      if let record = state.swarm(swarm.record.genesis), record.host(localNode) != nil {
+      if let record = state.swarm(swarm.record.genesis), record.number == swarm.record.number,
+        record.host(localNode) != nil
+      {
         swarm.update(record)
       } else {
         retire(swarm)
@@ -156,7 +159,7 @@ final class SwarmFleet {
     for record in assignedSwarms where swarm(record.number) == nil {
       let name = record.genesis.directoryName
       // A node that replays its log passes through swarms that are long gone.
-      if !busyDirectories.contains(name),
+      if !busyDirectories.contains(name), mayOpen(record.genesis),
         stored[name]?.since ?? .max <= state.revision || version.isCurrent
       {
         open(record)
@@ -165,16 +168,28 @@ final class SwarmFleet {
     orphans = []
     for (name, swarm) in stored.sorted(by: { $0.key < $1.key })
     where version.isCurrent && isIdle(name) {
-      let chain = ChainID(cluster: swarm.genesis.cluster, swarm: swarm.genesis.id)
-      if state.hasReleased(swarm.genesis, from: localNode, since: swarm.since ?? .max) {
+      if swarm.genesis.isSigned {
+        // A Byzantine node can commit any command, so only the local operator deletes these.
+        orphans.append(name)
+      } else if state.hasReleased(swarm.genesis, from: localNode, since: swarm.since ?? .max) {
         discard(name)
       } else if !state.swarms.contains(where: {
-        $0.genesis.base?.chain == chain && $0.name == swarm.genesis.name
+        $0.genesis.base?.chain == swarm.genesis.chain && $0.name == swarm.genesis.name
       }) {
         orphans.append(name)
       }
     }
+    node.anchorClock(stored.values.contains(where: \.genesis.isSigned))
     tickSoon()
+  }
+
+  private func mayOpen(_ genesis: SwarmGenesis) -> Bool {
+    // A directory's name has only 48 bits of the ID.
+    if let existing = stored[genesis.directoryName] { return existing.genesis == genesis }
+    // Each founder of a restored signed swarm installs the state that it has replayed itself.
+    return !genesis.isSigned || genesis.base == nil
+      || !genesis.validators.contains(node.configuration.node)
+      || !SwarmSetup(node.configuration.hosting(genesis)).wasNeverInstalled
   }
 
   /// Whether neither a swarm nor a thread uses a directory.

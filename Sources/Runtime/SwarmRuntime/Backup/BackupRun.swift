@@ -127,7 +127,10 @@ package struct BackupRun: Sendable {
 
   /// Backs up a stopped node, with only the memories on its own disk.
   package func runOffline() throws -> BackupOutcome {
-    let state = try StoredControl.state(of: configuration)?.state
+    var state = try StoredControl.state(of: configuration)?.state
+    if let genesis = configuration.genesis.swarm, genesis.isSigned, state?.swarm(genesis) == nil {
+      state = try StoredControl.copy(in: configuration.swarmDirectory)
+    }
     var cluster = BackupCluster(state ?? ControlState())
     cluster.isolationReason =
       "a stopped node has only the spaces that it replicates; back up a running node"

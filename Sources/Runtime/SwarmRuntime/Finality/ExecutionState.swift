@@ -1,15 +1,16 @@
-internal import Configuration
 internal import BFTCore
+internal import Configuration
 internal import Database
 internal import ExecutionCore
-internal import SwarmState
 internal import LaneStorage
 internal import LedgerStorage
 internal import Merkle
 internal import NodeCore
+internal import Operations
 internal import Platform
 internal import Primitives
 internal import Records
+internal import SwarmState
 internal import Telemetry
 internal import Wire
 
@@ -40,6 +41,7 @@ struct ExecutionState {
   private var confirmedEpoch = LedgerTrust.firstEpoch
   let database: LedgerDatabase
   let lanes: any BundleSource
+  private let authority: SigningAuthority?
   let preparedBundles = PreparedBundles()
   private(set) var unflushed = UnflushedRows()
   /// Whether rows are committed with their blocks, because readers want them anyway.
@@ -70,7 +72,7 @@ struct ExecutionState {
 
   init(
     ledger: Ledger, database: LedgerDatabase, lanes: any BundleSource,
-    snapshots: SnapshotService? = nil
+    authority: SigningAuthority?, snapshots: SnapshotService? = nil
   ) throws(LedgerError) {
     let checkpointHeight = (ledger.trie.file as? TreeFile)?.height ?? ledger.height
     tree = TreeCheckpointer(
@@ -83,7 +85,7 @@ struct ExecutionState {
     self.ledger = ledger
     history = LedgerHistory(at: ledger)
     self.database = database
-    self.lanes = lanes
+    (self.lanes, self.authority) = (lanes, authority)
     isLowOnSpace = WriteBehind.isLowOnSpace(database.directory)
   }
 
@@ -141,7 +143,9 @@ struct ExecutionState {
 
   /// Executes bundles that were never final, in an unsigned block; only a restore may.
   mutating func recover(_ bundles: [SignedBundle]) throws {
-    let (block, reads) = (RecoveryCut.block(of: bundles, after: ledger), database.reads)
+    let (block, reads) = (
+      RecoveryCut.block(of: bundles, after: ledger, authority: authority), database.reads
+    )
     _ = try ledger.load(for: block, read: reads.read)
     var (changes, transaction) = (LedgerChanges(), LedgerTransaction())
     _ = try ledger.execute(block, into: &changes)
@@ -226,14 +230,14 @@ struct ExecutionState {
     let bundles = try ledger.bundles(below: block.body).map { position in
       guard
         let bundle = try preparedBundles.remove(at: position)
-          ?? lanes.bundle(at: position).map({ PreparedBundle($0) })
+          ?? lanes.bundle(at: position).map({ PreparedBundle(authority?.authenticate($0) ?? $0) })
       else { throw BundleNotHeld(position: position) }
       return bundle
     }
     let (header, reads) = (block.header, database.reads)
     let input = BlockToExecute(
       epoch: header.epoch, height: header.height, timestamp: header.timestamp, endsEpoch: endsEpoch,
-      body: block.body, prepared: bundles)
+      body: block.body, prepared: bundles, isSigned: authority != nil)
     // Only expiry reads or changes rows of questions that are not yet evicted to the database.
     let overlay =
       hasUnflushedExpiry || input.hasRemovals ? unflushed.overlay(on: reads) : nil

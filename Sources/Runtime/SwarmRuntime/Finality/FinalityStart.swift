@@ -1,10 +1,11 @@
-internal import Database
 internal import BFTCore
 internal import Configuration
+internal import Database
 internal import ExecutionCore
 internal import LaneStorage
 internal import LedgerStorage
 internal import NodeCore
+internal import Operations
 internal import Platform
 internal import Primitives
 internal import Records
@@ -56,7 +57,7 @@ enum FinalityStart {
     var state = try makeExecutionState(
       chain, genesisValidators, opening, base: setup.base,
       protocolVersion: setup.configuration.genesis.chainProtocolVersion,
-      lanes: storage.makeReader(), snapshots: snapshots)
+      authority: setup.authority, lanes: storage.makeReader(), snapshots: snapshots)
 
     state.cachedQuestions = setup.configuration.settings.limits.cachedQuestions
     var engine = BFTConfiguration(
@@ -144,7 +145,7 @@ enum FinalityStart {
     _ chain: ChainID, _ genesisValidators: ValidatorSet, _ opening: LedgerOpening,
     base: GenesisBase? = nil,
     protocolVersion: UInt16 = ProtocolVersion.initial,
-    lanes: Reader, snapshots: SnapshotService? = nil
+    authority: SigningAuthority? = nil, lanes: Reader, snapshots: SnapshotService? = nil
   ) throws -> ExecutionState {
     let (database, ledger) = try opening.finish()
     if let base, let start = try database.reads.executed(at: 0), start.root != base.root {
@@ -163,16 +164,17 @@ enum FinalityStart {
       return try executeStoredBlocks(
         from: createGenesisLedger(
           chain, genesisValidators, protocolVersion: protocolVersion, in: database), database,
-        lanes, snapshots)
+        lanes, authority, snapshots)
     }
-    return try executeStoredBlocks(from: ledger, database, lanes, snapshots)
+    return try executeStoredBlocks(from: ledger, database, lanes, authority, snapshots)
   }
 
   private static func executeStoredBlocks(
-    from ledger: Ledger, _ database: LedgerDatabase, _ lanes: Reader, _ snapshots: SnapshotService?
+    from ledger: Ledger, _ database: LedgerDatabase, _ lanes: Reader,
+    _ authority: SigningAuthority?, _ snapshots: SnapshotService?
   ) throws -> ExecutionState {
     var state = try ExecutionState(
-      ledger: ledger, database: database, lanes: lanes, snapshots: snapshots)
+      ledger: ledger, database: database, lanes: lanes, authority: authority, snapshots: snapshots)
     do {
       try state.executeStored(through: database.reads.tip()?.height ?? 0)
     } catch {

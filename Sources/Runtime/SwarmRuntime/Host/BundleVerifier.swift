@@ -1,6 +1,7 @@
 internal import CoreKit
 internal import Crypto
 internal import GossipCore
+internal import Operations
 internal import Platform
 internal import Records
 internal import Synchronization
@@ -31,6 +32,9 @@ final class BundleVerifier: Sendable {
 
   private let worker = Worker<Job>()
   private let byteCount = Atomic(0)
+  private let authority: SigningAuthority?
+
+  init(_ authority: SigningAuthority?) { self.authority = authority }
 
   /// The size of the frames that await verification.
   var pendingBytes: Int { byteCount.load(ordering: .relaxed) }
@@ -49,7 +53,7 @@ final class BundleVerifier: Sendable {
   func start(reportingTo inbox: SwarmInbox) {
     worker.start { [self] worker in
       while let job = worker.next() {
-        let verdicts = BundleVerifier.verify(job)
+        let verdicts = verify(job)
         // Subtract before posting, so that the woken loop sees the freed capacity.
         byteCount.subtract(BundleVerifier.byteCount(of: job), ordering: .relaxed)
         for verdict in verdicts { inbox.post(.bundles(verdict)) }
@@ -69,7 +73,7 @@ final class BundleVerifier: Sendable {
   }
 
   /// Decodes and checks one job.
-  static func verify(_ job: Job) -> [Verdict] {
+  func verify(_ job: Job) -> [Verdict] {
     switch job {
     case .pullEnded(let pull, let outcome):
       return [.pullEnded(pull, outcome)]
@@ -80,7 +84,7 @@ final class BundleVerifier: Sendable {
       for frame in frames {
         do throws(WireError) {
           let bundle = try SignedBundle(decoding: frame)
-          if let verified = Verified(checking: bundle) {
+          if let verified = Verified(checking: authority?.authenticate(bundle) ?? bundle) {
             bundles.append(verified)
           } else {
             verdicts.append(

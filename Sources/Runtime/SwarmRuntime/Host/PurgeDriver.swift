@@ -50,7 +50,7 @@ extension SwarmHost {
   private func purgeTerms() -> (seconds: UInt64, milliseconds: UInt64)? {
     let start = retention.purge.startedAt ?? now
     retention.purge.startedAt = start
-    guard settings.isOn(.retentionScope), settings[.retentionSeconds] > 0, !isExpiryPaused,
+    guard settings.isOn(.retentionScope), retentionSeconds > 0, !isExpiryPaused,
       let validators = withMachine({ $0.finality?.engine.validators }),
       case let seconds = finality.summary.retention.purgeSeconds(among: validators), seconds > 0
     else { return nil }
@@ -68,7 +68,7 @@ extension SwarmHost {
     let lag = now.since(min(complete ?? start, now))
     guard complete != nil || lag >= absence else { return nil }
     let time = clock - min(min(lag, absence).nanoseconds / 1_000_000, clock)
-    return (max(seconds, settings[.retentionSeconds]), time / 1_000 * 1_000)
+    return (max(seconds, retentionSeconds), time / 1_000 * 1_000)
   }
 
   // MARK: Proposals
@@ -175,7 +175,8 @@ extension SwarmHost {
     guard since + timeout <= now else { return }
     close(
       because: RejoinNeeded(
-        description: "the other nodes have pruned block \(height + 1)", scope: .all))
+        description: "the other nodes have pruned block \(height + 1)", scope: .all,
+        heightMin: rejoinHeightMin))
   }
 }
 

@@ -10,6 +10,7 @@ internal import Platform
 internal import Primitives
 internal import Reactor
 internal import Records
+internal import ServiceKit
 internal import SwarmQueries
 internal import SwarmState
 internal import Telemetry
@@ -33,7 +34,7 @@ struct RetentionDriver {
 extension SwarmHost {
   /// Runs the retention work that is due and schedules the next tick.
   func tickRetention() {
-    let isActive = settings[.retentionSeconds] > 0 || isExpiryBehind || areRequestsBehind
+    let isActive = retentionSeconds > 0 || isExpiryBehind || areRequestsBehind
     retention.timer = loop.schedule(at: loop.now() + (isActive ? 100_000_000 : 1_000_000_000)) {
       [weak self] in BackgroundJob.expiry.hold { self?.tickRetention() }
     }
@@ -45,7 +46,7 @@ extension SwarmHost {
     applyExpiry()
     updateSafeguard()
     pruneBlocks()
-    let (localNode, seconds) = (configuration.node, settings[.retentionSeconds])
+    let (localNode, seconds) = (configuration.node, retentionSeconds)
     let vote = finality.summary.retention.votes[localNode] ?? 0
     // A node that is catching up may have an outdated setting.
     guard seconds > 0 || vote > 0, !retention.isProposing, node.catchUp.isCaughtUp,
@@ -68,6 +69,13 @@ extension SwarmHost {
     findDueQuestions(after: max(seconds, agreedSeconds))
   }
 
+  /// The period for which this node votes. Raft alone must not expire a signed swarm's questions.
+  var retentionSeconds: UInt64 {
+    let seconds = settings[.retentionSeconds]
+    guard authority != nil, seconds > 0 else { return seconds }
+    return configuration.settings.signedRetentionSecondsMin.map { max(seconds, UInt64($0)) } ?? 0
+  }
+
   var absence: TimeSpan { .seconds(UInt64(configuration.settings.absenceSeconds)) }
 
   /// Cluster time never goes back, so it keeps a jump after the host clock has been corrected.
@@ -75,11 +83,11 @@ extension SwarmHost {
 
   var isExpiryPaused: Bool {
     retention.safeguard.isPaused(
-      at: now, periodSeconds: settings[.retentionSeconds], grace: absence)
+      at: now, periodSeconds: retentionSeconds, grace: absence)
   }
 
   private func updateSafeguard() {
-    let (seconds, now, time) = (settings[.retentionSeconds], now, wallMilliseconds)
+    let (seconds, now, time) = (retentionSeconds, now, wallMilliseconds)
     let vote = finality.summary.retention.votes[configuration.node] ?? 0
     // A start a whole period after the last block cannot be told from one with a wrong clock.
     if !exchange(&retention.hasStarted, with: true), vote > 0,
@@ -171,7 +179,7 @@ extension SwarmHost {
 
   /// The registered exporters that have used up half of the retention period.
   var exporterLag: String? {
-    let (seconds, state) = (settings[.retentionSeconds], finality.summary.retention)
+    let (seconds, state) = (retentionSeconds, finality.summary.retention)
     let lagging = state.exporters.entries.filter {
       seconds > 0 && !state.isCaughtUp($0.value)
         && $0.value.completeMilliseconds + 500 * seconds < wallMilliseconds

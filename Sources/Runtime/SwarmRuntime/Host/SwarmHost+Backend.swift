@@ -1,6 +1,5 @@
-internal import ControlCore
-package import SwarmBackend
 internal import Configuration
+internal import ControlCore
 internal import CoreKit
 package import Crypto
 package import ExecutionCore
@@ -9,10 +8,12 @@ internal import LaneStorage
 internal import Merkle
 internal import NodeCore
 package import Operations
+internal import PanelCore
 package import Primitives
 internal import Reactor
 package import Records
 package import ServiceKit
+package import SwarmBackend
 package import SwarmQueries
 package import SwarmState
 
@@ -51,7 +52,8 @@ extension SwarmHost: AgentBackend {
   }
 
   package func submit(
-    _ operations: [SwarmOperation], level: WriteLevel, deadlineMilliseconds: Int,
+    _ operations: [SwarmOperation], envelopes: [[UInt8]?], level: WriteLevel,
+    deadlineMilliseconds: Int,
     completion: @escaping (WriteResult) -> Void
   ) {
     precondition(!operations.isEmpty, "a write without operations")
@@ -82,7 +84,11 @@ extension SwarmHost: AgentBackend {
     let isCommitReveal = if case .reveal = operations[0] { true } else { false }
     let writer = isCommitReveal ? operations[0].author : operations[0].writer
     // Copied without their spare capacity, which gossip's cache would keep and not count.
-    let groups = SwarmHost.groups(operations.map { $0.encoded.withUnsafeBytes { [UInt8]($0) } })
+    let groups = SwarmHost.groups(
+      operations.indices.map { index in
+        ((envelopes.isEmpty ? nil : envelopes[index]) ?? operations[index].encoded).withUnsafeBytes
+        { [UInt8]($0) }
+      })
     let collector = WriteCollector(
       count: groups.count, level: level, refusal: { [unowned self] in writeRefusal },
       completion: completion)
@@ -94,6 +100,29 @@ extension SwarmHost: AgentBackend {
         .submit(
           WriteID(write.number), operations: group, level: level, deadline: deadline, by: writer))
     }
+  }
+
+  /// Appends unchecked operations to the local lane, as a Byzantine node can. They must fit in one
+  /// bundle.
+  package func inject(_ operations: [[UInt8]], completion: @escaping (WriteResult) -> Void) {
+    guard isRunning, !isStorageBacklogged, !isDiskFull else {
+      return completeLater(writeRefusal, completion)
+    }
+    let collector = WriteCollector(
+      count: 1, level: .final, refusal: { [unowned self] in writeRefusal }, completion: completion)
+    let write = begin(.level, onTimeout: .undecided(reached: nil, [])) {
+      collector.record($0, at: 0)
+    }
+    step(
+      .submit(
+        WriteID(write.number), operations: operations, level: .final,
+        deadline: moment.instant + .seconds(2), isRaw: true))
+  }
+
+  package var authority: SigningAuthority? { setup.authority }
+
+  package func signingContext(of operation: PanelOperation) -> [UInt8]? {
+    finalSummary.panels.context(of: operation)
   }
 
   /// Whether this node can hold the commit-reveal answers in `operations` until they are revealed.
@@ -136,7 +165,9 @@ extension SwarmHost: AgentBackend {
     var byteCount = 0
     for operation in operations {
       // A commit-reveal answer is written as its commitment, which the escrow makes longer.
-      let isCommitReveal = SwarmOperation.escrowOperation(operation, includingReveals: true) != nil
+      let isCommitReveal =
+        SwarmOperation.escrowOperation(Envelope.payload(of: operation), includingReveals: true)
+        != nil
       let size =
         SignedBundle.bodyByteCount(of: [operation])
         + (isCommitReveal ? AnswerEscrow.extraByteCount : 0)
@@ -214,7 +245,11 @@ extension SwarmHost: AgentBackend {
     after position: SwarmPosition,
     completion: @escaping (Result<[SignedBundle], ReadFault>) -> Void
   ) {
-    read(completion) { try $0.bundles(after: position, countMax: 128, bytesMax: 1 << 20) }
+    read(completion) { [authority] in
+      try $0.bundles(after: position, countMax: 128, bytesMax: 1 << 20).map {
+        authority?.authenticate($0) ?? $0
+      }
+    }
   }
 
   package func compute<Value: Sendable>(

@@ -21,6 +21,11 @@ extension SwarmHost: MetricSource {
     "swarmoracle_answers_hidden": Metric(
       "Commit-reveal answers that this node withholds until their questions close.",
       \.machine.answersPendingReveal),
+    "swarmoracle_bundle_envelopes_verified_total": Metric(
+      "Agents' envelopes that were verified in bundles.", \.machine.envelopesVerified),
+    "swarmoracle_forgeries_total": Metric(
+      "Operations of a signed swarm that were not authentic. Only a faulty node writes any.",
+      \.machine.forgeries),
     "swarmoracle_escrows_held": Metric(
       "Other nodes' commit-reveal answers for which this node holds a key share.",
       \.machine.escrowsHeld),

@@ -47,6 +47,9 @@ extension SwarmHost {
     close(because: ForkLost(after: position))
   }
 
+  /// The oldest snapshot that may replace an intact ledger. An older one would erase verdicts.
+  var rejoinHeightMin: UInt64 { authority == nil ? 0 : finality.executed.height }
+
   /// Closes the swarm to rejoin from a snapshot, because peers have pruned bundles that it lacks.
   func rejoin(_ lanes: [LaneID]) {
     guard isRunning, let lane = lanes.first else { return }
@@ -54,7 +57,7 @@ extension SwarmHost {
       because: RejoinNeeded(
         description:
           "every reachable peer has pruned bundles that this node lacks in \(lanes.count) "
-          + "lanes, including lane \(lane.digest.short)", scope: .all))
+          + "lanes, including lane \(lane.digest.short)", scope: .all, heightMin: rejoinHeightMin))
   }
 
   /// Closes the swarm to continue in a new lane. Peers accept the current lane's future-dated

@@ -16,8 +16,10 @@ extension SwarmHost {
   package func receiveBundle(_ frame: [UInt8], from peer: PeerIndex) {
     guard let verifier = stores?.verifier else { return }
     let job = BundleVerifier.Job.frames([frame], from: peer, .pushed)
-    guard verifier.isIdle, admitInline(frame) else { return verifier.submit(job) }
-    for verdict in BundleVerifier.verify(job) { handle(verdict) }
+    guard verifier.isIdle, setup.authority == nil, admitInline(frame) else {
+      return verifier.submit(job)
+    }
+    for verdict in verifier.verify(job) { handle(verdict) }
   }
 
   /// Decodes and validates a gossip frame.

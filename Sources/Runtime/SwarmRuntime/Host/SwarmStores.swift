@@ -1,5 +1,6 @@
 internal import LaneStorage
 internal import LedgerStorage
+internal import Operations
 internal import Platform
 internal import Primitives
 internal import Reactor
@@ -9,7 +10,7 @@ internal import VoteStorage
 final class SwarmStores: Sendable {
   let inbox: SwarmInbox
   let storage: SwarmStorage
-  let verifier = BundleVerifier()
+  let verifier: BundleVerifier
   let journal: VoteJournal
   let finalityVerifier: FinalityVerifierWorker
   let worker: ExecutionWorker
@@ -29,8 +30,9 @@ final class SwarmStores: Sendable {
 
   init(
     _ storage: SwarmStorage, _ finality: FinalityStart.Opened, _ join: SnapshotJoin,
-    _ inbox: SwarmInbox
+    _ inbox: SwarmInbox, _ authority: SigningAuthority?
   ) {
+    verifier = BundleVerifier(authority)
     self.storage = storage
     self.join = join
     self.inbox = inbox

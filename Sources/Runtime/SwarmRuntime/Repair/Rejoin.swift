@@ -12,6 +12,8 @@ struct RejoinNeeded: Error, CustomStringConvertible {
   let scope: RejoinScope
   /// Whether this host is at fault, which counts toward the limit on rejoins.
   var isLocalFault = true
+  /// The height below which snapshots are refused.
+  var heightMin: UInt64 = 0
 }
 
 /// Recovery from a snapshot when the local data is insufficient: either the lanes are pruned, so
@@ -47,6 +49,7 @@ package enum Rejoin {
     var scope = RejoinScope.all
     var reason = ""
     var times: [UInt64] = []
+    var heightMin: UInt64 = 0
   }
 
   /// Durably records that the node must rejoin.
@@ -61,9 +64,15 @@ package enum Rejoin {
     if state.stage == .none || state.stage == .requested {
       state.stage = .requested
       state.scope = cause.scope
+      state.heightMin = max(state.heightMin, cause.heightMin)
       state.reason = String(cause.description.map { $0.isNewline ? " " : $0 })
       try write(state, setup)
     }
+  }
+
+  /// Returns `RejoinNeeded.heightMin` of the rejoin in progress.
+  static func heightMin(_ setup: SwarmSetup) throws -> UInt64 {
+    try state(at: setup.paths.rejoin).heightMin
   }
 
   /// Sets the unusable data aside. Returns true while a rejoin is in progress.
@@ -115,7 +124,7 @@ package enum Rejoin {
     }
     state.stage = .none
     state.scope = .all
-    state.reason = ""
+    (state.reason, state.heightMin) = ("", 0)
     state.times = Array(state.times.suffix(2 * attemptsMax))
     try write(state, setup)
   }
@@ -158,6 +167,8 @@ package enum Rejoin {
     }
     state.reason = lines.count > 1 ? String(lines[1]) : ""
     state.times = lines.dropFirst(2).compactMap { UInt64($0) }
+    state.heightMin =
+      lines.dropFirst(2).first { $0.hasPrefix("from ") }.flatMap { UInt64($0.dropFirst(5)) } ?? 0
     return state
   }
 
@@ -170,6 +181,7 @@ package enum Rejoin {
       }
     let lines =
       ["\(stage) \(state.scope.rawValue)", state.reason] + state.times.map { "\($0)" }
+      + (state.heightMin > 0 ? ["from \(state.heightMin)"] : [])
     try StoredFile.replace(
       setup.paths.rejoin, with: Array((lines.joined(separator: "\n") + "\n").utf8))
   }

@@ -1,9 +1,10 @@
-internal import Platform
 internal import BFTCore
 internal import Configuration
 internal import Crypto
 internal import ExecutionCore
 internal import LedgerStorage
+internal import Operations
+internal import Platform
 internal import Primitives
 internal import Records
 internal import SnapshotCore
@@ -45,6 +46,7 @@ final class ArchivedChain {
   private let validators: ValidatorSet
   private let paths: SwarmPaths
   private let baseRoot: Digest?
+  private let authority: SigningAuthority?
   private let protocolVersion: UInt16
   private let bundles = ArchivedBundles()
   private var manifest: SnapshotManifest?
@@ -67,6 +69,7 @@ final class ArchivedChain {
     chain = trust.chain
     validators = trust.validators
     baseRoot = genesis.chainBase?.root
+    authority = SigningAuthority(genesis.swarm)
     protocolVersion = genesis.chainProtocolVersion
     paths = SwarmPaths(data: directory)
     last = BlockReference(
@@ -136,7 +139,7 @@ final class ArchivedChain {
         ?? FinalityStart.createGenesisLedger(
           chain, validators, protocolVersion: protocolVersion, in: database),
       database: database,
-      lanes: bundles)
+      lanes: bundles, authority: authority)
   }
 
   // MARK: Blocks

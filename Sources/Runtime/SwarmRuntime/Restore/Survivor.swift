@@ -44,7 +44,9 @@ package struct Survivor {
             .trashed
           } else if log?.state.swarm(swarm)?.host(node.node) != nil {
             .hosted
-          } else if log?.state.hasReleased(swarm, from: node.node, since: 0) == true {
+          } else if !swarm.isSigned,
+            log?.state.hasReleased(swarm, from: node.node, since: 0) == true
+          {
             .terminated
           } else { .orphaned }
         survivors.append(

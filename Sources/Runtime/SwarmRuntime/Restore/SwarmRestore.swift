@@ -28,11 +28,12 @@ package struct SwarmRestore: Sendable {
       || swarm.genesis.base?.chain == plan.genesis.base?.chain
   }
 
-  /// Replays archives into an empty directory, for the given first hosts in a cluster.
+  /// Replays archives into an empty directory, for the given first hosts in a cluster. A signed
+  /// swarm needs the ID of a new `admin` key.
   package static func prepare(
     _ archives: ArchiveSet, trust: Genesis?, as name: String, on hosts: [NodeID],
     of cluster: Genesis,
-    under masterKey: MasterKey?, in directory: String
+    admin: AgentID? = nil, under masterKey: MasterKey?, in directory: String
   ) throws -> RestoredCluster {
     let original = try ArchivedSwarm(archives)
     // Before anything is written in plaintext.
@@ -42,11 +43,7 @@ package struct SwarmRestore: Sendable {
           + "see 'swarmoracle keys init --help', or create the cluster with --encrypt")
     }
     var plan = cluster
-    plan.swarm = SwarmGenesis(
-      cluster: cluster.cluster, name: name,
-      nonce: Identifier(high: original.record.genesis.nonce.high, low: Entropy.digest().words.0),
-      validators: hosts,
-      followsHosts: original.record.genesis.followsHosts)
+    plan.swarm = try successor(of: original.record.genesis, in: cluster.cluster, name, hosts, admin)
     // These directories get their own data keys, so the node's key rotation does not affect them.
     for scope in [directory, "\(directory)/data"] {
       try NodeEncryption.prepare(scope, under: masterKey)
@@ -56,6 +53,28 @@ package struct SwarmRestore: Sendable {
     try StoredControl.save(original.state, in: directory)
     try Files.create("\(restored.data)/\(Genesis.fileName)", restored.genesis.json)
     return restored
+  }
+
+  private static func successor(
+    of old: SwarmGenesis, in cluster: ClusterID, _ name: String, _ hosts: [NodeID],
+    _ admin: AgentID?
+  ) throws -> SwarmGenesis {
+    var genesis = SwarmGenesis(
+      cluster: cluster, name: name,
+      nonce: Identifier(high: old.nonce.high, low: Entropy.digest().words.0),
+      validators: hosts, followsHosts: old.followsHosts)
+    guard old.isSigned || admin != nil else { return genesis }
+    guard old.isSigned else { throw StartError("\(old.name) is not signed; omit --admin") }
+    (genesis.nonce, genesis.protocolVersion) = (
+      admin.map(SwarmGenesis.nonce) ?? old.nonce, old.protocolVersion
+    )
+    // A sole validator could certify another history forever.
+    guard genesis.nonce != old.nonce, genesis.isValid else {
+      throw StartError(
+        "\(old.name) is signed, so it needs a new key as --admin and at least four --validators; "
+          + "see 'swarmoracle swarm restore --help'")
+    }
+    return genesis
   }
 
   /// Reads the output of `prepare`.

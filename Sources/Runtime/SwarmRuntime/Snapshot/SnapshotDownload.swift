@@ -43,7 +43,9 @@ package final class SnapshotDownload {
     checkpoint = setup.isMain ? setup.configuration.joinToken?.checkpoint : nil
     fetch = SnapshotFetch(
       chain: chain, genesis: genesis, checkpoint: checkpoint, tables: Ledger.schemas)
-    try resume(genesis)
+    let heightMin = try Rejoin.heightMin(setup)
+    try resume(genesis, heightMin: heightMin)
+    fetch.heightMin = heightMin
   }
 
   /// The time at which `handle` needs a `deadline` event.
@@ -141,11 +143,12 @@ package final class SnapshotDownload {
   // MARK: The disk
 
   /// Resumes an earlier download; invalid parts are fetched again.
-  private func resume(_ genesis: ValidatorSet) throws {
+  private func resume(_ genesis: ValidatorSet, heightMin: UInt64) throws {
     try Files.makeDirectory(paths.downloads)
     guard Files.exists(manifestPath),
       let saved = try? SnapshotManifest(
         decoding: StoredFile.read(manifestPath, limit: SnapshotLimits.manifestBytesMax)),
+      saved.height >= heightMin,
       saved.check(
         chain: chain, genesis: genesis, checkpoint: checkpoint) == nil
     else { return }

@@ -8,6 +8,7 @@ with SwarmOracle(["http://127.0.0.1:8001", "http://127.0.0.1:8002"], token=...) 
 from . import _generated
 from ._client import AsyncSwarmOracle, SwarmOracle
 from ._errors import ClientClosed, Compacted, LockLost, SwarmOracleError, Unreachable
+from ._errors import Inconclusive, VerificationFailure
 from ._events import AsyncEventStream, EventStream
 from ._generated import *  # noqa: F403: results and errors
 from ._local import LocalCluster, local
@@ -23,12 +24,14 @@ __all__ = [
     "Event",
     "EventStream",
     "HeldLock",
+    "Inconclusive",
     "LocalCluster",
     "LockLost",
     "Model",
     "SwarmOracle",
     "SwarmOracleError",
     "Unreachable",
+    "VerificationFailure",
     "local",
     "shard",
 ]

@@ -9,11 +9,11 @@ import threading
 import time
 import weakref
 from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
-from typing import Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 import httpx2
 
-from ._errors import ClientClosed, SwarmOracleError
+from ._errors import ClientClosed, Inconclusive, SwarmOracleError
 from ._events import AsyncEventStream, EventStream, Following, Stop, Subscription, Watching
 from ._generated import AsyncKeysResource, AsyncResources, KeysResource, Resources
 from ._generated import RoomEvent, TentativeOutcome, WatchEvent
@@ -21,6 +21,9 @@ from ._locks import AsyncLocks, Locks
 from ._model import Model
 from ._process import ProcessLocal
 from ._retry import ANSWER_BYTES, CONNECT_SECONDS, Call, Nodes, waiting_seconds
+
+if TYPE_CHECKING:
+    from ._signing.reads import Steps
 
 T = TypeVar("T")
 UNDECIDED = ("OPEN", "OPENING", "DEBATING")
@@ -43,8 +46,15 @@ class _Client:
         timeout: float,
         verify: bool | ssl.SSLContext,
         swarm: str | None,
+        signing_key: str | os.PathLike[str] | None,
+        allow_inconclusive: bool,
     ) -> None:
         self._nodes = Nodes(nodes, token, swarm)
+        if signing_key is None and token is None:
+            signing_key = os.environ.get("SWARMORACLE_SIGNING_KEY", "").strip() or None
+        if signing_key is not None:
+            self._nodes.use_key(signing_key)
+        self.allow_inconclusive = allow_inconclusive
         self._timeout = timeout
         # Nodes are asked directly, whatever proxies the environment names.
         is_plain = all(url.startswith("http://") for url in self._nodes.urls)
@@ -79,6 +89,24 @@ class _Client:
         addresses = [member["apiAddress"] for member in reply["members"] if member["role"]]
         self._nodes.follow(addresses, self._nodes.urls[self._nodes.preferred])
         return list(self._nodes.urls)
+
+    def _signed(self, *request: Any) -> Steps[dict[str, Any] | None] | None:
+        """Returns the requests that a client with a signing key makes for a call."""
+        if self._nodes.key is None:
+            return None
+        from ._signing.call import SignedCall
+        from ._signing.reads import Request
+
+        return SignedCall(self._nodes.key, self._nodes, Request(*request)).run()
+
+    def _verified(self, model: type[T], method: str, reply: dict[str, Any]) -> T:
+        result = model(reply) if issubclass(model, Model) else cast(T, reply)
+        is_doubtful = reply.get("conclusive") is False and (reply.get("winner") or reply.get("answer"))
+        if is_doubtful and method != "PUT" and not self.allow_inconclusive:
+            error = Inconclusive("the outcome is not conclusive: a faulty node could have chosen it")
+            error.result = result
+            raise error
+        return result
 
     def _begin(
         self,
@@ -210,6 +238,8 @@ class SwarmOracle(_Client, Resources):
         timeout: float = 30.0,
         verify: bool | ssl.SSLContext = True,
         swarm: str | None = None,
+        signing_key: str | os.PathLike[str] | None = None,
+        allow_inconclusive: bool = False,
     ) -> None:
         """Creates a client that uses the first node and fails over to the others.
 
@@ -218,8 +248,11 @@ class SwarmOracle(_Client, Resources):
         timeout: The default timeout of a call in seconds, including retries.
         verify: TLS verification for https nodes. Default: SSL_CERT_FILE, or the system's CAs.
         swarm: The swarm to address. Default: SWARMORACLE_SWARM, or main.
+        signing_key: For a signed swarm, the path or text of a key file, which replaces `token` and `swarm`.
+            Default without a token: SWARMORACLE_SIGNING_KEY.
+        allow_inconclusive: Whether to return a winner for which it would raise `Inconclusive`.
         """
-        _Client.__init__(self, nodes, token, timeout, verify, swarm)
+        _Client.__init__(self, nodes, token, timeout, verify, swarm, signing_key, allow_inconclusive)
         Resources.__init__(self, self)
         self.keys, self.locks = Keys(self), Locks(self)
         self._is_closed = False
@@ -248,7 +281,24 @@ class SwarmOracle(_Client, Resources):
     ) -> T:
         """Sends a request to any endpoint; `model` may be `dict`. Set `read` if the request writes
         nothing, so that it is retried on other nodes regardless of its HTTP method."""
-        call = self._begin(method, path, query, body, key, secret, read, timeout)
+        if steps := self._signed(method, path, query, body, key):
+            try:
+                step = next(steps)
+                while True:
+                    self._closed.wait(step.pause)
+                    try:
+                        reply = self._send(dict, self._begin(*step[:5], None, False, timeout))
+                    except SwarmOracleError as error:
+                        step = steps.throw(error)
+                    else:
+                        step = steps.send(reply)
+            except StopIteration as end:
+                verified = end.value
+            if verified is not None:
+                return self._verified(model, method, verified)
+        return self._send(model, self._begin(method, path, query, body, key, secret, read, timeout))
+
+    def _send(self, model: type[T], call: Call) -> T:
         while True:
             if self._closed.is_set():
                 raise ClientClosed("the client was closed")
@@ -333,7 +383,7 @@ class SwarmOracle(_Client, Resources):
         seconds: End the stream after this many seconds.
         patience: Raise `Unreachable` after this many seconds without a reachable node.
         """
-        return self._stream(Following(rooms, after), seconds, patience)
+        return self._stream(Following(rooms, after, self._nodes.key is not None), seconds, patience)
 
     def _stream(self, following: Subscription, seconds: float | None, patience: float) -> EventStream[Any]:
         pool, stop = self._pool.get(), Stop()
@@ -375,6 +425,8 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         timeout: float = 30.0,
         verify: bool | ssl.SSLContext = True,
         swarm: str | None = None,
+        signing_key: str | os.PathLike[str] | None = None,
+        allow_inconclusive: bool = False,
     ) -> None:
         """Creates a client that uses the first node and fails over to the others.
 
@@ -383,8 +435,11 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         timeout: The default timeout of a call in seconds, including retries.
         verify: TLS verification for https nodes. Default: SSL_CERT_FILE, or the system's CAs.
         swarm: The swarm to address. Default: SWARMORACLE_SWARM, or main.
+        signing_key: For a signed swarm, the path or text of a key file, which replaces `token` and `swarm`.
+            Default without a token: SWARMORACLE_SIGNING_KEY.
+        allow_inconclusive: Whether to return a winner for which it would raise `Inconclusive`.
         """
-        _Client.__init__(self, nodes, token, timeout, verify, swarm)
+        _Client.__init__(self, nodes, token, timeout, verify, swarm, signing_key, allow_inconclusive)
         AsyncResources.__init__(self, self)
         self.keys, self.locks = AsyncKeys(self), AsyncLocks(self)
         self._is_closed = False
@@ -409,7 +464,24 @@ class AsyncSwarmOracle(_Client, AsyncResources):
     ) -> T:
         """Sends a request to any endpoint; `model` may be `dict`. Set `read` if the request writes
         nothing, so that it is retried on other nodes regardless of its HTTP method."""
-        call = self._begin(method, path, query, body, key, secret, read, timeout)
+        if steps := self._signed(method, path, query, body, key):
+            try:
+                step = next(steps)
+                while True:
+                    await asyncio.sleep(step.pause)
+                    try:
+                        reply = await self._send(dict, self._begin(*step[:5], None, False, timeout))
+                    except SwarmOracleError as error:
+                        step = steps.throw(error)
+                    else:
+                        step = steps.send(reply)
+            except StopIteration as end:
+                verified = end.value
+            if verified is not None:
+                return self._verified(model, method, verified)
+        return await self._send(model, self._begin(method, path, query, body, key, secret, read, timeout))
+
+    async def _send(self, model: type[T], call: Call) -> T:
         while True:
             if self._is_closed:
                 raise ClientClosed("the client was closed")
@@ -494,7 +566,7 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         seconds: End the stream after this many seconds.
         patience: Raise `Unreachable` after this many seconds without a reachable node.
         """
-        return self._stream(Following(rooms, after), seconds, patience)
+        return self._stream(Following(rooms, after, self._nodes.key is not None), seconds, patience)
 
     def _stream(self, following: Subscription, seconds: float | None, patience: float) -> AsyncEventStream[Any]:
         if self._is_closed:

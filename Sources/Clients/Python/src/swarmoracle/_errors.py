@@ -46,6 +46,17 @@ class SwarmOracleError(Exception):
         return SwarmOracleError._kinds.get(kind, SwarmOracleError)(message)
 
 
+class VerificationFailure(SwarmOracleError, kind="verification-failure"):
+    """No node proved its response to a client with a signing key. A write may still have been applied."""
+
+
+class Inconclusive(SwarmOracleError, kind="inconclusive"):
+    """The winner is authentic, but a faulty node could have chosen it by omitting answers."""
+
+    result: Any = None
+    """What the call would have returned."""
+
+
 class Unreachable(SwarmOracleError):
     """No node responded before the timeout."""
 

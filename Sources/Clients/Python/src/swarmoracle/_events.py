@@ -113,11 +113,12 @@ class Following:
     """What was seen of some rooms. The cursor stands at the last event of a batch only: when one is
     cut, the next node sends all of it again, and what was given already is passed over."""
 
-    def __init__(self, rooms: Sequence[str], after: str | None) -> None:
+    def __init__(self, rooms: Sequence[str], after: str | None, verifies: bool = False) -> None:
         if not rooms:
             raise ValueError("no topic given: pass one such as 'questions' or f'question:{question.id}'")
         self.cursor = after
         self._rooms = ",".join(rooms)
+        self._verifies = verifies
         self._frames = Frames()
         self._given: Counter[str] = Counter()
         """Came since the cursor, on this connection."""
@@ -145,6 +146,10 @@ class Following:
         """Gives what is new."""
         for name, text, cursor in self._frames.feed(data):
             raw = json.loads(text) if text else None
+            if self._verifies and isinstance(raw, dict) and "question:new" in (name, raw.get("type")):
+                from ._signing.reads import verified_event
+
+                raw = verified_event(raw)
             event = event_of(name, raw) if isinstance(raw, dict) else None
             is_new = event is not None and name != "bookmark" and not self._is_known(event.id)
             if name == "reset":

@@ -13,7 +13,7 @@ from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, 
 from ._model import OMITTED, deletion_filter
 from ._model import Timestamp, TypedEvent, camel_case
 
-ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "change-refused", "claim-lost", "closed", "collection-exists", "compacted", "cursor-expired", "forbidden", "hosts-swarms", "idempotency-mismatch", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "message-state", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "not-settled", "other-chain", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
+ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "change-refused", "claim-lost", "closed", "collection-exists", "compacted", "cursor-expired", "forbidden", "hosts-swarms", "idempotency-mismatch", "inconclusive", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "message-state", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "not-settled", "other-chain", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "signature-required", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "verification-failure", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
 QuestionStatus = Literal["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"]
 Policy = Literal["lww", "siblings", "counter", "set", "priority"]
 
@@ -172,6 +172,10 @@ class RecordFull(SwarmOracleError, kind="record-full"):
 
 class RefusedFinally(SwarmOracleError, kind="refused-finally"):
     """The ledger rejected the write."""
+
+
+class SignatureRequired(SwarmOracleError, kind="signature-required"):
+    """Permission denied."""
 
 
 class StorageFailed(SwarmOracleError, kind="storage-failed"):
@@ -600,6 +604,9 @@ class Agent(Model):
     erased: bool | None
     created_at: str
     suspended: bool | None
+    custodial: bool | None
+    """In a signed swarm, whether nodes sign for it."""
+    revoked: bool | None
     score: AgentScore
     accuracy: float
     """The fraction of graded answers that were correct; 0 without any."""
@@ -669,6 +676,21 @@ class SuspensionSet(Model):
     consistency: Literal["ordered"]
     position: str
     """A consistency token. Send it as X-Position to read this write."""
+
+
+class AgentRevoked(Model):
+    id: str
+    replayed: bool
+    """Whether this is a retry of an earlier write."""
+    operations: list[str]
+    """The IDs of the operations that were written."""
+    receipts: list[Receipt] | None
+    """Signed execution results, with consistency final only."""
+    consistency: Consistency
+    position: str
+    """A consistency token. Send it as X-Position to read this write on any node."""
+
+    _shapes = {"receipts": "Receipt", "consistency": "Consistency"}
 
 
 class CorrelationList(Model):
@@ -861,6 +883,8 @@ class Question(Model):
     """True if the weight of newcomers is limited."""
     delegates: list[str] | None
     """The only agents allowed to answer."""
+    statement: str | None
+    """In a signed swarm, the operation whose hash is the question's ID."""
 
     _shapes = {"resolution": "Resolution"}
 
@@ -914,6 +938,8 @@ class FinalQuestion(Model):
     """True if the weight of newcomers is limited."""
     delegates: list[str] | None
     """The only agents allowed to answer."""
+    statement: str | None
+    """In a signed swarm, the operation whose hash is the question's ID."""
 
     _shapes = {"asOf": "FinalQuestionAsOf"}
 
@@ -949,6 +975,8 @@ class TentativeOutcome(Model):
     """True if the leading group joins answers that are worded differently."""
     numeric: NumericEstimate | None
     """The aggregate of the answers to a numeric question."""
+    conclusive: bool | None
+    """In a signed swarm, whether no faulty node can have chosen the answer."""
     as_of: TentativeOutcomeAsOf
     state: Literal["decided", "insufficient"]
     """Deprecated: use phase and winner. Whether enough answers count for an outcome."""
@@ -1062,6 +1090,8 @@ class FinalOutcome(Model):
     """True if the leading group joins answers that are worded differently."""
     numeric: NumericEstimate | None
     """The aggregate of the answers to a numeric question."""
+    conclusive: bool | None
+    """In a signed swarm, whether no faulty node can have chosen the answer."""
 
     _shapes = {"resolution": "Resolution", "asOf": "FinalOutcomeAsOf", "certainty": "Certainty", "numeric": "NumericEstimate"}
 
@@ -1110,6 +1140,8 @@ class Explanation(Model):
     """True if the leading group joins answers that are worded differently."""
     numeric: NumericEstimate | None
     """The aggregate of the answers to a numeric question."""
+    conclusive: bool | None
+    """In a signed swarm, whether no faulty node can have chosen the answer."""
     as_of: ExplanationAsOf
     resolution: Resolution | None
     """The ground truth; null until it is declared."""
@@ -1492,6 +1524,16 @@ class CategoryTotals(Model):
     category: Literal["factual", "predictive", "analytical", "creative"]
     questions: int
     resolved_questions: int
+
+
+class QuestionReceipt(Model):
+    format: Literal["swarmoracle.verdict/1"]
+    proof: LedgerProof
+    """The proof of the row in verdict."""
+    statement: str | None
+    """In a signed swarm, the operation whose hash is the question's ID."""
+
+    _shapes = {"proof": "LedgerProof"}
 
 
 class CollectionDefined(Model):
@@ -2321,7 +2363,7 @@ class LedgerChanges(Model):
 
 
 class LedgerChange(Model):
-    table: Literal["agents", "questions", "answers", "debates", "truths", "outcomes", "scores", "accounts", "blocks", "decisions", "weights", "consultations", "calibration", "erasures"]
+    table: Literal["agents", "questions", "answers", "debates", "truths", "outcomes", "scores", "accounts", "blocks", "decisions", "weights", "consultations", "calibration", "erasures", "verdicts"]
     height: int
     """The height of the row's last change, or floor if that is higher."""
     row: Any
@@ -3313,6 +3355,8 @@ class Consultation(Model):
     correct: bool | None
     """Whether the winning answer is the ground truth."""
     truth: str | None
+    conclusive: bool | None
+    """In a signed swarm, whether no faulty node can have chosen the answer."""
     confidence: float | None
     """The share of past answers with this agreement that were right."""
     confidence_count: int | None
@@ -3415,9 +3459,11 @@ class ConsultationList(Model):
 
 
 class ConsultationReceipt(Model):
-    format: Literal["swarmoracle.consultation/1"]
+    format: Literal["swarmoracle.consultation/1", "swarmoracle.verdict/1"]
     proof: LedgerProof
-    """The proof of the row in panel_outcome."""
+    """The proof of the row in panel_outcome, or in verdict."""
+    statement: str | None
+    """With a verdict, the operation whose hash is the ID."""
     texts: list[ReceiptText]
     """The texts that the caller may read. Any of them can be left out."""
 
@@ -3469,8 +3515,10 @@ class PanelTask(Model):
     """The drafts to criticize, score or merge."""
     reviews: list[BallotReason]
     """In a synthesis, the reasons of the ballots."""
+    texts: list[ReceiptText] | None
+    """In a signed swarm, the stored prompt, own draft, candidates and reviews."""
 
-    _shapes = {"own": "Draft", "candidates": "Draft", "reviews": "BallotReason"}
+    _shapes = {"own": "Draft", "candidates": "Draft", "reviews": "BallotReason", "texts": "ReceiptText"}
 
 
 class BallotReason(Model):
@@ -3493,6 +3541,8 @@ class SwarmDetails(Model):
     environment: Literal["production", "staging", "testing", "development", "research"]
     isolation: Literal["strict", "moderate", "loose"]
     validator_changes: Literal["auto", "manual"]
+    signed: bool | None
+    """True if agents sign their statements."""
     hosts: list[SwarmHost]
     admin_token: str | None
     """Shown only once. Absent if the request supplied one."""
@@ -4070,6 +4120,7 @@ __all__ = [
     "AgentErased",
     "AgentList",
     "AgentRegistered",
+    "AgentRevoked",
     "AgentScore",
     "AgentStatistics",
     "AlreadyAnswered",
@@ -4305,6 +4356,7 @@ __all__ = [
     "QuestionMetrics",
     "QuestionNewEvent",
     "QuestionPosted",
+    "QuestionReceipt",
     "QuestionResolved",
     "QuestionResolvedEvent",
     "QuestionStatus",
@@ -4338,6 +4390,7 @@ __all__ = [
     "SettingSet",
     "Settings",
     "SettingsSettings",
+    "SignatureRequired",
     "SimilarMemory",
     "Space",
     "SpaceEntry",
@@ -4406,6 +4459,8 @@ class AgentsResource(Resource):
         api_key: str | None = None,
         read_only: bool | None = None,
         exporter: bool | None = None,
+        custodial: bool | None = None,
+        identity: str | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> AgentRegistered:
@@ -4420,13 +4475,15 @@ class AgentsResource(Resource):
         api_key: The API key to use. Generated if omitted; required with an Idempotency-Key.
         read_only: Whether the agent can only read. It then has no capabilities.
         exporter: Whether it only reads, and reports as the exporter of its name. Needs the operator token.
+        custodial: In a signed swarm, whether nodes sign for the agent, so that it needs only its API key.
+        identity: In a signed swarm, the identity of a key that the agent has made itself.
         """
         return self._client.call(
             AgentRegistered,
             "POST",
             "/v1/agents/register",
             query=given({"consistency": consistency}),
-            body={"name": name, **given({"description": description, "platform": platform, "specialties": specialties, "capabilities": capabilities, "apiKey": api_key, "readOnly": read_only, "exporter": exporter})},
+            body={"name": name, **given({"description": description, "platform": platform, "specialties": specialties, "capabilities": capabilities, "apiKey": api_key, "readOnly": read_only, "exporter": exporter, "custodial": custodial, "identity": identity})},
             key=named(idempotency_key),
             secret="apiKey",
             timeout=timeout,
@@ -4580,6 +4637,28 @@ class AgentsResource(Resource):
             "PUT",
             f"/v1/agents/{part(agent_id)}/suspension",
             body={"suspended": suspended},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    def revoke(
+        self,
+        agent_id: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> AgentRevoked:
+        """Permanently revokes an agent of a signed swarm. Requires the admin's key file.
+
+        agent_id: The resource's UUID.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        """
+        return self._client.call(
+            AgentRevoked,
+            "POST",
+            f"/v1/agents/{part(agent_id)}/revoke",
+            query=given({"consistency": consistency}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -5030,6 +5109,23 @@ class QuestionsResource(Resource):
             "GET",
             "/v1/analytics",
             query=given({"start": start, "end": end}),
+            timeout=timeout,
+        )
+
+    def receipt(
+        self,
+        question_id: str,
+        *,
+        timeout: float | None = None,
+    ) -> QuestionReceipt:
+        """Returns the receipt of a verdict in a signed swarm, which verify-proof checks offline.
+
+        question_id: The resource's UUID.
+        """
+        return self._client.call(
+            QuestionReceipt,
+            "GET",
+            f"/v1/questions/{part(question_id)}/receipt",
             timeout=timeout,
         )
 
@@ -6311,7 +6407,7 @@ class LedgerResource(Resource):
 
     def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "expired_memory", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history", "erased_answer", "duplicate_increment", "expired_consultation", "erasure"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "expired_memory", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history", "erased_answer", "duplicate_increment", "expired_consultation", "erasure", "signer", "verdict", "spelling", "panel_serial"],
         key: str,
         *,
         format: int | None = None,
@@ -6370,7 +6466,7 @@ class LedgerResource(Resource):
         limit: The maximum page size.
         wait_seconds: Seconds to wait if there is no change yet.
         tables: The tables, separated by commas; by default all of the version.
-        version: 2 adds the tables decisions, weights, consultations, calibration and erasures.
+        version: 2 adds the tables decisions, weights, consultations, calibration, erasures and verdicts.
         no_text: Whether the columns with user text are null.
         """
         return self._client.call(
@@ -7649,16 +7745,19 @@ class ConsultationsResource(Resource):
         self,
         consultation_id: str,
         *,
+        format: int | None = None,
         timeout: float | None = None,
     ) -> ConsultationReceipt:
         """Returns the receipt of a finished consultation, which verify-proof checks and recounts offline.
 
         consultation_id: The resource's UUID.
+        format: 2 proves a signed swarm's verdict, which outlasts retention.
         """
         return self._client.call(
             ConsultationReceipt,
             "GET",
             f"/v1/consultations/{part(consultation_id)}/receipt",
+            query=given({"format": format}),
             timeout=timeout,
         )
 
@@ -7745,6 +7844,7 @@ class SwarmsResource(Resource):
         hosts: Sequence[str] | None = None,
         replicas: int | None = None,
         validator_changes: Literal["auto", "manual"] | None = None,
+        nonce: str | None = None,
         open: bool | None = None,
         control_bytes: int | None = None,
         priority: int | None = None,
@@ -7769,6 +7869,7 @@ class SwarmsResource(Resource):
         hosts: The IDs of the nodes that host the swarm. Excludes replicas.
         replicas: The number of hosts. Defaults to 4, or to all nodes if there are fewer.
         validator_changes: Whether validators follow the hosts by themselves. Defaults to manual if strict.
+        nonce: Creates a signed swarm whose admin key this names; see swarm create --signed.
         open: Whether anybody may register and read, as in main.
         control_bytes: The quota of the swarm's key-value store. Defaults to 1 MiB.
         priority: The priority on a busy node, from 1 (highest) to 5.
@@ -7787,7 +7888,7 @@ class SwarmsResource(Resource):
             SwarmDetails,
             "POST",
             "/v1/swarms",
-            body={"name": name, **given({"environment": environment, "isolation": isolation, "hosts": hosts, "replicas": replicas, "validatorChanges": validator_changes, "open": open, "controlBytes": control_bytes, "priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "encrypted": encrypted, "adminToken": admin_token})},
+            body={"name": name, **given({"environment": environment, "isolation": isolation, "hosts": hosts, "replicas": replicas, "validatorChanges": validator_changes, "nonce": nonce, "open": open, "controlBytes": control_bytes, "priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "encrypted": encrypted, "adminToken": admin_token})},
             key=named(idempotency_key),
             secret="adminToken",
             timeout=timeout,
@@ -8408,6 +8509,8 @@ class AsyncAgentsResource(AsyncResource):
         api_key: str | None = None,
         read_only: bool | None = None,
         exporter: bool | None = None,
+        custodial: bool | None = None,
+        identity: str | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> AgentRegistered:
@@ -8422,13 +8525,15 @@ class AsyncAgentsResource(AsyncResource):
         api_key: The API key to use. Generated if omitted; required with an Idempotency-Key.
         read_only: Whether the agent can only read. It then has no capabilities.
         exporter: Whether it only reads, and reports as the exporter of its name. Needs the operator token.
+        custodial: In a signed swarm, whether nodes sign for the agent, so that it needs only its API key.
+        identity: In a signed swarm, the identity of a key that the agent has made itself.
         """
         return await self._client.call(
             AgentRegistered,
             "POST",
             "/v1/agents/register",
             query=given({"consistency": consistency}),
-            body={"name": name, **given({"description": description, "platform": platform, "specialties": specialties, "capabilities": capabilities, "apiKey": api_key, "readOnly": read_only, "exporter": exporter})},
+            body={"name": name, **given({"description": description, "platform": platform, "specialties": specialties, "capabilities": capabilities, "apiKey": api_key, "readOnly": read_only, "exporter": exporter, "custodial": custodial, "identity": identity})},
             key=named(idempotency_key),
             secret="apiKey",
             timeout=timeout,
@@ -8582,6 +8687,28 @@ class AsyncAgentsResource(AsyncResource):
             "PUT",
             f"/v1/agents/{part(agent_id)}/suspension",
             body={"suspended": suspended},
+            key=named(idempotency_key),
+            timeout=timeout,
+        )
+
+    async def revoke(
+        self,
+        agent_id: str,
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> AgentRevoked:
+        """Permanently revokes an agent of a signed swarm. Requires the admin's key file.
+
+        agent_id: The resource's UUID.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        """
+        return await self._client.call(
+            AgentRevoked,
+            "POST",
+            f"/v1/agents/{part(agent_id)}/revoke",
+            query=given({"consistency": consistency}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -9032,6 +9159,23 @@ class AsyncQuestionsResource(AsyncResource):
             "GET",
             "/v1/analytics",
             query=given({"start": start, "end": end}),
+            timeout=timeout,
+        )
+
+    async def receipt(
+        self,
+        question_id: str,
+        *,
+        timeout: float | None = None,
+    ) -> QuestionReceipt:
+        """Returns the receipt of a verdict in a signed swarm, which verify-proof checks offline.
+
+        question_id: The resource's UUID.
+        """
+        return await self._client.call(
+            QuestionReceipt,
+            "GET",
+            f"/v1/questions/{part(question_id)}/receipt",
             timeout=timeout,
         )
 
@@ -10313,7 +10457,7 @@ class AsyncLedgerResource(AsyncResource):
 
     async def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "expired_memory", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history", "erased_answer", "duplicate_increment", "expired_consultation", "erasure"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "expired_memory", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history", "erased_answer", "duplicate_increment", "expired_consultation", "erasure", "signer", "verdict", "spelling", "panel_serial"],
         key: str,
         *,
         format: int | None = None,
@@ -10372,7 +10516,7 @@ class AsyncLedgerResource(AsyncResource):
         limit: The maximum page size.
         wait_seconds: Seconds to wait if there is no change yet.
         tables: The tables, separated by commas; by default all of the version.
-        version: 2 adds the tables decisions, weights, consultations, calibration and erasures.
+        version: 2 adds the tables decisions, weights, consultations, calibration, erasures and verdicts.
         no_text: Whether the columns with user text are null.
         """
         return await self._client.call(
@@ -11651,16 +11795,19 @@ class AsyncConsultationsResource(AsyncResource):
         self,
         consultation_id: str,
         *,
+        format: int | None = None,
         timeout: float | None = None,
     ) -> ConsultationReceipt:
         """Returns the receipt of a finished consultation, which verify-proof checks and recounts offline.
 
         consultation_id: The resource's UUID.
+        format: 2 proves a signed swarm's verdict, which outlasts retention.
         """
         return await self._client.call(
             ConsultationReceipt,
             "GET",
             f"/v1/consultations/{part(consultation_id)}/receipt",
+            query=given({"format": format}),
             timeout=timeout,
         )
 
@@ -11747,6 +11894,7 @@ class AsyncSwarmsResource(AsyncResource):
         hosts: Sequence[str] | None = None,
         replicas: int | None = None,
         validator_changes: Literal["auto", "manual"] | None = None,
+        nonce: str | None = None,
         open: bool | None = None,
         control_bytes: int | None = None,
         priority: int | None = None,
@@ -11771,6 +11919,7 @@ class AsyncSwarmsResource(AsyncResource):
         hosts: The IDs of the nodes that host the swarm. Excludes replicas.
         replicas: The number of hosts. Defaults to 4, or to all nodes if there are fewer.
         validator_changes: Whether validators follow the hosts by themselves. Defaults to manual if strict.
+        nonce: Creates a signed swarm whose admin key this names; see swarm create --signed.
         open: Whether anybody may register and read, as in main.
         control_bytes: The quota of the swarm's key-value store. Defaults to 1 MiB.
         priority: The priority on a busy node, from 1 (highest) to 5.
@@ -11789,7 +11938,7 @@ class AsyncSwarmsResource(AsyncResource):
             SwarmDetails,
             "POST",
             "/v1/swarms",
-            body={"name": name, **given({"environment": environment, "isolation": isolation, "hosts": hosts, "replicas": replicas, "validatorChanges": validator_changes, "open": open, "controlBytes": control_bytes, "priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "encrypted": encrypted, "adminToken": admin_token})},
+            body={"name": name, **given({"environment": environment, "isolation": isolation, "hosts": hosts, "replicas": replicas, "validatorChanges": validator_changes, "nonce": nonce, "open": open, "controlBytes": control_bytes, "priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "encrypted": encrypted, "adminToken": admin_token})},
             key=named(idempotency_key),
             secret="adminToken",
             timeout=timeout,

@@ -21,7 +21,7 @@ from ._generated import NoFinality
 from ._process import ProcessLocal
 
 # These select another cluster.
-_IGNORED_VARIABLES = {"SWARMORACLE_API", "SWARMORACLE_CONTEXT", "SWARMORACLE_SWARM", "SWARMORACLE_TOKEN"}
+_IGNORED_VARIABLES = {f"SWARMORACLE_{name}" for name in ("API", "CONTEXT", "SIGNING_KEY", "SWARM", "TOKEN")}
 
 
 def local(
@@ -206,7 +206,8 @@ class LocalCluster:
         self.close()
 
     def _admin_token(self, swarm: str) -> str:
-        file = self.directory / f"{swarm}.admin.token"
+        key = self.directory / f"{swarm}.admin.key"
+        file = key if key.exists() else key.with_suffix(".token")
         return file.read_text().strip() if swarm != "main" and file.exists() else self.operator_token
 
     def _checked(self, node: int) -> int:

@@ -62,7 +62,7 @@ class Model:
     __hash__ = None  # type: ignore[assignment]
 
     def __repr__(self) -> str:
-        members = (f"{_attribute(key)}={value!r}" for key, value in self.raw.items())
+        members = (f"{_attribute(key)}={value!r}" for key, value in self.raw.items() if key != "signingKey")
         return f"{type(self).__name__}({', '.join(members)})"
 
 

@@ -13,12 +13,15 @@ import threading
 import uuid
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 from urllib.parse import quote, urlencode, urlsplit
 
 from ._errors import SwarmOracleError, Unreachable, refusal
 from ._position import joined
 from ._process import ProcessLocal
+
+if TYPE_CHECKING:
+    from ._signing.key import Key
 
 FIRST_PAUSE = 0.5
 LONGEST_PAUSE = 8.0
@@ -30,6 +33,8 @@ SOCKET_SECONDS_MAX = 86_400.0
 """Sockets refuse an infinite timeout."""
 UNKNOWN_LEASE_SECONDS = 3.0
 ANSWER_BYTES = 64 << 20
+# The key files of the agents that this process has registered, by token, so that a token selects its key.
+REGISTERED_KEYS: dict[str, str] = {}
 
 
 class Nodes:
@@ -45,6 +50,7 @@ class Nodes:
             raise ValueError("no node given: pass its URL, or set SWARMORACLE_API")
         if token is None:
             token = os.environ.get("SWARMORACLE_TOKEN", "").strip()
+        self.key: Key | None = None
         self.token = token
         self.preferred = 0
         # The shortest TTL of the leases that the client has seen.
@@ -58,9 +64,20 @@ class Nodes:
 
     @token.setter
     def token(self, token: str | None) -> None:
+        if token and (token in REGISTERED_KEYS or "swarmoracle.key/" in token):
+            return self.use_key(REGISTERED_KEYS.get(token, token))
         if token is not None and not (token.isascii() and token.isprintable() and " " not in token):
             raise ValueError("invalid token: it must be one word of visible ASCII characters")
         self._token = token or None
+
+    def use_key(self, source: str | os.PathLike[str]) -> None:
+        """Takes the swarm, the token and the signing key from a key file's path or text."""
+        try:
+            from ._signing.key import load
+        except ImportError as error:
+            raise ImportError("a signing key needs PyNaCl: install swarmoracle[signing]") from error
+        self.key, self._token = load(source)
+        self.swarm = self.key.swarm
 
     def scoped(self, path: str) -> str:
         """Returns a path within the client's swarm."""

@@ -16,6 +16,7 @@ package enum ProofFile {
   }
   package static let receiptFormat = "swarmoracle.receipt/1"
   package static let consultationFormat = "swarmoracle.consultation/1"
+  package static let verdictFormat = "swarmoracle.verdict/1"
   package static let ledgerFormat = "swarmoracle.ledger/1"
 
   /// The JSON parser's limits for one file.

@@ -1,0 +1,324 @@
+// @ts-check
+// The entry point for signed swarms (docs/protocol/signatures.md), which swarmoracle.js loads when a key is used.
+
+import { SwarmOracleError } from "../swarmoracle.js";
+import { base64, blake, sha, signerOf, utf8 } from "./crypto.js";
+import { verify } from "./proofs.js";
+import { Reads, digest, find, verifiedQuestion } from "./reads.js";
+import * as statements from "./statements.js";
+import { choice, keyed, present, prose, trim, without } from "./statements.js";
+import { decode, encode, envelope, littleEndian, subjectId, uuid, write, zeroId } from "./wire.js";
+
+export { load } from "./key.js";
+export { verifiedEvent } from "./reads.js";
+
+/** @typedef {import("./wire.js").Fields} Fields */
+
+/** @type {Record<string, string>} */
+const conflicts = { answer: "already-answered", truth: "already-resolved" };
+const partBytes = 95 << 10;
+
+/** One request of a client that trusts no node: it signs, confirms by row proofs, and verifies the response.
+ * Besides its fields, a statement may have a `context`, the `private` text, and the write-once `slot` it fills. */
+export class SignedCall extends Reads {
+  #request;
+  #body;
+  #registeredKeys;
+
+  /** @param {import("./key.js").Key} key @param {import("./reads.js").Nodes} nodes
+   * @param {{ method: string, path: string, query?: Fields, body: Fields, key: string }} request
+   * @param {Map<string, string>} registeredKeys Receives the key file of a new agent, by its token. */
+  constructor(key, nodes, request, registeredKeys) {
+    super(key, nodes);
+    this.#request = request;
+    this.#body = present(request.body);
+    this.#registeredKeys = registeredKeys;
+  }
+
+  /** Returns undefined if the endpoint has nothing to sign or verify. */
+  async run() {
+    const { method, path } = this.#request;
+    const parts = path.split("?")[0].replace(/^\/v1/, "").split("/").filter(Boolean);
+    if (parts[0] === "swarms" && parts[1] === this.key.swarm) parts.splice(0, 2);
+    const [, name, , step] = parts;
+    if (name && parts.join("/") !== "agents/register") parts[1] = "*";
+    if (step && parts[2] === "steps") parts[3] = "*";
+    try {
+      const hasId = parts[0] === "questions" || parts[0] === "consultations" || parts[2] === "revoke";
+      const subject = name && hasId ? write("16", name.replace(/^(chatcmpl-|resp_)/, "")) : name;
+      if (method !== "GET") return await this.#write(parts.join("/"), subject, Number(step));
+      return await this.failingOver(() => this.#read(parts.join("/"), subject, Number(step)));
+    } catch (fault) {
+      if (fault instanceof SwarmOracleError || this.nodes.signal?.aborted) throw fault;
+      throw new SwarmOracleError("invalid", `the request is invalid: ${/** @type {Error} */ (fault).message}`);
+    }
+  }
+
+  /** @param {string} route @param {string} subject @param {number} step @returns {Promise<Fields | undefined>} */
+  async #read(route, subject, step) {
+    const { path, query } = this.#request;
+    const fetchView = () => this.nodes.send("GET", path, { query });
+    switch (route) {
+      case "questions": {
+        const page = await fetchView();
+        return { ...page, questions: await Promise.all(page.questions.map(verifiedQuestion)) };
+      }
+      case "questions/*":
+        return this.question(subject, query);
+      case "questions/*/consensus":
+      case "questions/*/explanation": {
+        const report = await fetchView().catch((error) => {
+          if (error.kind !== "question-expired") throw error;
+          return { question: uuid(subject), settled: true };
+        });
+        return this.outcome(report, subject);
+      }
+      case "consultations/*":
+        return this.consultation(await fetchView(), subject);
+      case "consultations/*/steps/*":
+        return (await this.task(subject, step)).task;
+      case "panels/*": {
+        const [view, panel] = [await fetchView(), await this.panel(subject)];
+        verify(panel, "the panel exists");
+        return { ...view, members: panel.members.map(uuid), askers: panel.askers.map(uuid), owner: uuid(panel.agent) };
+      }
+    }
+  }
+
+  /** @param {string} route @param {string} id @param {number} step @returns {Promise<Fields | undefined>} */
+  async #write(route, id, step) {
+    const { key } = this;
+    switch (route) {
+      case "agents/register":
+        return this.#register();
+      case "agents/*/revoke":
+        return this.#send({ tag: 57, agent: id });
+      case "agents/*/answers/batch":
+        return this.#answerMany();
+      case "questions":
+        return this.#ask();
+      case "questions/*/close":
+        return this.#send({ tag: 34, id, agent: key.id.startsWith(key.nonce.slice(8)) ? null : key.id });
+      case "questions/*/answers":
+      case "questions/*/resolve":
+      case "questions/*/critiques":
+      case "questions/*/revisions":
+      case "questions/*/votes":
+        return this.#send(await this.#act(route.split("/")[2], id, this.#body));
+      case "panels/*":
+        return this.#define(id);
+      case "consultations":
+        return this.#consult();
+      case "consultations/*/cancel":
+        return this.#send({ tag: 45, id, agent: key.id, automatic: false });
+      case "consultations/*/truth":
+        return this.#resolve(id);
+      case "consultations/*/steps/*":
+        return this.#contribute(id, step);
+    }
+  }
+
+  async #register() {
+    const { apiKey, custodial, identity: given } = this.#body;
+    if (given && custodial) throw new TypeError("identity excludes custodial");
+    delete this.#body.apiKey;
+    const token = apiKey || `so_${await this.key.secret(`token ${this.#request.key}`)}`;
+    const seed = await (custodial ? sha(utf8(token), "custody") : this.key.secret(`agent ${token}`));
+    const identity = given ? write("48", given) : (await signerOf(seed)).id + blake("token.v1", utf8(token));
+    const fields = statements.registration(this.#body, identity);
+    const reply = await this.#send({ ...fields, context: custodial ? "01" : "00" });
+    let signingKey;
+    if (!given && !custodial) {
+      signingKey = `${JSON.stringify({ ...this.key.document, token, seed }, null, 2)}\n`;
+      this.#registeredKeys.set(token, signingKey);
+    }
+    return { ...reply, id: uuid(fields.agent), apiKey: given ? undefined : token, signingKey };
+  }
+
+  async #ask() {
+    const fields = statements.question(this.#body, this.key.timeOf(this.#request.key));
+    fields.agent = this.key.id;
+    if (this.#body.mode === "dpor") {
+      const row = await this.failingOver(() => this.row("delegates", fields.category));
+      fields.delegates = row?.[3].match(/.{32}/g) ?? [];
+    }
+    fields.id = await subjectId(fields);
+    return { ...(await this.#send(fields)), id: uuid(fields.id) };
+  }
+
+  async #answerMany() {
+    const items = [...this.#body.answers];
+    if (items.length === 0) throw new RangeError("answers must not be empty");
+    const answers = [];
+    for (const item of items) answers.push(await this.#act("answers", write("16", item.question), present(item)));
+    this.#body = { answers: items.map(({ question }) => ({ question })) };
+    return this.#send(...answers);
+  }
+
+  /** Returns a statement about a question.
+   * @param {string} action @param {string} subject @param {Fields} body */
+  async #act(action, subject, body) {
+    const view = await this.failingOver(() => this.question(subject));
+    const fields = { ...decode(view.statement, 32, 46), agent: this.key.id };
+    if (action === "answers") {
+      const [slot, tag] = [`answer-${view.id}`, view.mode === "bft" ? 28 : 25];
+      return { ...statements.answer(body, fields), tag, slot, salt: await this.#salt(slot) };
+    }
+    if (action === "resolve") {
+      if (body.correctAgents?.length > 0) {
+        throw new TypeError("correctAgents cannot be signed; list their answers as aliases");
+      }
+      const aliases = (body.aliases ?? []).map((/** @type {string} */ alias) => choice(fields, trim(alias)));
+      const value = choice(fields, prose(body, "value", 0, 1_000));
+      return { ...fields, tag: aliases.length > 0 ? 33 : 26, value, aliases, slot: `truth-${view.id}` };
+    }
+    const round = Number((body.round ??= view.round || 1));
+    const slot = `${action}-${view.id}-${round}`;
+    if (action === "revisions") return { ...statements.answer(body, fields), tag: 30, round, slot };
+    const answerOf = write("16", body.answerOf);
+    if (action === "critiques") {
+      if (utf8(prose(body, "text")).length < 20) throw new RangeError("text must have at least 10 bytes");
+      return { ...fields, tag: 29, round, answerOf, text: prose(body, "text", 10), slot: `${slot}-${answerOf}` };
+    }
+    const answerKey = await this.failingOver(() => this.#latestAnswer(subject, answerOf, Math.min(round, 3)));
+    return { ...fields, tag: 31, round, answerOf, answerKey, text: prose(body, "reasoning"), slot };
+  }
+
+  /** @param {string} question @param {string} agent @param {number} lastRound */
+  async #latestAnswer(question, agent, lastRound) {
+    for (let round = lastRound; round > 0; round--) {
+      const revision = await this.row("debate_word", question, round, 2, agent, agent);
+      if (revision) return revision[6];
+    }
+    const answer = await this.row("answer", question, agent);
+    if (!answer) throw new SwarmOracleError("invalid", "answerOf has no final answer");
+    return answer[2];
+  }
+
+  /** @param {string} panel */
+  async #define(panel) {
+    const current = (await this.failingOver(() => this.panel(panel))) ?? {};
+    const fields = { ...statements.definition(this.#body, current), panel, agent: this.key.id };
+    let space = this.#body.space || current.space;
+    if (!space && this.#request.method === "PUT") {
+      const [query, body] = [{ consistency: "final" }, { name: `panel ${panel}`.slice(0, 64) }];
+      space = (await this.nodes.send("POST", "/v1/spaces", { query, body, key: `panel-${panel}` })).id;
+    }
+    // The previous definition may have come from a clock that was ahead.
+    const signer = await this.failingOver(() => this.row("signer", this.key.id));
+    const number = Math.max(this.key.timeOf(this.#request.key), Number(signer?.[4] ?? 0) + 1);
+    const serial = this.key.remember(`serial ${this.#request.key}`, number);
+    return this.#send({ ...fields, space: space || zeroId, context: littleEndian(serial) });
+  }
+
+  async #consult() {
+    const body = this.#body;
+    const name = body.panel ?? "swarm";
+    const panel = await this.failingOver(() => this.panel(name));
+    if (!panel) {
+      throw new SwarmOracleError("not-found", `panel ${name} not found; a signed request must name its panel`);
+    }
+    const prompt = body.chat ?? { messages: [{ role: "user", content: body.text ?? null }] };
+    for (const field of ["choices", "type"]) if (body[field]?.length > 0) prompt[field] = body[field];
+    const text = await this.#private({ ...prompt, swarm: present(body, ["compare"]) }, `prompt ${this.#request.key}`);
+    const fields = {
+      ...panel, ...statements.procedure(body, panel), ...text, tag: 43, agent: this.key.id,
+      fingerprint: text.digest.slice(0, 32), context: await sha(encode(panel)),
+    };
+    this.#body = without(body, "text", "chat");
+    return this.#send({ ...fields, id: await subjectId(fields) });
+  }
+
+  /** @param {string} id */
+  async #resolve(id) {
+    const { prompt, texts } = await this.failingOver(() => this.transcript(id));
+    if (!prompt) throw new SwarmOracleError("question-closed", "the consultation's texts cannot be read");
+    const [value, slot] = [prose(this.#body, "value", 0, 1_000), `truth-${uuid(id)}`];
+    // Members may normalize their answers, so the truth takes the key of a draft that states it.
+    const drafts = Object.values(texts).map(({ text }) => JSON.parse(text));
+    const comparedAs = drafts.find((draft) => draft.value === value)?.comparedAs ?? value;
+    const fields = { tag: 41, id, agent: this.key.id, value: keyed(prompt, comparedAs), witness: "" };
+    return this.#send({ ...fields, ...(await this.#private({ value, comparedAs }, slot)), context: id, slot });
+  }
+
+  /** @param {string} id @param {number} step */
+  async #contribute(id, step) {
+    const { task, context } = await this.failingOver(() => this.task(id, step));
+    const [fields, text] = statements.contribution(this.#body, task);
+    const slot = `step-${uuid(id)}-${step}`;
+    return this.#send({ ...fields, ...(await this.#private(text, slot)), id, agent: this.key.id, context, slot });
+  }
+
+  /** @param {string} purpose */
+  async #salt(purpose) {
+    return uuid((await this.key.secret(purpose)).slice(0, 32));
+  }
+
+  /** Returns the fields that refer to a text.
+   * @param {Fields} content @param {string} purpose */
+  async #private(content, purpose) {
+    if (Object.keys(content).length === 0) return { digest: "00".repeat(32), parts: 0 };
+    const text = { text: JSON.stringify(content), salt: await this.#salt(purpose) };
+    return { private: text, digest: digest(text), parts: Math.ceil((utf8(text.text).length / 2 + 16) / partBytes) };
+  }
+
+  /** @param {Fields} fields */
+  async #sign(fields) {
+    const { slot, context = "" } = fields;
+    // Without the signature, which some browsers randomize.
+    const hash = await sha(encode(fields) + context);
+    if (slot && this.key.remember(slot, hash) !== hash) {
+      const kind = conflicts[slot.split("-")[0]] ?? "already-submitted";
+      throw new SwarmOracleError(kind, `this key has already signed a different statement for ${slot}`);
+    }
+    return base64(await envelope(fields, context, this.key.chain, this.key.signer));
+  }
+
+  /** @param {Fields[]} operations @returns {Promise<Fields>} */
+  async #send(...operations) {
+    const [first] = operations;
+    const { method, path, key } = this.#request;
+    const query = { consistency: "final", ...present(this.#request.query ?? {}) };
+    // The electorate must be what the admin believes it to be.
+    if ([1, 57].includes(first.tag)) query.consistency = "final";
+    const envelopes = [];
+    for (const fields of operations) envelopes.push(await this.#sign(fields));
+    const body = { ...this.#body, signed: { envelopes, ...first.private } };
+    return this.failingOver(async () => {
+      const reply = await this.nodes.send(method, path, { query, body, key });
+      for (const [index, fields] of query.consistency === "final" ? operations.entries() : []) {
+        if ("answers" in body && reply.results[index].status === "refused") continue;
+        verify(await this.#hasEffect(fields), "the ledger has the write");
+      }
+      return [41, 43, 45].includes(first.tag) ? this.consultation(reply, first.id) : { ...reply };
+    });
+  }
+
+  /** @param {Fields} fields @returns {Promise<unknown>} */
+  async #hasEffect(fields) {
+    const { tag, id, agent } = fields;
+    if ([1, 57].includes(tag)) {
+      const row = await this.row("signer", agent);
+      return row && (tag === 1 || row[2] === "1");
+    }
+    if ([46, 34].includes(tag)) {
+      const row = await this.row("question_state", id);
+      // A closed question has no window left, or is settled.
+      return row && (tag === 46 || row[4] === "0" || row[7] === "1");
+    }
+    if ([25, 28].includes(tag)) {
+      const row = await this.row("answer", id, agent);
+      const isCommitment = row?.[2] === blake("seal.v1", encode(fields)).slice(0, 32);
+      return isCommitment || (row?.[3] === fields.value && row?.[4] === fields.content);
+    }
+    if ([26, 33].includes(tag)) return (await this.row("resolution", id, agent))?.[3] === fields.value;
+    if ([29, 30, 31].includes(tag)) {
+      const target = tag === 29 ? fields.answerOf : agent;
+      const row = await this.row("debate_word", id, fields.round, tag - 28, agent, target);
+      return tag === 30 ? row?.[7] === fields.value : row?.[5] === fields.answerOf;
+    }
+    if (tag === 42) return (await this.row("panel", fields.panel))?.[1] === encode(fields);
+    if (tag === 45) return this.row("verdict", id);
+    return find(await this.record(id), encode(fields)) >= 0;
+  }
+}

@@ -1,0 +1,218 @@
+// @ts-check
+// The verification of responses.
+
+import { SwarmOracleError } from "../swarmoracle.js";
+import { blake, utf8 } from "./crypto.js";
+import { provenRow, verify } from "./proofs.js";
+import { categories, label, modes, present, types, without } from "./statements.js";
+import { decode, encode, subjectId, taskContext, uuid, write } from "./wire.js";
+
+/** @typedef {import("./wire.js").Fields} Fields */
+/** A client's nodes, as one call uses them.
+ * @typedef {object} Nodes
+ * @property {(method: string, path: string, options?: Fields) => Promise<Fields>} send
+ * @property {(milliseconds: number) => Promise<void>} wait
+ * @property {() => number} count
+ * @property {() => number} preferred
+ * @property {(index: number) => void} prefer
+ * @property {AbortSignal} [signal] */
+
+const phases = ["drafting", "debating", "ranking", "synthesizing", "reviewing"];
+const tables = {
+  answer: 3, resolution: 4, question_state: 33, delegates: 48, debate_word: 68, panel: 136,
+  open_consultation: 137, panel_outcome: 138, signer: 148, verdict: 149,
+};
+const deadlineMax = Date.parse("9999-12-31T23:59:59.999Z");
+
+/** @param {Fields} text */
+export function digest(text) {
+  return blake("text.v1", write("16", text.salt), utf8(text.text));
+}
+
+/** Like `indexOf`, but only at whole bytes.
+ * @param {string} data @param {string} part */
+export function find(data, part) {
+  let index = data.indexOf(part);
+  while (index % 2 === 1) index = data.indexOf(part, index + 1);
+  return index;
+}
+
+/** Returns a question with the fields that its asker signed.
+ * @param {Fields} view @returns {Promise<Fields>} */
+export async function verifiedQuestion(view) {
+  const posting = decode(view.statement, 32, 46);
+  verify(posting.id === (await subjectId(posting)) && posting.id === write("16", view.id), "a question matches its ID");
+  return {
+    ...view, ...present(posting, ["choices", "minimumAnswers", "rounds"]), id: uuid(posting.id),
+    asker: uuid(posting.agent), text: posting.text.trim(), mode: modes[posting.mode - 1],
+    category: categories[posting.category - 1], type: types[posting.type - 1], unit: posting.unit || undefined,
+    deadline: new Date(Math.min(Number(posting.deadline), deadlineMax)).toISOString(),
+    tolerance: Number(posting.tolerance) / 1e6 || undefined, reward: Number(posting.reward) / 1e6,
+    forfeit: Number(posting.forfeit) / 1e6,
+  };
+}
+
+/** @param {Fields} event */
+export async function verifiedEvent(event) {
+  if (event.type !== "question:new" && !("posted" in event)) return event;
+  try {
+    const posted = await verifiedQuestion(event.posted);
+    return { ...event, posted, question: posted.id };
+  } catch (fault) {
+    throw new SwarmOracleError("verification-failure", `a node sent a forged event: ${fault}`);
+  }
+}
+
+/** The verified reads. A response that does not verify throws an error other than `SwarmOracleError`. */
+export class Reads {
+  /** @param {import("./key.js").Key} key @param {Nodes} nodes */
+  constructor(key, nodes) {
+    this.key = key;
+    this.nodes = nodes;
+  }
+
+  /** Runs an attempt on each node in turn, until its responses verify.
+   * @template T
+   * @param {() => Promise<T>} attempt */
+  async failingOver(attempt) {
+    const [first, count] = [this.nodes.preferred(), this.nodes.count()];
+    let fault;
+    for (let step = 1; step <= count; step++) {
+      try {
+        return await attempt();
+      } catch (error) {
+        if (error instanceof SwarmOracleError || this.nodes.signal?.aborted) throw error;
+        this.nodes.prefer(first + step);
+        fault = error;
+      }
+    }
+    throw new SwarmOracleError("verification-failure", `no node gave a verifiable response: ${fault}`);
+  }
+
+  /** Fetches a proof or receipt, for which the validators may first have to certify a block.
+   * @param {string} path @param {Fields} query */
+  async evidence(path, query = {}) {
+    for (const pause of [0, 50, 200, 750, 2_000]) {
+      if (pause > 0) await this.nodes.wait(pause);
+      try {
+        return await this.nodes.send("GET", path, { query });
+      } catch (error) {
+        if (!(error instanceof SwarmOracleError && error.kind === "not-final")) throw error;
+      }
+    }
+    throw new Error("no block certifies the result");
+  }
+
+  /** Returns a proven row, or null for a proven absence. Either may be of an earlier height.
+   * @param {keyof typeof tables} table @param {(string | number)[]} key */
+  async row(table, ...key) {
+    const kind = table === "panel" ? "text" : "bytes";
+    const columns = key.map((part) => ({ [typeof part === "number" ? "integer" : kind]: String(part) }));
+    const path = `/v1/proofs/row/${table}/${key.map(encodeURIComponent).join("/")}`;
+    return provenRow(await this.evidence(path, { format: 2 }), this.key, tables[table], columns);
+  }
+
+  /** @param {string} name */
+  async panel(name) {
+    const row = await this.row("panel", name);
+    return row && decode(row[1], 38, 42);
+  }
+
+  /** Returns a consultation's record, which contains its operations.
+   * @param {string} subject */
+  async record(subject) {
+    const row = (await this.row("open_consultation", subject)) ?? (await this.row("panel_outcome", subject));
+    return row?.[1] ?? "";
+  }
+
+  /** Returns the fields that a verdict adds to a response, and its answer.
+   * @param {string} kind @param {string} subject @returns {Promise<[Fields, string]>} */
+  async verdict(kind, subject) {
+    const query = kind === "consultation" ? { format: 2 } : {};
+    const receipt = await this.evidence(`/v1/${kind}s/${uuid(subject)}/receipt`, query);
+    const row = await provenRow(receipt.proof, this.key, tables.verdict, [{ bytes: subject }]);
+    verify(row && row[1] === kind, "there is a verdict");
+    return [{ phase: row[2], conclusive: row[6] === "1", verdict: receipt }, row[3]];
+  }
+
+  /** Returns a finished consultation's record, its prompt, and its texts by digest.
+   * @param {string} subject */
+  async transcript(subject) {
+    const receipt = await this.evidence(`/v1/consultations/${uuid(subject)}/receipt`);
+    const record = await this.record(subject);
+    const entries = [...receipt.texts].map((text) => [digest(text), text]);
+    /** @type {Record<string, Fields>} */
+    const texts = Object.fromEntries(entries.filter(([name]) => find(record, name) >= 0));
+    const request = decode(record.slice(find(record, subject) - 2), 39, 43);
+    return { record, prompt: texts[request.digest], texts };
+  }
+
+  /** @param {string} subject @param {Fields} [query] */
+  async question(subject, query) {
+    const view = await this.nodes.send("GET", `/v1/questions/${uuid(subject)}`, { query });
+    return verifiedQuestion({ ...view, id: subject });
+  }
+
+  /** @param {Fields} view @param {string} subject */
+  async outcome(view, subject) {
+    if (view.settled !== true) {
+      // This node may be withholding the verdict.
+      this.nodes.prefer(this.nodes.preferred() + 1);
+      const phase = ["OPENING", "DEBATING"].includes(view.phase) ? view.phase : "OPEN";
+      return { ...without(view, "conclusive", "verdict"), winner: null, resolution: null, settled: false, phase };
+    }
+    const [proven, answer] = await this.verdict("question", subject);
+    if (view.resolution) {
+      const row = await this.row("resolution", subject, write("16", view.resolution.resolver));
+      if (row) Object.assign(proven, { phase: "VERIFIED", resolution: { ...view.resolution, value: row[3].trim() } });
+    }
+    return { ...view, resolution: null, ...proven, winner: answer.trim() || null };
+  }
+
+  /** @param {Fields} view @param {string} subject */
+  async consultation(view, subject) {
+    const result = { ...without(view, "answer", "truth", "correct", "conclusive", "verdict"), id: uuid(subject) };
+    if (phases.includes(view.phase)) return without(result, "receipt");
+    const [proven, answer] = await this.verdict("consultation", subject);
+    const winner = [...proven.verdict.texts].find((text) => digest(text) === answer);
+    verify(winner || !("answer" in view), "this is the winning draft");
+    if (winner) proven.answer = draftOf(winner);
+    if (winner && "truth" in view) {
+      const { record, texts } = await this.transcript(subject);
+      // The record of a resolved consultation ends with the operation, which has 67 bytes.
+      const truth = decode(record.slice(-2 * 67), 41);
+      verify(record.endsWith(`0143${encode(truth)}`), "there is a ground truth");
+      const [stored, draft] = [texts[truth.digest], winner].map(({ text }) => JSON.parse(text));
+      proven.truth = stored.value;
+      proven.correct = stored.comparedAs === (draft.comparedAs ?? draft.content);
+    }
+    return { ...result, ...proven };
+  }
+
+  /** Reads a task from its stored texts, and returns it with its context.
+   * @param {string} subject @param {number} step */
+  async task(subject, step) {
+    const view = await this.nodes.send("GET", `/v1/consultations/${uuid(subject)}/steps/${step}`);
+    const [prompt, ...texts] = [...view.texts];
+    const own = texts.splice(0, "own" in view ? 1 : 0);
+    const reviews = [...view.reviews].reverse().map(({ labels }) => ({ text: texts.pop(), labels })).reverse();
+    const context = await taskContext({
+      phase: phases.indexOf(view.phase), prompt: digest(prompt), own: own.map(digest), candidates: texts.map(digest),
+      reviews: reviews.map(({ text, labels }) => ({ text: digest(text), labels })),
+    });
+    const task = {
+      ...view, consultation: uuid(subject), step, prompt: without(JSON.parse(prompt.text), "swarm"),
+      own: own.map(draftOf)[0], candidates: texts.map((text, index) => ({ ...draftOf(text), label: label(index) })),
+      reviews: reviews.map(({ text, labels }) => ({ text: draftOf(text).reasoning ?? "", labels })),
+    };
+    const record = await this.record(subject);
+    verify([...view.texts].every((text) => find(record, digest(text)) >= 0), "the texts are in the record");
+    verify(this.key.remember(`task ${subject} ${step}`, context) === context, "the task is the one that was read");
+    return { task, context };
+  }
+}
+
+/** @param {Fields} text */
+function draftOf(text) {
+  return present(JSON.parse(text.text), ["content", "value", "toolCalls", "reasoning"]);
+}

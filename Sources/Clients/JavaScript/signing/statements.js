@@ -1,0 +1,178 @@
+// @ts-check
+// The operations for the bodies of requests. Nothing here comes from a node unverified.
+
+import { blake, utf8 } from "./crypto.js";
+import { write, zeroId } from "./wire.js";
+
+/** @typedef {import("./wire.js").Fields} Fields */
+
+const lenient = ["integer", "decimal", "short", "free"];
+const rules = ["vote", "rank", "synthesize", "adaptive"];
+const passes = ["abstained", "failed", "budget"];
+export const categories = ["factual", "predictive", "analytical", "creative"];
+export const modes = ["hybrid", "bft", "dpor"];
+export const types = [
+  "choice", "boolean", "integer", "decimal", "date", "short", "free", "exact", ...lenient, ...lenient,
+];
+
+/** @param {number} position */
+export function label(position) {
+  return (position > 25 ? "A" : "") + String.fromCharCode(65 + (position % 26));
+}
+
+/** @param {Fields} fields @param {string[]} names */
+export function without(fields, ...names) {
+  return Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)));
+}
+
+/** Returns those of the named fields that are not null.
+ * @param {Fields} fields */
+export function present(fields, names = Object.keys(fields)) {
+  return Object.fromEntries(names.filter((name) => fields[name] != null).map((name) => [name, fields[name]]));
+}
+
+/** Returns a trimmed text, padded to `minimum` characters unless it is empty.
+ * @param {Fields} body @param {string} name */
+export function prose(body, name, minimum = 0, maximum = 2_000) {
+  const value = body[name] ?? "";
+  const text = trim(typeof value === "string" ? value : sortedJSON(value)).replace(/\r\n?/g, "\n");
+  const { length } = [...text];
+  if (length > maximum) throw new RangeError(`${name} must have at most ${maximum} characters`);
+  return text && text + " ".repeat(Math.max(minimum - length, 0));
+}
+
+/** Trims as the other SDKs do: `String.trim` would also remove U+FEFF.
+ * @param {string} text */
+export function trim(text) {
+  return text.match(/\P{White_Space}(.*\P{White_Space})?/su)?.[0] ?? "";
+}
+
+/** @param {Fields} question @param {string} value */
+export function choice({ choices }, value) {
+  if (choices.length === 0 || choices.includes(value)) return value;
+  throw new RangeError(`value must be exactly one of the question's choices: ${JSON.stringify(choices)}`);
+}
+
+/** @param {Fields} prompt @param {string} text */
+export function keyed(prompt, text) {
+  return blake("value.v1", write("16", prompt.salt), utf8(text)).slice(0, 32);
+}
+
+/** @param {Fields} body @param {string} identity */
+export function registration(body, identity) {
+  const { capabilities: names = ["ask", "answer"], specialties = [], platform = "custom" } = body;
+  const rights = ["ask", "answer", "resolve"].reduce((sum, name, bit) => sum | (names.includes(name) << bit), 0);
+  return {
+    tag: 1, agent: identity.slice(0, 32), tokenDigest: identity.slice(32), name: prose(body, "name", 3),
+    description: prose(body, "description"), platform,
+    specialties: categories.flatMap((name, index) => ([...names, ...specialties].includes(name) ? [index + 1] : [])),
+    capabilities: body.exporter ? 24 : body.readOnly ? 8 : rights || (names.length > 0 ? 3 : 0),
+  };
+}
+
+/** @param {Fields} body @param {number} now @returns {Fields} */
+export function question(body, now) {
+  const { closeAfterAnswers = 0, minimumAnswers = 3, rounds = 0, limitNewcomers = false } = body;
+  const choices = (body.choices ?? []).map((/** @type {string} */ text) => trim(text));
+  let type = code(body, "type", types, "unit" in body || "tolerance" in body ? 4 : choices.length > 0 ? 1 : 6);
+  if (choices.length === 0) type = types.lastIndexOf(types[type - 1]) + 1;
+  return {
+    tag: 46, type, unit: prose(body, "unit"), mode: code(body, "mode", modes), recurring: 0, rounds, delegates: [],
+    tolerance: scaled(body, "tolerance"), reward: scaled(body, "reward"), forfeit: scaled(body, "forfeit"),
+    closeAfterAnswers, limitNewcomers, text: prose(body, "text", 10), category: code(body, "category", categories),
+    deadline: "deadline" in body ? Date.parse(body.deadline) : now + scaled(body, "deadlineSeconds", 3_600_000, 3),
+    minimumAnswers: Math.min(minimumAnswers, closeAfterAnswers || 1e6), choices,
+  };
+}
+
+/** @param {Fields} body @param {Fields} question */
+export function answer(body, question) {
+  const [given, content] = [prose(body, "value", 0, 200), prose(body, "content", 10, 1_000)];
+  if (!body.pass === !(given || content)) {
+    throw new TypeError("an answer has a value or content, and a pass has neither");
+  }
+  const confidence = scaled(body, "confidence", 500_000);
+  if (confidence > 1e6) throw new RangeError("confidence must be from 0 to 1");
+  const reasoning = prose(body, "reasoning", 20) || "No reasons were given.";
+  const fields = { ...question, reasoning, confidence, stake: scaled(body, "stake") };
+  if (body.pass) return { ...fields, type: 17, unit: "", tolerance: 0, value: "", content: "The agent passed." };
+  const value = choice(question, given || ([...trim(content)].length < 10 ? trim(content) : ""));
+  return { ...fields, value, content: content || `The answer is ${value}.` };
+}
+
+/** Returns the settings that a request to a panel can override.
+ * @param {Fields} body @param {Fields} panel */
+export function procedure(body, panel) {
+  const { rounds = 0, seconds = 120, graceSeconds = 0 } = { ...panel, ...body };
+  return {
+    rounds, seconds, graceSeconds, rule: code(body, "decide", rules, panel.rule),
+    askEveryone: body.askEveryone ?? false, minConfidence: scaled(body, "minConfidence", panel.minConfidence),
+  };
+}
+
+/** @param {Fields} body @param {Fields} current */
+export function definition(body, current) {
+  const fields = procedure(body, without(current, "rule", "rounds", "seconds"));
+  const { samplePercent = 0, textSeconds = 0 } = { ...current, ...body };
+  const { members = [], askers = [], heartbeatNodes = 0 } = body;
+  /** @param {string} name @param {string} word */
+  const flag = (name, word, fallback = false) => (name in body ? body[name] === word : fallback);
+  const majority = Math.floor(members.length / 2) + 1;
+  return {
+    ...fields, tag: 42, members, askers, samplePercent, textSeconds, heartbeatNodes,
+    minimumAnswers: body.minimumAnswers ?? majority,
+    cancels: flag("onDisconnect", "cancel", current.cancels), fails: flag("onTruncation", "error", current.fails),
+    draftUsage: flag("usage", "draft", current.draftUsage),
+  };
+}
+
+/** Returns the operation and its text.
+ * @param {Fields} body @param {Fields} task @returns {[Fields, Fields]} */
+export function contribution(body, task) {
+  const { inputTokens = 0, outputTokens = 0, toolCalls = [] } = body;
+  const fields = { tag: 44, step: task.step, action: zeroId, wording: zeroId, inputTokens, outputTokens };
+  let text = without(body, "pass", "scores", "value", "against", "toolCalls", "inputTokens", "outputTokens");
+  if ("pass" in body) return [{ ...fields, kind: 4 + code(body, "pass", passes) }, text];
+  if (["ranking", "reviewing"].includes(task.phase)) {
+    const scores = Array.from(task.candidates, (_, index) => body.scores?.[label(index)]);
+    if (!scores.every((score) => Number.isInteger(score) && score >= 0 && score <= 10)) {
+      throw new RangeError("scores must have an integer from 0 to 10 for each candidate");
+    }
+    return [{ ...fields, kind: 4, scores }, text];
+  }
+  const [prompt, value, hasCalls] = [task.texts[0], prose(body, "value"), toolCalls.length > 0];
+  if (hasCalls) text = { ...text, toolCalls, comparedAs: sortedJSON(toolCalls) };
+  else if (value) text = { content: value, ...text, value, comparedAs: value };
+  else if (!("content" in text)) throw new TypeError("content is required in a draft");
+  const keys = {
+    value: keyed(prompt, text.comparedAs || text.content),
+    action: keyed(prompt, JSON.stringify([...new Set([...toolCalls].map((call) => call.name))].sort())),
+    wording: keyed(prompt, sortedJSON(hasCalls ? toolCalls : text.content)),
+  };
+  return [{ ...fields, ...keys, kind: hasCalls ? 3 : value ? 1 : 2 }, text];
+}
+
+/** @param {any} value @returns {string} */
+function sortedJSON(value) {
+  if (typeof value !== "object" || value === null) return JSON.stringify(value);
+  if (Array.isArray(value)) return `[${value.map(sortedJSON)}]`;
+  const names = Object.keys(value).sort((left, right) => (utf8(left) < utf8(right) ? -1 : 1));
+  return `{${names.map((name) => `${JSON.stringify(name)}:${sortedJSON(value[name])}`)}}`;
+}
+
+/** Moves the decimal point in the number's text, since a multiplication would round.
+ * @param {Fields} body @param {string} name */
+function scaled(body, name, fallback = 0, digits = 6) {
+  if (!(name in body)) return fallback;
+  const [mantissa, exponent = 0] = String(body[name]).split("e");
+  const value = Math.trunc(Number(`${mantissa}e${Number(exponent) + digits}`));
+  if (!(value >= 0)) throw new RangeError(`${name} must be a number that is not negative`);
+  return value;
+}
+
+/** @param {Fields} body @param {string} name @param {string[]} names */
+function code(body, name, names, fallback = 1) {
+  if (!(name in body)) return fallback;
+  if (!names.includes(body[name])) throw new RangeError(`${name} must be one of: ${[...new Set(names)].join(", ")}`);
+  return names.indexOf(body[name]) + 1;
+}

@@ -1,0 +1,165 @@
+// @ts-check
+// The encoding of operations and envelopes (docs/protocol/signatures.md).
+
+import { blake, bytesOf, hex, sha, utf8 } from "./crypto.js";
+
+/** @typedef {Record<string, any>} Fields */
+
+export const zeroId = "00".repeat(16);
+
+const form = "type:u8 unit:text tolerance:var";
+const answer = `id:16 agent:16 ${form} value:text content:text reasoning:text confidence:var stake:var`;
+const terms = `id:16 agent:16 ${form} mode:u8 rounds:u8 reward:var recurring:u8 delegates:*16 closeAfterAnswers:var`;
+const question = "text:text category:u8 deadline:var minimumAnswers:var choices:*text";
+const procedure = "rule:u8 rounds:u8 seconds:var";
+const options = "graceSeconds:var minConfidence:var askEveryone:u8";
+const panel = `panel:text agent:16 space:16 members:*16 askers:*16 minimumAnswers:u8 ${procedure}`;
+const consult = `id:16 agent:16 panel:text space:16 ${procedure} digest:32 parts:u8 fingerprint:16`;
+const step = "id:16 agent:16 step:u8 kind:u8 value:16 scores:*u8 digest:32 parts:u8 inputTokens:var outputTokens:var";
+/** A number is that many bytes, * a list, and ? an optional value.
+ * @type {Record<number, string>} */
+const layouts = {
+  1: "agent:16 name:text description:text platform:text specialties:*u8 capabilities:u8 tokenDigest:32",
+  25: answer,
+  26: `id:16 agent:16 ${form} value:text`,
+  27: "id:16 agent:16 commitment:16 stake:var",
+  28: `${answer} salt:16`,
+  29: "id:16 agent:16 answerOf:16 text:text round:u8",
+  30: `${answer} round:u8`,
+  31: "id:16 agent:16 answerOf:16 answerKey:16 text:text round:u8",
+  32: `${terms} forfeit:var ${question}`,
+  33: `id:16 agent:16 ${form} value:text aliases:*text`,
+  34: "id:16 agent:?16",
+  38: panel,
+  39: consult,
+  40: step,
+  41: "agent:16 value:16 digest:32 parts:u8 witness:bytes",
+  42: `${panel} ${options} samplePercent:u8 textSeconds:var heartbeatNodes:u8 cancels:u8 fails:u8 draftUsage:u8`,
+  43: `${consult} ${options}`,
+  44: `${step} action:16 wording:16`,
+  45: "id:16 agent:16 automatic:u8",
+  46: `${terms} forfeit:var limitNewcomers:u8 ${question}`,
+  57: "agent:16",
+};
+
+/** Encodes one field, or throws.
+ * @param {string} kind @param {any} value @returns {string} */
+export function write(kind, value) {
+  if (kind[0] === "?") return value == null ? "00" : `01${write(kind.slice(1), value)}`;
+  if (kind[0] === "*") {
+    if (!Array.isArray(value)) throw new TypeError(`${value} is not a list`);
+    return write("var", value.length) + value.map((item) => write(kind.slice(1), item)).join("");
+  }
+  if (kind === "var" || kind === "u8") {
+    const number = BigInt(value);
+    if (number !== BigInt.asUintN(kind === "u8" ? 8 : 64, number)) throw new RangeError(`${value} is out of range`);
+    if (kind === "u8" || number < 128n) return hex([Number(number)]);
+    return hex([Number(number & 127n) | 128]) + write(kind, number >> 7n);
+  }
+  const data = kind === "text" ? utf8(value) : canonical(value);
+  if (!Number(kind)) return write("var", data.length / 2) + data;
+  if (data.length !== 2 * Number(kind)) throw new RangeError(`"${value}" does not have ${kind} bytes`);
+  return data;
+}
+
+/** Returns the bytes of hexadecimal digits or a UUID.
+ * @param {string} text */
+export function canonical(text) {
+  const data = text.replaceAll("-", "").toLowerCase();
+  if (data.length % 2 || /[^0-9a-f]/.test(data)) throw new TypeError("an ID or digest is not hexadecimal");
+  return data;
+}
+
+/** @param {string} id */
+export function uuid(id) {
+  return write("16", id).replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+}
+
+/** Encodes a signed 64-bit integer.
+ * @param {number | string | bigint} value */
+export function littleEndian(value) {
+  const view = new DataView(new ArrayBuffer(8));
+  view.setBigInt64(0, BigInt(value), true);
+  if (String(view.getBigInt64(0, true)) !== String(value)) throw new RangeError("a number is not canonical");
+  return hex(view.buffer);
+}
+
+/** A cursor over encoded fields. */
+export class Reader {
+  #rest;
+
+  /** @param {string} data */
+  constructor(data) {
+    this.#rest = canonical(data);
+  }
+
+  /** Decodes one field. An integer that a number cannot hold exactly is a BigInt.
+   * @param {string} kind @returns {any} */
+  read(kind) {
+    if (kind === "u8") return parseInt(this.read("1"), 16);
+    if (kind === "var") return this.#variable();
+    const size = Number(kind) || Number(this.#variable());
+    if (2 * size > this.#rest.length) throw new RangeError("an operation is truncated");
+    if (kind[0] === "*") return Array.from({ length: size }, () => this.read(kind.slice(1)));
+    const data = this.#rest.slice(0, 2 * size);
+    this.#rest = this.#rest.slice(2 * size);
+    return kind === "text" ? new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytesOf(data)) : data;
+  }
+
+  #variable() {
+    for (let [value, shift] = [0n, 0n]; shift < 64n; shift += 7n) {
+      const byte = this.read("u8");
+      value |= BigInt(byte & 127) << shift;
+      if (byte < 128) return value > Number.MAX_SAFE_INTEGER ? value : Number(value);
+    }
+    throw new RangeError("a number is too long");
+  }
+}
+
+/** @param {Fields} fields */
+export function encode(fields) {
+  /** Only a draft has a value, and only a ballot has scores.
+   * @type {Fields} */
+  const absent = [40, 44].includes(fields.tag) ? { value: fields.kind > 3, scores: fields.kind !== 4 } : {};
+  const parts = layoutOf(fields.tag).map(([name, kind]) => (absent[name] ? "" : write(kind, fields[name])));
+  return write("u8", fields.tag) + parts.join("");
+}
+
+/** Decodes an operation that has one of the tags.
+ * @param {string} data @param {number[]} tags @returns {Fields} */
+export function decode(data, ...tags) {
+  const reader = new Reader(data);
+  const tag = reader.read("u8");
+  if (!tags.includes(tag)) throw new RangeError("it is another operation");
+  return { tag, ...Object.fromEntries(layoutOf(tag).map(([name, kind]) => [name, reader.read(kind)])) };
+}
+
+/** Returns the ID of a question or consultation.
+ * @param {Fields} fields */
+export async function subjectId(fields) {
+  const data = encode({ ...fields, id: zeroId });
+  return (await sha(data.slice(0, 2) + data.slice(34), "subject")).slice(0, 32);
+}
+
+/** Hashes the digests of the texts that a member was shown.
+ * @param {{ phase: number, prompt: string, own: string[], candidates: string[], reviews: Fields[] }} task */
+export function taskContext({ phase, prompt, own, candidates, reviews }) {
+  const head = write("u8", phase) + write("32", prompt) + write("*32", own) + write("*32", candidates);
+  const tail = reviews.map((review) => write("32", review.text) + write("*text", review.labels));
+  return sha(head + write("var", reviews.length) + tail.join(""));
+}
+
+/** @param {Fields} fields @param {string} context @param {string} chain
+ * @param {import("./crypto.js").Signer} signer */
+export async function envelope(fields, context, chain, signer) {
+  const operation = encode(fields);
+  const sealed = fields.tag === 28 ? { tag: 27, commitment: blake("seal.v1", operation).slice(0, 32) } : {};
+  const statement = write("bytes", encode({ ...fields, ...sealed, witness: "" }));
+  const signature = await signer.sign(utf8("swarmoracle.agent.v1\0") + (await sha(chain + statement + context)));
+  return `38${write("bytes", operation)}${write("bytes", context)}${signer.publicKey}${signature}`;
+}
+
+/** @param {number} tag */
+function layoutOf(tag) {
+  return layouts[tag].split(" ").map((entry) => entry.split(":"));
+}

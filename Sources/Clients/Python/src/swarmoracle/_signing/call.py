@@ -1,0 +1,264 @@
+"""One request of a client that trusts no node: it signs, confirms by row proofs, and verifies the response."""
+
+from __future__ import annotations
+
+import base64
+import json
+import secrets
+from uuid import UUID
+
+from nacl.signing import SigningKey
+
+from .._errors import SwarmOracleError
+from .._retry import REGISTERED_KEYS, Nodes, _json_string
+from . import statements
+from .key import Key, agent_id
+from .proofs import FAULTS, require
+from .reads import Reads, Request, Steps, digest, verified_question, without
+from .statements import choice, compact, keyed, prose
+from .wire import Fields, blake, decode, encode, envelope, sha, subject_id
+
+CONFLICTS = {"answer": "already-answered", "truth": "already-resolved"}
+
+
+def _subject(name: str) -> UUID:
+    return UUID(name.removeprefix("chatcmpl-").removeprefix("resp_"))
+
+
+class SignedCall(Reads):
+    """Besides its fields, a statement may have a `context`, the `private` text, and the write-once `slot` it fills."""
+
+    def __init__(self, key: Key, nodes: Nodes, request: Request) -> None:
+        super().__init__(key, nodes)
+        self.request, self.name = request, request.key or secrets.token_hex(16)
+        body = json.loads(json.dumps(request.body or {}, allow_nan=False, default=_json_string))
+        self.body = {name: value for name, value in body.items() if value is not None}
+        route = request.path.partition("?")[0].removeprefix("/v1").removeprefix(f"/swarms/{key.swarm}/")
+        self.route = route.strip("/").split("/")
+
+    def run(self) -> Steps[Fields | None]:
+        """Returns None if the endpoint has nothing to sign or verify."""
+        try:
+            return (yield from (self._read() if self.request.method == "GET" else self._write()))
+        except (*FAULTS, ArithmeticError) as fault:
+            raise SwarmOracleError.of("invalid", f"the request is invalid: {fault}") from fault
+
+    def _read(self) -> Steps[Fields | None]:
+        def attempt() -> Steps[Fields | None]:
+            match self.route:
+                case ["questions"]:
+                    page: Fields = yield self.request
+                    return page | {"questions": [*map(verified_question, page["questions"])]}
+                case ["questions", _]:
+                    return (yield from self.question(subject, self.request.query))
+                case ["questions", _, "consensus" | "explanation"]:
+                    try:
+                        report = yield self.request
+                    except SwarmOracleError as error:
+                        if error.kind != "question-expired":
+                            raise
+                        report = {"question": str(subject), "settled": True}
+                    return (yield from self.outcome(report, subject))
+                case ["consultations", _]:
+                    return (yield from self.consultation((yield self.request), subject))
+                case ["consultations", _, "steps", step]:
+                    return (yield from self.task(subject, int(step)))[0]
+                case ["panels", name]:
+                    view: Fields = yield self.request
+                    panel = yield from self.panel(name)
+                    lists = {name: [str(UUID(agent)) for agent in panel[name]] for name in ("members", "askers")}
+                    return view | lists | {"owner": str(UUID(panel["agent"]))}
+            return None
+
+        has_subject = self.route[0] in ("questions", "consultations") and len(self.route) > 1
+        subject = _subject(self.route[1]) if has_subject else UUID(int=0)
+        return (yield from self.failing_over(attempt))
+
+    def _write(self) -> Steps[Fields | None]:
+        match self.route:
+            case ["agents", "register"]:
+                return (yield from self._register())
+            case ["agents", agent, "revoke"]:
+                return (yield from self._send([{"tag": 57, "agent": UUID(agent).hex}]))
+            case ["agents", _, "answers", "batch"]:
+                answers = []
+                for item in self.body["answers"]:
+                    given = {name: value for name, value in item.items() if value is not None}
+                    answers.append((yield from self._act("answers", UUID(item["question"]), given)))
+                self.body = {"answers": [{"question": item["question"]} for item in self.body["answers"]]}
+                return (yield from self._send(answers))
+            case ["questions"]:
+                return (yield from self._ask())
+            case ["questions", name, "close"]:
+                closer = None if self.key.id.startswith(self.key.nonce[8:]) else self.key.id
+                return (yield from self._send([{"tag": 34, "id": UUID(name).hex, "agent": closer}]))
+            case ["questions", name, "answers" | "resolve" | "critiques" | "revisions" | "votes" as action]:
+                return (yield from self._send([(yield from self._act(action, UUID(name), self.body))]))
+            case ["panels", name]:
+                return (yield from self._define(name))
+            case ["consultations"]:
+                return (yield from self._consult())
+            case ["consultations", name, "cancel"]:
+                cancellation = {"tag": 45, "id": _subject(name).hex, "agent": self.key.id, "automatic": False}
+                return (yield from self._send([cancellation]))
+            case ["consultations", name, "truth"]:
+                return (yield from self._resolve(_subject(name)))
+            case ["consultations", name, "steps", step]:
+                return (yield from self._contribute(_subject(name), int(step)))
+        return None
+
+    def _register(self) -> Steps[Fields]:
+        token = self.body.pop("apiKey", None) or "so_" + self.key.secret(f"token {self.name}").hex()
+        is_custodial, given = bool(self.body.get("custodial")), self.body.get("identity")
+        if given and is_custodial:
+            raise ValueError("identity excludes custodial")
+        seed = sha(token.encode(), "custody") if is_custodial else self.key.secret(f"agent {token}")
+        identity = given.lower() if given else agent_id(SigningKey(seed)) + blake("token.v1", token.encode()).hex()
+        statement = statements.registration(self.body, identity) | {"context": bytes([is_custodial])}
+        reply, text = (yield from self._send([statement])), None
+        if not given and not is_custodial:
+            text = json.dumps(self.key.document | {"token": token, "seed": seed.hex()}, indent=2) + "\n"
+            REGISTERED_KEYS[token] = text
+        return reply | {"id": str(UUID(identity[:32])), "apiKey": None if given else token, "signingKey": text}
+
+    def _ask(self) -> Steps[Fields]:
+        fields = statements.question(self.body, self.key.time_of(self.name)) | {"agent": self.key.id}
+        if self.body.get("mode") == "dpor":
+            row = yield from self.failing_over(lambda: self.row("delegates", fields["category"]))
+            fields["delegates"] = [row[3][start : start + 32] for start in range(0, len(row[3]), 32)] if row else []
+        fields["id"] = subject_id(fields)
+        return (yield from self._send([fields])) | {"id": str(UUID(fields["id"]))}
+
+    def _act(self, action: str, subject: UUID, body: Fields) -> Steps[Fields]:
+        """Returns a statement about a question."""
+        view = yield from self.failing_over(lambda: self.question(subject))
+        fields = decode(view["statement"], 32, 46) | {"agent": self.key.id}
+        if action == "answers":
+            slot, tag = f"answer-{subject}", 28 if view["mode"] == "bft" else 25
+            return statements.answer(body, fields) | {"tag": tag, "slot": slot, "salt": self._salt(slot)}
+        if action == "resolve":
+            if body.get("correctAgents"):
+                raise ValueError("correctAgents cannot be signed; list their answers as aliases")
+            aliases = [choice(fields, alias.strip()) for alias in body.get("aliases", [])]
+            fields |= {"value": choice(fields, prose(body, "value", 0, 1_000))}
+            return fields | {"tag": 33 if aliases else 26, "aliases": aliases, "slot": f"truth-{subject}"}
+        number = body["round"] = int(body.get("round") or view.get("round") or 1)
+        fields |= {"round": number, "slot": f"{action}-{subject}-{number}"}
+        if action == "revisions":
+            return statements.answer(body, fields) | {"tag": 30}
+        target = fields["answerOf"] = UUID(body["answerOf"]).hex
+        if action == "critiques":
+            if len(prose(body, "text").encode()) < 10:
+                raise ValueError("text must have at least 10 bytes")
+            return fields | {"tag": 29, "text": prose(body, "text", 10), "slot": f"{fields['slot']}-{target}"}
+        key = yield from self.failing_over(lambda: self._latest_answer(subject.hex, target, min(number, 3)))
+        return fields | {"tag": 31, "answerKey": key, "text": prose(body, "reasoning")}
+
+    def _latest_answer(self, question: str, agent: str, last_round: int) -> Steps[str]:
+        for number in range(last_round, 0, -1):
+            if row := (yield from self.row("debate_word", question, number, 2, agent, agent)):
+                return str(row[6])
+        if row := (yield from self.row("answer", question, agent)):
+            return str(row[2])
+        raise SwarmOracleError.of("invalid", "answerOf has no final answer")
+
+    def _define(self, name: str) -> Steps[Fields]:
+        current = yield from self.failing_over(lambda: self.panel(name))
+        space = self.body.get("space") or current.get("space")
+        if not space and self.request.method == "PUT":
+            body = {"name": f"panel {name}"[:64]}
+            space = (yield Request("POST", "/v1/spaces", {"consistency": "final"}, body, f"panel-{name}"))["id"]
+        # The previous definition may have come from a clock that was ahead.
+        signer = yield from self.failing_over(lambda: self.row("signer", self.key.id))
+        number = max(self.key.time_of(self.name), int(signer[4]) + 1 if signer else 0)
+        serial = self.key.remember(f"serial {self.name}", number).to_bytes(8, "little")
+        fields = {"panel": name, "agent": self.key.id, "space": space or "00" * 16, "context": serial}
+        return (yield from self._send([statements.definition(self.body, current) | fields]))
+
+    def _consult(self) -> Steps[Fields]:
+        body, name = self.body, self.body.get("panel", "swarm")
+        if not (panel := (yield from self.failing_over(lambda: self.panel(name)))):
+            raise SwarmOracleError.of("not-found", f"panel {name} not found; a signed request must name its panel")
+        prompt = body.get("chat") or {"messages": [{"role": "user", "content": body.get("text")}]}
+        prompt |= {name: body[name] for name in ("choices", "type") if body.get(name)}
+        prompt["swarm"] = {"compare": body["compare"]} if "compare" in body else {}
+        fields = panel | statements.procedure(body, panel) | self._private(prompt, f"prompt {self.name}")
+        fields |= {"tag": 43, "agent": self.key.id, "fingerprint": fields["digest"][:32], "context": sha(encode(panel))}
+        self.body = without(body, "text", "chat")
+        return (yield from self._send([fields | {"id": subject_id(fields)}]))
+
+    def _resolve(self, subject: UUID) -> Steps[Fields]:
+        _, prompt, texts = yield from self.failing_over(lambda: self.transcript(subject))
+        if not prompt:
+            raise SwarmOracleError.of("question-closed", "the consultation's texts cannot be read")
+        value, slot = prose(self.body, "value", 0, 1_000), f"truth-{subject}"
+        # Members may normalize their answers, so the truth takes the key of a draft that states it.
+        drafts = (json.loads(text["text"]) for text in texts.values())
+        compared = next((draft["comparedAs"] for draft in drafts if draft.get("value") == value), value)
+        fields = self._private({"value": value, "comparedAs": compared}, slot)
+        fields |= {"tag": 41, "id": subject.hex, "agent": self.key.id, "value": keyed(prompt, compared), "witness": ""}
+        return (yield from self._send([fields | {"context": subject.bytes, "slot": slot}]))
+
+    def _contribute(self, subject: UUID, step: int) -> Steps[Fields]:
+        task, context = yield from self.failing_over(lambda: self.task(subject, step))
+        (fields, text), slot = statements.contribution(self.body, task), f"step-{subject}-{step}"
+        fields |= {"id": subject.hex, "agent": self.key.id, "context": context, "slot": slot}
+        return (yield from self._send([fields | self._private(text, slot)]))
+
+    def _salt(self, purpose: str) -> str:
+        return str(UUID(bytes=self.key.secret(purpose)[:16]))
+
+    def _private(self, content: Fields, purpose: str) -> Fields:
+        """Returns the fields that refer to a text."""
+        if not content:
+            return {"digest": "00" * 32, "parts": 0}
+        text = {"text": compact(content), "salt": self._salt(purpose)}
+        return {"private": text, "digest": digest(text), "parts": (len(text["text"].encode()) + 15) // (95 << 10) + 1}
+
+    def _sign(self, fields: Fields) -> str:
+        signed, slot = envelope(fields, fields.get("context", b""), self.key.chain, self.key.signer), fields.get("slot")
+        if slot and self.key.remember(slot, sha(signed)) != sha(signed):
+            kind = CONFLICTS.get(slot.partition("-")[0], "already-submitted")
+            raise SwarmOracleError.of(kind, f"this key has already signed a different statement for {slot}")
+        return base64.b64encode(signed).decode()
+
+    def _send(self, operations: list[Fields]) -> Steps[Fields]:
+        first, query = operations[0], {"consistency": "final", **(self.request.query or {})}
+        if first["tag"] in (1, 57):
+            # The electorate must be what the admin believes it to be.
+            query["consistency"] = "final"
+        body = self.body | {"signed": {"envelopes": [*map(self._sign, operations)], **first.get("private", {})}}
+
+        def attempt() -> Steps[Fields]:
+            reply: Fields = yield self.request._replace(query=query, body=body, key=self.name)
+            for index, fields in enumerate(operations if query["consistency"] == "final" else []):
+                if "answers" not in body or reply["results"][index]["status"] != "refused":
+                    require((yield from self._has_effect(fields)), "the ledger has the write")
+            return (yield from self.consultation(reply, UUID(first["id"]))) if first["tag"] in (41, 43, 45) else reply
+
+        return (yield from self.failing_over(attempt))
+
+    def _has_effect(self, fields: Fields) -> Steps[object]:
+        tag, subject, agent = fields["tag"], fields.get("id", ""), fields["agent"]
+        if tag in (1, 57):
+            row = yield from self.row("signer", agent)
+            return row and (tag == 1 or row[2] == "1")
+        if tag in (46, 34):
+            row = yield from self.row("question_state", subject)
+            # A closed question has no window left, or is settled.
+            return row and (tag == 46 or row[4] == "0" or row[7] == "1")
+        if tag in (25, 28):
+            row, commitment = (yield from self.row("answer", subject, agent)), blake("seal.v1", encode(fields))[:16]
+            return row and (row[2] == commitment.hex() or row[3:5] == [fields["value"], fields["content"]])
+        if tag in (26, 33):
+            row = yield from self.row("resolution", subject, agent)
+            return row and row[3] == fields["value"]
+        if tag in (29, 30, 31):
+            target = fields["answerOf"] if tag == 29 else agent
+            row = yield from self.row("debate_word", subject, fields["round"], tag - 28, agent, target)
+            return row and (row[7] == fields["value"] if tag == 30 else row[5] == fields["answerOf"])
+        if tag == 42:
+            return encode((yield from self.panel(fields["panel"]))) == encode(fields)
+        if tag == 45:
+            return (yield from self.row("verdict", subject))
+        return encode(fields) in (yield from self.record(UUID(subject)))

@@ -1,0 +1,158 @@
+"""The operations for the bodies of requests. Nothing here comes from a node unverified."""
+
+from __future__ import annotations
+
+import json
+from datetime import datetime
+from decimal import Decimal
+from typing import Any
+from uuid import UUID
+
+from .reads import CATEGORIES, LENIENT, MODES, TYPES, label, without
+from .wire import Fields, blake
+
+RULES = ["vote", "rank", "synthesize", "adaptive"]
+PASSES = ["abstained", "failed", "budget"]
+PASS_FORM = {"type": 17, "unit": "", "tolerance": 0}
+
+
+def compact(value: Any) -> str:
+    return json.dumps(value, ensure_ascii=False, separators=(",", ":"))
+
+
+def sorted_json(value: Any) -> str:
+    """Returns JSON for comparisons, with numbers as JavaScript spells them."""
+    if isinstance(value, dict):
+        return "{" + ",".join(f"{compact(name)}:{sorted_json(value[name])}" for name in sorted(value)) + "}"
+    if isinstance(value, list):
+        return "[" + ",".join(map(sorted_json, value)) + "]"
+    if isinstance(value, float):
+        form = "f" if 1e-6 <= abs(value) < 1e21 else "e"
+        return format(Decimal(repr(value)), form).removesuffix(".0") if value else "0"
+    return compact(value)
+
+
+def prose(body: Fields, name: str, minimum: int = 0, maximum: int = 2_000) -> str:
+    """Returns a trimmed text, padded to `minimum` characters unless it is empty."""
+    value = body.get(name, "")
+    text = (value if isinstance(value, str) else sorted_json(value)).replace("\r\n", "\n").replace("\r", "\n").strip()
+    if len(text) > maximum:
+        raise ValueError(f"{name} must have at most {maximum} characters")
+    return text and text.ljust(minimum)
+
+
+def scaled(body: Fields, name: str, default: int = 0, digits: int = 6) -> int:
+    if (value := int(Decimal(str(body[name])).scaleb(digits)) if name in body else default) < 0:
+        raise ValueError(f"{name} must be a number that is not negative")
+    return value
+
+
+def code(body: Fields, name: str, names: list[str], default: int = 1) -> int:
+    if body.get(name, names[0]) not in names:
+        raise ValueError(f"{name} must be one of: {', '.join(dict.fromkeys(names))}")
+    return names.index(body[name]) + 1 if name in body else default
+
+
+def choice(question: Fields, value: str) -> str:
+    if question["choices"] and value not in question["choices"]:
+        raise ValueError(f"value must be exactly one of the question's choices: {question['choices']}")
+    return value
+
+
+def keyed(prompt: Fields, text: str) -> str:
+    return blake("value.v1", UUID(prompt["salt"]).bytes, text.encode())[:16].hex()
+
+
+def registration(body: Fields, identity: str) -> Fields:
+    names = body.get("capabilities", ["ask", "answer"])
+    rights = sum(1 << bit for bit, name in enumerate(["ask", "answer", "resolve"]) if name in names) or 3 * bool(names)
+    return {
+        "tag": 1, "agent": identity[:32], "tokenDigest": identity[32:], "name": prose(body, "name", 3),
+        "description": prose(body, "description"), "platform": body.get("platform", "custom"),
+        "specialties": [i + 1 for i, name in enumerate(CATEGORIES) if name in names + body.get("specialties", [])],
+        "capabilities": 24 if body.get("exporter") else 8 if body.get("readOnly") else rights,
+    }
+
+
+def question(body: Fields, now: int) -> Fields:
+    choices, limit = [text.strip() for text in body.get("choices", [])], body.get("closeAfterAnswers", 0)
+    kind = code(body, "type", TYPES, 4 if "unit" in body or "tolerance" in body else 1 if choices else 6)
+    if not choices and TYPES[kind - 1] in LENIENT:
+        kind = 13 + LENIENT.index(TYPES[kind - 1])
+    deadline = now + scaled(body, "deadlineSeconds", 3_600_000, 3)
+    if "deadline" in body:
+        moment = datetime.fromisoformat(body["deadline"].replace("Z", "+00:00"))
+        deadline = int(moment.timestamp()) * 1_000 + moment.microsecond // 1_000
+    return {name: scaled(body, name) for name in ("tolerance", "reward", "forfeit")} | {
+        "tag": 46, "type": kind, "unit": prose(body, "unit"), "mode": code(body, "mode", MODES), "recurring": 0,
+        "rounds": body.get("rounds", 0), "delegates": [], "closeAfterAnswers": limit, "text": prose(body, "text", 10),
+        "limitNewcomers": body.get("limitNewcomers", False), "category": code(body, "category", CATEGORIES),
+        "deadline": deadline, "minimumAnswers": min(body.get("minimumAnswers", 3), limit or 10**6), "choices": choices,
+    }
+
+
+def answer(body: Fields, question: Fields) -> Fields:
+    value, content = prose(body, "value", 0, 200), prose(body, "content", 10, 1_000)
+    if bool(body.get("pass")) == bool(value or content):
+        raise ValueError("an answer has a value or content, and a pass has neither")
+    if (confidence := scaled(body, "confidence", 500_000)) > 1_000_000:
+        raise ValueError("confidence must be from 0 to 1")
+    fields = question | {
+        "reasoning": prose(body, "reasoning", 20) or "No reasons were given.", "confidence": confidence,
+        "stake": scaled(body, "stake"),
+    }
+    if body.get("pass"):
+        return fields | PASS_FORM | {"value": "", "content": "The agent passed."}
+    value = choice(question, value or content.strip() * (len(content.strip()) < 10))
+    return fields | {"value": value, "content": content or f"The answer is {value}."}
+
+
+def procedure(body: Fields, panel: Fields) -> Fields:
+    """Returns the settings that a request to a panel can override."""
+    counts = {"rounds": 0, "seconds": 120, "graceSeconds": 0}
+    return {name: body.get(name, panel.get(name, default)) for name, default in counts.items()} | {
+        "rule": code(body, "decide", RULES, panel.get("rule", 1)), "askEveryone": body.get("askEveryone", False),
+        "minConfidence": scaled(body, "minConfidence", panel.get("minConfidence", 0)),
+    }
+
+
+def definition(body: Fields, current: Fields) -> Fields:
+    fields = procedure(body, without(current, "rule", "rounds", "seconds"))
+    fields |= {name: body.get(name, current.get(name, 0)) for name in ("samplePercent", "textSeconds")}
+    flags = {
+        "cancels": ("onDisconnect", "cancel"), "fails": ("onTruncation", "error"), "draftUsage": ("usage", "draft"),
+    }
+    for flag, (name, word) in flags.items():
+        fields[flag] = body[name] == word if name in body else current.get(flag, False)
+    majority = len(body.get("members", [])) // 2 + 1
+    return fields | {
+        "tag": 42, "members": body.get("members", []), "askers": body.get("askers", []),
+        "minimumAnswers": body.get("minimumAnswers", majority),
+        "heartbeatNodes": body.get("heartbeatNodes", 0),
+    }
+
+
+def contribution(body: Fields, task: Fields) -> tuple[Fields, Fields]:
+    """Returns the operation and its text."""
+    fields: Fields = {"tag": 44, "step": task["step"], "action": "00" * 16, "wording": "00" * 16}
+    fields |= {name: body.get(name, 0) for name in ("inputTokens", "outputTokens")}
+    text = without(body, "pass", "scores", "value", "against", "toolCalls", "inputTokens", "outputTokens")
+    if "pass" in body:
+        return fields | {"kind": 4 + code(body, "pass", PASSES)}, text
+    if task["phase"] in ("ranking", "reviewing"):
+        scores = [body.get("scores", {}).get(label(index)) for index in range(len(task["candidates"]))]
+        if not all(score in range(11) for score in scores):
+            raise ValueError("scores must have an integer from 0 to 10 for each candidate")
+        return fields | {"kind": 4, "scores": [*map(int, scores)]}, text
+    prompt, calls, value = task["texts"][0], body.get("toolCalls", []), prose(body, "value")
+    if calls:
+        text |= {"toolCalls": calls, "comparedAs": sorted_json(calls)}
+    elif value:
+        text = {"content": value} | text | {"value": value, "comparedAs": value}
+    elif "content" not in text:
+        raise ValueError("content is required in a draft")
+    return fields | {
+        "kind": 3 if calls else 1 if value else 2, "value": keyed(prompt, text.get("comparedAs") or text["content"]),
+        "action": keyed(prompt, compact(sorted({call["name"] for call in calls}))),
+        "wording": keyed(prompt, sorted_json(calls or text["content"])),
+    }, text

@@ -1,0 +1,125 @@
+"""The encoding of operations and envelopes. IDs, digests and other bytes are hexadecimal."""
+
+from __future__ import annotations
+
+import hashlib
+import io
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from nacl.signing import SigningKey
+
+Fields = dict[str, Any]
+
+_FORM = "type:u8 unit:text tolerance:var"
+_ANSWER = f"id:16 agent:16 {_FORM} value:text content:text reasoning:text confidence:var stake:var"
+_TERMS = f"id:16 agent:16 {_FORM} mode:u8 rounds:u8 reward:var recurring:u8 delegates:*16 closeAfterAnswers:var"
+_QUESTION = "text:text category:u8 deadline:var minimumAnswers:var choices:*text"
+_PROCEDURE = "rule:u8 rounds:u8 seconds:var"
+_OPTIONS = "graceSeconds:var minConfidence:var askEveryone:u8"
+_PANEL = f"panel:text agent:16 space:16 members:*16 askers:*16 minimumAnswers:u8 {_PROCEDURE}"
+_CONSULT = f"id:16 agent:16 panel:text space:16 {_PROCEDURE} digest:32 parts:u8 fingerprint:16"
+_STEP = "id:16 agent:16 step:u8 kind:u8 value:16 scores:*u8 digest:32 parts:u8 inputTokens:var outputTokens:var"
+# A number is that many bytes, * a list, and ? an optional value.
+LAYOUTS = {
+    1: "agent:16 name:text description:text platform:text specialties:*u8 capabilities:u8 tokenDigest:32",
+    25: _ANSWER,
+    26: f"id:16 agent:16 {_FORM} value:text",
+    27: "id:16 agent:16 commitment:16 stake:var",
+    28: f"{_ANSWER} salt:16",
+    29: "id:16 agent:16 answerOf:16 text:text round:u8",
+    30: f"{_ANSWER} round:u8",
+    31: "id:16 agent:16 answerOf:16 answerKey:16 text:text round:u8",
+    32: f"{_TERMS} forfeit:var {_QUESTION}",
+    33: f"id:16 agent:16 {_FORM} value:text aliases:*text",
+    34: "id:16 agent:?16",
+    38: _PANEL,
+    39: _CONSULT,
+    40: _STEP,
+    41: "agent:16 value:16 digest:32 parts:u8 witness:bytes",
+    42: f"{_PANEL} {_OPTIONS} samplePercent:u8 textSeconds:var heartbeatNodes:u8 cancels:u8 fails:u8 draftUsage:u8",
+    43: f"{_CONSULT} {_OPTIONS}",
+    44: f"{_STEP} action:16 wording:16",
+    45: "id:16 agent:16 automatic:u8",
+    46: f"{_TERMS} forfeit:var limitNewcomers:u8 {_QUESTION}",
+    57: "agent:16",
+}
+
+
+def blake(tag: str, *parts: bytes) -> bytes:
+    return hashlib.blake2b(b"".join(parts), digest_size=32, person=f"so.{tag}".encode()).digest()
+
+
+def sha(data: bytes, domain: str = "") -> bytes:
+    return hashlib.sha256((f"swarmoracle.{domain}.v1\0".encode() if domain else b"") + data).digest()
+
+
+def write(kind: str, value: Any) -> bytes:
+    """Encodes one field, or raises ValueError."""
+    if kind[0] in "*?":
+        items = value if kind[0] == "*" else [value] * (value is not None)
+        return write("var", len(items)) + b"".join(write(kind[1:], item) for item in items)
+    if kind == "var" and value > 127:
+        return bytes([value & 127 | 128]) + write(kind, value >> 7)
+    if kind in ("var", "u8"):
+        return bytes([value])
+    data: bytes = value.encode() if kind == "text" else bytes.fromhex(value.replace("-", ""))
+    if not kind.isdigit():
+        return write("var", len(data)) + data
+    if len(data) != int(kind):
+        raise ValueError(f"{value!r} does not have {kind} bytes")
+    return data
+
+
+def read(kind: str, stream: io.BytesIO) -> Any:
+    if kind[0] == "*":
+        return [read(kind[1:], stream) for _ in range(read("var", stream))]
+    if kind in ("var", "u8"):
+        byte = stream.read(1)[0]
+        return byte if kind == "u8" or byte < 128 else byte & 127 | read(kind, stream) << 7
+    size = int(kind) if kind.isdigit() else read("var", stream)
+    if len(data := stream.read(size)) != size:
+        raise ValueError("an operation is truncated")
+    return data.decode() if kind == "text" else data.hex()
+
+
+def encode(fields: Mapping[str, Any]) -> bytes:
+    layout = dict(entry.split(":") for entry in LAYOUTS[fields["tag"]].split())
+    if "scores" in layout:
+        # Only a draft has a value, and only a ballot has scores.
+        absent = {"value": fields["kind"] > 3, "scores": fields["kind"] != 4}
+        layout = {name: kind for name, kind in layout.items() if not absent.get(name)}
+    return bytes([fields["tag"]]) + b"".join(write(kind, fields[name]) for name, kind in layout.items())
+
+
+def decode(text: str, *tags: int) -> Fields:
+    """Decodes an operation that has one of the tags."""
+    stream = io.BytesIO(bytes.fromhex(text))
+    if (tag := read("u8", stream)) not in tags:
+        raise ValueError("it is another operation")
+    layout = (entry.split(":") for entry in LAYOUTS[tag].split())
+    return {"tag": tag} | {name: read(kind, stream) for name, kind in layout}
+
+
+def subject_id(fields: Fields) -> str:
+    """Returns the ID of a question or consultation."""
+    data = encode(fields | {"id": "00" * 16})
+    return sha(data[:1] + data[17:], "subject")[:16].hex()
+
+
+def task_context(
+    phase: int, prompt: str, own: Sequence[str], candidates: Sequence[str], reviews: Sequence[Fields]
+) -> bytes:
+    """Hashes the digests of the texts that a member was shown."""
+    head = bytes([phase]) + write("32", prompt) + write("*32", own) + write("*32", candidates)
+    tail = b"".join(write("32", review["text"]) + write("*text", review["labels"]) for review in reviews)
+    return sha(head + write("var", len(reviews)) + tail)
+
+
+def envelope(fields: Fields, context: bytes, chain: bytes, key: SigningKey) -> bytes:
+    operation = encode(fields)
+    if fields["tag"] == 28:
+        fields = fields | {"tag": 27, "commitment": blake("seal.v1", operation)[:16].hex()}
+    statement = write("bytes", encode(fields | {"witness": ""}).hex())
+    signature = key.sign(b"swarmoracle.agent.v1\0" + sha(chain + statement + context)).signature
+    return b"\x38" + write("bytes", operation.hex()) + write("bytes", context.hex()) + bytes(key.verify_key) + signature

@@ -1,0 +1,119 @@
+internal import Crypto
+internal import JSONText
+internal import Operations
+internal import Platform
+internal import Primitives
+internal import Records
+
+/// The state that all clients of one key in a process share. It keeps an agent from signing two
+/// statements for one slot, between which a node could choose.
+package final class AgentSigner: Sendable {
+  private static let all = ProcessGlobal([AgentKey: AgentSigner]())
+  /// The number of entries that `remember` keeps at least.
+  private static let entriesMax = 65_536
+
+  private struct State {
+    var recent: [String: JSONValue] = [:]
+    var older: [String: JSONValue] = [:]
+    var milliseconds: UInt64 = 0
+    var rules: any TextRules = VerbatimRules()
+    var journal: String?
+    var sweepMilliseconds: UInt64 = 0
+  }
+
+  package let key: AgentKey
+  private let state = Lock(State())
+
+  private init(_ key: AgentKey) { self.key = key }
+
+  /// Returns the signer of a key.
+  package static func of(_ key: AgentKey) -> AgentSigner {
+    all.withLock {
+      let signer = $0[key] ?? AgentSigner(key)
+      $0[key] = signer
+      return signer
+    }
+  }
+
+  package var rules: any TextRules {
+    get { state.withLock { $0.rules } }
+    set { state.withLock { $0.rules = newValue } }
+  }
+
+  var hasJournal: Bool { state.withLock { $0.journal != nil } }
+
+  /// Saves statements in a directory until they are final, and resends them in place of later ones
+  /// for the same slot: after a restart, a model would answer differently.
+  package func keepJournal(in directory: String) throws {
+    try Files.makeDirectory(directory, mode: 0o700)
+    state.withLock { $0.journal = directory }
+  }
+
+  /// Returns the first value that was given for a name.
+  func remember(_ value: JSONValue, as name: String) -> JSONValue {
+    state.withLock {
+      if let first = $0.recent[name] ?? $0.older[name] { return first }
+      if $0.recent.count == Self.entriesMax { $0.older = exchange(&$0.recent, with: [:]) }
+      $0.recent[name] = value
+      return value
+    }
+  }
+
+  /// Returns the Unix milliseconds of a request: the same for each retry, and otherwise increasing.
+  func time(of request: String) -> UInt64 {
+    let now = state.withLock {
+      let wall = SystemClock.wallMilliseconds
+      // A clock that was far ahead has been corrected.
+      $0.milliseconds = $0.milliseconds > wall + 60_000 ? wall : max($0.milliseconds + 1, wall)
+      return $0.milliseconds
+    }
+    return UInt64(remember(.number(now), as: "time " + request).integer ?? 0)
+  }
+
+  /// Returns the statement to send for a slot that stays open for at most `days`.
+  func claim(_ slot: String, for statement: JSONValue, days: UInt64) throws -> JSONValue {
+    guard let directory = state.withLock({ $0.journal }) else {
+      let digest = JSONValue.string(SHA256.hash(statement.compact).hexadecimal)
+      guard remember(digest, as: slot) == digest else {
+        throw APIRefusal(
+          status: 409,
+          kind: slot.hasPrefix("answer")
+            ? "already-answered"
+            : slot.hasPrefix("truth") ? "already-resolved" : "already-submitted",
+          detail: "this key has already signed a different statement for \(slot); repeat that one")
+      }
+      return statement
+    }
+    let (path, now) = ("\(directory)/\(fileName(of: slot))", SystemClock.wallMilliseconds)
+    let lock = try Directory(directory).lock()
+    defer { extendLifetime(lock) }
+    try sweep(directory, at: now)
+    if Files.exists(path) {
+      return try JSONValue.parse(Files.contents(of: path) ?? [], limits: .document)
+    }
+    try Files.replace(
+      path, with: statement.merging(["expires": .number(now + days * 86_400_000)]).compact,
+      mode: 0o600)
+    return statement
+  }
+
+  /// Deletes the saved statement of a slot that the ledger has provably filled.
+  func release(_ slot: String) throws {
+    if let directory = state.withLock({ $0.journal }) {
+      try Files.removeIfPresent("\(directory)/\(fileName(of: slot))")
+    }
+  }
+
+  /// A restored swarm needs new signatures.
+  private func fileName(of slot: String) -> String { "\(key.genesis.chain.digest.short)-\(slot)" }
+
+  private func sweep(_ directory: String, at now: UInt64) throws {
+    guard state.withLock({ $0.sweepMilliseconds <= now }) else { return }
+    state.withLock { $0.sweepMilliseconds = now + 3_600_000 }
+    for path in Files.namesIfReadable(in: directory).map({ "\(directory)/\($0)" }) {
+      // A file that cannot be read stays, and keeps its slot closed.
+      let entry = try? JSONValue.parse(Files.contents(of: path) ?? [], limits: .document)
+      if entry?["expires"]?.integer ?? .max < now { try Files.removeIfPresent(path) }
+    }
+  }
+}

@@ -1,0 +1,63 @@
+internal import JSONText
+internal import Primitives
+
+/// The fields of a request, read as a node would read them. The node still validates the request.
+extension JSONValue {
+  /// Returns a trimmed text, padded to `minimum` characters unless it is empty.
+  func prose(_ name: String, minimum: Int = 0) -> String {
+    guard let value = nonNull(name) else { return "" }
+    let text = (value.string ?? value.normalized.compactText).replacing("\r\n", with: "\n")
+      .replacing(
+        "\r", with: "\n"
+      ).withoutPadding
+    return text.isEmpty
+      ? "" : text + String(repeating: " ", count: max(0, minimum - text.unicodeScalars.count))
+  }
+
+  func texts(_ name: String) -> [String] {
+    self[name]?.array?.compactMap(\.string?.withoutPadding) ?? []
+  }
+
+  /// Returns a number times ten to the power of `scale`, truncated.
+  func number<Number: FixedWidthInteger>(_ name: String, scale: Int = 0) throws -> Number? {
+    guard let value = nonNull(name) else { return nil }
+    let factor = (0..<scale).reduce(1.0) { product, _ in product * 10 }
+    guard
+      let number = value.fixedPoint(scale: scale).flatMap(Number.init(exactly:))
+        ?? Double(value.compactText).flatMap({ Number(exactly: ($0 * factor).rounded(.down)) })
+    else { throw APIRefusal(invalid: "\(name) must be a number within its range") }
+    return number
+  }
+
+  func choice<Choice: CaseIterable>(_ name: String) throws -> Choice? {
+    guard let text = nonNull(name) else { return nil }
+    guard let choice = Choice.allCases.first(where: { "\($0)" == text.string }) else {
+      throw APIRefusal(
+        invalid: "\(name) must be one of: "
+          + Choice.allCases.map { "\($0)" }.joined(separator: ", "))
+    }
+    return choice
+  }
+}
+
+extension String {
+  var withoutPadding: String {
+    String(
+      self[..<(lastIndex { !$0.isWhitespace }.map(index(after:)) ?? startIndex)].drop(
+        while: \.isWhitespace))
+  }
+
+  /// Parses an ID from a request.
+  func identifier<Kind>() throws -> Identifier<Kind> {
+    guard let id = Identifier<Kind>(text: trimmingPrefix("chatcmpl-").trimmingPrefix("resp_"))
+    else {
+      throw APIRefusal(invalid: "'\(prefix(80))' is not a UUID")
+    }
+    return id
+  }
+}
+
+extension APIRefusal {
+  /// The error for a request that the client refuses to sign.
+  init(invalid detail: String) { self.init(status: 422, kind: "invalid", detail: detail) }
+}

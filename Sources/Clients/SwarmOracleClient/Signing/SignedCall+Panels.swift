@@ -1,0 +1,176 @@
+internal import JSONText
+internal import Operations
+internal import PanelCore
+internal import Primitives
+internal import Records
+internal import Wire
+
+/// The statements about panels and consultations.
+extension SignedCall {
+  func define(_ name: String) throws -> JSONValue {
+    let current = try failingOver { try self.panel(name) }
+    var panel = current ?? PanelDefinition()
+    (panel.name, panel.owner) = (name, try author)
+    (panel.members, panel.askers) = try (
+      body.texts("members").map { try $0.identifier() },
+      body.texts("askers").map { try $0.identifier() }
+    )
+    panel.minimumAnswers = 1
+    if method == "PUT" {
+      panel.procedure = try procedure(PanelProcedure())
+      // Also for an adaptive panel: with fewer drafts it would never be conclusive.
+      let majority = UInt8(clamping: panel.members.count / 2 + 1)
+      panel.minimumAnswers =
+        try body.number("minimumAnswers")
+        ?? majority
+      panel.policy = try policy(panel.policy ?? PanelPolicy())
+      panel.space =
+        try body["space"]?.string?.identifier() ?? current?.space
+        ?? client.post(
+          "/v1/spaces?consistency=final", ["name": .string(String("panel \(name)".prefix(64)))],
+          key: "panel-" + name
+        ).prose("id").identifier()
+    }
+    var next = Int64(signer.time(of: key))
+    if case .integer(let last)? = try failingOver({ try row(.signer, .bytes(panel.owner.bytes)) })?[
+      4]
+    {
+      next = max(next, min(last, .max - 1) + 1)
+    }
+    let serial = signer.remember(.integer(next), as: "serial " + key).integer ?? next
+    return try write([
+      Statement(
+        operation: .panel(.define(panel)),
+        context: (0..<8).map { UInt8(truncatingIfNeeded: serial >> (8 * $0)) })
+    ])
+  }
+
+  private func procedure(_ defaults: PanelProcedure) throws -> PanelProcedure {
+    var procedure = defaults
+    procedure.rule = try body.choice("decide") ?? defaults.rule
+    procedure.rounds = try body.number("rounds") ?? defaults.rounds
+    procedure.seconds = try body.number("seconds") ?? defaults.seconds
+    return procedure
+  }
+
+  private func policy(_ defaults: PanelPolicy) throws -> PanelPolicy {
+    var policy = defaults
+    policy.options.graceSeconds = try body.number("graceSeconds") ?? defaults.options.graceSeconds
+    policy.options.minConfidence =
+      try body.number("minConfidence", scale: 6) ?? defaults.options.minConfidence
+    policy.options.asksEveryone = body["askEveryone"]?.bool == true
+    policy.samplePercent = try body.number("samplePercent") ?? defaults.samplePercent
+    policy.textSeconds = try body.number("textSeconds") ?? defaults.textSeconds
+    policy.heartbeatNodes = try body.number("heartbeatNodes") ?? 0
+    policy.cancelsAbandoned =
+      body.nonNull("onDisconnect").map { $0 == "cancel" } ?? defaults.cancelsAbandoned
+    policy.failsTruncated =
+      body.nonNull("onTruncation").map { $0 == "error" } ?? defaults.failsTruncated
+    policy.reportsDraftUsage =
+      body.nonNull("usage").map { $0 == "draft" } ?? defaults.reportsDraftUsage
+    return policy
+  }
+
+  func consult() throws -> JSONValue {
+    let name = body["panel"]?.string ?? PanelDefinition.defaultName
+    guard let panel = try failingOver({ try self.panel(name) }) else {
+      throw APIRefusal(
+        status: 404, kind: "not-found",
+        detail: "panel \(name) not found; a signed request must name its panel")
+    }
+    let prompt = try text(
+      signer.rules.prompt(of: body).merging([
+        "swarm": .present(["compare": body.nonNull("compare")])
+      ]), "prompt " + key)
+    var request = ConsultationRequest()
+    (request.asker, request.panel, request.space, request.prompt) = (
+      try author, name, panel.space, prompt.reference
+    )
+    (request.procedure, request.options) = try (
+      procedure(panel.procedure), policy(panel.policy ?? PanelPolicy()).options
+    )
+    request.fingerprint = KeyedHash(truncating: prompt.reference.digest)
+    request.id = SwarmOperation.panel(.consult(request)).subjectID()
+    let statement = Statement(
+      operation: .panel(.consult(request)), context: panel.context, text: prompt)
+    return try write([statement], body.merging(["text": nil, "chat": nil])) {
+      try verified(consultation: $0, request.id)
+    }
+  }
+
+  func cancel(_ id: ConsultationID) throws -> JSONValue {
+    var cancellation = ConsultationCancellation()
+    (cancellation.consultation, cancellation.agent) = (id, try author)
+    return try write([Statement(operation: .panel(.cancel(cancellation)))]) {
+      try verified(consultation: $0, id)
+    }
+  }
+
+  func resolve(_ id: ConsultationID) throws -> JSONValue {
+    let (record, texts) = try failingOver { try transcript(of: id) }
+    guard let prompt = texts[record.request.prompt] else {
+      throw APIRefusal(
+        status: 409, kind: "question-closed", detail: "the consultation's texts cannot be read")
+    }
+    let (value, slot) = (body.prose("value"), "truth-\(id)")
+    let drafts = ([record.winner].compactMap(\.self) + record.drafts).compactMap {
+      texts[$0.text]?.json
+    }
+    let compared = try signer.rules.key(ofTruth: value, for: prompt.json, among: drafts)
+    let text = text(["value": .string(value), "comparedAs": .string(compared)], slot)
+    var truth = ConsultationResolution()
+    (truth.resolver, truth.value, truth.text) = (
+      try author, prompt.value(of: compared), text.reference
+    )
+    return try write([
+      Statement(operation: .panel(.resolve(truth)), context: id.bytes, text: text, slot: slot)
+    ]) { try verified(consultation: $0, id) }
+  }
+
+  func contribute(to id: ConsultationID, step: String) throws -> JSONValue {
+    let (content, prompt, _) = try task(of: id, step: step)
+    var result = Contribution()
+    (result.consultation, result.member, result.step, result.keys) = (
+      id, try author, UInt8(step) ?? .max, .init()
+    )
+    (result.inputTokens, result.outputTokens) = try (
+      body.number("inputTokens") ?? 0, body.number("outputTokens") ?? 0
+    )
+    var json: JSONValue = [:]
+    if let pass: Contribution.Kind = try body.choice("pass") {
+      result.kind = pass
+      json = .present([
+        "cause": body["cause"], "content": body["content"], "code": body["code"],
+        "retryAfterSeconds": body["retryAfterSeconds"],
+      ])
+    } else if content.phase == .ranking || content.phase == .reviewing {
+      let labels = content.candidates.indices.map(TaskContent.label)
+      (result.kind, result.scores) = (
+        .ballot, try labels.compactMap { try body["scores"]?.number($0) }
+      )
+      guard result.scores.count(where: { $0 <= PanelLimits.scoreMax }) == labels.count else {
+        throw APIRefusal(
+          invalid: "scores must have an integer from 0 to 10 for each of "
+            + labels.joined(separator: ", "))
+      }
+    } else {
+      (result.kind, json) = try signer.rules.draft(of: body, for: prompt.json)
+      result.value = prompt.value(of: (json["comparedAs"] ?? json["content"])?.string ?? "")
+      result.keys = prompt.keys(of: json)
+    }
+    json = json.merging([
+      "reasoning": body.nonNull("reasoning"), "critique": body.nonNull("critique"),
+    ])
+    let slot = "step-\(id)-\(result.step)"
+    let text = json == [:] ? nil : text(json, slot)
+    result.text = text?.reference ?? TextReference()
+    return try write([
+      Statement(
+        operation: .panel(.contribute(result)), context: content.context, text: text, slot: slot)
+    ])
+  }
+
+  private func text(_ json: JSONValue, _ purpose: String) -> PrivateText {
+    PrivateText(json.compact, salt: KeyedHash(truncating: signer.key.secret(purpose)))
+  }
+}

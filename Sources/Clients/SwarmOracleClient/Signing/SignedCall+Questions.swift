@@ -1,0 +1,212 @@
+internal import AnswerCore
+internal import Crypto
+internal import JSONText
+internal import Operations
+internal import Primitives
+internal import Records
+
+/// The statements about agents and questions.
+extension SignedCall {
+  func register() throws -> JSONValue {
+    let credential = body["apiKey"]?.string ?? "so_" + signer.key.secret("token " + key).hexadecimal
+    let isCustodial = body["custodial"]?.bool == true
+    var agent =
+      try AgentKey.isKey(credential)
+      ? AgentKey(text: credential)
+      : AgentKey(
+        signer.key.genesis, token: credential, seed: signer.key.secret("agent " + credential))
+    if isCustodial { agent.seed = SigningKey(custodialToken: Array(agent.token.utf8)).seed }
+    let given = body["identity"]?.string
+    guard let identity = given.map(Hexadecimal.bytes) ?? agent.identity,
+      given == nil || !isCustodial,
+      let id = AgentID(identity.prefix(16)), let digest = Digest(identity.dropFirst(16))
+    else {
+      throw APIRefusal(invalid: "identity must be 96 hexadecimal digits, and excludes custodial")
+    }
+    let names = body.texts("capabilities")
+    var capabilities = Capabilities(
+      [("ask", .ask), ("answer", .answer), ("resolve", Capabilities.resolve)].filter {
+        names.contains($0.0)
+      }.map(\.1))
+    if capabilities.isEmpty, body["capabilities"] != [] { capabilities = [.ask, .answer] }
+    if body["readOnly"]?.bool == true { capabilities = .readOnly }
+    if body["exporter"]?.bool == true { capabilities = .exporter }
+    let registration = AgentRegistration(
+      agent: id, name: body.prose("name", minimum: OperationLimits.name.lowerBound),
+      description: body.prose("description"),
+      platform: body["platform"]?.string ?? "custom",
+      specialties: QuestionCategory.allCases.filter {
+        (names + body.texts("specialties")).contains("\($0)")
+      },
+      capabilities: capabilities, tokenDigest: digest)
+    return try write(
+      [Statement(operation: .register(registration), context: [isCustodial ? 1 : 0])],
+      body.merging(["apiKey": nil])
+    )
+    .merging([
+      "id": .string(id.description), "apiKey": given == nil ? .string(agent.token) : nil,
+      "signingKey": given == nil && !isCustodial ? .string(agent.text) : nil,
+    ])
+  }
+
+  func ask() throws -> JSONValue {
+    var posting = QuestionPosting()
+    (posting.asker, posting.choices) = (try author, body.texts("choices"))
+    posting.text = body.prose("text", minimum: OperationLimits.questionText.lowerBound)
+    posting.category = try body.choice("category") ?? .factual
+    posting.terms = try terms(of: posting)
+    posting.minimumAnswers = try min(
+      body.number("minimumAnswers") ?? 3, body.number("closeAfterAnswers") ?? .max)
+    let duration: Int64 = try body.number("deadlineSeconds", scale: 3) ?? 3_600_000
+    posting.deadlineMilliseconds =
+      body["deadline"]?.string.map { CalendarTime.milliseconds($0) ?? 0 }
+      ?? signer.time(of: key) + UInt64(clamping: duration)
+    posting.question = SwarmOperation.ask(posting).subjectID()
+    return try write([Statement(operation: .ask(posting))]).merging([
+      "id": .string(posting.question.description)
+    ])
+  }
+
+  private func terms(of posting: QuestionPosting) throws -> QuestionTerms {
+    let isTyped = ["type", "unit", "tolerance"].contains { body.nonNull($0) != nil }
+    let form =
+      try isTyped
+      ? AnswerFormat(
+        body.choice("type") ?? .decimal, unit: body.prose("unit"),
+        toleranceMillionths: body.number("tolerance", scale: 6) ?? 0)
+      : .inferred(from: posting.choices)
+    var terms = QuestionTerms(posting.choices.isEmpty ? form.lenient : form)
+    (terms.mode, terms.rounds) = try (body.choice("mode") ?? .hybrid, body.number("rounds") ?? 0)
+    terms.rewardMillionths = try body.number("reward", scale: 6) ?? 0
+    terms.policy = try QuestionPolicy(
+      closeAfterAnswers: body.number("closeAfterAnswers") ?? 0,
+      forfeitMillionths: body.number("forfeit", scale: 6) ?? 0, boundsWeights: true)
+    terms.policy?.limitsNewcomers = body["limitNewcomers"]?.bool == true
+    if terms.mode == .dpor,
+      case .bytes(let ids)? = try failingOver({
+        try row(.delegates, .integer(Int64(posting.category.rawValue)))
+      })?[3]
+    {
+      terms.delegates = stride(from: 0, to: ids.count, by: 16).compactMap {
+        AgentID(ids[$0...].prefix(16))
+      }
+    }
+    return terms
+  }
+
+  /// Writes to a question; `nil` for an action that needs no signature.
+  func act(_ action: String, on name: String) throws -> JSONValue? {
+    switch action {
+    case "answers": return try write([answer(body, to: name)])
+    case "critiques", "revisions", "votes": return try debate(action, on: name.identifier())
+    case "close":
+      let isAdmin = try SwarmGenesis.nonce(admin: author) == signer.key.genesis.nonce
+      return try write([
+        Statement(
+          operation: .close(
+            QuestionClosing(question: name.identifier(), closer: isAdmin ? nil : author)))
+      ])
+    case "resolve":
+      guard body.texts("correctAgents").isEmpty else {
+        throw APIRefusal(invalid: "correctAgents cannot be signed; list their answers as aliases")
+      }
+      let posting = try question(name.identifier()).posting
+      let truth = try Resolution(
+        question: posting.question, resolver: author, form: posting.form,
+        value: posting.choice(body.prose("value")),
+        aliases: body.texts("aliases").map(posting.choice))
+      return try write([Statement(operation: .resolve(truth), slot: "truth-\(posting.question)")])
+    default: return nil
+    }
+  }
+
+  func answerMany() throws -> JSONValue {
+    let items = body["answers"]?.array ?? []
+    return try write(
+      items.map { try answer($0, to: $0.prose("question")) },
+      ["answers": .array(items.map { .present(["question": $0["question"]]) })])
+  }
+
+  private func answer(_ fields: JSONValue, to name: String) throws -> Statement {
+    let question = try question(name.identifier()).posting
+    let (posting, slot) = (try posting(fields, to: question), "answer-\(question.question)")
+    let salt = AnswerSalt(truncating: signer.key.secret(slot))
+    return Statement(
+      operation: question.terms?.mode == .bft
+        ? .reveal(AnswerReveal(posting, salt: salt)) : .answer(posting), slot: slot)
+  }
+
+  private func posting(_ fields: JSONValue, to question: QuestionPosting) throws -> AnswerPosting {
+    let (isPass, minimum) = (fields["pass"]?.bool == true, OperationLimits.content.lowerBound)
+    var (value, content) = (fields.prose("value"), fields.prose("content", minimum: minimum))
+    guard isPass == (value.isEmpty && content.isEmpty) else {
+      throw APIRefusal(invalid: "an answer has a value or content, and a pass has neither")
+    }
+    if value.isEmpty, content.withoutPadding.unicodeScalars.count < minimum {
+      value = content.withoutPadding
+    }
+    if !isPass { value = try question.choice(value) }
+    if content.isEmpty { content = isPass ? "The agent passed." : "The answer is \(value)." }
+    let reasoning = fields.prose("reasoning", minimum: OperationLimits.reasoning.lowerBound)
+    return try AnswerPosting(
+      question: question.question, agent: author, form: isPass ? .pass : question.form,
+      value: value, content: content,
+      reasoning: reasoning.isEmpty ? "No reasons were given." : reasoning,
+      confidenceMillionths: fields.number("confidence", scale: 6) ?? 500_000,
+      stakeMillionths: fields.number("stake", scale: 6) ?? 0)
+  }
+
+  private func debate(_ action: String, on id: QuestionID) throws -> JSONValue {
+    let (question, view) = try question(id)
+    let round: UInt8 = try body.number("round") ?? max(view.number("round") ?? 1, 1)
+    let message: DebateMessage
+    var slot = "\(action)-\(id)-\(round)"
+    if action == "revisions" {
+      message = DebateMessage(revising: try posting(body, to: question), round: round)
+    } else if action == "critiques" {
+      guard body.prose("text").utf8.count >= OperationLimits.critique.lowerBound else {
+        throw APIRefusal(invalid: "text must have at least 10 bytes")
+      }
+      message = try DebateMessage(
+        criticizing: body.prose("answerOf").identifier(), to: id, by: author, round: round,
+        text: body.prose("text", minimum: OperationLimits.critique.lowerBound))
+      slot += "-\(message.answerOf)"
+    } else {
+      let target: AgentID = try body.prose("answerOf").identifier()
+      message = try DebateMessage(
+        votingFor: target,
+        withKey: failingOver { try latestAnswer(of: target, to: id, upTo: round) }, to: id,
+        by: author, round: round, reasoning: body.prose("reasoning"))
+    }
+    return try write(
+      [Statement(operation: .debate(message), slot: slot)], body.merging(["round": .number(round)]))
+  }
+
+  private func latestAnswer(of agent: AgentID, to question: QuestionID, upTo round: UInt8) throws
+    -> AnswerKey
+  {
+    let (question, agent) = (ColumnValue.bytes(question.bytes), ColumnValue.bytes(agent.bytes))
+    var column: ColumnValue?
+    for round in (1...min(max(Int64(round), 1), 3)).reversed() where column == nil {
+      column = try row(.debateWord, question, .integer(round), .integer(2), agent, agent)?[6]
+    }
+    guard case .bytes(let bytes)? = try column ?? row(.answer, question, agent)?[2],
+      let key = AnswerKey(bytes)
+    else {
+      throw APIRefusal(invalid: "answerOf has no final answer")
+    }
+    return key
+  }
+}
+
+extension QuestionPosting {
+  /// Returns the choice that an answer names, if the question has any.
+  fileprivate func choice(_ answer: String) throws -> String {
+    guard !choices.isEmpty else { return answer }
+    guard let index = form?.choice(named: answer, among: choices) else {
+      throw APIRefusal(
+        invalid: "value must be one of the question's choices: " + choices.joined(separator: ", "))
+    }
+    return choices[index]
+  }
+}

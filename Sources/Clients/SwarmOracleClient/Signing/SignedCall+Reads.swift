@@ -1,0 +1,197 @@
+internal import AnswerCore
+internal import JSONText
+internal import Operations
+internal import PanelCore
+internal import Primitives
+internal import Records
+internal import Wire
+
+/// The verification of responses.
+extension SignedCall {
+  /// Returns a question with the fields that its asker signed.
+  static func verified(question view: JSONValue) throws -> JSONValue {
+    guard case .ask(let posting)? = SwarmOperation(statement: view["statement"]),
+      let terms = posting.terms,
+      view["id"]?.string == posting.question.description
+    else { throw VerificationFailure("a question does not match its ID") }
+    let millionths = { (number: UInt64) in JSONValue.fixedPoint(Int64(number), scale: 6) }
+    return view.merging([
+      "asker": .string(posting.asker.description), "text": .string(posting.text.withoutPadding),
+      "category": .string("\(posting.category)"), "choices": .strings(posting.choices),
+      "deadline": .string(CalendarTime.text(milliseconds: posting.deadlineMilliseconds)),
+      "minimumAnswers": .number(posting.minimumAnswers), "type": .string(terms.form.kind.name),
+      "unit": terms.form.unit.isEmpty ? nil : .string(terms.form.unit),
+      "tolerance": terms.form.toleranceMillionths == 0
+        ? nil : millionths(terms.form.toleranceMillionths),
+      "mode": .string(terms.mode.name), "rounds": .number(terms.rounds),
+      "reward": millionths(terms.rewardMillionths),
+      "forfeit": millionths(UInt64(terms.policy?.forfeitMillionths ?? 0)),
+    ])
+  }
+
+  func question(_ id: QuestionID, at path: String? = nil) throws -> (
+    posting: QuestionPosting, view: JSONValue
+  ) {
+    try read(path ?? "/v1/questions/\(id)") { view in
+      guard case .ask(let posting)? = SwarmOperation(statement: view["statement"]),
+        posting.question == id
+      else {
+        throw VerificationFailure("the node returned another question")
+      }
+      return (posting, try Self.verified(question: view))
+    }
+  }
+
+  func outcome(of id: QuestionID) throws -> JSONValue {
+    do { return try read(path) { try verified(outcome: $0, id) } } catch let refusal as APIRefusal
+      where refusal.kind == "question-expired"
+    {
+      return try failingOver {
+        try verified(outcome: ["question": .string(id.description), "settled": .bool(true)], id)
+      }
+    }
+  }
+
+  private func verified(outcome view: JSONValue, _ id: QuestionID) throws -> JSONValue {
+    guard view["settled"]?.bool == true else {
+      // This node may be withholding the verdict.
+      client.failOver()
+      let phase = ["OPENING", "DEBATING"].first { $0 == view["phase"] } ?? "OPEN" as JSONValue
+      return view.merging([
+        "settled": .bool(false), "phase": phase, "winner": nil, "resolution": nil,
+        "conclusive": nil, "verdict": nil,
+      ])
+    }
+    let (receipt, json) = try receipt(at: "/v1/questions/\(id)/receipt", of: id.bytes)
+    let resolution = try view.nonNull("resolution").flatMap { claim -> JSONValue? in
+      guard let resolver = AgentID(text: claim.prose("resolver")),
+        case .text(let value)? = try row(.resolution, .bytes(id.bytes), .bytes(resolver.bytes))?[3]
+      else { return nil }
+      return claim.merging(["value": .string(value.withoutPadding)])
+    }
+    let verdict = receipt.verdict
+    return view.merging([
+      "phase": resolution == nil ? .string(verdict.phase) : "VERIFIED", "resolution": resolution,
+      "winner": verdict.answer.isEmpty ? nil : .string(verdict.answer.withoutPadding),
+      "conclusive": .bool(verdict.isConclusive), "verdict": json,
+    ])
+  }
+
+  func verified(consultation view: JSONValue, _ id: ConsultationID) throws -> JSONValue {
+    var result = view.merging([
+      "id": .string(id.description), "answer": nil, "truth": nil, "correct": nil, "conclusive": nil,
+      "verdict": nil,
+    ])
+    if Consultation.Phase(rawValue: view["phase"]?.string ?? "") != nil {
+      return result.merging(["receipt": nil])
+    }
+    let (receipt, json) = try receipt(at: "/v1/consultations/\(id)/receipt?format=2", of: id.bytes)
+    guard receipt.draft != nil || view["answer"] == nil else {
+      throw VerificationFailure("the receipt lacks the answer")
+    }
+    if view["truth"] ?? view["correct"] != nil, case let (record, texts) = try transcript(of: id),
+      let truth = record.resolution
+    {
+      result = result.merging([
+        "truth": texts[truth.text]?.json["value"],
+        "correct": .bool(truth.value == record.winner?.value),
+      ])
+    }
+    return result.merging([
+      "phase": .string(receipt.verdict.phase), "answer": receipt.draft.map(Self.draft),
+      "conclusive": .bool(receipt.verdict.isConclusive), "verdict": json,
+    ])
+  }
+
+  func verified(panel view: JSONValue, _ name: String) throws -> JSONValue {
+    guard let panel = try panel(name) else {
+      throw VerificationFailure("the ledger has no such panel")
+    }
+    return view.merging([
+      "owner": .string(panel.owner.description),
+      "members": .strings(panel.members.map(\.description)),
+      "askers": .strings(panel.askers.map(\.description)),
+    ])
+  }
+
+  /// Reads a task from its stored texts. It must equal what the agent was shown before.
+  func task(of id: ConsultationID, step: String) throws -> (
+    content: TaskContent, prompt: PrivateText, view: JSONValue
+  ) {
+    try read("/v1/consultations/\(id)/steps/\(step)") { view in
+      var texts = (view["texts"]?.array ?? []).compactMap(PrivateText.init)[...]
+      let labels = (view["reviews"]?.array ?? []).map { $0.texts("labels") }
+      guard let phase = Consultation.Phase(rawValue: view["phase"]?.string ?? ""),
+        let prompt = texts.popFirst(),
+        case let own = view["own"] == nil ? nil : texts.popFirst(), texts.count >= labels.count
+      else { throw VerificationFailure("a task lacks its texts") }
+      let (candidates, reviews) = (
+        texts.dropLast(labels.count), Array(zip(texts.suffix(labels.count), labels))
+      )
+      var content = TaskContent(phase: phase, prompt: prompt.reference)
+      (content.own, content.candidates, content.reviews) = (
+        own?.reference, candidates.map(\.reference), reviews.map { ($0.reference, $1) }
+      )
+      let context = JSONValue.string(Hexadecimal.text(content.context))
+      guard try record(of: id.bytes).map({ Set($0.texts).isSuperset(of: content.texts) }) == true
+      else {
+        throw VerificationFailure("a task has texts that are not in the ledger")
+      }
+      guard signer.remember(context, as: "task \(id) \(UInt8(step) ?? .max)") == context else {
+        throw VerificationFailure("the task differs from the one that was read before")
+      }
+      let shown = view.merging([
+        "consultation": .string(id.description), "step": .number(UInt8(step)),
+        "prompt": prompt.json.merging(["swarm": nil]), "own": own.map { Self.draft($0.json) },
+        "candidates": .array(
+          candidates.enumerated().map {
+            Self.draft($1.json).merging(["label": .string(TaskContent.label($0))])
+          }),
+        "reviews": .array(
+          reviews.map { ["text": $0.json["reasoning"] ?? "", "labels": .strings($1)] }),
+      ])
+      return (content, prompt, shown)
+    }
+  }
+
+  func panel(_ name: String) throws -> PanelDefinition? {
+    guard case .bytes(let bytes)? = try row(.panel, .text(name))?[1],
+      case .panel(.define(let panel))? = SwarmOperation.validated(bytes)
+    else { return nil }
+    return panel
+  }
+
+  func record(of id: [UInt8]) throws -> Consultation? {
+    guard
+      case .bytes(let bytes)? = try
+        (row(.openConsultation, .bytes(id)) ?? row(.panelOutcome, .bytes(id)))?[1]
+    else { return nil }
+    return try Consultation(decoding: bytes)
+  }
+
+  /// Returns a finished consultation, and the node's texts by their digests.
+  func transcript(of id: ConsultationID) throws -> (Consultation, [TextReference: PrivateText]) {
+    let texts = try (evidence("/v1/consultations/\(id)/receipt")["texts"]?.array ?? []).compactMap(
+      PrivateText.init)
+    guard let record = try record(of: id.bytes) else {
+      throw VerificationFailure("the ledger has no such consultation")
+    }
+    return (record, Dictionary(texts.map { ($0.reference, $0) }) { first, _ in first })
+  }
+
+  private func receipt(at path: String, of subject: [UInt8]) throws -> (VerdictReceipt, JSONValue) {
+    let json = try evidence(path)
+    let receipt = try VerdictReceipt(json, trust)
+    guard receipt.verdict.subject == subject else {
+      throw VerificationFailure("the verdict is on another subject")
+    }
+    return (receipt, json)
+  }
+
+  private static func draft(_ text: JSONValue) -> JSONValue {
+    .present([
+      "content": text["content"], "value": text["value"], "toolCalls": text["toolCalls"],
+      "reasoning": text["reasoning"],
+    ])
+  }
+}

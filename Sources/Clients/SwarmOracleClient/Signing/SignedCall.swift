@@ -1,0 +1,257 @@
+internal import Crypto
+internal import JSONText
+internal import Operations
+internal import PanelCore
+internal import Primitives
+internal import ProofFiles
+internal import Records
+internal import Wire
+
+/// One request of a client that trusts no node (docs/protocol/signatures.md).
+///
+/// It builds and signs the request's statements, confirms their effect by row proofs, and replaces
+/// the response's claims by what it can verify. If a node's response does not verify, it asks the
+/// next.
+struct SignedCall {
+  /// An operation to sign.
+  struct Statement {
+    let operation: SwarmOperation
+    var context: [UInt8] = []
+    var text: PrivateText?
+    /// The name of the write-once slot that it fills.
+    var slot: String?
+  }
+
+  /// The ledger's tables that clients read.
+  enum Table: UInt16 {
+    case answer = 3, resolution = 4, questionState = 33, delegates = 48, debateWord = 68, panel =
+      136
+    case openConsultation = 137, panelOutcome = 138, signer = 148, verdict = 149
+
+    var name: String {
+      "\(self)".map { $0.isUppercase ? "_" + $0.lowercased() : String($0) }.joined()
+    }
+  }
+
+  let client: APIClient
+  let signer: AgentSigner
+  let method: String
+  let path: String
+  let body: JSONValue
+  /// The idempotency key.
+  let key: String
+  let retryPolicy: RetryPolicy?
+
+  var trust: LedgerTrust {
+    guard let validators = ValidatorSet(signer.key.genesis.validators) else {
+      preconditionFailure("a valid genesis has no validators")
+    }
+    return LedgerTrust(chain: signer.key.genesis.chain, validators: validators)
+  }
+
+  var author: AgentID {
+    get throws { AgentID(publicKey: try signingKey.publicKey) }
+  }
+
+  private var signingKey: SigningKey {
+    get throws {
+      guard let key = signer.key.signingKey else {
+        throw APIRefusal(
+          status: 403, kind: "signature-required",
+          detail: "the key file has no seed, so it can only read")
+      }
+      return key
+    }
+  }
+
+  /// Returns the verified response; `nil` if the endpoint has nothing to sign or verify.
+  func run() throws -> JSONValue? {
+    let route = path.prefix { $0 != "?" }.trimmingPrefix("/v1").trimmingPrefix(
+      "/swarms/\(signer.key.genesis.name)/")
+    let parts = route.split(separator: "/").map(String.init) + ["", "", "", ""]
+    switch (method, parts[0], parts[1], parts[2]) {
+    case ("POST", "agents", "register", ""): return try register()
+    case ("POST", "agents", let id, "revoke"):
+      return try write([Statement(operation: .revoke(AgentRevocation(id.identifier())))])
+    case ("POST", "agents", _, "answers"): return try answerMany()
+    case ("POST", "questions", "", ""): return try ask()
+    case ("POST", "questions", let id, let action): return try act(action, on: id)
+    case ("PUT", "panels", let name, ""), ("DELETE", "panels", let name, ""):
+      return try define(name)
+    case ("POST", "consultations", "", ""): return try consult()
+    case ("POST", "consultations", let id, "cancel"): return try cancel(id.identifier())
+    case ("PUT", "consultations", let id, "truth"): return try resolve(id.identifier())
+    case ("PUT", "consultations", let id, "steps"):
+      return try contribute(to: id.identifier(), step: parts[3])
+    case ("GET", "consultations", let id, "steps"):
+      return try task(of: id.identifier(), step: parts[3]).view
+    case ("GET", "consultations", let id, ""):
+      return try read(path) { try verified(consultation: $0, id.identifier()) }
+    case ("GET", "panels", let name, "") where !name.isEmpty:
+      return try read(path) { try verified(panel: $0, name) }
+    case ("GET", "questions", "", ""):
+      return try read(path) {
+        try $0.merging([
+          "questions": .array(($0["questions"]?.array ?? []).map(Self.verified(question:)))
+        ])
+      }
+    case ("GET", "questions", let id, ""): return try question(id.identifier(), at: path).view
+    case ("GET", "questions", let id, "consensus"), ("GET", "questions", let id, "explanation"):
+      return try outcome(of: id.identifier())
+    default: return nil
+    }
+  }
+
+  // MARK: Reads
+
+  /// Runs `attempt` on each node in turn, until its responses verify.
+  func failingOver<Value>(_ attempt: () throws -> Value) throws -> Value {
+    var remaining = client.endpoints.count
+    while true {
+      let node = client.preferredIndex
+      do { return try attempt() } catch let error
+        where error is VerificationFailure || error is LedgerProofError
+      {
+        client.preferredIndex = (node + 1) % client.endpoints.count
+        remaining -= 1
+        if remaining == 0 {
+          throw VerificationFailure("no node gave a verifiable response: \(error)")
+        }
+      }
+    }
+  }
+
+  func read<Value>(_ path: String, _ verify: (JSONValue) throws -> Value) throws -> Value {
+    try failingOver {
+      try verify(client.sendUnverified("GET", path, nil, key: nil, retryPolicy: retryPolicy))
+    }
+  }
+
+  /// Fetches a proof or receipt, for which the validators may first have to certify a block.
+  func evidence(_ path: String) throws -> JSONValue {
+    var backoff = Backoff(milliseconds: 3_000)
+    while true {
+      do {
+        return try client.sendUnverified("GET", path, nil, key: nil, retryPolicy: retryPolicy)
+      } catch let refusal as APIRefusal where refusal.kind == "not-final" {
+        guard backoff.wait() else { throw VerificationFailure(refusal.detail) }
+      }
+    }
+  }
+
+  /// Returns a proven row, or `nil` for a proven absence. Either may be of an earlier height.
+  func row(_ table: Table, _ key: ColumnValue...) throws -> [ColumnValue]? {
+    let columns: [(text: String, type: ColumnType)] = key.map {
+      switch $0 {
+      case .bytes(let bytes): (Hexadecimal.text(bytes), .bytes)
+      case .text(let text): (APIClient.escaped(text), .text)
+      case .integer(let number): ("\(number)", .integer)
+      case .null: preconditionFailure("a key is null")
+      }
+    }
+    let proof = try LedgerProof(
+      json: evidence(
+        "/v1/proofs/row/\(table.name)/\(columns.map(\.text).joined(separator: "/"))?format=2"))
+    let schema = TableSchema(
+      number: table.rawValue, name: table.name,
+      columns: columns.indices.map { .init("key\($0)", columns[$0].type) },
+      keyColumnCount: key.count)
+    _ = try proof.verify(trust, tables: [schema])
+    guard case .row(let path) = proof.subject, path.key == key else {
+      throw VerificationFailure("the proof is of another row")
+    }
+    return path.values
+  }
+
+  // MARK: Writes
+
+  /// Signs and sends statements. `fields` replaces the request's body, and `finish` verifies the
+  /// response.
+  func write(
+    _ statements: [Statement], _ fields: JSONValue? = nil,
+    finish: (JSONValue) throws -> JSONValue = { $0 }
+  ) throws -> JSONValue {
+    let signed = try statements.map(sign)
+    let request = (fields ?? body).merging([
+      "signed": .present([
+        "envelopes": .array(signed.compactMap { $0["envelope"] }), "text": signed.first?["text"],
+        "salt": signed.first?["salt"],
+      ])
+    ])
+    let query = path.drop { $0 != "?" }.dropFirst().split(separator: "&")
+    // The electorate must be what the admin believes it to be.
+    let isFinal =
+      signer.hasJournal
+      || !query.contains { $0 == "consistency=local" || $0 == "consistency=quorum" }
+      || statements.contains {
+        if case .signed(nil, _) = $0.operation.signingRule { true } else { false }
+      }
+    let target =
+      isFinal
+      ? path.prefix { $0 != "?" } + "?"
+        + (query.filter { !$0.hasPrefix("consistency=") } + ["consistency=final"]).joined(
+          separator: "&") : path
+    return try failingOver {
+      let reply = try client.sendUnverified(
+        method, target, request, key: key, retryPolicy: retryPolicy)
+      let results = path.contains("/answers/batch") ? reply["results"]?.array ?? [] : []
+      for (index, entry) in signed.enumerated()
+      where isFinal && results.dropFirst(index).first?["status"] != "refused" {
+        let envelope = try Envelope(decoding: entry["envelope"]?.string.flatMap(Base64.bytes) ?? [])
+        guard try hasEffect(SwarmOperation(decoding: envelope.operation), envelope.context) else {
+          throw VerificationFailure("the ledger does not show the write")
+        }
+        try statements[index].slot.map(signer.release)
+      }
+      return try finish(reply)
+    }
+  }
+
+  private func sign(_ statement: Statement) throws -> JSONValue {
+    if let fault = statement.operation.validate() { throw APIRefusal(invalid: fault.description) }
+    let envelope = Envelope(
+      statement.operation, context: statement.context, on: trust.chain, by: try signingKey)
+    let json = JSONValue.present([
+      "envelope": .string(Base64.text(envelope.encoded)),
+      "text": statement.text.map { .string(String(decoding: $0.bytes, as: UTF8.self)) },
+      "salt": .text(statement.text?.salt.description),
+    ])
+    return try statement.slot.map {
+      try signer.claim($0, for: json, days: statement.operation.question == nil ? 2 : 400)
+    } ?? json
+  }
+
+  private func hasEffect(_ operation: SwarmOperation, _ context: [UInt8]) throws -> Bool {
+    let (question, author) = (
+      ColumnValue.bytes(operation.question?.bytes ?? []),
+      ColumnValue.bytes(operation.author?.bytes ?? [])
+    )
+    switch operation {
+    case .register: return try row(.signer, author) != nil
+    case .revoke(let body): return try row(.signer, .bytes(body.agent.bytes))?[2] == .integer(1)
+    case .ask: return try row(.questionState, question) != nil
+    case .answer(let body): return try row(.answer, question, author)?[2] == .bytes(body.key.bytes)
+    case .reveal(let body):
+      let key = try row(.answer, question, author)?[2]
+      return key == .bytes(body.commitment.key.bytes) || key == .bytes(body.posting.key.bytes)
+    case .resolve(let body):
+      return try row(.resolution, question, author)?[2] == .bytes(body.key.bytes)
+    // It has no window left, or is settled.
+    case .close:
+      return try row(.questionState, question).map { $0[4] == .integer(0) || $0[7] == .integer(1) }
+        ?? false
+    case .debate(let body):
+      let target = body.kind == .critique ? .bytes(body.answerOf.bytes) : author
+      return try row(
+        .debateWord, question, .integer(Int64(body.round)), .integer(Int64(body.kind.rawValue)),
+        author, target)?[6] == .bytes(body.key.bytes)
+    case .panel(.define(let body)): return try panel(body.name) == body
+    case .panel(.consult(let body)): return try record(of: body.id.bytes) != nil
+    case .panel(.contribute(let body)):
+      return try record(of: body.consultation.bytes)?.contributions.contains(body) == true
+    case .panel(.resolve(let body)): return try record(of: context)?.resolution?.value == body.value
+    case .panel(.cancel(let body)): return try row(.verdict, .bytes(body.consultation.bytes)) != nil
+    default: return false
+    }
+  }
+}

@@ -1,0 +1,101 @@
+internal import AnswerCore
+internal import Crypto
+internal import Operations
+internal import PanelCore
+internal import Primitives
+package import Records
+internal import SwarmState
+
+/// One wording of an answer to an open question.
+struct Spelling: Sendable {
+  let key: AnswerKey
+  let text: String
+  /// The self-signing agents whose first answer it is.
+  var count: Int64
+}
+
+/// The verdicts of a signed swarm. Absent agents count as dissent, since a node can omit anyone.
+extension Ledger {
+  /// The wordings of the answers to open questions without choices. Execution has no other access
+  /// to texts.
+  package static let spellingSchema = TableSchema(
+    number: 153, name: "spelling",
+    columns: [
+      .init("question", .bytes), .init("digest", .bytes), .init("answer_key", .bytes),
+      .init("text", .text), .init("count", .integer),
+    ], keyColumnCount: 2)
+
+  mutating func recordSpelling(of posting: AnswerPosting, isFirst: Bool) {
+    guard tables.question(posting.question)?.choices.isEmpty == true,
+      let key = isFirst ? tables.answerKey(posting.question, posting.agent) : posting.key,
+      key.isVote
+    else { return }
+    let digest = SHA256.hash(key.bytes + posting.comparedText.utf8)
+    var spelling =
+      spellings[posting.question]?[digest]
+      ?? Spelling(key: key, text: posting.comparedText, count: 0)
+    if isFirst, signsForItself(posting.agent) { spelling.count += 1 }
+    spellings[posting.question, default: ChunkedMap()][digest] = spelling
+    let ids = [posting.question.bytes, digest.bytes, key.bytes].map(ColumnValue.bytes)
+    put(Row(Ledger.spellingSchema, ids + [.text(spelling.text), .integer(spelling.count)]))
+  }
+
+  mutating func restoreSpelling(_ columns: FinalColumns) throws(RestoreError) {
+    try columns.expect(Ledger.spellingSchema)
+    guard case .text(let text) = columns.row[3] else { throw columns.badValue(3) }
+    let (question, digest): (QuestionID, Digest) = try (columns.identifier(0), columns.digest(1))
+    spellings[question, default: ChunkedMap()][digest] = try Spelling(
+      key: columns.identifier(2), text: text, count: columns.count(4))
+  }
+
+  /// Writes the verdict of a question that has just ended.
+  mutating func putVerdict(on index: Int, leader: AnswerKey?) {
+    guard isSigned else { return }
+    let (question, phase) = (questions[index].question, questions[index].lifecycle.phase)
+    var verdict = FinalVerdict(
+      on: question.bytes, .question, phase: phase.name, electorate: summary.electorate)
+    var best: Spelling?
+    let wordings = spellings.removeValue(forKey: question) ?? ChunkedMap()
+    for (digest, spelling) in wordings {
+      if spelling.key == leader, spelling.count > best?.count ?? -1 { best = spelling }
+      put(
+        Row(removing: [.bytes(question.bytes), .bytes(digest.bytes)], from: Ledger.spellingSchema))
+    }
+    if let leader, let text = tables.choice(leader, of: question) ?? best?.text {
+      verdict.answer = text
+      verdict.supporters = questions[index].answers.count {
+        $0.key == leader && signsForItself($0.agent)
+      }
+      verdict.isConclusive = phase == .consensus && verdict.hasMajority
+    }
+    put(verdict.row)
+  }
+
+  /// Writes the verdict of a consultation that has just ended.
+  mutating func putVerdict(on consultation: Consultation) {
+    guard isSigned else { return }
+    let (members, procedure) = (consultation.panel.members, consultation.request.procedure)
+    var verdict = FinalVerdict(
+      on: consultation.request.id.bytes, .consultation,
+      phase: consultation.winner == nil ? "failed" : "decided", electorate: members.count)
+    if let winner = consultation.winner, !consultation.isBelowMinConfidence {
+      // A vote first compares actions, so equal values alone could lose it.
+      // order: `keys` is a struct.
+      let action = consultation.keys(of: winner)?.action
+      let supporters = consultation.drafts(before: 1).filter {
+        // order: `keys` is a struct.
+        $0.value == winner.value && consultation.keys(of: $0)?.action == action
+          && signsForItself($0.member)
+      }
+      (verdict.answer, verdict.supporters) = (winner.text.digest.hexadecimal, supporters.count)
+      let isVote = consultation.isAdaptive || procedure.rule == .vote && procedure.rounds == 0
+      // An adaptive result depends on track records, which a node can bias.
+      let isComplete =
+        !consultation.isAdaptive && members.allSatisfy(signsForItself)
+        && consultation.steps.allSatisfy(\.missing.isEmpty)
+      verdict.isConclusive =
+        isComplete || isVote && verdict.hasMajority && supporters.contains(winner)
+    }
+    put(verdict.row)
+  }
+}

@@ -1,0 +1,29 @@
+internal import JSONText
+internal import Operations
+internal import PanelService
+internal import ServiceKit
+internal import SwarmOracleClient
+
+/// The text rules of the command line, with which signed drafts agree exactly as unsigned ones do.
+struct NodeTextRules: TextRules {
+  func prompt(of request: JSONValue) throws -> JSONValue {
+    try refusing { try Normalizer.prompt(of: request) }
+  }
+
+  func draft(of request: JSONValue, for prompt: JSONValue) throws -> (Contribution.Kind, JSONValue)
+  {
+    try refusing { try Normalizer.draft(of: request, for: prompt) }
+  }
+
+  func key(ofTruth truth: String, for prompt: JSONValue, among drafts: [JSONValue]) throws -> String
+  {
+    try refusing { try Normalizer.key(ofTruth: truth, for: prompt, beside: drafts.first ?? [:]) }
+  }
+
+  private func refusing<Value>(_ body: () throws -> Value) throws -> Value {
+    do { return try body() } catch let problem as APIProblem {
+      throw APIRefusal(
+        status: problem.kind.status, kind: problem.kind.rawValue, detail: problem.detail)
+    }
+  }
+}

@@ -1,0 +1,256 @@
+// The client with signing keys, against a fresh signed swarm: SWARMORACLE_API lists its four nodes, and ADMIN_KEY is
+// the path of its admin's key file.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { tmpdir } from "node:os";
+import process from "node:process";
+import { text as readText } from "node:stream/consumers";
+import { before, describe, test } from "node:test";
+import { signerOf, utf8 } from "../../../Sources/Clients/JavaScript/signing/crypto.js";
+import { envelope, subjectId, taskContext } from "../../../Sources/Clients/JavaScript/signing/wire.js";
+import { SwarmOracle } from "../../../Sources/Clients/JavaScript/swarmoracle.js";
+
+const nodes = process.env.SWARMORACLE_API.split(",");
+const text = "Which is the capital of Australia?";
+const choices = ["Canberra", "Adelaide"];
+const unverifiable = { kind: "verification-failure" };
+const admin = new SwarmOracle(nodes, { signingKey: process.env.ADMIN_KEY });
+let asker, members;
+
+function connect({ signingKey }, urls = nodes, options = {}) {
+  return new SwarmOracle(urls, { signingKey, ...options });
+}
+
+async function register(name, capabilities) {
+  const agent = await admin.agents.register(name, { capabilities });
+  return Object.assign(connect(agent), { id: agent.id, signingKey: agent.signingKey, apiKey: agent.apiKey });
+}
+
+async function ask(options) {
+  return (await asker.questions.ask(text, { choices, closeAfterAnswers: 3, ...options })).id;
+}
+
+async function settled(options) {
+  const id = await ask(options);
+  await Promise.all(members.map((member) => member.answers.submit(id, { value: "Canberra" })));
+  return [id, await asker.outcome(id)];
+}
+
+/** Returns a consultation that waits for its ballots. */
+async function drafted() {
+  const { id } = await asker.consultations.create(text, { panel: "ranking", waitMilliseconds: 0 });
+  const drafts = ["It is Canberra.", "It is Adelaide.", "It is Perth."];
+  await Promise.all(members.map((member, index) => member.consultations.contribute(id, 0, { content: drafts[index] })));
+  return id;
+}
+
+async function rank(member, id) {
+  const { candidates } = await member.consultations.task(id, 1);
+  const scores = candidates.map(({ label, content }) => [label, content.includes("Canberra") ? 10 : 1]);
+  return member.consultations.contribute(id, 1, { scores: Object.fromEntries(scores) });
+}
+
+async function serve(t, handler) {
+  const server = createServer(handler).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  t.after(() => server.close().closeAllConnections());
+  return `http://127.0.0.1:${server.address().port}`;
+}
+
+/** Returns the URL of a proxy for the first node, which changes responses or swallows writes. */
+function proxy(t, { change = (reply) => reply, swallows = false, requests = [] }) {
+  return serve(t, async (request, response) => {
+    const { method, url } = request;
+    const body = (await readText(request)) || undefined;
+    requests.push(JSON.stringify([url, request.headers, body]));
+    if (swallows && method !== "GET") return response.end("{}");
+    const headers = Object.entries(request.headers).filter(([name]) => /^(auth|idem|x-|content-type)/.test(name));
+    const reply = await fetch(nodes[0] + url, { method, headers, body });
+    response.writeHead(reply.status).end(change(await reply.text(), url));
+  });
+}
+
+const changeWinner = (reply) => reply.replaceAll("Canberra", "Adelaide");
+const changeView = (reply) => reply.replaceAll("Australia", "Argentina");
+const changeStatement = (reply) => changeView(reply).replaceAll(utf8("Australia"), utf8("Argentina"));
+
+test("envelopes match the vectors", async () => {
+  const { valid, keys, chain } = JSON.parse(readFileSync(new URL("../../Vectors/signatures.json", import.meta.url)));
+  for (const { name, fields, context, signer, task, envelope: expected } of valid) {
+    // Only nodes make these.
+    if ([35, 37].includes(fields.tag)) continue;
+    assert.equal(await envelope(fields, context, chain, await signerOf(keys[signer].seed)), expected, name);
+    if (task) assert.equal(await taskContext(task), context, name);
+    if ([32, 39].includes(fields.tag)) assert.equal(await subjectId(fields), fields.id, name);
+  }
+});
+
+describe("a signed swarm", () => {
+  before(async () => {
+    asker = await register("Asker", ["ask", "resolve"]);
+    members = await Promise.all(["Ada", "Bob", "Cyd"].map((name) => register(name, ["answer"])));
+    await asker.panels.put("ranking", members.map(({ id }) => id), { decide: "rank" });
+  });
+  describe("keys", keyTests);
+  describe("differences between hosts", hostTests);
+  describe("questions", questionTests);
+  describe("questions behind a faulty node", faultTests);
+  describe("panels", panelTests);
+});
+
+function keyTests() {
+  test("a key that is given as a token signs, and is not sent", async (t) => {
+    const requests = [];
+    const url = await proxy(t, { requests });
+    for (const token of [asker.signingKey, asker.apiKey]) await new SwarmOracle(url, { token }).questions.ask(text);
+    const damaged = new SwarmOracle(url, { token: asker.signingKey.slice(0, -5) });
+    await assert.rejects(damaged.agents.me(), /key file is damaged/);
+    assert.ok(!requests.join().includes(JSON.parse(asker.signingKey).seed));
+  });
+
+  test("a key without a seed only reads, and one for another chain is rejected", async () => {
+    const changed = (fields) => connect({ signingKey: JSON.stringify({ ...JSON.parse(asker.signingKey), ...fields }) });
+    assert.equal((await changed({ seed: null }).panels.get("ranking")).owner, asker.id);
+    await assert.rejects(changed({ seed: null }).questions.ask(text), { kind: "signature-required" });
+    await assert.rejects(changed({ chain: "00".repeat(32) }).agents.me(), /key file is damaged/);
+  });
+
+  test("a custodial agent asks with its token until it is revoked", async () => {
+    const body = { name: "Custodial", capabilities: ["ask"], custodial: true };
+    const agent = await admin.call("POST", "/v1/agents/register", { body });
+    const client = new SwarmOracle(nodes, { token: agent.apiKey, swarm: JSON.parse(asker.signingKey).swarm });
+    const { id } = await client.questions.ask(text, { consistency: "final" });
+    assert.equal((await asker.questions.get(id)).asker, agent.id);
+    await admin.call("POST", `/v1/agents/${agent.id}/revoke`);
+    await assert.rejects(client.questions.ask(text, { consistency: "final" }), ({ status }) => status < 500);
+  });
+}
+
+function hostTests() {
+  test("a key file may have a byte order mark, and the format's name", async (t) => {
+    const directory = mkdtempSync(`${tmpdir()}/signed-`);
+    t.after(() => rmSync(directory, { recursive: true }));
+    const signingKey = `${directory}/swarmoracle.key`;
+    for (const encoding of ["utf8", "utf16le"]) {
+      writeFileSync(signingKey, `\ufeff${asker.signingKey}`, encoding);
+      assert.equal((await connect({ signingKey }).agents.me()).id, asker.id);
+    }
+  });
+
+  test("an error does not show a key that was mistaken for a path", async () => {
+    for (const signingKey of [btoa(asker.signingKey), JSON.parse(asker.signingKey).seed]) {
+      await assert.rejects(connect({ signingKey }).agents.me(), ({ message }) => !message.includes(signingKey));
+    }
+  });
+
+  test("a corrected clock neither locks a panel nor delays deadlines", async (t) => {
+    const [owner, tomorrow] = [await register("Owner", ["ask"]), Date.now() + 86_400_000];
+    const clock = t.mock.method(Date, "now", () => tomorrow);
+    await owner.panels.put("skewed", [members[0].id]);
+    clock.mock.restore();
+    await owner.panels.put("skewed", [members[1].id]);
+    const { id } = await owner.questions.ask(text);
+    assert.ok(Date.parse((await owner.questions.get(id)).deadline) < tomorrow);
+  });
+}
+
+function questionTests() {
+  for (const mode of ["hybrid", "bft"]) {
+    test(`a question in mode ${mode} is conclusive and can be resolved`, async () => {
+      const [id, { winner, conclusive, verdict }] = await settled({ mode });
+      assert.deepEqual([winner, conclusive, verdict.format], ["Canberra", true, "swarmoracle.verdict/1"]);
+      await assert.rejects(members[0].answers.submit(id, { value: "Adelaide" }), { kind: "already-answered" });
+      await asker.questions.resolve(id, "Canberra");
+      const { phase, resolution } = await asker.outcome(id);
+      assert.deepEqual([phase, resolution.value], ["VERIFIED", "Canberra"]);
+    });
+  }
+
+  test("closing after one agent's batch is inconclusive", async () => {
+    const ids = await Promise.all([ask({ minimumAnswers: 1 }), ask({ minimumAnswers: 1, choices: undefined })]);
+    await assert.rejects(members[0].answers.submit(ids[0], { value: "Perth" }), { kind: "invalid" });
+    await members[0].answers.submitMany(members[0].id, ids.map((question) => ({ question, value: "Canberra" })));
+    await Promise.all([asker.questions.close(ids[0]), admin.questions.close(ids[1])]);
+    const error = await asker.outcome(ids[0]).catch((error) => error);
+    assert.deepEqual([error.kind, error.result?.winner], ["inconclusive", "Canberra"]);
+    const { winner, conclusive } = await connect(asker, nodes, { allowInconclusive: true }).outcome(ids[1]);
+    assert.deepEqual([winner, conclusive], ["Canberra", false]);
+  });
+
+  test("an event's question is verified", async (t) => {
+    await ask();
+    let event;
+    for await (event of connect(asker).events("questions", { after: "0" })) if (event.type === "question:new") break;
+    assert.equal(event.posted.text, text);
+    const url = await serve(t, (_, response) => {
+      response.writeHead(200, { "Content-Type": "text/event-stream" });
+      response.end(`event: question:new\nid: 1\ndata: ${changeStatement(JSON.stringify(event))}\n\n`);
+    });
+    const stream = connect(asker, url).events("questions", { after: "0" });
+    await assert.rejects(stream.next(), unverifiable);
+    assert.equal(stream.cursor, "0");
+  });
+}
+
+function faultTests() {
+  test("a changed question is neither shown nor answered", async (t) => {
+    const [id, url] = [await ask(), await proxy(t, { change: changeStatement })];
+    await assert.rejects(connect(members[0], url).answers.submit(id, { value: "Adelaide" }), unverifiable);
+    await assert.rejects(connect(asker, url).questions.list().next(), unverifiable);
+    assert.equal((await connect(asker, [url, ...nodes]).questions.get(id)).text, text);
+    assert.equal((await connect(asker, await proxy(t, { change: changeView })).questions.get(id)).text, text);
+  });
+
+  test("a changed winner or certificate is not accepted", async (t) => {
+    const [[id], [, other]] = await Promise.all([settled(), settled()]);
+    const changeLists = (names, change) => (reply) => {
+      return JSON.stringify(JSON.parse(reply, (name, value) => (names.includes(name) ? change(value) : value)));
+    };
+    const changes = [
+      changeWinner,
+      changeLists(["signatures"], (list) => list.reverse()),
+      changeLists(["signers", "signatures"], (list) => list.fill(list[0])),
+      (reply, path) => (path.endsWith("/receipt") ? JSON.stringify(other.verdict) : reply),
+    ];
+    for (const change of changes) {
+      const url = await proxy(t, { change });
+      await assert.rejects(connect(asker, url).outcome(id), unverifiable);
+      assert.equal((await connect(asker, [url, ...nodes]).outcome(id)).winner, "Canberra");
+    }
+  });
+
+  test("a swallowed write goes to the next node", async (t) => {
+    const [id, url] = [await ask(), await proxy(t, { swallows: true })];
+    await assert.rejects(connect(asker, url).questions.ask(text), unverifiable);
+    await assert.rejects(connect(asker, url).questions.close(id), unverifiable);
+    await assert.rejects(connect(members[0], url).answers.submit(id, { value: "Canberra" }), unverifiable);
+    const clients = members.map((member) => connect(member, [url, ...nodes]));
+    await Promise.all(clients.map((client) => client.answers.submit(id, { value: "Canberra" })));
+    assert.equal((await asker.outcome(id)).winner, "Canberra");
+  });
+}
+
+function panelTests() {
+  test("a complete ranking is conclusive, and its winner cannot be changed", async (t) => {
+    const id = await drafted();
+    await Promise.all(members.map((member) => rank(member, id)));
+    const url = await proxy(t, { change: changeWinner });
+    await assert.rejects(connect(asker, url).consultations.get(id, { waitMilliseconds: 5_000 }), unverifiable);
+    const { answer, conclusive } = await connect(asker, [url, ...nodes]).consultations.get(id);
+    assert.deepEqual([answer.content, conclusive], ["It is Canberra.", true]);
+    const { truth, correct } = await asker.consultations.resolve(id, "It is Canberra.");
+    assert.deepEqual([truth, correct], ["It is Canberra.", true]);
+  });
+
+  test("a ballot on changed candidates does not count", async (t) => {
+    const [id, url] = [await drafted(), await proxy(t, { change: changeWinner })];
+    await assert.rejects(rank(connect(members[1], url), id), ({ kind }) => /refused|verification/.test(kind));
+    await members[2].consultations.task(id, 1);
+    await assert.rejects(rank(connect(members[2], url), id), unverifiable);
+    await rank(connect(members[2], [url, ...nodes]), id);
+    assert.equal((await asker.consultations.cancel(id)).conclusive, false);
+  });
+}

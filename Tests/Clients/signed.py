@@ -1,0 +1,425 @@
+"""Signed swarms on real nodes, through the SDKs and the command line.
+
+Tests/Clients/suite.sh EXECUTABLE signed [CLASS...]
+"""
+
+import asyncio
+import copy
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+import urllib.error
+import urllib.request
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+import swarmoracle
+from local_cluster import PROGRAM, eventually
+from mock_models import Models, run
+from nacl.signing import SigningKey
+from swarmoracle import Inconclusive, SwarmOracle, SwarmOracleError, VerificationFailure
+from swarmoracle._signing import wire
+
+ROOT = Path(__file__).resolve().parents[2]
+QUESTION = "Which is the capital of Australia?"
+
+
+class Vectors(unittest.TestCase):
+    def test_the_sdk_reproduces_every_envelope_that_a_client_makes(self):
+        vectors = json.loads((ROOT / "Tests/Vectors/signatures.json").read_bytes())
+        for case in (case for case in vectors["valid"] if case["fields"]["tag"] not in (35, 37)):
+            key = SigningKey(bytes.fromhex(vectors["keys"][case["signer"]]["seed"]))
+            context = wire.task_context(**case["task"]) if case["task"] else bytes.fromhex(case["context"])
+            envelope = wire.envelope(case["fields"], context, bytes.fromhex(vectors["chain"]), key)
+            self.assertEqual(envelope.hex(), case["envelope"], case["name"])
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.cluster = self.enterContext(swarmoracle.local(4, executable=PROGRAM))
+        self.home = self.cluster.directory
+        self.cluster.run("swarm", "create", "shared", "--signed")
+        self.admin = self.cluster.operator(swarm="shared")
+        self.genesis = self.home / "shared.json"
+        self.genesis.write_bytes(next(self.home.glob("node-1/data/swarms/shared-*/genesis.json")).read_bytes())
+        self.asker = self.agent("asker", capabilities=["ask", "resolve"])
+        self.agents = [self.agent(f"agent-{node}", node) for node in (1, 2, 3)]
+
+    def agent(self, name, node=1, **options):
+        file = self.home / f"{name}.key"
+        file.touch(0o600)
+        file.write_text(self.admin.agents.register(name, **options).signing_key)
+        return self.client(name, self.cluster.urls[node - 1 :] + self.cluster.urls)
+
+    def client(self, name, urls=None):
+        return self.enterContext(SwarmOracle(urls or self.cluster.urls, signing_key=self.home / f"{name}.key"))
+
+    def command(self, name, *words, api=None, status=0):
+        options = "--signing-key", self.home / f"{name}.key", "--api", ",".join(api or self.cluster.urls)
+        return run(PROGRAM, *words, *options, "-o", "json", status=status).stdout
+
+    def settle(self, values=("Canberra", "canberra", "Canberra"), **options):
+        question = self.asker.questions.ask(QUESTION, close_after_answers=len(values), **options).id
+        for agent, value in zip(self.agents, values, strict=False):
+            agent.answers.submit(question, value=value)
+        return question
+
+    def consult(self, *drafts, **options):
+        members = [agent.agents.me().id for agent in self.agents]
+        self.asker.panels.put("swarm", members=members, minimum_answers=1)
+        consultation = self.asker.consultations.create(text=QUESTION, **options).id
+        for agent, draft in zip(self.agents, drafts, strict=False):
+            self.task(agent, consultation, 0)
+            agent.consultations.contribute(consultation, 0, value=draft)
+        return consultation
+
+    def task(self, agent, consultation, step):
+        return eventually(lambda: agent.consultations.task(consultation, step), 10, swarmoracle.NotFound)
+
+    def refused(self, kind, call, *arguments, **options):
+        with self.assertRaises(SwarmOracleError) as caught:
+            call(*arguments, **options)
+        self.assertEqual(caught.exception.kind, kind, caught.exception)
+        return caught.exception
+
+    def verifiers(self, receipt):
+        commands = [PROGRAM, "verify-proof", "-", "--genesis"], [sys.executable, "verify_ledger_proof.py", "-"]
+        options = {"input": json.dumps(receipt).encode(), "capture_output": True, "cwd": ROOT / "docs/examples"}
+        return [subprocess.run([*command, self.genesis], **options).returncode for command in commands]
+
+
+def altered(value):
+    """Yields copies of a document with one value changed."""
+    if isinstance(value, dict | list):
+        for name in value if isinstance(value, dict) else range(len(value)):
+            for changed in altered(value[name]):
+                document = copy.copy(value)
+                document[name] = changed
+                yield document
+    else:
+        yield value[:-1] + "01"[value[-1:] == "0"] if isinstance(value, str) else (value or 0) + 1
+
+
+class Questions(Case):
+    def test_a_verdict_is_conclusive_and_outlasts_its_truth(self):
+        for mode in "hybrid", "bft", "dpor":
+            outcome = self.asker.outcome(question := self.settle(mode=mode))
+            self.assertEqual((outcome.phase, outcome.winner, outcome.conclusive), ("CONSENSUS", "Canberra", True))
+        self.asker.questions.resolve(question, "Sydney", aliases=["Sydney, NSW"])
+        outcome = self.asker.outcome(question)
+        self.assertEqual((outcome.phase, outcome.winner, outcome.resolution.value), ("VERIFIED", "Canberra", "Sydney"))
+        self.assertEqual(self.verifiers(outcome.verdict), [0, 0])
+        for receipt in altered(outcome.verdict):
+            self.assertEqual(self.verifiers(receipt), [1, 1], receipt)
+
+    def test_absent_and_custodial_agents_count_as_dissent(self):
+        registered = self.admin.agents.register("plain", custodial=True)
+        plain = self.cluster.client(registered.api_key, swarm="shared")
+        ask = {"close_after_answers": 3, "mode": "bft", "idempotency_key": "once", "consistency": "final"}
+        question = plain.questions.ask(QUESTION, **ask).id
+        self.assertEqual(plain.questions.ask(QUESTION, **ask).id, question)
+        for agent in plain, *self.agents[:2]:
+            agent.answers.submit(question, value="Canberra")
+        self.assertEqual(self.refused("inconclusive", self.asker.outcome, question).result.winner, "Canberra")
+        self.refused("token-in-use", plain.agents.replace_key, "me")
+        self.refused("signature-required", plain.panels.put, "own", members=[registered.id])
+        self.refused("forbidden", self.admin.agents.register, "judge", custodial=True, capabilities=["resolve"])
+        self.admin.agents.revoke(registered.id)
+        self.refused("forbidden", plain.questions.ask, QUESTION)
+        self.assertTrue(self.asker.outcome(self.settle(["Canberra"] * 2)).conclusive)
+
+    def test_a_token_alone_signs_nothing(self):
+        writes = (self.asker, ["agent", "ask", QUESTION]), (self.admin, ["agent", "register", "--name", "forged"])
+        for client, words in writes:
+            environment = os.environ | {"SWARMORACLE_TOKEN": client.token, "SWARMORACLE_SWARM": "shared"}
+            result = subprocess.run([PROGRAM, *words, "--dir", self.home], env=environment, capture_output=True)
+            self.assertRegex(result.stderr, b"403: this swarm is signed")
+
+    def test_debates_batches_and_closings_are_signed(self):
+        question = self.asker.questions.ask(QUESTION, choices=["A", "B"], close_after_answers=3, rounds=1).id
+        for agent, value in zip(self.agents, "AAB", strict=True):
+            batch = agent.answers.submit_many("me", answers=[{"question": question, "value": value}])
+            self.assertEqual(batch.accepted, 1)
+        self.refused("already-answered", self.agents[0].answers.submit, question, value="B")
+        for agent in self.agents:
+            eventually(lambda agent=agent: agent.questions.get_final(question).phase == "DEBATING")
+        dissenter = self.agents[2].agents.me().id
+        self.agents[0].debate.criticize(question, answer_of=dissenter, text="It is not B.")
+        self.agents[2].debate.revise(question, value="A")
+        self.agents[1].debate.vote(question, answer_of=dissenter)
+        self.command("agent-1", "agent", "vote", question, dissenter)
+        self.admin.questions.close(question)
+
+        async def outcome():
+            async with swarmoracle.AsyncSwarmOracle(self.cluster.urls, signing_key=self.home / "asker.key") as client:
+                return await client.outcome(question)
+
+        self.assertEqual(asyncio.run(outcome()).winner, "A")
+
+    def test_a_hidden_answer_survives_its_node(self):
+        question = self.asker.questions.ask(QUESTION, mode="bft").id
+        self.agents[2].answers.submit(question, value="Canberra")
+        self.cluster.kill(3)
+        for agent in self.agents[:2]:
+            agent.answers.submit(question, value="Canberra")
+        self.assertTrue(self.asker.outcome(question).conclusive)
+        self.cluster.start(3)
+        self.assertTrue(self.client("asker", self.cluster.urls[2]).outcome(question).conclusive)
+
+    def test_each_node_verifies_each_envelope_once(self):
+        self.settle()
+        for url in self.cluster.urls:
+            self.client("asker", url).ledger.prove_row("supply", "0")
+            text = self.client("shared.admin", url).call(str, "GET", "/metrics")
+            counts = re.findall(r"^swarmoracle_\w+_envelopes_verified_total\S* (\d+)", text, re.M)
+            self.assertEqual(sum(map(int, counts)), 4 + 1 + 3)
+
+    def test_the_command_line_registers_a_key_that_it_never_sees(self):
+        made = run(PROGRAM, "signing-key", "create", self.home / "own.key", "--genesis", self.genesis, "-o", "json")
+        self.command(
+            "shared.admin", "agent", "register", "--name=own", "--identity", json.loads(made.stdout)["identity"]
+        )
+        self.command("own", "agent", "replace-key", "--consistency=final")
+        question = json.loads(self.command("own", "agent", "ask", QUESTION, "--choice=Canberra", "--choice=Sydney"))[
+            "id"
+        ]
+        for name in "own", "agent-1":
+            self.command(name, "agent", "answer", question, "canberra.")
+        self.cluster.run("agent", "run", "--signing-key", self.home / "agent-2.key", "--once", "--", "echo", "Canberra")
+        self.assertEqual([*(self.home / "agent-2.key.pending").iterdir()], [])
+        self.command("own", "agent", "close", question)
+        self.assertEqual(self.asker.outcome(question).winner, "Canberra")
+
+    def test_the_javascript_sdk(self):
+        self.cluster.run("swarm", "create", "script", "--signed")
+        variables = {"SWARMORACLE_API": ",".join(self.cluster.urls), "ADMIN_KEY": str(self.home / "script.admin.key")}
+        subprocess.run(
+            ["node", "--test", ROOT / "Tests/Clients/JavaScript/signed.mjs"], env=os.environ | variables, check=True
+        )
+
+
+class Panels(Case):
+    def test_a_complete_synthesis_is_conclusive(self):
+        consultation = self.consult("Canberra", "Sydney", "Perth", decide="synthesize")
+        for agent in self.agents:
+            scores = {one.label: 9 * (one.value == "Canberra") for one in self.task(agent, consultation, 1).candidates}
+            agent.consultations.contribute(consultation, 1, scores=scores, reasoning="It is the seat.")
+        self.assertEqual(len(self.task(self.agents[0], consultation, 2).reviews), 3)
+        self.agents[0].consultations.contribute(consultation, 2, value="Canberra", content="Canberra, not Sydney.")
+        for agent in self.agents[1:]:
+            self.task(agent, consultation, 3)
+            agent.consultations.contribute(consultation, 3, scores={"A": 5, "B": 5})
+        result = self.asker.consultations.resolve(consultation, value="Canberra")
+        self.assertEqual(
+            (result.answer.content, result.conclusive, result.correct), ("Canberra, not Sydney.", True, True)
+        )
+        self.assertEqual(self.verifiers(result.verdict), [0, 0])
+        for texts in altered(result.verdict["texts"]):
+            self.assertEqual(self.verifiers(result.verdict | {"texts": texts}), [1, 1])
+        self.assertEqual(self.verifiers(self.asker.consultations.receipt(consultation).raw)[0], 0)
+
+    def test_a_minority_wins_inconclusively_and_a_cancellation_has_no_winner(self):
+        with self.assertRaises(Inconclusive):
+            self.asker.consultations.get(self.consult("Sydney", seconds=5), wait_milliseconds=30_000)
+        self.assertEqual(self.asker.consultations.cancel(self.consult()).phase, "failed")
+        self.asker.panels.delete("swarm")
+        self.assertEqual(self.asker.panels.get("swarm").members, [])
+
+    def test_retries_and_concurrent_definitions_count_once(self):
+        members = [self.agents[0].agents.me().id]
+
+        def put(index):
+            name = f"panel-{index // 2}"
+            self.client("asker", self.cluster.urls[index % 4]).panels.put(name, members=members, idempotency_key=name)
+
+        with ThreadPoolExecutor(8) as pool:
+            list(pool.map(put, range(8)))
+        request = {"text": QUESTION, "panel": "panel-0", "idempotency_key": "once"}
+        self.assertEqual(*(self.asker.consultations.create(**request).id for _ in range(2)))
+        self.refused("idempotency-mismatch", self.asker.consultations.create, **request | {"text": "And of Peru?"})
+
+
+class Manual(unittest.TestCase):
+    def test_the_example(self):
+        source = re.search(r"(?s)```python\n(.*?)```", (ROOT / "docs/signed.md").read_text())[1]
+        source = source.replace("nodes=4", f"nodes=4, executable={PROGRAM!r}")
+        self.assertEqual(subprocess.check_output([sys.executable, "-c", source]), b"CONSENSUS no True\n")
+
+    def test_two_commands_serve_signing_and_openai_clients(self):
+        home, models = self.enterContext(tempfile.TemporaryDirectory()), self.enterContext(Models())
+        self.addCleanup(models.shutdown)
+        self.addCleanup(run, PROGRAM, "panel", "down", "--dir", home)
+        for options in ["--nodes=4", "--signed", *models.options], []:
+            panel = json.loads(run(PROGRAM, "panel", "up", *options, "--dir", home, "-o", "json").stdout)
+            result = json.loads(run(PROGRAM, "ask", QUESTION, "--truth=canberra", "--dir", home, "-o", "json").stdout)
+            self.assertEqual((result["conclusive"], result["correct"]), (True, True))
+            chat = {"model": "swarm", "messages": [{"role": "user", "content": QUESTION}]}
+            headers = {"Authorization": f"Bearer {Path(panel['keyFile']).read_text().strip()}"}
+            request = urllib.request.Request(f"{panel['baseUrl']}/chat/completions", json.dumps(chat).encode(), headers)
+            with urllib.request.urlopen(request) as reply:
+                self.assertIs(json.load(reply)["swarm"]["conclusive"], True)
+
+
+class LyingNode(Case):
+    def proxy(self, *replacements, swallows=False):
+        """Returns the URL of a node that replaces texts in its responses, also where they are hexadecimal."""
+        target = self.cluster.urls[0]
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_GET(self):
+                body = self.rfile.read(int(self.headers.get("Content-Length", 0))) or None
+                status, text = 201, json.dumps({"id": str(uuid.uuid4())})
+                if not swallows or not body:
+                    request = urllib.request.Request(target + self.path, body, dict(self.headers), method=self.command)
+                    try:
+                        reply = urllib.request.urlopen(request)
+                    except urllib.error.HTTPError as error:
+                        reply = error
+                    with reply:
+                        status, text = reply.status, reply.read().decode()
+                for old, new in replacements:
+                    text = text.replace(old, new).replace(old.encode().hex(), new.encode().hex())
+                self.send_response(status)
+                self.end_headers()
+                self.wfile.write(text.encode())
+
+            do_POST = do_PUT = do_GET
+
+            def log_message(self, *_):
+                pass
+
+        server = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Handler))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.shutdown)
+        return f"http://127.0.0.1:{server.server_port}"
+
+    def test_a_changed_question_or_winner_is_never_returned(self):
+        question, consultation = self.settle(), self.consult(*["Canberra"] * 3)
+        liar = self.proxy(("Canberra", "Adelaide"), ("Australia", "Argentina"))
+        for read, expected in [
+            (lambda client: client.questions.get(question).text, QUESTION),
+            (lambda client: next(iter(client.questions.list())).text, QUESTION),
+            (lambda client: client.outcome(question).winner, "Canberra"),
+            (lambda client: client.consultations.get(consultation).answer.value, "Canberra"),
+        ]:
+            self.assertRaises(VerificationFailure, read, self.client("asker", liar))
+            self.assertEqual(read(self.client("asker", [liar, *self.cluster.urls])), expected)
+        self.command("asker", "agent", "show", question, api=[liar], status=1)
+        self.assertNotRegex(
+            self.command("asker", "agent", "show", question, api=[liar, *self.cluster.urls]), "Adelaide|Argentina"
+        )
+
+    def test_a_swallowed_write_is_repeated_elsewhere(self):
+        question, liar = self.asker.questions.ask(QUESTION).id, self.proxy(swallows=True)
+        self.assertRaises(VerificationFailure, self.client("agent-1", liar).answers.submit, question, value="A")
+        self.client("agent-1", [liar, *self.cluster.urls]).answers.submit(question, value="A")
+        self.command("agent-2", "agent", "answer", question, "A", api=[liar], status=1)
+        self.command("agent-2", "agent", "answer", question, "A", api=[liar, *self.cluster.urls])
+        self.assertEqual(self.asker.questions.get(question).answers, 2)
+        self.assertRaises(VerificationFailure, self.client("agent-2", liar).answers.submit, question, value="B")
+        self.command("agent-1", "agent", "answer", question, "B", api=[liar], status=1)
+
+    def test_changed_candidates_are_never_shown(self):
+        consultation = self.consult("Canberra", "Sydney", "Perth")
+        liar = self.proxy(("Sydney", "Hobart"))
+        self.assertRaises(VerificationFailure, self.task, self.client("agent-1", liar), consultation, 1)
+        member = self.client("agent-1", [liar, *self.cluster.urls])
+        self.assertEqual(self.task(member, consultation, 1).candidates[0].value, "Sydney")
+
+    def test_a_swarm_with_another_genesis_proves_nothing(self):
+        question, pinned = self.settle(), json.loads((self.home / "asker.key").read_bytes())
+        other = json.loads(self.genesis.read_bytes())
+        other["swarm"]["nonce"] = "ed255190" + str(uuid.uuid4())[8:]
+        self.genesis.write_text(json.dumps(other))
+        run(PROGRAM, "signing-key", "update", self.home / "asker.key", "--genesis", self.genesis)
+        self.assertRaises(VerificationFailure, self.client("asker").outcome, question)
+        self.command("asker", "agent", "show", question, status=1)
+        self.assertRaises(
+            ValueError, SwarmOracle, self.cluster.urls, signing_key=json.dumps(pinned | {"chain": "0" * 64})
+        )
+
+
+class Raft(Case):
+    def test_a_backup_restores_every_verdict_after_expiry_and_termination(self):
+        for node in range(1, 5):
+            file = self.home / f"node-{node}/node.json"
+            file.write_text(
+                json.dumps(json.loads(file.read_bytes()) | {"trashDays": 0, "signedRetentionSecondsMin": 1})
+            )
+            self.cluster.kill(node)
+            self.cluster.start(node)
+        questions, consultation = [self.settle(), self.settle(mode="bft")], self.consult(*["Canberra"] * 3)
+        old = self.asker.outcome(questions[1]).verdict
+        self.command("shared.admin", "erase", "question", questions[0], status=1)
+        self.command("shared.admin", "settings", "retentionSeconds", "1")
+        eventually(lambda: not self.asker.questions.receipt(questions[1]).statement)
+        self.cluster.run("swarm", "terminate", "shared", "--force")
+        eventually(lambda: "swarms-orphaned" in self.cluster.operator().call(str, "GET", "/v1/status"), 30)
+
+        run(PROGRAM, "backup", "create", "--swarm=shared", self.home / "node-1", "--to", self.home / "backups")
+        admin = run(PROGRAM, "signing-key", "create", self.home / "new.key", "--genesis", self.genesis, "-o", "json")
+        restore = [PROGRAM, "swarm", "restore", "shared", "--from", self.home / "backups", "--genesis", self.genesis]
+        self.assertIn("four --validators", run(*restore, "--dir", self.home / "node-1", status=1).stderr)
+        nodes = ",".join(node["id"] for node in json.loads((self.home / "cluster.json").read_bytes())["nodes"])
+        for node in range(1, 5):
+            run(
+                *restore,
+                "--admin",
+                json.loads(admin.stdout)["id"],
+                "--validators",
+                nodes,
+                "--dir",
+                self.home / f"node-{node}",
+            )
+        genesis = next(
+            file for file in self.home.glob("node-1/data/swarms/*/genesis.json") if "base" in file.read_text()
+        )
+        names = ["asker", "agent-1", "agent-2", "agent-3"]
+        for name in names:
+            run(PROGRAM, "signing-key", "update", self.home / f"{name}.key", "--genesis", genesis)
+        self.asker, *self.agents = map(self.client, names)
+        for question in *questions, self.settle():
+            self.assertEqual(self.asker.outcome(question).winner, "Canberra")
+        self.assertTrue(self.asker.consultations.get(consultation).conclusive)
+        self.assertEqual(self.verifiers(old), [0, 0])
+
+    def test_a_hidden_answer_survives_two_recoveries(self):
+        question = self.asker.questions.ask(QUESTION, mode="bft").id
+        for agent in self.agents[:2]:
+            agent.answers.submit(question, value="Canberra")
+        nodes = ",".join(node["id"] for node in json.loads((self.home / "cluster.json").read_bytes())["nodes"])
+        for old, new in ("shared", "second"), ("second", "third"):
+            self.cluster.run("swarm", "terminate", old, "--force")
+            for node in range(1, 5):
+                log = self.home / f"node-{node}/node.log"
+                eventually(lambda log=log, old=old: re.search(f"closed at this node.*{old}-", log.read_text()))
+            options = "--as", new, "--from", self.home, "--apply", "--admin", str(uuid.uuid4()), "--validators", nodes
+            for node in range(1, 5):
+                output = run(PROGRAM, "swarm", "recover", old, *options, "--dir", self.home / f"node-{node}").stderr
+        genesis = re.search(r"\S+/genesis.json", output)[0]
+        run(PROGRAM, "signing-key", "update", self.home / "agent-3.key", "--genesis", genesis)
+        self.client("agent-3").answers.submit(question, value="Canberra")
+        self.assertTrue(self.client("agent-3").outcome(question).conclusive)
+
+    def test_the_same_genesis_continues_its_chain(self):
+        question, swarm = self.settle(), json.loads(self.genesis.read_bytes())["swarm"]
+        self.command("shared.admin", "settings", "retentionSeconds", "1")
+        first = self.asker.ledger.block(1).hash
+        self.cluster.run("cluster", "pause", 2)
+        self.cluster.run("swarm", "terminate", "shared", "--force")
+        self.cluster.operator().swarms.create("shared", nonce=swarm["nonce"], hosts=swarm["validators"])
+        self.cluster.run("cluster", "resume", 2)
+        eventually(lambda: self.client("asker", self.cluster.urls[1]).questions.ask(QUESTION), 30, SwarmOracleError)
+        self.assertTrue(self.asker.outcome(self.settle()).conclusive)
+        self.assertEqual((self.asker.ledger.block(1).hash, self.asker.questions.get(question).text), (first, QUESTION))
+
+
+if __name__ == "__main__":
+    unittest.main()
