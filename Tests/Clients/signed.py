@@ -8,6 +8,7 @@ import copy
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -225,6 +226,13 @@ class Panels(Case):
             self.assertEqual(self.verifiers(result.verdict | {"texts": texts}), [1, 1])
         self.assertEqual(self.verifiers(self.asker.consultations.receipt(consultation).raw)[0], 0)
 
+    def test_only_new_settings_need_the_operations_of_version_8(self):
+        for options, tags in ({}, [39, 40]), ({"grace_seconds": 60}, [43, 44]):
+            subject = uuid.UUID(self.consult(*["Canberra"] * 3, **options))
+            self.asker.consultations.get(str(subject), wait_milliseconds=30_000)
+            proof = json.dumps(self.asker.consultations.receipt(str(subject)).raw["proof"])
+            self.assertEqual([tag for tag in (39, 40, 43, 44) if f"{tag:02x}{subject.hex}" in proof], tags)
+
     def test_a_minority_wins_inconclusively_and_a_cancellation_has_no_winner(self):
         with self.assertRaises(Inconclusive):
             self.asker.consultations.get(self.consult("Sydney", seconds=5), wait_milliseconds=30_000)
@@ -346,6 +354,32 @@ class LyingNode(Case):
         )
 
 
+class Repair(Case):
+    def test_hosts_regain_verdicts_and_signers_after_corruption_and_the_loss_of_a_disk(self):
+        questions, pending = [self.settle()], self.asker.questions.ask(QUESTION, close_after_answers=3).id
+        self.agents[0].answers.submit(pending, value="Canberra")
+        self.agent("revoked")
+        self.command("shared.admin", "agent", "revoke", self.client("revoked").agents.me().id)
+        for node, name in (2, "ledger.db"), (3, "state.db"), (4, None):
+            self.cluster.run("cluster", "stop", node)
+            data = self.home / f"node-{node}/data"
+            if name:
+                (file,) = data.glob(f"swarms/shared-*/**/{name}")
+                file.write_bytes(b"\xff" * file.stat().st_size)
+            else:
+                shutil.rmtree(data)
+            self.cluster.start(node)
+            questions.append(self.settle(mode="bft"))
+            reader = self.client("asker", self.cluster.urls[node - 1])
+            eventually(lambda reader=reader: reader.outcome(questions[-1]), ignoring=SwarmOracleError)
+        for agent in self.agents[1:]:
+            agent.answers.submit(pending, value="Canberra")
+        for url in self.cluster.urls:
+            self.assertRaises(SwarmOracleError, self.client("revoked", url).questions.ask, QUESTION)
+            for question in *questions, pending:
+                self.assertEqual(self.client("asker", url).outcome(question).winner, "Canberra")
+
+
 class Raft(Case):
     def test_a_backup_restores_every_verdict_after_expiry_and_termination(self):
         for node in range(1, 5):
@@ -360,12 +394,16 @@ class Raft(Case):
         self.command("shared.admin", "erase", "question", questions[0], status=1)
         self.command("shared.admin", "settings", "retentionSeconds", "1")
         eventually(lambda: not self.asker.questions.receipt(questions[1]).statement)
+        recipient = run(PROGRAM, "backup", "key", self.home / "backup.secret").stdout.strip()
+        self.cluster.run("settings", "backupRecipients", recipient)
         self.cluster.run("swarm", "terminate", "shared", "--force")
         eventually(lambda: "swarms-orphaned" in self.cluster.operator().call(str, "GET", "/v1/status"), 30)
 
         run(PROGRAM, "backup", "create", "--swarm=shared", self.home / "node-1", "--to", self.home / "backups")
         admin = run(PROGRAM, "signing-key", "create", self.home / "new.key", "--genesis", self.genesis, "-o", "json")
         restore = [PROGRAM, "swarm", "restore", "shared", "--from", self.home / "backups", "--genesis", self.genesis]
+        self.assertIn("it is encrypted", run(*restore, "--dir", self.home / "node-1", status=1).stderr)
+        restore += "--secret", self.home / "backup.secret"
         self.assertIn("four --validators", run(*restore, "--dir", self.home / "node-1", status=1).stderr)
         nodes = ",".join(node["id"] for node in json.loads((self.home / "cluster.json").read_bytes())["nodes"])
         for node in range(1, 5):

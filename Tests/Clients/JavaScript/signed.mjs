@@ -245,6 +245,18 @@ function panelTests() {
     assert.deepEqual([truth, correct], ["It is Canberra.", true]);
   });
 
+  test("only new settings need the operations of version 8", async () => {
+    for (const [options, tags] of [[{}, [39, 40]], [{ graceSeconds: 60 }, [43, 44]]]) {
+      await asker.panels.put("single", [members[0].id], options);
+      const { id } = await asker.consultations.create(text, { panel: "single", waitMilliseconds: 0 });
+      await members[0].consultations.contribute(id, 0, { content: "It is Canberra." });
+      await asker.consultations.get(id, { waitMilliseconds: 30_000 });
+      const proof = JSON.stringify((await asker.consultations.receipt(id)).proof);
+      const found = [39, 40, 43, 44].filter((tag) => proof.includes(tag.toString(16) + id.replaceAll("-", "")));
+      assert.deepEqual(found, tags);
+    }
+  });
+
   test("a ballot on changed candidates does not count", async (t) => {
     const [id, url] = [await drafted(), await proxy(t, { change: changeWinner })];
     await assert.rejects(rank(connect(members[1], url), id), ({ kind }) => /refused|verification/.test(kind));

@@ -208,7 +208,7 @@ export class SignedCall extends Reads {
     const signer = await this.failingOver(() => this.row("signer", this.key.id));
     const number = Math.max(this.key.timeOf(this.#request.key), Number(signer?.[4] ?? 0) + 1);
     const serial = this.key.remember(`serial ${this.#request.key}`, number);
-    return this.#send({ ...fields, space: space || zeroId, context: littleEndian(serial) });
+    return this.#send({ ...statements.oldestForm(fields), space: space || zeroId, context: littleEndian(serial) });
   }
 
   async #consult() {
@@ -221,10 +221,10 @@ export class SignedCall extends Reads {
     const prompt = body.chat ?? { messages: [{ role: "user", content: body.text ?? null }] };
     for (const field of ["choices", "type"]) if (body[field]?.length > 0) prompt[field] = body[field];
     const text = await this.#private({ ...prompt, swarm: present(body, ["compare"]) }, `prompt ${this.#request.key}`);
-    const fields = {
+    const fields = statements.oldestForm({
       ...panel, ...statements.procedure(body, panel), ...text, tag: 43, agent: this.key.id,
       fingerprint: text.digest.slice(0, 32), context: await sha(encode(panel)),
-    };
+    }, panel.tag === 42 || prompt.tools?.length > 0);
     this.#body = without(body, "text", "chat");
     return this.#send({ ...fields, id: await subjectId(fields) });
   }
@@ -243,10 +243,11 @@ export class SignedCall extends Reads {
 
   /** @param {string} id @param {number} step */
   async #contribute(id, step) {
-    const { task, context } = await this.failingOver(() => this.task(id, step));
+    const { task, context, needsKeys } = await this.failingOver(() => this.task(id, step));
     const [fields, text] = statements.contribution(this.#body, task);
     const slot = `step-${uuid(id)}-${step}`;
-    return this.#send({ ...fields, ...(await this.#private(text, slot)), id, agent: this.key.id, context, slot });
+    const operation = statements.oldestForm({ ...fields, ...(await this.#private(text, slot)) }, needsKeys);
+    return this.#send({ ...operation, id, agent: this.key.id, context, slot });
   }
 
   /** @param {string} purpose */
@@ -290,7 +291,7 @@ export class SignedCall extends Reads {
         if ("answers" in body && reply.results[index].status === "refused") continue;
         verify(await this.#hasEffect(fields), "the ledger has the write");
       }
-      return [41, 43, 45].includes(first.tag) ? this.consultation(reply, first.id) : { ...reply };
+      return [39, 41, 43, 45].includes(first.tag) ? this.consultation(reply, first.id) : { ...reply };
     });
   }
 
@@ -317,7 +318,7 @@ export class SignedCall extends Reads {
       const row = await this.row("debate_word", id, fields.round, tag - 28, agent, target);
       return tag === 30 ? row?.[7] === fields.value : row?.[5] === fields.answerOf;
     }
-    if (tag === 42) return (await this.row("panel", fields.panel))?.[1] === encode(fields);
+    if ([38, 42].includes(tag)) return (await this.row("panel", fields.panel))?.[1] === encode(fields);
     if (tag === 45) return this.row("verdict", id);
     return find(await this.record(id), encode(fields)) >= 0;
   }

@@ -143,7 +143,7 @@ export class Reads {
     const entries = [...receipt.texts].map((text) => [digest(text), text]);
     /** @type {Record<string, Fields>} */
     const texts = Object.fromEntries(entries.filter(([name]) => find(record, name) >= 0));
-    const request = decode(record.slice(find(record, subject) - 2), 39, 43);
+    const request = requestOf(record, subject);
     return { record, prompt: texts[request.digest], texts };
   }
 
@@ -208,8 +208,13 @@ export class Reads {
     const record = await this.record(subject);
     verify([...view.texts].every((text) => find(record, digest(text)) >= 0), "the texts are in the record");
     verify(this.key.remember(`task ${subject} ${step}`, context) === context, "the task is the one that was read");
-    return { task, context };
+    return { task, context, needsKeys: requestOf(record, subject).tag === 43 };
   }
+}
+
+/** @param {string} record @param {string} subject */
+function requestOf(record, subject) {
+  return decode(record.slice(find(record, subject) - 2), 39, 43);
 }
 
 /** @param {Fields} text */

@@ -110,6 +110,19 @@ export function procedure(body, panel) {
   };
 }
 
+const policy = [
+  "graceSeconds", "minConfidence", "askEveryone", "samplePercent", "textSeconds", "heartbeatNodes", "cancels", "fails",
+  "draftUsage",
+];
+
+/** Turns operations 42 to 44 into 38 to 40 where those suffice, so that older verifiers can read the receipt.
+ * @param {Fields} fields @returns {Fields} */
+export function oldestForm(fields, needsOptions = false) {
+  const isAdaptiveRequest = fields.tag === 43 && rules[fields.rule - 1] === "adaptive";
+  const isNew = needsOptions || isAdaptiveRequest || fields.parts > 4 || policy.some((name) => fields[name]);
+  return isNew ? fields : { ...fields, tag: fields.tag - 4 };
+}
+
 /** @param {Fields} body @param {Fields} current */
 export function definition(body, current) {
   const fields = procedure(body, without(current, "rule", "rounds", "seconds"));

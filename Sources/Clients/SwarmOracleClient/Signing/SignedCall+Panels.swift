@@ -5,7 +5,8 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// The statements about panels and consultations.
+/// The statements about panels and consultations. As on a node, they have the forms of protocol
+/// version 7 unless they need more, so that older verifiers can read their receipts.
 extension SignedCall {
   func define(_ name: String) throws -> JSONValue {
     let current = try failingOver { try self.panel(name) }
@@ -23,7 +24,8 @@ extension SignedCall {
       panel.minimumAnswers =
         try body.number("minimumAnswers")
         ?? majority
-      panel.policy = try policy(panel.policy ?? PanelPolicy())
+      let policy = try policy(panel.policy ?? PanelPolicy())
+      panel.policy = policy == PanelPolicy() ? nil : policy
       panel.space =
         try body["space"]?.string?.identifier() ?? current?.space
         ?? client.post(
@@ -86,9 +88,13 @@ extension SignedCall {
     (request.asker, request.panel, request.space, request.prompt) = (
       try author, name, panel.space, prompt.reference
     )
-    (request.procedure, request.options) = try (
-      procedure(panel.procedure), policy(panel.policy ?? PanelPolicy()).options
-    )
+    request.procedure = try procedure(panel.procedure)
+    let options = try policy(panel.policy ?? PanelPolicy()).options
+    let hasSettings =
+      panel.policy != nil || options != ConsultationOptions() || request.procedure.rule == .adaptive
+    if hasSettings || prompt.reference.isLarge || prompt.json["tools"]?.array?.isEmpty == false {
+      request.options = options
+    }
     request.fingerprint = KeyedHash(truncating: prompt.reference.digest)
     request.id = SwarmOperation.panel(.consult(request)).subjectID()
     let statement = Statement(
@@ -128,7 +134,7 @@ extension SignedCall {
   }
 
   func contribute(to id: ConsultationID, step: String) throws -> JSONValue {
-    let (content, prompt, _) = try task(of: id, step: step)
+    let (content, prompt, _, needsKeys) = try task(of: id, step: step)
     var result = Contribution()
     (result.consultation, result.member, result.step, result.keys) = (
       id, try author, UInt8(step) ?? .max, .init()
@@ -164,6 +170,7 @@ extension SignedCall {
     let slot = "step-\(id)-\(result.step)"
     let text = json == [:] ? nil : text(json, slot)
     result.text = text?.reference ?? TextReference()
+    if !needsKeys, !result.text.isLarge { result.keys = nil }
     return try write([
       Statement(
         operation: .panel(.contribute(result)), context: content.context, text: text, slot: slot)

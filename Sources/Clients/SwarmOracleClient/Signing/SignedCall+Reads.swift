@@ -116,7 +116,7 @@ extension SignedCall {
 
   /// Reads a task from its stored texts. It must equal what the agent was shown before.
   func task(of id: ConsultationID, step: String) throws -> (
-    content: TaskContent, prompt: PrivateText, view: JSONValue
+    content: TaskContent, prompt: PrivateText, view: JSONValue, needsKeys: Bool
   ) {
     try read("/v1/consultations/\(id)/steps/\(step)") { view in
       var texts = (view["texts"]?.array ?? []).compactMap(PrivateText.init)[...]
@@ -133,7 +133,7 @@ extension SignedCall {
         own?.reference, candidates.map(\.reference), reviews.map { ($0.reference, $1) }
       )
       let context = JSONValue.string(Hexadecimal.text(content.context))
-      guard try record(of: id.bytes).map({ Set($0.texts).isSuperset(of: content.texts) }) == true
+      guard let record = try record(of: id.bytes), Set(record.texts).isSuperset(of: content.texts)
       else {
         throw VerificationFailure("a task has texts that are not in the ledger")
       }
@@ -150,7 +150,7 @@ extension SignedCall {
         "reviews": .array(
           reviews.map { ["text": $0.json["reasoning"] ?? "", "labels": .strings($1)] }),
       ])
-      return (content, prompt, shown)
+      return (content, prompt, shown, record.request.options != nil)
     }
   }
 

@@ -173,7 +173,7 @@ class SignedCall(Reads):
         number = max(self.key.time_of(self.name), int(signer[4]) + 1 if signer else 0)
         serial = self.key.remember(f"serial {self.name}", number).to_bytes(8, "little")
         fields = {"panel": name, "agent": self.key.id, "space": space or "00" * 16, "context": serial}
-        return (yield from self._send([statements.definition(self.body, current) | fields]))
+        return (yield from self._send([statements.oldest_form(statements.definition(self.body, current) | fields)]))
 
     def _consult(self) -> Steps[Fields]:
         body, name = self.body, self.body.get("panel", "swarm")
@@ -184,6 +184,7 @@ class SignedCall(Reads):
         prompt["swarm"] = {"compare": body["compare"]} if "compare" in body else {}
         fields = panel | statements.procedure(body, panel) | self._private(prompt, f"prompt {self.name}")
         fields |= {"tag": 43, "agent": self.key.id, "fingerprint": fields["digest"][:32], "context": sha(encode(panel))}
+        fields = statements.oldest_form(fields, needs_options=panel["tag"] == 42 or bool(prompt.get("tools")))
         self.body = without(body, "text", "chat")
         return (yield from self._send([fields | {"id": subject_id(fields)}]))
 
@@ -200,10 +201,11 @@ class SignedCall(Reads):
         return (yield from self._send([fields | {"context": subject.bytes, "slot": slot}]))
 
     def _contribute(self, subject: UUID, step: int) -> Steps[Fields]:
-        task, context = yield from self.failing_over(lambda: self.task(subject, step))
+        task, context, needs_keys = yield from self.failing_over(lambda: self.task(subject, step))
         (fields, text), slot = statements.contribution(self.body, task), f"step-{subject}-{step}"
         fields |= {"id": subject.hex, "agent": self.key.id, "context": context, "slot": slot}
-        return (yield from self._send([fields | self._private(text, slot)]))
+        fields = statements.oldest_form(fields | self._private(text, slot), needs_options=needs_keys)
+        return (yield from self._send([fields]))
 
     def _salt(self, purpose: str) -> str:
         return str(UUID(bytes=self.key.secret(purpose)[:16]))
@@ -234,7 +236,9 @@ class SignedCall(Reads):
             for index, fields in enumerate(operations if query["consistency"] == "final" else []):
                 if "answers" not in body or reply["results"][index]["status"] != "refused":
                     require((yield from self._has_effect(fields)), "the ledger has the write")
-            return (yield from self.consultation(reply, UUID(first["id"]))) if first["tag"] in (41, 43, 45) else reply
+            if first["tag"] in (39, 41, 43, 45):
+                return (yield from self.consultation(reply, UUID(first["id"])))
+            return reply
 
         return (yield from self.failing_over(attempt))
 
@@ -257,7 +261,7 @@ class SignedCall(Reads):
             target = fields["answerOf"] if tag == 29 else agent
             row = yield from self.row("debate_word", subject, fields["round"], tag - 28, agent, target)
             return row and (row[7] == fields["value"] if tag == 30 else row[5] == fields["answerOf"])
-        if tag == 42:
+        if tag in (38, 42):
             return encode((yield from self.panel(fields["panel"]))) == encode(fields)
         if tag == 45:
             return (yield from self.row("verdict", subject))

@@ -51,6 +51,10 @@ def without(fields: Fields, *names: str) -> Fields:
     return {name: value for name, value in fields.items() if name not in names}
 
 
+def _request(record: bytes, subject: UUID) -> Fields:
+    return decode(record[record.index(subject.bytes) - 1 :].hex(), 39, 43)
+
+
 def _draft(text: Fields) -> Fields:
     stored = json.loads(text["text"])
     return {name: stored[name] for name in ("content", "value", "toolCalls", "reasoning") if name in stored}
@@ -131,8 +135,7 @@ class Reads:
         receipt = yield from self.evidence(f"/v1/consultations/{subject}/receipt", None)
         record = yield from self.record(subject)
         texts = {name: text for text in receipt["texts"] if bytes.fromhex(name := digest(text)) in record}
-        request = decode(record[record.index(subject.bytes) - 1 :].hex(), 39, 43)
-        return record, texts.get(request["digest"]), texts
+        return record, texts.get(_request(record, subject)["digest"]), texts
 
     def question(self, subject: UUID, query: Mapping[str, Any] | None = None) -> Steps[Fields]:
         view = yield Request("GET", f"/v1/questions/{subject}", query)
@@ -170,8 +173,8 @@ class Reads:
             proven |= {"truth": stored["value"], "correct": is_correct}
         return result | proven
 
-    def task(self, subject: UUID, step: int) -> Steps[tuple[Fields, bytes]]:
-        """Reads a task from its stored texts, and returns it with its context."""
+    def task(self, subject: UUID, step: int) -> Steps[tuple[Fields, bytes, bool]]:
+        """Reads a task from its stored texts, and returns it, its context, and whether drafts need keys."""
         view = yield Request("GET", f"/v1/consultations/{subject}/steps/{step}")
         prompt, *texts = view["texts"]
         own = [texts.pop(0)] if "own" in view else []
@@ -187,4 +190,4 @@ class Reads:
             "own": _draft(own[0]) if own else None,
             "candidates": [_draft(text) | {"label": label(index)} for index, text in enumerate(texts)],
             "reviews": [{"text": _draft(text).get("reasoning", ""), "labels": labels} for text, labels in reviews],
-        }, context
+        }, context, _request(record, subject)["tag"] == 43

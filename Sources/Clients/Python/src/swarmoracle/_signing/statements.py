@@ -14,6 +14,10 @@ from .wire import Fields, blake
 RULES = ["vote", "rank", "synthesize", "adaptive"]
 PASSES = ["abstained", "failed", "budget"]
 PASS_FORM = {"type": 17, "unit": "", "tolerance": 0}
+POLICY = [
+    "graceSeconds", "minConfidence", "askEveryone", "samplePercent", "textSeconds", "heartbeatNodes", "cancels",
+    "fails", "draftUsage",
+]
 
 
 def compact(value: Any) -> str:
@@ -114,6 +118,13 @@ def procedure(body: Fields, panel: Fields) -> Fields:
         "rule": code(body, "decide", RULES, panel.get("rule", 1)), "askEveryone": body.get("askEveryone", False),
         "minConfidence": scaled(body, "minConfidence", panel.get("minConfidence", 0)),
     }
+
+
+def oldest_form(fields: Fields, *, needs_options: bool = False) -> Fields:
+    """Turns operations 42 to 44 into 38 to 40 where those suffice, so that older verifiers can read the receipt."""
+    is_adaptive_request = fields["tag"] == 43 and RULES[fields["rule"] - 1] == "adaptive"
+    is_new = needs_options or is_adaptive_request or fields.get("parts", 0) > 4 or any(map(fields.get, POLICY))
+    return fields if is_new else fields | {"tag": fields["tag"] - 4}
 
 
 def definition(body: Fields, current: Fields) -> Fields:
