@@ -123,18 +123,24 @@ enum SwarmCreation {
   static func createSigned(_ name: String, in cluster: LocalCluster, _ console: Console) throws {
     let file = APICredentials.adminKeyFile(of: name, in: cluster.directory)
     guard !Files.exists(file) else { return }
-    let genesis = try Genesis(contentsOf: Files.resolve(Genesis.fileName, in: cluster.directory))
+    let genesis = try Genesis(contentsOf: genesisPath(in: cluster.directory))
     _ = try create(
       name, [], cluster.credentials.client(cluster.endpoints), file: file,
       key: adminKey(of: name, in: genesis, on: Array(genesis.validators.prefix(4))), console)
   }
 
+  /// In a local cluster made by release 0.8, only the nodes have the genesis.
+  private static func genesisPath(in directory: String) throws -> String {
+    let path = Files.resolve(Genesis.fileName, in: directory)
+    guard !Files.exists(path), ClusterFile.exists(in: directory) else { return path }
+    let copies = try ClusterFile(in: directory).nodes.map { "\($0.dir)/\(Genesis.fileName)" }
+    return copies.first(where: Files.exists) ?? path
+  }
+
   private static func adminKey(of name: String, _ arguments: ArgumentList, _ target: ControlTarget)
     throws -> AgentKey
   {
-    guard
-      let path = arguments.value("genesis")
-        ?? target.directory.map({ Files.resolve(Genesis.fileName, in: $0) }),
+    guard let path = try arguments.value("genesis") ?? target.directory.map(genesisPath),
       arguments.has("save") || target.directory != nil
     else {
       throw UsageError("--signed needs --genesis and --save, or the cluster's --dir")
