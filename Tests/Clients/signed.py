@@ -458,6 +458,20 @@ class Raft(Case):
         self.assertTrue(self.asker.outcome(self.settle()).conclusive)
         self.assertEqual((self.asker.ledger.block(1).hash, self.asker.questions.get(question).text), (first, QUESTION))
 
+    def test_the_same_genesis_gets_no_second_chain_after_a_purge(self):
+        swarm = json.loads(self.genesis.read_bytes())["swarm"]
+        # Every host votes in these blocks.
+        self.asker.outcome(self.settle())
+        self.cluster.run("swarm", "terminate", "shared", "--force")
+        for node in self.home.glob("node-*/"):
+            eventually(lambda node=node: "closed at this node" in (node / "node.log").read_text())
+            run(PROGRAM, "swarm", "purge", "shared", "--orphaned", "--dir", node)
+        created = self.cluster.operator().swarms.create("shared", nonce=swarm["nonce"], hosts=swarm["validators"])
+        self.assertEqual(created.state, "starting")
+        for log in self.home.glob("node-*/node.log"):
+            eventually(lambda log=log: "swarm=shared trouble=votes-lost" in log.read_text())
+        self.refused("not-ready", self.cluster.operator(swarm="shared", timeout=1).ledger.block, 1)
+
 
 if __name__ == "__main__":
     unittest.main()
