@@ -42,6 +42,7 @@ struct OriginTests {
       fields == [
         "Authorization", "Content-Type", "Idempotency-Key", "X-Position", "Last-Event-ID",
         "MCP-Protocol-Version", "Mcp-Method", "Mcp-Name", "traceparent", "tracestate",
+        "X-Consistency",
       ])
     for target in ["/health", "/v1/agents/me", "/nowhere"] {
       let reply = send(.get, target, [HTTPField("Origin", OriginTests.app)])

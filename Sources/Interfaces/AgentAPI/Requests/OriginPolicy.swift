@@ -25,7 +25,7 @@ package struct OriginPolicy {
     HTTPField(
       "Access-Control-Allow-Headers",
       "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, MCP-Protocol-Version,"
-        + " Mcp-Method, Mcp-Name, traceparent, tracestate, X-Position"),
+        + " Mcp-Method, Mcp-Name, traceparent, tracestate, X-Consistency, X-Position"),
     HTTPField("Access-Control-Max-Age", "7200"),
   ]
 
