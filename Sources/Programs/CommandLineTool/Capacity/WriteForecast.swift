@@ -7,7 +7,8 @@ internal import ProgramKit
 ///
 /// - `local = C + P`: this node's disk
 /// - `quorum = local + R + C + 2 P`: a round trip and a peer's disk
-/// - `final = quorum + R + 3 V + C + 6 P`: the proposal, two rounds of votes, the executed block
+/// - `final = 2 C + 3 V + 2 R + 9 P`: this node's disk, the proposal, two rounds of votes, and the
+///   executed block. A peer's commit overlaps the proposal.
 ///
 /// With group commit, concurrent clients add no fsyncs, so the CPU is the bottleneck: every node
 /// applies and executes all writes, mostly on one thread, which limits throughput to that of one
@@ -38,7 +39,8 @@ struct WriteForecast: Sendable {
     let local = commit + step
     let replicated = local + (majority.map { $0 + commit + 2 * step } ?? 0)
     // A single node also votes, but waits for no peer.
-    let final = replicated + (quorum ?? 0) + 3 * vote + commit + 6 * step
+    let network = (majority.map { $0 + 2 * step } ?? 0) + (quorum ?? 0)
+    let final = local + network + 3 * vote + commit + 6 * step
     return [
       ("local", local, costMicroseconds.local), ("quorum", replicated, costMicroseconds.quorum),
       ("final", final, costMicroseconds.final),

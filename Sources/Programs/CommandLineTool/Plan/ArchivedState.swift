@@ -12,7 +12,7 @@ internal import Telemetry
 struct ArchivedState {
   static let options: [Option] = [
     .value("from", "PATH", "restore from the backups of a lost cluster; may be repeated"),
-    .flag("all", "also restore the other swarms, with hosts, peerings and messages"),
+    .flag("all", "also restore all unsigned swarms, with hosts, peerings and messages"),
     BackupCommands.secret,
     .value("genesis", "FILE", "the lost cluster's genesis.json, the only trusted input"),
     BackupCommands.finalOnly,

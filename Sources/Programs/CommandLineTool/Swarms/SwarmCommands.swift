@@ -148,7 +148,7 @@ enum SwarmCommands {
       The swarm takes no new agents or questions, open questions get 60 s, and hosts with
       backups write a last one. Each host then moves the files to data/trash, where they stay
       for trashDays (7); see swarm purge and swarm recover. If a last backup fails, the swarm
-      stays, and the command exits 1.
+      stays, and the command exits 1. A signed swarm's files stay until they are purged.
       """, options: [.flag("force", "skip draining and the last backup"), timeout],
     example: ("", "wait until the name is free")
   ) { arguments, console, client, path in

@@ -21,7 +21,7 @@ struct SwarmRecoverCommand {
       A swarm is founded on the running node in --dir, and gets back its hosts, validators,
       peerings and messages. Terminate the original first, with --force.
 
-      For main, --dir becomes a new cluster with every swarm that the survivors hold: on the
+      For main, --dir becomes a new cluster with the survivors' unsigned swarms: on the
       HOSTs as with cluster plan, or else on this host. Stop the old nodes first.
 
       Exits 1 if a swarm, host or peering is missing afterwards.

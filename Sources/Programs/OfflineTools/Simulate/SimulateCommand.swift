@@ -28,7 +28,7 @@ package enum SimulateCommand {
     `membership` grows one node to four, replaces one and drains one, under faults. Then a
     Byzantine member tries to change the validators without the operator key.
 
-    `--nightly` runs the campaigns that are too slow for every commit: all scenarios and
+    `--nightly` runs the campaigns that are too slow for every commit: core scenarios and
     `operations` over many seeds, the scenarios and campaigns of `simulate-finality`,
     and a search for every planted bug. It takes hours on two cores.
     """
@@ -48,7 +48,7 @@ package enum SimulateCommand {
         .value(
           "nodes", "N", "operations: start with N nodes, 3 to 7 (default: chosen by the seed)"),
         .value("episodes", "N", "operations: run N episodes (default: 10)"),
-        .flag("all", "run every built-in scenario"),
+        .flag("all", "run every built-in scenario that this mode supports"),
         .flag("nightly", "run every long campaign (default seeds: 1..100)"),
         .flag("trace", "print every event; for one seed"),
         .value("threads", "N", "number of seeds to run in parallel (default: 2)"),
