@@ -470,7 +470,8 @@ class Raft(Case):
         self.assertEqual(created.state, "starting")
         for log in self.home.glob("node-*/node.log"):
             eventually(lambda log=log: "swarm=shared trouble=votes-lost" in log.read_text())
-        self.refused("not-ready", self.cluster.operator(swarm="shared", timeout=1).ledger.block, 1)
+        reader = self.cluster.client(created.admin_token, swarm="shared", timeout=5)
+        self.refused("not-ready", reader.ledger.block, 1)
 
 
 if __name__ == "__main__":
