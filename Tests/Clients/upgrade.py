@@ -79,7 +79,7 @@ class Upgrade(unittest.TestCase):
     def check_signed_swarm(self):
         """The protocol version rises, and the earlier verifier reads a receipt that uses no new setting."""
         create = [PROGRAM, "swarm", "create", "shared", "--signed", "--dir", self.cluster.directory]
-        eventually(lambda: subprocess.run(create).returncode == 0)
+        eventually(lambda: subprocess.run(create, stdout=subprocess.DEVNULL).returncode == 0)
         keys = [self.cluster.operator(swarm="shared").agents.register(name).signing_key for name in ("asker", "member")]
         asker, member = (self.enterContext(SwarmOracle(self.cluster.urls, signing_key=key)) for key in keys)
         asker.panels.put("swarm", members=[member.agents.me().id])
