@@ -97,6 +97,28 @@ private struct Hosts {
     }
   }
 
+  @Test func `an anchored clock does not follow its host into the future`() {
+    var hosts = Hosts([0, 0, 0, 0])
+    hosts.clocks[2].isAnchored = true
+    for skew in [0, Hosts.hour, 0] {
+      hosts.skews[2] = skew
+      hosts.run(seconds: 10) {
+        #expect(abs($0.error(2)) <= 60 && $0.clocks[2].untrustedUntil == nil)
+      }
+    }
+  }
+
+  @Test func `an anchored clock that starts ahead is untrusted until its host is corrected`() {
+    var hosts = Hosts([0, 0, Hosts.hour, 0])
+    hosts.clocks[2].isAnchored = true
+    hosts.run(seconds: 1)
+    hosts.run(seconds: 10) { #expect($0.clocks[2].untrustedUntil != nil) }
+    #expect(hosts.clocks[2].isHostSkewed)
+    hosts.skews[2] = 0
+    hosts.run(seconds: 5) { #expect($0.clocks[2].untrustedUntil != nil || abs($0.error(2)) <= 60) }
+    #expect(hosts.clocks[2].untrustedUntil == nil)
+  }
+
   @Test func `a jump of one host's clock affects no node`() {
     var hosts = Hosts([0, 0, 0, 0])
     hosts.run(seconds: 2)

@@ -61,8 +61,8 @@ package struct ClusterClock: Sendable {
   /// The distance from the host clock beyond which `isAnchored` ignores the voters.
   private static let anchorMilliseconds: Int64 = 60_000
 
-  /// Whether the host clock bounds cluster time, in place of T2. A Byzantine node can make itself
-  /// the only voter.
+  /// Whether the host clock bounds how far voters can move cluster time. A Byzantine node can make
+  /// itself the only voter.
   package var isAnchored = false
   private var local: SteadyClock
   private var cluster: SteadyClock
@@ -174,14 +174,19 @@ package struct ClusterClock: Sendable {
     if hasMajority {
       // Use the lower median, because a stamp in the future cannot be retracted.
       let sorted = clocks.entries.map(\.value).sorted()
-      var median = sorted[(sorted.count - 1) / 2]
+      let median = sorted[(sorted.count - 1) / 2]
+      var target = median
       if isAnchored {
         let own = Int64(Self.bounded(host.wallMilliseconds)) - Int64(now.reportedMilliseconds)
-        median = min(max(median, own - Self.anchorMilliseconds), own + Self.anchorMilliseconds)
+        // The current offset stays allowed, so that a jump of the host clock is not followed (T2).
+        target = max(target, min(offset, own - Self.anchorMilliseconds))
+        target = min(target, max(offset, own + Self.anchorMilliseconds))
       }
-      if shouldAdopt(median, now) {
-        untrustedUntil = nil
-        offset = median
+      if shouldAdopt(target, now) {
+        // Peers would hold back whatever is stamped ahead of their time.
+        let isAhead = target - median > Self.toleranceMilliseconds
+        untrustedUntil = isAhead ? host.instant + Self.confirmationTimeout : nil
+        offset = target
         hasSynchronized = true
         converge(host, now)
       }
