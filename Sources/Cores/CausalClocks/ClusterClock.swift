@@ -205,8 +205,9 @@ package struct ClusterClock: Sendable {
     }
     let since = earlierSince ?? now.instant
     earlierSince = since
-    // Peers might hold back anything stamped now until their clocks reach it.
-    untrustedUntil = since + ClusterClock.stepBackDelay
+    // Peers might hold back anything stamped now until their clocks reach it. The step comes with
+    // the first review after the delay, so the distrust must last longer.
+    untrustedUntil = since + ClusterClock.stepBackDelay + ClusterClock.confirmationTimeout
     guard now.instant.since(since) >= ClusterClock.stepBackDelay else { return false }
     earlierSince = nil
     return true
