@@ -394,18 +394,23 @@ class Raft(Case):
         self.command("shared.admin", "erase", "question", questions[0], status=1)
         self.command("shared.admin", "settings", "retentionSeconds", "1")
         eventually(lambda: not self.asker.questions.receipt(questions[1]).statement)
+        # A closed swarm cannot fetch the panel's texts from another host.
+        holders = self.asker.spaces.get(self.asker.panels.get("swarm").space).holders
+        hosts = json.loads((self.home / "cluster.json").read_bytes())["nodes"]
+        replica = next(host for host in hosts if host["id"] in holders)
         recipient = run(PROGRAM, "backup", "key", self.home / "backup.secret").stdout.strip()
         self.cluster.run("settings", "backupRecipients", recipient)
         self.cluster.run("swarm", "terminate", "shared", "--force")
-        eventually(lambda: "swarms-orphaned" in self.cluster.operator().call(str, "GET", "/v1/status"), 30)
+        operator = self.cluster.operator(node=replica["index"], failover=False)
+        eventually(lambda: "swarms-orphaned" in operator.call(str, "GET", "/v1/status"), 30)
 
-        run(PROGRAM, "backup", "create", "--swarm=shared", self.home / "node-1", "--to", self.home / "backups")
+        run(PROGRAM, "backup", "create", "--swarm=shared", replica["dir"], "--to", self.home / "backups")
         admin = run(PROGRAM, "signing-key", "create", self.home / "new.key", "--genesis", self.genesis, "-o", "json")
         restore = [PROGRAM, "swarm", "restore", "shared", "--from", self.home / "backups", "--genesis", self.genesis]
         self.assertIn("it is encrypted", run(*restore, "--dir", self.home / "node-1", status=1).stderr)
         restore += "--secret", self.home / "backup.secret"
         self.assertIn("four --validators", run(*restore, "--dir", self.home / "node-1", status=1).stderr)
-        nodes = ",".join(node["id"] for node in json.loads((self.home / "cluster.json").read_bytes())["nodes"])
+        nodes = ",".join(host["id"] for host in hosts)
         for node in range(1, 5):
             run(
                 *restore,
