@@ -14,6 +14,8 @@ from pathlib import Path
 import swarmoracle
 from swarmoracle._signing import key, statements, wire
 
+COUNT = int([*sys.argv, 200][2])
+
 
 def cpu_seconds(cluster):
     nodes = json.loads((cluster.directory / "cluster.json").read_bytes())["nodes"]
@@ -50,9 +52,9 @@ def measure(cluster, swarm, agents):
 with swarmoracle.local(4, executable=sys.argv[1]) as cluster:
     swarms = {}
     for name, options in ("plain", []), ("signed", ["--signed"]):
-        cluster.run("swarm", "create", name, "--environment=production", *options)
+        cluster.run("swarm", "create", name, "--environment=production", f"--max-agents={COUNT}", *options)
         admin = cluster.operator(swarm=name)
-        swarms[name] = [admin.agents.register(f"agent-{n}") for n in range(int([*sys.argv, 200][2]))]
+        swarms[name] = [admin.agents.register(f"agent-{n}") for n in range(COUNT)]
     for _ in range(3):
         plain, signed = (measure(cluster, name, agents) for name, agents in swarms.items())
         print(f"CPU per answer and node: {plain:.0f} µs unsigned, {signed:.0f} µs signed, ratio {signed / plain:.2f}")
