@@ -5,7 +5,7 @@
 #   Tests/Campaigns/scenarios.sh [EXECUTABLE [SCENARIO...]]
 source "$(dirname "${BASH_SOURCE[0]}")/campaign.sh"
 
-for name in leader-crash paused-leader wiped-node split-2-3 broken-link lossy-network lying-node; do
+for name in leader-crash paused-leader wiped-node split-2-3 broken-link late-joiner lying-node; do
   attempt "$name" "$program" drill "Simulations/Scenarios/$name.txt"
 done
 finish
