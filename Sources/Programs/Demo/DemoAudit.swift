@@ -37,9 +37,11 @@ struct DemoAudit {
         guard let resolved = score?["resolvedAnswers"]?.integer,
           let correct = score?["correct"]?.integer
         else { throw WorkFailure("an agent", lacks: "its score") }
-        guard resolved != tally.answered || correct != tally.correct else { continue }
+        // A free text that is only a part of the truth is neither right nor wrong.
+        let answered = resolved + (score?["ungraded"]?.integer ?? 0)
+        guard answered != tally.answered || correct != tally.correct else { continue }
         findings.append(
-          "node-\(node + 1): \(tally.agent.program.name) \(correct) of \(resolved), expected "
+          "node-\(node + 1): \(tally.agent.program.name) \(correct) of \(answered), expected "
             + "\(tally.correct) of \(tally.answered)")
       }
     }
