@@ -256,6 +256,7 @@ def kubernetes(names):
         stdout=open(f"{work}/proxy.log", "a"), stderr=subprocess.STDOUT)
     agent = Agent("http://127.0.0.1:8080")
     until("kubernetes: pods find each other by name, and agree", agent.register)
+    until("kubernetes: all have the same", lambda: have_the_same(nodes))
 
     nodes[1].stop(signal.SIGKILL)
     assert all(agent.ask() for _ in range(10)), f"a question was lost: {agent.error}"
