@@ -60,6 +60,7 @@ struct LifecycleTests {
     client.send(get)
     #expect(harness.wait { $0.parkedNow == 1 })
     client.reset()
+    while harness.onLoop({ _ in harness.parked[0].isClientDisconnected }) == false {}
     _ = harness.onLoop { _ in
       harness.parked[0].respond(HTTPResponse(status: 200, text: "gone"))
     }

@@ -44,10 +44,12 @@ final class RawClient {
     isOpen = false
   }
 
-  /// Closes so that the server sees a reset.
+  /// Resets the connection. `close` would not while another test's child process, between fork and
+  /// exec, has a copy of the descriptor.
   func reset() {
-    var option = linger(l_onoff: 1, l_linger: 0)
-    setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &option, socklen_t(MemoryLayout<linger>.size))
+    var unspecified = sockaddr()
+    let status = connect(descriptor, &unspecified, socklen_t(MemoryLayout<sockaddr>.size))
+    precondition(status == 0, "cannot disconnect: errno \(errno)")
     close()
   }
 

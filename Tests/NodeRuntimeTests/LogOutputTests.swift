@@ -57,8 +57,10 @@ struct LogOutputTests {
 
   @Test func `a closed output only drops lines`() throws {
     var ends: [Int32] = [0, 0]
-    try #require(pipe(&ends) == 0)
+    try #require(socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0, &ends) == 0)
     signal(SIGPIPE, SIG_IGN)
+    // Unlike `close`, this takes effect even if a child process has a copy of the descriptor.
+    shutdown(ends[0], Int32(SHUT_RDWR))
     close(ends[0])
     let output = LogOutput(descriptor: ends[1])
     let logger = output.logger(level: .info)

@@ -147,11 +147,18 @@ package final class HTTPServer {
   package func quiesce() {
     guard let daemon, !isQuiescing else { return }
     isQuiescing = true
-    // Without a thread of its own the library does not use the socket any more.
-    Glibc.close(MHD_quiesce_daemon(daemon))
+    Self.closeListener(of: daemon)
     for descriptor in connections.idleDescriptors where !Self.hasPendingInput(descriptor) {
       shutdown(descriptor, Int32(SHUT_RDWR))
     }
+  }
+
+  private static func closeListener(of daemon: OpaquePointer) {
+    // Without a thread of its own the library does not use the socket any more.
+    let listener = MHD_quiesce_daemon(daemon)
+    // A child process between fork and exec would otherwise keep it listening.
+    shutdown(listener, Int32(SHUT_RDWR))
+    Glibc.close(listener)
   }
 
   /// Whether the socket has unread bytes, which may be a request.
@@ -164,6 +171,7 @@ package final class HTTPServer {
   package func stop() {
     guard let daemon else { return }
     precondition(!isRunning, "stop() is called by a handler")
+    if !isQuiescing { Self.closeListener(of: daemon) }
     for exchange in connections.exchanges {
       if exchange.stage == .parked { MHD_resume_connection(exchange.connection) }
       exchange.stream?.resume()
