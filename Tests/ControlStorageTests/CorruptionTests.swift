@@ -94,17 +94,24 @@ import Testing
     for offset in offsetsToFlip(log) {
       try TestFiles.patch(path, at: offset, [log[offset] ^ 0x10])
       let report = try ControlStorage.inspect(image)
-      try #require(
-        report.corruptions.map(\.file) == (offset < 4_096 ? [CorruptionTests.log] : []),
-        "byte \(offset)")
-      if offset >= 4_096 {
-        let isUsed = offset < 7 * CorruptionTests.block
-        try #require(report.entries == 1...3 && report.restorableBlocks.count == (isUsed ? 1 : 0))
-        try #require(isUsed == (report.tornWrite == nil))
-      }
+      try #require(report.corruptions.isEmpty, "byte \(offset)")
+      let isUsed = offset < 7 * CorruptionTests.block
+      try #require(report.entries == 1...3 && report.restorableBlocks.count == (isUsed ? 1 : 0))
+      try #require(isUsed == (report.tornWrite == nil))
       try TestFiles.patch(path, at: offset, [log[offset]])
     }
     #expect(throws: Never.self) { try ControlStorage.open(image) }
+  }
+
+  @Test func `opening repairs one flipped bit of a header, and two are corruption`() throws {
+    let directory = try TemporaryDirectory()
+    let (image, log) = try makeImage(directory, close: true)
+    let path = "\(image)/\(CorruptionTests.log)"
+    try TestFiles.patch(path, at: 50, [log[50] ^ 3])
+    #expect(try ControlStorage.inspect(image).corruptions.map(\.file) == [CorruptionTests.log])
+    try TestFiles.patch(path, at: 50, [log[50] ^ 1])
+    try ControlStorage.open(image).storage.close()
+    #expect(TestFiles.read(path) == log)
   }
 
   /// Returns the offsets of all data bytes and a sample of the padding, up to one block past the

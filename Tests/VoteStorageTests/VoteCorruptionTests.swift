@@ -135,7 +135,7 @@ import VoteStorage
     }
   }
 
-  @Test func `a corrupt header is rejected, and a corrupt mark is tolerated`() throws {
+  @Test func `a header survives one flipped bit, and a corrupt mark is tolerated`() throws {
     let directory = try TemporaryDirectory()
     let (journal, _) = try VoteJournal.open(directory)
     try journal.write(1, [[1]])
@@ -145,6 +145,8 @@ import VoteStorage
     for offset in Array(0..<145) + [4_095] {
       var flipped = image
       flipped.files[1][offset] ^= 16
+      #expect(try VoteCorruptionTests.open(flipped).records == [[2]], "byte \(offset)")
+      flipped.files[1][0] ^= offset < 117 ? 1 : 3
       guard case .corrupt? = try VoteCorruptionTests.openFailure(flipped) else {
         Issue.record("byte \(offset) of the header is not missed")
         continue

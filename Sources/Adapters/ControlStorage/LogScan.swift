@@ -51,7 +51,10 @@ struct LogScan: Sendable {
   mutating func add(_ number: UInt64, _ bytes: [UInt8]) {
     guard corruption == nil else { return }
     do throws(JournalCorruption) {
-      var segment = Segment(header: try header(number, bytes), byteCount: bytes.count)
+      let restored = SegmentHeader.restore(in: bytes, named: SegmentHeader.file(number))
+      var segment = Segment(
+        header: try header(number, restored?.block ?? bytes), byteCount: bytes.count)
+      if let restored { chain.restorableBlocks.append(restored) }
       defer { segments.append(segment) }
       try readFrames(of: &segment, bytes)
     } catch {

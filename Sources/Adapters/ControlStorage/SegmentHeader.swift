@@ -33,6 +33,10 @@ struct SegmentHeader: Hashable, Sendable {
     }
   }
 
+  static func restore(in segment: [UInt8], named name: String) -> RestorableBlock? {
+    format.restoreHeader(of: segment, named: name, fieldBytes: 32)
+  }
+
   /// The name of a segment's file.
   static func file(_ number: UInt64) -> String { FileName.numbered(prefix, number) }
 

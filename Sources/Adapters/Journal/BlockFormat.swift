@@ -98,4 +98,24 @@ package struct BlockFormat: Sendable {
       return nil
     }
   }
+
+  /// Restores a file's first block, which has no parity, from any corruption of its padding and one
+  /// flipped bit in the rest. Returns `nil` if it is intact or beyond repair.
+  package func restoreHeader(of file: [UInt8], named name: String, fieldBytes: Int)
+    -> RestorableBlock?
+  {
+    func isValid(_ block: [UInt8]) -> Bool { decode(block) { _, _ in true } != nil }
+    let used = file.prefix(BlockFormat.headerBytes + fieldBytes)
+    guard file.count >= DiskBlock.byteCount, !BlockWriter.isZero(used), !isValid(file) else {
+      return nil
+    }
+    let padded = Array(used) + repeatElement(0, count: DiskBlock.byteCount - used.count)
+    let flipped = (0..<8 * used.count).lazy.map { bit in
+      var block = padded
+      block[bit / 8] ^= 1 << (bit % 8)
+      return block
+    }
+    let block = isValid(padded) ? padded : flipped.first(where: isValid)
+    return block.map { RestorableBlock(frame: 0, file: name, offset: 0, block: $0) }
+  }
 }

@@ -27,7 +27,7 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
   /// The byte range of the last recovered frame in its file.
   package private(set) var lastRange = 0..<0
   /// The blocks that recovery has restored, which a writer repairs first.
-  package private(set) var restorableBlocks: [RestorableBlock] = []
+  package var restorableBlocks: [RestorableBlock] = []
   private var lastChecksum = Checksum.zero
   private var salt: Identifier<HashSalt>
 

@@ -24,16 +24,17 @@ enum Parity {
   }
 }
 
-/// A torn or corrupt block whose content parity has restored.
+/// A torn or corrupt block whose content has been restored.
 package struct RestorableBlock: Hashable, Sendable, CustomStringConvertible {
-  /// The number of its frame.
+  /// The number of its frame; zero for a file's header.
   package let frame: UInt64
   let file: String
   let offset: Int
-  let block: [UInt8]
+  package let block: [UInt8]
 
   package var description: String {
-    "\(file) at byte \(offset): a block of frame \(frame) is corrupt, but can be restored"
+    let part = frame == 0 ? "the header" : "a block of frame \(frame)"
+    return "\(file) at byte \(offset): \(part) is corrupt, but can be restored"
   }
 
   /// Writes the restored block durably.

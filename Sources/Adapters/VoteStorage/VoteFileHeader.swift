@@ -49,6 +49,10 @@ struct VoteFileHeader: Hashable, Sendable {
         checkpointFrames: try cursor.readUInt32(span))
     }
   }
+
+  static func restore(in file: [UInt8], named name: String) -> RestorableBlock? {
+    format.restoreHeader(of: file, named: name, fieldBytes: 93)
+  }
 }
 
 /// The second block of a file, which records its last frame as of the last close. Formats up to 9

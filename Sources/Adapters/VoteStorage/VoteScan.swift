@@ -8,7 +8,7 @@ struct VoteScan: Sendable {
 
   let header: VoteFileHeader
   private(set) var records: [[UInt8]] = []
-  private(set) var chain: FrameChain<VoteRecords>
+  fileprivate(set) var chain: FrameChain<VoteRecords>
   /// The last frame according to the `VoteMark`.
   let markedFrame: UInt64
 
@@ -75,7 +75,8 @@ struct VoteFiles: Sendable {
   /// Determines the current file and scans it.
   init(_ bytes: [[UInt8]]) throws(JournalCorruption) {
     self.bytes = bytes
-    let headers = bytes.map { VoteFileHeader.decode(in: $0) }
+    let restored = zip(bytes, VoteFiles.names).map(VoteFileHeader.restore)
+    let headers = zip(restored, bytes).map { VoteFileHeader.decode(in: $0?.block ?? $1) }
     let generations = headers.map { $0?.generation ?? 0 }
     let index = generations[0] >= generations[1] ? 0 : 1
     guard let header = headers[index] else {
@@ -93,6 +94,8 @@ struct VoteFiles: Sendable {
     if headers[1 - index] != nil && generations[0] == generations[1] {
       throw JournalCorruption(VoteFiles.names[index], "both files have the same generation")
     }
-    current = (index, try VoteScan(VoteFiles.names[index], bytes[index], header))
+    var scan = try VoteScan(VoteFiles.names[index], bytes[index], header)
+    if let block = restored[index] { scan.chain.restorableBlocks.append(block) }
+    current = (index, scan)
   }
 }

@@ -22,7 +22,7 @@ extension StoppedNode {
     ]
     var parts = badBlocks.filter { !$0.1.isEmpty }.map { path, badBlocks in
       Part(
-        path: path, findings: badBlocks.map(\.description), repair: "restore the blocks from parity"
+        path: path, findings: badBlocks.map(\.description), repair: "restore the blocks"
       ) {
         for block in badBlocks { try block.repair(in: Directory(path)) }
         return ["restored"]
