@@ -27,10 +27,12 @@ extension DrillContext {
   {
     let files = ["command.out", "command.err"].map { Files.resolve($0, in: directory) }
     for file in files where Files.exists(file) { try Files.remove(file) }
-    let process = try ProcessLaunch(
+    var launch = ProcessLaunch(
       program: program ?? launcher.program, arguments: arguments, input: .nothing,
-      output: .appending(files[0]), errorOutput: .appending(files[1]), relation: .group
-    ).start()
+      output: .appending(files[0]), errorOutput: .appending(files[1]), relation: .group)
+    // The user's defaults are for another cluster.
+    for name in ["SWARM", "TOKEN", "SIGNING_KEY"] { launch.environment["SWARMORACLE_" + name] = "" }
+    let process = try launch.start()
     var status: Int32?
     do {
       let name = arguments.prefix(2).joined(separator: " ")

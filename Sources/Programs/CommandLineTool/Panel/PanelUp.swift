@@ -288,7 +288,7 @@ struct PanelUp {
   {
     var childArguments = [
       "agent", "run", "--join=\(home.name)", "--tokens=\(home.path)/members",
-      "--api=\(nodes.joined(separator: ","))",
+      "--api=\(nodes.joined(separator: ","))", "--swarm=\(home.swarm ?? "main")",
     ]
     childArguments += Self.memberOptions.flatMap { option in
       arguments.values(option.name).map { "--\(option.name)=\($0)" }

@@ -51,9 +51,11 @@ package final class StubPanel {
       directory,
       "--api", (endpoints[offset...] + endpoints[..<offset]).joined(separator: ","),
     ]
-    let launch = ProcessLaunch(
+    var launch = ProcessLaunch(
       program: program, arguments: arguments, input: .nothing, output: .nothing,
       errorOutput: .nothing, relation: .shared)
+    // The user's defaults are for another cluster.
+    launch.environment = ["SWARMORACLE_SWARM": "", "SWARMORACLE_TOKEN": ""]
     processes[member] = ProcessIdentity(current: try launch.start())
   }
 
