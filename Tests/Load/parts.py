@@ -118,10 +118,16 @@ def measure(path, nodes, question, tokens, options, work):
          "--timeout", "10s", "--script", str(script), url], stdout=subprocess.PIPE, text=True)
     time.sleep(1)
     recording = str(work / "perf.data")
-    before, start = processor_time(processes), time.monotonic()
-    subprocess.run(
-        ["perf", "record", "-q", "-F", "999", "-g", "-o", recording, "-p", ",".join(map(str, processes)), "--",
-         "sleep", str(options.seconds)], check=True, stderr=subprocess.DEVNULL)
+    # perf fails if a thread exits while it attaches.
+    for _ in range(3):
+        before, start = processor_time(processes), time.monotonic()
+        perf = subprocess.run(
+            ["perf", "record", "-F", "999", "-g", "-o", recording, "-p", ",".join(map(str, processes)), "--",
+             "sleep", str(options.seconds)], capture_output=True, text=True)
+        if perf.returncode == 0:
+            break
+        print(perf.stderr, file=sys.stderr)
+    perf.check_returncode()
     spent, passed = processor_time(processes) - before, time.monotonic() - start
     output = load.communicate()[0]
     if "Non-2xx" in output:
