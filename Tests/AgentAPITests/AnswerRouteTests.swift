@@ -199,6 +199,26 @@ struct AnswerRouteTests {
     #expect(http.post(missing, token: judge.token, TestClient.answer()).status == 404)
   }
 
+  @Test(arguments: [false, true])
+  func `an answer that a peer's clock makes late is not acknowledged`(isBatch: Bool) {
+    let ada = http.register("Ada")
+    let question = http.ask(ada, more: #","deadlineSeconds":1"#)
+    http.node.wallMilliseconds += 950
+    http.node.observeClock(aheadBy: 100)
+    for attempt in 1...2 {
+      if isBatch {
+        let body = #"{"answers":[{"question":"\#(question)","value":"yes"}]}"#
+        let reply = http.post("/v1/agents/\(ada.id)/answers/batch", token: ada.token, body)
+        let problem = reply.json["results"]?.array?.first?["problem"]
+        #expect(problem?["status"]?.integer == 409, "attempt \(attempt)")
+      } else {
+        let path = "/v1/questions/\(question)/answers"
+        let reply = http.post(path, token: ada.token, TestClient.answer())
+        #expect(reply.problem == "question-closed", "attempt \(attempt)")
+      }
+    }
+  }
+
   @Test func `a multiple-choice question accepts only its choices`() {
     let ada = http.register("Ada")
     let path = "/v1/questions/\(http.ask(ada, more: #","choices":["Paris","Lyon"]"#))/answers"

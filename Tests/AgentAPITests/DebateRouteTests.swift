@@ -54,6 +54,13 @@ struct DebateRouteTests {
     http.post("\(path)/\(list)", token: agent.token, body)
   }
 
+  @Test func `a message that a peer's clock makes late is not acknowledged`() throws {
+    try startRound()
+    http.node.wallMilliseconds += 59_950
+    http.node.observeClock(aheadBy: 100)
+    for _ in 1...2 { #expect(submit("revisions", #"{"value":"Lead"}"#, by: eve).status == 409) }
+  }
+
   @Test func `debate messages are listed by round`() throws {
     try startRound()
     let critique = submit(

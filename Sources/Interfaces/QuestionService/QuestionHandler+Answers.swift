@@ -106,6 +106,7 @@ extension QuestionHandler {
           guard row.isSame(as: operation) else {
             throw Self.answeredDifferently(posting)
           }
+          if let problem = lateness(of: posting, summary) { throw problem }
           return MergedResponse(response, receipt)
         }
       }
@@ -116,10 +117,21 @@ extension QuestionHandler {
     return try write([operation], to: [.answer(posting.question, posting.agent)]) {
       call throws(APIProblem) in
       try call.answer(request)
-    } done: {
+    } done: { receipt throws(APIProblem) in
+      if let problem = lateness(of: posting, summary) { throw problem }
       metrics.countAnswer(by: posting.agent, to: summary, at: answeredAt)
-      return .now(MergedResponse(response, $0))
+      return .now(MergedResponse(response, receipt))
     }
+  }
+
+  /// Returns the error for a written answer with a timestamp past the deadline. `checkNew` cannot
+  /// rule that out: the timestamp is assigned later, and follows the fastest peer's clock.
+  func lateness(of posting: AnswerPosting, _ question: QuestionSummary) -> APIProblem? {
+    guard let answer = backend.lookUp({ $0.answer(posting.question, posting.agent) }),
+      !answer.isCounted, answer.stamp.time.milliseconds > question.deadlineMilliseconds
+    else { return nil }
+    return APIProblem(
+      .questionClosed, Self.text(.late, question, at: answer.stamp.time.milliseconds))
   }
 
   /// Returns the balance that the agent can stake. If it cannot be read, only the ledger checks the

@@ -220,12 +220,23 @@ extension QuestionHandler {
     }
   }
 
+  private func lateness(of item: AnswerBatch.Item, in batch: AnswerBatch) -> APIProblem? {
+    switch item {
+    case .new(let index, _):
+      return lateness(of: batch.new[index].posting, batch.new[index].question)
+    case .existing(let index):
+      let posting = batch.existing[index].posting
+      return backend.summary(of: posting.question).flatMap { lateness(of: posting, $0) }
+    case .refused: return nil
+    }
+  }
+
   private func result(
     _ batch: AnswerBatch, _ operations: [OperationID], _ matches: [Bool]
   ) -> BatchResult {
     let existing = batch.existing.map { OperationID($0.stamp) }
     let results = batch.items.enumerated().map { index, item in
-      switch item {
+      switch lateness(of: item, in: batch).map(AnswerBatch.Item.refused) ?? item {
       case .new(let answerIndex, let isRepeated):
         ItemResult(
           index: index, status: isRepeated ? .replayed : .accepted,

@@ -1,4 +1,5 @@
 internal import SwarmBackend
+internal import ExecutionCore
 internal import HandlerKit
 internal import AnswerCore
 internal import Operations
@@ -116,11 +117,22 @@ extension QuestionHandler {
         ) {
           call throws(APIProblem) in
           try call.post(in: requestedRound, make)
-        } done: {
-          .now(MergedResponse(PostedDebateMessage(message: message), $0))
+        } done: { receipt throws(APIProblem) in
+          try checkTimestamp(of: message)
+          return .now(MergedResponse(PostedDebateMessage(message: message), receipt))
         }
       }
     }
+  }
+
+  /// Rejects a written message with a timestamp past the end of the current round; see `lateness`.
+  private func checkTimestamp(of message: DebateMessage) throws(APIProblem) {
+    guard let debate = backend.finalSummary.questions[message.question],
+      debate.phase == .debating, debate.round == message.round,
+      let time = backend.lookUp({ $0.stamp(ofMessageAt: message.slot) })?.time.milliseconds,
+      time > debate.ends
+    else { return }
+    throw noDebate(on: try backend.question(of: context), in: UInt32(message.round), at: time)
   }
 
   /// Confirms the first of the messages that the agent has already posted; `nil` if none of their
@@ -136,6 +148,7 @@ extension QuestionHandler {
         if row.answerOf == message.answerOf,
           AnswerText(stored: row.posting).isSame(as: AnswerText(message.payload))
         {
+          try checkTimestamp(of: message)
           return try writing.confirm([OperationID(existing.stamp)]).map {
             MergedResponse(PostedDebateMessage(message: message), $0)
           }

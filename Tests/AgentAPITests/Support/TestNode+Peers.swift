@@ -57,6 +57,12 @@ extension TestNode {
         at: time ?? HybridTime(milliseconds: wallMilliseconds, counter: 0)))
   }
 
+  /// Delivers a bundle from a peer whose clock is ahead, which later timestamps must exceed.
+  func observeClock(aheadBy milliseconds: UInt64) {
+    receive(
+      [.tick(Tick())], at: HybridTime(milliseconds: wallMilliseconds + milliseconds, counter: 0))
+  }
+
   /// Advances the wall clock until the committed answers to a question are revealed.
   func revealAnswers(to question: String) throws {
     try passDeadline(
