@@ -25,6 +25,8 @@ struct OperationsClients: Sendable {
   /// The kinds that the load writes.
   var kinds = WriteKind.all.filter { !$0.isSlow }
   var pauseMilliseconds = load.pauseMilliseconds
+  /// Whether failed syncs are injected, which a node may report before it exits.
+  var maySyncsFail = false
   let writes = Monitor(AcknowledgedWrites())
   /// The members that the load writes to.
   let members = Monitor<[Member]>([])
@@ -49,7 +51,6 @@ struct OperationsClients: Sendable {
   }
 
   private func writeRoundRobin(from start: Int, isCancelled: @escaping @Sendable () -> Bool) {
-
     let retryPolicy = RetryPolicy.probe(milliseconds: 2 * WriteSession.timeoutMilliseconds)
     var iteration = start
     while !isCancelled() {
@@ -59,7 +60,7 @@ struct OperationsClients: Sendable {
         let level = kind.levels[Entropy.number(in: kind.levels.indices)]
         do {
           try kind.write(session(kind, level, member, retryPolicy, isCancelled))
-        } catch  where Self.isExplained(error) {
+        } catch  where isExplained(error) {
           // Nothing more was acknowledged, so nothing more is expected.
         } catch {
           let failure = Self.failure(kind, level, member, error)
@@ -71,12 +72,13 @@ struct OperationsClients: Sendable {
     }
   }
 
-  private static func isExplained(_ error: any Error) -> Bool {
+  private func isExplained(_ error: any Error) -> Bool {
     guard let refusal = error as? APIRefusal else {
       return error is Interruption || error is HTTPClientError
     }
-    return explainedStatuses.contains(refusal.status)
+    return Self.explainedStatuses.contains(refusal.status)
       || refusal.detail.contains(ScenarioLog.diskFullText)
+      || maySyncsFail && refusal.kind == "storage-failed"
   }
 
   // MARK: Checks

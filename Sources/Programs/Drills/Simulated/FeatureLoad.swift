@@ -36,8 +36,10 @@ struct FeatureLoad {
       if scenario.memoriesPerSecond > 0 {
         clients?.pauseMilliseconds = Int(16_000 / scenario.memoriesPerSecond)
       }
+      clients?.maySyncsFail = scenario.steps.contains {
+        if case .failSync = $0.fault { true } else { false }
+      }
       setMembers(Array(target.ids.indices))
-
     }
     try createSwarms()
   }
