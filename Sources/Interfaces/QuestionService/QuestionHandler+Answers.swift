@@ -106,7 +106,7 @@ extension QuestionHandler {
           guard row.isSame(as: operation) else {
             throw Self.answeredDifferently(posting)
           }
-          if let problem = lateness(of: posting, summary) { throw problem }
+          if let problem = lateness(of: posting, at: existingAnswer.stamp) { throw problem }
           return MergedResponse(response, receipt)
         }
       }
@@ -118,7 +118,7 @@ extension QuestionHandler {
       call throws(APIProblem) in
       try call.answer(request)
     } done: { receipt throws(APIProblem) in
-      if let problem = lateness(of: posting, summary) { throw problem }
+      if let problem = lateness(of: posting) { throw problem }
       metrics.countAnswer(by: posting.agent, to: summary, at: answeredAt)
       return .now(MergedResponse(response, receipt))
     }
@@ -126,12 +126,16 @@ extension QuestionHandler {
 
   /// Returns the error for a written answer with a timestamp past the deadline. `checkNew` cannot
   /// rule that out: the timestamp is assigned later, and follows the fastest peer's clock.
-  func lateness(of posting: AnswerPosting, _ question: QuestionSummary) -> APIProblem? {
-    guard let answer = backend.lookUp({ $0.answer(posting.question, posting.agent) }),
-      !answer.isCounted, answer.stamp.time.milliseconds > question.deadlineMilliseconds
+  func lateness(of posting: AnswerPosting, at known: OperationStamp? = nil) -> APIProblem? {
+    // The deadline as posted, since the ledger keeps what it accepted before an early close.
+    guard let question = backend.lookUp({ $0.question(posting.question) }),
+      let stamp = known ?? backend.lookUp({ $0.answer(posting.question, posting.agent) })?.stamp,
+      stamp.time.milliseconds > question.deadlineMilliseconds
     else { return nil }
     return APIProblem(
-      .questionClosed, Self.text(.late, question, at: answer.stamp.time.milliseconds))
+      .questionClosed,
+      "the deadline was \(CalendarTime.text(milliseconds: question.deadlineMilliseconds)), and the"
+        + " answer's timestamp is \(CalendarTime.text(milliseconds: stamp.time.milliseconds))")
   }
 
   /// Returns the balance that the agent can stake. If it cannot be read, only the ledger checks the

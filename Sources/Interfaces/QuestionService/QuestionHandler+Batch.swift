@@ -222,12 +222,10 @@ extension QuestionHandler {
 
   private func lateness(of item: AnswerBatch.Item, in batch: AnswerBatch) -> APIProblem? {
     switch item {
-    case .new(let index, _):
-      return lateness(of: batch.new[index].posting, batch.new[index].question)
+    case .new(let index, _): lateness(of: batch.new[index].posting)
     case .existing(let index):
-      let posting = batch.existing[index].posting
-      return backend.summary(of: posting.question).flatMap { lateness(of: posting, $0) }
-    case .refused: return nil
+      lateness(of: batch.existing[index].posting, at: batch.existing[index].stamp)
+    case .refused: nil
     }
   }
 
