@@ -320,6 +320,9 @@ extension MemoryFixture {
       node.finalSummary.update { $0.record(lifecycle, of: id) }
     }
     begin(round: 1)
-    return KeyedWrite(.post, "/v1/questions/\(question)/\(list)", body) { begin(round: 2) }
+    return KeyedWrite(.post, "/v1/questions/\(question)/\(list)", body) {
+      node.acceptDebateMessages()
+      begin(round: 2)
+    }
   }
 }

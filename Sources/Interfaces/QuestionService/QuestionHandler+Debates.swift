@@ -118,21 +118,46 @@ extension QuestionHandler {
           call throws(APIProblem) in
           try call.post(in: requestedRound, make)
         } done: { receipt throws(APIProblem) in
-          try checkTimestamp(of: message)
-          return .now(MergedResponse(PostedDebateMessage(message: message), receipt))
+          try acknowledge(message, receipt)
         }
       }
     }
   }
 
-  /// Rejects a written message with a timestamp past the end of the current round; see `lateness`.
-  private func checkTimestamp(of message: DebateMessage) throws(APIProblem) {
-    guard let debate = backend.finalSummary.questions[message.question],
-      debate.phase == .debating, debate.round == message.round,
-      let time = backend.lookUp({ $0.stamp(ofMessageAt: message.slot) })?.time.milliseconds,
-      time > debate.ends
-    else { return }
-    throw noDebate(on: try backend.question(of: context), in: UInt32(message.round), at: time)
+  /// Acknowledges a written message unless it is late.
+  ///
+  /// Its timestamp follows the fastest peer's clock, a stall can extend the round, and a partition
+  /// can hide the round's end. So outside the round, only the ledger knows whether it counts.
+  private func acknowledge(
+    _ message: DebateMessage, _ receipt: WriteReceipt
+  ) throws(APIProblem) -> DebateResponse {
+    let response = MergedResponse(PostedDebateMessage(message: message), receipt)
+    return try firstExisting(among: [message]).then { written throws(APIProblem) in
+      guard let stamp = written?.stamp else { return .now(response) }
+      let time = max(stamp.time.milliseconds, backend.wallMilliseconds)
+      let debate = backend.finalSummary.questions[message.question]
+      let isInRound = debate?.accepts(messageAt: time, in: message.round) == true
+      if isInRound, !receipt.isReplayed { return .now(response) }
+      let decided = isInRound ? .now(()) : try writing.awaitFinality(of: OperationID(stamp))
+      return try decided.then { () throws(APIProblem) in
+        try readFinal(FinalQuery.message(at: message.slot).and(.refusal(of: stamp)))
+      }.map { accepted, code throws(APIProblem) in
+        if let accepted, !accepted.isSame(as: message) { throw Self.conflictingMessage(message) }
+        guard accepted == nil, code == UInt32(ResultCode.closed.rawValue) else { return response }
+        throw noDebate(on: try backend.question(of: context), in: UInt32(message.round), at: time)
+      }
+    }
+  }
+
+  /// Reads the message in a slot that is taken. After a failover, the ledger may have accepted
+  /// another copy than the earliest, which the live tables keep.
+  private func readMessage(
+    at slot: DebateSlot, writtenBy stamp: OperationStamp
+  ) throws(APIProblem) -> Deferred<(row: DebateRow, isFinal: Bool)> {
+    try readFinal(.message(at: slot)).then { accepted throws(APIProblem) in
+      if let accepted { return .now((accepted, true)) }
+      return try readRow(.message(at: slot), writtenBy: stamp).map { ($0, false) }
+    }
   }
 
   /// Confirms the first of the messages that the agent has already posted; `nil` if none of their
@@ -143,14 +168,12 @@ extension QuestionHandler {
     try firstExisting(among: messages).then { existing throws(APIProblem) in
       guard let existing else { return .now(nil) }
       let message = messages[existing.index]
-      return try readRow(.message(at: message.slot), writtenBy: existing.stamp).then {
-        row throws(APIProblem) in
-        if row.answerOf == message.answerOf,
-          AnswerText(stored: row.posting).isSame(as: AnswerText(message.payload))
-        {
-          try checkTimestamp(of: message)
-          return try writing.confirm([OperationID(existing.stamp)]).map {
-            MergedResponse(PostedDebateMessage(message: message), $0)
+      return try readMessage(at: message.slot, writtenBy: existing.stamp).then {
+        row, isFinal throws(APIProblem) in
+        if row.isSame(as: message) {
+          return try writing.confirm([OperationID(row.stamp)]).then { receipt throws(APIProblem) in
+            guard isFinal else { return try acknowledge(message, receipt).map { $0 } }
+            return .now(MergedResponse(PostedDebateMessage(message: message), receipt))
           }
         }
         let others = try replay(messages[(existing.index + 1)...])
@@ -255,11 +278,20 @@ extension QuestionHandler {
       case .opening: "answers are being revealed until \(end); if they disagree, a debate follows"
       case .debating where now > current.ends:
         "round \(current.round) ended at \(end), and the ledger has not yet decided what follows"
+      case .debating where round == UInt32(current.round):
+        "the message was late for round \(current.round), before the round was extended"
       case .debating:
         "the debate is in round \(current.round) until \(end), not in round \(round ?? 0)"
       case .consensus, .closed, .verified: "the question has ended"
       }
     return APIProblem(.noDebate, reason).with("phase", current.phase.name)
       .with("round", UInt32(current.round)).with("endsAt", Timestamp(current.ends))
+  }
+}
+
+extension DebateRow {
+  fileprivate func isSame(as message: DebateMessage) -> Bool {
+    answerOf == message.answerOf
+      && AnswerText(stored: posting).isSame(as: AnswerText(message.payload))
   }
 }

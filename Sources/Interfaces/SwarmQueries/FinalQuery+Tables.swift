@@ -92,6 +92,15 @@ extension FinalQuery<AnswerRow?> {
   }
 }
 
+extension FinalQuery<DebateRow?> {
+  /// The message that the ledger accepted in a slot of a debate.
+  package static func message(at slot: DebateSlot) -> FinalQuery {
+    FinalQuery(DebateRow.schema, key: slot.keyColumns) { row throws(RestoreError) in
+      try DebateRow(columns: row.values)
+    }
+  }
+}
+
 extension FinalQuery<[(agent: AgentID, index: Int64, key: AnswerKey)]> {
   /// The accepted answers to a question, each with its index: in stamp order if the question
   /// `hasPolicy`, otherwise in execution order.

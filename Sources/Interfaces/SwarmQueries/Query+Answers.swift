@@ -27,16 +27,19 @@ extension Query<AnswerRow> {
 /// The sort key of a message within its debate.
 package typealias DebateKey = (round: UInt8, kind: UInt8, agent: AgentID, target: AgentID)
 
+extension DebateSlot {
+  var keyColumns: [ColumnValue] {
+    [.id(question), .int(round), .int(kind.rawValue), .id(agent), .id(target)]
+  }
+}
+
 extension Query<DebateRow> {
   /// The message in a slot of a debate.
   package static func message(at slot: DebateSlot) -> Query {
     Query(
       "SELECT \(debateColumns) FROM debate_word"
         + " WHERE question = ? AND round = ? AND kind = ? AND agent = ? AND target = ?",
-      [
-        .id(slot.question), .int(slot.round), .int(slot.kind.rawValue), .id(slot.agent),
-        .id(slot.target),
-      ])
+      slot.keyColumns)
   }
 
   /// The messages of a debate, round by round.

@@ -6,6 +6,7 @@ import ExecutionCore
 import Merkle
 import Primitives
 import Records
+import SwarmState
 import ServiceKit
 import SwarmQueries
 import Wire
@@ -186,7 +187,10 @@ final class SampleLedger: LedgerBackend {
   func finalRows(
     _ queries: [FinalRowQuery], completion: @escaping (Result<FinalRows, ReadFault>) -> Void
   ) {
-    let real = node.ledgerRows.values.filter { $0.table >= PanelTables.panel.number }.sorted {
+    let debateTables = [LiveTables.debateSchema.number, Ledger.refusedSchema.number]
+    let real = node.ledgerRows.values.filter {
+      $0.table >= PanelTables.panel.number || debateTables.contains($0.table)
+    }.sorted {
       RowCoding.key($0.values).lexicographicallyPrecedes(RowCoding.key($1.values))
     }
     let rows = rows + real

@@ -274,6 +274,15 @@ final class TestNode {
     return events + [.finality(.executed(reports)), .phases(finalSummary.questions)]
   }
 
+  /// Gives a node without finality the rows of a ledger that accepted every debate message.
+  func acceptDebateMessages() {
+    var (tables, rows) = (LiveTables(), [Row]())
+    for bundle in log { tables.apply(bundle, into: &rows) }
+    for row in rows where row.table == LiveTables.debateSchema.number {
+      ledgerRows[row.digest] = row
+    }
+  }
+
   private func execute(_ final: FinalizedBlock, in ledger: inout Ledger) -> ExecutionReport {
     let (header, body) = (final.block.header, final.block.body)
     let positions = Set(ledger.bundles(below: body))

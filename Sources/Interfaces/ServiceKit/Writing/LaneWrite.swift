@@ -106,6 +106,17 @@ package struct LaneWrite {
     }.map(requireAccepted)
   }
 
+  /// Waits until a written operation is final, whatever level the request asks for.
+  package func awaitFinality(of operation: OperationID) throws(APIProblem) -> Deferred<Void> {
+    var call = self
+    call.context.options.consistency = WriteLevel.final.rawValue
+    return try call.reached([operation]).map { [call] result throws(APIProblem) in
+      guard case .reached = result else {
+        throw call.abandon([operation], reached: context.options.level)
+      }
+    }
+  }
+
   /// Returns a position that covers the request's operations and everything its client had seen.
   package func position(after operations: [OperationID], areNew: Bool) -> SwarmPosition {
     var position = context.position

@@ -6,7 +6,7 @@ package struct WriteReceipt: DescribedObject {
   package let operations: [OperationID]
   let requested: WriteLevel
   package let reached: WriteLevel
-  let isReplayed: Bool
+  package let isReplayed: Bool
   /// The consistency token: any node that has reached it sees the write.
   package let position: SwarmPosition
   /// The execution results, if the level is final.
