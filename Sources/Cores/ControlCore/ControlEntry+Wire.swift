@@ -88,9 +88,6 @@ extension ControlSettings: WireCodable {
       let tag = try cursor.readUInt8(span)
       let isMandatory = index < ControlSettings.mandatory.count
       if tag == RecipientSetting.tag {
-        guard UInt64(RecipientSetting.protocolVersion) <= protocolVersion else {
-          throw .invalid("a setting that the protocol version lacks")
-        }
         backupRecipients = try cursor.recipients([], span)
         guard index == count - 1, !backupRecipients.isEmpty else { throw .notCanonical }
         continue
@@ -98,10 +95,6 @@ extension ControlSettings: WireCodable {
       guard let setting = ControlSetting(rawValue: tag) else { throw .unknownTag(tag) }
       let value = try cursor.readVariable(span)
       guard setting.range.contains(value) else { throw .invalid("a setting out of its range") }
-      // The protocol version precedes all settings that later versions introduced.
-      guard UInt64(setting.requiredVersion) <= protocolVersion else {
-        throw .invalid("a setting that the protocol version lacks")
-      }
       guard
         isMandatory ? setting == ControlSettings.mandatory[index] : value != setting.defaultValue,
         tag > last

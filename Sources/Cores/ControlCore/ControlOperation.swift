@@ -201,11 +201,13 @@ package enum ControlOperation: Hashable, Sendable {
     case .setWebhook, .deleteWebhook, .updateWebhooks: WebhookSpec.protocolVersion
     case .member: ChangeTerms.protocolVersion
     case .setBackupRecipients: RecipientSetting.protocolVersion
-    case .setSuspension, .asAgent: ControlOperation.accessVersion
+    case .setSuspension: ControlOperation.accessVersion
+    case .asAgent(_, let operation): max(ControlOperation.accessVersion, operation.requiredVersion)
+    case .inSwarm(_, let operation): max(SwarmGenesis.minimumVersion, operation.requiredVersion)
     case .swarm(_, .cancelTermination), .swarm(_, .setReplicas), .swarm(_, .requeue),
       .swarm(_, .extend), .swarm(_, .revive), .swarm(_, .cancel):
       SwarmCommand.recoveryVersion
-    case .createSwarm, .swarm, .inSwarm, .expireSwarmTimers: SwarmGenesis.minimumVersion
+    case .createSwarm, .swarm, .expireSwarmTimers: SwarmGenesis.minimumVersion
     }
   }
 }

@@ -165,6 +165,13 @@ package struct ControlSettings: Hashable, Sendable {
     return settings
   }
 
+  /// Whether `protocolVersion` has every setting that differs from its default.
+  var areSupported: Bool {
+    let recipientsVersion = backupRecipients.isEmpty ? [] : [RecipientSetting.protocolVersion]
+    let versions = ControlSetting.allCases.filter(isOn).map(\.requiredVersion) + recipientsVersion
+    return versions.allSatisfy { UInt64($0) <= protocolVersion }
+  }
+
   /// Whether a setting of access control has its restrictive value.
   package func isOn(_ setting: ControlSetting) -> Bool { self[setting] != setting.defaultValue }
 

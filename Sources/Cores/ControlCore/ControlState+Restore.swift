@@ -10,6 +10,15 @@ extension ControlState {
     snapshot bytes: [UInt8], through index: UInt64, bounds: ControlBounds = .standard,
     founders: [NodeID] = []
   ) throws(WireError) {
+    try self.init(decoding: bytes, through: index, bounds: bounds, founders: founders)
+    guard settings.areSupported else { throw .invalid("a setting that the protocol version lacks") }
+  }
+
+  /// Restores a cluster's state or a swarm's scope. A scope keeps the protocol version of its
+  /// genesis while the cluster's version admits its commands, so its settings may be of any version.
+  init(
+    decoding bytes: [UInt8], through index: UInt64, bounds: ControlBounds, founders: [NodeID]
+  ) throws(WireError) {
     self.init(bounds: bounds, founders: founders)
     var cursor = WireCursor()
     let span = bytes.span.bytes
@@ -167,10 +176,8 @@ extension ControlState {
     for _ in 0..<count {
       let webhook = try Webhook(from: span, at: &cursor)
       try webhookTable.expectAscending(webhook.spec.id)
-      guard
-        max(webhook.version, webhook.redeliveryRequested, webhook.progress.redeliveryCompleted)
-          <= revision
-      else {
+      // The progress is not checked: it is whatever the delivering node has reported.
+      guard max(webhook.version, webhook.redeliveryRequested) <= revision else {
         throw .invalid("a webhook of a later revision")
       }
       counts[webhook.spec.owner, default: 0] += 1

@@ -39,9 +39,52 @@ extension ControlState {
     return next
   }
 
+  /// Adds restored swarms to a successor state, each with its scope, peerings and messages.
+  package mutating func add(
+    _ swarms: [(plan: SwarmPlan, original: ArchivedSwarm)], isCopy: Bool
+  ) throws(SuccessionRefusal) {
+    guard !swarms.isEmpty else { return }
+    // Only this release can open the new data.
+    _ = bootstrap(.setSetting(.rules, value: UInt64(ProtocolVersion.latest)))
+    _ = bootstrap(.setSetting(.swarmsMax, value: max(settings[.swarmsMax], UInt64(swarms.count))))
+    for (plan, original) in swarms {
+      try bootstrap([.createSwarm(plan)], for: plan)
+      try bootstrap(original.scopeOperations(for: revision, in: self, isCopy: isCopy), for: plan)
+    }
+    let newestFirst = swarms.sorted { $0.original.state.revision > $1.original.state.revision }
+    var linked: [String] = []
+    for (plan, archived) in newestFirst {
+      guard let record = swarm(plan.genesis) else { continue }
+      var original = archived
+      original.newerPeers = linked
+      linked.append(record.name)
+      try bootstrap(original.peeringOperations(for: record, in: self), for: plan)
+      try bootstrap(original.messageOperations(for: record, in: self), for: plan)
+    }
+  }
+
+  private mutating func bootstrap(
+    _ operations: [ControlOperation], for plan: SwarmPlan
+  ) throws(SuccessionRefusal) {
+    for operation in operations {
+      // A peer's settings come from its own archive, and may not allow the peering.
+      if case .refused(let reason) = bootstrap(operation).outcome, reason != .swarm(.isolation) {
+        throw SuccessionRefusal(swarm: plan.genesis.name, reason: reason)
+      }
+    }
+  }
+
   /// Applies an operation to an initial state, before any Raft log exists.
   package mutating func bootstrap(_ operation: ControlOperation) -> ControlResult {
     var notices: [ControlNotice] = []
     return apply(ControlCommand(operation: operation), index: appliedIndex + 1, into: &notices)
   }
+}
+
+/// The error that a successor state cannot take a restored swarm.
+package struct SuccessionRefusal: Error, CustomStringConvertible {
+  let swarm: String
+  let reason: ControlRefusal
+
+  package var description: String { "the new control state refuses \(swarm): \(reason)" }
 }

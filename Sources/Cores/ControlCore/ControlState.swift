@@ -146,6 +146,10 @@ package struct ControlState: Sendable {
   package func allows(_ operation: ControlOperation) -> Bool {
     // Every member supports the command that raises the protocol version.
     if case .setSetting(.rules, _) = operation { return true }
+    // Release 0.9 applied this command under version 7, and a replay of its log must agree.
+    if case .inSwarm(_, .setSetting(.retentionScope, _)) = operation {
+      return UInt64(SwarmGenesis.minimumVersion) <= settings.protocolVersion
+    }
     return UInt64(operation.requiredVersion) <= settings.protocolVersion
   }
 

@@ -49,10 +49,11 @@ package struct ArchivedSwarm: Sendable {
         .setWebhook(webhook.spec, after: isPaused ? Webhook.pausedCursor : Webhook.originCursor))
     }
     operations += scope.suspendedAgents.map { .setSuspension($0, isSuspended: true) }
-    operations += ControlSetting.perSwarm.filter {
-      $0 != .retentionScope || scope.settings.isOn($0)
-    }.map {
-      .setSetting($0, value: scope.settings.restored[$0])
+    let settings = scope.settings.restored
+    for setting in ControlSetting.perSwarm {
+      let operation = ControlOperation.setSetting(setting, value: settings[setting])
+      // A cluster that lacks a setting already behaves as its default says.
+      if settings.isOn(setting) || target.allows(operation) { operations.append(operation) }
     }
     let size = ControlOperation.swarm(number, .setReplicas(UInt64(record.intendedHosts)))
     return operations.map { .inSwarm(number, $0) }

@@ -74,7 +74,8 @@ extension ControlState {
         bytes.first ?? 0 < ControlState.swarmsFormat
       else { throw .invalid("an unsound swarm") }
       let scope = try ControlState(
-        snapshot: bytes, through: appliedIndex, bounds: ControlBounds(of: swarm.settings))
+        decoding: bytes, through: appliedIndex, bounds: ControlBounds(of: swarm.settings),
+        founders: [])
       guard scope.revision <= revision,
         scope.settings.protocolVersion == swarm.genesis.protocolVersion
       else {

@@ -92,8 +92,7 @@ extension ControlState {
   /// The violated webhook invariant, if any.
   var webhookViolation: String? {
     for (id, webhook) in webhookTable {
-      let latest = max(
-        webhook.version, webhook.redeliveryRequested, webhook.progress.redeliveryCompleted)
+      let latest = max(webhook.version, webhook.redeliveryRequested)
       if latest > revision { return "1: the webhook \(id)" }
       let ownedCount = webhookTable.count(where: { $0.value.spec.owner == webhook.spec.owner })
       if ownedCount > bounds.webhooksPerOwner { return "4: webhooks of the owner of \(id)" }

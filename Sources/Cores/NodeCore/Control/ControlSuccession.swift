@@ -1,7 +1,6 @@
 package import ControlCore
 internal import RaftCore
 package import Records
-package import Wire
 
 /// The bootstrap of a cluster's Raft log from the state of another cluster whose nodes are lost.
 ///
@@ -20,11 +19,12 @@ package enum ControlSuccession {
   ///   - cursor: the cursor from which webhooks resume.
   ///   - amend: adds the restored swarms to the new state.
   /// - Returns: the step, identical for every initial member.
-  /// - Throws: `WireError` if the bytes are not a valid state.
+  /// - Throws: `WireError` if the bytes are not a valid state or a node could not load the new one,
+  ///   or the error of `amend`.
   package static func step(
     for founders: [NodeID], after bytes: [UInt8]?, webhookCursor cursor: String,
-    amend: (inout ControlState) -> Void = { _ in }
-  ) throws(WireError) -> ControlWrite {
+    amend: (inout ControlState) throws -> Void = { _ in }
+  ) throws -> ControlWrite {
     let founders = founders.sorted()
     var state = ControlState()
     if let bytes {
@@ -33,12 +33,14 @@ package enum ControlSuccession {
     }
     var next = state.successor(
       founders: founders, indexGap: indexGap, webhookCursor: cursor)
-    amend(&next)
+    try amend(&next)
+    let snapshot = next.snapshotBytes
+    _ = try ControlState(snapshot: snapshot, through: next.appliedIndex, founders: founders)
     var step = ControlWrite(sequence: 1)
     step.hardState = RaftHardState(term: 1, vote: nil, commit: next.appliedIndex)
     step.installedSnapshot = RaftSnapshot(
       index: next.appliedIndex, term: 1,
-      configuration: ControlPlaneConfiguration.bootstrap(of: founders), bytes: next.snapshotBytes)
+      configuration: ControlPlaneConfiguration.bootstrap(of: founders), bytes: snapshot)
     return step
   }
 }

@@ -117,10 +117,12 @@ final class RestoreJob {
   }
 
   private func create(_ restore: SwarmRestore) {
-    guard
-      fleet.node.commandVersion
-        >= (protects ? SwarmCommand.recoveryVersion : SwarmGenesis.minimumVersion)
-    else {
+    let operations =
+      [.createSwarm(restore.plan)]
+      + restore.original.scopeOperations(for: 0, in: fleet.controlState, isCopy: isCopy)
+    let versions =
+      operations.map(\.requiredVersion) + (protects ? [SwarmCommand.recoveryVersion] : [])
+    guard versions.allSatisfy({ $0 <= fleet.node.commandVersion }) else {
       return finish(StartError("this restore is available only after all nodes are upgraded"))
     }
     if !isCopy, let duplicate = fleet.controlState.swarms.first(where: restore.sharesTokens) {

@@ -1,10 +1,10 @@
-internal import Platform
 package import Archives
 package import Configuration
 internal import ControlCore
 internal import ControlStorage
 internal import LaneStorage
 internal import NodeCore
+internal import Platform
 internal import Records
 
 /// The initial data of a cluster, or of one swarm, that continues from another's state.
@@ -15,7 +15,7 @@ package struct RestoredCluster {
   /// later loses it must start with an empty one.
   package let data: String
   let memories: ArchivedMemories
-  /// The control state of the last archive.
+  /// The newest control state of the archives.
   let control: ControlState?
   package let pending: PendingReport
   let hiddenAnswers: [WithheldOperation]
@@ -23,14 +23,15 @@ package struct RestoredCluster {
   package let lostAnswerCount: Int
 
   /// Writes into each initial member's copy of `data` the texts and keys of the spaces that it
-  /// replicates, and into the first the hidden answers. Call it once, before the directory of
-  /// `prepare` is removed.
+  /// replicates. Every validator gets the hidden answers, so that they do not depend on which nodes
+  /// are running. Call it once, before the directory of `prepare` is removed.
   package func complete(_ initialMembers: [(key: NodeKey, data: String)], at milliseconds: UInt64)
     throws -> MemoryReport
   {
-    if !hiddenAnswers.isEmpty {
-      try WithheldTable.insert(
-        hiddenAnswers, into: SwarmPaths(data: initialMembers[0].data).swarm.installed)
+    let validators = genesis.ledgerTrust?.validators.members ?? []
+    for (key, data) in initialMembers where !hiddenAnswers.isEmpty && validators.contains(key.node)
+    {
+      try WithheldTable.insert(hiddenAnswers, into: SwarmPaths(data: data).swarm.installed)
     }
     let replicas = try RestoredReplicas(initialMembers, for: memories.directory)
     let report = try memories.finish(
@@ -41,14 +42,7 @@ package struct RestoredCluster {
 
   /// Writes the Raft log of a new cluster, which starts with the given swarms.
   package func createControlLog(with swarms: [SwarmRestore] = [], isCopy: Bool = false) throws {
-    var refusal: (any Error)?
-    let step = try ControlSuccession.step(
-      for: genesis.voters.map(\.node), after: control?.snapshotBytes,
-      webhookCursor: isCopy ? Webhook.pausedCursor : Webhook.originCursor
-    ) { state in
-      do { try Self.add(swarms, to: &state, isCopy: isCopy) } catch { refusal = error }
-    }
-    if let refusal { throw refusal }
+    let step = try Self.controlStep(for: genesis, after: control, with: swarms, isCopy: isCopy)
     let opened = try ControlStorage.open(
       directory: "\(data)/control", newRaftIncarnation: 0, onDurable: { _ in }, onFailure: { _ in })
     guard opened.isNew else { throw StartError("\(data) already contains a Raft log") }
@@ -58,38 +52,13 @@ package struct RestoredCluster {
     try opened.storage.close()
   }
 
-  private static func add(_ swarms: [SwarmRestore], to state: inout ControlState, isCopy: Bool)
-    throws
-  {
-    guard !swarms.isEmpty else { return }
-    func apply(_ operations: [ControlOperation], for swarm: SwarmRestore) throws {
-      for operation in operations {
-        // A peer's settings come from its own archive, and may not allow the peering.
-        if case .refused(let reason) = state.bootstrap(operation).outcome,
-          reason != .swarm(.isolation)
-        {
-          throw ArchiveUnusable(
-            "the new control state refuses \(swarm.plan.genesis.name): \(reason)")
-        }
-      }
-    }
-    // Only this release can open the new data.
-    _ = state.bootstrap(.setSetting(.rules, value: UInt64(ProtocolVersion.latest)))
-    _ = state.bootstrap(
-      .setSetting(.swarmsMax, value: max(state.settings[.swarmsMax], UInt64(swarms.count))))
-    for swarm in swarms {
-      try apply([.createSwarm(swarm.plan)], for: swarm)
-      try apply(
-        swarm.original.scopeOperations(for: state.revision, in: state, isCopy: isCopy), for: swarm)
-    }
-    var linked: [String] = []
-    for swarm in swarms.sorted(by: { $0.original.state.revision > $1.original.state.revision }) {
-      guard let record = state.swarm(swarm.plan.genesis) else { continue }
-      var original = swarm.original
-      original.newerPeers = linked
-      linked.append(record.name)
-      try apply(original.peeringOperations(for: record, in: state), for: swarm)
-      try apply(original.messageOperations(for: record, in: state), for: swarm)
-    }
+  /// Returns the first write to a new cluster's Raft log, or throws if no node could start from it.
+  static func controlStep(
+    for cluster: Genesis, after control: ControlState?, with swarms: [SwarmRestore], isCopy: Bool
+  ) throws -> ControlWrite {
+    try ControlSuccession.step(
+      for: cluster.voters.map(\.node), after: control?.snapshotBytes,
+      webhookCursor: isCopy ? Webhook.pausedCursor : Webhook.originCursor
+    ) { try $0.add(swarms.map { ($0.plan, $0.original) }, isCopy: isCopy) }
   }
 }
