@@ -36,9 +36,14 @@ extension TableBackend {
         "question \(id) not found on this node; if it was posted on another node, retry shortly")
   }
 
-  /// Returns a registered agent's score, without what the ledger refused.
+  /// Returns a registered agent's score, without the grades of what the ledger refused.
   package func score(of agent: AgentID) -> Score? {
-    finalSummary.records.score(of: agent) ?? lookUp { $0.score(agent) }
+    let live = lookUp { $0.score(agent) }
+    guard let final = finalSummary.records.score(of: agent) else { return live }
+    // The ledger counts only the answers that it still holds in memory.
+    return Score(
+      answersCounted: live?.answersCounted ?? final.answersCounted,
+      resolvedAnswers: final.resolvedAnswers, correct: final.correct)
   }
 
   /// Returns a question from the live tables, corrected by the finalized state.

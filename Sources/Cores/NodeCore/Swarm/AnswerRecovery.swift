@@ -9,8 +9,8 @@ internal import Wire
 
 /// The recovery of commit-reveal answers that were still hidden when their swarm was lost.
 ///
-/// Each surviving node exports its own answers and its shares of other nodes' escrows. A node of
-/// the new chain withholds the results, and reveals them when their questions open.
+/// Each surviving node exports its own answers and its shares of other nodes' escrows. The founding
+/// validators of the new chain withhold the results, and reveal them when their questions open.
 package struct AnswerRecovery: Sendable {
   // Never iterated.
   private var pads: [OperationStamp: [SharePad]] = [:]
@@ -31,9 +31,8 @@ package struct AnswerRecovery: Sendable {
 
   /// Adds an exported item. Only an answer that matches an open commitment is kept.
   package mutating func add(_ item: [UInt8], to ledger: Ledger) {
-    guard let bytes = open(item),
-      case .reveal(var answer)? = SwarmOperation.escrowOperation(
-        Envelope.payload(of: bytes), includingReveals: true), case let posting = answer.posting,
+    guard let bytes = open(item), var answer = SwarmOperation.anyReveal(in: bytes),
+      case let posting = answer.posting,
       ledger.question(posting.question)?.isOver == false,
       let stamp = ledger.tables.answer(posting.question, posting.agent)?.stamp
     else { return }

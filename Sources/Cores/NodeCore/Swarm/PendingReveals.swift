@@ -109,9 +109,12 @@ struct PendingReveals: Sendable {
   /// The time of the next reveal, in Unix milliseconds.
   var nextRevealTime: UInt64? { schedule.first?.key.time }
 
-  /// Returns the answers whose questions are still open.
+  /// The answers whose questions are still open.
+  var scheduled: [PendingReveal] { questions.flatMap(\.value.answers) }
+
+  /// Returns references to the `scheduled` answers.
   func answers(of home: NodeID) -> [HiddenAnswer] {
-    questions.flatMap(\.value.answers).map {
+    scheduled.map {
       HiddenAnswer(question: $0.commitment.question, agent: $0.commitment.agent, home: home)
     }
   }

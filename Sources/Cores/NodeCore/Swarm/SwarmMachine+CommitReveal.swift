@@ -64,9 +64,7 @@ extension SwarmMachine {
     defer { withheld = [] }
     for operation in withheld {
       if let entry = HeldEscrow(stored: operation.bytes), hold(entry) { continue }
-      guard
-        case .reveal(let answer)? = SwarmOperation.escrowOperation(
-          Envelope.payload(of: operation.bytes), includingReveals: true),
+      guard let answer = SwarmOperation.anyReveal(in: operation.bytes),
         let question = tables.question(answer.posting.question)
       else {
         batch.released.append(operation.digest)

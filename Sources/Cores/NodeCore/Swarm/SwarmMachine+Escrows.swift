@@ -1,7 +1,8 @@
 internal import BFTCore
 internal import CoreKit
-internal import Operations
-internal import Records
+internal import Crypto
+package import Operations
+package import Records
 internal import SwarmState
 
 /// Escrows: threshold-encrypted copies that let a committed answer survive the loss of its home
@@ -17,6 +18,32 @@ extension SwarmMachine {
     let threshold = AnswerEscrow.threshold(among: validators)
     guard holders.count >= threshold else { return nil }
     return AnswerEscrow(answer, by: configuration.key, holders: holders, threshold: threshold)
+  }
+
+  /// The hidden answers that a restore has given this node. Their escrows are for lost node keys.
+  package var recoveredAnswers: [WithheldOperation] {
+    reveals.scheduled.map(\.operation).filter {
+      SwarmOperation.escrowOperation(Envelope.payload(of: $0.bytes)) != nil
+    }
+  }
+
+  /// Returns operations that escrow recovered answers with the current validators; none if those
+  /// are too few. Each repeats a commitment, so the ledger refuses it and only holders act on it.
+  package func escrows(of answers: some Sequence<WithheldOperation>) -> [SwarmOperation] {
+    guard let validators = finality?.engine.validators else { return [] }
+    let key = configuration.key
+    let holders = validators.members.filter { $0 != node }.compactMap {
+      key.secret(sharedWith: $0.key)
+    }
+    let threshold = AnswerEscrow.threshold(among: validators)
+    guard holders.count >= threshold else { return [] }
+    return answers.compactMap { operation in
+      guard let answer = SwarmOperation.anyReveal(in: operation.bytes) else { return nil }
+      var commitment = answer.commitment
+      commitment.escrow = AnswerEscrow(
+        operation.bytes, by: key, holders: holders, threshold: threshold)
+      return .commit(commitment)
+    }
   }
 
   /// Holds an escrow until its question is opened, if this node has a share of it.
@@ -58,5 +85,13 @@ extension SwarmMachine {
       reveals.reserve([reveal])
       reveals.enqueueReveal(reveal)
     }
+  }
+}
+
+extension SwarmOperation {
+  /// Decodes a reveal that may be in an envelope: by the answer's home node, or a recovered one.
+  static func anyReveal(in bytes: [UInt8]) -> AnswerReveal? {
+    let operation = escrowOperation(Envelope.payload(of: bytes), includingReveals: true)
+    return if case .reveal(let answer)? = operation { answer } else { nil }
   }
 }

@@ -51,7 +51,10 @@ extension SwarmFleet {
       let added = swarm.activeHosts.filter { !validators.contains($0) }
       guard !added.isEmpty, validators == [node.configuration.node] else {
         let isKnown = validators.allSatisfy { reports[$0]?.isValidator == true }
-        return respond(waiting: isKnown && !validators.isEmpty ? nil : "the validators")
+        guard isKnown, !validators.isEmpty else { return respond(waiting: "the validators") }
+        return tenant.swarm.escrowRecoveredAnswers { isDone in
+          respond(waiting: isDone ? nil : "the escrows of hidden answers")
+        }
       }
       audit("add \(added.count) validators", of: swarm)
 

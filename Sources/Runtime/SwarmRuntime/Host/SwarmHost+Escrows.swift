@@ -1,0 +1,28 @@
+internal import NodeCore
+internal import Operations
+internal import Records
+internal import ServiceKit
+
+/// New escrows for the hidden answers of a swarm that was restored on this node alone.
+extension SwarmHost {
+  private static let answersPerWrite = 64
+
+  /// Escrows the recovered answers with the other validators, so that they count even if this node
+  /// is down when their questions close. Completes with whether all escrows are final.
+  package func escrowRecoveredAnswers(completion: @escaping (Bool) -> Void) {
+    escrow(machine.recoveredAnswers[...], completion: completion)
+  }
+
+  private func escrow(
+    _ answers: ArraySlice<WithheldOperation>, completion: @escaping (Bool) -> Void
+  ) {
+    let operations = machine.escrows(of: answers.prefix(Self.answersPerWrite))
+    guard !operations.isEmpty else { return completion(true) }
+    // Only a validator that has a bundle can hold its escrows, and finality implies that enough do.
+    submit(operations, envelopes: [], level: .final, deadlineMilliseconds: 10_000) {
+      [weak self] result in
+      guard let self, case .reached = result else { return completion(false) }
+      escrow(answers.dropFirst(Self.answersPerWrite), completion: completion)
+    }
+  }
+}
