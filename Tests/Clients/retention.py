@@ -70,7 +70,8 @@ class Retention(ExportCase):
         database.query(
             "SELECT 1; DROP TABLE decisions, weights, consultations, calibration, erasures, verdicts CASCADE;"
             "ALTER TABLE export_cursor DROP height_offset;"
-            f"ALTER TABLE questions DROP unit; UPDATE export_cursor SET version = 1, selection = '{INITIAL_SELECTION}'"
+            f"ALTER TABLE questions DROP unit; DROP TABLE lost_rows; ALTER TABLE export_cursor DROP mixed_below;"
+            f"UPDATE export_cursor SET version = 1, selection = '{INITIAL_SELECTION}'"
         )
         self.decide("111", "1", type="integer", unit="km")
         self.tool(f"export {database.flags} --once --no-text", 1)
@@ -137,6 +138,50 @@ class Retention(ExportCase):
         self.assertIn("--restored", self.tool(f"export {database.flags} --once", 1))
         self.tool(f"export {database.flags} --once --restored")
         self.assertEqual(database.count("answers"), 12)
+
+    def test_the_sink_keeps_what_a_restore_lost_apart(self):
+        database, stream = Postgres(self), JetStream(self)
+        fields = {"text": "Which is it?", "closeAfterAnswers": 3}
+        reopened = self.send("POST", "/v1/questions?consistency=final", fields)["id"]
+        self.decide("aaa", "a")
+        self.tool("backup create swarm/node-1 --to backups")
+        self.submit("POST", f"/v1/questions/{reopened}/answers", "bbb")
+        lost, _ = self.decide("ccc", "c")
+        for sink in database, stream:
+            self.tool(f"export {sink.flags} --once")
+        self.restore("first")
+        self.submit("POST", f"/v1/questions/{reopened}/answers", "ddd")
+
+        output = self.tool(f"export {database.flags} --once")
+        self.assertRegex(output, f"{database.count('lost_rows')} rows that restores have lost .* 6 of answers")
+        values = [row["value"] for row in database.query("SELECT value FROM answers ORDER BY 1")]
+        self.assertEqual(values, list("aaaddd"))
+        self.assertEqual(database.query("SELECT sum(answers) FROM activity_1min"), [{"sum": 6}])
+        self.assertEqual([database.count(table) for table in ("questions", "truths")], [2, 1])
+        outcomes = "lost_rows, jsonb_populate_record(NULL::outcomes, data) WHERE table_name = 'outcomes'"
+        self.assertEqual(database.count(f"{outcomes} AND question = '{lost}' AND phase = 'VERIFIED'"), 1)
+        count = sum(change["height"] > self.retention()["restoredFrom"]["height"] for change in stream.changes())
+        self.assertIn(f"keeps {count} messages", self.tool(f"export {stream.flags} --once"))
+
+        self.send("POST", f"/v1/questions/{reopened}/resolve?consistency=final", {"value": "d"})
+        self.tool(f"erase question {reopened} {self.admin}")
+        self.tool(f"erase agent {self.members[0]['id']} {self.admin}")
+        self.tool(f"export {database.flags} --once")
+        texts = database.query("SELECT data ->> 'value' AS value FROM lost_rows WHERE table_name = 'answers' ORDER BY 1")
+        self.assertEqual([row["value"] for row in texts], ["", "c", "c"])
+
+    def test_a_repeated_answer_has_one_row_after_restores_of_unknown_height(self):
+        database = Postgres(self)
+        question = self.send("POST", "/v1/questions?consistency=final", {"text": "Which is it?"})["id"]
+        self.tool("backup create swarm/node-1 --to backups")
+        for directory, values in ("first", "aaa"), ("second", "bbb"):
+            self.submit("POST", f"/v1/questions/{question}/answers", values)
+            self.tool(f"export {database.flags} --once")
+            self.restore(directory)
+        self.submit("POST", f"/v1/questions/{question}/answers", "ccc")
+        self.assertIn("6 of answers", self.tool(f"export {database.flags} --once --restored"))
+        self.assertEqual([database.count(table) for table in ("answers", "answers WHERE value = 'c'")], [3, 3])
+        self.assertEqual(database.query("SELECT sum(answers) FROM activity_1min"), [{"sum": 3}])
 
     def test_a_restore_returns_nothing_erased_to_the_database(self):
         database = Postgres(self)

@@ -26,6 +26,8 @@ struct Exporter {
   var failures = 0
   var hasCaughtUp = false
   var hasSeenOtherChain = false
+  /// The number of lost rows that was printed last.
+  var reportedLostRows = 0
 
   /// Whether retrying cannot help.
   static func isPermanent(_ error: any Error) -> Bool {
@@ -77,13 +79,14 @@ struct Exporter {
     let resumed = try checkpoint.flatMap {
       try source.continuation(of: $0.cursor, isForced: acceptsRestore)
     }
-    if resumed != nil { console.error("the swarm was restored; exporting its rows again") }
-    var cursor = start ?? resumed ?? checkpoint?.cursor ?? "0"
+    if let resumed { try announce(resumed, of: sink, from: checkpoint) }
+    var cursor = start ?? resumed?.cursor ?? checkpoint?.cursor ?? "0"
     let (startedAt, baseline) = (SystemClock.nanoseconds, status.value.rows)
     let target = try source.choose(for: cursor)
     if resumed == nil { try migrate(&sink, from: checkpoint) }
     var deadlines = (members: startedAt, progress: startedAt + 2_000_000_000)
     status.update { ($0.head, $0.cursor) = (target, cursor) }
+    var hasSettled = false
     while true {
       let page = try source.page(after: cursor, waitSeconds: isOnce ? 0 : 2)
       if resumed == nil { try checkChain(of: checkpoint, page) }
@@ -91,7 +94,8 @@ struct Exporter {
         try sink.write(
           ExportPage(
             start: cursor, changes: page.changes,
-            next: Checkpoint(cursor: page.next.description, selection: source.selection)))
+            next: Checkpoint(cursor: page.next.description, selection: source.selection),
+            restoredHeight: resumed?.restoredHeight))
       }
       (cursor, start, failures, acceptsRestore) = (page.next.description, nil, 0, false)
       hasSeenOtherChain = false
@@ -105,17 +109,49 @@ struct Exporter {
         deadlines.members = now + 60_000_000_000
       }
       if isDone || (page.isLast ? !exchange(&hasCaughtUp, with: true) : now >= deadlines.progress) {
-        let rows = status.value.rows
-        console.error(
-          "exported \(rows) rows"
-            + " (\((rows - baseline) * 1_000 / max((now - startedAt) / 1_000_000, 1))/s), "
-            + "up to height \(max(page.next.height, 1) - 1) of \(page.head)")
+        printProgress(page, rowsBefore: baseline, nanoseconds: now - startedAt)
         deadlines.progress = now + 2_000_000_000
+      }
+      if isDone || page.isLast, !exchange(&hasSettled, with: true) {
+        try reportLostRows(of: sink, isAfterRestore: resumed != nil)
       }
       if isDone { return }
       // Every read makes the node commit its buffered rows.
       if page.isLast { SystemClock.pause(milliseconds: 500) }
     }
+  }
+
+  private func printProgress(_ page: FeedSource.Page, rowsBefore: UInt64, nanoseconds: UInt64) {
+    let rows = status.value.rows
+    console.error(
+      "exported \(rows) rows (\((rows - rowsBefore) * 1_000 / max(nanoseconds / 1_000_000, 1))/s), "
+        + "up to height \(max(page.next.height, 1) - 1) of \(page.head)")
+  }
+
+  private func announce(
+    _ restore: FeedSource.Continuation, of sink: any Sink, from checkpoint: Checkpoint?
+  ) throws {
+    console.error("the swarm was restored; exporting its rows again")
+    guard let height = restore.restoredHeight else {
+      return console.error(
+        "warning: the height of the restore is unknown, so the rows that it "
+          + "lost stay among the others until they are replaced")
+    }
+    guard let old = checkpoint.flatMap({ ChangeCursor($0.cursor) }), old.isBeyond(height) else {
+      return
+    }
+    try sink.describeLoss(above: height, of: old).map(console.error)
+  }
+
+  private mutating func reportLostRows(of sink: any Sink, isAfterRestore: Bool) throws {
+    guard let counts = try sink.settleLostRows() else { return }
+    let total = counts.reduce(0) { $0 + $1.count }
+    guard total != reportedLostRows || isAfterRestore else { return }
+    reportedLostRows = total
+    let tables = counts.map { "\($0.count) of \($0.table)" }.joined(separator: ", ")
+    console.error(
+      "\(total) rows that restores have lost are in the table lost_rows"
+        + (counts.isEmpty ? "" : ": \(tables)"))
   }
 
   /// Backfills the tables and columns that an earlier release has not exported. The checkpoint

@@ -16,6 +16,13 @@ struct FeedSource {
     var isLast: Bool { next.height > head }
   }
 
+  /// The way in which a sink continues after a restore.
+  struct Continuation {
+    let cursor: String
+    /// The last height of the sink's chain that was restored; `nil` if the swarm does not know it.
+    let restoredHeight: UInt64?
+  }
+
   /// A client serves one thread at a time, so prefetches have their own.
   private final class PrefetchClients: Sendable {
     let nodes: Lock<[APIClient]>
@@ -69,8 +76,8 @@ struct FeedSource {
     "the sink is from another swarm, or from before a restore that is not the last: use a new sink,"
       + " or --restored")
 
-  /// Returns the cursor with which a sink continues after a restore; `nil` if it needs none.
-  func continuation(of text: String, isForced: Bool) throws -> String? {
+  /// Returns `nil` unless the swarm was restored since a sink had this cursor.
+  func continuation(of text: String, isForced: Bool) throws -> Continuation? {
     // `choose` reports the error if no node responds.
     let starts = nodes.compactMap { node in
       (try? Self.read(node, after: "oldest", "tables=blocks&limit=1", timeoutMilliseconds: 5_000))
@@ -83,14 +90,17 @@ struct FeedSource {
       throw Self.otherChain
     }
     guard base["chain"]?.string.flatMap({ Digest(hexadecimal: $0) })?.words.0 == old.chain else {
-      if isForced { return "oldest" }
+      if isForced { return Continuation(cursor: "oldest", restoredHeight: nil) }
       throw Self.otherChain
     }
     // A restore dates all rows and removals to height 0.
     let removedBelow = base["retentionHeight"]?.integer ?? 0
     let hasRemoved = removedBelow > 0 && removedBelow <= max(old.height, old.waivedHeight)
     (next.height, next.position, next.waivedHeight) = (0, nil, hasRemoved ? 1 : 0)
-    return next.description
+    guard let height = base["height"]?.integer else {
+      throw WorkFailure("the restored chain", lacks: "height")
+    }
+    return Continuation(cursor: next.description, restoredHeight: UInt64(clamping: height))
   }
 
   /// Reads a page. If more follow, the next is prefetched while the caller writes this one.
@@ -128,5 +138,13 @@ struct FeedSource {
     else { throw WorkFailure("the change feed", lacks: "changes, next, head or floor") }
     return Page(
       changes: changes, next: next, head: UInt64(clamping: head), floor: UInt64(clamping: floor))
+  }
+}
+
+extension ChangeCursor {
+  /// Whether its reader has received anything above a height.
+  func isBeyond(_ height: UInt64) -> Bool {
+    // Without a position, nothing of its own height has been read.
+    position == nil ? self.height > height + 1 : max(self.height, floor) > height
   }
 }

@@ -1,6 +1,7 @@
-internal import JetStream
 internal import JSONText
+internal import JetStream
 internal import ProgramKit
+internal import Records
 
 /// A stream of NATS JetStream, with one message per change. Its last message is the checkpoint. If
 /// that can expire, a key-value bucket has a copy, which may trail by a page.
@@ -45,6 +46,20 @@ struct JetStreamSink: Sink {
       throw WorkFailure(
         "message \(sequence), the last of the stream, is removed or has no cursor: use --after")
     }
+  }
+
+  func describeLoss(above height: UInt64, of cursor: ChangeCursor) throws -> String? {
+    // The cursors of one chain ascend, and limits remove the oldest messages first.
+    var kept: UInt64 = 0
+    var lost = sequence + 1
+    while lost - kept > 1 {
+      let middle = kept + (lost - kept) / 2
+      let other = try connection.header(Self.cursorHeader, at: middle).flatMap { ChangeCursor($0) }
+      let isLost = other.map { $0.chain == cursor.chain && $0.isBeyond(height) } ?? false
+      if isLost { lost = middle } else { kept = middle }
+    }
+    return "the stream keeps \(sequence - kept) messages, from sequence \(lost) on, with rows that "
+      + "the restore lost, unless they are sent again"
   }
 
   private func save(_ checkpoint: Checkpoint) throws {

@@ -5,7 +5,7 @@ internal import SwarmState
 
 /// The SQL of an export's schema. Every name in it is a constant or has been validated.
 enum PostgresSchema {
-  static let version = 2
+  static var version: Int { migrations.count + 1 }
 
   static let creation =
     FeedTable.initial.map(\.creation).joined() + """
@@ -39,8 +39,10 @@ enum PostgresSchema {
         FROM truths JOIN answers USING (question) WHERE agent <> resolver GROUP BY 1, 2;
       """
 
-  /// Takes a schema, also a new one, from version 1 to 2.
-  static let migration =
+  /// The steps from version 1, in which a new schema starts too.
+  static let migrations = [decisionsMigration, LostRows.migration]
+
+  private static let decisionsMigration =
     FeedTable.all.dropFirst(FeedTable.initial.count).map(\.creation).joined()
     + FeedTable.changed.map(\.additions).joined() + """
       CREATE VIEW votes AS
@@ -62,13 +64,13 @@ enum PostgresSchema {
       return ["DELETE FROM questions WHERE id = \(ids)"]
         + FeedTable.all.filter { $0.columns[0].name == "question" }.map {
           "DELETE FROM \($0.name) WHERE question = \(ids)"
-        }
+        } + LostRows.erasure(of: kind)
     }
     // The profile arrives as a change of its own.
     return ["answers", "debates"].map {
       "UPDATE \($0) SET (value, content, reasoning) = ('', \(erased), '')"
         + " WHERE agent = \(ids) AND content <> \(erased)"
-    }
+    } + LostRows.erasure(of: kind)
   }
 
   /// Begins a transaction. Its settings end with it, since a pooler may share the session.
@@ -77,6 +79,7 @@ enum PostgresSchema {
     """
     BEGIN ISOLATION LEVEL READ COMMITTED;
     SET LOCAL search_path = "\(schema)", pg_temp; SET LOCAL client_min_messages = error;
+    SET LOCAL timezone = 'UTC';
     SET LOCAL idle_in_transaction_session_timeout = '60s'; SET LOCAL lock_timeout = '10s';
     SELECT set_config('synchronous_commit', 'on', true)
       WHERE current_setting('synchronous_commit') = 'off';
@@ -101,7 +104,7 @@ enum PostgresSchema {
         SELECT FROM pg_inherits WHERE inhrelid = to_regclass('answers_' || replace($1, '-', '_')))
     """
 
-  fileprivate static func minute(_ column: String) -> String {
+  static func minute(_ column: String) -> String {
     "date_bin('1 minute', \(column), 'epoch')"
   }
 }
@@ -112,15 +115,23 @@ extension FeedTable {
   /// Whether the table gets an extra column for the height of a change.
   var addsHeight: Bool { columns[0].name != "height" }
 
-  /// Merges the JSON array of rows `$1` into the table, adding `$2` to their heights.
-  /// A redelivered row changes nothing.
+  /// The columns that identify a row in the feed.
+  var keyColumns: ArraySlice<Column> { columns.prefix(source.keyColumnCount) }
+
+  /// Selects the JSON array of rows `$1`, adding `$2` to their heights. A restored swarm sends the
+  /// rows of erased subjects again, so notices are applied.
+  var pageRows: String {
+    let values = allColumnNames.map { column in
+      column == "height" ? "height + $2::bigint AS height" : "\(redacted(column)) AS \(column)"
+    }
+    return "SELECT \(values.joined(separator: ", "))"
+      + " FROM json_to_recordset($1) AS page (\(definitions(height: "bigint"))) WHERE \(isNotErased)"
+  }
+
+  /// Merges `pageRows` into the table. A redelivered row changes nothing.
   var merge: String {
-    let all = columns.map(\.name) + (addsHeight ? ["height"] : [])
-    let names = all.joined(separator: ", ")
-    let values = all.map { $0 == "height" ? "height + $2::bigint" : $0 }.joined(separator: ", ")
-    let rows =
-      "SELECT \(values) FROM json_to_recordset($1) AS page (\(definitions(height: "bigint")))"
-      + " WHERE \(isNotErased)"
+    let names = allColumnNames.joined(separator: ", ")
+    let rows = pageRows
     guard !isPartitioned else {
       return """
         WITH added AS (
@@ -144,25 +155,37 @@ extension FeedTable {
       """
   }
 
-  /// Keeps out the rows of erased subjects, which a restored swarm sends again.
+  private var allColumnNames: [String] { columns.map(\.name) + (addsHeight ? ["height"] : []) }
+
+  /// The condition that a column of a row names a subject with a notice.
+  static func hasNotice(_ kind: ErasureKind, _ column: String) -> String {
+    "EXISTS (SELECT FROM erasures WHERE kind = '\(kind.rawValue)' AND id = \(column))"
+  }
+
   private var isNotErased: String {
-    func lacksNotice(_ kind: ErasureKind, _ column: String) -> String {
-      "NOT EXISTS (SELECT FROM erasures WHERE kind = '\(kind.rawValue)' AND id = page.\(column))"
-    }
-    func isClean(_ text: String, _ agent: String) -> String {
-      "(coalesce(\(text) = '\(Redaction.placeholder)', true) OR \(lacksNotice(.agent, agent)))"
-    }
-    return switch name {
-    case "agents": isClean("name", "id")
-    case "questions": lacksNotice(.question, "id")
-    case "debates": lacksNotice(.question, "question") + " AND " + isClean("content", "agent")
+    switch name {
+    case "agents":
+      "(coalesce(name = '\(Redaction.placeholder)', true) OR NOT \(Self.hasNotice(.agent, "page.id")))"
+    case "questions": "NOT \(Self.hasNotice(.question, "page.id"))"
     // open set: the other tables.
-    default: columns[0].name == "question" ? lacksNotice(.question, "question") : "true"
+    default:
+      columns[0].name == "question" ? "NOT \(Self.hasNotice(.question, "page.question"))" : "true"
     }
   }
 
+  /// The value of a column of `page`, without the texts of an erased agent.
+  private func redacted(_ column: String) -> String {
+    let erased = "'\(Redaction.placeholder)'"
+    let replacements = ["value": "''", "content": erased, "reasoning": "''"]
+    guard ["answers", "debates"].contains(name), let replacement = replacements[column] else {
+      return "page.\(column)"
+    }
+    return "CASE WHEN page.content <> \(erased) AND \(Self.hasNotice(.agent, "page.agent"))"
+      + " THEN \(replacement) ELSE page.\(column) END"
+  }
+
   private var key: String {
-    ((isPartitioned ? ["created_at"] : []) + columns.prefix(source.keyColumnCount).map(\.name))
+    ((isPartitioned ? ["created_at"] : []) + keyColumns.map(\.name))
       .joined(separator: ", ")
   }
 
@@ -183,7 +206,7 @@ extension FeedTable {
 }
 
 extension FeedTable.Kind {
-  fileprivate var sql: String {
+  var sql: String {
     switch self {
     case .id: "uuid"
     case .word, .text: "text"

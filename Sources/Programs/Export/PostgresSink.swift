@@ -10,7 +10,10 @@ internal import Records
 final class PostgresSink: Sink {
   private let connection: PostgresConnection
   private let begin: String
+  private var version: Int
   private var heightOffset = "0"
+  /// The height below which lost rows may be among the others.
+  private var mixedBelow = "0"
   private(set) var checkpoint: Checkpoint?
   /// `PostgresSchema.removedUntil` by month; empty for one that has its partition.
   private var months: [String: String] = [:]
@@ -31,14 +34,12 @@ final class PostgresSink: Sink {
     if try connection.query(
       "SELECT 1 FROM pg_tables WHERE schemaname = $1 AND tablename = 'export_cursor'", [schema]
     ).isEmpty {
-      try connection.execute(PostgresSchema.creation + PostgresSchema.migration)
+      try connection.execute(PostgresSchema.creation + PostgresSchema.migrations.joined())
     }
     guard
       let row = try connection.query("SELECT version, cursor, selection FROM export_cursor").first
     else { throw WorkFailure("\(schema).export_cursor is empty: export into another schema") }
-    guard (1...PostgresSchema.version).contains(Int(row[0]) ?? 0) else {
-      throw WorkFailure("schema \(schema) was not written by this release: use a newer one")
-    }
+    version = try Self.version(row[0])
     if !row[1].isEmpty { checkpoint = Checkpoint(cursor: row[1], selection: row[2]) }
     try connection.execute("COMMIT")
   }
@@ -52,9 +53,11 @@ final class PostgresSink: Sink {
         checkpoint?.cursor ?? "", page.next.cursor, page.next.selection,
         checkpoint?.selection ?? "",
       ])
-    guard !updatedRows.isEmpty else { throw FencedError() }
+    guard let stored = updatedRows.first?[0] else { throw FencedError() }
     // Not at opening: a run that fails its checks must leave the sink to the earlier release.
-    if updatedRows == [["1"]] { try connection.execute(PostgresSchema.migration) }
+    for migration in PostgresSchema.migrations.dropFirst(try Self.version(stored) - 1) {
+      try connection.execute(migration)
+    }
     try updateOffset(for: page)
     let groups = Dictionary(grouping: page.changes) { $0["table"]?.string }
     for table in FeedTable.all {
@@ -75,6 +78,14 @@ final class PostgresSink: Sink {
     }
     try connection.execute("COMMIT")
     checkpoint = page.next
+    version = PostgresSchema.version
+  }
+
+  private static func version(_ text: String) throws -> Int {
+    guard let version = Int(text), (1...PostgresSchema.version).contains(version) else {
+      throw WorkFailure("the schema was not written by this release: use a newer one")
+    }
+    return version
   }
 
   /// A restored chain starts at height 0, while the heights in the sink must keep rising.
@@ -82,11 +93,35 @@ final class PostgresSink: Sink {
     if let old = checkpoint.flatMap({ ChangeCursor($0.cursor) }),
       old.chain != ChangeCursor(page.next.cursor)?.chain
     {
-      try connection.query(
-        "UPDATE export_cursor SET height_offset = height_offset + $1",
-        ["\(max(old.height, old.floor))"])
+      try setLostRowsApart(above: page.restoredHeight)
+      let offset = "height_offset + \(max(old.height, old.floor))"
+      let mixing = page.restoredHeight == nil ? ", mixed_below = \(offset)" : ""
+      try connection.execute("UPDATE export_cursor SET height_offset = \(offset)\(mixing)")
     }
-    heightOffset = try connection.query("SELECT height_offset FROM export_cursor")[0][0]
+    let row = try connection.query("SELECT height_offset, mixed_below FROM export_cursor")[0]
+    heightOffset = row[0]
+    mixedBelow = row[1]
+  }
+
+  private func setLostRowsApart(above restoredHeight: UInt64?) throws {
+    guard let restoredHeight else { return }
+    let height = try connection.query(
+      "SELECT height_offset + $1 FROM export_cursor", ["\(restoredHeight)"])[0]
+    for table in LostRows.tables { try connection.query(LostRows.moveAbove(table), height) }
+  }
+
+  func describeLoss(above height: UInt64, of cursor: ChangeCursor) -> String? { nil }
+
+  func settleLostRows() throws -> [(table: String, count: Int)]? {
+    guard version == PostgresSchema.version else { return nil }
+    try connection.execute(begin)
+    let names = try connection.query(LostRows.counts).map { $0[0] }
+    for table in LostRows.tables where names.contains(table.name) {
+      try connection.execute(LostRows.deleteReturned(table))
+    }
+    let counts = try connection.query(LostRows.counts).map { ($0[0], Int($0[1]) ?? 0) }
+    try connection.execute("COMMIT")
+    return counts
   }
 
   func write(members: [JSONValue]) throws {
@@ -126,8 +161,11 @@ final class PostgresSink: Sink {
     guard let first = changes.first else { return }
     try connection.execute("SAVEPOINT batch")
     do {
-      try connection.query(
-        table.merge, [Self.json(of: changes, addsHeight: table.addsHeight), heightOffset])
+      let page = [Self.json(of: changes, addsHeight: table.addsHeight), heightOffset]
+      if mixedBelow != "0", LostRows.tables.contains(where: { $0.name == table.name }) {
+        try connection.query(LostRows.moveReplaced(table), page + [mixedBelow])
+      }
+      try connection.query(table.merge, page)
     } catch let error as PostgresError where error.isCausedByData {
       guard changes.count > 1 else { throw RowError(change: first, cause: error) }
       try connection.execute("ROLLBACK TO batch")

@@ -44,6 +44,12 @@ struct ProgramSink: Sink {
     }
   }
 
+  func describeLoss(above height: UInt64, of cursor: ChangeCursor) -> String? {
+    "the command has received changes above height \(height) that the "
+      + "restore lost, unless they are sent again; their cursors begin with "
+      + String(cursor.chain, radix: 16)
+  }
+
   mutating func write(_ page: ExportPage) throws {
     guard Files.contents(of: path) == fileContents else { throw FencedError() }
     if !page.changes.isEmpty {

@@ -16,6 +16,8 @@ struct ExportPage {
   let start: String
   let changes: [JSONValue]
   let next: Checkpoint
+  /// The height up to which a restored swarm has the chain of the sink's checkpoint, if known.
+  var restoredHeight: UInt64?
 }
 
 /// An open destination of the change feed. After any error it is discarded and opened again.
@@ -26,10 +28,20 @@ protocol Sink {
   mutating func write(_ page: ExportPage) throws
   /// Records the cluster's members, if the sink can store them.
   func write(members: [JSONValue]) throws
+
+  /// Describes the changes from above a height up to a cursor, which a restore has lost; `nil` if
+  /// the sink sets them apart by itself.
+  func describeLoss(above height: UInt64, of cursor: ChangeCursor) throws -> String?
+
+  /// Counts the rows that restores have lost, once the sink has all that came back; `nil` if it
+  /// keeps no such rows apart.
+  func settleLostRows() throws -> [(table: String, count: Int)]?
 }
 
 extension Sink {
   func write(members: [JSONValue]) {}
+
+  func settleLostRows() -> [(table: String, count: Int)]? { nil }
 }
 
 /// A sink's rejection of one change. It names the row by its key, which has no user text.
@@ -41,7 +53,7 @@ struct RowError: Error, CustomStringConvertible {
     guard let table = FeedTable.all.first(where: { $0.name == change["table"]?.string }) else {
       return "\(cause)"
     }
-    let key = table.columns.prefix(table.source.keyColumnCount).map {
+    let key = table.keyColumns.map {
       "\($0.name) \((change["row"]?[$0.name] ?? .null).compactText)"
     }
     return "\(cause), at the row of \(table.name) with \(key.joined(separator: ", "))"
