@@ -2,7 +2,7 @@
 package enum ThisProgram {
   /// The executable's name in help texts.
   package static let name = "swarmoracle"
-  package static let version = "0.9.0"
+  package static let version = "0.10.0"
   /// The release date, for the manual page.
   package static let date = "2026-12-21"
 }

@@ -36,4 +36,4 @@ __all__ = [
     "shard",
 ]
 __all__ += _generated.__all__
-__version__ = "0.9.0"
+__version__ = "0.10.0"
