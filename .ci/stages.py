@@ -81,6 +81,7 @@ PHASES = [
         Stage("swarms", f"{SUITE} swarms"),
         Stage("policies", f"{SUITE} policies", SAME),
         Stage("recovery", f"{SUITE} recovery", SAME),
+        Stage("restores", f"{SUITE} restores", SAME),
         Stage("membership", f"{SUITE} membership", SAME),
         Stage("embedded", f"{SUITE} embedded", SAME),
         Stage("shared-state", f"{SUITE} shared_state", SAME),

@@ -424,14 +424,49 @@ class Raft(Case):
         genesis = next(
             file for file in self.home.glob("node-1/data/swarms/*/genesis.json") if "base" in file.read_text()
         )
+        self.assertEqual(self.decide_again(genesis), "Canberra")
+        for question in questions:
+            self.assertEqual(self.asker.outcome(question).winner, "Canberra")
+        self.assertTrue(self.asker.consultations.get(consultation).conclusive)
+        self.assertEqual(self.verifiers(old), [0, 0])
+
+    def test_a_host_refuses_to_restore_below_its_own_copy(self):
+        def terminate():
+            self.cluster.run("swarm", "terminate", "shared", "--force")
+            operator = self.cluster.operator(node=1, failover=False)
+            eventually(lambda: "swarms-orphaned" in operator.call(str, "GET", "/v1/status"), 30)
+
+        def restore(backups, admin, *more, node=1, status=0):
+            options = "--genesis", self.genesis, "--admin", admin, "--validators", nodes, *more
+            source = "--from", self.home / backups, "--dir", self.home / f"node-{node}"
+            return run(PROGRAM, "swarm", "restore", "shared", *source, *options, status=status).stderr
+
+        def back_up(backups):
+            run(PROGRAM, "backup", "create", "--swarm=shared", self.home / "node-1", "--to", self.home / backups)
+
+        nodes = ",".join(node["id"] for node in json.loads((self.home / "cluster.json").read_bytes())["nodes"])
+        back_up("early")
+        self.assertTrue(self.asker.outcome(self.settle()).conclusive)
+        back_up("late")
+        terminate()
+        admin = str(uuid.uuid4())
+        self.assertIn("swarm recover shared --from", restore("early", admin, status=1))
+        for node in range(1, 5):
+            genesis = re.search(r"\S+/genesis.json", restore("late", admin, node=node))[0]
+        self.assertEqual(self.decide_again(genesis), "Canberra")
+        restore("late", admin)
+
+        terminate()
+        self.assertIn("an earlier restore", restore("late", str(uuid.uuid4()), status=1))
+        self.assertIn("verdicts are dropped", restore("early", str(uuid.uuid4()), "--allow-rollback"))
+
+    def decide_again(self, genesis):
+        """Moves the clients to a restored swarm, and returns the winner of a new question."""
         names = ["asker", "agent-1", "agent-2", "agent-3"]
         for name in names:
             run(PROGRAM, "signing-key", "update", self.home / f"{name}.key", "--genesis", genesis)
         self.asker, *self.agents = map(self.client, names)
-        for question in *questions, self.settle():
-            self.assertEqual(self.asker.outcome(question).winner, "Canberra")
-        self.assertTrue(self.asker.consultations.get(consultation).conclusive)
-        self.assertEqual(self.verifiers(old), [0, 0])
+        return self.asker.outcome(self.settle()).winner
 
     def test_a_hidden_answer_survives_two_recoveries(self):
         question = self.asker.questions.ask(QUESTION, mode="bft").id

@@ -5,26 +5,36 @@ internal import Primitives
 package struct ArchiveCatalog {
   /// The archives in creation order, without duplicates.
   package let archives: [ArchiveSummary]
-  /// The errors of files in the directories that are named like archives but invalid or unreadable.
-  package let errors: [ArchiveError]
+  /// The files that are named like archives but invalid or unreadable.
+  package let damaged: [DamagedArchive]
   /// Whether a rejected file had an I/O error, and so may be a valid archive.
   package let hasUnreadable: Bool
   /// The files that are being written, or were left incomplete.
   package let partialFiles: [String]
+  /// The archives with their copies, one of which may be intact where another is corrupt.
+  private let files: [ArchiveSummary]
   /// The index of each incremental archive's predecessor, if present.
   private let predecessors: [Int: Int]
   /// The indices of the archives that are full, or whose predecessors are all present.
   private let restorable: Set<Int>
 
+  /// The errors of the damaged files.
+  package var errors: [ArchiveError] { damaged.map(\.error) }
+
   /// Scans files, and the `.soar` files of directories.
   package init(_ paths: [String]) throws {
-    var archives: [ArchiveSummary] = []
+    var files: [ArchiveSummary] = []
     var errors: [ArchiveError] = []
     var partialFiles: [String] = []
     var hasUnreadable = false
+    func add(_ path: String) throws {
+      do { files.append(try ArchiveSummary(path: path)) } catch let error as ArchiveError {
+        errors.append(error)
+      }
+    }
     for path in paths {
       guard Files.isDirectory(path) else {
-        archives.append(try ArchiveSummary(path: path))
+        try add(path)
         continue
       }
       let names = try Files.names(in: path)
@@ -36,28 +46,48 @@ package struct ArchiveCatalog {
         } else if ArchiveCatalog.isNewestCompressed(name, among: names) {
           errors.append(ArchiveError(path: file, reason: "it is compressed; decompress it first"))
         } else if name.lowercased().hasSuffix(ArchiveFormat.suffix) {
-          do {
-            archives.append(try ArchiveSummary(path: file))
-          } catch let error as ArchiveError {
-            errors.append(error)
-          } catch {
+          do { try add(file) } catch {
             errors.append(ArchiveError(path: file, reason: "it cannot be read: \(error)"))
             hasUnreadable = true
           }
         }
       }
     }
+    self.init(
+      files: files, damaged: errors.map(DamagedArchive.init), hasUnreadable: hasUnreadable,
+      partialFiles: partialFiles)
+  }
+
+  private init(
+    files: [ArchiveSummary], damaged: [DamagedArchive], hasUnreadable: Bool = false,
+    partialFiles: [String] = []
+  ) {
     var digests = Set<Digest>()
-    archives = archives.filter { digests.insert($0.link.digest).inserted }
-    archives.sort {
+    archives = files.filter { digests.insert($0.link.digest).inserted }.sorted {
       ($0.createdMilliseconds, $0.link.height) < ($1.createdMilliseconds, $1.link.height)
     }
-    self.archives = archives
-    self.errors = errors
+    self.files = files
+    self.damaged = damaged
     self.partialFiles = partialFiles
     self.hasUnreadable = hasUnreadable
     predecessors = ArchiveCatalog.predecessors(archives)
     restorable = ArchiveCatalog.restorable(archives, predecessors)
+  }
+
+  /// Returns the files whose header passes a test, and those without one whose path passes another.
+  func filter(
+    _ isIncluded: (ArchiveHeader) -> Bool, orPath isPathIncluded: (String) -> Bool
+  ) -> ArchiveCatalog {
+    ArchiveCatalog(
+      files: files.filter { isIncluded($0.header) },
+      damaged: damaged.filter { $0.header.map(isIncluded) ?? isPathIncluded($0.error.path) })
+  }
+
+  /// Returns the catalog in which a file is known to be corrupt.
+  func marking(_ archive: ArchiveSummary, asDamagedBy error: ArchiveError) -> ArchiveCatalog {
+    ArchiveCatalog(
+      files: files.filter { $0.path != archive.path },
+      damaged: damaged + [DamagedArchive(archive, error: error)])
   }
 
   /// Whether a file is a compressed archive that no plain one of its swarm supersedes. Ignoring it
@@ -109,9 +139,26 @@ package struct ArchiveCatalog {
     predecessors[index].map { archives[$0] }
   }
 
-  /// The indices of the chain from a full archive to the greatest height. Ties go to the chain
-  /// whose last archive is newest, since it has the latest control state.
-  package var bestChain: [Int] {
+  /// The archives from a full one to the greatest height.
+  ///
+  /// All nodes have the same blocks, so where a chain ends, any incremental archive that covers the
+  /// next height continues it, even if its own predecessor is missing.
+  var bestChain: [ArchiveSummary] {
+    var chain = bestLinkedChain.map { archives[$0] }
+    while let height = chain.last?.link.height {
+      let successors = archives.filter { archive in
+        guard let previous = archive.header.previous else { return false }
+        return previous.height <= height && height < archive.link.height
+      }
+      guard let next = successors.max(by: { $0.link.height < $1.link.height }) else { break }
+      chain.append(next)
+    }
+    return chain
+  }
+
+  /// The indices of the longest chain in which each archive follows its own predecessor. Ties go to
+  /// the chain whose last archive is newest.
+  private var bestLinkedChain: [Int] {
     func chain(_ last: Int) -> [Int] {
       var chain = [last]
       while let index = predecessors[chain[chain.count - 1]] { chain.append(index) }

@@ -7,6 +7,11 @@ package struct ArchiveError: Error, Hashable, Sendable, CustomStringConvertible 
 
   /// One line: `x.soar: it ends too early`.
   package var description: String { "\(path): \(reason)" }
+
+  package init(path: String, reason: String) {
+    self.path = path
+    self.reason = reason
+  }
 }
 
 /// An error inside an archive. The caller adds the path to make an `ArchiveError`.

@@ -29,6 +29,8 @@ package struct ArchiveHeader: Hashable, Sendable {
   package let previous: ArchiveLink?
   /// The last bundle of each lane that is archived beyond the final cut, here or in a predecessor.
   package let pending: Frontier
+  /// The writer and its state; `nil` before release 0.10.
+  package let origin: ArchiveOrigin?
 
   /// Whether the archive is full rather than incremental.
   package var isFull: Bool { previous == nil }
@@ -40,7 +42,7 @@ package struct ArchiveHeader: Hashable, Sendable {
 
   package init(
     genesis: Genesis, createdMilliseconds: UInt64, previous: ArchiveLink? = nil,
-    pending: Frontier = Frontier()
+    pending: Frontier = Frontier(), origin: ArchiveOrigin? = nil
   ) {
     precondition(
       createdMilliseconds <= BlockLimits.numberMax,
@@ -51,6 +53,7 @@ package struct ArchiveHeader: Hashable, Sendable {
     self.createdMilliseconds = createdMilliseconds
     self.previous = previous
     self.pending = pending
+    self.origin = origin
   }
 
   /// Returns the file name for a Unix time: `CLUSTER-20261221T003000Z-full.soar`.
@@ -67,12 +70,13 @@ extension ArchiveHeader: WireCodable {
     writer.write(cluster.digest)
     writer.write(chain.digest)
     writer.write(createdMilliseconds)
-    writer.write(UInt8((isFull ? 0 : 1) | (pending.count == 0 ? 0 : 2)))
+    writer.write(UInt8((isFull ? 0 : 1) | (pending.count == 0 ? 0 : 2) | (origin == nil ? 0 : 4)))
     if let previous {
       writer.write(previous.digest)
       writer.write(previous.height)
     }
     if pending.count > 0 { pending.encode(into: &writer) }
+    origin?.encode(into: &writer)
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
@@ -82,11 +86,12 @@ extension ArchiveHeader: WireCodable {
     chain = ChainID(digest: try cursor.readDigest(span))
     createdMilliseconds = try cursor.readUInt64(span)
     let flags = try cursor.readUInt8(span)
-    guard flags < 4 else { throw .unknownTag(flags) }
+    guard flags < 8 else { throw .unknownTag(flags) }
     previous =
       flags & 1 == 0
       ? nil : try ArchiveLink(digest: cursor.readDigest(span), height: cursor.readUInt64(span))
     pending = flags & 2 == 0 ? Frontier() : try Frontier(from: span, at: &cursor)
+    origin = flags & 4 == 0 ? nil : try ArchiveOrigin(from: span, at: &cursor)
     guard createdMilliseconds <= BlockLimits.numberMax,
       previous?.height ?? 0 <= BlockLimits.numberMax
     else { throw .overLimit }

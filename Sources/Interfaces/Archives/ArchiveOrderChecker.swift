@@ -8,6 +8,7 @@ struct ArchiveOrderChecker {
   private(set) var height: UInt64
   private var counts: (keys: UInt64, texts: UInt64) = (0, 0)
   private let isFull: Bool
+  private let announcedHeight: UInt64?
   /// A swarm other than `main` may have only a control state.
   private let needsBlocks: Bool
   private var hasGenesis = false
@@ -20,6 +21,7 @@ struct ArchiveOrderChecker {
 
   init(_ header: ArchiveHeader) {
     isFull = header.isFull
+    announcedHeight = header.origin?.height
     needsBlocks = header.pending.count == 0 && header.swarmName == Genesis.swarmName
     height = header.previous?.height ?? 0
   }
@@ -67,6 +69,9 @@ struct ArchiveOrderChecker {
     guard hasGenesis else { throw ArchiveFault("it has no genesis document") }
     try expectNoPart()
     guard isCertified else { throw ArchiveFault("its last block, \(height), has no certificate") }
+    guard height == announcedHeight ?? height else {
+      throw ArchiveFault("its header has a different height")
+    }
     guard height > 0 || hasInitialRows || !isFull || !needsBlocks else {
       throw ArchiveFault("it has neither a snapshot nor a block")
     }

@@ -4,89 +4,45 @@ package import Configuration
 internal import Primitives
 internal import Records
 
-/// A full archive and the incremental ones that follow it: enough to restore the last height.
+/// The archives of one swarm from which it is restored: a chain that reaches the last height, and
+/// others that may have a newer control state, pending bundles or memories.
 package struct ArchiveSet {
-  /// The archives, the full one first.
+  /// A full archive and incremental ones. Archives of different nodes may overlap.
   package let chain: [ArchiveSummary]
-  /// The cluster's other archives at the same paths, newest first.
+  /// The swarm's other archives: the intact ones, newest first, and then the corrupt ones.
   let otherArchives: [ArchiveSummary]
-  let secret: ArchiveSecret?
-  /// Whether to ignore the bundles beyond the final cut.
-  package var isFinalOnly = false
+  /// The archives that were made after the requested time, oldest first.
+  package let laterArchives: [ArchiveSummary]
+  /// The errors of the archives that others replace.
+  package let damage: [ArchiveError]
+  /// The archives that have the newest control state, the preferred one first.
+  let controlSources: [ControlCandidate]
+  package let options: Options
 
   /// The chain's newest archive.
   package var last: ArchiveSummary { chain[chain.count - 1] }
-
   /// The cluster's display name.
   package var name: String { chain[0].header.name }
   /// The last height of the chain.
   package var height: UInt64 { last.link.height }
-
-  /// Finds the chain of archives that reaches the greatest height. Fails rather than choose between
-  /// clusters or skip a newer archive that is unusable.
-  ///
-  /// - Parameters:
-  ///   - paths: files, and directories to search for `.soar` files.
-  ///   - secret: the secret key, if the archives are encrypted.
-  /// - Throws: `ArchiveError`, which names the file, or an I/O error.
-  package init(_ paths: [String], secret: ArchiveSecret? = nil) throws {
-    let catalog = try ArchiveCatalog(paths)
-    if let error = catalog.errors.first { throw error }
-    let location = paths.joined(separator: ", ")
-    guard let first = catalog.archives.first else {
-      throw ArchiveError(
-        path: location,
-        reason: "no backups found; backup file names end in \(ArchiveFormat.suffix), "
-          + "and subdirectories are not searched unless a node made them for a swarm")
-    }
-    if let other = catalog.archives.first(where: { $0.header.chain != first.header.chain }) {
-      guard other.header.cluster != first.header.cluster else {
-        throw ArchiveError(
-          path: other.path,
-          reason: "it belongs to another swarm than \(first.path); specify files of one swarm")
-      }
-      throw ArchiveError(
-        path: other.path,
-        reason: "it belongs to cluster \(other.header.title), but \(first.path) belongs to "
-          + "\(first.header.title); specify files of one cluster")
-    }
-    let bestChain = catalog.bestChain.map { catalog.archives[$0] }
-    let end = (bestChain.last?.link.height ?? 0, bestChain.last?.createdMilliseconds ?? 0)
-    // Reports the newest orphaned archive, as it matters most.
-    let orphan = catalog.archives.indices.last {
-      let archive = catalog.archives[$0]
-      return !catalog.isRestorable($0) && (archive.link.height, archive.createdMilliseconds) > end
-    }
-    if let orphan {
-      throw ArchiveSet.missingArchiveError(
-        before: catalog.archives[orphan], in: catalog, after: bestChain.last)
-    }
-    chain = bestChain
-    let chainLinks = Set(bestChain.map(\.link))
-    otherArchives = catalog.archives.filter { !chainLinks.contains($0.link) }.reversed()
-    self.secret = secret
+  /// The path and header of the archive that has the newest control state.
+  package var controlSource: (path: String, header: ArchiveHeader) {
+    (controlSources[0].path, controlSources[0].header)
   }
-
-  /// Returns an error that identifies the missing predecessor.
-  private static func missingArchiveError(
-    before last: ArchiveSummary, in catalog: ArchiveCatalog, after end: ArchiveSummary?
-  ) -> ArchiveError {
-    var first = last
-    // Bounded, because forged links could form a cycle.
-    for _ in catalog.archives {
-      guard let archive = catalog.archives.first(where: { $0.link == first.header.previous }) else {
-        break
-      }
-      first = archive
+  /// Whether the last backup has an older control state than an earlier one.
+  package var hasStaleSuccessor: Bool {
+    (chain + otherArchives).contains { archive in
+      controlSources.allSatisfy { $0.header.createdMilliseconds < archive.createdMilliseconds }
     }
-    let height = first.header.previous?.height ?? 0
-    let advice =
-      end.map { "; to skip the newer backups, specify the files up to \($0.path)" }
-      ?? "; start with a full backup"
-    return ArchiveError(
-      path: first.path,
-      reason: "it follows a missing backup that ends at height \(height)\(advice)")
   }
+  /// The protections that any of the archives' nodes had; `nil` if no archive says.
+  package var security: NodeSecurity? {
+    let origins = (chain + otherArchives + laterArchives).compactMap(\.header.origin)
+    return origins.isEmpty ? nil : origins.reduce(into: []) { $0.formUnion($1.security) }
+  }
+  /// The archives beside the chain that may have the content of its memories.
+  var contentSources: [ArchiveSummary] { otherArchives + laterArchives }
+  var secret: ArchiveSecret? { options.secret }
 
   /// Streams the records of all archives to `body`, in order.
   ///
@@ -97,7 +53,20 @@ package struct ArchiveSet {
   }
 
   func read(_ body: (ArchiveRecord, ArchiveSummary) throws -> Void) throws {
-    for archive in chain { try read(archive) { try body($0, archive) } }
+    var height: UInt64 = 0
+    for archive in chain {
+      // An archive from another node may repeat blocks, and the handovers before them.
+      var handovers: [ArchiveRecord] = []
+      try read(archive) { record in
+        if case .handover = record { return handovers.append(record) }
+        guard case .block(let block, _) = record else { return try body(record, archive) }
+        defer { handovers = [] }
+        guard block.height > height else { return }
+        for record in handovers + [record] { try body(record, archive) }
+      }
+      for record in handovers { try body(record, archive) }
+      height = archive.link.height
+    }
   }
 
   /// Reads the genesis, which is not verified.
@@ -109,18 +78,32 @@ package struct ArchiveSet {
     return try Genesis(json: bytes, source: last.path)
   }
 
-  /// Reads the newest control state, which a node writes directly after the genesis.
+  /// Reads the newest control state; `nil` if no archive has one.
   package func control() throws -> ControlState? {
-    for archive in chain.reversed() {
-      let reader = try ArchiveReader(path: archive.path, secret: secret)
-      _ = try reader.next()
-      guard case .control(let bytes)? = try reader.next() else { continue }
-      do throws(WireError) { return try ControlState(snapshot: bytes, through: .max) } catch {
-        throw ArchiveError(
-          path: archive.path, reason: "its control plane state cannot be read: \(error)")
+    var failure: ArchiveError?
+    for source in controlSources {
+      do {
+        if let state = try control(at: source.path) { return state }
+      } catch let error as ArchiveError {
+        failure = failure ?? error
       }
     }
-    return nil
+    guard let failure else { return nil }
+    guard !chain.contains(where: { $0.path == failure.path }) else { throw failure }
+    throw ArchiveError(
+      path: failure.path,
+      reason: "\(failure.reason); it has the newest keys and settings: to restore older ones, "
+        + "remove it")
+  }
+
+  private func control(at path: String) throws -> ControlState? {
+    let reader = try ArchiveReader(path: path, secret: secret)
+    // A node writes the control state directly after the genesis.
+    _ = try reader.next()
+    guard case .control(let bytes)? = try reader.next() else { return nil }
+    do throws(WireError) { return try ControlState(snapshot: bytes, through: .max) } catch {
+      throw ArchiveError(path: path, reason: "its control plane state cannot be read: \(error)")
+    }
   }
 
   /// The archives to search for hidden answers. Each has all that its node held.
@@ -129,7 +112,7 @@ package struct ArchiveSet {
     return (chain.suffix(count).reversed() + otherArchives.prefix(count)).filter(\.isEncrypted)
   }
 
-  /// Streams the records of one archive. Reading one of `otherArchives` is best effort: a restore
+  /// Streams the records of one archive. Reading one outside the chain is best effort: a restore
   /// does not depend on it, so it may be corrupt or encrypted to another recipient.
   package func read(_ archive: ArchiveSummary, _ body: (ArchiveRecord) throws -> Void) throws {
     do {

@@ -66,6 +66,7 @@ package struct ArchiveSummary: Hashable, Sendable {
   /// Reads the revision of the control state; 0 if there is none, or reading it requires
   /// decryption.
   package func controlRevision() throws -> UInt64 {
+    if let origin = header.origin { return origin.control.revision }
     if isEncrypted {
       let end = try ArchiveSummary.readEnds(of: try ArchiveInput(path), at: path).end
       return end.memories?.controlRevision ?? 0

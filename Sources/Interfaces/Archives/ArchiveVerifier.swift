@@ -56,6 +56,7 @@ package struct ArchiveVerifier {
     do throws(ArchiveFault) { report = try check.makeReport() } catch {
       throw error.at(set.last.path)
     }
+    report.controlIndex = try set.control()?.appliedIndex
     report.pending = try pending.replay(after: check.heads.entries.map(\.value), of: set.genesis())
     {
       for bundle in $0 { try observe(.pending(bundle)) }

@@ -53,7 +53,7 @@ package final class PendingBundles {
     after heads: [LaneHead], of genesis: Genesis, _ body: ([SignedBundle]) throws -> Void
   ) throws -> PendingReport {
     var (report, cut) = (PendingReport(), RecoveryCut(after: heads))
-    guard !archives.isFinalOnly else { return report }
+    guard !archives.options.isFinalOnly else { return report }
     let finalCut = heads.reduce(into: Frontier()) { $0[$1.lane] = $1.number }
     report.dropped = try collectOthers(beyond: finalCut)
     let swarm = genesis.swarmID

@@ -59,6 +59,9 @@ extension ControlPlane {
   /// Whether the state has caught up with a leader since this node started.
   package var hasBeenCurrent: Bool { freshAt != nil }
 
+  /// The term of the last entry that `state` reflects.
+  package var appliedTerm: UInt64 { raft.entryTerm(at: raft.applied) ?? 0 }
+
   /// Whether a node is removed, as far as this one knows.
   package func isRemoved(_ node: NodeID) -> Bool {
     state.member(node).map { $0.role == nil } ?? false

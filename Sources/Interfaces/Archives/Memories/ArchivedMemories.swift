@@ -87,7 +87,7 @@ package final class ArchivedMemories {
     report.missing = try index.markMissing { memory, space, facts in
       directory.retainedCard(of: memory, in: space, given: facts, at: milliseconds)
     }
-    for archive in archives.chain + archives.otherArchives
+    for archive in archives.chain + archives.contentSources
     where report.missing > 0 && archive.inventory?.contents ?? 0 > 0 {
       try archives.read(archive) { record in
         guard case .text(let content) = record, try accept(content, by: keys[content.space] ?? [])
@@ -116,7 +116,7 @@ package final class ArchivedMemories {
     let keyIDs = directory.spaces.flatMap { space in
       (directory.space(space)?.keys ?? []).map { SpaceKeyID(space: space, publicKey: $0) }
     }
-    for archive in archives.otherArchives
+    for archive in archives.contentSources
     where archive.inventory?.keys ?? 0 > 0 && keyIDs.contains(where: { secrets[$0] == nil }) {
       try archives.read(archive) { if case .key(let key) = $0 { collect(key) } }
     }

@@ -67,9 +67,8 @@ struct ArchiveListing {
       let spaces = try sets.flatMap { try $0.last.gaps().spaces.keys }.sorted().map { "\($0)" }
       usableSets = sets
       missingSpaces = spaces
-      finding =
-        spaces.isEmpty
-        ? nil : "the latest backups could not include these spaces: \(MemoryFindings.list(spaces))"
+      let gaps = "the latest backups could not include these spaces: \(MemoryFindings.list(spaces))"
+      finding = sets.flatMap(\.damage).first.map { "\($0)" } ?? (spaces.isEmpty ? nil : gaps)
     } catch {
       missingSpaces = []
       usableSets = []

@@ -12,6 +12,9 @@ enum BackupCommands {
     "secret", "FILE", "secret key file that decrypts the backups (see backup key)")
   static let finalOnly = Option.flag("final-only", "ignore the writes that no block certifies")
 
+  static let until = Option.value(
+    "until", "TIME", "use the last backups made by then, such as 2027-01-31T14:30:00Z")
+
   // MARK: Key
 
   private static let key = Subcommand(
@@ -53,7 +56,9 @@ enum BackupCommands {
     ]
   ) { arguments, console in
     let paths = try BackupCommands.paths(arguments)
-    let listing = ArchiveListing(try ClusterArchives(paths))
+    var options = ArchiveSet.Options()
+    options.scrubs = false
+    let listing = ArchiveListing(try ClusterArchives(paths, options))
     console.write(arguments, listing.json, listing.text(console))
     return listing.finding == nil ? ExitStatus.success : ExitStatus.failure
   }
@@ -68,12 +73,14 @@ enum BackupCommands {
       the chain of incremental backups that reaches furthest, for every swarm, and names
       swarms without a backup. With --genesis, only that file is trusted. Without it, the
       genesis inside the backup is trusted, so compare the cluster digest with one that you
-      know. The content of every memory is checked against its digest and decrypted, which
-      requires scratch space in TMPDIR. Exits 1 if a backup is invalid or incomplete.
+      know. The content of every memory is checked against its digest and decrypted, and
+      each swarm is restored on trial, which requires scratch space for it in TMPDIR. Exits 1
+      if a backup is invalid or incomplete, even if others can replace it.
       """,
     options: [
       .value("genesis", "FILE", "the cluster's genesis.json, the only trusted input"), secret,
-      .flag("all", "also exit 1 if a swarm of the cluster has no backup"), finalOnly, .output,
+      .flag("all", "also exit 1 if a swarm of the cluster has no backup"), finalOnly, until,
+      .output,
     ], positionalMax: .max,
     examples: [
       Subcommand.Example(
@@ -100,14 +107,17 @@ enum BackupCommands {
     return arguments.positional
   }
 
-  /// Finds archives, with the options `--secret`, `--final-only` and `--genesis`.
+  /// Finds archives, with the options `--secret`, `--final-only`, `--until` and `--genesis`.
   static func archives(_ paths: [String], _ arguments: ArgumentList) throws -> (
     ClusterArchives, trust: Genesis?
   ) {
     let trust = try arguments.value("genesis").map { try Genesis(contentsOf: $0) }
-    var archives = try ClusterArchives(paths, secret: secret(arguments))
-    archives.isFinalOnly = arguments.has("final-only")
-    return (archives, trust)
+    var options = ArchiveSet.Options(secret: try secret(arguments))
+    options.isFinalOnly = arguments.has("final-only")
+    options.untilMilliseconds = try arguments.value("until").map {
+      try TimeArgument.milliseconds($0, of: "--until")
+    }
+    return (try ClusterArchives(paths, options), trust)
   }
 
   /// The secret in the file that `--secret` names.

@@ -6,12 +6,14 @@ internal import Primitives
 internal import ProgramKit
 internal import Records
 
-/// The result of `backup verify` for archives that are not corrupt.
+/// The result of verifying one swarm's archives, if they can be restored.
 struct VerifiedBackup {
+  let archives: ArchiveSet
   let chain: ArchiveReport
   let memories: MemoryReport
 
   init(_ archives: ArchiveSet, trust: Genesis?, _ console: Console) throws {
+    self.archives = archives
     let scratch = try TemporaryDirectory.make("swarmoracle-verify")
     defer { TemporaryDirectory.remove(scratch, console) }
     let index = try ArchivedMemories(archives, scratch: scratch)
@@ -20,8 +22,13 @@ struct VerifiedBackup {
     memories = try index.finish(at: SystemClock.wallMilliseconds)
   }
 
+  /// Whether no archive that a restore would prefer is damaged.
+  var isSound: Bool { archives.damage.isEmpty }
+
   var isComplete: Bool { !MemoryFindings(memories).isFailure }
-  var warnings: [String] { chain.pending.warnings + MemoryFindings(memories).lines }
+  var warnings: [String] {
+    archives.selectionNotes + chain.pending.warnings + MemoryFindings(memories).lines
+  }
   var summary: String {
     "final up to height \(chain.height), \(chain.pending.operations) operations in "
       + "\(chain.pending.bundles) bundles not final, \(memories.memories) memories"
@@ -56,13 +63,14 @@ struct VerifiedBackup {
   ]
 
   var json: JSONValue {
-    let extras: [(String, JSONValue)] = [
+    var extras: [(String, JSONValue)] = [
       ("includesMemories", .bool(memories.isIncluded)), ("complete", .bool(isComplete)),
       ("missingSpaces", .strings(memories.missingSpaces.map { "\($0)" })),
       ("warnings", .strings(warnings)),
     ]
+    if let error = archives.damage.first { extras.append(("finding", .string("\(error)"))) }
     return .object(
-      [JSONMember(key: "sound", value: .bool(true))] + VerifiedBackup.fields.members(of: self)
+      [JSONMember(key: "sound", value: .bool(isSound))] + VerifiedBackup.fields.members(of: self)
         + extras.map { JSONMember(key: $0, value: $1) })
   }
 

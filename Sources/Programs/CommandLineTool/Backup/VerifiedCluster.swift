@@ -2,6 +2,7 @@ internal import Archives
 internal import Configuration
 internal import JSONText
 internal import ProgramKit
+internal import SwarmRuntime
 
 /// The result of `backup verify`: `main` or a single swarm in detail, and the others in brief.
 struct VerifiedCluster {
@@ -14,8 +15,18 @@ struct VerifiedCluster {
 
   init(_ archives: ClusterArchives, trust: Genesis?, requiresAll: Bool, _ console: Console) throws {
     let set = try archives.set(of: archives.names.first ?? Genesis.swarmName, trust: trust)
-    (first, name) = (try VerifiedBackup(set, trust: trust, console), set.last.header.swarmName)
-    (isTrusted, self.requiresAll) = (trust != nil, requiresAll)
+    var rehearsal = try RestoreRehearsal()
+    func verify(_ set: ArchiveSet, trust: Genesis?) throws -> VerifiedBackup {
+      let backup = try VerifiedBackup(set, trust: trust, console)
+      try TemporaryDirectory.with("swarmoracle-verify", console) {
+        try rehearsal.restore(set, in: $0)
+      }
+      return backup
+    }
+    first = try verify(set, trust: trust)
+    name = set.last.header.swarmName
+    isTrusted = trust != nil
+    self.requiresAll = requiresAll
     // A swarm's genesis selects only that swarm.
     guard trust?.swarm == nil else { return }
     let isMain = name == Genesis.swarmName
@@ -28,16 +39,18 @@ struct VerifiedCluster {
       }
     for (name, set) in swarms {
       if let set {
-        others.append((name, Result { try VerifiedBackup(set.get(), trust: nil, console) }))
+        others.append((name, Result { try verify(set.get(), trust: nil) }))
       } else {
         missing.append(name)
       }
     }
+    if isMain { try rehearsal.restoreCluster(set) }
   }
 
   // The errors are in the output.
   private var valid: [VerifiedBackup] { others.compactMap { try? $0.result.get() } }
-  private var isSound: Bool { valid.count == others.count }
+  private var isRestorable: Bool { valid.count == others.count }
+  private var isSound: Bool { isRestorable && ([first] + valid).allSatisfy(\.isSound) }
   var isFailure: Bool {
     !isSound || !([first] + valid).allSatisfy(\.isComplete) || requiresAll && !missing.isEmpty
   }
@@ -66,9 +79,8 @@ struct VerifiedCluster {
       } catch { lines.append(console.colored("swarm \(name): \(error)", .red)) }
     }
     lines += missing.map { console.colored("swarm \($0): missing, no backup of it is here", .red) }
-    let verdict =
-      isFailure
-      ? console.colored(isSound ? "incomplete" : "invalid", .red) : console.colored("valid", .green)
+    let fault = isSound ? "incomplete" : isRestorable ? "damaged, but restorable" : "invalid"
+    let verdict = isFailure ? console.colored(fault, .red) : console.colored("valid", .green)
     let caveat =
       isTrusted || isFailure
       ? "" : ", but only against its own genesis: compare the cluster digest, or pass --genesis"

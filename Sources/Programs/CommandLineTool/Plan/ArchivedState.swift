@@ -15,7 +15,7 @@ struct ArchivedState {
     .flag("all", "also restore all unsigned swarms, with hosts, peerings and messages"),
     BackupCommands.secret,
     .value("genesis", "FILE", "the lost cluster's genesis.json, the only trusted input"),
-    BackupCommands.finalOnly,
+    BackupCommands.finalOnly, BackupCommands.until,
     .flag("allow-copy", "pause webhooks, because the original cluster still runs"),
   ]
 
@@ -28,6 +28,8 @@ struct ArchivedState {
   var missing: [String] = []
   /// The swarms that are left out for lack of `--all`.
   var skipped: [String] = []
+  /// The swarms that were created after the time of `--until`.
+  var later: [String] = []
 
   var exitStatus: Int32 {
     missing.isEmpty && !swarms.contains(where: Self.isSigned)
@@ -35,9 +37,13 @@ struct ArchivedState {
   }
 
   /// Returns the closure that builds the initial members' data and reports its progress.
-  func initialState(_ console: Console) -> ClusterBootstrap.StateBuilder {
+  /// `security` is that of their settings; by default, those of a local cluster.
+  func initialState(security: NodeSecurity = [], _ console: Console)
+    -> ClusterBootstrap.StateBuilder
+  {
     { plan, directory, masterKey in
-      console.error("replaying the backups of \(main.name) up to height \(main.height)")
+      try warn(ofKeeping: masterKey == nil ? security : security.union(.encryptionAtRest), console)
+      announce(main, console)
       let restored = try ClusterRestore.prepare(
         main, trust: trust, for: plan, in: directory, logger: .silent)
       let others = try restoreSwarms(of: restored.genesis, in: directory, masterKey, console)
@@ -56,6 +62,9 @@ struct ArchivedState {
         for name in missing {
           console.error("missing: the swarm \(name), whose data was not found")
         }
+        for name in later {
+          console.error("not restored: the swarm \(name), whose backups are all after --until")
+        }
         guard !skipped.isEmpty else { return }
         console.error(
           "not restored: the swarms \(skipped.joined(separator: ", ")); "
@@ -67,6 +76,20 @@ struct ArchivedState {
       }
       return state
     }
+  }
+
+  private func announce(_ archives: ArchiveSet, _ console: Console) {
+    console.error("replaying the backups of \(archives.name) up to height \(archives.height)")
+    for note in archives.selectionNotes { console.error(note) }
+  }
+
+  private func warn(ofKeeping security: NodeSecurity, _ console: Console) throws {
+    let warnings = main.securityWarnings(keeping: security, try main.control() ?? ControlState()) {
+      $0 == .encryptionAtRest
+        ? "to keep that, restore with --encrypt"
+        : "to keep that, name the new hosts and pass --secure, as with cluster plan"
+    }
+    for warning in warnings { console.error(warning) }
   }
 
   private static func isSigned(_ archives: ArchiveSet) -> Bool {
@@ -85,7 +108,7 @@ struct ArchivedState {
           "missing: the signed swarm \(archives.name), whose hosts must each run swarm restore")
         return nil
       }
-      console.error("replaying the backups of \(archives.name) up to height \(archives.height)")
+      announce(archives, console)
       let original = try ArchivedSwarm(archives).record
       let (hosts, staging) = (
         Array(nodes.prefix(original.intendedHosts)), "\(directory)/swarms/\(original.name)"
@@ -105,15 +128,18 @@ extension ArchivedState {
   init?(_ arguments: ArgumentList) throws {
     let paths = arguments.values("from")
     guard !paths.isEmpty else {
-      for name in ["all", "secret", "genesis", "final-only", "allow-copy"] where arguments.has(name)
-      { throw UsageError("--\(name) requires --from") }
+      for option in Self.options where arguments.has(option.name) {
+        throw UsageError("--\(option.name) requires --from")
+      }
       return nil
     }
     let (archives, trust) = try BackupCommands.archives(paths, arguments)
     self.init(
       main: try archives.set(of: Genesis.swarmName, trust: trust), trust: trust,
       isCopy: arguments.has("allow-copy"))
-    for (name, set) in try archives.swarms(besides: main) {
+    let others = try archives.swarms(besides: main)
+    later = archives.laterNames.filter { name in !others.contains { $0.name == name } }
+    for (name, set) in others {
       if !arguments.has("all") {
         skipped.append(name)
       } else if let set {

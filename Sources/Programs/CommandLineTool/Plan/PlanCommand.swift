@@ -1,5 +1,6 @@
-internal import Platform
+internal import Archives
 internal import Configuration
+internal import Platform
 internal import ProgramKit
 
 /// The `cluster plan` command, which creates the node directories of a multi-host cluster.
@@ -63,8 +64,8 @@ enum PlanCommand {
     _ plan: ClusterPlan, from state: ArchivedState?, _ arguments: ArgumentList, _ console: Console
   ) throws -> Int32 {
     let directory = try Files.absolute(arguments.value("dir") ?? defaultDirectory)
-    try make(
-      plan, in: directory, archives: arguments.has("archives"), with: state?.initialState(console))
+    let builder = state?.initialState(security: NodeSecurity(plan.bootstrap.settings[0]), console)
+    try make(plan, in: directory, archives: arguments.has("archives"), with: builder)
     if let warning = ClusterBootstrap.warning(count: plan.hosts.count) { console.error(warning) }
     if let warning = plan.warning { console.error(warning) }
     console.write(try PlanInstructions(plan, directory: directory).text(console))

@@ -42,7 +42,8 @@ enum SwarmFileCommands {
       The node in DIR becomes the first host. Agents, IDs, tokens, keys and settings survive;
       leases do not, and the swarm gets a new genesis. With --protect it also gets back its
       hosts, validators, peerings and messages; the command then exits 1 if any are missing,
-      and can be repeated. Run this as the user that runs the node.
+      and can be repeated. A signed swarm is refused if this host has finalized more than the
+      backups hold. Run this as the user that runs the node.
       """,
     options: [
       directory, .value("from", "PATH", "the swarm's backups; may be repeated"),
@@ -50,12 +51,15 @@ enum SwarmFileCommands {
       .value("genesis", "FILE", "the old swarm's genesis, the only trusted input"),
       .flag("protect", "also restore hosts, validators, peerings and messages"),
       .value("source", "NAME", "the swarm whose backups to use (default: NAME)"),
-      BackupCommands.finalOnly,
+      BackupCommands.finalOnly, BackupCommands.until,
       .flag("allow-copy", "restore beside the original, with paused webhooks"),
       SwarmInstaller.timeout,
     ] + SwarmInstaller.signedOptions, positionalMax: 1,
     examples: [
-      .init("swarm restore testing --dir swarm/node-1 --from backups", "after the swarm was lost")
+      .init("swarm restore testing --dir swarm/node-1 --from backups", "after the swarm was lost"),
+      .init(
+        "swarm restore testing --dir n1 --from backups --until 2027-01-31T14:30Z",
+        "undo a mistake"),
     ]
   ) { arguments, console in
     let name = try arguments.swarmName()
@@ -73,6 +77,7 @@ enum SwarmFileCommands {
     console.error(
       "replaying the backups of \(set.name) up to height \(set.height), from "
         + CalendarTime.text(milliseconds: set.last.createdMilliseconds))
+    for note in set.selectionNotes { console.error(note) }
     return try installer.install(set, trust: trust)
   }
 }

@@ -16,6 +16,7 @@ struct SwarmInstaller {
     .value(
       "validators", "ID,…", "for a signed swarm, the nodes that each run this command, in order"),
     .value("admin", "ID", "for a signed swarm, the ID of a new key from signing-key create"),
+    .flag("allow-rollback", "for a signed swarm, drop verdicts that only this host's copy has"),
   ]
   private static let requestMilliseconds = 600_000
 
@@ -23,15 +24,18 @@ struct SwarmInstaller {
   private let name: String
   private let protects: Bool
   private let isCopy: Bool
+  private let allowsRollback: Bool
   private let admin: AgentID?
   private let validators: [NodeID]
   private let waitMilliseconds: Int
   private let console: Console
 
   init(_ name: String, protects: Bool, _ arguments: ArgumentList, _ console: Console) throws {
-    (self.name, self.protects, self.console, isCopy) = (
-      name, protects, console, arguments.has("allow-copy")
-    )
+    self.name = name
+    self.protects = protects
+    self.console = console
+    isCopy = arguments.has("allow-copy")
+    allowsRollback = arguments.has("allow-rollback")
     waitMilliseconds = try arguments.milliseconds("timeout", in: 0...86_400_000) ?? 1_800_000
     node = try NodeConfiguration(loading: Files.absolute(arguments.required("dir")))
     admin = arguments.value("admin").flatMap { AgentID(text: $0) }
@@ -49,13 +53,20 @@ struct SwarmInstaller {
     _ = try send(["command": "status"])
   }
 
-  /// Returns the exit status.
-  func install(_ archives: ArchiveSet, trust: Genesis?) throws -> Int32 {
+  /// Returns the exit status. `sources` are the directories that the archives were just made from.
+  func install(_ archives: ArchiveSet, trust: Genesis?, sources: [String] = []) throws -> Int32 {
     let original = try ArchivedSwarm(archives)
     guard trust != nil || !original.record.genesis.isSigned else {
       throw UsageError("a signed swarm is restored only with its trusted --genesis")
     }
-    let (reply, memories) = try create(from: archives, trust: trust)
+    let warnings = archives.securityWarnings(keeping: NodeSecurity(node), original.scope) { _ in
+      "to keep that, restore on a node that has it"
+    }
+    for warning in warnings { console.error(warning) }
+    let check = { try checkRollback(to: archives, of: original.record.genesis, sources: sources) }
+    if let warning = try check() { console.error(warning) }
+    // The original may have run on until it was terminated during the replay.
+    let (reply, memories) = try create(from: archives, trust: trust) { _ = try check() }
     console.line(
       reply["resumed"]?.bool == true
         ? "\(name) was already restored from this data; to start again, terminate it first"
@@ -75,9 +86,34 @@ struct SwarmInstaller {
     return protects && !missing.isEmpty ? ExitStatus.failure : ExitStatus.success
   }
 
-  private func create(from archives: ArchiveSet, trust: Genesis?) throws -> (
-    JSONValue, memories: Int
-  ) {
+  /// Throws if this host's copy of a signed swarm is ahead of the archives, or returns a warning if
+  /// the operator allows that.
+  private func checkRollback(to archives: ArchiveSet, of swarm: SwarmGenesis, sources: [String])
+    throws -> String?
+  {
+    let isBesideOriginal = isCopy && name != swarm.name
+    guard swarm.isSigned, !isBesideOriginal else { return nil }
+    let rollback = try SignedRollback.find(below: archives, on: node) { copy in
+      let isEarlierRun =
+        copy.genesis?.base?.chain == swarm.chain
+        && copy.genesis?.nonce == admin.map(SwarmGenesis.nonce)
+      return isEarlierRun || sources.contains { Files.areSame($0, copy.directory) }
+    }
+    guard let rollback else { return nil }
+    let fact = "this host's copy of \(swarm.name) \(rollback.reason)"
+    guard allowsRollback else {
+      throw WorkFailure(
+        "\(fact), so a question could get a second verdict; continue from that copy with "
+          + "'swarmoracle swarm recover \(rollback.copy.name) --from "
+          + "\(ShellText.quoted(rollback.copy.directory))', or pass --allow-rollback to drop its verdicts"
+      )
+    }
+    return "warning: \(fact); its later verdicts are dropped, and their receipts stay valid"
+  }
+
+  private func create(from archives: ArchiveSet, trust: Genesis?, beforeCommit: () throws -> Void)
+    throws -> (JSONValue, memories: Int)
+  {
     try TemporaryDirectory.withExclusive("swarm", in: "\(node.dataDirectory)/restoring") {
       staging in
       let restored = try SwarmRestore.prepare(
@@ -85,6 +121,7 @@ struct SwarmInstaller {
         under: node.masterKey,
         in: staging)
       let report = try restored.complete([(node.nodeKey, restored.data)], console)
+      try beforeCommit()
       if admin != nil {
         console.error("the new chain ID is \(restored.genesis.chain.digest.hexadecimal)")
         console.error(

@@ -83,7 +83,8 @@ struct SwarmRecoverCommand {
     let installer = try SwarmInstaller(
       arguments.value("as") ?? name, protects: true, arguments, console)
     return try TemporaryDirectory.withExclusive("recovering", in: installer.node.directory) {
-      try installer.install(merge(swarm, in: $0), trust: swarm.genesis)
+      try installer.install(
+        merge(swarm, in: $0), trust: swarm.genesis, sources: swarm.copies.map(\.directory))
     }
   }
 

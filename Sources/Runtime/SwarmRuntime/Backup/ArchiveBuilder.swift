@@ -59,7 +59,7 @@ package struct ArchiveBuilder {
   package struct Control {
     /// As `ControlState.snapshotBytes` writes it; `nil` when there is none.
     let bytes: [UInt8]?
-    let revision: UInt64
+    let position: ControlPosition
     /// Whether no archive has it yet.
     let isNew: Bool
   }
@@ -242,9 +242,12 @@ package struct ArchiveBuilder {
     of source: ArchiveSource, _ body: (Append) throws -> Void
   ) throws -> ArchiveSummary? {
     let pending = try source.pending(above: end, archived: previous?.header.pending ?? Frontier())
+    let origin = ArchiveOrigin(
+      node: configuration.node, security: NodeSecurity(configuration), height: end,
+      control: control.position)
     let header = ArchiveHeader(
       genesis: configuration.genesis, createdMilliseconds: createdMilliseconds,
-      previous: previous?.link, pending: pending.ends)
+      previous: previous?.link, pending: pending.ends, origin: origin)
     let writer = try ArchiveWriter(
       directory: target.directory, header: header, recipients: target.recipients,
       hasMemories: target.memories != nil, afterSync: checkDiskSpace)
@@ -273,7 +276,7 @@ package struct ArchiveBuilder {
     }
     let gaps = try previous?.gaps() ?? MemoryGaps()
     var trailer = try collector?.finish(filling: gaps)
-    trailer?.controlRevision = control.revision
+    trailer?.controlRevision = control.position.revision
     let hasNewMemories = trailer.map {
       $0.inventory.contents + $0.inventory.keys > 0 || $0.gaps != gaps
     }

@@ -29,6 +29,7 @@ final class ArchiveSource {
   /// Small, to keep read transactions short.
   private static let pageBlocks: UInt64 = 16
 
+  private let chain: ChainID
   private let ledger: LedgerReader
   private let lanes: Reader
   /// The hidden answers and escrows. They are read before the lanes, to which a reveal moves them.
@@ -36,9 +37,10 @@ final class ArchiveSource {
   let frontier: Frontier
 
   init(_ configuration: NodeConfiguration) throws {
+    chain = SwarmSetup(configuration).chain
     ledger = try LedgerReader(
-      directory: SwarmSetup(configuration).paths.ledger.installed,
-      chain: SwarmSetup(configuration).chain, tables: Ledger.schemas)
+      directory: SwarmSetup(configuration).paths.ledger.installed, chain: chain,
+      tables: Ledger.schemas)
     lanes = try Reader(reading: SwarmSetup(configuration).paths.swarm.installed)
     withheld = try lanes.withheld()
     frontier = try lanes.frontier()
@@ -55,6 +57,19 @@ final class ArchiveSource {
       return .success(try reads.certifiedBlock(throughEpoch: epoch)?.height)
     }
     return try result.get().flatMap { $0 > height ? $0 : nil }
+  }
+
+  /// Returns the final height, if the blocks above `height` have finalized a write or a verdict.
+  /// An idle chain ends with blocks that only certify earlier ones.
+  func progress(beyond height: UInt64) throws -> UInt64? {
+    guard let end = try finalHeight(above: height) else { return nil }
+    let cursor = ChangeCursor(on: chain, from: height + 1)
+    let hasChanged = try ledger.snapshot { (reads) throws(LedgerError) in
+      if try reads.cut(at: end) != reads.cut(at: height) { return true }
+      let verdicts = try reads.changes(after: cursor, in: [FinalVerdict.schema.number], limit: 1)
+      return !verdicts.changes.isEmpty
+    }
+    return hasChanged ? end : nil
   }
 
   func tipHeight() throws -> UInt64 {

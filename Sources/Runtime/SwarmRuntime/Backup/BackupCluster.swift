@@ -7,8 +7,8 @@ internal import Records
 struct BackupCluster: Sendable {
   /// The setting `backupRecipients`.
   let recipients: [ArchiveRecipient]
-  /// The revision of the control state that the setting is from.
-  let revision: UInt64
+  /// The position of the control state that the setting is from.
+  let position: ControlPosition
   /// The members whose role was set, removed ones included.
   let roles: [ControlMember]
   /// The swarm; `nil` for `main`.
@@ -24,9 +24,15 @@ struct BackupCluster: Sendable {
   var survivors: [NodeConfiguration] = []
 
   /// Describes a cluster whose other members cannot be queried.
-  init(_ state: ControlState) {
+  init(_ state: ControlState, term: UInt64 = 0, standing: ControlPosition.Standing = .committed) {
     recipients = state.settings.backupRecipients.map(ArchiveRecipient.init(key:))
-    revision = state.revision
+    position = ControlPosition(revision: state.revision, term: term, standing: standing)
     roles = state.members
+  }
+
+  /// Whether the control state supersedes an archived one. After a reset of the Raft log, a lower
+  /// revision does.
+  func hasControlState(newerThan revision: UInt64) -> Bool {
+    position.standing == .confirmed ? position.revision != revision : position.revision > revision
   }
 }

@@ -103,8 +103,8 @@ package struct BackupRun: Sendable {
     // An archive that cannot be read does not have the state.
     let archivedRevision = wantsFull ? nil : try? chain?.last.controlRevision()
     let state = ArchiveBuilder.Control(
-      bytes: try control(), revision: cluster.revision,
-      isNew: cluster.revision > archivedRevision ?? 0)
+      bytes: try control(), position: cluster.position,
+      isNew: cluster.hasControlState(newerThan: archivedRevision ?? 0))
     let created = try builder.make(
       after: wantsFull ? nil : plan.previous(in: listing.archives, at: now),
       beyond: wantsFull || !isComplete ? 0 : plan.height(of: listing.archives), control: state)
@@ -127,11 +127,14 @@ package struct BackupRun: Sendable {
 
   /// Backs up a stopped node, with only the memories on its own disk.
   package func runOffline() throws -> BackupOutcome {
-    var state = try StoredControl.state(of: configuration)?.state
+    let log = try StoredControl.state(of: configuration)
+    var state = log?.state
+    var cluster = BackupCluster(state ?? ControlState(), term: log?.term ?? 0, standing: .logged)
     if let genesis = configuration.genesis.swarm, genesis.isSigned, state?.swarm(genesis) == nil {
-      state = try StoredControl.copy(in: configuration.swarmDirectory)
+      let copy = try StoredControl.copy(in: configuration.swarmDirectory)
+      state = copy
+      cluster = BackupCluster(copy)
     }
-    var cluster = BackupCluster(state ?? ControlState())
     cluster.isolationReason =
       "a stopped node has only the spaces that it replicates; back up a running node"
     let swarm = state?.swarms.first { $0.genesis == configuration.genesis.swarm }

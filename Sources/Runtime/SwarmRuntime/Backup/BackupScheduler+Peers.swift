@@ -27,7 +27,11 @@ extension BackupScheduler {
   /// `backupRecipients` is encrypted to the new ones. Without a leader it uses the state as it is.
   func lookUpCluster(_ completion: @escaping (Result<BackupCluster, BackupUnavailable>) -> Void) {
     readSettings(.linearizable) { [self] settings in
-      var cluster = node.withMachine { BackupCluster($0.control.state) }
+      var cluster = node.withMachine {
+        BackupCluster(
+          $0.control.state, term: $0.control.appliedTerm,
+          standing: settings == nil ? .committed : .confirmed)
+      }
       cluster.isCurrent = settings != nil
       cluster.swarm = node.swarmRecord
       guard swarm.protocolVersion >= BackupRequest.protocolVersion else {

@@ -82,7 +82,7 @@ final class StoredMemories: MemorySource {
 
   func query(_ member: NodeID, for request: BackupRequest) throws -> BackupResponse? {
     var request = request
-    request.revision = cluster.revision
+    request.revision = cluster.position.revision
     let local = ([configuration] + cluster.survivors).first { $0.node == member }
     let response =
       if let local { localResponse(request, of: local) } else { cluster.fetch(member, request) }

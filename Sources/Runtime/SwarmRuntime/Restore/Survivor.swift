@@ -2,7 +2,7 @@ package import Configuration
 package import ControlCore
 internal import Encryption
 internal import Platform
-internal import Records
+package import Records
 
 /// One node's copy of a swarm, as a source of a recovery.
 package struct Survivor {
@@ -20,7 +20,9 @@ package struct Survivor {
   /// The node's control state, and the term of its last entry; `nil` if the Raft log is unusable.
   package let log: (state: ControlState, term: UInt64)?
 
-  package var name: String { configuration.genesis.swarm?.name ?? Genesis.swarmName }
+  package var name: String { genesis?.name ?? Genesis.swarmName }
+  /// The swarm's genesis; `nil` for `main`.
+  package var genesis: SwarmGenesis? { configuration.genesis.swarm }
   package var directory: String { configuration.swarmDirectory }
   /// Whether the node may still write to it.
   package var isLive: Bool { isNodeRunning && (state == .hosted || state == .terminated) }
@@ -59,7 +61,7 @@ package struct Survivor {
   }
 
   /// Returns a view of the files that is safe to read. Even a reader of SQLite creates and changes
-  /// files beside the database, so a closed directory is mirrored in `scratch`.
+  /// files beside the database, so a closed directory is copied to `scratch`.
   func readable(in scratch: String) throws -> NodeConfiguration {
     if isLive { return configuration }
     try Files.makeDirectory(scratch, mode: 0o700)
@@ -67,22 +69,18 @@ package struct Survivor {
     where [Genesis.swarmName, "finality"].contains(name)
       || !Files.isDirectory("\(directory)/\(name)")
     {
-      try Self.mirror("\(directory)/\(name)", to: "\(scratch)/\(name)")
+      try Self.copy("\(directory)/\(name)", to: "\(scratch)/\(name)")
     }
     return configuration.located(in: scratch)
   }
 
-  private static func mirror(_ path: String, to target: String) throws {
+  private static func copy(_ path: String, to target: String) throws {
     if Files.isDirectory(path) {
       try Files.makeDirectory(target, mode: 0o700)
       for name in try Files.names(in: path) where !name.hasSuffix("-shm") {
-        try mirror("\(path)/\(name)", to: "\(target)/\(name)")
+        try copy("\(path)/\(name)", to: "\(target)/\(name)")
       }
     } else if try Files.status(of: path).isRegular {
-      // A reader never writes to the database itself. Linking fails across file systems.
-      if path.hasSuffix(".db"), !Files.isLink(path), (try? Files.link(path, to: target)) != nil {
-        return
-      }
       try Files.copyTree(path, to: target)
     }
   }

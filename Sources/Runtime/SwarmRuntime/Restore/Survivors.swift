@@ -78,7 +78,7 @@ package struct Survivors {
         previous =
           try builder.make(
             after: previous,
-            control: .init(bytes: control.snapshotBytes, revision: control.revision, isNew: true))
+            control: .init(bytes: control.snapshotBytes, position: cluster.position, isNew: true))
           ?? previous
       }
     }

@@ -1,0 +1,94 @@
+package import Configuration
+internal import Primitives
+package import Records
+package import Wire
+
+/// The protections that a node gets from its `node.json`. A restore does not carry them over.
+package struct NodeSecurity: OptionSet, Hashable, Sendable {
+  package static let tls = NodeSecurity(rawValue: 1)
+  package static let encryptionAtRest = NodeSecurity(rawValue: 2)
+  package static let closedAccess = NodeSecurity(rawValue: 4)
+
+  package let rawValue: UInt8
+
+  package init(rawValue: UInt8) { self.rawValue = rawValue }
+
+  /// Reads the protections of a planned node.
+  package init(_ settings: NodeSettings) {
+    self = []
+    if settings.apiTLS != nil { insert(.tls) }
+    if settings.masterKeyFile != nil { insert(.encryptionAtRest) }
+    if settings.access != .open { insert(.closedAccess) }
+  }
+
+  /// Reads the protections of an existing node, whose master key may come from its environment.
+  package init(_ node: NodeConfiguration) {
+    self.init(node.settings)
+    if node.masterKey != nil { insert(.encryptionAtRest) }
+  }
+}
+
+/// The position of a control state in its node's Raft log.
+package struct ControlPosition: Hashable, Sendable {
+  /// What the node knew about the state.
+  package enum Standing: UInt8, Sendable {
+    /// It is committed, but the node may have been lagging.
+    case committed
+    /// A leader confirmed that it was the newest.
+    case confirmed
+    /// It is the whole log of a stopped node, whose last entries may never be committed.
+    case logged
+  }
+
+  package let revision: UInt64
+  /// The term of the last entry; 0 if unknown.
+  package let term: UInt64
+  package let standing: Standing
+
+  package init(revision: UInt64, term: UInt64 = 0, standing: Standing = .committed) {
+    self.revision = revision
+    self.term = term
+    self.standing = standing
+  }
+}
+
+/// The node that wrote an archive, and how far its state reached.
+///
+/// It is part of the header, so that a restore can choose among archives without reading them, and
+/// can tell what a damaged one held.
+package struct ArchiveOrigin: Hashable, Sendable {
+  package let node: NodeID
+  package let security: NodeSecurity
+  /// The archive's last height.
+  package let height: UInt64
+  package let control: ControlPosition
+
+  package init(node: NodeID, security: NodeSecurity, height: UInt64, control: ControlPosition) {
+    self.node = node
+    self.security = security
+    self.height = height
+    self.control = control
+  }
+}
+
+extension ArchiveOrigin: WireCodable {
+  package func encode(into writer: inout WireWriter) {
+    writer.write(node.key)
+    writer.write(security.rawValue)
+    writer.writeVariable(height)
+    writer.writeVariable(control.revision)
+    writer.writeVariable(control.term)
+    writer.write(control.standing.rawValue)
+  }
+
+  package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
+    node = NodeID(key: try cursor.readDigest(span))
+    security = NodeSecurity(rawValue: try cursor.readUInt8(span))
+    height = try cursor.readVariable(span, limit: BlockLimits.numberMax)
+    let revision = try cursor.readVariable(span)
+    let term = try cursor.readVariable(span)
+    let tag = try cursor.readUInt8(span)
+    guard let standing = ControlPosition.Standing(rawValue: tag) else { throw .unknownTag(tag) }
+    control = ControlPosition(revision: revision, term: term, standing: standing)
+  }
+}

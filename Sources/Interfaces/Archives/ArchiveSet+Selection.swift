@@ -1,0 +1,140 @@
+package import Configuration
+internal import Primitives
+internal import Records
+
+/// The choice of archives for a restore. It takes the newest of everything, and fails rather than
+/// lose something that only an unusable archive has.
+extension ArchiveSet {
+  /// The options of a selection.
+  package struct Options {
+    /// The secret key, if the archives are encrypted.
+    package var secret: ArchiveSecret?
+    /// Whether to ignore the bundles beyond the final cut.
+    package var isFinalOnly = false
+    /// The Unix time in milliseconds after which backups are left out.
+    package var untilMilliseconds: UInt64?
+    /// Whether to verify the checksums of the chosen archives, and replace those that are corrupt.
+    package var scrubs = true
+
+    package init(secret: ArchiveSecret? = nil) { self.secret = secret }
+
+    func isInTime(_ header: ArchiveHeader) -> Bool {
+      header.createdMilliseconds <= untilMilliseconds ?? .max
+    }
+  }
+
+  /// Selects among the archives of one chain.
+  ///
+  /// - Parameters:
+  ///   - paths: files, and directories to search for `.soar` files.
+  ///   - secret: the secret key, if the archives are encrypted.
+  /// - Throws: `ArchiveError`, which names the file, or an I/O error.
+  package init(_ paths: [String], secret: ArchiveSecret? = nil) throws {
+    try self.init(ArchiveCatalog(paths), at: paths, Options(secret: secret))
+  }
+
+  init(_ all: ArchiveCatalog, at paths: [String], _ options: Options) throws {
+    try Self.checkOneChain(all, at: paths)
+    var catalog = all.filter(options.isInTime) { _ in true }
+    var chain = catalog.bestChain
+    var intact = Set<String>()
+    while options.scrubs, let archive = chain.first(where: { !intact.contains($0.path) }) {
+      do {
+        try archive.scrub { false }
+        intact.insert(archive.path)
+      } catch let error as ArchiveError {
+        catalog = catalog.marking(archive, asDamagedBy: error)
+        chain = catalog.bestChain
+      }
+    }
+    try Self.checkDamage(in: catalog, chain: chain, options)
+    let later = all.archives.filter { !options.isInTime($0.header) }
+    if chain.isEmpty, let earliest = later.first(where: \.isFull) {
+      throw Self.tooEarlyError(earliest)
+    }
+    let height = chain.last?.link.height
+    // Reports the newest orphaned archive, as it matters most.
+    let orphan = (catalog.archives.isEmpty ? later : catalog.archives).last { archive in
+      height.map { archive.link.height > $0 } ?? true
+    }
+    if let orphan { throw Self.missingArchiveError(before: orphan, in: all, after: chain.last) }
+
+    let chainPaths = Set(chain.map(\.path))
+    let others = catalog.archives.filter { !chainPaths.contains($0.path) }.reversed()
+    let candidates =
+      (chain.reversed() + others).map(ControlCandidate.init)
+      + catalog.damaged.compactMap(ControlCandidate.init)
+    self.init(
+      chain: chain, otherArchives: others + catalog.damaged.compactMap(\.summary),
+      laterArchives: later, damage: catalog.errors,
+      controlSources: ControlCandidate.newest(of: candidates), options: options)
+  }
+
+  /// Returns the error that a swarm's first backup is later than the requested time.
+  static func tooEarlyError(_ earliest: ArchiveSummary) -> ArchiveError {
+    ArchiveError(
+      path: earliest.path,
+      reason: "no backup of \(earliest.header.swarmName) was made by that time; this is the "
+        + "earliest, of \(CalendarTime.text(milliseconds: earliest.createdMilliseconds))")
+  }
+
+  private static func checkOneChain(_ catalog: ArchiveCatalog, at paths: [String]) throws {
+    guard let first = catalog.archives.first else {
+      throw catalog.errors.first
+        ?? ArchiveError(
+          path: paths.joined(separator: ", "),
+          reason: "no backups found; backup file names end in \(ArchiveFormat.suffix), "
+            + "and subdirectories are not searched unless a node made them for a swarm")
+    }
+    guard let other = catalog.archives.first(where: { $0.header.chain != first.header.chain })
+    else { return }
+    guard other.header.cluster != first.header.cluster else {
+      throw ArchiveError(
+        path: other.path,
+        reason: "it belongs to another swarm than \(first.path); specify files of one swarm")
+    }
+    throw ArchiveError(
+      path: other.path,
+      reason: "it belongs to cluster \(other.header.title), but \(first.path) belongs to "
+        + "\(first.header.title); specify files of one cluster")
+  }
+
+  /// Throws if a damaged archive may have had more than the intact ones.
+  private static func checkDamage(
+    in catalog: ArchiveCatalog, chain: [ArchiveSummary], _ options: Options
+  ) throws {
+    let pending = catalog.archives.reduce(into: Frontier()) { $0.merge($1.header.pending) }
+    let irreplaceable = catalog.damaged.first { damaged in
+      let hasIntactCopy = catalog.archives.contains { $0.header == damaged.header }
+      return !hasIntactCopy
+        && !damaged.isReplaced(by: chain, pending: options.isFinalOnly ? nil : pending)
+    }
+    guard let error = irreplaceable?.error else { return }
+    guard let last = chain.last else { throw error }
+    throw ArchiveError(
+      path: error.path,
+      reason: "\(error.reason); it may hold more than the intact backups, which reach height "
+        + "\(last.link.height): to restore only those, remove it and the backups that follow it")
+  }
+
+  /// Returns an error that identifies the missing predecessor.
+  private static func missingArchiveError(
+    before last: ArchiveSummary, in catalog: ArchiveCatalog, after end: ArchiveSummary?
+  ) -> ArchiveError {
+    var first = last
+    // Bounded, because forged links could form a cycle.
+    for _ in catalog.archives {
+      guard let archive = catalog.archives.first(where: { $0.link == first.header.previous }) else {
+        break
+      }
+      first = archive
+    }
+    let height = first.header.previous?.height ?? 0
+    let advice =
+      end.map { "; to skip the newer backups, specify the files up to \($0.path)" }
+      ?? "; start with a full backup"
+    return ArchiveError(
+      path: first.path,
+      reason: "it follows a missing backup that ends at height \(height)\(advice)")
+  }
+}

@@ -1,0 +1,65 @@
+internal import Archives
+internal import ControlCore
+internal import Primitives
+
+/// What `backup verify` and a restore tell the operator about the archives that they have chosen.
+extension ArchiveSet {
+  /// One sentence for each archive that is not used as its time would suggest.
+  var selectionNotes: [String] {
+    var notes = damage.map { "warning: \($0); the other backups replace it" }
+    if options.untilMilliseconds != nil { notes += untilNotes }
+    if hasStaleSuccessor {
+      let source = controlSource
+      notes.append(
+        "keys and settings are from \(source.path), of \(Self.time(source.header)): a later "
+          + "backup has older ones")
+    }
+    return notes
+  }
+
+  private var untilNotes: [String] {
+    let chosen =
+      "using the backup of \(Self.time(last.header)), up to height \(height): \(last.path)"
+    let omitted = laterArchives.last.map { newest in
+      let height = laterArchives.reduce(0) { max($0, $1.link.height) }
+      return "later backups left out: \(laterArchives.count), from "
+        + "\(Self.time(laterArchives[0].header)) to \(Self.time(newest.header)), up to height "
+        + "\(height)"
+    }
+    let warning =
+      "warning: erasures after \(Self.time(last.header)) are undone, like all other changes; "
+      + "repeat them after the restore"
+    return [chosen, omitted ?? "no later backup is left out", warning]
+  }
+
+  /// Returns a warning for each protection that the archives' nodes had, and the new ones lack.
+  ///
+  /// - Parameters:
+  ///   - kept: the protections of the new nodes.
+  ///   - state: the restored control state, whose settings can keep access closed.
+  ///   - remedy: the way to get a protection back.
+  /// - Returns: no warning if nothing is dropped.
+  func securityWarnings(
+    keeping kept: NodeSecurity, _ state: ControlState, remedy: (NodeSecurity) -> String
+  ) -> [String] {
+    // Before release 0.10, only the access policy shows that a cluster was planned with --secure.
+    let wasSecure = state.accessPolicy?.isClosed == true
+    var dropped = (security ?? (wasSecure ? [.tls, .encryptionAtRest] : [])).subtracting(kept)
+    if state.settings.isOn(.registration), state.settings.isOn(.reads) {
+      dropped.remove(.closedAccess)
+    }
+    let effects: [(NodeSecurity, String)] = [
+      (.tls, "served the API over TLS, and the new ones send tokens in plain text"),
+      (.encryptionAtRest, "were encrypted at rest, and the new ones are not"),
+      (.closedAccess, "restricted access in node.json, and the new ones do not"),
+    ]
+    let subject = security == nil ? "the old nodes probably" : "the old nodes"
+    return effects.filter { dropped.contains($0.0) }.map { protection, effect in
+      "warning: \(subject) \(effect); \(remedy(protection))"
+    }
+  }
+
+  private static func time(_ header: ArchiveHeader) -> String {
+    CalendarTime.text(milliseconds: header.createdMilliseconds)
+  }
+}

@@ -1,0 +1,221 @@
+"""Which state a restore takes: the newest that it is given, or the last before a mistake.
+
+    python restores.py EXECUTABLE [TEST...]
+"""
+
+import json
+import os
+import secrets
+import shutil
+import unittest
+from datetime import UTC, datetime
+from unittest import mock
+
+import httpx2
+from local_cluster import HTTP, eventually
+from recovery import RecoveryCase
+
+
+class RestoreCase(RecoveryCase):
+    def admin(self, swarm, directory="swarm"):
+        file = "operator.token" if swarm == "main" else f"{swarm}.admin.token"
+        return swarm, (self.home / directory / file).read_text().strip()
+
+    def status(self, agent, path):
+        url = f"{self.apis[0]}/v1/swarms/{agent[0]}{path}"
+        return HTTP.get(url, headers={"Authorization": f"Bearer {agent[1]}"}).status_code
+
+    def settled(self, agent, path, node=1):
+        def read():
+            outcome = self.call(agent, "GET", f"{path}/consensus", node=node)
+            return outcome["settled"] and outcome
+
+        return eventually(read, ignoring=(AssertionError, httpx2.HTTPError))
+
+    def ask(self, agent, **fields):
+        """Returns the path of a new question, which the agent has answered."""
+        body = {"text": "Does this survive?", "minimumAnswers": 1, "deadlineSeconds": 3600} | fields
+        path = "/questions/" + self.call(agent, "POST", "/questions?consistency=final", body)["id"]
+        self.call(agent, "POST", f"{path}/answers?consistency=final", {"value": "yes"})
+        return path
+
+
+class Newest(RestoreCase):
+    def partition_with_a_newer_majority(self):
+        """Returns the node that was the Raft leader, and is now cut off with entries that never commit."""
+        self.start("3")
+        self.agent = self.register("main")
+        self.call(self.agent, "PUT", "/kv/mode", {"value": "old"})
+        leader = HTTP.get(f"{self.apis[0]}/v1/control").json()["leader"]
+        nodes = json.loads((self.home / "swarm/cluster.json").read_text())["nodes"]
+        [lagging] = [node["index"] for node in nodes if node["id"] == leader]
+        others = [node for node in (1, 2, 3) if node != lagging]
+        self.tool(f"cluster partition {others[0]},{others[1]}/{lagging}")
+        for number in range(10):
+            url = f"{self.apis[lagging - 1]}/v1/kv/never-{number}?timeout=1"
+            HTTP.put(url, json={"value": "x"}, headers={"Authorization": f"Bearer {self.agent[1]}"})
+        eventually(lambda: self.call(self.agent, "PUT", "/kv/mode", {"value": "new"}, others[0]), 90, AssertionError)
+        return others[0], lagging
+
+    def restore_both(self, current, lagging):
+        for node in current, lagging:
+            self.tool(f"backup create swarm/node-{node} --to from-{node}")
+        self.tool("cluster down")
+        output = self.start(f"1 --from from-{lagging} --from from-{current}", "new")
+        self.assertIn(f"keys and settings are from from-{current}/", output)
+        self.assertEqual(self.call(self.agent, "GET", "/kv/mode")["value"], "new")
+
+    def test_a_node_that_is_cut_off_reverts_no_key(self):
+        self.restore_both(*self.partition_with_a_newer_majority())
+
+    def test_a_stopped_leader_with_the_longest_log_reverts_no_key(self):
+        nodes = self.partition_with_a_newer_majority()
+        for node in 1, 2, 3:
+            self.tool(f"cluster kill {node}")
+        self.restore_both(*nodes)
+
+    def test_keys_from_after_a_reset_of_the_raft_log_win(self):
+        self.start("1")
+        agent = self.register("main")
+        for _ in range(20):
+            self.call(agent, "PUT", "/kv/mode", {"value": "old"})
+        self.tool("backup create swarm/node-1 --to archives")
+        self.tool("cluster down")
+        shutil.rmtree(self.home / "swarm/node-1/data/control")
+        (self.home / "swarm/node-1/founded").unlink()
+        self.start("")
+        self.call(agent, "PUT", "/kv/mode", {"value": "new"})
+        self.tool("backup create swarm/node-1 --to archives")
+        self.tool("cluster down")
+        self.start("1 --from archives", "new")
+        self.assertEqual(self.call(agent, "GET", "/kv/mode")["value"], "new")
+
+    def test_a_corrupt_archive_is_bridged_and_dropped_encryption_is_named(self):
+        self.start("2 --encrypt")
+        self.encrypt_backups()
+        agent = self.register("main")
+        paths = []
+        for node in 1, 2, 1:
+            paths += self.write(agent, "final")
+            self.tool(f"backup create swarm/node-{node} --to from-{node}")
+        [file] = self.home.glob("from-1/*-full.soar")
+        data = bytearray(file.read_bytes())
+        data[len(data) // 2] ^= 1
+        file.write_bytes(data)
+        self.assertIn("damaged, but restorable", self.tool("backup verify from-1 from-2 --secret backup.secret", 1))
+        self.tool("cluster down")
+        output = self.start("1 --from from-1 --from from-2 --secret backup.secret", "new")
+        self.assertRegex(output, f"warning: .*{file.name}: it is corrupt")
+        self.assertIn("restore with --encrypt", output)
+        self.check(agent, paths)
+
+    def test_dropping_tls_is_named(self):
+        self.start("1")
+        self.tool("cluster plan 127.0.0.1 --secure --dir secure")
+        self.tool("cluster down")
+        settings = json.loads((self.home / "swarm/node-1/node.json").read_text())
+        planned = json.loads((self.home / "secure/node-1/node.json").read_text())["api"]
+        for name in "certificateFile", "privateKeyFile":
+            settings["api"][name] = str(self.home / "secure/node-1" / planned[name])
+        (self.home / "swarm/node-1/node.json").write_text(json.dumps(settings))
+        self.tool("backup create swarm/node-1 --to archives")
+        self.assertIn("over TLS", self.tool("cluster plan 127.0.0.1 --dir plain --from archives"))
+        self.assertNotIn("warning", self.tool("cluster plan 127.0.0.1 --dir again --from archives --secure"))
+
+
+class HiddenAnswers(RestoreCase):
+    def expect_counted(self, agent, path, node):
+        eventually(
+            lambda: self.call(agent, "POST", f"{path}/close?consistency=quorum", {}, node),
+            ignoring=(AssertionError, httpx2.HTTPError),
+        )
+        self.assertEqual(self.settled(agent, path, node)["answersCounted"], 1)
+        name = self.call(agent, "GET", "/agents/me", node=node)["id"]
+        self.assertEqual(self.call(agent, "GET", f"/agents/{name}/statistics", node=node)["answersCounted"], 1)
+
+    def test_they_count_without_the_first_node_of_a_recovered_cluster(self):
+        self.start("4")
+        agents = [self.register("main"), self.create("orders")]
+        for swarm in "main", "orders":
+            self.register(swarm)
+        paths = [self.ask(agent, mode="bft") for agent in agents]
+        self.tool("cluster down")
+        self.tool("swarm recover main --from swarm --dir new --apply")
+        self.addCleanup(self.tool, "cluster down --dir new")
+        for node in 4, 3, 2:
+            self.tool(f"cluster start {node} --dir new")
+        self.apis = [node["api"] for node in json.loads((self.home / "new/cluster.json").read_text())["nodes"]]
+        for agent, path in zip(agents, paths, strict=True):
+            self.expect_counted(agent, path, 2)
+
+    def test_they_count_without_the_host_that_recovered_their_swarm(self):
+        self.start("4")
+        agent = self.create("orders")
+        self.register("orders")
+        path = self.ask(agent, mode="bft")
+        self.tool("swarm terminate orders --force")
+        self.tool("swarm recover orders --from swarm --dir swarm/node-1 --apply")
+        self.tool("cluster kill 1")
+        self.expect_counted(agent, path, 2)
+
+
+class Mistakes(RestoreCase):
+    def test_questions_that_a_mistyped_retention_deleted_come_back(self):
+        self.start("1")
+        before = datetime.now(UTC).isoformat()
+        agents = [self.register("main"), self.create("orders")]
+        paths = [self.ask(agent, closeAfterAnswers=1) for agent in agents]
+        for agent, path in zip(agents, paths, strict=True):
+            self.settled(agent, path)
+        self.tool("backup create swarm --all --to archives")
+        mistake = datetime.now(UTC).isoformat()
+        for agent in agents:
+            self.call(self.admin(agent[0]), "PUT", "/settings/retentionSeconds", {"value": 3})
+        self.create("later")
+        for agent, path in zip(agents, paths, strict=True):
+            eventually(lambda agent=agent, path=path: self.status(agent, path) == 410)
+        self.tool("backup create swarm --all --to archives")
+
+        earliest = json.loads(self.tool("backup list archives -o json"))["archives"][0]["madeAt"]
+        self.assertIn(f"earliest, of {earliest}", self.tool(f"backup verify archives --until {before}", 1))
+        self.assertIn("later backups left out: 1", self.tool(f"backup verify archives --all --until {mistake}"))
+        self.tool("swarm terminate orders --force")
+        output = self.tool(f"swarm restore orders --dir swarm/node-1 --from archives --until {mistake}")
+        self.assertRegex(output, "(?s)using the backup of .*left out: 1.*erasures after")
+        self.check(agents[1], paths[1:])
+        self.tool("cluster down")
+        output = self.start(f"1 --from archives --all --until {mistake}", "new")
+        self.assertIn("not restored: the swarm later", output)
+        for agent, path in zip(agents, paths, strict=True):
+            self.check(agent, [path])
+
+
+class Settings(RestoreCase):
+    """`ReloadTests` has every setting and command; this follows a swarm's settings through real files."""
+
+    def test_the_settings_of_an_upgraded_swarm_survive_a_snapshot_and_two_restores(self):
+        with mock.patch.dict(os.environ, SWARMORACLE_RULES="7"):
+            self.start("1")
+        self.tool("swarm create orders")
+        self.tool("cluster down")
+        self.start("")
+        admin = self.admin("orders")
+        values = {"retentionScope": "all", "keys": "owned", "writesPerMinute": 1000}
+        for name, value in values.items():
+            eventually(lambda n=name, v=value: self.call(admin, "PUT", f"/settings/{n}", {"value": v}), 90, AssertionError)
+        for old, new in ("swarm", "second"), ("second", "third"):
+            operator = self.admin("main", old)
+            snapshots = set(self.home.glob(f"{old}/node-1/data/control/snapshot-*"))
+            while set(self.home.glob(f"{old}/node-1/data/control/snapshot-*")) <= snapshots:
+                self.call(operator, "PUT", "/kv/filler", {"value": secrets.token_hex(30_000)})
+            self.tool(f"cluster down --dir {old}")
+            self.start("", old)
+            self.tool(f"backup create {old} --all --to archives-{old}")
+            self.tool(f"backup verify archives-{old} --all")
+            self.tool(f"cluster down --dir {old}")
+            self.start(f"1 --from archives-{old} --all", new)
+            self.assertLessEqual(values.items(), self.call(admin, "GET", "/settings")["settings"].items())
+
+
+if __name__ == "__main__":
+    unittest.main()
