@@ -163,45 +163,4 @@ extension DrillOperator {
       }
     }
   }
-
-  // MARK: Backup and restore
-
-  private func restore(from node: Int, nodeCount: Int) throws {
-    restoreCount += 1
-    let backups = DrillBackups(context, named: "backups-\(restoreCount)")
-    let acknowledged = clients.writes.value.recent
-    // After a linearizable read the node has applied every command that was acknowledged before.
-    _ = try retry("the Raft log") { try client(of: node).get("/v1/settings") }
-    try backUp(node, to: backups.directory)
-    for member in roster.members { try cluster.kill(member + 1) }
-    clients.writes.update { $0.loseCluster(keeping: acknowledged) }
-    for old in cluster.file.nodes { try Files.removeTree(old.dir) }
-    _ = try backups.verify()
-    let directory = Files.resolve("restored-\(restoreCount)", in: context.directory)
-    try backups.restore(nodes: nodeCount, in: directory, isEncrypted: isEncrypted)
-    try startCluster(in: directory)
-  }
-
-  /// Replaces the cluster with a new one.
-  func startCluster(in directory: String) throws {
-    cluster = try LocalCluster(opening: directory, launcher: context.launcher)
-    try cluster.start(cluster.indices)
-    for index in cluster.file.nodes.indices { try waitUntilReady(index) }
-  }
-
-  /// Backs up all swarms, `main` at a node that holds every write acknowledged so far.
-  private func backUp(_ node: Int, to directory: String) throws {
-    let inspection = NodeInspection(cluster.endpoints)
-    for target in try roster.members.map(inspection.state) {
-      try retry("node \(node + 1) to hold the acknowledged writes") {
-        guard try NodeState.missing(inspection.state(node).syncedFrontier, of: target.frontier) == 0
-        else { throw WorkFailure("it lags") }
-      }
-    }
-    for source in [[self[node].dir], [cluster.directory, "--all"]] {
-      _ = try retry("a backup") {
-        try context.command(["backup", "create", "--to", directory] + source)
-      }
-    }
-  }
 }

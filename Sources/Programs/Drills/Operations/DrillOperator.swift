@@ -2,6 +2,7 @@ internal import Configuration
 internal import Glibc
 internal import LoadKit
 internal import Platform
+internal import Primitives
 internal import ProgramKit
 internal import ScenarioKit
 internal import Simulator
@@ -25,6 +26,8 @@ final class DrillOperator {
   /// Nodes whose host is lost and that are not removed yet.
   var lostNodes: Set<Int> = []
   var restoreCount = 0
+  /// Makes the choices that the plan leaves open.
+  var random: Xoshiro256
   /// The procedures that this host cannot run, with the reasons.
   var skippedProcedures: [String] = []
   /// A strict and a three-host swarm, which live through all episodes.
@@ -34,7 +37,8 @@ final class DrillOperator {
   var signedHosts: [Int] = []
   private var fault: (kind: OperationsPlan.Disturbance.Kind, endMilliseconds: Int)?
 
-  init(_ cluster: LocalCluster, _ context: DrillContext, isEncrypted: Bool) throws {
+  init(_ cluster: LocalCluster, _ context: DrillContext, seed: UInt64, isEncrypted: Bool) throws {
+    random = Xoshiro256(seed: seed, purpose: "operator")
     self.isEncrypted = isEncrypted
     self.context = context
     self.cluster = cluster
@@ -186,14 +190,18 @@ final class DrillOperator {
     switch disturbance.kind {
     case .crash(let node): try crash(node)
     case .pause(let node): try cluster.process(node + 1).send(SIGSTOP)
-    case .partition(let side):
-      var links = LinkFaults(nodeCount: cluster.file.nodes.count, network: nil)
-      links.partition([side, roster.members.filter { !side.contains($0) }])
-      try setLinks(links)
+    case .partition(let side): try isolate(side)
     }
     let start = SystemClock.milliseconds
     fault = (disturbance.kind, start + Int(disturbance.milliseconds))
     while SystemClock.milliseconds < start + Int(disturbance.leadMilliseconds) { try pause() }
+  }
+
+  /// Cuts members off from the others.
+  func isolate(_ side: [Int]) throws {
+    var links = LinkFaults(nodeCount: cluster.file.nodes.count, network: nil)
+    links.partition([side, roster.members.filter { !side.contains($0) }])
+    try setLinks(links)
   }
 
   func waitForEndOfFault() throws {
