@@ -50,12 +50,21 @@ enum LostRows {
         + " AND \(row("old", values)) IS DISTINCT FROM \(row("new", values))")
   }
 
+  /// Raises the rows below the height `$3` that `FeedTable.pageRows` repeats, so that their next
+  /// change does not count as a loss.
+  static func raiseRepeated(_ table: FeedTable) -> String {
+    let keys = table.keyColumns.map { "old.\($0.name) = new.\($0.name)" }
+    return "UPDATE \(table.name) AS old SET height = new.height FROM (\(table.pageRows)) AS new"
+      + " WHERE \(keys.joined(separator: " AND ")) AND old.height < $3"
+  }
+
   /// Deletes the lost rows that are in their table again.
   static func deleteReturned(_ table: FeedTable) -> String {
     let keys = table.keyColumns.map { "live.\($0.name) = (data ->> '\($0.name)')::\($0.kind.sql)" }
     // The cast of a key must not see the rows of other tables.
     return """
-      WITH lost AS MATERIALIZED (SELECT ctid, data FROM lost_rows WHERE table_name = '\(table.name)')
+      WITH lost AS MATERIALIZED (
+        SELECT ctid, data FROM lost_rows WHERE table_name = '\(table.name)')
       DELETE FROM lost_rows WHERE ctid = ANY (ARRAY(
         SELECT lost.ctid FROM lost JOIN \(table.name) AS live ON \(keys.joined(separator: " AND "))
         WHERE data - 'height' = to_jsonb(live) - 'height'))

@@ -125,7 +125,8 @@ extension FeedTable {
       column == "height" ? "height + $2::bigint AS height" : "\(redacted(column)) AS \(column)"
     }
     return "SELECT \(values.joined(separator: ", "))"
-      + " FROM json_to_recordset($1) AS page (\(definitions(height: "bigint"))) WHERE \(isNotErased)"
+      + " FROM json_to_recordset($1) AS page (\(definitions(height: "bigint")))"
+      + " WHERE \(isNotErased)"
   }
 
   /// Merges `pageRows` into the table. A redelivered row changes nothing.
@@ -165,7 +166,8 @@ extension FeedTable {
   private var isNotErased: String {
     switch name {
     case "agents":
-      "(coalesce(name = '\(Redaction.placeholder)', true) OR NOT \(Self.hasNotice(.agent, "page.id")))"
+      "(coalesce(name = '\(Redaction.placeholder)', true)"
+        + " OR NOT \(Self.hasNotice(.agent, "page.id")))"
     case "questions": "NOT \(Self.hasNotice(.question, "page.id"))"
     // open set: the other tables.
     default:

@@ -164,6 +164,7 @@ final class PostgresSink: Sink {
       let page = [Self.json(of: changes, addsHeight: table.addsHeight), heightOffset]
       if mixedBelow != "0", LostRows.tables.contains(where: { $0.name == table.name }) {
         try connection.query(LostRows.moveReplaced(table), page + [mixedBelow])
+        try connection.query(LostRows.raiseRepeated(table), page + [mixedBelow])
       }
       try connection.query(table.merge, page)
     } catch let error as PostgresError where error.isCausedByData {
