@@ -457,7 +457,8 @@ class Raft(Case):
         restore("late", admin)
 
         terminate()
-        self.assertIn("an earlier restore", restore("late", str(uuid.uuid4()), status=1))
+        for next_admin in admin, str(uuid.uuid4()):
+            self.assertIn("an earlier restore", restore("late", next_admin, status=1))
         self.assertIn("verdicts are dropped", restore("early", str(uuid.uuid4()), "--allow-rollback"))
 
     def decide_again(self, genesis):

@@ -59,6 +59,11 @@ struct SwarmInstaller {
     guard trust != nil || !original.record.genesis.isSigned else {
       throw UsageError("a signed swarm is restored only with its trusted --genesis")
     }
+    if let trust, let reason = try archives.genesis().mismatch(with: trust) {
+      throw ArchiveError(
+        path: archives.last.path,
+        reason: "\(reason); each restore gives a swarm a new genesis, so pass that of the last one")
+    }
     let warnings = archives.securityWarnings(keeping: NodeSecurity(node), original.scope) { _ in
       "to keep that, restore on a node that has it"
     }
@@ -95,18 +100,20 @@ struct SwarmInstaller {
     guard swarm.isSigned, !isBesideOriginal else { return nil }
     let rollback = try SignedRollback.find(below: archives, on: node) { copy in
       let isEarlierRun =
-        copy.genesis?.base?.chain == swarm.chain
+        copy.state == .hosted && copy.genesis?.base?.chain == swarm.chain
         && copy.genesis?.nonce == admin.map(SwarmGenesis.nonce)
       return isEarlierRun || sources.contains { Files.areSame($0, copy.directory) }
     }
     guard let rollback else { return nil }
-    let fact = "this host's copy of \(swarm.name) \(rollback.reason)"
+    let fact = "this host's copy of \(rollback.copy.name) \(rollback.reason)"
     guard allowsRollback else {
+      let directory = rollback.copy.directory
       throw WorkFailure(
         "\(fact), so a question could get a second verdict; continue from that copy with "
-          + "'swarmoracle swarm recover \(rollback.copy.name) --from "
-          + "\(ShellText.quoted(rollback.copy.directory))', or pass --allow-rollback to drop its verdicts"
-      )
+          + "'swarmoracle swarm recover \(rollback.copy.name) --from \(ShellText.quoted(directory)) "
+          + "--genesis \(ShellText.quoted("\(directory)/\(Genesis.fileName)")) --apply' and the "
+          + "same --dir, --admin and --validators, as every host must with its own copy; or pass "
+          + "--allow-rollback to drop its verdicts")
     }
     return "warning: \(fact); its later verdicts are dropped, and their receipts stay valid"
   }
@@ -123,6 +130,12 @@ struct SwarmInstaller {
       let report = try restored.complete([(node.nodeKey, restored.data)], console)
       try beforeCommit()
       if admin != nil {
+        let copies = try Survivor.all(of: node, isRunning: true)
+        if copies.contains(where: { $0.genesis == restored.genesis.swarm && $0.state == .orphaned })
+        {
+          throw WorkFailure(
+            "this restore was made before, and terminated; pass a new key as --admin")
+        }
         console.error("the new chain ID is \(restored.genesis.chain.digest.hexadecimal)")
         console.error(
           "its genesis will be \(node.swarmsDirectory)/"

@@ -26,18 +26,16 @@ package struct SignedRollback {
   ) throws -> SignedRollback? {
     guard let genesis = try archives.genesis().swarm else { return nil }
     let copies = try Survivor.all(of: node, isRunning: true)
-    let chains = Self.endangeredChains(by: genesis, among: copies.compactMap(\.genesis))
+    let kept = Self.keptHeights(
+      by: genesis, at: archives.height, among: copies.compactMap(\.genesis))
     for copy in copies where !isIgnored(copy) {
-      guard let chain = copy.genesis?.chain, chains.contains(chain) else { continue }
-      let isSameChain = chain == genesis.chain
+      guard let chain = copy.genesis?.chain, let keptHeight = kept[chain] else { continue }
       do {
         let source = try ArchiveSource(copy.configuration)
-        guard let height = try source.progress(beyond: isSameChain ? archives.height : 0) else {
-          continue
-        }
+        guard let height = try source.progress(beyond: keptHeight) else { continue }
         let reason =
-          isSameChain
-          ? "is final up to height \(height), and the backups only up to \(archives.height)"
+          keptHeight > 0
+          ? "is final up to height \(height), and the backups only up to \(keptHeight)"
           : "is of an earlier restore, and has finalized writes since"
         return SignedRollback(copy: copy, reason: reason)
       } catch {
@@ -47,16 +45,28 @@ package struct SignedRollback {
     return nil
   }
 
-  /// Returns a swarm's chain, and those that were restored from it or from one of its ancestors.
-  private static func endangeredChains(by swarm: SwarmGenesis, among others: [SwarmGenesis])
-    -> Set<ChainID>
-  {
-    var bases: [ChainID: ChainID] = [:]
-    for genesis in others + [swarm] { bases[genesis.chain] = genesis.base?.chain }
+  /// Returns the height up to which a swarm's archives contain each related chain: its own, its
+  /// ancestors, and those that were restored from any of them.
+  private static func keptHeights(
+    by swarm: SwarmGenesis, at height: UInt64, among others: [SwarmGenesis]
+  ) -> [ChainID: UInt64] {
+    var bases: [ChainID: GenesisBase] = [:]
+    for genesis in others + [swarm] { bases[genesis.chain] = genesis.base }
     // A chain's ID is a hash that covers its base, so there is no cycle.
-    func lineage(_ chain: ChainID) -> [ChainID] { Array(sequence(first: chain) { bases[$0] }) }
+    func lineage(_ chain: ChainID) -> [ChainID] {
+      Array(sequence(first: chain) { bases[$0]?.chain })
+    }
     let own = lineage(swarm.chain)
-    let related = others.map(\.chain).filter { lineage($0).last == own.last }
-    return Set(related).subtracting(own.dropFirst())
+    var heights: [ChainID: UInt64] = [:]
+    for other in others where lineage(other.chain).last == own.last { heights[other.chain] = 0 }
+    heights[swarm.chain] = height
+    let names = Dictionary(others.map { ($0.chain, $0.name) }) { first, _ in first }
+    for child in own {
+      guard let base = bases[child] else { continue }
+      // This host was checked when it joined a restore that replaced the swarm, unlike a copy.
+      let wasChecked = names[child] != nil && names[child] == names[base.chain]
+      heights[base.chain] = wasChecked ? nil : base.height
+    }
+    return heights
   }
 }
