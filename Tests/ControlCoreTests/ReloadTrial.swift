@@ -33,10 +33,10 @@ struct ReloadTrial {
     let suspended: [AgentID]
     let webhooks: [WebhookSpec]
 
-    init(_ state: ControlState, settings names: [ControlSetting]) {
+    init(_ state: ControlState, settings names: [ControlSetting], canPause: Bool = true) {
       settings = names.filter { $0 != .retentionSeconds }.map { state.settings[$0] }
       suspended = state.suspendedAgents
-      webhooks = state.webhooks.map(\.spec)
+      webhooks = state.webhooks.filter { canPause || $0.isOpen }.map(\.spec)
       guard case .entries(let entries, _) = state.evaluate(.list(prefix: [])).content else {
         preconditionFailure("a list has entries")
       }
@@ -186,8 +186,9 @@ struct ReloadTrial {
   private func expectContent(of swarm: SwarmRecord, in next: ControlState) throws {
     let restored = try #require(next.swarm(named: swarm.name))
     #expect(restored.settings == swarm.settings)
-    #expect(
-      Content(next.scope(restored.number), settings: ControlSetting.perSwarm)
-        == Content(state.scope(swarm.number), settings: ControlSetting.perSwarm))
+    // Before webhooks could be paused, one that has ended is left out rather than started again.
+    let original = Content(
+      state.scope(swarm.number), settings: ControlSetting.perSwarm, canPause: next.supportsRecovery)
+    #expect(Content(next.scope(restored.number), settings: ControlSetting.perSwarm) == original)
   }
 }

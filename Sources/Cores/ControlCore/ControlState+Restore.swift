@@ -15,7 +15,7 @@ extension ControlState {
   }
 
   /// Restores a cluster's state or a swarm's scope. A scope keeps the protocol version of its
-  /// genesis while the cluster's version admits its commands, so its settings may be of any version.
+  /// genesis while the cluster's version admits its commands, so it may have any setting.
   init(
     decoding bytes: [UInt8], through index: UInt64, bounds: ControlBounds, founders: [NodeID]
   ) throws(WireError) {

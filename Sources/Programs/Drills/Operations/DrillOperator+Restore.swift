@@ -60,8 +60,8 @@ extension DrillOperator {
     }
   }
 
-  /// Cuts off another node, writes a key, and backs up both sides, the lagging one last. Returns the
-  /// key's path; `nil` if Raft cannot spare a node.
+  /// Cuts off another node, writes a key, and backs up both sides, the lagging one last. Returns
+  /// the key's path; `nil` if Raft cannot spare a node.
   private func backUpAcrossPartition(_ node: Int, to directory: String) throws -> String? {
     let spare = roster.members.filter { member in
       member != node && (roster.voters.count > 2 || !roster.voters.contains(member))
