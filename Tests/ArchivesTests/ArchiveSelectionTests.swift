@@ -117,6 +117,18 @@ struct ArchiveSelectionTests {
         ], 9
       ),
       // The Raft log was reset.
+      (
+        [
+          Backup(minute: 0, heights: 1...6, revision: 9),
+          Backup(minute: 1, revision: 2, standing: .logged),
+        ], 2
+      ),
+      (
+        [
+          Backup(minute: 0, heights: 1...6, revision: 9, isLegacy: true),
+          Backup(minute: 1, heights: 7...8, revision: 2, isIncremental: true, isLegacy: true),
+        ], 2
+      ),
       ([Backup(minute: 0, revision: 9, term: 4), Backup(minute: 1, revision: 2)], 2),
       (
         [
@@ -159,6 +171,17 @@ struct ArchiveSelectionTests {
     ])
     try damage(archives[1], .records)
     #expect(errorMessage { _ = try select().control() }?.hasPrefix(archives[1].path) == true)
+  }
+
+  @Test func `an empty file is left out only if its name shows that it is not needed`() throws {
+    let archives = try write([
+      Backup(minute: 0, heights: 1...3), Backup(minute: 1, heights: 1...6), Backup(minute: 2),
+    ])
+    try Files.replace(archives[0].path, with: [])
+    #expect(try select().chain == [archives[2]])
+    try Files.replace(archives[2].path, with: [])
+    #expect(errorMessage { _ = try select() }?.hasPrefix(archives[2].path) == true)
+    #expect(try select(until: 1).chain == [archives[1]])
   }
 
   @Test func `an intact copy replaces a corrupt one`() throws {

@@ -90,6 +90,20 @@ class Newest(RestoreCase):
         self.start("1 --from archives", "new")
         self.assertEqual(self.call(agent, "GET", "/kv/mode")["value"], "new")
 
+    def test_a_later_incremental_does_not_replace_writes_that_were_never_final(self):
+        self.start("2")
+        agent = self.register("main")
+        self.tool("cluster stop 2")
+        for _ in range(3):
+            self.call(agent, "POST", "/questions", {"text": "Is this only in one archive?"})
+            self.tool("backup create swarm/node-1 --to archives")
+        file = min(self.home.glob("archives/*-inc.soar"), key=lambda file: file.stat().st_mtime)
+        file.write_bytes(file.read_bytes()[:-40])
+        self.assertRegex(self.tool("backup verify archives", 1), f"{file.name}: .* it may hold more")
+        file.unlink()
+        self.assertIn("follows a missing backup", self.tool("backup verify archives", 1))
+        self.tool("backup verify archives --final-only")
+
     def test_a_corrupt_archive_is_bridged_and_dropped_encryption_is_named(self):
         self.start("2 --encrypt")
         self.encrypt_backups()
@@ -121,6 +135,23 @@ class Newest(RestoreCase):
         self.tool("backup create swarm/node-1 --to archives")
         self.assertIn("over TLS", self.tool("cluster plan 127.0.0.1 --dir plain --from archives"))
         self.assertNotIn("warning", self.tool("cluster plan 127.0.0.1 --dir again --from archives --secure"))
+
+    def test_swarms_that_cannot_come_back_are_named_and_keep_no_other_from_starting(self):
+        self.start("4")
+        agent = self.create("orders")
+        for options in "late", "shared --signed":
+            self.tool(f"swarm create {options}")
+        for swarm in "main", "orders", "shared":
+            self.tool(f"backup create swarm/node-1 --swarm {swarm} --to archives")
+        until = datetime.now(UTC).isoformat()
+        self.tool("backup create swarm/node-1 --swarm late --to archives")
+        self.tool("cluster down")
+        self.addCleanup(self.tool, "cluster down --dir new")
+        output = self.tool(f"cluster up 1 --dir new --from archives --all --until {until} --detach", 1)
+        self.assertRegex(output, "(?s)node-1 .*missing: the signed swarm shared.*missing: the swarm late")
+        self.assertNotIn("404", output)
+        self.apis = [node["api"] for node in json.loads((self.home / "new/cluster.json").read_text())["nodes"]]
+        self.assertEqual(self.status(agent, "/agents/me"), 200)
 
 
 class HiddenAnswers(RestoreCase):

@@ -1,5 +1,6 @@
 internal import Platform
 internal import Primitives
+internal import Records
 
 /// A catalog of the archives (backup files) at given paths, built from their metadata only.
 package struct ArchiveCatalog {
@@ -74,13 +75,13 @@ package struct ArchiveCatalog {
     restorable = ArchiveCatalog.restorable(archives, predecessors)
   }
 
-  /// Returns the files whose header passes a test, and those without one whose path passes another.
+  /// Returns the files whose header passes a test, and those without one that pass another.
   func filter(
-    _ isIncluded: (ArchiveHeader) -> Bool, orPath isPathIncluded: (String) -> Bool
+    _ isIncluded: (ArchiveHeader) -> Bool, orHeadless isHeadlessIncluded: (DamagedArchive) -> Bool
   ) -> ArchiveCatalog {
     ArchiveCatalog(
       files: files.filter { isIncluded($0.header) },
-      damaged: damaged.filter { $0.header.map(isIncluded) ?? isPathIncluded($0.error.path) })
+      damaged: damaged.filter { $0.header.map(isIncluded) ?? isHeadlessIncluded($0) })
   }
 
   /// Returns the catalog in which a file is known to be corrupt.
@@ -133,6 +134,18 @@ package struct ArchiveCatalog {
 
   /// Whether the archive at an index is full, or has all its predecessors.
   package func isRestorable(_ index: Int) -> Bool { restorable.contains(index) }
+
+  /// Returns the newest archive that adds to a chain, and cannot because one before it is missing.
+  func orphan(after chain: [ArchiveSummary], needsPending: Bool) -> ArchiveSummary? {
+    guard let last = chain.last else { return archives.last }
+    let usable = restorable.map { archives[$0] } + chain
+    let pending = usable.reduce(into: Frontier()) { $0.merge($1.header.pending) }
+    return archives.last { archive in
+      let followsAtLastHeight = archive.header.previous?.height == last.link.height
+      return archive.link.height > last.link.height
+        || needsPending && followsAtLastHeight && !pending.covers(archive.header.pending)
+    }
+  }
 
   /// Returns the predecessor of the archive at an index, if present.
   package func archive(before index: Int) -> ArchiveSummary? {

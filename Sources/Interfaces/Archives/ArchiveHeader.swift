@@ -58,9 +58,12 @@ package struct ArchiveHeader: Hashable, Sendable {
 
   /// Returns the file name for a Unix time: `CLUSTER-20261221T003000Z-full.soar`.
   func fileName(milliseconds: UInt64) -> String {
-    let time = CalendarTime.text(milliseconds: milliseconds).prefix(19)
-      .filter { $0 != "-" && $0 != ":" }
-    return "\(name)-\(time)Z-\(isFull ? "full" : "inc")\(ArchiveFormat.suffix)"
+    "\(name)-\(Self.timeInName(milliseconds))-\(isFull ? "full" : "inc")\(ArchiveFormat.suffix)"
+  }
+
+  /// Returns a Unix time as file names have it, which sorts like the time.
+  static func timeInName(_ milliseconds: UInt64) -> String {
+    CalendarTime.text(milliseconds: milliseconds).prefix(19).filter { $0 != "-" && $0 != ":" } + "Z"
   }
 }
 

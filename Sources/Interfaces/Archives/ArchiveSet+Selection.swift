@@ -21,6 +21,11 @@ extension ArchiveSet {
     func isInTime(_ header: ArchiveHeader) -> Bool {
       header.createdMilliseconds <= untilMilliseconds ?? .max
     }
+
+    func mayBeInTime(_ headless: DamagedArchive) -> Bool {
+      guard let untilMilliseconds, let time = headless.timeInName else { return true }
+      return time <= ArchiveHeader.timeInName(untilMilliseconds)
+    }
   }
 
   /// Selects among the archives of one chain.
@@ -35,7 +40,7 @@ extension ArchiveSet {
 
   init(_ all: ArchiveCatalog, at paths: [String], _ options: Options) throws {
     try Self.checkOneChain(all, at: paths)
-    var catalog = all.filter(options.isInTime) { _ in true }
+    var catalog = all.filter(options.isInTime, orHeadless: options.mayBeInTime)
     var chain = catalog.bestChain
     var intact = Set<String>()
     while options.scrubs, let archive = chain.first(where: { !intact.contains($0.path) }) {
@@ -47,18 +52,22 @@ extension ArchiveSet {
         chain = catalog.bestChain
       }
     }
-    try Self.checkDamage(in: catalog, chain: chain, options)
+    if let lost = catalog.damaged.first(where: {
+      !$0.isReplaced(by: chain, among: catalog.archives)
+    }) {
+      throw Self.irreplaceableError(lost, after: chain.last)
+    }
     let later = all.archives.filter { !options.isInTime($0.header) }
     if chain.isEmpty, let earliest = later.first(where: \.isFull) {
       throw Self.tooEarlyError(earliest)
     }
-    let height = chain.last?.link.height
-    // Reports the newest orphaned archive, as it matters most.
-    let orphan = (catalog.archives.isEmpty ? later : catalog.archives).last { archive in
-      height.map { archive.link.height > $0 } ?? true
+    if let orphan = catalog.orphan(after: chain, needsPending: !options.isFinalOnly)
+      ?? (chain.isEmpty ? later.last : nil)
+    {
+      let cause = catalog.damaged.last { $0.height == orphan.header.previous?.height }
+      throw cause.map { Self.irreplaceableError($0, after: chain.last) }
+        ?? Self.missingArchiveError(before: orphan, in: all, after: chain.last)
     }
-    if let orphan { throw Self.missingArchiveError(before: orphan, in: all, after: chain.last) }
-
     let chainPaths = Set(chain.map(\.path))
     let others = catalog.archives.filter { !chainPaths.contains($0.path) }.reversed()
     let candidates =
@@ -66,7 +75,7 @@ extension ArchiveSet {
       + catalog.damaged.compactMap(ControlCandidate.init)
     self.init(
       chain: chain, otherArchives: others + catalog.damaged.compactMap(\.summary),
-      laterArchives: later, damage: catalog.errors,
+      laterArchives: later, damaged: catalog.damaged,
       controlSources: ControlCandidate.newest(of: candidates), options: options)
   }
 
@@ -99,22 +108,15 @@ extension ArchiveSet {
         + "\(first.header.title); specify files of one cluster")
   }
 
-  /// Throws if a damaged archive may have had more than the intact ones.
-  private static func checkDamage(
-    in catalog: ArchiveCatalog, chain: [ArchiveSummary], _ options: Options
-  ) throws {
-    let pending = catalog.archives.reduce(into: Frontier()) { $0.merge($1.header.pending) }
-    let irreplaceable = catalog.damaged.first { damaged in
-      let hasIntactCopy = catalog.archives.contains { $0.header == damaged.header }
-      return !hasIntactCopy
-        && !damaged.isReplaced(by: chain, pending: options.isFinalOnly ? nil : pending)
-    }
-    guard let error = irreplaceable?.error else { return }
-    guard let last = chain.last else { throw error }
-    throw ArchiveError(
-      path: error.path,
-      reason: "\(error.reason); it may hold more than the intact backups, which reach height "
-        + "\(last.link.height): to restore only those, remove it and the backups that follow it")
+  /// Returns the error that a damaged archive may have had more than the intact ones.
+  static func irreplaceableError(_ damaged: DamagedArchive, after end: ArchiveSummary?)
+    -> ArchiveError
+  {
+    guard let end else { return damaged.error }
+    return ArchiveError(
+      path: damaged.error.path,
+      reason: "\(damaged.error.reason); it may hold more than the intact backups, which reach "
+        + "height \(end.link.height): copy it again, or remove it to accept the loss")
   }
 
   /// Returns an error that identifies the missing predecessor.

@@ -13,11 +13,16 @@ package struct ArchiveSet {
   let otherArchives: [ArchiveSummary]
   /// The archives that were made after the requested time, oldest first.
   package let laterArchives: [ArchiveSummary]
-  /// The errors of the archives that others replace.
-  package let damage: [ArchiveError]
+  /// The archives that others replace.
+  let damaged: [DamagedArchive]
   /// The archives that have the newest control state, the preferred one first.
   let controlSources: [ControlCandidate]
   package let options: Options
+  /// The number of archives after the requested time of other swarms that had this one's name.
+  package internal(set) var namesakeArchiveCount = 0
+
+  /// The errors of the archives that others replace.
+  package var damage: [ArchiveError] { damaged.map(\.error) }
 
   /// The chain's newest archive.
   package var last: ArchiveSummary { chain[chain.count - 1] }

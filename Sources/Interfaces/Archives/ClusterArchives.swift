@@ -35,9 +35,10 @@ package struct ClusterArchives {
     return names.filter { !inTime.contains($0) }
   }
 
-  /// Returns the number of chains that had a name.
+  /// Returns the number of chains that had a name by the requested time.
   package func chainCount(of name: String) -> Int {
-    Set(catalog.archives.filter { $0.header.swarmName == name }.map(\.header.chain)).count
+    let headers = catalog.archives.map(\.header).filter(options.isInTime)
+    return Set(headers.filter { $0.swarmName == name }.map(\.chain)).count
   }
 
   /// Returns the archives of the trusted genesis's swarm, or else of the newest swarm with a name.
@@ -62,8 +63,9 @@ package struct ClusterArchives {
     return try set(ofChains: Set(foreign.map(\.chain) + [newest.chain]))
   }
 
-  /// Returns the cluster's other swarms by name, each with its archives or `nil` if it has none.
-  /// They are those that `main` lists, and those that it cannot know to be terminated.
+  /// Returns the cluster's other swarms by name, each with its archives or `nil` if it has none by
+  /// the requested time. They are those that `main` lists, and those that it cannot know to be
+  /// terminated.
   package func swarms(besides main: ArchiveSet) throws -> [(
     name: String, archives: Result<ArchiveSet, any Error>?
   )] {
@@ -74,10 +76,9 @@ package struct ClusterArchives {
     let current = catalog.archives.filter { archive in
       let other = archive.header
       guard other.cluster == header.cluster, other.chain != header.chain,
-        !terminated.contains(other.chain)
+        !terminated.contains(other.chain), options.isInTime(other)
       else { return false }
       if state.swarm(named: other.name)?.chain == other.chain { return true }
-      guard options.isInTime(other) else { return false }
       return !hasInventory || other.createdMilliseconds >= header.createdMilliseconds
         || ControlCandidate(archive).revision > state.revision
     }
@@ -87,7 +88,7 @@ package struct ClusterArchives {
     }
   }
 
-  /// Returns a header of the last swarm that had a name at the requested time, or else of the first.
+  /// Returns a header of the swarm that had a name at the requested time, or else of the first.
   private func newestGeneration(of archives: [ArchiveSummary]) -> ArchiveHeader? {
     let inTime = archives.filter { options.isInTime($0.header) }
     guard Set(inTime.map(\.header.chain)).count > 1 else {
@@ -103,12 +104,18 @@ package struct ClusterArchives {
     let directories = Set(own.map { Files.parent(of: $0.path) })
     let files = catalog.filter {
       chains.contains($0.chain)
-    } orPath: { path in
+    } orHeadless: { damaged in
+      let path = damaged.error.path
       // It may be this swarm's newest, unless it is elsewhere or named after another.
       let owners = allNames.filter { Files.name(of: path).contains("\($0)-2") }
       let isBeside = directories.contains(Files.parent(of: path)) || paths.contains(path)
       return isBeside && (owners.isEmpty || !owners.isDisjoint(with: ownNames))
     }
-    return try ArchiveSet(files, at: paths, options)
+    var set = try ArchiveSet(files, at: paths, options)
+    set.namesakeArchiveCount = catalog.archives.map(\.header).count {
+      $0.swarmName == set.last.header.swarmName && !chains.contains($0.chain)
+        && !options.isInTime($0)
+    }
+    return set
   }
 }

@@ -23,6 +23,7 @@ struct ControlCandidate {
     // Revisions start again when a Raft log is reset or cut off.
     let recent = candidates.filter { candidate in
       !confirmed.contains { $0.seemsLater(than: candidate) && !candidate.follows($0, predecessors) }
+        && !candidates.contains { $0.wasReset(since: candidate, predecessors) }
     }
     // A deposed leader's log can be the longest, and still lack what its successor committed.
     let term = recent.compactMap(\.header.origin?.control.term).max() ?? 0
@@ -42,6 +43,18 @@ struct ControlCandidate {
       return height >= other.height && time > otherTime
     }
     return height > other.height && time > otherTime + Self.clockSkewMilliseconds
+  }
+
+  /// Whether the node's revision has fallen while its ledger grew. A node that is cut off, or is
+  /// still fetching its Raft log, finalizes nothing.
+  private func wasReset(since other: ControlCandidate, _ predecessors: [ArchiveLink: ArchiveLink])
+    -> Bool
+  {
+    guard revision < other.revision, height > other.height else { return false }
+    guard let node = header.origin?.node, let otherNode = other.header.origin?.node else {
+      return follows(other, predecessors)
+    }
+    return node == otherNode && header.createdMilliseconds > other.header.createdMilliseconds
   }
 
   /// Whether this backup continues another, as after a clock was set back.

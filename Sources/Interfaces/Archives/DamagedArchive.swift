@@ -1,3 +1,4 @@
+internal import Platform
 internal import Records
 
 /// A file that is named like an archive and cannot be read whole, with what is known about it.
@@ -27,18 +28,37 @@ package struct DamagedArchive: Sendable {
     height = header?.origin?.height ?? (try? file?.readEnd().height)
   }
 
-  /// Returns whether intact archives hold the blocks and pending bundles that this one had.
+  /// The time in its file name, as `20270131T143005Z`; `nil` if it was renamed.
+  var timeInName: String? {
+    let words = Files.name(of: error.path).split(separator: "-")
+    return words.dropLast().last.flatMap { $0.count == 16 && $0.last == "Z" ? String($0) : nil }
+  }
+
+  /// Returns whether intact archives hold the blocks that this one had. Its pending bundles can be
+  /// checked only once the final cut is known; see `PendingBundles`.
   ///
   /// - Parameters:
   ///   - chain: the chain that a restore would use instead.
-  ///   - pending: the pending bundles of all intact archives; `nil` if they are not wanted.
-  func isReplaced(by chain: [ArchiveSummary], pending: Frontier?) -> Bool {
-    guard let height, let last = chain.last, height <= last.link.height else { return false }
-    // Without the final cut at a greater height, it is unknown which bundles have become final.
-    guard height == last.link.height, let header else { return true }
+  ///   - archives: all intact archives.
+  /// - Returns: `false` if that is unknown.
+  func isReplaced(by chain: [ArchiveSummary], among archives: [ArchiveSummary]) -> Bool {
+    guard let last = chain.last else { return false }
+    if archives.contains(where: { $0.header == header }) { return true }
+    guard let height else { return isReplacedByName(among: archives) }
+    guard height == last.link.height, let header else { return height <= last.link.height }
     // An incremental archive without blocks exists for its control state, whose revision only a
     // newer header has.
-    if header.origin == nil, header.previous == last.link { return false }
-    return pending?.covers(header.pending) ?? true
+    return header.origin != nil || header.previous != last.link
+  }
+
+  /// Whether a copy elsewhere has its name, or its directory has a later full backup.
+  private func isReplacedByName(among archives: [ArchiveSummary]) -> Bool {
+    guard let timeInName else { return false }
+    return archives.contains { archive in
+      guard Files.parent(of: archive.path) == Files.parent(of: error.path) else {
+        return archive.fileName == Files.name(of: error.path)
+      }
+      return archive.isFull && ArchiveHeader.timeInName(archive.createdMilliseconds) > timeInName
+    }
   }
 }

@@ -31,7 +31,10 @@ package final class PendingBundles {
     database = try SQLiteFile(path: "\(scratch ?? "")/pending.db").open(
       scratch == nil ? .memory : .bulk)
     try database.execute(
-      "CREATE TABLE pending (time INTEGER, digest BLOB, bundle BLOB, UNIQUE (time, digest))")
+      """
+      CREATE TABLE pending (
+        time INTEGER, digest BLOB, lane BLOB, number INTEGER, bundle BLOB, UNIQUE (time, digest))
+      """)
   }
 
   /// Keeps a record if it is a pending bundle, and returns whether it is one.
@@ -39,9 +42,10 @@ package final class PendingBundles {
     guard case .pending(let bundle) = record else { return false }
     collected.advance(bundle.header.lane, to: bundle.header.number)
     try database.run(
-      "INSERT OR IGNORE INTO pending VALUES (?, ?, ?)",
+      "INSERT OR IGNORE INTO pending VALUES (?, ?, ?, ?, ?)",
       [
         .integer(Int64(bundle.header.firstTime.raw)), .bytes(bundle.digest.bytes),
+        .bytes(bundle.header.lane.digest.bytes), .integer(Int64(clamping: bundle.header.number)),
         .bytes(bundle.encoded),
       ])
     return true
@@ -56,6 +60,12 @@ package final class PendingBundles {
     guard !archives.options.isFinalOnly else { return report }
     let finalCut = heads.reduce(into: Frontier()) { $0[$1.lane] = $1.number }
     report.dropped = try collectOthers(beyond: finalCut)
+    for damaged in archives.damaged {
+      guard let pending = damaged.header?.pending, try !holds(pending, beyond: finalCut) else {
+        continue
+      }
+      throw ArchiveSet.irreplaceableError(damaged, after: archives.last)
+    }
     let swarm = genesis.swarmID
     let rows = try database.prepare("SELECT bundle FROM pending ORDER BY time, digest")
     while try rows.step() {
@@ -85,10 +95,25 @@ package final class PendingBundles {
     return report
   }
 
+  /// Whether every bundle between the final cut and a frontier has been collected. An incremental
+  /// archive's frontier includes the bundles of its predecessors, so it says nothing about gaps.
+  private func holds(_ frontier: Frontier, beyond finalCut: Frontier) throws -> Bool {
+    try frontier.entries.allSatisfy { entry in
+      let final = Int64(clamping: finalCut[entry.lane])
+      let last = Int64(clamping: entry.number)
+      guard last > final else { return true }
+      let count = try database.integer(
+        "SELECT count(DISTINCT number) FROM pending WHERE lane = ? AND number > ? AND number <= ?",
+        [.bytes(entry.lane.digest.bytes), .integer(final), .integer(last)])
+      return count == last - final
+    }
+  }
+
   /// Reads the other nodes' archives that add bundles, and returns the number that are unreadable.
   private func collectOthers(beyond finalCut: Frontier) throws -> UInt64 {
     collected.merge(finalCut)
-    let known = collected
+    // A chain that bridges a damaged archive may have gaps.
+    let known = archives.damaged.isEmpty ? collected : finalCut
     var announced = Frontier()
     for archive in archives.otherArchives where !known.covers(archive.header.pending) {
       announced.merge(archive.header.pending)

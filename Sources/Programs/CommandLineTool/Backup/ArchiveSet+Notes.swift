@@ -7,7 +7,7 @@ extension ArchiveSet {
   /// One sentence for each archive that is not used as its time would suggest.
   var selectionNotes: [String] {
     var notes = damage.map { "warning: \($0); the other backups replace it" }
-    if options.untilMilliseconds != nil { notes += untilNotes }
+    if let until = options.untilMilliseconds { notes += self.notes(until: until) }
     if hasStaleSuccessor {
       let source = controlSource
       notes.append(
@@ -17,9 +17,10 @@ extension ArchiveSet {
     return notes
   }
 
-  private var untilNotes: [String] {
+  private func notes(until: UInt64) -> [String] {
     let chosen =
-      "using the backup of \(Self.time(last.header)), up to height \(height): \(last.path)"
+      "using the backup of \(Self.time(last.header)), the last by "
+      + "\(CalendarTime.text(milliseconds: until)), up to height \(height): \(last.path)"
     let omitted = laterArchives.last.map { newest in
       let height = laterArchives.reduce(0) { max($0, $1.link.height) }
       return "later backups left out: \(laterArchives.count), from "
@@ -29,7 +30,11 @@ extension ArchiveSet {
     let warning =
       "warning: erasures after \(Self.time(last.header)) are undone, like all other changes; "
       + "repeat them after the restore"
-    return [chosen, omitted ?? "no later backup is left out", warning]
+    let namesakes =
+      namesakeArchiveCount == 0
+      ? nil : "backups of later swarms with this name left out: \(namesakeArchiveCount)"
+    let omissions = [omitted, namesakes].compactMap(\.self)
+    return [chosen] + (omissions.isEmpty ? ["no later backup is left out"] : omissions) + [warning]
   }
 
   /// Returns a warning for each protection that the archives' nodes had, and the new ones lack.

@@ -5,7 +5,8 @@ internal import ProgramKit
 /// A point in time on the command line: RFC 3339, and its variants in logs, in the output of
 /// `date --rfc-3339` and in the names of backups.
 package enum TimeArgument {
-  /// Returns Unix milliseconds. A time without an offset is in this host's time zone.
+  /// Returns Unix milliseconds. A time without an offset is in this host's time zone. A whole
+  /// second, as in the name of a backup, lasts until its last millisecond.
   package static func milliseconds(_ text: String, of option: String) throws -> UInt64 {
     let parts = parts(of: text)
     guard let parts, let time = CalendarTime.milliseconds(parts.time + (parts.offset ?? "Z")) else {
@@ -32,7 +33,9 @@ package enum TimeArgument {
     var time = "\(century)\(year)-\(month)-\(day)T"
     if let hour = field(after: "T ") {
       guard let minute = field(after: ":") else { return nil }
-      time += "\(hour):\(minute):\(field(after: ":") ?? "00")"
+      let second = field(after: ":")
+      let hasFraction = rest.first == "." || rest.first == ","
+      time += "\(hour):\(minute):\(second ?? "00")\(second == nil || hasFraction ? "" : ".999")"
     } else {
       time += "00:00:00"
     }

@@ -14,12 +14,12 @@ struct VerifiedBackup {
 
   init(_ archives: ArchiveSet, trust: Genesis?, _ console: Console) throws {
     self.archives = archives
-    let scratch = try TemporaryDirectory.make("swarmoracle-verify")
-    defer { TemporaryDirectory.remove(scratch, console) }
-    let index = try ArchivedMemories(archives, scratch: scratch)
-    chain = try ArchiveVerifier.check(
-      archives, trust: trust, scratch: scratch, observe: index.collect)
-    memories = try index.finish(at: SystemClock.wallMilliseconds)
+    (chain, memories) = try TemporaryDirectory.withScratch(console) { scratch in
+      let index = try ArchivedMemories(archives, scratch: scratch)
+      let chain = try ArchiveVerifier.check(
+        archives, trust: trust, scratch: scratch, observe: index.collect)
+      return (chain, try index.finish(at: SystemClock.wallMilliseconds))
+    }
   }
 
   /// Whether no archive that a restore would prefer is damaged.

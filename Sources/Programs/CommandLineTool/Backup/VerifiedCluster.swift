@@ -18,9 +18,7 @@ struct VerifiedCluster {
     var rehearsal = try RestoreRehearsal()
     func verify(_ set: ArchiveSet, trust: Genesis?) throws -> VerifiedBackup {
       let backup = try VerifiedBackup(set, trust: trust, console)
-      try TemporaryDirectory.with("swarmoracle-verify", console) {
-        try rehearsal.restore(set, in: $0)
-      }
+      try TemporaryDirectory.withScratch(console) { try rehearsal.restore(set, in: $0) }
       return backup
     }
     first = try verify(set, trust: trust)
@@ -78,7 +76,10 @@ struct VerifiedCluster {
         lines += ([backup.summary] + backup.warnings).map { "swarm \(name): \($0)" }
       } catch { lines.append(console.colored("swarm \(name): \(error)", .red)) }
     }
-    lines += missing.map { console.colored("swarm \($0): missing, no backup of it is here", .red) }
+    let time = first.archives.options.untilMilliseconds == nil ? "" : " from before --until"
+    lines += missing.map {
+      console.colored("swarm \($0): missing, no backup of it is here\(time)", .red)
+    }
     let fault = isSound ? "incomplete" : isRestorable ? "damaged, but restorable" : "invalid"
     let verdict = isFailure ? console.colored(fault, .red) : console.colored("valid", .green)
     let caveat =

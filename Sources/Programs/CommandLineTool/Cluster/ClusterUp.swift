@@ -73,7 +73,7 @@ struct ClusterUp {
   private func waitForRestoredSwarms(_ cluster: LocalCluster) throws {
     var backoff = Backoff(milliseconds: cluster.readyMilliseconds)
     let client = cluster.credentials.client(cluster.endpoints, retryPolicy: .faultTolerant)
-    for swarm in state?.swarms ?? [] {
+    for swarm in state?.unsignedSwarms ?? [] {
       while try client.get("/v1/swarms/\(swarm.name)/health")["hosts"]?.array?.contains(where: {
         $0["ready"]?.bool != true
       }) == true, backoff.wait() {}

@@ -31,8 +31,11 @@ struct ArchivedState {
   /// The swarms that were created after the time of `--until`.
   var later: [String] = []
 
+  /// The swarms that come back with the cluster.
+  var unsignedSwarms: [ArchiveSet] { swarms.filter { !Self.isSigned($0) } }
+
   var exitStatus: Int32 {
-    missing.isEmpty && !swarms.contains(where: Self.isSigned)
+    missing.isEmpty && unsignedSwarms.count == swarms.count
       ? ExitStatus.success : ExitStatus.failure
   }
 
@@ -60,7 +63,8 @@ struct ArchivedState {
             hosts.map { ($0.key, "\($0.data)/swarms/\(genesis.directoryName)") }, console)
         }
         for name in missing {
-          console.error("missing: the swarm \(name), whose data was not found")
+          let time = main.options.untilMilliseconds == nil ? "" : " in a backup by --until"
+          console.error("missing: the swarm \(name), whose data was not found\(time)")
         }
         for name in later {
           console.error("not restored: the swarm \(name), whose backups are all after --until")
