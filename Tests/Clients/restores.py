@@ -233,7 +233,8 @@ class Settings(RestoreCase):
         admin = self.admin("orders")
         values = {"retentionScope": "all", "keys": "owned", "writesPerMinute": 1000}
         for name, value in values.items():
-            eventually(lambda n=name, v=value: self.call(admin, "PUT", f"/settings/{n}", {"value": v}), 90, AssertionError)
+            request = admin, "PUT", f"/settings/{name}", {"value": value}
+            eventually(lambda request=request: self.call(*request), 90, AssertionError)
         for old, new in ("swarm", "second"), ("second", "third"):
             operator = self.admin("main", old)
             snapshots = set(self.home.glob(f"{old}/node-1/data/control/snapshot-*"))

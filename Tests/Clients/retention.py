@@ -167,7 +167,7 @@ class Retention(ExportCase):
         self.tool(f"erase question {reopened} {self.admin}")
         self.tool(f"erase agent {self.members[0]['id']} {self.admin}")
         self.tool(f"export {database.flags} --once")
-        texts = database.query("SELECT data ->> 'value' AS value FROM lost_rows WHERE table_name = 'answers' ORDER BY 1")
+        texts = database.query("SELECT data->>'value' AS value FROM lost_rows WHERE table_name = 'answers' ORDER BY 1")
         self.assertEqual([row["value"] for row in texts], ["", "c", "c"])
 
     def test_a_repeated_answer_has_one_row_after_restores_of_unknown_height(self):
