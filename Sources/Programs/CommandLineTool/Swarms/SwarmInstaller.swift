@@ -110,7 +110,8 @@ struct SwarmInstaller {
       let directory = rollback.copy.directory
       throw WorkFailure(
         "\(fact), so a question could get a second verdict; continue from that copy with "
-          + "'swarmoracle swarm recover \(rollback.copy.name) --from \(ShellText.quoted(directory)) "
+          + "'swarmoracle swarm recover \(rollback.copy.name) "
+          + "--from \(ShellText.quoted(directory)) "
           + "--genesis \(ShellText.quoted("\(directory)/\(Genesis.fileName)")) --apply' and the "
           + "same --dir, --admin and --validators, as every host must with its own copy; or pass "
           + "--allow-rollback to drop its verdicts")
