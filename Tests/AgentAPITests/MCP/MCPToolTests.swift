@@ -57,6 +57,8 @@ struct MCPToolTests {
     #expect(try client.call("list_answers", ["question": .string(id)]).text.contains("Canberra"))
     let consensus = try client.call("consensus", ["question": .string(id)])
     #expect(consensus.text.hasPrefix("The question is open, with "), "\(consensus.text)")
+    let summary = consensus.result["structuredContent"]?["summary"]?.string
+    #expect(summary?.hasPrefix("The question is open") == true)
   }
 
   @Test(arguments: [#"\n"#, #"\r"#, #"\u2028"#, #"\u2029"#, #"\u0085"#])

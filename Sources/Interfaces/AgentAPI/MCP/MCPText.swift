@@ -1,4 +1,6 @@
 internal import JSONText
+internal import Primitives
+internal import Records
 internal import ServiceKit
 
 /// The plain-text rendering of results for LLMs: one line per field, without JSON punctuation.
@@ -19,6 +21,12 @@ enum MCPText {
     limits.stringBytesMax = json.count
     // It cannot fail, and `null` would only shorten the text.
     return (try? JSONValue.parse(json, limits: limits)) ?? .null
+  }
+
+  /// Whether a result has such fields, and no summary that says what holds.
+  static func hasDeprecatedFields(_ value: JSONValue) -> Bool {
+    value["phase"] != nil && value["summary"] == nil
+      && deprecatedFields.contains { value[$0] != nil }
   }
 
   /// Renders a whole result.
@@ -82,6 +90,15 @@ enum MCPText {
         "The question is open, with \(count); "
         + "this may change at \(format(view["endsAt"])).\(leader)"
     }
+  }
+
+  /// Says who can read a stored memory, and how to find it.
+  static func rememberSummary(_ view: JSONValue) -> String {
+    let space = format(view["space"])
+    return space == SpaceID.common.description
+      ? "Stored in the space common, which every agent can read."
+      : "Stored in the space \(space), which only its owner and its readers can read. Unless"
+        + " that is your own, recall needs it in spaces."
   }
 
   /// Introduces recalled memories, marking them as data rather than instructions.

@@ -25,6 +25,21 @@ struct MCPTool: Sendable {
     case destructive(isIdempotent: Bool)
   }
 
+  /// An argument whose default a model must know.
+  struct Default: Sendable {
+    let field: String
+    /// `nil` for the endpoint's.
+    let value: JSONValue?
+    /// The field's description in the schema.
+    let note: String
+
+    init(_ field: String, _ value: JSONValue?, _ note: String) {
+      self.field = field
+      self.value = value
+      self.note = note
+    }
+  }
+
   let name: String
   let title: String
   let effect: Effect
@@ -36,12 +51,13 @@ struct MCPTool: Sendable {
   let isBrief: Bool
   /// The request fields listed in the input schema; `nil` for all.
   let exposedFields: [String]?
+  let defaults: [Default]
 
   init(
     _ name: String, _ title: String, _ effect: Effect, _ implementation: Implementation,
     _ description: String,
     firstLine: (@Sendable (JSONValue) -> String)? = nil, isBrief: Bool = false,
-    exposedFields: [String]? = nil
+    exposedFields: [String]? = nil, defaults: [Default] = []
   ) {
     self.name = name
     self.title = title
@@ -51,6 +67,7 @@ struct MCPTool: Sendable {
     self.firstLine = firstLine
     self.isBrief = isBrief
     self.exposedFields = exposedFields
+    self.defaults = defaults
   }
 
   /// The routes of its endpoints.
@@ -96,7 +113,8 @@ struct MCPTool: Sendable {
         fields.append(
           FieldRule(
             field.name, field.kind, isRequired: field.isRequired && routes.count == 1,
-            defaultValue: field.defaultValue, field.note))
+            defaultValue: field.defaultValue,
+            defaults.first { $0.field == field.name }?.note ?? field.note))
       }
     }
     if case .outcome = implementation { fields.append(MCPOutcomeWait.rule) }
@@ -125,14 +143,17 @@ struct MCPTool: Sendable {
     }
   }
 
-  /// Coerces arguments to their declared types, and drops null ones.
+  /// Coerces arguments to their declared types, drops null ones, and adds the defaults.
   func normalized(_ arguments: [JSONMember]) -> [JSONMember] {
     let fieldRules =
       fields + routes.flatMap { $0.endpoint.query.fields + ($0.endpoint.body?.fields ?? []) }
-    return arguments.compactMap { entry in
+    let given: [JSONMember] = arguments.compactMap { entry in
       let value = fieldRules.first { $0.name == entry.key }?.coerce(entry.value) ?? entry.value
       return value.isNull ? nil : JSONMember(key: entry.key, value: value)
     }
+    let absent = defaults.filter { entry in !given.contains { $0.key == entry.field } }
+    return given
+      + absent.compactMap { entry in entry.value.map { JSONMember(key: entry.field, value: $0) } }
   }
 
   /// Builds an endpoint call from normalized arguments.
@@ -181,8 +202,13 @@ struct MCPTool: Sendable {
   func result(_ json: [UInt8], preface: String? = nil) -> MCPResult {
     let value = MCPText.read(json)
     let headerLines = [preface, firstLine?(value)].compactMap(\.self)
-    return .content(
-      (headerLines + (isBrief ? [] : [MCPText.lines(value)])).joined(separator: "\n"), json)
+    let text = (headerLines + (isBrief ? [] : [MCPText.lines(value)])).joined(separator: "\n")
+    guard MCPText.hasDeprecatedFields(value), !headerLines.isEmpty else {
+      return .content(text, json)
+    }
+    // Some hosts show a model only the structured result, in which these contradict the phase.
+    let summary = JSONValue.string(headerLines.joined(separator: " ")).compact
+    return .content(text, Array(#"{"summary":"#.utf8) + summary + ",".utf8 + json.dropFirst())
   }
 
   // MARK: Description
