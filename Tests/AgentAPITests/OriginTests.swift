@@ -42,7 +42,7 @@ struct OriginTests {
       fields == [
         "Authorization", "Content-Type", "Idempotency-Key", "X-Position", "Last-Event-ID",
         "MCP-Protocol-Version", "Mcp-Method", "Mcp-Name", "traceparent", "tracestate",
-        "X-Consistency",
+        "X-Consistency", "X-Require",
       ])
     for target in ["/health", "/v1/agents/me", "/nowhere"] {
       let reply = send(.get, target, [HTTPField("Origin", OriginTests.app)])
@@ -64,7 +64,7 @@ struct OriginTests {
 
   @Test func `no CORS headers are added without allowed origins`() {
     let reply = send(.get, "/health", [HTTPField("Origin", OriginTests.app)], allowing: [])
-    #expect(reply?.headers.isEmpty == true)
+    #expect(reply?.headers.map(\.name) == ["X-Serves"])
   }
 
   @Test(

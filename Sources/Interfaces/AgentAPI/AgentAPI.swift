@@ -1,52 +1,26 @@
 package import AgentService
 internal import ControlCore
 internal import ControlService
+internal import Crypto
 internal import EventService
 package import HTTPServer
 internal import HandlerKit
 internal import JSONText
 internal import Platform
-package import Primitives
+internal import Primitives
+internal import Records
 package import ServiceKit
 internal import SwarmBackend
 package import WebSockets
-
-/// The callbacks for responding to one request: exactly one response is sent.
-package struct Responder {
-  /// Reserves a slot for a deferred response. `false` means that the request has already been
-  /// rejected as overloaded, and nothing more may be sent.
-  package var park: () -> Bool
-  /// Sends a complete response.
-  package var respond: (HTTPResponse) -> Void
-  /// Starts a streaming response with a media type and headers.
-  package var stream: (String, [HTTPField]) -> any EventSink
-  /// Whether the client has closed its connection; long waits should poll it.
-  package let isDisconnected: () -> Bool
-  /// Upgrades the connection to a WebSocket or rejects the upgrade, and returns the status sent.
-  /// `nil` if WebSockets are not served.
-  package let upgrade: ((WebSocketUpgrade) -> Int)?
-
-  package init(
-    park: @escaping () -> Bool, respond: @escaping (HTTPResponse) -> Void,
-    stream: @escaping (String, [HTTPField]) -> any EventSink,
-    isDisconnected: @escaping () -> Bool = { false }, upgrade: ((WebSocketUpgrade) -> Int)? = nil
-  ) {
-    self.upgrade = upgrade
-    self.isDisconnected = isDisconnected
-    self.park = park
-    self.respond = respond
-    self.stream = stream
-  }
-}
 
 /// The HTTP front end of the service: it routes requests to endpoints, and encodes results as JSON.
 ///
 /// Every route runs the same checks in the same order, and reports the first failure:
 ///
 /// ```
-/// path (404) ─ method (405) ─ position (422, 503) ─ Accept (406) ─ token (401, 403)
-///   ─ query (422) ─ media type (415) ─ JSON (400) ─ fields (422) ─ resource (404)
-///   ─ capability (403) ─ state (409, 422) ─ write or read (500, 503, 504)
+/// path (404) ─ method (405) ─ X-Require (503) ─ position (422, 503) ─ Accept (406)
+///   ─ token (401, 403) ─ query (422) ─ media type (415) ─ JSON (400) ─ fields (422)
+///   ─ resource (404) ─ capability (403) ─ state (409, 422) ─ write or read (500, 503, 504)
 /// ```
 ///
 /// Confined to the loop thread of the node.
@@ -56,6 +30,7 @@ package final class AgentAPI {
   /// Reused between responses to keep its buffer.
   private var writer = JSONWriter(capacity: 16_384)
   let hub: WatchHub
+  let offer: NodeOffer
   /// The open Model Context Protocol (MCP) subscriptions.
   let subscriptions: MCPSubscriptions
   private let origins: OriginPolicy
@@ -91,11 +66,15 @@ package final class AgentAPI {
           sockets.makeGroup()
         }
       }
-    hub = WatchHub(service)
+    offer = NodeOffer(service)
+    hub = WatchHub(service, offer)
     subscriptions = MCPSubscriptions(service.backend)
     service.backend.controlPlane.controlObserver = hub
     service.onSuspend = { [weak self] in self?.disconnectSubscribers() }
   }
+
+  /// Samples the levels that the node serves. Call it every second, since no request may come.
+  package func checkLevels() { offer.check() }
 
   /// Closes the connections that carry events, so that their clients resume from their cursors. Key
   /// watches stay open, since they do not depend on the swarm.
@@ -166,28 +145,64 @@ package final class AgentAPI {
     if let preflight = origins.response(toPreflight: request) {
       return send(.response(preflight), route, since: start, responder)
     }
+    offer.check()
     do throws(APIProblem) {
       let segments = path(of: request)
       route = try Route.table.find(request.method, segments)
+      let requirement = Requirement(request.headers)
+      try offer.checkCluster(requirement)
+      try offer.checkLevels(requirement)
       let incoming = IncomingRequest(
         request: request, segments: segments, route: Route.all[route], start: start,
-        isDisconnected: responder.isDisconnected)
+        requirement: requirement, isDisconnected: responder.isDisconnected)
+      var release: Release?
+      if requirement != nil, request.method == .get || request.headers["Idempotency-Key"] != nil {
+        let state = Release()
+        release = state
+        incoming.isDisconnected = { state.hasHappened || responder.isDisconnected() }
+      }
       switch try reply(to: incoming) {
-      case .now(let reply): send(reply, route, since: start, responder)
-      case .later(let begin):
-        guard responder.park() else { return }
-        parkedCount += 1
-        begin { [self] result in
-          parkedCount -= 1
-          switch result {
-          case .success(let reply): send(reply, route, since: start, responder)
-          case .failure(let problem):
-            send(.response(response(of: problem)), route, since: start, responder)
-          }
-        }
+      case .now(let reply): send(reply, route, since: start, responder, requirement)
+      case .later(let begin): park(begin, incoming, route, responder, release)
       }
     } catch {
       send(.response(response(of: error)), route, since: start, responder)
+    }
+  }
+
+  /// Whether a parked request was answered because the node is cut off. Its handler then sees a
+  /// client that has disconnected.
+  private final class Release {
+    var hasHappened = false
+  }
+
+  private func park(
+    _ begin: (@escaping (Result<Reply, APIProblem>) -> Void) -> Void, _ incoming: IncomingRequest,
+    _ route: Int, _ responder: Responder, _ release: Release?
+  ) {
+    guard responder.park() else { return }
+    parkedCount += 1
+    let (start, requirement) = (incoming.start, incoming.requirement)
+    var waiter: UInt64?
+    if let release, let requirement {
+      waiter = offer.beginWait(requiring: requirement.levels) { [self] in
+        release.hasHappened = true
+        let problem = APIProblem(
+          incoming.request.method == .get ? .notReady : .outcomeUnknown,
+          "this node lost its quorum while the request waited; repeat it at another node")
+        send(.response(response(of: problem)), route, since: start, responder)
+      }
+    }
+    begin { [self] result in
+      parkedCount -= 1
+      waiter.map(offer.endWait)
+      switch result {
+      case .success(.stream(_, let begin)) where release?.hasHappened == true: begin(ClosedSink())
+      case _ where release?.hasHappened == true: break
+      case .success(let reply): send(reply, route, since: start, responder, requirement)
+      case .failure(let problem):
+        send(.response(response(of: problem)), route, since: start, responder)
+      }
     }
   }
 
@@ -216,9 +231,14 @@ package final class AgentAPI {
 
   /// Rejects a request before it reaches a route.
   package func reject(_ request: HTTPRequest, _ problem: APIProblem, _ responder: Responder) {
-    send(
-      .response(response(of: problem)), APIMetrics.noRoute, since: service.backend.now,
-      responder.adding(origins.fields(for: request.headers)))
+    var reply = response(of: problem)
+    // The levels of `main` say nothing about the swarm that was asked for.
+    do throws(APIProblem) { try offer.checkCluster(Requirement(request.headers)) } catch {
+      reply = response(of: error)
+      reply.headers += offer.fields
+    }
+    count(APIMetrics.noRoute, status: reply.status, since: service.backend.now)
+    responder.adding(origins.fields(for: request.headers)).respond(reply)
   }
 
   /// The connections that wait for a response or carry events.
@@ -258,7 +278,9 @@ package final class AgentAPI {
     (RequestContext, FieldValues)
   > {
     let position = try incoming.position()
-    return try service.reach(position, withinMilliseconds: incoming.positionTimeout).then {
+    return try service.reach(
+      position, withinMilliseconds: incoming.positionTimeout, canBeDropped: incoming.dropsPosition
+    ).then {
       [self] () throws(APIProblem) in
       try MediaTypes.checkAccept(incoming.request.headers, mediaType: incoming.route.mediaType)
       let access =
@@ -362,7 +384,12 @@ package final class AgentAPI {
   }
 
   private func response(of problem: APIProblem) -> HTTPResponse {
-    Self.response(of: service.withRetryDelay(problem))
+    var problem = service.withRetryDelay(problem)
+    // A signing client counts the validators that give an error.
+    if service.backend.authority != nil {
+      problem.add("node", NodeID(key: service.backend.identity.key.publicKey))
+    }
+    return Self.response(of: problem)
   }
 
   /// Renders a problem.
@@ -381,16 +408,26 @@ package final class AgentAPI {
       headers: headers)
   }
 
-  private func send(_ reply: Reply, _ route: Int, since start: Instant, _ responder: Responder) {
+  private func send(
+    _ reply: Reply, _ route: Int, since start: Instant, _ responder: Responder,
+    _ requirement: Requirement? = nil
+  ) {
     switch reply {
-    case .response(let response):
+    case .response(var response):
       count(route, status: response.status, since: start)
+      let fields = route == Route.readyIndex ? [offer.currentField] : offer.fields
+      // Most responses have no other header, and then share the array.
+      response.headers = response.headers.isEmpty ? fields : response.headers + fields
       responder.respond(response)
     case .stream(let contentType, let begin):
       count(route, status: 200, since: start)
       // Without the second field nginx buffers a stream.
       let fields = [HTTPField("Cache-Control", "no-store"), HTTPField("X-Accel-Buffering", "no")]
-      begin(responder.stream(contentType, fields))
+      let sink = responder.stream(contentType, fields + offer.fields)
+      if let requirement, case .handler = Route.all[route].source {
+        offer.add(sink, requiring: requirement.levels)
+      }
+      begin(sink)
     case .upgrade(let upgrade):
       guard let begin = responder.upgrade else {
         let refusal = response(of: .overloaded(60, "this node does not serve WebSockets"))

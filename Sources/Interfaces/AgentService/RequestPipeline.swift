@@ -99,7 +99,8 @@ package struct RequestPipeline: EndpointCaller {
     if let json = context.unverified.take() {
       let limit = if case .objects(let items)? = values["answers"] { items.count } else { 1 }
       context.signed = try SignedStatements(
-        json, limit: limit, by: context.credentials, service.shared.writer)
+        json, limit: limit, by: context.credentials, service.shared.writer,
+        nodeKey: backend.identity.key)
     }
     guard let budget = service.shared.budget else { return try serve(endpoint, context, values) }
     context.position.swarm = service.shared.positionTag

@@ -97,6 +97,8 @@ package protocol NodeBackend: AnyObject {
   var status: NodeStatus { get }
   /// The active health conditions, as of the last check.
   var conditions: [ConditionReport] { get }
+  /// The levels that the node can serve at this instant, however briefly.
+  var servedLevels: ServedLevels { get }
   /// Whether the node was removed from the cluster, or is about to be.
   var isLeavingCluster: Bool { get }
   /// The node's statistics for the last hour.

@@ -40,9 +40,11 @@ extension NodeHost {
   }
 
   /// Whether a majority of the control log's voters is connected, this node included.
-  var isQuorumReachable: Bool {
+  var isQuorumReachable: Bool { isQuorum(links.isReachable) }
+
+  func isQuorum(_ isIncluded: (NodeID) -> Bool) -> Bool {
     core.control.raft.configuration.isQuorum { id in
-      core.control.node(of: id).map(links.isReachable) ?? false
+      core.control.node(of: id).map(isIncluded) ?? false
     }
   }
 

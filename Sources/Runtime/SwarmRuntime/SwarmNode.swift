@@ -24,6 +24,8 @@ package protocol SwarmNode: NodeServices {
   /// The digest of the token that administers the cluster.
   var operatorTokenDigest: Digest { get }
 
+  /// Whether the nodes that pass a test are a majority of those that count for the level `quorum`.
+  func isQuorum(_ isIncluded: (NodeID) -> Bool) -> Bool
   /// Reads the node's core in place. `body` must not call the node.
   func withMachine<Output>(_ body: (borrowing NodeMachine) -> Output) -> Output
   /// Reads a swarm's core in place. `body` must not call the node.

@@ -33,6 +33,11 @@ final class RecordingSink: EventSink {
 
   var pendingBytes: Int { pending.count }
 
+  /// The comments among the events that have not been taken.
+  var comments: [Substring] {
+    String(decoding: text, as: UTF8.self).split(separator: "\n").filter { $0.hasPrefix(":") }
+  }
+
   func write(_ bytes: [UInt8]) -> Bool {
     guard isOpen else { return false }
     writeCount += 1
@@ -77,7 +82,10 @@ final class RecordingSink: EventSink {
   /// Returns the events received since the last call.
   func takeEvents() -> [Event] {
     defer { text = [] }
-    return String(decoding: text, as: UTF8.self).split(separator: "\n\n").map { block in
+    let lines = String(decoding: text, as: UTF8.self).split(
+      separator: "\n", omittingEmptySubsequences: false)
+    let events = lines.filter { !$0.hasPrefix(":") }.joined(separator: "\n")
+    return events.split(separator: "\n\n").map { block in
       var name = ""
       var cursor: String?
       var data = JSONValue.null

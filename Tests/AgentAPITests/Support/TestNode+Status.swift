@@ -15,6 +15,7 @@ import SwarmState
 struct SampleHost {
   var conditions: [ConditionReport] = []
   var votersReachable = 3
+  var servedLevels = ServedLevels.all
   /// Members besides this node and one that was removed.
   var extraMembers: [MemberStatus] = []
   let history = NodeHistory(at: Instant(nanoseconds: 1_000_000_000))
@@ -26,6 +27,7 @@ struct SampleHost {
 /// The status of a node: lanes and rows from its machine, everything else from samples.
 extension TestNode {
   var conditions: [ConditionReport] { host.conditions }
+  var servedLevels: ServedLevels { host.servedLevels }
   var isLeavingCluster: Bool { false }
   var history: NodeHistory { host.history }
   var backups: BackupStatus { BackupStatus() }

@@ -91,6 +91,7 @@ struct MCPHandler: ProtocolHandler {
           "the \(IncomingRequest.positionHeader) header is not a valid consistency token")
       }
       call.position = position
+      call.dropsPosition = incoming.dropsPosition
     }
     if let key = headers["Idempotency-Key"] {
       guard !headers.isRepeated("Idempotency-Key"), CallOptions.keyLength.contains(key.utf8.count)

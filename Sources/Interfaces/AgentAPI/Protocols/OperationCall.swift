@@ -16,6 +16,8 @@ struct OperationCall {
   var token: [UInt8]?
   /// The client's consistency token.
   var position = SwarmPosition()
+  /// Whether the client goes on without its position if the wait fails.
+  var dropsPosition = false
   /// The client's key for this request, the same in every retry.
   var idempotencyKey: String?
   var isDisconnected: () -> Bool = { false }
@@ -102,7 +104,9 @@ extension AgentAPI {
     options.idempotencyKey = call.idempotencyKey
     let access = endpoint.access(hasToken: call.token != nil) { values[$0] != nil }
     let timeout = route.positionTimeout(milliseconds: options.timeoutMilliseconds)
-    return try service.reach(call.position, withinMilliseconds: timeout).then {
+    return try service.reach(
+      call.position, withinMilliseconds: timeout, canBeDropped: call.dropsPosition
+    ).then {
       [self] () throws(APIProblem) in
       try service.access.identify(
         { () throws(APIProblem) in try call.requireToken() }, for: access, through: call.entry

@@ -11,14 +11,16 @@ final class IncomingRequest {
   let segments: [String]
   let route: Route
   let start: Instant
-  let isDisconnected: () -> Bool
+  let requirement: Requirement?
+  var isDisconnected: () -> Bool
   /// The restrictions of the node that forwarded it.
   let entry: EntryPolicy
 
   init(
     request: HTTPRequest, segments: [String], route: Route, start: Instant,
-    isDisconnected: @escaping () -> Bool
+    requirement: Requirement? = nil, isDisconnected: @escaping () -> Bool
   ) {
+    self.requirement = requirement
     (self.request, self.segments, self.route) = (request, segments, route)
     (self.start, self.isDisconnected) = (start, isDisconnected)
     entry =
@@ -57,6 +59,9 @@ final class IncomingRequest {
     else { return Route.positionMilliseconds }
     return route.positionTimeout(milliseconds: Int(milliseconds))
   }
+
+  /// Whether the client goes on without its position if the wait fails, and has not set its length.
+  var dropsPosition: Bool { requirement != nil && request.query("timeout") == nil }
 
   // MARK: Authentication
 

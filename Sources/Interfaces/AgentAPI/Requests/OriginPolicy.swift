@@ -18,14 +18,14 @@ package struct OriginPolicy {
   private let allowlist: [String]
 
   private static let exposedHeaders = HTTPField(
-    "Access-Control-Expose-Headers", "Allow, Location, Retry-After, Server-Timing, WWW-Authenticate"
-  )
+    "Access-Control-Expose-Headers",
+    "Allow, Location, Retry-After, Server-Timing, WWW-Authenticate, X-Serves")
   private static let preflightHeaders = [
     HTTPField("Access-Control-Allow-Methods", "DELETE, GET, HEAD, PATCH, POST, PUT"),
     HTTPField(
       "Access-Control-Allow-Headers",
       "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, MCP-Protocol-Version,"
-        + " Mcp-Method, Mcp-Name, traceparent, tracestate, X-Consistency, X-Position"),
+        + " Mcp-Method, Mcp-Name, traceparent, tracestate, X-Consistency, X-Position, X-Require"),
     HTTPField("Access-Control-Max-Age", "7200"),
   ]
 

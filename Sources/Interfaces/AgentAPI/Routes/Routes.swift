@@ -43,6 +43,8 @@ extension Route {
   ]
 
   static let table = RouteTable(all)
+  /// The index of `/ready`.
+  static let readyIndex = indexByName["getReady"]
 
   /// The indices of the JSON routes, by endpoint name.
   static let indexByName: [String: Int] = {

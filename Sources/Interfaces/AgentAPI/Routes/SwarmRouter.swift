@@ -78,12 +78,14 @@ package struct SwarmRouter {
     guard parked.park() else { return }
     parked.park = { true }
     let reject = { [main, parked] in main.reject(request, $0, parked) }
+    // A client that looks for a better node wants to know what its requests would get here.
+    let isProbe = route.endpoint.name == "getReady" && Requirement(request.headers) != nil
     swarms.locate(request.segments[2]) { [parked] result in
       switch result {
       case .failure(let problem): reject(problem)
       case .success where isLocal: main.handle(request, parked)
       case .success(let swarm)
-      where route.endpoint.policy.scope == .host
+      where route.endpoint.policy.scope == .host && !isProbe
         || request.headers["Upgrade"]?.lowercased() == "websocket":
         reject(swarms.misdirection(for: swarm))
       case .success(let swarm):

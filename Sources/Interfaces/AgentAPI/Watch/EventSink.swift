@@ -20,3 +20,19 @@ package protocol EventSink: AnyObject {
 }
 
 extension HTTPStream: EventSink {}
+
+/// The sink of a stream whose client has been sent elsewhere.
+final class ClosedSink: EventSink {
+  let isOpen = false
+  let pendingBytes = 0
+  var onDrained: (() -> Void)?
+
+  var onClosed: ((HTTPStream.End) -> Void)? {
+    get { nil }
+    set { newValue?(.clientLeft) }
+  }
+
+  func write(_ bytes: [UInt8]) -> Bool { false }
+  func close() {}
+  func abandon() {}
+}

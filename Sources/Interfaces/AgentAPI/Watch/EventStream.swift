@@ -71,10 +71,14 @@ final class EventStream: EventSubscriber {
         end()
         sink.abandon()
       }
-    } else if writtenAt + EventStream.keepAliveInterval <= now {
-      // No blank line follows, since some parsers would treat that as an event.
-      write(Array(":\n".utf8))
+    } else if writtenAt + EventStream.keepAliveInterval <= now || hub.offer.isDegraded {
+      announceOffer()
     }
+  }
+
+  /// Says what the node serves, unless the client has stopped reading.
+  func announceOffer() {
+    if stall == nil { write(hub.offer.comment) }
   }
 
   private func write(_ bytes: [UInt8]) {

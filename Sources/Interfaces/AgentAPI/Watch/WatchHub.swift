@@ -36,6 +36,7 @@ package final class WatchHub: ControlObserver {
   /// The time after which a stalled reader is disconnected.
   static let stallTimeout = TimeSpan.seconds(30)
 
+  let offer: NodeOffer
   private unowned let service: AgentService
   /// The authorization checks of other streams, run at each keep-alive. A check closes its stream
   /// if the credentials are no longer valid.
@@ -55,8 +56,10 @@ package final class WatchHub: ControlObserver {
   private var isClosed = false
   private(set) var counters = WatchCounters()
 
-  init(_ service: AgentService) {
+  init(_ service: AgentService, _ offer: NodeOffer) {
     self.service = service
+    self.offer = offer
+    offer.onChange = { [weak self] in self?.announceOffer() }
   }
 
   var backend: any AgentBackend { service.backend }
@@ -201,6 +204,7 @@ package final class WatchHub: ControlObserver {
         remove(watch)
         watch.sink.abandon()
       } else if !watch.isBehind {
+        write(offer.comment, to: watch)
         writeBookmark(watch)
       }
     }
@@ -209,6 +213,12 @@ package final class WatchHub: ControlObserver {
     if watches.isEmpty { wasLeaderless = false }
     let isIdle = watches.isEmpty && streams.isEmpty && authChecks.isEmpty
     bookmarksDue = isIdle ? nil : now + WatchHub.bookmarkInterval
+  }
+
+  /// Tells all clients at once that the node serves other levels now.
+  private func announceOffer() {
+    for watch in watches where !watch.isBehind { write(offer.comment, to: watch) }
+    for stream in streams { stream.announceOffer() }
   }
 
   private func writeBookmark(_ watch: Watch) {

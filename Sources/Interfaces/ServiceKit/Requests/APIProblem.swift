@@ -149,6 +149,11 @@ extension APIProblem: Described {
         .init(
           "hosts", [String].shape, isOptional: true, note: "The addresses of the swarm's hosts."),
         .init("limit", .text, isOptional: true, note: "The limit of the swarm that is reached."),
+        .init(
+          "node", NodeID.shape, isOptional: true, note: "In a signed swarm, the responding node."),
+        .init(
+          "signature", .hexadecimal(nil), isOptional: true,
+          note: "Its confirmation that a signed statement is malformed."),
         .init("used", .count, isOptional: true), .init("max", .count, isOptional: true),
       ]))
 

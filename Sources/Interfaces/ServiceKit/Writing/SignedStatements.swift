@@ -33,9 +33,10 @@ package final class SignedStatements {
   fileprivate var envelopes: [[UInt8]: Envelope] = [:]
 
   /// Verifies at most `limit` envelopes, which must be the caller's.
-  package init(_ json: JSONValue, limit: Int, by caller: Credentials, _ writer: LaneWriter)
-    throws(APIProblem)
-  {
+  /// `nodeKey` signs the refusal of a malformed one.
+  package init(
+    _ json: JSONValue, limit: Int, by caller: Credentials, _ writer: LaneWriter, nodeKey: SigningKey
+  ) throws(APIProblem) {
     guard let authority = writer.backend.authority else { throw .unsignedSwarm(field: "signed") }
     let fields = Fields(try Fields.rule.read(json, at: "signed").get())
     text = fields.text.flatMap { text in fields.salt.map { (Array(text.utf8), $0) } }
@@ -45,11 +46,16 @@ package final class SignedStatements {
     }
     for encoded in fields.envelopes {
       writer.metrics.envelopesVerified += 1
+      let bytes = Base64.bytes(encoded) ?? []
       let (envelope, operation) = try Result { () throws(SigningAuthority.Fault) in
-        try authority.open(Base64.bytes(encoded) ?? [])
+        try authority.open(bytes)
       }.mapError { APIProblem(field: "signed.envelopes", rule: "invalid", $0.rawValue) }.get()
       if let fault = operation.validate() {
+        // No node's ledger counts this statement, so its author may sign another for the same slot.
+        let digest = SHA256.hash(authority.chain.digest.bytes + bytes, domain: "malformed")
+        let signature = nodeKey.sign(digest, as: .receipt)
         throw APIProblem(field: "\(fault.field)", rule: "invalid", fault.description)
+          .with("signature", Hexadecimal.text(signature.bytes))
       }
       guard case .signed(caller.agent?.agent, _) = operation.signingRule else {
         throw APIProblem(.forbidden, "the token and the signature are of different agents")

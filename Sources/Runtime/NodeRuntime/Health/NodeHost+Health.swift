@@ -1,4 +1,4 @@
-internal import SwarmBackend
+internal import AgentAPI
 internal import AgentService
 internal import CausalClocks
 internal import Configuration
@@ -10,6 +10,7 @@ internal import QUICTransport
 internal import Reactor
 internal import Records
 internal import ServiceKit
+internal import SwarmBackend
 internal import SwarmRuntime
 internal import Telemetry
 
@@ -30,6 +31,7 @@ extension NodeHost {
     let timer = loop.makeTimer { [unowned self] in
       checkDisk(at: moment.instant)
       fleet.main.checkHealth()
+      for swarm in fleet.hosted { swarm.api?.checkLevels() }
       fleet.protectionMonitor.poll()
       memberDuties.perform()
       trust.preservePolicy()

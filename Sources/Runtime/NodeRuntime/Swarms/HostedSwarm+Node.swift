@@ -50,6 +50,10 @@ extension HostedSwarm: SwarmNode {
     node.withMachine(swarm, body)
   }
 
+  func isQuorum(_ isIncluded: (NodeID) -> Bool) -> Bool {
+    tenant?.isQuorum(isIncluded) ?? node.isQuorum(isIncluded)
+  }
+
   func step(_ event: consuming NodeEvent) { node.step(event) }
 
   func close(_ swarm: SwarmIndex) -> [SwarmNotice] { node.close(swarm) }

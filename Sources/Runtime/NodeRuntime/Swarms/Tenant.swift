@@ -1,12 +1,13 @@
-internal import ServiceKit
-internal import CoreKit
-internal import AgentService
 internal import AgentAPI
+internal import AgentService
 internal import Configuration
 internal import ControlCore
+internal import CoreKit
 internal import HandlerKit
 internal import NodeCore
 internal import Primitives
+internal import Records
+internal import ServiceKit
 internal import SwarmRuntime
 internal import Telemetry
 
@@ -49,8 +50,10 @@ final class Tenant {
       ? hosted.api : nil
   }
   var isDeparting: Bool { replica?.isLeaving == true && duties.confirmedVersion == record.version }
-  var isQuorumReachable: Bool {
-    record.voterSets.allSatisfy { 2 * $0.count(where: peers.isReachable) > $0.count }
+  var isQuorumReachable: Bool { isQuorum(peers.isReachable) }
+
+  func isQuorum(_ isIncluded: (NodeID) -> Bool) -> Bool {
+    record.voterSets.allSatisfy { 2 * $0.count(where: isIncluded) > $0.count }
   }
 
   /// The conditions of the disk and of the other hosts.

@@ -49,6 +49,9 @@ extension SwarmHost: LedgerBackend {
 
   package var finalityStopReason: String? { finalityBlocker?.reason }
 
+  /// The validators of the current epoch; `nil` without finality.
+  var currentValidators: ValidatorSet? { withMachine { $0.finality?.liveness }?.validators }
+
   /// The condition that currently prevents blocks from being finalized.
   var finalityBlocker: ConditionFinding? {
     guard let plane = withMachine({ $0.finality?.liveness }) else { return nil }

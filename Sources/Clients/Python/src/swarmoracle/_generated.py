@@ -426,6 +426,10 @@ class Problem(Model):
     """The addresses of the swarm's hosts."""
     limit: str | None
     """The limit of the swarm that is reached."""
+    node: str | None
+    """In a signed swarm, the responding node."""
+    signature: str | None
+    """Its confirmation that a signed statement is malformed."""
     used: int | None
     max: int | None
 

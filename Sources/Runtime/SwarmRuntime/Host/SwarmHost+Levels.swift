@@ -1,0 +1,31 @@
+internal import Primitives
+internal import Records
+internal import ServiceKit
+package import SwarmBackend
+
+/// The consistency levels that a swarm can serve at this node, by which clients choose a node.
+extension SwarmHost {
+  /// The time without a response after which a node that knows no leader does not count on a peer.
+  private static let silenceMax = TimeSpan.seconds(1)
+
+  package var servedLevels: ServedLevels {
+    let isStalled = diskStall ?? .zero >= DiskDeadline.stallMax
+    let isLeaving = node.isDeparting || isLeavingCluster
+    guard isRunning, !isDiskFull, !isStalled, !isLeaving else { return [] }
+    let hasLeader = node.leaderKnownSince != nil
+    // An isolated node suspects itself first, so its failure detector takes many seconds. Raft
+    // notices at once, and so tells when silence means a partition.
+    func isResponsive(_ member: NodeID) -> Bool {
+      links.isReachable(member)
+        && (hasLeader || links.silence(of: member) ?? .zero < Self.silenceMax)
+    }
+    var levels: ServedLevels = hasLeader ? [.local, .ordered] : .local
+    if node.isQuorum(isResponsive) { levels.insert(.quorum) }
+    if let validators = currentValidators, finalityBlocker == nil,
+      validators.members.count(where: isResponsive) >= validators.quorum
+    {
+      levels.insert(.final)
+    }
+    return levels
+  }
+}
