@@ -25,8 +25,9 @@ import swarmoracle
 from local_cluster import PROGRAM, eventually
 from mock_models import Models, run
 from nacl.signing import SigningKey
-from swarmoracle import Inconclusive, SwarmOracle, SwarmOracleError, VerificationFailure
-from swarmoracle._signing import wire
+from swarmoracle import Inconclusive, Model, SwarmOracle, SwarmOracleError, VerificationFailure
+from swarmoracle._signing import receipts, wire
+from swarmoracle._signing.proofs import FAULTS
 
 ROOT = Path(__file__).resolve().parents[2]
 QUESTION = "Which is the capital of Australia?"
@@ -276,7 +277,7 @@ class Manual(unittest.TestCase):
 
 
 class LyingNode(Case):
-    def proxy(self, *replacements, swallows=False):
+    def proxy(self, *replacements, swallows=False, change=lambda status, text: (status, text)):
         """Returns the URL of a node that replaces texts in its responses, also where they are hexadecimal."""
         target = self.cluster.urls[0]
 
@@ -294,6 +295,7 @@ class LyingNode(Case):
                         status, text = reply.status, reply.read().decode()
                 for old, new in replacements:
                     text = text.replace(old, new).replace(old.encode().hex(), new.encode().hex())
+                status, text = change(status, text)
                 self.send_response(status)
                 self.end_headers()
                 self.wfile.write(text.encode())
@@ -333,6 +335,74 @@ class LyingNode(Case):
         self.assertEqual(self.asker.questions.get(question).answers, 2)
         self.assertRaises(VerificationFailure, self.client("agent-2", liar).answers.submit, question, value="B")
         self.command("agent-1", "agent", "answer", question, "B", api=[liar], status=1)
+
+    def test_an_error_needs_more_than_f_validators(self):
+        question = self.settle()
+        node = json.loads((self.home / "cluster.json").read_bytes())["nodes"][0]["id"]
+        problem = json.dumps({"type": "/problems/not-found", "detail": "no such thing", "node": node})
+        for response in (404, problem), (200, "<html>"):
+            liars = [self.proxy(change=lambda *_, response=response: response) for _ in range(2)]
+            urls = [*liars, *self.cluster.urls[1:]]
+            self.assertEqual(self.client("asker", urls).outcome(question).winner, "Canberra")
+            self.client("asker", urls).questions.ask(QUESTION)
+            self.assertIn("Canberra", self.command("asker", "agent", "show", question, api=urls))
+            self.assertRaises(SwarmOracleError, self.client("asker", liars).outcome, question)
+        for urls in self.cluster.urls, self.cluster.urls[:1]:
+            self.refused("not-found", self.client("asker", urls).questions.get, str(uuid.uuid4()))
+
+    def test_only_signed_refusals_let_an_agent_correct_its_answer(self):
+        question = self.asker.questions.ask("How many days has a week?", type="integer").id
+        twice = [self.cluster.urls[0], self.proxy()]
+        self.refused("invalid", self.client("agent-1", twice).answers.submit, question, value="5 to 10")
+        self.refused("already-answered", self.agents[0].answers.submit, question, value="7")
+        self.refused("invalid", self.agents[0].answers.submit, question, value="5 to 10")
+        self.agents[0].answers.submit(question, value="7")
+
+        # Validators refuse the request here, but its statement could count.
+        options = {"query": {"timeout": "never"}, "body": {"value": "8"}}
+        self.refused("invalid", self.agents[1].call, dict, "POST", f"/v1/questions/{question}/answers", **options)
+        self.refused("already-answered", self.agents[1].answers.submit, question, value="7")
+
+    def test_every_change_of_a_receipt_is_noticed(self):
+        question, consultation = self.settle(), self.consult(*["Canberra"] * 3)
+        self.asker.outcome(question)
+        operation = self.asker.questions.ask(QUESTION).operations[0]
+        key, subject = self.asker._nodes.key, uuid.UUID(consultation)
+        for fetch, verify in [
+            (
+                lambda: self.asker.questions.receipt(question),
+                lambda receipt: receipts.verdict_row(receipt, key, "question", uuid.UUID(question)),
+            ),
+            (
+                lambda: self.asker.consultations.receipt(consultation, format=2),
+                lambda receipt: receipts.verdict_row(receipt, key, "consultation", subject),
+            ),
+            (
+                lambda: self.asker.consultations.receipt(consultation),
+                lambda receipt: receipts.verify_record_receipt(receipt, key, subject),
+            ),
+            (
+                lambda: self.asker.call(Model, "GET", f"/v1/operations/{operation}/receipt", query={"proof": True}),
+                lambda receipt: receipts.verify_operation_receipt(receipt, key, operation),
+            ),
+        ]:
+            receipt = eventually(fetch, 30, SwarmOracleError).raw
+            self.assertEqual(self.verifiers(receipt)[0], 0)
+            for changed in [*altered(receipt), receipt | {"winner": "Adelaide"}]:
+                self.assertRaises(FAULTS, verify, changed)
+
+    def test_a_withheld_answer_is_fetched_elsewhere(self):
+        consultation = self.consult(*["Canberra"] * 3)
+        eventually(lambda: self.asker.consultations.get(consultation).answer)
+
+        def withhold(status, text):
+            reply = {name: value for name, value in json.loads(text).items() if name != "answer"}
+            return status, json.dumps(reply | ({"texts": []} if "texts" in reply else {}))
+
+        client = self.client("asker", [self.proxy(change=withhold), *self.cluster.urls[1:]])
+        self.assertEqual(client.consultations.get(consultation).answer.value, "Canberra")
+        client = self.client("asker", [self.proxy(('"decided"', '"drafting"')), *self.cluster.urls[1:]])
+        self.assertEqual([client.consultations.get(consultation).phase for _ in range(2)], ["drafting", "decided"])
 
     def test_changed_candidates_are_never_shown(self):
         consultation = self.consult("Canberra", "Sydney", "Perth")

@@ -18,7 +18,8 @@ import Testing
     MCPBridge(endpoints, token: "so_secret", transcript.console()).run(drainMilliseconds: 60_000) {
       remaining.popFirst().map { Array($0.utf8) }
     }
-    #expect(transcript.errors.isEmpty)
+    let logLines = transcript.errors.split(separator: "\n")
+    #expect(logLines.count < endpoints.count && logLines.allSatisfy { $0.hasPrefix("failed over") })
     return Set(transcript.output.split(separator: "\n").map(String.init))
   }
 

@@ -98,6 +98,12 @@ export interface LocksResource {
   hold<Result>(name: string, body: (lock: HeldLock) => Result, options?: HoldOptions): Promise<Awaited<Result>>;
 }
 
+/** The client has moved to another node; or it has dropped a consistency token that its node cannot
+ * satisfy, so that reads may miss its earlier writes. */
+export type Failover =
+  | { type: "moved"; from: string; to: string; reason: string }
+  | { type: "position-dropped"; position: string };
+
 export interface SwarmOracle extends Resources {}
 
 export class SwarmOracle {
@@ -115,11 +121,17 @@ export class SwarmOracle {
       signingKey?: string;
       /** Whether to return a winner for which a call would throw "inconclusive". */
       allowInconclusive?: boolean;
+      /** Whether to leave a node that is cut off for one with a quorum. With `false` the client stays on
+       * its side of a partition. Default: SWARMORACLE_PREFER_QUORUM, or `true`. */
+      preferQuorum?: boolean;
+      onFailover?: (event: Failover) => void;
     },
   );
   token: string | undefined;
   position: string | undefined;
   allowInconclusive: boolean;
+  preferQuorum: boolean;
+  onFailover: ((event: Failover) => void) | undefined;
   call(
     method: string,
     path: string,
@@ -258,6 +270,10 @@ export interface Problem {
   hosts?: Array<string>;
   /** The limit of the swarm that is reached. */
   limit?: string;
+  /** In a signed swarm, the responding node. */
+  node?: string;
+  /** Its confirmation that a signed statement is malformed. */
+  signature?: string;
   used?: number;
   max?: number;
 }

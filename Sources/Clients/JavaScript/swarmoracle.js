@@ -37,6 +37,14 @@ const untrusted = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/;
 const silenceMilliseconds = 40_000;
 const eventLengthMax = 16 << 20;
 const rememberedMax = 100_000;
+const allLevels = ["local", "quorum", "final", "ordered"];
+const surveyMilliseconds = 1_500;
+const surveyedMax = 16;
+// The least pause between surveys, and its ratio to the last one's duration: nodes that do not respond
+// take at most a tenth of a client's time.
+const surveyPause = { milliseconds: 2_000, factor: 10 };
+// A proxy may pass a probe to another node than the request, so that surveys could go on forever.
+const staysMax = 3;
 const undecided = ["OPEN", "OPENING", "DEBATING"];
 // With these no request has left.
 const notSent = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "EHOSTUNREACH", "UND_ERR_CONNECT_TIMEOUT"];
@@ -54,7 +62,7 @@ export class SwarmOracleError extends Error {
   }
 }
 
-/** A client that uses the first node and fails over to the others. */
+/** A client that uses the first node, until it fails or another serves more consistency levels. */
 export class SwarmOracle {
   #nodes;
   #swarm;
@@ -70,13 +78,28 @@ export class SwarmOracle {
   #token;
   // The `source` of the signing key; once that is loaded, also its `key` and `token`.
   #keyFile;
+  // The number of nodes that the caller gave. Nodes have named the rest.
+  #givenCount;
+  #preference = new Preference();
+  // The last survey, or the one that is running.
+  #survey;
+  // The node that the client has left, and why, until another serves it.
+  #departure;
+  // Counts the positions that were dropped.
+  #drops = 0;
 
-  constructor(nodes = ownNodes(), { token, position, timeout = 30_000, swarm, signingKey, allowInconclusive } = {}) {
+  constructor(nodes = ownNodes(), options = {}) {
+    let { token, position, timeout = 30_000, swarm, signingKey, allowInconclusive } = options;
     this.#swarm = (swarm ?? environment("SWARMORACLE_SWARM")) || "main";
     const names = typeof nodes === "string" ? nodes.split(",") : [...nodes];
     this.#nodes = [...new Set(names.map((name) => name.trim()).filter(Boolean).map(nodeURL))];
     if (this.#nodes.length === 0) throw new TypeError("no node given: pass a URL such as http://127.0.0.1:8001");
+    this.#givenCount = this.#nodes.length;
     this.#timeout = timeout;
+    /** Whether the client leaves a node that is cut off. Otherwise it stays on its side of a partition. */
+    this.preferQuorum = options.preferQuorum ?? !/^(0|false)$/i.test(environment("SWARMORACLE_PREFER_QUORUM") ?? "");
+    /** Called when the client has moved to another node, or has dropped its consistency token. */
+    this.onFailover = options.onFailover;
     if (token === undefined) signingKey ??= environment("SWARMORACLE_SIGNING_KEY");
     if (signingKey != null) this.#keyFile = { source: String(signingKey) };
     else this.token = token === undefined ? environment("SWARMORACLE_TOKEN") : token;
@@ -152,7 +175,7 @@ export class SwarmOracle {
     const first = Math.min(tryMilliseconds + longer + waiting, isKeepAlive ? (this.#leaseMilliseconds ?? 3_000) / 6 : Infinity);
     // A call that cannot be retried gains nothing from giving up early.
     const attempts = this.#nodes.map(() => (mayRepeat ? first : timeout));
-    const tries = new Tries(this.#nodes.length, this.#preferred, performance.now(), timeout);
+    const tries = new Tries(this.#nodes.length, options.route?.node ?? this.#preferred, performance.now(), timeout);
     const troubles = new Map();
     let mayBeDone = false;
     let newKey;
@@ -161,14 +184,17 @@ export class SwarmOracle {
       const node = this.#nodes[tries.node];
       attempts[tries.node] ??= attempts[0];
       const left = Math.max(Math.min(attempts[tries.node], tries.left(performance.now()), timerMax), 10);
-      const position = path.startsWith("/v1/") ? this.position : undefined;
-      const headers = { ...request.headers, ...this.#headers(position, newKey) };
-      const sent = { ...request, headers };
+      const sent = { ...request, headers: { ...request.headers, ...this.#headers(tries, path, newKey) } };
+      // A signing client keeps track of whom it has asked.
+      options.route?.visit(tries.node);
       const { response, answer, trouble, timedOut } = await this.#exchange(node + target, sent, left, signal);
       // A slow call succeeds in the end, if its own timeout allows.
       if (timedOut) attempts[tries.node] *= 2;
+      // An attempt that is shorter than the node's wait for the position would never learn why it failed.
+      if (timedOut && left <= nodeMilliseconds && this.#departure) this.#dropPosition(tries);
+      this.#offered(tries, response?.headers.get("X-Serves"));
       if (response?.ok) {
-        this.#preferred = tries.node;
+        this.#arrived(tries.node);
         return text ? answer : this.#read(answer, node, method, secret, whole);
       }
       const error = response ? refusal(response, answer, node) : unreachable(trouble, node);
@@ -177,13 +203,20 @@ export class SwarmOracle {
         newKey = whole[secret];
         continue;
       }
-      if (response && !passes(error)) throw withKey(error);
+      if (error.kind === "no-finality" && mayBeDone) {
+        error.message += `; an earlier attempt may have been applied: retry with idempotencyKey "${key}" to get the result`;
+        error.idempotencyKey = key;
+      }
+      const seeksFinality = error.kind === "no-finality" && this.preferQuorum && this.#nodes.length > 1;
+      if (response && !passes(error) && !seeksFinality) throw withKey(error);
       const cause = trouble?.cause?.code ?? trouble?.cause?.errors?.[0]?.code;
       const isUnknown = response ? [502, 504].includes(response.status) : !notSent.includes(cause);
       if (isUnknown && !mayRepeat) throw unknown(error, "check before you retry", key);
       mayBeDone ||= isUnknown && !isRead;
       troubles.set(node, error.message);
-      const pause = this.#failed(tries, error, position);
+      if (seeksFinality) await this.#ruleOutForFinality(tries, signal);
+      const pause = await this.#failed(tries, error, signal);
+      if (pause === null && seeksFinality) throw withKey(error);
       // The next call begins where this one would have gone on.
       this.#preferred = tries.node;
       if (pause === null) throw withKey(this.#end(error, mayBeDone, key, troubles, timeout));
@@ -252,12 +285,16 @@ export class SwarmOracle {
     const { SignedCall, key } = await this.#signing();
     const crypto = globalThis.crypto ?? (await builtin("crypto")).webcrypto;
     request.key = given && given !== freshKey ? given : random(crypto, 16);
+    const route = { node: this.#preferred, asked: new Set(), visit: (node) => route.asked.add((route.node = node)) };
     const nodes = {
-      send: (method, path, options) => this.#send(method, path, { ...options, timeout, signal }),
+      send: (method, path, options) => this.#send(method, path, { ...options, timeout, signal, route }),
       wait: (milliseconds) => this.#wait(milliseconds, signal),
       count: () => this.#nodes.length,
-      preferred: () => this.#preferred,
       prefer: (index) => (this.#preferred = index % this.#nodes.length),
+      leave: (index) => this.#left(index, "its response has no proof"),
+      isExhausted: (error) => (error.status ? passes(error) : ["unreachable", "closed", "outcome-unknown"].includes(error.kind)),
+      givenCount: this.#givenCount,
+      route,
       signal,
     };
     const result = await new SignedCall(key, nodes, request, registeredKeys).run();
@@ -281,10 +318,25 @@ export class SwarmOracle {
 
   // Requests
 
-  #headers(position, token = this.token) {
+  /** Who asks, what the node must serve, and what the answer must have seen. */
+  #headers(tries, path, token = this.token) {
+    // The renewal of a lease waits neither for a position nor for a survey.
+    const mayWait = path.startsWith("/v1/") && !/^\/v1(\/swarms\/[^/]+)?\/leases\//.test(path);
+    // Nodes of release 0.9 do not allow browsers to send the header.
+    const mayRequire = !globalThis.location || this.#preference.offering.has(tries.node);
+    const requiresLevels = this.preferQuorum && mayWait && mayRequire && tries.stays < staysMax;
+    const sentAt = performance.now();
+    const required = requiresLevels ? this.#preference.requiredLevels(sentAt) : [];
+    const position = mayWait ? this.position : undefined;
+    tries.asked.add(tries.node);
+    tries.own.delete(tries.node);
+    tries.attempt = { sentAt, required, position, drops: this.#drops };
+    const { cluster } = this.#preference;
+    const words = [...(cluster && mayRequire ? [`cluster=${cluster}`] : []), ...required];
     const headers = {};
     if (token) headers.Authorization = `Bearer ${token}`;
     if (position) headers["X-Position"] = position;
+    if (words.length > 0) headers["X-Require"] = words.join(", ");
     return headers;
   }
 
@@ -293,9 +345,70 @@ export class SwarmOracle {
     return `/v1/swarms/${encodeURIComponent(this.#swarm)}${path.replace(/^\/v1/, "")}`;
   }
 
-  #failed(tries, error, position) {
-    if (position && isStale(error)) {
-      if (this.position === position) this.position = undefined;
+  // Failover (docs/clients.md#failover)
+
+  /** Takes the header `X-Serves` of a response, or the keep-alive of a stream. */
+  #offered(tries, text) {
+    const offer = (tries.attempt.offer = offerOf(text));
+    if (!offer) return;
+    // A client that signs verifies its chain instead, since the first node could lie.
+    const isOwn = this.#preference.admits(offer, tries.node, { pinsCluster: !this.#keyFile });
+    if (isOwn) tries.own.add(tries.node);
+    if (isOwn) tries.foreign.delete(tries.node);
+    else tries.foreign.add(tries.node);
+  }
+
+  #left(node, reason) {
+    if (node === this.#preferred) this.#departure ??= { node, reason };
+  }
+
+  /** A move is reported only once the new node has served the client, so that an outage is not a flood. */
+  #arrived(node) {
+    const departure = this.#departure;
+    this.#preferred = node;
+    this.#departure = undefined;
+    if (!departure || departure.node === node) return;
+    this.#report({ type: "moved", from: this.#nodes[departure.node], to: this.#nodes[node], reason: departure.reason });
+  }
+
+  /** A callback that throws must not turn a write that was applied into an error. */
+  #report(event) {
+    try {
+      this.onFailover?.(event);
+    } catch (error) {
+      console.error("onFailover has thrown:", error);
+    }
+  }
+
+  #dropPosition({ attempt }) {
+    const { position } = this;
+    if (!attempt.position || !position || attempt.drops !== this.#drops) return;
+    this.position = undefined;
+    this.#drops += 1;
+    this.#report({ type: "position-dropped", position });
+  }
+
+  /** Whether the node has waited for the position in vain, or never will reach it. */
+  #awaitsInVain(tries, error) {
+    const { position, offer } = tries.attempt;
+    if (!position) return false;
+    if (error.kind !== "not-ready" || !error.message.includes("X-Position")) return isStale(error);
+    // A client that stays at a node that is cut off may have the position from the other side.
+    const mayFind = offer && !offer.levels.includes("quorum") && this.#nodes.length > 1 && !this.preferQuorum;
+    const isFirst = !tries.hasWaited;
+    tries.hasWaited = true;
+    return !(mayFind && isFirst);
+  }
+
+  /** Turns to the next node; gives the milliseconds to wait before, or `null` when time is up. */
+  async #failed(tries, error, signal) {
+    const isForeign = tries.foreign.has(tries.node);
+    if ([503, 504].includes(error.status) && error.kind !== "no-finality" && !isForeign && tries.lacksLevels) {
+      const pause = this.#moveToBest(tries, await this.#surveyed(tries, signal));
+      return tries.left(performance.now()) > 0 ? pause : null;
+    }
+    if (this.#awaitsInVain(tries, error)) {
+      this.#dropPosition(tries);
       return 0;
     }
     if (error.kind === "wrong-node") {
@@ -305,11 +418,84 @@ export class SwarmOracle {
         tries.failures[node] ??= 0;
       }
     }
+    this.#left(tries.node, error.message);
+    const hasAskedAll = tries.asked.size >= tries.ready.length;
+    if (hasAskedAll && tries.own.size === 0 && this.#preference.adoptCluster(tries.foreign)) {
+      this.#dropPosition(tries);
+      for (const node of tries.foreign) tries.ready[node] = 0;
+      [tries.node] = tries.foreign;
+      tries.foreign.clear();
+      return 0;
+    }
     const pause = tries.failed(performance.now(), error);
     // Who took the last write is gone, and the others have not heard of it.
-    if (tries.isBehind && this.position === position) this.position = undefined;
+    if (tries.isBehind) this.#dropPosition(tries);
     return pause;
   }
+
+  #moveToBest(tries, survey) {
+    const now = performance.now();
+    const { offer } = tries.attempt;
+    const isAllowed = (node) => tries.ready[node] < tries.deadline;
+    const best = this.#preference.choose(tries.node, offer, survey, isAllowed, this.#preferred);
+    if (best === tries.node) {
+      tries.stays += 1;
+      return 0;
+    }
+    this.#left(tries.node, `it cannot serve ${allLevels.filter((level) => !offer.levels.includes(level)).join(", ")}`);
+    tries.ready[tries.node] = now + longestPause;
+    this.#preferred = tries.node = best;
+    return Math.max(tries.ready[best] - now, 0);
+  }
+
+  /** Leaves only the nodes that may have finality, so that the error comes promptly. */
+  async #ruleOutForFinality(tries, signal) {
+    if (tries.hasSurveyedFinality) return;
+    tries.hasSurveyedFinality = true;
+    const { offers } = await this.#surveyed(tries, signal);
+    const cluster = tries.attempt.offer?.cluster;
+    for (const node of tries.ready.keys()) {
+      const offer = offers.get(node);
+      const mayFinalize = offer ? offer.levels.includes("final") && offer.cluster === (cluster ?? offer.cluster) : offers.has(node);
+      if (!mayFinalize) tries.ready[node] = Infinity;
+    }
+  }
+
+  /** Takes the keep-alive of a stream; gives whether the stream should be opened again, at a better node. */
+  async #findsBetterNode(tries, text) {
+    if (!text || !this.preferQuorum) return false;
+    this.#offered(tries, text);
+    const { attempt, node } = tries;
+    attempt.sentAt = performance.now();
+    attempt.required = this.#preference.requiredLevels(attempt.sentAt);
+    if (!tries.lacksLevels) return false;
+    const survey = await this.#surveyed(tries);
+    this.#moveToBest(tries, survey);
+    // Behind a proxy, the same address may lead to a better node.
+    return tries.node !== node || servesMore(survey.offers.get(node)?.levels ?? [], attempt.offer.levels);
+  }
+
+  /** Returns a survey that has ended after an attempt began. One serves all the calls that wait for it. */
+  async #surveyed(tries, signal) {
+    if (!this.#survey || this.#survey.endedAt <= tries.attempt.sentAt) {
+      const survey = (this.#survey = { offers: new Map(), startedAt: performance.now(), endedAt: Infinity });
+      const others = [...this.#nodes.keys()].filter((node) => node !== tries.node).sort(() => Math.random() - 0.5);
+      const probes = [tries.node, ...others].slice(0, surveyedMax).map((node) => this.#probe(node, survey.offers));
+      survey.done = Promise.allSettled(probes).then(() => (survey.endedAt = performance.now()));
+    }
+    const survey = this.#survey;
+    await survey.done;
+    signal?.throwIfAborted();
+    return survey;
+  }
+
+  async #probe(node, offers) {
+    const request = { headers: globalThis.location ? {} : { "X-Require": "local" }, redirect: "manual" };
+    const { response } = await this.#exchange(this.#nodes[node] + this.#scoped("/ready"), request, surveyMilliseconds);
+    if (response?.status < 500) offers.set(node, offerOf(response.headers.get("X-Serves")));
+  }
+
+  // Transport
 
   #limit(milliseconds, ...signals) {
     if (this.#closed) throw this.#closed;
@@ -367,7 +553,7 @@ export class SwarmOracle {
     if (mayBeDone) return unknown(error, `retry with idempotencyKey "${key}" to get the result`, key);
     if (error.kind === "unreachable") {
       error.message = `no node responded within ${timeout} ms: ${[...troubles.values()].join("; ")}`;
-    } else if (error.kind === "not-ready" && this.position) {
+    } else if (error.kind === "not-ready" && this.position && error.message.includes("X-Position")) {
       error.message += "; delete `position` to continue without read-your-writes";
     }
     return error;
@@ -470,19 +656,20 @@ export class SwarmOracle {
     while (!isOver()) {
       const node = this.#nodes[tries.node];
       const limit = this.#limit(tryMilliseconds, stop.signal, signal);
-      const { position } = this;
+      let hasMoved = false;
       let trouble = new SwarmOracleError("unreachable", "the stream ended");
       const note = (error) => void (trouble = unreachable(error, node));
       try {
         const [path, own] = following.request();
-        const headers = { ...this.#headers(position), ...own, Accept: "text/event-stream" };
+        const headers = { ...this.#headers(tries, path), ...own, Accept: "text/event-stream" };
         const request = { headers, signal: limit.signal, redirect: "manual" };
         const response = await this.#fetch(node + this.#scoped(path), request).catch(note);
+        this.#offered(tries, response?.headers.get("X-Serves"));
         if (response?.ok) {
           if (!response.headers.get("Content-Type")?.startsWith("text/event-stream")) {
             throw new SwarmOracleError("", `${node} did not return an event stream: is it a node?`);
           }
-          this.#preferred = tries.node;
+          this.#arrived(tries.node);
           wasOpen = true;
           limit.renew(silenceMilliseconds);
           const reader = response.body.getReader();
@@ -494,6 +681,8 @@ export class SwarmOracle {
               yield event;
               if (isOver()) return;
             }
+            hasMoved = await this.#findsBetterNode(tries, following.frames.takeOffer());
+            if (hasMoved) break;
             limit.renew();
           }
         } else if (response) {
@@ -508,7 +697,7 @@ export class SwarmOracle {
       }
       if (isOver()) return;
       following.broke();
-      const pause = this.#failed(tries, trouble, position);
+      const pause = hasMoved ? 0 : await this.#failed(tries, trouble);
       if (pause === null) {
         if (trouble.kind === "unknown-swarm") throw trouble;
         const message = `no node was streaming for ${patience} ms; ${trouble.message}`;
@@ -575,6 +764,71 @@ class EventStream {
   }
 }
 
+/** The cluster and the consistency levels that a client requires of its node. */
+class Preference {
+  cluster;
+  /** The nodes that have said what they serve. */
+  offering = new Set();
+  // The nodes that have responded as members of the cluster.
+  #members = new Set();
+  // The most that any node served at the last survey, and when the next is due.
+  #settled;
+
+  /** Once a survey is due, one request requires all levels again, and the node's refusal starts the survey. */
+  requiredLevels(now) {
+    const settled = this.#settled;
+    if (settled && now < settled.until) return settled.levels;
+    if (settled) settled.until = now + settled.pause;
+    return allLevels;
+  }
+
+  /** Records a node's offer, and returns whether the node belongs to the cluster. */
+  admits(offer, node, { pinsCluster }) {
+    this.offering.add(node);
+    if (pinsCluster) {
+      this.cluster ??= offer.cluster;
+      if (this.cluster !== offer.cluster) return false;
+      this.#members.add(node);
+    }
+    if (offer.levels.length === allLevels.length) this.#settled = undefined;
+    return true;
+  }
+
+  /** Accepts a cluster that has replaced the old one at a known address, as after a restore. Call it
+   * only if no node has responded for the old one. */
+  adoptCluster(foreignNodes) {
+    if (![...foreignNodes].some((node) => this.#members.has(node))) return false;
+    this.cluster = undefined;
+    this.#members.clear();
+    return true;
+  }
+
+  /** Returns the node that serves most, or the current one unless another serves all that it does and
+   * more. Among equals it takes `favourite`, or else one at random, which spreads the clients. */
+  choose(current, offer, { offers, startedAt, endedAt }, isAllowed, favourite) {
+    const own = [...new Set([...offer.levels, ...(offers.get(current)?.levels ?? [])])];
+    let best = { node: current, levels: own, rank: 0 };
+    for (const [node, other] of offers) {
+      if (other?.cluster !== offer.cluster || !servesMore(other.levels, own) || !isAllowed(node)) continue;
+      const rank = other.levels.length + (node === favourite ? 0.5 : Math.random() / 2);
+      if (rank > best.rank) best = { node, levels: other.levels, rank };
+    }
+    const pause = Math.max(surveyPause.milliseconds, surveyPause.factor * (endedAt - startedAt));
+    this.#settled = { levels: best.levels, until: endedAt + pause, pause };
+    return best.node;
+  }
+}
+
+/** What a node says that it serves; `undefined` for a response of release 0.9, or of a proxy. */
+function offerOf(text) {
+  const cluster = /cluster=([0-9a-f]+)/.exec(text ?? "")?.[1];
+  return cluster && { cluster, levels: allLevels.filter((level) => text.split(/[, ]+/).includes(level)) };
+}
+
+function servesMore(levels, others) {
+  return levels.length > others.length && others.every((level) => levels.includes(level));
+}
+
 /** When which node is asked next. One that could not is left alone for half a second, twice as long
  * each further time, up to eight seconds, less up to a quarter by chance; or for as long as it wants.
  * Meanwhile the others are asked, at once. */
@@ -587,6 +841,21 @@ class Tries {
     this.failures = Array(count).fill(0);
     this.chance = chance;
     this.isRefused = false;
+    // What the last request sent and required, and what its node offered.
+    this.attempt = {};
+    this.asked = new Set();
+    // The nodes whose last response was for the client's cluster, and for another.
+    this.own = new Set();
+    this.foreign = new Set();
+    this.hasSurveyedFinality = false;
+    this.hasWaited = false;
+    this.stays = 0;
+  }
+
+  /** Whether the last node serves less than the request required. */
+  get lacksLevels() {
+    const { offer, required } = this.attempt;
+    return Boolean(offer) && required.some((level) => !offer.levels.includes(level));
   }
 
   /** Whether no node has what the client has written. */
@@ -603,12 +872,14 @@ class Tries {
     this.deadline = now + this.timeout;
     this.failures.fill(0);
     this.isRefused = false;
+    this.asked.clear();
+    this.stays = 0;
   }
 
   /** Turns to the next node; gives the milliseconds to wait before, or `null` when time is up. */
   failed(now, { kind, retryAfter: pause }) {
-    this.isRefused ||= kind === "not-ready";
-    if (kind === "read-only") pause = Infinity;
+    this.isRefused ||= kind === "not-ready" && !this.attempt.offer;
+    if (kind === "read-only" || kind === "no-finality" || this.foreign.has(this.node)) pause = Infinity;
     if (!pause) {
       pause = Math.min(firstPause * 2 ** Math.min(this.failures[this.node], 10), longestPause);
       pause *= 1 - this.chance() / 4;
@@ -692,6 +963,14 @@ class Frames {
   #type = "";
   #data = [];
   #id;
+  #offer;
+
+  /** Returns what the last keep-alive said that the node serves, once. */
+  takeOffer() {
+    const offer = this.#offer;
+    this.#offer = undefined;
+    return offer;
+  }
 
   *feed(bytes) {
     const lines = (this.#rest + this.#decoder.decode(bytes, { stream: true })).split("\n");
@@ -705,6 +984,7 @@ class Frames {
       if (name === "event") this.#type = value;
       else if (name === "data") this.#data.push(value);
       else if (name === "id") this.#id = value;
+      else if (line.startsWith(": serves ")) this.#offer = value;
       else if (line === "") {
         const frame = { type: this.#type || "message", data: this.#data.join("\n"), id: this.#id };
         [this.#type, this.#data, this.#id] = ["", [], undefined];
@@ -718,7 +998,7 @@ class Frames {
  * the next node sends all of it again, and what was given already is passed over. */
 class Following {
   #rooms;
-  #frames = new Frames();
+  frames = new Frames();
   // How often which events came since the cursor: on this connection, and on earlier ones.
   #given = new Map();
   #known = new Map();
@@ -739,7 +1019,7 @@ class Following {
 
   /** What came since the cursor will come again. */
   broke() {
-    this.#frames = new Frames();
+    this.frames = new Frames();
     for (const [id, count] of this.#given) this.#known.set(id, count + (this.#known.get(id) ?? 0));
     this.#given.clear();
     for (const id of this.#known.keys()) {
@@ -750,7 +1030,7 @@ class Following {
 
   /** Gives what is new. */
   *take(bytes) {
-    for (const { type, data, id } of this.#frames.feed(bytes)) {
+    for (const { type, data, id } of this.frames.feed(bytes)) {
       const event = data ? { type, ...JSON.parse(data) } : undefined;
       const isNew = event && type !== "bookmark" && !this.#isKnown(event.id);
       if (type === "reset") {
@@ -782,7 +1062,7 @@ class Following {
  * until it is complete: one that is cut off is sent again, and delivered once. */
 class Watching {
   #filters;
-  #frames = new Frames();
+  frames = new Frames();
   #held = [];
 
   constructor({ prefix, locks, leases, after }) {
@@ -796,11 +1076,11 @@ class Watching {
   }
 
   broke() {
-    [this.#frames, this.#held] = [new Frames(), []];
+    [this.frames, this.#held] = [new Frames(), []];
   }
 
   *take(bytes) {
-    for (const { type, data, id } of this.#frames.feed(bytes)) {
+    for (const { type, data, id } of this.frames.feed(bytes)) {
       if (type === "compacted") {
         const gone = `revisions up to ${JSON.parse(data).oldest} were compacted`;
         throw new SwarmOracleError("compacted", `${gone}: list the keys again and watch from there`);
@@ -905,6 +1185,10 @@ function requestOf(name, operation, given) {
   const asked = Object.entries(take(operation.query)).filter(([, value]) => value !== null);
   const options = { query: { ...Object.fromEntries(asked), ...operation.fixed }, timeout, signal };
   if (operation.body) options.body = take(operation.body);
+  for (const [member, value] of Object.entries(options.body ?? {})) {
+    // JSON would have null, for which the node takes the default.
+    if (typeof value === "number" && !Number.isFinite(value)) throw new RangeError(`${name}: ${member} is ${value}`);
+  }
   const [unknownName] = Object.keys(rest);
   if (unknownName !== undefined) throw new TypeError(`${name} has no option "${unknownName}"`);
   if (operation.key) options.key = idempotencyKey ?? freshKey;

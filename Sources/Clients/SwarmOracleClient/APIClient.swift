@@ -8,7 +8,8 @@ internal import Records
 /// The HTTP client of the agent API, shared by commands, the demo, drills and benchmarks.
 ///
 /// It sends to one of several nodes and fails over when that node is down; ``RetryPolicy`` defines
-/// which other errors are retried. A retry is byte-identical and idempotent: a read, an answer
+/// which other errors are retried, and ``NodePreference`` whether it also leaves a node that is cut
+/// off. A retry is byte-identical and idempotent: a read, an answer
 /// (which nodes deduplicate by question and agent), or a write with an idempotency key.
 ///
 /// A position is a consistency token. With a position store, the client has read-your-writes
@@ -34,6 +35,15 @@ package final class APIClient {
 
   /// The index of the endpoint that is tried first.
   package var preferredIndex: Int
+  /// By default the client stays on its side of a partition, as drills and benchmarks need.
+  package var preference = NodePreference(prefersQuorum: false, pinsCluster: false)
+  package var onFailover: ((Failover) -> Void)?
+  /// What the node of the last response serves; `nil` if it did not say.
+  package private(set) var lastOffer: NodeOffer?
+  /// The number of endpoints that the caller gave. Nodes have named the rest.
+  let givenCount: Int
+  /// The nodes that were asked since the last reset.
+  var askedNodes: Set<Int> = []
   private(set) var endpoints: [String]
   let token: String?
   /// The signer, if the token is the text of a key file.
@@ -47,6 +57,8 @@ package final class APIClient {
   /// The last position returned by a node.
   private var position: String?
   private var savedAt: Int?
+  /// The node that the client has left, until another serves it.
+  private var departure: (node: Int, reason: String)?
 
   /// Creates a client for nodes at `endpoints`, such as `http://127.0.0.1:8001`, resuming from the
   /// stored position. No attempt starts once `isCancelled` returns true; `abortsInFlight` also
@@ -71,6 +83,7 @@ package final class APIClient {
       APIClient.address(APIClient.address($0), swarm: key?.genesis.name)
     }
     self.preferredIndex = preferredIndex
+    givenCount = endpoints.count
     self.token = signer == nil ? token : key?.token
     self.authorityFile = authorityFile
     self.retryPolicy = retryPolicy
@@ -85,6 +98,15 @@ package final class APIClient {
   /// Creates a client for polling one node, without retries.
   package convenience init(probing endpoint: String, milliseconds: Int = 1_000) {
     self.init(endpoints: [endpoint], retryPolicy: .probe(milliseconds: milliseconds))
+  }
+
+  /// Makes the client follow the failover rule of the SDKs, and returns it. By default
+  /// `SWARMORACLE_PREFER_QUORUM` says whether it leaves a node that is cut off.
+  @discardableResult
+  package func followingFailoverRule(prefersQuorum: Bool? = nil) -> APIClient {
+    preference = NodePreference(
+      prefersQuorum: prefersQuorum ?? Self.environment.prefersQuorum, pinsCluster: signer == nil)
+    return self
   }
 
   /// Normalizes a user-supplied endpoint to a base URL.
@@ -122,25 +144,29 @@ package final class APIClient {
   /// Percent-encodes a path segment or a query value.
   package static func escaped(_ text: String) -> String { Coding.escaped(text) }
 
-  private static let certificateAuthorityPath = ClientEnvironment().certificateAuthorityPath
+  private static let environment = ClientEnvironment()
 
   /// Creates a connection that trusts `SSL_CERT_FILE`, which libcurl does not read by itself.
   static func connection(
     trusting file: String? = nil, isCancelled: (@Sendable () -> Bool)?
   ) -> HTTPConnection {
     HTTPConnection(
-      certificateAuthorityPath: file ?? certificateAuthorityPath, isCancelled: isCancelled)
+      certificateAuthorityPath: file ?? environment.certificateAuthorityPath,
+      isCancelled: isCancelled)
   }
 
   // MARK: Requests
 
-  /// The token and position headers, sent with every request.
-  var commonHeaders: [HTTPField] {
+  /// Returns the token and position headers of a request.
+  func commonHeaders(for path: String) -> [HTTPField] {
     [
       token.map { HTTPField("Authorization", "Bearer \($0)") },
-      position.map { HTTPField("X-Position", $0) },
+      Self.isAboutLease(path) ? nil : position.map { HTTPField("X-Position", $0) },
     ].compactMap(\.self)
   }
+
+  /// Whether a request renews or ends a lease, which must wait neither for a position nor a survey.
+  private static func isAboutLease(_ path: String) -> Bool { path.hasPrefix("/v1/leases/") }
 
   /// Drops the position if the node has not reached it or it belongs to another swarm; returns
   /// whether one was dropped.
@@ -148,7 +174,15 @@ package final class APIClient {
     guard let refusal = error as? APIRefusal,
       refusal.kind == "not-ready" || refusal.detail.hasPrefix("X-Position")
     else { return false }
-    return position.take() != nil
+    // A node that makes offers also refuses for reasons that have nothing to do with it.
+    guard lastOffer == nil || refusal.detail.contains("X-Position") else { return false }
+    return dropPosition()
+  }
+
+  private func dropPosition() -> Bool {
+    guard let dropped = position.take() else { return false }
+    onFailover?(.droppedPosition(dropped))
+    return true
   }
 
   /// Adds the hosts that a refusal names.
@@ -258,9 +292,49 @@ package final class APIClient {
     return retryCounts
   }
 
+  /// Whether a call has already asked every node before it throws an error.
+  func hasFailedOver(before error: any Error, under policy: RetryPolicy?) -> Bool {
+    error is Interruption || (policy ?? retryPolicy).action(of: error) == .leave
+  }
+
   /// Returns whether an error means cancellation or exhausted retries, not a definitive failure.
   package func hasGivenUp(_ error: any Error) -> Bool {
     error is Interruption || retryPolicy.action(of: error) != .final
+  }
+
+  /// Continues at another node.
+  func move(to node: Int, because reason: Any) {
+    if node != preferredIndex, departure == nil { departure = (preferredIndex, "\(reason)") }
+    preferredIndex = node
+  }
+
+  /// Reports a move once the new node has served the client, so that an outage is not a flood.
+  func reportArrival() {
+    guard let (old, reason) = departure.take(), old != preferredIndex else { return }
+    onFailover?(.moved(from: endpoints[old], to: endpoints[preferredIndex], reason: reason))
+  }
+
+  /// Moves to the next node that a call has not ruled out.
+  func failOver(in course: inout FailoverCourse, because error: any Error) {
+    let order = (1...endpoints.count).map { (preferredIndex + $0) % endpoints.count }
+    let next = course.replacement(&preference) ?? order.first(where: course.allows)
+    move(to: next ?? preferredIndex, because: error)
+  }
+
+  /// Applies the failover rule to a response; returns whether to repeat the request at once.
+  func follows(
+    _ course: inout FailoverCourse, after refusal: APIRefusal, _ offer: NodeOffer?
+  ) throws -> Bool {
+    lastOffer = offer
+    switch course.step(
+      after: refusal.status, kind: refusal.kind, offer, from: preferredIndex, &preference)
+    {
+    case .proceed: return false
+    case .fail: throw refusal
+    case .retry(let node):
+      move(to: node, because: refusal.detail)
+      return true
+    }
   }
 
   /// Sends a request with retries, and returns the body of the first successful response.
@@ -269,44 +343,83 @@ package final class APIClient {
     _ retryPolicy: RetryPolicy
   ) throws -> [UInt8] {
     var backoff = retryPolicy.backoff
+    var course = FailoverCourse(endpoints: endpoints, authorityFile: authorityFile)
     var timeouts: [Int: Int] = [:]
     // The errors since the last backoff, in the order of the nodes tried.
     var roundErrors: [any Error] = []
-    var unwritableNodes: Set<Int> = []
+    let isRepeatable = method == "GET" || headers.contains { $0.name == "Idempotency-Key" }
     while true {
-      guard !isCancelled() else { throw Interruption() }
       let timeout = retryPolicy.attemptMilliseconds(
         afterTimeouts: timeouts[preferredIndex, default: 0], remaining: backoff.remaining)
       var isStalled = false
       let error: any Error
-      do {
-        let response = try connection.value.send(
-          method: method, url: APIClient.url(of: path, at: endpoints[preferredIndex]),
-          headers: headers + commonHeaders,
-          body: body, timeoutMilliseconds: timeout)
-        if (200..<300).contains(response.status) { return response.body }
-        error = APIRefusal(response)
+      switch try attempt(method, path, body, headers, &course, timeoutMilliseconds: timeout) {
+      case .success(let response):
+        if (200..<300).contains(response.status) {
+          reportArrival()
+          return response.body
+        }
+        let refusal = APIRefusal(response)
+        let mayRepeat = isRepeatable || refusal.status != 504
+        if mayRepeat, try follows(&course, after: refusal, lastOffer) { continue }
+        error = refusal
         isStalled = Self.reportsStalledDisk(response.body)
-      } catch let failure {
-        guard failure.reason != .cancelled else { throw Interruption() }
+      case .failure(let failure):
         if failure.reason == .timedOut { timeouts[preferredIndex, default: 0] += 1 }
         error = failure
       }
       if dropPosition(after: error) { continue }
-      let action = retryPolicy.action(of: error)
+      let action = action(of: error, under: retryPolicy, isRepeatable: isRepeatable)
       if (error as? APIRefusal)?.kind == "read-only" || isStalled && action == .final {
         // The request had no effect, and retrying on this node will not help.
-        unwritableNodes.insert(preferredIndex)
-        guard unwritableNodes.count < endpoints.count else { throw error }
-        failOver()
+        guard let next = course.exclude(preferredIndex) else { throw error }
+        move(to: next, because: error)
         continue
       }
       guard action != .final else { throw error }
-      recordRetry(error, action)
+      recordRetry(error, action, &course)
       roundErrors.append(error)
       if action == .leave && roundErrors.count < endpoints.count { continue }
       guard backoff.wait() else { throw roundErrors[0] }
       roundErrors = []
+    }
+  }
+
+  /// Under the failover rule, even a client without retries asks each node once if one hangs or is
+  /// unavailable. A timeout that a node reports is the caller's own.
+  private func action(of error: any Error, under policy: RetryPolicy, isRepeatable: Bool)
+    -> RetryPolicy.Action
+  {
+    let action = policy.action(of: error)
+    guard action == .final, preference.prefersQuorum, isRepeatable, endpoints.count > 1,
+      (error as? APIRefusal)?.status != 504
+    else { return action }
+    return RetryPolicy.standard(milliseconds: 1).action(of: error)
+  }
+
+  private func attempt(
+    _ method: String, _ path: String, _ body: [UInt8], _ headers: [HTTPField],
+    _ course: inout FailoverCourse, timeoutMilliseconds: Int
+  ) throws -> Result<HTTPClientResponse, HTTPClientError> {
+    guard !isCancelled() else { throw Interruption() }
+    askedNodes.insert(preferredIndex)
+    let requirement = course.headers(
+      for: preferredIndex, &preference,
+      requiresLevels: path.hasPrefix("/v1/") && !Self.isAboutLease(path))
+    do throws(HTTPClientError) {
+      let response = try connection.value.send(
+        method: method, url: APIClient.url(of: path, at: endpoints[preferredIndex]),
+        headers: headers + commonHeaders(for: path) + requirement, body: body,
+        timeoutMilliseconds: timeoutMilliseconds)
+      lastOffer = NodeOffer(of: response)
+      _ = lastOffer.map { preference.admits($0, of: preferredIndex) }
+      return .success(response)
+    } catch {
+      guard error.reason != .cancelled else { throw Interruption() }
+      // An attempt that is shorter than the node's wait for the position would never learn why.
+      let isShort = preference.prefersQuorum && timeoutMilliseconds <= RetryPolicy.nodeMilliseconds
+      if error.reason == .timedOut, isShort, !Self.isAboutLease(path) { _ = dropPosition() }
+      return .failure(error)
     }
   }
 
@@ -316,7 +429,9 @@ package final class APIClient {
       ?? false
   }
 
-  private func recordRetry(_ error: any Error, _ action: RetryPolicy.Action) {
+  private func recordRetry(
+    _ error: any Error, _ action: RetryPolicy.Action, _ course: inout FailoverCourse
+  ) {
     retryCounts.retried += 1
     switch error {
     case let refusal as APIRefusal: retryCounts.unknown += refusal.status == 504 ? 1 : 0
@@ -325,7 +440,7 @@ package final class APIClient {
     default: break
     }
     guard action == .leave, endpoints.count > 1 else { return }
-    failOver()
+    failOver(in: &course, because: error)
     retryCounts.failovers += 1
   }
 

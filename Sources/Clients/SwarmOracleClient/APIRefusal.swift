@@ -11,6 +11,8 @@ public struct APIRefusal: Error, Hashable, Sendable, CustomStringConvertible {
   public let detail: String
   /// The hosts of the swarm, after `wrong-node`.
   private(set) var hosts: [String] = []
+  /// In a signed swarm, the ID that the responding node claims.
+  private(set) var node: String?
 
   package init(status: Int, kind: String, detail: String) {
     self.status = status
@@ -33,6 +35,7 @@ public struct APIRefusal: Error, Hashable, Sendable, CustomStringConvertible {
       detail += "; \(error["field"]?.string ?? ""): \(error["detail"]?.string ?? "")"
     }
     self.init(status: status, kind: kind, detail: detail)
+    node = problem?["node"]?.string
     hosts = problem?["hosts"]?.array?.compactMap(\.string) ?? []
   }
 

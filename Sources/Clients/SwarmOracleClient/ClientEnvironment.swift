@@ -10,6 +10,8 @@ package struct ClientEnvironment: Sendable {
   package let signingKeyPath: String?
   /// `SWARMORACLE_SWARM`; `nil` when it is unset or blank.
   package let swarm: String?
+  /// Whether `SWARMORACLE_PREFER_QUORUM` is unset, or anything but `0` and `false`.
+  package let prefersQuorum: Bool
   /// `SSL_CERT_FILE`, a PEM file that replaces the system's certificate authorities.
   package let certificateAuthorityPath: String?
 
@@ -26,6 +28,8 @@ package struct ClientEnvironment: Sendable {
     token = trimmed(variables["SWARMORACLE_TOKEN"])
     signingKeyPath = trimmed(variables["SWARMORACLE_SIGNING_KEY"])
     swarm = trimmed(variables["SWARMORACLE_SWARM"])
+    prefersQuorum = !["0", "false"].contains(
+      trimmed(variables["SWARMORACLE_PREFER_QUORUM"])?.lowercased())
     certificateAuthorityPath = trimmed(variables["SSL_CERT_FILE"])
   }
 }

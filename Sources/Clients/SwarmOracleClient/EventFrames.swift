@@ -12,6 +12,8 @@ package struct EventFrames {
 
   private static let frameBytesMax = 16 << 20
 
+  /// What the last keep-alive said, until the reader takes it.
+  package var offer: NodeOffer?
   private var line: [UInt8] = []
   private var frame = Frame()
 
@@ -48,6 +50,8 @@ package struct EventFrames {
     case "event": frame.type = String(decoding: value, as: UTF8.self)
     case "id": frame.cursor = value.isEmpty ? nil : String(decoding: value, as: UTF8.self)
     case "data": frame.data += (frame.data.isEmpty ? [] : [UInt8(ascii: "\n")]) + value
+    case "" where value.starts(with: "serves ".utf8):
+      offer = NodeOffer(String(decoding: value, as: UTF8.self))
     default: break
     }
   }

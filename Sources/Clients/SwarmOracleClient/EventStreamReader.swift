@@ -19,6 +19,15 @@ final class EventStreamReader {
     }
   }
 
+  /// The way in which a connection ended.
+  private enum End {
+    /// The caller wants no more events.
+    case finished
+    case betterNode(Int, than: NodeOffer)
+    case refused(APIRefusal, NodeOffer?)
+    case broken(any Error)
+  }
+
   /// Nodes send something at least every 15 seconds.
   private static let idleTimeoutMilliseconds = 40_000
   private static let pendingBytesMax = 64 << 20
@@ -32,6 +41,7 @@ final class EventStreamReader {
   private let isCancelled: @Sendable () -> Bool
   /// Whether the last connection carried an event or a bookmark.
   private var hasProgressed = false
+  private var course: FailoverCourse
 
   init(
     client: APIClient, path: String, after cursor: String?, timeoutMilliseconds: Int,
@@ -42,6 +52,7 @@ final class EventStreamReader {
     self.cursor = cursor
     self.timeoutMilliseconds = timeoutMilliseconds
     self.isCancelled = isCancelled
+    course = Self.course(of: client)
   }
 
   /// Calls `body` for each event until it returns `false` or the stream is cancelled.
@@ -50,7 +61,21 @@ final class EventStreamReader {
     var backoff = retryPolicy.backoff
     var failures = 0
     while !isCancelled() {
-      guard let streamError = try connect(retryPolicy, body), !isCancelled() else { return }
+      let end = try connect(retryPolicy, body)
+      guard !isCancelled() else { return }
+      if hasProgressed { course = Self.course(of: client) }
+      let streamError: any Error
+      switch end {
+      case .finished: return
+      case .betterNode(let node, let offer):
+        let levels = NodeOffer.allLevels.subtracting(offer.levels).sorted().joined(separator: ", ")
+        client.move(to: node, because: "it cannot serve \(levels)")
+        continue
+      case .refused(let refusal, let offer):
+        if try client.follows(&course, after: refusal, offer) { continue }
+        streamError = refusal
+      case .broken(let error): streamError = error
+      }
       if client.dropPosition(after: streamError) { continue }
       (streamError as? APIRefusal).map(client.addHosts)
       let isWrongNode = (streamError as? APIRefusal)?.kind == "wrong-node"
@@ -61,50 +86,65 @@ final class EventStreamReader {
         throw streamError
       }
       if hasProgressed { backoff = retryPolicy.backoff }
-      client.failOver()
+      if isWrongNode { course = Self.course(of: client) }
+      client.failOver(in: &course, because: streamError)
       failures += 1
       if failures % client.endpoints.count == 0, !backoff.wait() { throw streamError }
     }
   }
 
-  /// Reads one connection; returns the error that ended it, or `nil` if `body` returned false.
+  private static func course(of client: APIClient) -> FailoverCourse {
+    FailoverCourse(endpoints: client.endpoints, authorityFile: client.authorityFile)
+  }
+
+  /// Reads one connection.
   private func connect(
     _ retryPolicy: RetryPolicy, _ body: @escaping (EventFrames.Frame) throws -> Bool
-  ) throws -> (any Error)? {
+  ) throws -> End {
     let watchdog = Watchdog()
     watchdog.reset(milliseconds: retryPolicy.attemptTimeoutMilliseconds)
     let connection = APIClient.connection(trusting: client.authorityFile) { [isCancelled] in
       watchdog.hasExpired || isCancelled()
     }
-    var headers = client.commonHeaders + [HTTPField("Accept", "text/event-stream")]
+    // `body` may make calls, which move the client.
+    let index = client.preferredIndex
+    var headers = client.commonHeaders(for: path) + [HTTPField("Accept", "text/event-stream")]
+    headers += course.headers(for: index, &client.preference)
     if let cursor { headers.append(HTTPField("Last-Event-ID", cursor)) }
-    let node = client.endpoints[client.preferredIndex]
+    let node = client.endpoints[index]
     var frames = EventFrames()
     var pending: [EventFrames.Frame] = []
     var bodyPrefix: [UInt8] = []
-    var outcome: Result<Bool, any Error> = .success(true)
+    var end: Result<End, any Error>?
     hasProgressed = false
-    let streamError: any Error
     do {
       let url = APIClient.url(of: path, at: node)
       let response = try connection.stream(url: url, headers: headers) { [self] bytes in
         // The status is known only afterwards, so keep the prefix in case it is a problem document.
         bodyPrefix += bytes.prefix(EventStreamReader.refusalBytesMax - bodyPrefix.count)
-        outcome = Result { try deliver(frames.feed(bytes), buffering: &pending, to: body) }
+        do {
+          if try !deliver(frames.feed(bytes), buffering: &pending, to: body) {
+            end = .success(.finished)
+          } else if let offer = frames.offer.take(),
+            let next = course.reopening(after: offer, from: index, &client.preference)
+          {
+            end = .success(.betterNode(next, than: offer))
+          }
+        } catch { end = .failure(error) }
         watchdog.reset(milliseconds: EventStreamReader.idleTimeoutMilliseconds)
-        if case .success(true) = outcome { return true }
-        return false
+        return end == nil
       }
-      streamError =
-        response.status == 200
-        ? SwarmUnreachable(description: "\(node): the stream ended")
-        : APIRefusal(status: response.status, body: bodyPrefix)
+      let offer = NodeOffer(of: response)
+      if response.status != 200 {
+        end = .success(.refused(APIRefusal(status: response.status, body: bodyPrefix), offer))
+      } else if let offer {
+        _ = client.preference.admits(offer, of: index)
+      }
     } catch let failure {
-      let timedOut = failure.reason == .cancelled
-      streamError =
-        timedOut ? SwarmUnreachable(description: "\(node): the stream timed out") : failure
+      let timeout = SwarmUnreachable(description: "\(node): the stream timed out")
+      end = end ?? .success(.broken(failure.reason == .cancelled ? timeout : failure))
     }
-    return try outcome.get() ? streamError : nil
+    return try end?.get() ?? .broken(SwarmUnreachable(description: "\(node): the stream ended"))
   }
 
   private func deliver(
@@ -112,6 +152,7 @@ final class EventStreamReader {
     to body: (EventFrames.Frame) throws -> Bool
   ) throws -> Bool {
     for frame in frames {
+      if !hasProgressed { client.reportArrival() }
       hasProgressed = true
       if frame.type != "bookmark" && !frame.data.isEmpty { pending.append(frame) }
       guard frame.cursor != nil || frame.type == "compacted" || isStandalone(frame, pending) else {

@@ -30,6 +30,10 @@ final class LeaseKeeper: Sendable {
   func start(like owner: APIClient) {
     let (endpoints, preferredIndex) = (owner.endpoints, owner.preferredIndex)
     let (token, authorityFile) = (owner.token, owner.authorityFile)
+    var ownerPreference = owner.preference
+    // Every failed renewal moves on by itself.
+    ownerPreference.prefersQuorum = false
+    let preference = ownerPreference
     // Dispatch queues do not run in a forked child.
     _ = WorkerThread { [self] in
       // Short attempts leave time to fail over from a hanging node before the lease expires.
@@ -37,6 +41,7 @@ final class LeaseKeeper: Sendable {
         endpoints: endpoints, preferredIndex: preferredIndex, token: token,
         retryPolicy: .probe(milliseconds: min(8_000, ttlMilliseconds / 4)),
         authorityFile: authorityFile)
+      client.preference = preference
       var delay = ttlMilliseconds / 3
       while stopSignal.wait(timeout: .now() + .milliseconds(delay)) == .timedOut, !isLost {
         delay = renew(with: client) ? ttlMilliseconds / 3 : min(250, ttlMilliseconds / 20)

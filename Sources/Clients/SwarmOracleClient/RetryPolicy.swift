@@ -12,6 +12,9 @@ package struct RetryPolicy: Sendable {
     case leave
   }
 
+  /// A node's default timeout.
+  static let nodeMilliseconds = 5_000
+
   package private(set) var attemptTimeoutMilliseconds: Int
   /// The time budget for retries; with 0 each node is tried once.
   package private(set) var milliseconds = 0

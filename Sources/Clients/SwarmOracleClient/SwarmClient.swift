@@ -11,9 +11,9 @@ internal import JSONText
 ///
 /// Paths, fields and errors are those of the HTTP API; results are any `Decodable` types.
 ///
-/// The client stays with one node, and fails over when that node is down or unavailable. A write is
-/// retried with its idempotency key until its outcome is known. Reads include the client's earlier
-/// writes, unless the node does not receive them in time.
+/// The client stays with one node, until that node fails or another serves more consistency levels.
+/// A write is retried with its idempotency key until its outcome is known. Reads include the
+/// client's earlier writes, unless the node does not receive them in time.
 ///
 /// A `Date` is sent and read as an RFC 3339 timestamp. Calls block. One instance serves one thread
 /// at a time; after a fork the child opens connections of its own.
@@ -30,6 +30,19 @@ public final class SwarmClient {
   /// Whether a client with a signing key returns an inconclusive winner, rather than throwing
   /// ``Inconclusive``.
   public var allowsInconclusive = false
+
+  /// Whether the client leaves a node that is cut off for one with a quorum. Otherwise it stays on
+  /// its side of a partition. The default is `true`, or `SWARMORACLE_PREFER_QUORUM`.
+  public var prefersQuorum: Bool {
+    get { client.preference.prefersQuorum }
+    set { client.preference.prefersQuorum = newValue }
+  }
+
+  /// Called during a call when the client moves to another node, or drops its consistency token.
+  public var onFailover: ((Failover) -> Void)? {
+    get { client.onFailover }
+    set { client.onFailover = newValue }
+  }
 
   /// Creates a client for one or more nodes.
   ///
@@ -54,7 +67,8 @@ public final class SwarmClient {
     client = APIClient(
       endpoints: nodes.map { APIClient.address($0, swarm: swarm ?? ClientEnvironment().swarm) },
       token: key ?? (token == "" ? nil : token ?? ClientEnvironment().token),
-      retryPolicy: .standard(milliseconds: timeoutMilliseconds), positions: NullPositionStore())
+      retryPolicy: .standard(milliseconds: timeoutMilliseconds), positions: NullPositionStore()
+    ).followingFailoverRule(prefersQuorum: ClientEnvironment().prefersQuorum)
   }
 
   /// Wraps a client that has its own credentials and retry policy.

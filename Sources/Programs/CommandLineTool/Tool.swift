@@ -51,6 +51,10 @@ package struct Tool: Sendable {
       if command.options.contains(SavedContext.option) {
         try ContextCommands.load(into: &list, console)
       }
+      if list.values("api").count > 1, !["mcp", "context add"].contains(command.name) {
+        console.error(
+          "warning: only the last --api is used; to fail over, separate the URLs with commas")
+      }
       let status = try command.run(list, list.has("no-color") ? console.withoutColor : console)
       try console.checkWritten()
       return status

@@ -45,8 +45,8 @@ struct FeedSource {
   /// The node in use.
   var node: APIClient { nodes[currentNode.index] }
 
-  /// Chooses a node that has new changes, then one that repeats the fewest rows, then the most
-  /// advanced. Returns the highest head.
+  /// Chooses a node of the same cluster that has new changes, then one that repeats the fewest
+  /// rows, then one that serves most, then the most advanced. Returns the highest head.
   @discardableResult mutating func choose(for text: String) throws -> UInt64 {
     // The prefetch result is obsolete, but waiting for it keeps retries from piling up reads.
     _ = try? prefetch.take()?.page.value()
@@ -57,15 +57,23 @@ struct FeedSource {
       }
     }
     // A node that fails matters only if all do.
-    let pages = results.enumerated().compactMap { index, result in
-      (try? result.get()).map { (index: index, page: $0) }
+    let responses = results.enumerated().compactMap { index, result in
+      (try? result.get()).map { (index: index, page: $0, offer: nodes[index].lastOffer) }
     }
-    func rank(_ page: Page) -> (Int, UInt64, UInt64) {
+    // Only the first cursor names no chain, so any cluster would accept it.
+    let cluster = (responses.first { $0.index == currentNode.index } ?? responses.first)?.offer?
+      .cluster
+    let pages = responses.filter { cluster == nil || $0.offer?.cluster ?? cluster == cluster }
+    func rank(_ page: Page, _ offer: NodeOffer?) -> (Int, UInt64, Int, UInt64) {
       let repeats = page.floor >= cursor?.height ?? 0 && page.floor != cursor?.floor
-      return (page.head < cursor?.height ?? 0 ? 1 : 0, repeats ? page.floor : 0, .max - page.head)
+      let missingLevels = NodeOffer.allLevels.subtracting(offer?.levels ?? NodeOffer.allLevels)
+      return (
+        page.head < cursor?.height ?? 0 ? 1 : 0, repeats ? page.floor : 0, missingLevels.count,
+        .max - page.head
+      )
     }
     let errors = results.compactMap { if case .failure(let error) = $0 { error } else { nil } }
-    guard let best = pages.min(by: { rank($0.page) < rank($1.page) }) else {
+    guard let best = pages.min(by: { rank($0.page, $0.offer) < rank($1.page, $1.offer) }) else {
       throw errors.first(where: Exporter.isPermanent) ?? errors[0]
     }
     currentNode = (best.index, best.page.floor)

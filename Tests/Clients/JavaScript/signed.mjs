@@ -257,6 +257,25 @@ function panelTests() {
     }
   });
 
+  test("errors and receipts of one node are not believed, and a malformed answer can be corrected", async (t) => {
+    const [[id], [, other]] = [await settled(), await settled({ choices: [...choices, "Perth"] })];
+    const swapped = await proxy(t, { change: (reply) => reply.replace(/"statement":"\w+"/, `"statement":"${other.verdict.statement}"`) });
+    await assert.rejects(connect(asker, swapped).questions.receipt(id), unverifiable);
+    assert.notEqual((await connect(asker, [swapped, ...nodes]).questions.receipt(id)).statement, other.verdict.statement);
+
+    const liar = await serve(t, (_, response) => response.writeHead(404).end('{"type":"/problems/not-found","detail":"no"}'));
+    assert.equal((await connect(asker, [liar, ...nodes]).outcome(id)).winner, "Canberra");
+    await assert.rejects(connect(asker, liar).outcome(id), { kind: "not-found" });
+
+    const { id: question, operations } = await asker.questions.ask("How many days has a week?", { type: "integer" });
+    await assert.rejects(connect(members[0], nodes[0]).answers.submit(question, { value: "5 to 10" }), { kind: "invalid" });
+    await assert.rejects(members[0].answers.submit(question, { value: "7" }), { kind: "already-answered" });
+    await assert.rejects(members[0].answers.submit(question, { value: "5 to 10" }), { kind: "invalid" });
+    await members[0].answers.submit(question, { value: "7" });
+    const receipt = await asker.call("GET", `/v1/operations/${operations[0]}/receipt`, { query: { proof: true } });
+    assert.equal(receipt.proof.operation.id, operations[0]);
+  });
+
   test("a ballot on changed candidates does not count", async (t) => {
     const [id, url] = [await drafted(), await proxy(t, { change: changeWinner })];
     await assert.rejects(rank(connect(members[1], url), id), ({ kind }) => /refused|verification/.test(kind));

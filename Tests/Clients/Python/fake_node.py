@@ -50,6 +50,7 @@ class FakeNode:
 
         class Server(ThreadingHTTPServer):
             daemon_threads = True
+            request_queue_size = 128
 
             def get_request(self):
                 connection, address = super().get_request()

@@ -4,9 +4,11 @@
 import { SwarmOracleError } from "../swarmoracle.js";
 import { base64, blake, sha, signerOf, utf8 } from "./crypto.js";
 import { verify } from "./proofs.js";
-import { Reads, digest, find, verifiedQuestion } from "./reads.js";
+import { Reads, verifiedQuestion } from "./reads.js";
+import { digest, find, verifyOperationReceipt, verifyRecordReceipt } from "./receipts.js";
 import * as statements from "./statements.js";
 import { choice, keyed, present, prose, trim, without } from "./statements.js";
+import { Testimony } from "./testimony.js";
 import { decode, encode, envelope, littleEndian, subjectId, uuid, write, zeroId } from "./wire.js";
 
 export { load } from "./key.js";
@@ -16,6 +18,8 @@ export { verifiedEvent } from "./reads.js";
 
 /** @type {Record<string, string>} */
 const conflicts = { answer: "already-answered", truth: "already-resolved" };
+// No single node decides their errors, also where a success has no proof.
+const ledgerResources = ["agents", "consultations", "ledger", "operations", "panels", "proofs", "questions"];
 const partBytes = 95 << 10;
 
 /** One request of a client that trusts no node: it signs, confirms by row proofs, and verifies the response.
@@ -74,7 +78,7 @@ export class SignedCall extends Reads {
         return this.outcome(report, subject);
       }
       case "consultations/*":
-        return this.consultation(await fetchView(), subject);
+        return this.consultation(await fetchView(), subject, { isPolled: true });
       case "consultations/*/steps/*":
         return (await this.task(subject, step)).task;
       case "panels/*": {
@@ -82,7 +86,23 @@ export class SignedCall extends Reads {
         verify(panel, "the panel exists");
         return { ...view, members: panel.members.map(uuid), askers: panel.askers.map(uuid), owner: uuid(panel.agent) };
       }
+      case "questions/*/receipt":
+      case "consultations/*/receipt":
+      case "operations/*/receipt":
+        return this.#verifiedReceipt(await fetchView(), route.split("s/")[0], subject);
+      default:
+        return ledgerResources.includes(route.split("/")[0]) ? fetchView() : undefined;
     }
+  }
+
+  /** @param {Fields} receipt @param {string} kind @param {string} subject */
+  async #verifiedReceipt(receipt, kind, subject) {
+    const { path, query } = this.#request;
+    const wantsVerdict = kind === "question" || String(query?.format) === "2" || path.includes("format=2");
+    if (kind === "operation") await verifyOperationReceipt(receipt, this.key, subject);
+    else if (wantsVerdict) await this.verifiedVerdict(receipt, kind, subject);
+    else await verifyRecordReceipt(receipt, this.key, subject);
+    return receipt;
   }
 
   /** @param {string} route @param {string} id @param {number} step @returns {Promise<Fields | undefined>} */
@@ -202,7 +222,8 @@ export class SignedCall extends Reads {
     let space = this.#body.space || current.space;
     if (!space && this.#request.method === "PUT") {
       const [query, body] = [{ consistency: "final" }, { name: `panel ${panel}`.slice(0, 64) }];
-      space = (await this.nodes.send("POST", "/v1/spaces", { query, body, key: `panel-${panel}` })).id;
+      const create = () => this.nodes.send("POST", "/v1/spaces", { query, body, key: `panel-${panel}` });
+      space = await this.failingOver(async () => uuid((await create()).id));
     }
     // The previous definition may have come from a clock that was ahead.
     const signer = await this.failingOver(() => this.row("signer", this.key.id));
@@ -272,7 +293,7 @@ export class SignedCall extends Reads {
       const kind = conflicts[slot.split("-")[0]] ?? "already-submitted";
       throw new SwarmOracleError(kind, `this key has already signed a different statement for ${slot}`);
     }
-    return base64(await envelope(fields, context, this.key.chain, this.key.signer));
+    return { slot, hash, bytes: await envelope(fields, context, this.key.chain, this.key.signer) };
   }
 
   /** @param {Fields[]} operations @returns {Promise<Fields>} */
@@ -282,17 +303,28 @@ export class SignedCall extends Reads {
     const query = { consistency: "final", ...present(this.#request.query ?? {}) };
     // The electorate must be what the admin believes it to be.
     if ([1, 57].includes(first.tag)) query.consistency = "final";
-    const envelopes = [];
-    for (const fields of operations) envelopes.push(await this.#sign(fields));
+    const signed = [];
+    for (const fields of operations) signed.push(await this.#sign(fields));
+    const envelopes = signed.map(({ bytes }) => base64(bytes));
     const body = { ...this.#body, signed: { envelopes, ...first.private } };
-    return this.failingOver(async () => {
+    const attempt = async () => {
       const reply = await this.nodes.send(method, path, { query, body, key });
+      for (const receipt of reply.receipts ?? []) await verifyOperationReceipt(receipt, this.key, receipt.operation);
       for (const [index, fields] of query.consistency === "final" ? operations.entries() : []) {
         if ("answers" in body && reply.results[index].status === "refused") continue;
         verify(await this.#hasEffect(fields), "the ledger has the write");
       }
       return [39, 41, 43, 45].includes(first.tag) ? this.consultation(reply, first.id) : { ...reply };
-    });
+    };
+    const errors = new Testimony(this.key, this.nodes.givenCount);
+    try {
+      return await this.failingOver(attempt, errors);
+    } catch (error) {
+      for (const { slot, hash, bytes } of signed) {
+        if (slot && (await errors.provesMalformed(bytes))) this.key.forget(slot, hash);
+      }
+      throw error;
+    }
   }
 
   /** @param {Fields} fields @returns {Promise<unknown>} */

@@ -60,6 +60,9 @@ export class Key {
     this.swarm = swarm;
     this.nonce = nonce;
     this.validators = validators;
+    /** The latest state that a proof has shown.
+     * @type {{ height: number, validators: string[] }} */
+    this.latest = { height: 0, validators };
     this.chain = blake("chain.v1", cluster, blake("swarm.v2", genesis).slice(0, 32));
     verify(document.format === "swarmoracle.key/1" && "token" in document, "this is a key file");
     verify(document.swarm === swarm && document.chain === this.chain, "the file is intact");
@@ -94,6 +97,12 @@ export class Key {
     if (this.#memory.size > entriesMax) this.#memory.delete(this.#memory.keys().next().value);
     if (!this.#memory.has(name)) this.#memory.set(name, value);
     return this.#memory.get(name);
+  }
+
+  /** Frees a name that still has a value.
+   * @param {string} name @param {unknown} value */
+  forget(name, value) {
+    if (this.#memory.get(name) === value) this.#memory.delete(name);
   }
 
   /** Returns Unix milliseconds that are the same for each retry, and otherwise rise unless the clock is reset.

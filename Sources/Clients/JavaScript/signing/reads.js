@@ -2,9 +2,10 @@
 // The verification of responses.
 
 import { SwarmOracleError } from "../swarmoracle.js";
-import { blake, utf8 } from "./crypto.js";
-import { provenRow, verify } from "./proofs.js";
+import { verify } from "./proofs.js";
+import { digest, find, provenRow, verdictRow } from "./receipts.js";
 import { categories, label, modes, present, types, without } from "./statements.js";
+import { Testimony } from "./testimony.js";
 import { decode, encode, subjectId, taskContext, uuid, write } from "./wire.js";
 
 /** @typedef {import("./wire.js").Fields} Fields */
@@ -13,29 +14,15 @@ import { decode, encode, subjectId, taskContext, uuid, write } from "./wire.js";
  * @property {(method: string, path: string, options?: Fields) => Promise<Fields>} send
  * @property {(milliseconds: number) => Promise<void>} wait
  * @property {() => number} count
- * @property {() => number} preferred
- * @property {(index: number) => void} prefer
+ * @property {(index: number) => void} prefer Sets the node at which the next call begins.
+ * @property {(index: number) => void} leave
+ * @property {(error: Error) => boolean} isExhausted Whether an error comes only after every node was tried.
+ * @property {number} givenCount
+ * @property {{ node: number, asked: Set<number> }} route The node to ask next, and those that were asked.
  * @property {AbortSignal} [signal] */
 
 const phases = ["drafting", "debating", "ranking", "synthesizing", "reviewing"];
-const tables = {
-  answer: 3, resolution: 4, question_state: 33, delegates: 48, debate_word: 68, panel: 136,
-  open_consultation: 137, panel_outcome: 138, signer: 148, verdict: 149,
-};
 const deadlineMax = Date.parse("9999-12-31T23:59:59.999Z");
-
-/** @param {Fields} text */
-export function digest(text) {
-  return blake("text.v1", write("16", text.salt), utf8(text.text));
-}
-
-/** Like `indexOf`, but only at whole bytes.
- * @param {string} data @param {string} part */
-export function find(data, part) {
-  let index = data.indexOf(part);
-  while (index % 2 === 1) index = data.indexOf(part, index + 1);
-  return index;
-}
 
 /** Returns a question with the fields that its asker signed.
  * @param {Fields} view @returns {Promise<Fields>} */
@@ -65,6 +52,8 @@ export async function verifiedEvent(event) {
 
 /** The verified reads. A response that does not verify throws an error other than `SwarmOracleError`. */
 export class Reads {
+  #isIncomplete = false;
+
   /** @param {import("./key.js").Key} key @param {Nodes} nodes */
   constructor(key, nodes) {
     this.key = key;
@@ -72,21 +61,43 @@ export class Reads {
   }
 
   /** Runs an attempt on each node in turn, until its responses verify.
+   *
+   * An error ends the search only once more than f validators have given it. With fewer, the most frequent one
+   * is thrown after all nodes were asked. A result that lacks a part is treated alike: it may have expired.
    * @template T
-   * @param {() => Promise<T>} attempt */
-  async failingOver(attempt) {
-    const [first, count] = [this.nodes.preferred(), this.nodes.count()];
+   * @param {() => Promise<T>} attempt @returns {Promise<T>} */
+  async failingOver(attempt, errors = new Testimony(this.key, this.nodes.givenCount)) {
+    const { route } = this.nodes;
+    /** @type {Map<number, T>} */
+    const incomplete = new Map();
     let fault;
-    for (let step = 1; step <= count; step++) {
+    route.asked.clear();
+    while (true) {
+      route.asked.add(route.node);
+      this.#isIncomplete = false;
       try {
-        return await attempt();
+        const result = await attempt();
+        if (!this.#isIncomplete || incomplete.set(route.node, result).size > errors.faultsTolerated) return result;
       } catch (error) {
-        if (error instanceof SwarmOracleError || this.nodes.signal?.aborted) throw error;
-        this.nodes.prefer(first + step);
-        fault = error;
+        if (this.nodes.signal?.aborted) throw error;
+        if (!(error instanceof SwarmOracleError)) fault = error;
+        else if (this.nodes.isExhausted(error) || (errors.add(route.node, error) && !errors.lacksSignatures)) throw error;
       }
+      const count = this.nodes.count();
+      const order = Array.from({ length: count }, (_, step) => (route.node + step) % count);
+      const next = order.find((node) => !route.asked.has(node));
+      if (next === undefined) break;
+      this.nodes.leave(route.node);
+      route.node = next;
     }
-    throw new SwarmOracleError("verification-failure", `no node gave a verifiable response: ${fault}`);
+    for (const result of incomplete.values()) return result;
+    const failure = new SwarmOracleError("verification-failure", `no node gave a verifiable response: ${fault}`);
+    throw errors.mostFrequent() ?? failure;
+  }
+
+  /** Has the next call ask another node, since this one may be withholding a verdict. */
+  #suspectWithholding() {
+    this.nodes.prefer(this.nodes.route.node + 1);
   }
 
   /** Fetches a proof or receipt, for which the validators may first have to certify a block.
@@ -104,12 +115,12 @@ export class Reads {
   }
 
   /** Returns a proven row, or null for a proven absence. Either may be of an earlier height.
-   * @param {keyof typeof tables} table @param {(string | number)[]} key */
+   * @param {import("./receipts.js").Table} table @param {(string | number)[]} key */
   async row(table, ...key) {
     const kind = table === "panel" ? "text" : "bytes";
     const columns = key.map((part) => ({ [typeof part === "number" ? "integer" : kind]: String(part) }));
     const path = `/v1/proofs/row/${table}/${key.map(encodeURIComponent).join("/")}`;
-    return provenRow(await this.evidence(path, { format: 2 }), this.key, tables[table], columns);
+    return provenRow(await this.evidence(path, { format: 2 }), this.key, table, columns);
   }
 
   /** @param {string} name */
@@ -130,9 +141,15 @@ export class Reads {
   async verdict(kind, subject) {
     const query = kind === "consultation" ? { format: 2 } : {};
     const receipt = await this.evidence(`/v1/${kind}s/${uuid(subject)}/receipt`, query);
-    const row = await provenRow(receipt.proof, this.key, tables.verdict, [{ bytes: subject }]);
-    verify(row && row[1] === kind, "there is a verdict");
+    const row = await this.verifiedVerdict(receipt, kind, subject);
     return [{ phase: row[2], conclusive: row[6] === "1", verdict: receipt }, row[3]];
+  }
+
+  /** @param {Fields} receipt @param {string} kind @param {string} subject */
+  async verifiedVerdict(receipt, kind, subject) {
+    const { row, isWhole } = await verdictRow(receipt, this.key, kind, subject);
+    this.#isIncomplete ||= !isWhole;
+    return row;
   }
 
   /** Returns a finished consultation's record, its prompt, and its texts by digest.
@@ -156,8 +173,7 @@ export class Reads {
   /** @param {Fields} view @param {string} subject */
   async outcome(view, subject) {
     if (view.settled !== true) {
-      // This node may be withholding the verdict.
-      this.nodes.prefer(this.nodes.preferred() + 1);
+      this.#suspectWithholding();
       const phase = ["OPENING", "DEBATING"].includes(view.phase) ? view.phase : "OPEN";
       return { ...without(view, "conclusive", "verdict"), winner: null, resolution: null, settled: false, phase };
     }
@@ -170,11 +186,14 @@ export class Reads {
   }
 
   /** @param {Fields} view @param {string} subject */
-  async consultation(view, subject) {
+  async consultation(view, subject, { isPolled = false } = {}) {
     const result = { ...without(view, "answer", "truth", "correct", "conclusive", "verdict"), id: uuid(subject) };
-    if (phases.includes(view.phase)) return without(result, "receipt");
+    if (phases.includes(view.phase)) {
+      if (isPolled) this.#suspectWithholding();
+      return without(result, "receipt");
+    }
     const [proven, answer] = await this.verdict("consultation", subject);
-    const winner = [...proven.verdict.texts].find((text) => digest(text) === answer);
+    const winner = [...(proven.verdict.texts ?? [])].find((text) => digest(text) === answer);
     verify(winner || !("answer" in view), "this is the winning draft");
     if (winner) proven.answer = draftOf(winner);
     if (winner && "truth" in view) {

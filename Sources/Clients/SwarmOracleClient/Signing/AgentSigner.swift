@@ -18,6 +18,7 @@ package final class AgentSigner: Sendable {
     var milliseconds: UInt64 = 0
     var rules: any TextRules = VerbatimRules()
     var journal: String?
+    var validators: (height: UInt64, set: ValidatorSet)?
     var sweepMilliseconds: UInt64 = 0
   }
 
@@ -38,6 +39,17 @@ package final class AgentSigner: Sendable {
   package var rules: any TextRules {
     get { state.withLock { $0.rules } }
     set { state.withLock { $0.rules = newValue } }
+  }
+
+  /// The validators of the latest state that a proof has shown; `nil` before the first.
+  var validators: ValidatorSet? { state.withLock { $0.validators?.set } }
+
+  func record(_ proven: ProvenState) {
+    state.withLock {
+      if $0.validators?.height ?? 0 < proven.height {
+        $0.validators = (proven.height, proven.validators)
+      }
+    }
   }
 
   var hasJournal: Bool { state.withLock { $0.journal != nil } }

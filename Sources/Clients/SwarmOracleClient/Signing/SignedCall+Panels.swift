@@ -28,10 +28,12 @@ extension SignedCall {
       panel.policy = policy == PanelPolicy() ? nil : policy
       panel.space =
         try body["space"]?.string?.identifier() ?? current?.space
-        ?? client.post(
-          "/v1/spaces?consistency=final", ["name": .string(String("panel \(name)".prefix(64)))],
-          key: "panel-" + name
-        ).prose("id").identifier()
+        ?? failingOver {
+          try client.post(
+            "/v1/spaces?consistency=final", ["name": .string(String("panel \(name)".prefix(64)))],
+            key: "panel-" + name
+          ).prose("id").identifier()
+        }
     }
     var next = Int64(signer.time(of: key))
     if case .integer(let last)? = try failingOver({ try row(.signer, .bytes(panel.owner.bytes)) })?[

@@ -70,11 +70,13 @@ extension SignedCall {
       return claim.merging(["value": .string(value.withoutPadding)])
     }
     let verdict = receipt.verdict
-    return view.merging([
+    let result = view.merging([
       "phase": resolution == nil ? .string(verdict.phase) : "VERIFIED", "resolution": resolution,
       "winner": verdict.answer.isEmpty ? nil : .string(verdict.answer.withoutPadding),
       "conclusive": .bool(verdict.isConclusive), "verdict": json,
     ])
+    guard receipt.isWhole else { throw Incomplete(value: result) }
+    return result
   }
 
   func verified(consultation view: JSONValue, _ id: ConsultationID) throws -> JSONValue {
@@ -83,6 +85,8 @@ extension SignedCall {
       "verdict": nil,
     ])
     if Consultation.Phase(rawValue: view["phase"]?.string ?? "") != nil {
+      // This node may be withholding the verdict. One that has just taken a request is not.
+      if method == "GET" { client.failOver() }
       return result.merging(["receipt": nil])
     }
     let (receipt, json) = try receipt(at: "/v1/consultations/\(id)/receipt?format=2", of: id.bytes)
@@ -97,10 +101,12 @@ extension SignedCall {
         "correct": .bool(truth.value == record.winner?.value),
       ])
     }
-    return result.merging([
+    result = result.merging([
       "phase": .string(receipt.verdict.phase), "answer": receipt.draft.map(Self.draft),
       "conclusive": .bool(receipt.verdict.isConclusive), "verdict": json,
     ])
+    guard receipt.isWhole else { throw Incomplete(value: result) }
+    return result
   }
 
   func verified(panel view: JSONValue, _ name: String) throws -> JSONValue {
@@ -177,15 +183,6 @@ extension SignedCall {
       throw VerificationFailure("the ledger has no such consultation")
     }
     return (record, Dictionary(texts.map { ($0.reference, $0) }) { first, _ in first })
-  }
-
-  private func receipt(at path: String, of subject: [UInt8]) throws -> (VerdictReceipt, JSONValue) {
-    let json = try evidence(path)
-    let receipt = try VerdictReceipt(json, trust)
-    guard receipt.verdict.subject == subject else {
-      throw VerificationFailure("the verdict is on another subject")
-    }
-    return (receipt, json)
   }
 
   private static func draft(_ text: JSONValue) -> JSONValue {

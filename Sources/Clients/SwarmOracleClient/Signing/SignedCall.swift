@@ -33,6 +33,11 @@ struct SignedCall {
     }
   }
 
+  /// The resources whose errors no single node decides, also where a success has no proof.
+  private static let ledgerResources = [
+    "agents", "consultations", "ledger", "operations", "panels", "proofs", "questions",
+  ]
+
   let client: APIClient
   let signer: AgentSigner
   let method: String
@@ -98,28 +103,18 @@ struct SignedCall {
     case ("GET", "questions", let id, ""): return try question(id.identifier(), at: path).view
     case ("GET", "questions", let id, "consensus"), ("GET", "questions", let id, "explanation"):
       return try outcome(of: id.identifier())
+    case ("GET", "questions", let id, "receipt"), ("GET", "consultations", let id, "receipt"):
+      let subject: ConsultationID = try id.identifier()
+      return try failingOver { try wholeReceipt(of: subject.bytes) }
+    case ("GET", "operations", let id, "receipt"):
+      return try read(path) { try verified(operationReceipt: $0, id) }
+    case ("GET", let resource, _, _) where Self.ledgerResources.contains(resource):
+      return try read(path) { $0 }
     default: return nil
     }
   }
 
   // MARK: Reads
-
-  /// Runs `attempt` on each node in turn, until its responses verify.
-  func failingOver<Value>(_ attempt: () throws -> Value) throws -> Value {
-    var remaining = client.endpoints.count
-    while true {
-      let node = client.preferredIndex
-      do { return try attempt() } catch let error
-        where error is VerificationFailure || error is LedgerProofError
-      {
-        client.preferredIndex = (node + 1) % client.endpoints.count
-        remaining -= 1
-        if remaining == 0 {
-          throw VerificationFailure("no node gave a verifiable response: \(error)")
-        }
-      }
-    }
-  }
 
   func read<Value>(_ path: String, _ verify: (JSONValue) throws -> Value) throws -> Value {
     try failingOver {
@@ -141,22 +136,28 @@ struct SignedCall {
 
   /// Returns a proven row, or `nil` for a proven absence. Either may be of an earlier height.
   func row(_ table: Table, _ key: ColumnValue...) throws -> [ColumnValue]? {
-    let columns: [(text: String, type: ColumnType)] = key.map {
-      switch $0 {
-      case .bytes(let bytes): (Hexadecimal.text(bytes), .bytes)
-      case .text(let text): (APIClient.escaped(text), .text)
-      case .integer(let number): ("\(number)", .integer)
-      case .null: preconditionFailure("a key is null")
-      }
+    let path =
+      "/v1/proofs/row/\(table.name)/" + key.map { Self.column($0).text }.joined(separator: "/")
+    return try provenRow(evidence(path + "?format=2"), table, key)
+  }
+
+  private static func column(_ value: ColumnValue) -> (text: String, type: ColumnType) {
+    switch value {
+    case .bytes(let bytes): (Hexadecimal.text(bytes), .bytes)
+    case .text(let text): (APIClient.escaped(text), .text)
+    case .integer(let number): ("\(number)", .integer)
+    case .null: preconditionFailure("a key is null")
     }
-    let proof = try LedgerProof(
-      json: evidence(
-        "/v1/proofs/row/\(table.name)/\(columns.map(\.text).joined(separator: "/"))?format=2"))
+  }
+
+  /// Verifies the proof of a row with a key, and returns its columns; `nil` if it is absent.
+  func provenRow(_ json: JSONValue, _ table: Table, _ key: [ColumnValue]) throws -> [ColumnValue]? {
+    let proof = try LedgerProof(json: json)
     let schema = TableSchema(
       number: table.rawValue, name: table.name,
-      columns: columns.indices.map { .init("key\($0)", columns[$0].type) },
+      columns: key.indices.map { .init("key\($0)", Self.column(key[$0]).type) },
       keyColumnCount: key.count)
-    _ = try proof.verify(trust, tables: [schema])
+    signer.record(try proof.verify(trust, tables: [schema]))
     guard case .row(let path) = proof.subject, path.key == key else {
       throw VerificationFailure("the proof is of another row")
     }
@@ -194,6 +195,9 @@ struct SignedCall {
     return try failingOver {
       let reply = try client.sendUnverified(
         method, target, request, key: key, retryPolicy: retryPolicy)
+      for receipt in reply["receipts"]?.array ?? [] {
+        _ = try verified(operationReceipt: receipt, receipt["operation"]?.string ?? "")
+      }
       let results = path.contains("/answers/batch") ? reply["results"]?.array ?? [] : []
       for (index, entry) in signed.enumerated()
       where isFinal && results.dropFirst(index).first?["status"] != "refused" {

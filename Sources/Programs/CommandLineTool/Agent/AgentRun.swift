@@ -76,7 +76,7 @@ enum AgentRun {
 
   /// Returns an agent's connection settings from the command line.
   static func clientSettings(
-    _ arguments: ArgumentList, token: String, tokenFile: String?
+    _ arguments: ArgumentList, token: String, tokenFile: String?, _ console: Console
   ) throws -> QuestionClient.Settings {
     if AgentKey.isKey(token), let tokenFile {
       try AgentSigner.of(AgentKey(text: token)).keepJournal(in: tokenFile + ".pending")
@@ -87,6 +87,7 @@ enum AgentRun {
     clientSettings.authorityFile = try APIOptions.trustedAuthority(arguments)
     clientSettings.category = arguments.value("category")
     clientSettings.positions = APIOptions.positions(arguments, tokenFile: tokenFile)
+    clientSettings.onFailover = { console.error("\($0)") }
     return clientSettings
   }
 
@@ -113,7 +114,7 @@ enum AgentRun {
   ) throws -> Int32 {
     let token = try APIOptions.requiredToken(arguments)
     let clientSettings = try clientSettings(
-      arguments, token: token, tokenFile: arguments.value("token-file"))
+      arguments, token: token, tokenFile: arguments.value("token-file"), console)
     var settings = ProgramAgent.Settings(clientSettings, program: arguments.rest)
     settings.concurrency = try concurrency(arguments)
     settings.isPool = arguments.has("pool")

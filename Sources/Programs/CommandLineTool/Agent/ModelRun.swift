@@ -61,7 +61,8 @@ struct ModelRun {
         breakers[member.model.source]
         ?? (arguments.has("join") ? ModelBreaker(backoff: Self.hangBackoff) : ModelBreaker())
       breakers[member.model.source] = breaker
-      return try ModelRun.agent(member, breaker, isOnlyAgent: members.count == 1, arguments)
+      return try ModelRun.agent(
+        member, breaker, isOnlyAgent: members.count == 1, arguments, console)
     }
     isOnce = arguments.has("once")
     report = AgentRunLog(console, retriesForever: !isOnce)
@@ -217,7 +218,8 @@ struct ModelRun {
   /// Returns the settings of an existing agent if a token is passed, otherwise of one that
   /// registers itself.
   private static func agent(
-    _ member: Member, _ breaker: ModelBreaker, isOnlyAgent: Bool, _ arguments: ArgumentList
+    _ member: Member, _ breaker: ModelBreaker, isOnlyAgent: Bool, _ arguments: ArgumentList,
+    _ console: Console
   ) throws -> ModelAgent.Settings {
     let (isPanel, directory) = (arguments.has("join"), arguments.value("tokens") ?? "agents")
     let stem = Files.resolve(member.file, in: directory)
@@ -227,7 +229,7 @@ struct ModelRun {
       let token = try APIOptions.token(arguments)
     {
       clientSettings = try AgentRun.clientSettings(
-        arguments, token: token, tokenFile: arguments.value("token-file"))
+        arguments, token: token, tokenFile: arguments.value("token-file"), console)
     } else {
       // Commit-reveal questions wait for every agent with the `answer` capability, so panel
       // members, which never answer them, do not get it.
@@ -236,7 +238,8 @@ struct ModelRun {
       )
       .keeping(tokenIn: stem + ".token").registration
       (clientSettings, registration) = (
-        try AgentRun.clientSettings(arguments, token: identity.token, tokenFile: stem + ".token"),
+        try AgentRun.clientSettings(
+          arguments, token: identity.token, tokenFile: stem + ".token", console),
         identity
       )
     }

@@ -31,7 +31,8 @@ struct ControlTarget {
   func client(isCancelled: (@Sendable () -> Bool)? = nil) -> APIClient {
     credentials.client(
       endpoints, retryPolicy: .standard(milliseconds: ControlTarget.retryMilliseconds),
-      isCancelled: isCancelled)
+      isCancelled: isCancelled
+    ).followingFailoverRule()
   }
 }
 

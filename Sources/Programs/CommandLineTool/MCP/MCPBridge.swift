@@ -19,6 +19,8 @@ package final class MCPBridge: Sendable {
     var position: String?
     /// The node that responded last.
     var preferredNode = 0
+    var preference = NodePreference(
+      prefersQuorum: ClientEnvironment().prefersQuorum, pinsCluster: true)
   }
 
   /// The result of sending a request to one node.
@@ -26,6 +28,8 @@ package final class MCPBridge: Sendable {
     case response(JSONValue, [UInt8])
     /// No response, with the reason and whether other messages arrived first.
     case failure(String, hasBegun: Bool)
+    /// An HTTP error without a JSON-RPC message.
+    case refusal(status: Int, String)
   }
 
   /// The limit on requests in flight; more are rejected.
@@ -119,31 +123,37 @@ package final class MCPBridge: Sendable {
   // MARK: Forwarding
 
   private func serve(_ request: MCPRequest, _ message: JSONValue, _ line: [UInt8]) {
-    let (version, position, preferredNode) = state.update {
-      ($0.version, $0.position, $0.preferredNode)
-    }
+    var (version, position, node) = state.update { ($0.version, $0.position, $0.preferredNode) }
     let method = message["method"]?.string ?? ""
     let fields = headers(of: message, method, version)
-    var nodes = endpoints.indices.map { (preferredNode + $0) % endpoints.count }
-    // The last attempt omits the position, so that a partitioned node serves possibly stale data.
-    if position != nil { nodes.append(preferredNode) }
+    var course = FailoverCourse(endpoints: endpoints, authorityFile: authorityFile)
     var unavailableResponse: [UInt8]?
     var reason = ""
-    for (index, node) in nodes.enumerated() {
-      let sentPosition = index < endpoints.count ? position : nil
-      let positionFields = sentPosition.map { [HTTPField("X-Position", $0)] } ?? []
+    while true {
+      let requirement = state.update { course.headers(for: node, &$0.preference) }
+      let positionFields = position.map { [HTTPField("X-Position", $0)] } ?? []
       request.recordActivity()
-      let attempt = forward(endpoints[node], request, fields + positionFields, line)
+      let (attempt, offer) = forward(
+        endpoints[node], request, fields + positionFields + requirement, line)
       if request.isCancelled { return }
       switch attempt {
+      case .response(let response, let text) where !MCPBridge.isUnavailable(response):
+        updateState(response, of: method, from: node, offer)
+        return write(text)
       case .response(let response, let text):
-        if MCPBridge.isUnavailable(response) {
-          unavailableResponse = text
+        unavailableResponse = text
+        if let dropped = position, MCPBridge.awaitsPosition(response) {
+          console.error("\(Failover.droppedPosition(dropped))")
+          state.update { if $0.position == dropped { $0.position = nil } }
+          position = nil
           continue
         }
-        updateState(
-          response, of: method, from: node, droppedPosition: position != nil && sentPosition == nil)
-        return write(text)
+      case .refusal(let status, let detail):
+        reason = detail
+        if let next = self.node(after: status, offer, from: node, &course) {
+          node = next
+          continue
+        }
       case .failure(let detail, let hasBegun):
         reason = detail
         // The client must resubscribe: another node does not know which events were delivered.
@@ -151,9 +161,28 @@ package final class MCPBridge: Sendable {
           return writeError(request.id, code: -32_000, reason)
         }
       }
+      let next = course.exclude(node)
+      guard let next = state.update({ course.replacement(&$0.preference) }) ?? next else { break }
+      node = next
     }
     if let unavailableResponse { return write(unavailableResponse) }
     writeError(request.id, code: -32_603, "no node is reachable: \(reason)")
+  }
+
+  /// Returns the node at which the failover rule repeats a refused request, if it does.
+  private func node(
+    after status: Int, _ offer: NodeOffer?, from node: Int, _ course: inout FailoverCourse
+  ) -> Int? {
+    // A survey takes time, so it works on a copy.
+    var preference = state.read(\.preference)
+    let step = course.step(after: status, kind: "", offer, from: node, &preference)
+    state.update { $0.preference = preference }
+    if case .retry(let next) = step { return next }
+    return nil
+  }
+
+  private static func awaitsPosition(_ response: JSONValue) -> Bool {
+    response["result"]?["structuredContent"]?["detail"]?.string?.contains("X-Position") == true
   }
 
   /// Whether a node is temporarily unavailable or read-only, so another one may succeed.
@@ -163,21 +192,25 @@ package final class MCPBridge: Sendable {
   }
 
   private func updateState(
-    _ response: JSONValue, of method: String, from node: Int, droppedPosition: Bool
+    _ response: JSONValue, of method: String, from node: Int, _ offer: NodeOffer?
   ) {
     let position = response["result"]?["structuredContent"]?["position"]?.string
     let version = method == "initialize" ? response["result"]?["protocolVersion"]?.string : nil
     state.update { state in
+      if node != state.preferredNode {
+        console.error("failed over from \(endpoints[state.preferredNode]) to \(endpoints[node])")
+      }
       state.preferredNode = node
+      _ = offer.map { state.preference.admits($0, of: node) }
       if let version { state.version = version }
-      if droppedPosition || position != nil { state.position = position }
+      if let position { state.position = position }
     }
   }
 
   /// Sends a request to one node. Messages that precede the response are relayed at once.
   private func forward(
     _ endpoint: String, _ request: MCPRequest, _ headers: [HTTPField], _ line: [UInt8]
-  ) -> Attempt {
+  ) -> (Attempt, NodeOffer?) {
     var body = MCPResponseParser()
     var reply: (JSONValue, [UInt8])?
     var detail = "not a JSON-RPC message"
@@ -206,10 +239,15 @@ package final class MCPBridge: Sendable {
         return body.parse(chunk).allSatisfy(handle)
       }
       if reply == nil, let last = body.finish() { _ = handle(last) }
-      if let reply { return .response(reply.0, reply.1) }
-      return .failure("\(endpoint) returned \(response.status): \(detail)", hasBegun: hasBegun)
+      let offer = NodeOffer(of: response)
+      if let reply { return (.response(reply.0, reply.1), offer) }
+      let reason = "\(endpoint) returned \(response.status): \(detail)"
+      return (
+        response.status == 200
+          ? .failure(reason, hasBegun: hasBegun) : .refusal(status: response.status, reason), offer
+      )
     } catch {
-      return .failure("\(error)", hasBegun: hasBegun)
+      return (.failure("\(error)", hasBegun: hasBegun), nil)
     }
   }
 

@@ -8,7 +8,7 @@ enum MCPCommand {
     details: """
       Reads Model Context Protocol messages from standard input, one per line, forwards
       them to a node, and writes the responses to standard output. Exits at end of input.
-      Repeat --api to fail over to another node when one is down.
+      Repeat --api to fail over to another node when one is down or cut off.
       """,
     options: [APIOptions.api, APIOptions.tokenFile, APIOptions.caFile],
     examples: [

@@ -153,6 +153,7 @@ struct PanelHome {
       try (usesPanelNodes && !arguments.has("ca-file") ? state?["caFile"]?.string : nil)
       ?? APIOptions.trustedAuthority(arguments)
     return APICredentials(token: token, authorityFile: authority).client(nodes)
+      .followingFailoverRule()
   }
 
   /// Fails with the remedy if the nodes are those of the local cluster, and all are stopped.

@@ -8,7 +8,7 @@ internal import ProgramKit
 /// records the remaining work, so a restart repeats only requests whose replies it lost.
 package final class PanelMember: RunnableAgent {
 
-  /// The duration of one long poll. It bounds the time spent on a partitioned node.
+  /// The duration of one long poll. It bounds the time spent on a node that withholds tasks.
   private static let pollMilliseconds = 5_000
   private static let heartbeatMilliseconds = 1_000
 
@@ -65,6 +65,7 @@ package final class PanelMember: RunnableAgent {
     var nodes = settings.nodes
     nodes.endpoints = [node]
     let client = nodes.client(timeoutMilliseconds: 3_000) { [isStopped] in isStopped.value }
+    client.preference.prefersQuorum = false
     repeat {
       // `poll` reports an outage. Nodes of earlier releases reject the parameters.
       if let list = try? client.get("/v1/panels/\(panel)/tasks?\(load)") {
@@ -78,6 +79,7 @@ package final class PanelMember: RunnableAgent {
     let client = settings.nodes.client(timeoutMilliseconds: Self.pollMilliseconds + 3_000) {
       [isStopped] in isStopped.value
     }
+    client.onFailover = settings.nodes.onFailover
     var memory = AgentMemory(settings.memory, client)
     var cursor: Int64 = 0
     var (registration, isDisconnected) = (settings.registration, false)

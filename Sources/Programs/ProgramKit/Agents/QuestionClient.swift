@@ -19,6 +19,8 @@ package final class QuestionClient {
     package var positions = PositionFiles()
     /// The PEM file of the nodes' CA; `nil` for the system's CAs.
     package var authorityFile: String?
+    /// Called when the agent moves to another node, or drops its position.
+    package var onFailover: (@Sendable (Failover) -> Void)?
 
     package init(endpoints: [String], token: String) {
       self.endpoints = endpoints
@@ -30,7 +32,8 @@ package final class QuestionClient {
       -> APIClient
     {
       APICredentials(token: token, authorityFile: authorityFile).client(
-        endpoints, retryPolicy: .probe(milliseconds: timeoutMilliseconds), isCancelled: isCancelled)
+        endpoints, retryPolicy: .probe(milliseconds: timeoutMilliseconds), isCancelled: isCancelled
+      ).followingFailoverRule()
     }
   }
 
@@ -48,6 +51,8 @@ package final class QuestionClient {
     self.settings = settings
     client = APICredentials(token: settings.token, authorityFile: settings.authorityFile)
       .client(settings.endpoints, positions: settings.positions, isCancelled: isCancelled)
+      .followingFailoverRule()
+    client.onFailover = settings.onFailover
   }
 
   /// Registers the agent unless the node knows its token; returns its id, and whether it is new.

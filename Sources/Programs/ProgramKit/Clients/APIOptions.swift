@@ -113,7 +113,7 @@ package enum APIOptions {
     _ arguments: ArgumentList, token: String?, positions: PositionFiles? = nil
   ) throws -> APIClient {
     APICredentials(token: token, authorityFile: try trustedAuthority(arguments))
-      .client(try endpoints(arguments), positions: positions)
+      .client(try endpoints(arguments), positions: positions).followingFailoverRule()
   }
 
   /// A client that has a token.
@@ -127,6 +127,7 @@ package enum APIOptions {
   package static func reader(_ arguments: ArgumentList) throws -> APIClient {
     let positions = positions(arguments, tokenFile: arguments.value("token-file"))
     return try credentials(arguments).client(try endpoints(arguments), positions: positions)
+      .followingFailoverRule()
   }
 
   /// Returns the target cluster's directory, or `nil` if nodes were specified explicitly.

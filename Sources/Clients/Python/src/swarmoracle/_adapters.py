@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-import dataclasses
-import datetime
-import enum
 import hashlib
 import json
 import uuid
 from collections.abc import Iterable, Iterator
-from typing import Any
+from typing import Any, Literal
 from urllib.parse import quote
 
-from ._client import SwarmOracle
+from ._client import AsyncSwarmOracle, SwarmOracle
 from ._generated import Memory, MemoryRequest
+from ._values import plain
+
+Consistency = Literal["local", "quorum", "final"]
 
 RECALL_LIMIT = 50
 """The most memories that one recall returns."""
@@ -27,21 +27,9 @@ _BATCH_BYTES = 500_000
 _BATCH_COUNT = 1_000
 
 
-def plain(value: Any) -> Any:
-    """Converts dates, UUIDs, enumerations and dataclasses to JSON, as LangGraph's SqliteStore does."""
-
-    def convert(item: Any) -> Any:
-        if isinstance(item, datetime.date | datetime.time):
-            return item.isoformat()
-        if isinstance(item, uuid.UUID):
-            return str(item)
-        if isinstance(item, enum.Enum):
-            return item.value
-        if dataclasses.is_dataclass(item) and not isinstance(item, type):
-            return dataclasses.asdict(item)
-        raise TypeError(f"Object of type {type(item).__name__} is not JSON serializable")
-
-    return json.loads(json.dumps(value, default=convert))
+def check_client(swarm: object) -> None:
+    if isinstance(swarm, AsyncSwarmOracle):
+        raise TypeError("an adapter takes a SwarmOracle, also in async code: it makes its calls in threads")
 
 
 def digest(value: object) -> str:
@@ -72,19 +60,19 @@ def searchable(texts: Iterable[str], limit: int = _TEXT_LIMIT) -> str:
     return text if any(character.isalnum() for character in text.partition("\x1b")[0]) else f"-{text}"[:limit]
 
 
-def remember(swarm: SwarmOracle, memories: Iterable[MemoryRequest]) -> None:
+def remember(swarm: SwarmOracle, memories: Iterable[MemoryRequest], consistency: Consistency | None) -> None:
     """Stores memories in their order, in as few requests as fit."""
     batch: list[MemoryRequest] = []
     size = 0
     for memory in memories:
         length = len(json.dumps(memory))
         if batch and (size + length > _BATCH_BYTES or len(batch) == _BATCH_COUNT):
-            swarm.memories.remember_many(batch)
+            swarm.memories.remember_many(batch, consistency=consistency)
             batch, size = [], 0
         batch.append(memory)
         size += length
     if batch:
-        swarm.memories.remember_many(batch)
+        swarm.memories.remember_many(batch, consistency=consistency)
 
 
 def recall(
@@ -107,8 +95,12 @@ def recall(
 class Log:
     """A sequence of JSON values of any size, in one session. A large value takes several memories."""
 
-    def __init__(self, swarm: SwarmOracle, space: str, session: str, fresh: bool = False) -> None:
+    def __init__(
+        self, swarm: SwarmOracle, space: str, session: str, fresh: bool = False, consistency: Consistency | None = None
+    ) -> None:
+        check_client(swarm)
         self._swarm, self._space, self._session, self._fresh = swarm, space, session, fresh
+        self._consistency = consistency
 
     def _refresh(self) -> None:
         if self._fresh:
@@ -118,7 +110,8 @@ class Log:
         """Adds values, each with the text by which it is found."""
         self._refresh()
         # As a list, so that nothing is stored if a value is no JSON.
-        remember(self._swarm, [part for text, value in items for part in self._parts(text, value)])
+        parts = [part for text, value in items for part in self._parts(text, value)]
+        remember(self._swarm, parts, self._consistency)
 
     def newest_first(self) -> Iterator[tuple[str, Any]]:
         """Every value with its id."""
@@ -139,12 +132,15 @@ class Log:
 
     def remove(self, item: str) -> bool:
         """Deletes a value; false if it was gone already."""
-        return self._swarm.memories.forget_where(space=self._space, metadata={"item": item}).forgotten > 0
+        return bool(self._forget(metadata={"item": item}).forgotten)
 
     def clear(self) -> None:
         self._refresh()
-        while self._swarm.memories.forget_where(space=self._space, session=self._session).more:
+        while self._forget(session=self._session).more:
             pass
+
+    def _forget(self, **conditions: Any) -> Any:
+        return self._swarm.memories.forget_where(space=self._space, consistency=self._consistency, **conditions)
 
     def _parts(self, text: str, value: object) -> Iterator[MemoryRequest]:
         encoded, item = json.dumps(plain(value)), uuid.uuid4().hex

@@ -13,17 +13,19 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 import httpx2
 
-from ._errors import ClientClosed, Inconclusive, SwarmOracleError
+from ._errors import ClientClosed, Inconclusive, SwarmOracleError, Unreachable
 from ._events import AsyncEventStream, EventStream, Following, Stop, Subscription, Watching
 from ._generated import AsyncKeysResource, AsyncResources, KeysResource, Resources
 from ._generated import RoomEvent, TentativeOutcome, WatchEvent
 from ._locks import AsyncLocks, Locks
 from ._model import Model
+from ._pools import CALLS_MAX, LoopPool, LoopPools
 from ._process import ProcessLocal
-from ._retry import ANSWER_BYTES, CONNECT_SECONDS, Call, Nodes, waiting_seconds
+from ._retry import ANSWER_BYTES, CONNECT_SECONDS, Call, Nodes, is_about_lease, waiting_seconds
+from ._survey import Surveyor
 
 if TYPE_CHECKING:
-    from ._signing.reads import Steps
+    from ._signing.call import SignedCall
 
 T = TypeVar("T")
 UNDECIDED = ("OPEN", "OPENING", "DEBATING")
@@ -48,14 +50,17 @@ class _Client:
         swarm: str | None,
         signing_key: str | os.PathLike[str] | None,
         allow_inconclusive: bool,
+        prefer_quorum: bool | None,
     ) -> None:
         self._nodes = Nodes(nodes, token, swarm)
+        if prefer_quorum is not None:
+            self.prefer_quorum = prefer_quorum
         if signing_key is None and token is None:
             signing_key = os.environ.get("SWARMORACLE_SIGNING_KEY", "").strip() or None
         if signing_key is not None:
             self._nodes.use_key(signing_key)
         self.allow_inconclusive = allow_inconclusive
-        self._timeout = timeout
+        self._timeout = float(timeout)
         # Nodes are asked directly, whatever proxies the environment names.
         is_plain = all(url.startswith("http://") for url in self._nodes.urls)
         authorities = os.environ.get("SSL_CERT_FILE", "")
@@ -64,8 +69,18 @@ class _Client:
         self._options: dict[str, Any] = {
             "verify": False if is_plain else verify,
             "trust_env": False,
-            "limits": httpx2.Limits(max_connections=1_000, max_keepalive_connections=20),
+            "limits": httpx2.Limits(max_connections=1_000, max_keepalive_connections=CALLS_MAX),
         }
+        self._surveyor = Surveyor(self._nodes, self._options)
+
+    @property
+    def prefer_quorum(self) -> bool:
+        """Whether the client leaves a node that is cut off. Otherwise it stays on its side of a partition."""
+        return self._nodes.preference.prefers_quorum
+
+    @prefer_quorum.setter
+    def prefer_quorum(self, value: bool) -> None:
+        self._nodes.preference.prefers_quorum = value
 
     @property
     def token(self) -> str | None:
@@ -84,20 +99,26 @@ class _Client:
     @position.setter
     def position(self, position: str | None) -> None:
         self._nodes.position = position
+        self._nodes.position_generation += 1
+
+    @property
+    def dropped_position(self) -> str | None:
+        """The last consistency token that the client dropped, because its node could not satisfy it."""
+        return self._nodes.dropped_position
 
     def _add_members(self, reply: Mapping[str, Any]) -> list[str]:
         addresses = [member["apiAddress"] for member in reply["members"] if member["role"]]
         self._nodes.follow(addresses, self._nodes.urls[self._nodes.preferred])
         return list(self._nodes.urls)
 
-    def _signed(self, *request: Any) -> Steps[dict[str, Any] | None] | None:
-        """Returns the requests that a client with a signing key makes for a call."""
+    def _signed(self, *request: Any) -> SignedCall | None:
+        """Returns what a client with a signing key does for a call."""
         if self._nodes.key is None:
             return None
         from ._signing.call import SignedCall
         from ._signing.reads import Request
 
-        return SignedCall(self._nodes.key, self._nodes, Request(*request)).run()
+        return SignedCall(self._nodes.key, self._nodes, Request(*request))
 
     def _verified(self, model: type[T], method: str, reply: dict[str, Any]) -> T:
         result = model(reply) if issubclass(model, Model) else cast(T, reply)
@@ -118,10 +139,15 @@ class _Client:
         secret: str | None,
         read: bool,
         timeout: float | None,
+        node: int | None = None,
     ) -> Call:
         timeout = self._timeout + waiting_seconds(body or query) if timeout is None else timeout
         now = time.monotonic()
-        return Call(self._nodes, method, path, query, body, key, secret, now, timeout, read)
+        return Call(self._nodes, method, path, query, body, key, secret, now, timeout, read, node)
+
+    def _survey(self, call: Call) -> float:
+        """Looks for a node that serves more; gives the seconds until the next try."""
+        return call.surveyed(self._surveyor.survey(call.tries.node, call.tries.sent_at), time.monotonic())
 
 
 def _request(
@@ -130,7 +156,7 @@ def _request(
     limits = httpx2.Timeout(seconds, connect=min(seconds, CONNECT_SECONDS))
     url = call.node + call.path
     return http.build_request(
-        call.method, url, headers=call.headers(), content=call.content, timeout=limits
+        call.method, url, headers=call.headers(time.monotonic()), content=call.content, timeout=limits
     )
 
 
@@ -186,7 +212,8 @@ class Keys(KeysResource):
         prefix: Watch keys with this prefix. Without any filter, all keys are watched.
         locks: Watch locks with this prefix.
         leases: Whether to report leases that end.
-        after: A revision or a stream's cursor. By default the watch starts at the first iteration.
+        after: A revision or a stream's cursor. By default the watch starts on entering `with`, or else at the
+            first iteration.
         seconds: End the stream after this many seconds.
         patience: Raise `Unreachable` after this many seconds without a reachable node.
         """
@@ -240,6 +267,7 @@ class SwarmOracle(_Client, Resources):
         swarm: str | None = None,
         signing_key: str | os.PathLike[str] | None = None,
         allow_inconclusive: bool = False,
+        prefer_quorum: bool | None = None,
     ) -> None:
         """Creates a client that uses the first node and fails over to the others.
 
@@ -251,8 +279,10 @@ class SwarmOracle(_Client, Resources):
         signing_key: For a signed swarm, the path or text of a key file, which replaces `token` and `swarm`.
             Default without a token: SWARMORACLE_SIGNING_KEY.
         allow_inconclusive: Whether to return a winner for which it would raise `Inconclusive`.
+        prefer_quorum: Whether to leave a node that is cut off for one with a quorum. With `False` the client stays
+            on its side of a partition. Default: SWARMORACLE_PREFER_QUORUM, or `True`.
         """
-        _Client.__init__(self, nodes, token, timeout, verify, swarm, signing_key, allow_inconclusive)
+        _Client.__init__(self, nodes, token, timeout, verify, swarm, signing_key, allow_inconclusive, prefer_quorum)
         Resources.__init__(self, self)
         self.keys, self.locks = Keys(self), Locks(self)
         self._is_closed = False
@@ -281,13 +311,15 @@ class SwarmOracle(_Client, Resources):
     ) -> T:
         """Sends a request to any endpoint; `model` may be `dict`. Set `read` if the request writes
         nothing, so that it is retried on other nodes regardless of its HTTP method."""
-        if steps := self._signed(method, path, query, body, key):
+        if signed := self._signed(method, path, query, body, key):
+            steps = signed.run()
             try:
                 step = next(steps)
                 while True:
                     self._closed.wait(step.pause)
+                    call = signed.call = self._begin(*step[:5], None, False, timeout, signed.node)
                     try:
-                        reply = self._send(dict, self._begin(*step[:5], None, False, timeout))
+                        reply = self._send(dict, call)
                     except SwarmOracleError as error:
                         step = steps.throw(error)
                     else:
@@ -303,7 +335,7 @@ class SwarmOracle(_Client, Resources):
             if self._closed.is_set():
                 raise ClientClosed("the client was closed")
             try:
-                status, after, data = self._exchange(call)
+                status, headers, data = self._exchange(call)
             except RuntimeError as error:
                 if not self._http.is_closed:
                     raise
@@ -315,13 +347,13 @@ class SwarmOracle(_Client, Resources):
                     call.timed_out()
                 pause = call.broke(error, not isinstance(error, NOT_SENT), time.monotonic())
             else:
-                again = call.answered(status, after, data, time.monotonic())
+                again = call.answered(status, headers, data, time.monotonic())
                 if again is None:
                     return _read(model, call, data)
-                pause = again
+                pause = self._survey(call) if call.refusal else again
             self._closed.wait(pause)
 
-    def _exchange(self, call: Call) -> tuple[int, str | None, bytes]:
+    def _exchange(self, call: Call) -> tuple[int, httpx2.Headers, bytes]:
         now = time.monotonic()
         seconds = call.seconds(now)
         response = self._http.send(_request(self._http, call, seconds), stream=True)
@@ -331,7 +363,7 @@ class SwarmOracle(_Client, Resources):
                 body.take(data)
         finally:
             response.close()
-        return response.status_code, response.headers.get("Retry-After"), bytes(body.data)
+        return response.status_code, response.headers, bytes(body.data)
 
     def pages(
         self,
@@ -360,7 +392,7 @@ class SwarmOracle(_Client, Resources):
     def outcome(self, question_id: str, *, timeout: float = 60.0) -> TentativeOutcome:
         """Waits until a question is settled. After `timeout` seconds it returns the tentative
         outcome instead, so check `settled` and `phase`."""
-        end, pause = time.monotonic() + timeout, 0.25
+        end, pause = time.monotonic() + float(timeout), 0.25
         while True:
             left = max(end - time.monotonic(), 1.0)
             outcome = self.questions.consensus(question_id, timeout=left)
@@ -379,7 +411,8 @@ class SwarmOracle(_Client, Resources):
     ) -> EventStream[RoomEvent]:
         """Subscribes to topics: `questions`, `question:ID`, `agent:ID`, `leaderboard`, `ledger`, `cluster`.
 
-        after: The cursor to resume from; "0" is the beginning. By default the stream starts now.
+        after: The cursor to resume from; "0" is the beginning. By default the stream starts on entering `with`,
+            or else at the first iteration.
         seconds: End the stream after this many seconds.
         patience: Raise `Unreachable` after this many seconds without a reachable node.
         """
@@ -391,7 +424,7 @@ class SwarmOracle(_Client, Resources):
             if self._closed.is_set():
                 raise ClientClosed("the client was closed")
             pool.streams.add(stop)
-        return EventStream(self._http, self._nodes, following, stop, seconds, patience)
+        return EventStream(self._http, self._nodes, self._surveyor, following, stop, seconds, patience)
 
     def close(self) -> None:
         """Cancels streams and pending retries, and closes all connections."""
@@ -412,7 +445,7 @@ class SwarmOracle(_Client, Resources):
 
 
 class AsyncSwarmOracle(_Client, AsyncResources):
-    """The asyncio client. Tasks of one event loop can share it."""
+    """The asyncio client. Tasks can share it, also those of several event loops."""
 
     keys: AsyncKeys
     locks: AsyncLocks
@@ -427,6 +460,7 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         swarm: str | None = None,
         signing_key: str | os.PathLike[str] | None = None,
         allow_inconclusive: bool = False,
+        prefer_quorum: bool | None = None,
     ) -> None:
         """Creates a client that uses the first node and fails over to the others.
 
@@ -438,16 +472,18 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         signing_key: For a signed swarm, the path or text of a key file, which replaces `token` and `swarm`.
             Default without a token: SWARMORACLE_SIGNING_KEY.
         allow_inconclusive: Whether to return a winner for which it would raise `Inconclusive`.
+        prefer_quorum: Whether to leave a node that is cut off for one with a quorum. With `False` the client stays
+            on its side of a partition. Default: SWARMORACLE_PREFER_QUORUM, or `True`.
         """
-        _Client.__init__(self, nodes, token, timeout, verify, swarm, signing_key, allow_inconclusive)
+        _Client.__init__(self, nodes, token, timeout, verify, swarm, signing_key, allow_inconclusive, prefer_quorum)
         AsyncResources.__init__(self, self)
         self.keys, self.locks = AsyncKeys(self), AsyncLocks(self)
         self._is_closed = False
-        self._pool = ProcessLocal(lambda: httpx2.AsyncClient(**self._options))
+        self._pools = ProcessLocal(lambda: LoopPools(self._options))
 
-    @property
-    def _http(self) -> httpx2.AsyncClient:
-        return self._pool.get()
+    async def _connect(self) -> httpx2.AsyncClient | None:
+        """Returns the running loop's connections, or `None` once the client is closed."""
+        return None if self._is_closed else (await self._pools.get().get()).http
 
     async def call(
         self,
@@ -464,13 +500,15 @@ class AsyncSwarmOracle(_Client, AsyncResources):
     ) -> T:
         """Sends a request to any endpoint; `model` may be `dict`. Set `read` if the request writes
         nothing, so that it is retried on other nodes regardless of its HTTP method."""
-        if steps := self._signed(method, path, query, body, key):
+        if signed := self._signed(method, path, query, body, key):
+            steps = signed.run()
             try:
                 step = next(steps)
                 while True:
                     await asyncio.sleep(step.pause)
+                    call = signed.call = self._begin(*step[:5], None, False, timeout, signed.node)
                     try:
-                        reply = await self._send(dict, self._begin(*step[:5], None, False, timeout))
+                        reply = await self._queue(dict, call, timeout)
                     except SwarmOracleError as error:
                         step = steps.throw(error)
                     else:
@@ -479,16 +517,48 @@ class AsyncSwarmOracle(_Client, AsyncResources):
                 verified = end.value
             if verified is not None:
                 return self._verified(model, method, verified)
-        return await self._send(model, self._begin(method, path, query, body, key, secret, read, timeout))
+        return await self._queue(model, self._begin(method, path, query, body, key, secret, read, timeout), timeout)
 
-    async def _send(self, model: type[T], call: Call) -> T:
+    async def _queue(self, model: type[T], call: Call, timeout: float | None) -> T:
+        """Sends a call once it is its turn. The default timeout does not run while the queue moves."""
+        if self._is_closed:
+            raise ClientClosed("the client was closed")
+        pool = await self._pools.get().get()
+        # A long poll would block the queue, and a lease cannot wait in it.
+        if call.is_long_poll or is_about_lease(call.path):
+            return await self._send(model, call, pool)
+        was_queued = pool.slots.locked()
+        unsent = Unreachable(f"the call was not sent within {call.tries.timeout:g} s: {CALLS_MAX} others were waiting")
+        try:
+            async with asyncio.timeout(None if timeout is None else call.tries.timeout):
+                await pool.slots.acquire()
+        except TimeoutError:
+            raise unsent from None
+        try:
+            if timeout is None:
+                call.tries.postpone(pool.responded_at)
+            if was_queued and call.tries.left(time.monotonic()) <= 0:
+                raise unsent
+            if not call.is_directed:
+                call.tries.begin_at(self._nodes.preferred)
+            result = await self._send(model, call, pool)
+        except SwarmOracleError as error:
+            if error.status is not None and error.status < 500:
+                pool.responded_at = time.monotonic()
+            raise
+        finally:
+            pool.slots.release()
+        pool.responded_at = time.monotonic()
+        return result
+
+    async def _send(self, model: type[T], call: Call, pool: LoopPool) -> T:
         while True:
             if self._is_closed:
                 raise ClientClosed("the client was closed")
             try:
-                status, after, data = await self._exchange(call)
+                status, headers, data = await self._exchange(call, pool.http)
             except RuntimeError as error:
-                if not self._http.is_closed:
+                if not pool.http.is_closed:
                     raise
                 raise ClientClosed("the client was closed") from error
             except UNSENDABLE as error:
@@ -498,23 +568,23 @@ class AsyncSwarmOracle(_Client, AsyncResources):
                     call.timed_out()
                 pause = call.broke(error, not isinstance(error, NOT_SENT), time.monotonic())
             else:
-                again = call.answered(status, after, data, time.monotonic())
+                again = call.answered(status, headers, data, time.monotonic())
                 if again is None:
                     return _read(model, call, data)
-                pause = again
+                pause = await asyncio.to_thread(self._survey, call) if call.refusal else again
             await asyncio.sleep(pause)
 
-    async def _exchange(self, call: Call) -> tuple[int, str | None, bytes]:
+    async def _exchange(self, call: Call, http: httpx2.AsyncClient) -> tuple[int, httpx2.Headers, bytes]:
         now = time.monotonic()
         seconds = call.seconds(now)
-        response = await self._http.send(_request(self._http, call, seconds), stream=True)
+        response = await http.send(_request(http, call, seconds), stream=True)
         try:
             body = _Body(now + seconds)
             async for data in response.aiter_bytes():
                 body.take(data)
         finally:
             await response.aclose()
-        return response.status_code, response.headers.get("Retry-After"), bytes(body.data)
+        return response.status_code, response.headers, bytes(body.data)
 
     async def pages(
         self,
@@ -543,7 +613,7 @@ class AsyncSwarmOracle(_Client, AsyncResources):
     async def outcome(self, question_id: str, *, timeout: float = 60.0) -> TentativeOutcome:
         """Waits until a question is settled. After `timeout` seconds it returns the tentative
         outcome instead, so check `settled` and `phase`."""
-        end, pause = time.monotonic() + timeout, 0.25
+        end, pause = time.monotonic() + float(timeout), 0.25
         while True:
             left = max(end - time.monotonic(), 1.0)
             outcome = await self.questions.consensus(question_id, timeout=left)
@@ -562,7 +632,8 @@ class AsyncSwarmOracle(_Client, AsyncResources):
     ) -> AsyncEventStream[RoomEvent]:
         """Subscribes to topics: `questions`, `question:ID`, `agent:ID`, `leaderboard`, `ledger`, `cluster`.
 
-        after: The cursor to resume from; "0" is the beginning. By default the stream starts now.
+        after: The cursor to resume from; "0" is the beginning. By default the stream starts on entering `with`,
+            or else at the first iteration.
         seconds: End the stream after this many seconds.
         patience: Raise `Unreachable` after this many seconds without a reachable node.
         """
@@ -571,12 +642,12 @@ class AsyncSwarmOracle(_Client, AsyncResources):
     def _stream(self, following: Subscription, seconds: float | None, patience: float) -> AsyncEventStream[Any]:
         if self._is_closed:
             raise ClientClosed("the client was closed")
-        return AsyncEventStream(self._http, self._nodes, following, seconds, patience)
+        return AsyncEventStream(self._connect, self._nodes, self._surveyor, following, seconds, patience)
 
     async def aclose(self) -> None:
         """Closes connections."""
         self._is_closed = True
-        await self._http.aclose()
+        await self._pools.get().aclose()
 
     async def __aenter__(self) -> AsyncSwarmOracle:
         return self

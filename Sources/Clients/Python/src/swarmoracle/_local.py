@@ -85,42 +85,48 @@ class LocalCluster:
 
     def client(
         self, token: str | None = None, *, node: int = 1, failover: bool = True, swarm: str = "main",
-        timeout: float = 30.0,
+        timeout: float = 30.0, prefer_quorum: bool = False,
     ) -> SwarmOracle:
-        """Returns a client that prefers `node`. Without `failover` it stays there, even in a partition."""
-        client = SwarmOracle(self._urls_from(node, failover), token=token or "", swarm=swarm, timeout=timeout)
+        """Returns a client at `node`. It leaves a node that fails, unless `failover` is false. It stays on its side
+        of a partition, unless `prefer_quorum` is true."""
+        urls = self._urls_from(node, failover)
+        client = SwarmOracle(urls, token=token or "", swarm=swarm, timeout=timeout, prefer_quorum=prefer_quorum)
         self._clients.append(client)
         return client
 
     def async_client(
         self, token: str | None = None, *, node: int = 1, failover: bool = True, swarm: str = "main",
-        timeout: float = 30.0,
+        timeout: float = 30.0, prefer_quorum: bool = False,
     ) -> AsyncSwarmOracle:
         """Returns a client for asyncio, which the caller closes; see `client`."""
-        return AsyncSwarmOracle(self._urls_from(node, failover), token=token or "", swarm=swarm, timeout=timeout)
+        urls = self._urls_from(node, failover)
+        return AsyncSwarmOracle(urls, token=token or "", swarm=swarm, timeout=timeout, prefer_quorum=prefer_quorum)
 
-    def operator(self, *, node: int = 1, failover: bool = True, swarm: str = "main") -> SwarmOracle:
+    def operator(
+        self, *, node: int = 1, failover: bool = True, swarm: str = "main", prefer_quorum: bool = False
+    ) -> SwarmOracle:
         """Returns a client with the operator token, or with the admin token of another swarm."""
-        return self.client(self._admin_token(swarm), node=node, failover=failover, swarm=swarm)
+        token = self._admin_token(swarm)
+        return self.client(token, node=node, failover=failover, swarm=swarm, prefer_quorum=prefer_quorum)
 
     def agent(
         self, name: str, *, capabilities: Sequence[Literal["ask", "answer", "resolve"]] | None = None,
-        node: int = 1, failover: bool = True, swarm: str = "main", timeout: float = 30.0,
+        node: int = 1, failover: bool = True, swarm: str = "main", timeout: float = 30.0, prefer_quorum: bool = False,
     ) -> SwarmOracle:
         """Registers a new agent, and returns a client with its token.
 
         The registration is final, so in a partition the agent starts on the side with a quorum."""
-        nodes = [self.urls.index(url) + 1 for url in self._urls_from(node, failover)]
-        while True:
-            token = self._admin_token(swarm)
-            client = self.client(token, node=nodes.pop(0), failover=failover, swarm=swarm, timeout=timeout)
-            try:
-                client.token = client.agents.register(name, capabilities=capabilities, consistency="final").api_key
-                return client
-            except NoFinality:
-                client.close()
-                if not nodes:
-                    raise
+        client = self.client(self._admin_token(swarm), node=node, failover=failover, swarm=swarm, timeout=timeout)
+        # A node that has just started may not know the leader yet, which is no reason to leave it.
+        client.prefer_quorum = self._groups is not None
+        try:
+            registration = client.agents.register(name, capabilities=capabilities, consistency="final")
+        except NoFinality:
+            client.prefer_quorum = True
+            registration = client.agents.register(name, capabilities=capabilities, consistency="final")
+        client.token = registration.api_key
+        client.prefer_quorum = prefer_quorum
+        return client
 
     def leader(self) -> int:
         """Returns the number of the Raft leader, after waiting for an election if there is one."""

@@ -68,7 +68,7 @@ class HeldLock:
 def _next_wait(left: float) -> tuple[int, float]:
     """The milliseconds for one request, and those that are left after it."""
     wait = int(min(left, WAIT_MILLISECONDS_MAX))
-    return wait, left - wait
+    return wait, float(left) - wait
 
 
 class Locks(LocksResource):
@@ -85,7 +85,7 @@ class Locks(LocksResource):
         wait_milliseconds: How long to wait for the lock; `None` waits indefinitely.
         """
         leases, stop, requested_at = LeasesResource(self._client), threading.Event(), time.monotonic()
-        lock = HeldLock(name, leases.grant(ttl_milliseconds).lease, ttl_milliseconds / 1_000, requested_at)
+        lock = HeldLock(name, leases.grant(ttl_milliseconds).lease, float(ttl_milliseconds) / 1_000, requested_at)
         was_held = True
         try:
             if lock._is_stale:
@@ -139,7 +139,7 @@ class AsyncLocks(AsyncLocksResource):
         """Holds a lock during an `async with` block, while a task renews its lease; see `Locks.hold`."""
         leases, requested_at = AsyncLeasesResource(self._client), time.monotonic()
         granted = await leases.grant(ttl_milliseconds)
-        lock = HeldLock(name, granted.lease, ttl_milliseconds / 1_000, requested_at)
+        lock = HeldLock(name, granted.lease, float(ttl_milliseconds) / 1_000, requested_at)
         keeper, was_held = None, True
         try:
             if lock._is_stale:

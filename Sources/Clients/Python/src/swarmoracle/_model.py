@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import datetime
+import enum
 import inspect
 import secrets
 import warnings
@@ -11,7 +12,10 @@ from functools import lru_cache
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeVar
 from urllib.parse import quote
 
+from ._values import plain
+
 T = TypeVar("T")
+SECRETS = frozenset({"adminToken", "apiKey", "secret", "seed", "signingKey", "ticket", "token"})
 OMITTED: Any = object()
 """The default of an argument for which `None` is likely a mistake."""
 Timestamp = str | datetime.date
@@ -62,8 +66,20 @@ class Model:
     __hash__ = None  # type: ignore[assignment]
 
     def __repr__(self) -> str:
-        members = (f"{_attribute(key)}={value!r}" for key, value in self.raw.items() if key != "signingKey")
+        members = (f"{_attribute(key)}={value!r}" for key, value in _redacted(self.raw).items())
         return f"{type(self).__name__}({', '.join(members)})"
+
+    def __dir__(self) -> list[str]:
+        return sorted({*super().__dir__(), *self._known, *map(_attribute, self.raw)})
+
+
+def _redacted(value: Any) -> Any:
+    """A JSON value without its secrets. A lock's `token` is a number, and none."""
+    if isinstance(value, list):
+        return [_redacted(element) for element in value]
+    if not isinstance(value, dict):
+        return value
+    return {key: "***" if key in SECRETS and isinstance(one, str) else _redacted(one) for key, one in value.items()}
 
 
 class Event(Model):
@@ -218,7 +234,7 @@ def named(key: str | None) -> str:
 
 def part(value: str | int, whole: bool = False) -> str:
     """A value as a part of a path; `whole` for several parts that are encoded already."""
-    text = quote(str(value), safe="/%" if whole else "")
+    text = quote(str(plain(value) if isinstance(value, enum.Enum) else value), safe="/%" if whole else "")
     if not text:
         raise ValueError("an ID or name must not be empty")
     # `.` and `..` would be taken for steps along the path.

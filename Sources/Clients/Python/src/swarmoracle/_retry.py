@@ -3,22 +3,23 @@ that the client that waits and the one that is awaited do the same."""
 
 from __future__ import annotations
 
-import datetime
 import json
 import math
 import os
 import random
+import re
 import secrets
 import threading
-import uuid
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 from urllib.parse import quote, urlencode, urlsplit
 
 from ._errors import SwarmOracleError, Unreachable, refusal
+from ._failover import LEVELS, LOG, Offer, Preference, Survey
 from ._position import joined
 from ._process import ProcessLocal
+from ._values import plain, request_body, text_of
 
 if TYPE_CHECKING:
     from ._signing.key import Key
@@ -32,6 +33,8 @@ NODE_SECONDS = 5.0
 SOCKET_SECONDS_MAX = 86_400.0
 """Sockets refuse an infinite timeout."""
 UNKNOWN_LEASE_SECONDS = 3.0
+STAYS_MAX = 3
+"""A proxy may pass a probe to another node than the request, so that surveys could go on forever."""
 ANSWER_BYTES = 64 << 20
 # The key files of the agents that this process has registered, by token, so that a token selects its key.
 REGISTERED_KEYS: dict[str, str] = {}
@@ -50,12 +53,20 @@ class Nodes:
             raise ValueError("no node given: pass its URL, or set SWARMORACLE_API")
         if token is None:
             token = os.environ.get("SWARMORACLE_TOKEN", "").strip()
+        self.given_count = len(self.urls)
+        setting = os.environ.get("SWARMORACLE_PREFER_QUORUM", "").strip().lower()
+        self.preference = Preference(prefers_quorum=setting not in ("0", "false"))
         self.key: Key | None = None
         self.token = token
         self.preferred = 0
         # The shortest TTL of the leases that the client has seen.
         self.lease_seconds: float | None = None
         self.position: str | None = None
+        self.dropped_position: str | None = None
+        # Counts the times that the position was dropped or replaced, rather than advanced.
+        self.position_generation = 0
+        # The node that the client has left, and why, until another serves it.
+        self._departure: tuple[int, str] | None = None
         self._lock = ProcessLocal(threading.Lock)
 
     @property
@@ -78,6 +89,8 @@ class Nodes:
             raise ImportError("a signing key needs PyNaCl: install swarmoracle[signing]") from error
         self.key, self._token = load(source)
         self.swarm = self.key.swarm
+        # It verifies its chain instead, since the first node could lie.
+        self.preference.pins_cluster = False
 
     def scoped(self, path: str) -> str:
         """Returns a path within the client's swarm."""
@@ -96,11 +109,31 @@ class Nodes:
         with self._lock.get():
             self.position = joined(self.position, position)
 
-    def forget(self, position: str | None) -> None:
-        """Goes on without a position, unless there is a later one."""
+    def drop_position(self, generation: int) -> None:
+        """Goes on without the position, unless another call has already done so."""
         with self._lock.get():
-            if self.position == position:
-                self.position = None
+            if generation != self.position_generation or self.position is None:
+                return
+            dropped = self.dropped_position = self.position
+            self.position = None
+            self.position_generation += 1
+        LOG.warning("dropped the consistency token %s; reads may miss earlier writes", dropped)
+
+    @property
+    def is_moving(self) -> bool:
+        """Whether the client has left a node, and no other has served it yet."""
+        return self._departure is not None
+
+    def left(self, node: int, reason: object) -> None:
+        if self._departure is None and node == self.preferred:
+            self._departure = node, str(reason) or type(reason).__name__
+
+    def arrived(self, node: int) -> None:
+        """Prefers a node that has served a request. A move is logged only now, so that an outage is not a flood."""
+        self.preferred = node
+        departure, self._departure = self._departure, None
+        if departure is not None and departure[0] != node:
+            LOG.warning("failed over from %s to %s: %s", self.urls[departure[0]], self.urls[node], departure[1])
 
 
 def _url(name: str) -> str:
@@ -118,44 +151,153 @@ class Tries:
 
     def __init__(self, nodes: Nodes, now: float, timeout: float) -> None:
         self.node = nodes.preferred
-        self.timeout = timeout
+        self.timeout = float(timeout)
         self._nodes = nodes
-        self._deadline = now + timeout
+        self._deadline = now + self.timeout
         self._ready = [now] * len(nodes.urls)
         self._failures = [0] * len(nodes.urls)
         self._position: str | None = None
+        self._generation = 0
         self._is_behind = False
+        self._has_waited = False
+        self.asked: set[int] = set()
+        self.sent_at = now
+        # What the last request required, and what its node offered.
+        self._required: frozenset[str] = frozenset()
+        self._offer: Offer | None = None
+        self._stays = 0
+        self._foreign: set[int] = set()
+        # The nodes whose last response was for the client's cluster.
+        self._own: set[int] = set()
+        self._has_surveyed_finality = False
 
-    def headers(self, path: str) -> dict[str, str]:
-        """Who asks, and what the answer must have seen."""
-        token = self._nodes.token
-        self._position = self._nodes.position if path.startswith("/v1/") else None
-        headers = {} if token is None else {"Authorization": f"Bearer {token}"}
+    def headers(self, path: str, now: float = 0.0) -> dict[str, str]:
+        """Who asks, what the node must serve, and what the answer must have seen."""
+        nodes = self._nodes
+        self.asked.add(self.node)
+        self._own.discard(self.node)
+        self.sent_at, self._offer = now, None
+        # The renewal of a lease waits neither for a position nor for a survey.
+        may_wait = path.startswith("/v1/") and not is_about_lease(path)
+        self._generation, self._position = nodes.position_generation, nodes.position if may_wait else None
+        requires_levels = may_wait and self._stays < STAYS_MAX
+        self._required = nodes.preference.required_levels(now) if requires_levels else frozenset()
+        headers = nodes.preference.headers(self._required)
+        if nodes.token is not None:
+            headers["Authorization"] = f"Bearer {nodes.token}"
         return headers if self._position is None else {**headers, "X-Position": self._position}
+
+    def offered(self, text: str | None) -> None:
+        """Takes the header `X-Serves` of a response."""
+        self._offer = Offer.parse(text)
+        if self._offer is None:
+            return
+        if self._nodes.preference.admits(self._offer, self.node):
+            self._own.add(self.node)
+            self._foreign.discard(self.node)
+        else:
+            self._foreign.add(self.node)
+
+    def has_degraded(self, text: str, now: float) -> bool:
+        """Takes the keep-alive of a stream; gives whether to look for a node that serves more."""
+        self.offered(text)
+        self.sent_at, self._required = now, self._nodes.preference.required_levels(now)
+        return self._offer is not None and not self._required <= self._offer.levels
+
+    def needs_survey(self, error: SwarmOracleError) -> bool:
+        """Whether a refusal says that another node may serve more."""
+        if error.kind == "no-finality":
+            return self.seeks_finality and not self._has_surveyed_finality
+        if self._offer is None or self.node in self._foreign:
+            return False
+        return error.status in (503, 504) and not self._required <= self._offer.levels
+
+    @property
+    def seeks_finality(self) -> bool:
+        return self._nodes.preference.prefers_quorum and len(self._ready) > 1
+
+    def rule_out_for_finality(self, survey: Survey) -> None:
+        """Leaves only the nodes that may have finality, so that the error comes promptly."""
+        self._has_surveyed_finality = True
+        for node in range(len(self._ready)):
+            if not survey.may_finalize(node, self._offer and self._offer.cluster):
+                self._ready[node] = math.inf
+
+    def has_improved(self, survey: Survey) -> bool:
+        """Whether the same address serves more than its last response said, as behind a proxy."""
+        offer = survey.offers.get(self.node)
+        return offer is not None and self._offer is not None and offer.levels > self._offer.levels
+
+    def surveyed(self, survey: Survey, now: float) -> float:
+        """Turns to the node that serves most; gives the seconds to wait before asking it."""
+        assert self._offer is not None
+        count = len(self._ready)
+        excluded = [node for node in survey.offers if node >= count or self._ready[node] >= self._deadline]
+        best = self._nodes.preference.choose(self.node, self._offer, survey, excluded, self._nodes.preferred)
+        if best == self.node:
+            self._stays += 1
+            return 0.0
+        self._nodes.left(self.node, "it cannot serve " + ", ".join(sorted(LEVELS - self._offer.levels)))
+        self._ready[self.node] = now + LONGEST_PAUSE
+        self.node = self._nodes.preferred = best
+        return max(self._ready[best] - now, 0.0)
+
+    def timed_out(self, seconds: float) -> None:
+        """An attempt that is shorter than the node's wait for the position would never learn why it failed."""
+        if self._position is not None and seconds <= NODE_SECONDS:
+            self._nodes.drop_position(self._generation)
 
     def left(self, now: float) -> float:
         """Seconds until the end."""
         return self._deadline - now
+
+    def postpone(self, start: float) -> None:
+        """Counts the timeout from a later time."""
+        self._deadline = max(self._deadline, start + self.timeout)
+
+    def begin_at(self, node: int) -> None:
+        """Sets the first node to ask, which may have been added since."""
+        added = len(self._nodes.urls) - len(self._ready)
+        self._ready += [0.0] * added
+        self._failures += [0] * added
+        self.node = node
 
     def succeeded(self, now: float) -> None:
         """Whatever goes wrong from now on is new trouble."""
         self._deadline = now + self.timeout
         self._failures = [0] * len(self._failures)
         self._is_behind = False
+        self.asked.clear()
+        self._stays = 0
+
+    def _drops_position(self, trouble: Exception) -> bool:
+        """Whether the node has waited for the position in vain, or never will reach it."""
+        if self._position is None or _is_stale(trouble):
+            return self._position is not None
+        if getattr(trouble, "kind", "") != "not-ready" or "X-Position" not in str(trouble):
+            return False
+        # A client that stays at a node that is cut off may have the position from the other side.
+        is_cut_off = self._offer is not None and "quorum" not in self._offer.levels
+        may_find = is_cut_off and len(self._ready) > 1 and not self._nodes.preference.prefers_quorum
+        is_first, self._has_waited = not self._has_waited, True
+        return not (may_find and is_first)
+
+    def _adopts_cluster(self) -> bool:
+        has_asked_all = len(self.asked) >= len(self._ready)
+        return has_asked_all and not self._own and self._nodes.preference.adopt_cluster(self._foreign)
 
     def failed(self, now: float, trouble: Exception) -> float | None:
         """Turns to the next node; gives the seconds to wait before, or `None` when time is up."""
-        if _is_stale(trouble) and self._position is not None:
-            self._nodes.forget(self._position)
+        if self._drops_position(trouble):
+            self._nodes.drop_position(self._generation)
             return 0.0
+        self._nodes.left(self.node, trouble)
         if isinstance(trouble, SwarmOracleError) and trouble.kind == "wrong-node":
             self._nodes.follow((trouble.raw or {}).get("hosts", []), self._nodes.urls[self.node])
-            added = len(self._nodes.urls) - len(self._ready)
-            self._ready += [now] * added
-            self._failures += [0] * added
+            self.begin_at(self.node)
         count, node = len(self._ready), self.node
         retry_after = getattr(trouble, "retry_after", None)
-        if getattr(trouble, "kind", "") == "read-only":
+        if getattr(trouble, "kind", "") in ("read-only", "no-finality") or node in self._foreign:
             pause = math.inf
         elif not retry_after:
             pause = min(FIRST_PAUSE * 2 ** min(self._failures[node], 10), LONGEST_PAUSE)
@@ -167,10 +309,15 @@ class Tries:
             pause = retry_after
         self._ready[node] = now + pause
         self._failures[node] += 1
-        self._is_behind |= getattr(trouble, "kind", "") == "not-ready"
-        if self._is_behind and all(self._failures):
+        self._is_behind |= getattr(trouble, "kind", "") == "not-ready" and self._offer is None
+        if self._is_behind and all(self._failures) and self._position is not None:
             # Who took the last write is gone, and the others have not heard of it.
-            self._nodes.forget(self._position)
+            self._nodes.drop_position(self._generation)
+        if self._adopts_cluster():
+            self._nodes.drop_position(self._generation)
+            for other in self._foreign:
+                self._ready[other] = now
+            self._foreign = set()
         order = [(node + step) % count for step in range(1, count + 1)]
         self.node = min(order, key=lambda other: max(self._ready[other], now))
         wait = max(self._ready[self.node] - now, 0.0)
@@ -192,6 +339,7 @@ class Call:
         now: float,
         timeout: float,
         read: bool = False,
+        node: int | None = None,
     ) -> None:
         if timeout <= 0:
             raise ValueError(f"the timeout must be positive, not {timeout} s")
@@ -205,7 +353,7 @@ class Call:
             # The node could not tell its own one again, if the answer to the first try was lost.
             body = {**body, secret: ("so_admin_" if secret == "adminToken" else "so_") + secrets.token_hex(32)}
         self._body = body
-        self.content = None if body is None else json.dumps(body, allow_nan=False, default=_json_string).encode()
+        self.content = None if body is None else json.dumps(request_body(body), allow_nan=False).encode()
         # Without a key a write could be done twice.
         self._is_read = read or method == "GET"
         self._is_repeatable = self._is_read or key is not None
@@ -214,24 +362,31 @@ class Call:
         if "/leases/" in path and path.endswith("/keepalive"):
             # It must leave a node that hangs while the lease lasts.
             self._try_seconds = min(self._try_seconds, (nodes.lease_seconds or UNKNOWN_LEASE_SECONDS) / 6)
+        self.is_long_poll = waiting_seconds(body or query) > 0
         self._timeouts: Counter[str] = Counter()
         self._may_be_done = False
         self._uses_new_key = False
-        self._tries = Tries(nodes, now, timeout)
+        self.tries = Tries(nodes, now, timeout)
+        if node is not None:
+            self.tries.begin_at(node)
+        self.is_directed = node is not None
         self._troubles: dict[str, str] = {}
+        self._attempt_seconds = 0.0
+        self.refusal: SwarmOracleError | None = None
+        """The response for which `surveyed` must be called before the next try."""
 
     @property
     def node(self) -> str:
         """Who is asked now."""
-        return self._nodes.urls[self._tries.node]
+        return self._nodes.urls[self.tries.node]
 
     @property
     def _new_key(self) -> str | None:
         """The API key in the request, once an attempt may have put it into effect."""
         return (self._body or {}).get(self._secret) if self._secret and self._may_be_done else None
 
-    def headers(self) -> dict[str, str]:
-        headers = self._tries.headers(self.path)
+    def headers(self, now: float) -> dict[str, str]:
+        headers = self.tries.headers(self.path, now)
         if self._uses_new_key:
             headers["Authorization"] = f"Bearer {self._new_key}"
         if self.content is not None:
@@ -242,27 +397,53 @@ class Call:
         """The timeout of this attempt. It doubles each time the node has timed out, so that a slow
         call succeeds if its own timeout allows; a call that cannot be retried gets all that is left."""
         needed = self._try_seconds * 2.0 ** min(self._timeouts[self.node], 10)
-        return max(min(needed if self._is_repeatable else SOCKET_SECONDS_MAX, self._tries.left(now)), 0.01)
+        limit = needed if self._is_repeatable else SOCKET_SECONDS_MAX
+        self._attempt_seconds = max(min(limit, self.tries.left(now)), 0.01)
+        return self._attempt_seconds
 
     def timed_out(self) -> None:
         """Notes that the current node did not answer within the attempt's timeout."""
         self._timeouts[self.node] += 1
+        # The node that took a write has it.
+        if self._nodes.is_moving:
+            self.tries.timed_out(self._attempt_seconds)
 
-    def answered(self, status: int, retry_after: str | None, body: bytes, now: float) -> float | None:
+    def answered(self, status: int, headers: Mapping[str, str], body: bytes, now: float) -> float | None:
         """Takes an answer: gives `None` when it is the result, or the seconds until the next try."""
+        self.tries.offered(headers.get("X-Serves"))
         if 200 <= status < 300:
-            self._nodes.preferred = self._tries.node
+            self._nodes.arrived(self.tries.node)
             return None
-        error = refusal(status, retry_after, body, self.node)
+        error = refusal(status, headers.get("Retry-After"), body, self.node)
         error.idempotency_key, error.api_key = self._key, self._new_key
         if status == 401 and self._new_key is not None and not self._uses_new_key:
             # An attempt whose response was lost has replaced the key that this one was sent with.
             self._uses_new_key = True
             return 0.0
         is_unknown = status in (502, 504)
-        if not passes(error) or is_unknown and not self._is_repeatable:
+        if error.kind == "no-finality" and self._may_be_done:
+            advice = f"retry with idempotency_key={self._key!r} to get the result"
+            error.args = (f"{error}; an earlier attempt may have been applied: {advice}",)
+        seeks_finality = error.kind == "no-finality" and self.tries.seeks_finality
+        if not (passes(error) or seeks_finality) or is_unknown and not self._is_repeatable:
             raise error
-        return self._again(error, is_unknown, now)
+        if not self.tries.needs_survey(error):
+            return self._again(error, is_unknown, now)
+        self._may_be_done |= is_unknown and not self._is_read
+        self.refusal = error
+        return 0.0
+
+    def surveyed(self, survey: Survey, now: float) -> float:
+        """Takes the survey that `refusal` asked for; gives the seconds until the next try."""
+        error, self.refusal = self.refusal, None
+        assert error is not None
+        if error.kind == "no-finality":
+            self.tries.rule_out_for_finality(survey)
+            return self._again(error, False, now)
+        pause = self.tries.surveyed(survey, now)
+        if self.tries.left(now) <= 0:
+            raise self._end(error)
+        return pause
 
     def broke(self, trouble: Exception, is_sent: bool, now: float) -> float:
         """Takes that there is no answer; gives the seconds until the next try."""
@@ -278,9 +459,13 @@ class Call:
     def _again(self, error: SwarmOracleError, may_be_done: bool, now: float) -> float:
         self._may_be_done |= may_be_done and not self._is_read
         self._troubles[self.node] = str(error)
-        pause = self._tries.failed(now, error)
+        node = self.tries.node
+        pause = self.tries.failed(now, error)
+        if pause is None and error.kind == "no-finality":
+            self.tries.node = node
+            raise error
         # The next call begins where this one would have gone on.
-        self._nodes.preferred = self._tries.node
+        self._nodes.preferred = self.tries.node
         if pause is None:
             raise self._end(error) from None
         return pause
@@ -293,11 +478,11 @@ class Call:
             last = error
         elif isinstance(last, Unreachable):
             troubles = "; ".join(self._troubles.values())
-            return Unreachable(f"no node responded within {self._tries.timeout:g} s: {troubles}")
+            return Unreachable(f"no node responded within {self.tries.timeout:g} s: {troubles}")
         last.idempotency_key, last.api_key = self._key, self._new_key
         if last.kind == "outcome-unknown" and self._key is not None:
             last.args = (f"{last}; retry with idempotency_key={self._key!r} to get the result",)
-        elif last.kind == "not-ready" and self._nodes.position is not None:
+        elif last.kind == "not-ready" and self._nodes.position is not None and "X-Position" in str(last):
             last.args = (f"{last}; set position to None to continue without read-your-writes",)
         return last
 
@@ -332,6 +517,11 @@ def _is_stale(error: Exception) -> bool:
     return any((one.get("field"), one.get("rule")) == ("X-Position", "swarm") for one in errors)
 
 
+def is_about_lease(path: str) -> bool:
+    """Whether a request renews, reads or ends a lease."""
+    return re.match("/v1(/swarms/[^/]+)?/leases/", path) is not None
+
+
 def waiting_seconds(body: Mapping[str, Any] | None) -> float:
     """How long a request asks the node to wait, as for a lock."""
     return _seconds(body, "waitMilliseconds") + 1_000 * _seconds(body, "waitSeconds")
@@ -344,19 +534,6 @@ def _seconds(members: Mapping[str, Any] | None, name: str) -> float:
         return 0.0  # Absent, or something that the node refuses at once.
 
 
-def _json_string(value: object) -> str:
-    if isinstance(value, uuid.UUID):
-        return str(value)
-    if not isinstance(value, datetime.date):
-        raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
-    if isinstance(value, datetime.datetime) and value.utcoffset() is None:
-        value = value.astimezone()  # Python's convention: a naive datetime is local time.
-    return value.isoformat()
-
-
 def _text(value: Any) -> str:
-    if isinstance(value, datetime.date):
-        return _json_string(value)
-    if isinstance(value, list | tuple):
-        return ",".join(map(_text, value))
-    return json.dumps(value, default=_json_string) if isinstance(value, bool | dict) else str(value)
+    value = plain(value, adds_offset=True)
+    return ",".join(map(text_of, value)) if isinstance(value, list) else text_of(value)

@@ -14,7 +14,7 @@ from autogen_core.memory import MemoryContent, MemoryMimeType, MemoryQueryResult
 from autogen_core.model_context import ChatCompletionContext
 from autogen_core.models import SystemMessage
 
-from ._adapters import RECALL_LIMIT, Log, session_name, strings
+from ._adapters import RECALL_LIMIT, Consistency, Log, session_name, strings
 from ._client import SwarmOracle
 
 __all__ = ["Memory"]
@@ -36,11 +36,12 @@ class Memory(memory.Memory):
         limit: int = 8,
         minimum_score: float = 0.0,
         fresh: bool = False,
+        consistency: Consistency | None = None,
     ) -> None:
         if not 1 <= limit <= RECALL_LIMIT:
             raise ValueError(f"limit must be from 1 to {RECALL_LIMIT}")
         self.name = name
-        self._log = Log(swarm, space, session_name("autogen", name), fresh)
+        self._log = Log(swarm, space, session_name("autogen", name), fresh, consistency)
         self._limit, self._minimum_score = limit, minimum_score
 
     async def add(self, content: MemoryContent, cancellation_token: CancellationToken | None = None) -> None:

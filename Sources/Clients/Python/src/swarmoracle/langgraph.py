@@ -29,10 +29,21 @@ from langgraph.store.base import (
 )
 
 from . import _prefilter
-from ._adapters import RECALL_LIMIT, digest, plain, recall, remember, searchable, session_name, strings
+from ._adapters import (
+    RECALL_LIMIT,
+    Consistency,
+    check_client,
+    digest,
+    recall,
+    remember,
+    searchable,
+    session_name,
+    strings,
+)
 from ._client import SwarmOracle
 from ._errors import SwarmOracleError
 from ._generated import Memory, MemoryRequest
+from ._values import plain
 
 __all__ = ["Store"]
 
@@ -51,11 +62,15 @@ class Store(BaseStore):
 
     A search without a query returns the newest items first. Keys belong to the agent that writes
     them, so processes that share a store must share a token. With `fresh`, every operation first
-    waits for the writes that other nodes have acknowledged.
+    waits for the writes that other nodes have acknowledged. `consistency` is the level of its writes.
     """
 
-    def __init__(self, swarm: SwarmOracle, *, space: str = "own", fresh: bool = False) -> None:
+    def __init__(
+        self, swarm: SwarmOracle, *, space: str = "own", fresh: bool = False, consistency: Consistency | None = None
+    ) -> None:
+        check_client(swarm)
         self._swarm, self._space, self._fresh = swarm, space, fresh
+        self._consistency = consistency
 
     def batch(self, ops: Iterable[Op]) -> list[Result]:
         """Runs the reads, then applies the last write of each key, as LangGraph's own stores do."""
@@ -64,10 +79,11 @@ class Store(BaseStore):
             self._swarm.memories.refresh()
         puts = {_key(op.namespace, op.key): op for op in ops if isinstance(op, PutOp)}
         results = [self._read(op) for op in ops]
-        remember(self._swarm, [self._memory(key, op) for key, op in puts.items() if op.value is not None])
+        memories = [self._memory(key, op) for key, op in puts.items() if op.value is not None]
+        remember(self._swarm, memories, self._consistency)
         for key, op in puts.items():
             if op.value is None:
-                self._swarm.memories.forget_where(space=self._space, key=key)
+                self._swarm.memories.forget_where(space=self._space, key=key, consistency=self._consistency)
         return results
 
     async def abatch(self, ops: Iterable[Op]) -> list[Result]:

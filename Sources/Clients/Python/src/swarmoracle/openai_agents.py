@@ -14,7 +14,7 @@ from agents.items import TResponseInputItem
 from agents.memory.session import SessionABC
 from agents.memory.session_settings import SessionSettings
 
-from ._adapters import Log, session_name, strings
+from ._adapters import Consistency, Log, session_name, strings
 from ._client import SwarmOracle
 
 __all__ = ["Session"]
@@ -31,10 +31,11 @@ class Session(SessionABC):
         space: str = "own",
         session_settings: SessionSettings | None = None,
         fresh: bool = False,
+        consistency: Consistency | None = None,
     ) -> None:
         self.session_id = session_id
         self.session_settings = session_settings
-        self._log = Log(swarm, space, session_name("openai-agents", session_id), fresh)
+        self._log = Log(swarm, space, session_name("openai-agents", session_id), fresh, consistency)
 
     async def get_items(self, limit: int | None = None) -> list[TResponseInputItem]:
         """Returns the latest `limit` items, oldest first; all of them if `limit` is `None` or negative."""

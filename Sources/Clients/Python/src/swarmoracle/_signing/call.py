@@ -10,15 +10,20 @@ from uuid import UUID
 from nacl.signing import SigningKey
 
 from .._errors import SwarmOracleError
-from .._retry import REGISTERED_KEYS, Nodes, _json_string
+from .._retry import REGISTERED_KEYS, Nodes
+from .._values import request_body
 from . import statements
 from .key import Key, agent_id
 from .proofs import FAULTS, require
-from .reads import Reads, Request, Steps, digest, verified_question, without
+from .reads import Reads, Request, Steps, verified_question, without
+from .receipts import digest, verify_operation_receipt, verify_record_receipt
 from .statements import choice, compact, keyed, prose
+from .testimony import Testimony
 from .wire import Fields, blake, decode, encode, envelope, sha, subject_id
 
 CONFLICTS = {"answer": "already-answered", "truth": "already-resolved"}
+# No single node decides their errors, also where a success has no proof.
+LEDGER_RESOURCES = {"agents", "consultations", "ledger", "operations", "panels", "proofs", "questions"}
 
 
 def _subject(name: str) -> UUID:
@@ -31,7 +36,7 @@ class SignedCall(Reads):
     def __init__(self, key: Key, nodes: Nodes, request: Request) -> None:
         super().__init__(key, nodes)
         self.request, self.name = request, request.key or secrets.token_hex(16)
-        body = json.loads(json.dumps(request.body or {}, allow_nan=False, default=_json_string))
+        body = json.loads(json.dumps(request_body(request.body or {}), allow_nan=False))
         self.body = {name: value for name, value in body.items() if value is not None}
         route = request.path.partition("?")[0].removeprefix("/v1").removeprefix(f"/swarms/{key.swarm}/")
         self.route = route.strip("/").split("/")
@@ -60,7 +65,7 @@ class SignedCall(Reads):
                         report = {"question": str(subject), "settled": True}
                     return (yield from self.outcome(report, subject))
                 case ["consultations", _]:
-                    return (yield from self.consultation((yield self.request), subject))
+                    return (yield from self.consultation((yield self.request), subject, is_polled=True))
                 case ["consultations", _, "steps", step]:
                     return (yield from self.task(subject, int(step)))[0]
                 case ["panels", name]:
@@ -68,11 +73,27 @@ class SignedCall(Reads):
                     panel = yield from self.panel(name)
                     lists = {name: [str(UUID(agent)) for agent in panel[name]] for name in ("members", "askers")}
                     return view | lists | {"owner": str(UUID(panel["agent"]))}
+                case ["questions" | "consultations" | "operations", _, "receipt"]:
+                    return self._verified_receipt((yield self.request), subject)
+                case [resource, *_] if resource in LEDGER_RESOURCES:
+                    reply: Fields = yield self.request
+                    return reply
             return None
 
         has_subject = self.route[0] in ("questions", "consultations") and len(self.route) > 1
         subject = _subject(self.route[1]) if has_subject else UUID(int=0)
         return (yield from self.failing_over(attempt))
+
+    def _verified_receipt(self, receipt: Fields, subject: UUID) -> Fields:
+        resource, name, _ = self.route
+        wants_verdict = str((self.request.query or {}).get("format")) == "2" or "format=2" in self.request.path
+        if resource == "operations":
+            verify_operation_receipt(receipt, self.key, name)
+        elif resource == "questions" or wants_verdict:
+            self.verified_verdict(receipt, resource.removesuffix("s"), subject)
+        else:
+            verify_record_receipt(receipt, self.key, subject)
+        return receipt
 
     def _write(self) -> Steps[Fields | None]:
         match self.route:
@@ -166,14 +187,18 @@ class SignedCall(Reads):
         current = yield from self.failing_over(lambda: self.panel(name))
         space = self.body.get("space") or current.get("space")
         if not space and self.request.method == "PUT":
-            body = {"name": f"panel {name}"[:64]}
-            space = (yield Request("POST", "/v1/spaces", {"consistency": "final"}, body, f"panel-{name}"))["id"]
+            space = yield from self.failing_over(lambda: self._create_space(name))
         # The previous definition may have come from a clock that was ahead.
         signer = yield from self.failing_over(lambda: self.row("signer", self.key.id))
         number = max(self.key.time_of(self.name), int(signer[4]) + 1 if signer else 0)
         serial = self.key.remember(f"serial {self.name}", number).to_bytes(8, "little")
         fields = {"panel": name, "agent": self.key.id, "space": space or "00" * 16, "context": serial}
         return (yield from self._send([statements.oldest_form(statements.definition(self.body, current) | fields)]))
+
+    def _create_space(self, panel: str) -> Steps[str]:
+        body = {"name": f"panel {panel}"[:64]}
+        reply = yield Request("POST", "/v1/spaces", {"consistency": "final"}, body, f"panel-{panel}")
+        return str(UUID(reply["id"]))
 
     def _consult(self) -> Steps[Fields]:
         body, name = self.body, self.body.get("panel", "swarm")
@@ -217,22 +242,26 @@ class SignedCall(Reads):
         text = {"text": compact(content), "salt": self._salt(purpose)}
         return {"private": text, "digest": digest(text), "parts": (len(text["text"].encode()) + 15) // (95 << 10) + 1}
 
-    def _sign(self, fields: Fields) -> str:
+    def _sign(self, fields: Fields) -> bytes:
         signed, slot = envelope(fields, fields.get("context", b""), self.key.chain, self.key.signer), fields.get("slot")
         if slot and self.key.remember(slot, sha(signed)) != sha(signed):
             kind = CONFLICTS.get(slot.partition("-")[0], "already-submitted")
             raise SwarmOracleError.of(kind, f"this key has already signed a different statement for {slot}")
-        return base64.b64encode(signed).decode()
+        return signed
 
     def _send(self, operations: list[Fields]) -> Steps[Fields]:
         first, query = operations[0], {"consistency": "final", **(self.request.query or {})}
         if first["tag"] in (1, 57):
             # The electorate must be what the admin believes it to be.
             query["consistency"] = "final"
-        body = self.body | {"signed": {"envelopes": [*map(self._sign, operations)], **first.get("private", {})}}
+        envelopes = [*map(self._sign, operations)]
+        encoded = [base64.b64encode(signed).decode() for signed in envelopes]
+        body = self.body | {"signed": {"envelopes": encoded, **first.get("private", {})}}
 
         def attempt() -> Steps[Fields]:
             reply: Fields = yield self.request._replace(query=query, body=body, key=self.name)
+            for receipt in reply.get("receipts") or []:
+                verify_operation_receipt(receipt, self.key, receipt["operation"])
             for index, fields in enumerate(operations if query["consistency"] == "final" else []):
                 if "answers" not in body or reply["results"][index]["status"] != "refused":
                     require((yield from self._has_effect(fields)), "the ledger has the write")
@@ -240,7 +269,14 @@ class SignedCall(Reads):
                 return (yield from self.consultation(reply, UUID(first["id"])))
             return reply
 
-        return (yield from self.failing_over(attempt))
+        errors = Testimony(self.key, self.nodes.given_count)
+        try:
+            return (yield from self.failing_over(attempt, errors))
+        except SwarmOracleError:
+            for fields, signed in zip(operations, envelopes, strict=True):
+                if "slot" in fields and errors.proves_malformed(signed):
+                    self.key.forget(fields["slot"], sha(signed))
+            raise
 
     def _has_effect(self, fields: Fields) -> Steps[object]:
         tag, subject, agent = fields["tag"], fields.get("id", ""), fields["agent"]

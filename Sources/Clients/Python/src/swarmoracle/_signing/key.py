@@ -9,6 +9,7 @@ import re
 import threading
 import time
 from collections import OrderedDict
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, TypeVar, cast
 
@@ -60,6 +61,8 @@ class Key:
         self._signer = None if document.get("seed") is None else SigningKey(write("32", document["seed"]))
         self._memory: OrderedDict[str, Any] = OrderedDict()
         self._milliseconds = self._clock = 0
+        self.latest_validators: tuple[int, Sequence[str]] = 0, self.validators
+        """The height of the latest state that a proof has shown, and its validators."""
         self._lock = ProcessLocal(threading.RLock)
 
     @property
@@ -82,6 +85,12 @@ class Key:
             if len(self._memory) > ENTRIES_MAX:
                 self._memory.popitem(last=False)
             return cast(T, self._memory.setdefault(name, value))
+
+    def forget(self, name: str, value: object) -> None:
+        """Frees a name that still has a value."""
+        with self._lock.get():
+            if self._memory.get(name) == value:
+                del self._memory[name]
 
     def time_of(self, request: str) -> int:
         """Returns Unix milliseconds that are the same for each retry, and otherwise rise unless the clock is reset."""

@@ -9,11 +9,13 @@ from typing import Any, NamedTuple, TypeVar
 from urllib.parse import quote
 from uuid import UUID
 
-from .._errors import SwarmOracleError, VerificationFailure
-from .._retry import Nodes
+from .._errors import ClientClosed, SwarmOracleError, Unreachable, VerificationFailure
+from .._retry import Call, Nodes, passes
 from .key import Key
-from .proofs import FAULTS, proven_row, require
-from .wire import Fields, blake, decode, encode, subject_id, task_context, write
+from .proofs import FAULTS, require
+from .receipts import digest, proven_row, verdict_row
+from .testimony import Testimony
+from .wire import Fields, decode, encode, subject_id, task_context
 
 T = TypeVar("T")
 CATEGORIES = ["factual", "predictive", "analytical", "creative"]
@@ -21,10 +23,6 @@ MODES = ["hybrid", "bft", "dpor"]
 LENIENT = ["integer", "decimal", "short", "free"]
 TYPES = ["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact", *LENIENT, *LENIENT]
 PHASES = ["drafting", "debating", "ranking", "synthesizing", "reviewing"]
-TABLES = {
-    "answer": 3, "resolution": 4, "question_state": 33, "delegates": 48, "debate_word": 68, "panel": 136,
-    "open_consultation": 137, "panel_outcome": 138, "signer": 148, "verdict": 149,
-}
 
 
 class Request(NamedTuple):
@@ -41,10 +39,6 @@ Steps = Generator[Request, Any, T]
 
 def label(position: int) -> str:
     return "A" * (position > 25) + chr(65 + position % 26)
-
-
-def digest(text: Fields) -> str:
-    return blake("text.v1", write("16", text["salt"]), text["text"].encode()).hex()
 
 
 def without(fields: Fields, *names: str) -> Fields:
@@ -84,16 +78,61 @@ def verified_event(event: Fields) -> Fields:
 class Reads:
     def __init__(self, key: Key, nodes: Nodes) -> None:
         self.key, self.nodes = key, nodes
+        self.call: Call | None = None
+        """The last request, which the client sets."""
+        self._node = nodes.preferred
+        self._asked: set[int] = set()
+        self._is_incomplete = False
 
-    def failing_over(self, attempt: Callable[[], Steps[T]]) -> Steps[T]:
-        """Runs an attempt on each node in turn, until its responses verify."""
-        first, fault = self.nodes.preferred, ""
-        for step in range(len(self.nodes.urls)):
+    @property
+    def node(self) -> int:
+        """The node to ask next: the one that responded last, unless this call has moved on."""
+        if self.call is not None:
+            self._asked |= self.call.tries.asked
+            self._node = self.call.tries.node
+            self.call = None
+        return self._node
+
+    def failing_over(self, attempt: Callable[[], Steps[T]], errors: Testimony | None = None) -> Steps[T]:
+        """Runs an attempt on each node in turn, until its responses verify.
+
+        An error ends the search only once more than f validators have given it. With fewer, the most frequent one is
+        raised after all nodes were asked. A result that lacks a part is treated alike: it may have expired."""
+        errors = errors or Testimony(self.key, self.nodes.given_count)
+        incomplete: dict[int, T] = {}
+        self._asked, fault = {self.node}, ""
+        while True:
+            self._is_incomplete = False
             try:
-                return (yield from attempt())
+                result = yield from attempt()
+                if not self._is_incomplete:
+                    return result
+                incomplete[self.node] = result
+                if len(incomplete) > errors.faults_tolerated:
+                    return result
             except FAULTS as error:
-                self.nodes.preferred, fault = (first + step + 1) % len(self.nodes.urls), repr(error)
-        raise VerificationFailure(f"no node gave a verifiable response: {fault}")
+                fault = repr(error)
+            except SwarmOracleError as error:
+                # These come only after every node was tried.
+                is_unknown = error.kind == "outcome-unknown" and error.status is None
+                if isinstance(error, Unreachable | ClientClosed) or is_unknown or passes(error):
+                    raise
+                if errors.add(self.node, error) and not errors.lacks_signatures:
+                    raise
+            node, count = self.node, len(self.nodes.urls)
+            others = [other % count for other in range(node, node + count) if other % count not in self._asked]
+            if not others:
+                break
+            self.nodes.left(node, "its response has no proof")
+            self._node = others[0]
+            self._asked.add(self._node)
+        if incomplete:
+            return next(iter(incomplete.values()))
+        raise errors.most_frequent() or VerificationFailure(f"no node gave a verifiable response: {fault}")
+
+    def _suspect_withholding(self) -> None:
+        """Has the next call ask another node, since this one may be withholding a verdict."""
+        self.nodes.preferred = (self.node + 1) % len(self.nodes.urls)
 
     def evidence(self, path: str, version: int | None = 2) -> Steps[Any]:
         """Fetches a proof or receipt, for which the validators may first have to certify a block."""
@@ -110,7 +149,7 @@ class Reads:
         kind = "text" if table == "panel" else "bytes"
         columns = [{"integer": str(part)} if isinstance(part, int) else {kind: part} for part in key]
         proof = yield from self.evidence(f"/v1/proofs/row/{table}/" + "/".join(quote(str(part), "") for part in key))
-        return proven_row(proof, self.key.chain, self.key.validators, TABLES[table], columns)
+        return proven_row(proof, self.key, table, columns)
 
     def panel(self, name: str) -> Steps[Fields]:
         row = yield from self.row("panel", name)
@@ -125,10 +164,13 @@ class Reads:
     def verdict(self, kind: str, subject: UUID) -> Steps[tuple[Fields, str]]:
         """Returns the fields that a verdict adds to a response, and its answer."""
         receipt = yield from self.evidence(f"/v1/{kind}s/{subject}/receipt", 2 if kind == "consultation" else None)
-        key = [{"bytes": subject.hex}]
-        row = proven_row(receipt["proof"], self.key.chain, self.key.validators, TABLES["verdict"], key) or []
-        require(row and row[1] == kind, "there is a verdict")
+        row = self.verified_verdict(receipt, kind, subject)
         return {"phase": row[2], "conclusive": row[6] == "1", "verdict": receipt}, row[3]
+
+    def verified_verdict(self, receipt: Fields, kind: str, subject: UUID) -> list[Any]:
+        row, is_whole = verdict_row(receipt, self.key, kind, subject)
+        self._is_incomplete |= not is_whole
+        return row
 
     def transcript(self, subject: UUID) -> Steps[tuple[bytes, Fields | None, dict[str, Fields]]]:
         """Returns a finished consultation's record, its prompt, and its texts by digest."""
@@ -143,8 +185,7 @@ class Reads:
 
     def outcome(self, view: Fields, subject: UUID) -> Steps[Fields]:
         if view.get("settled") is not True:
-            # This node may be withholding the verdict.
-            self.nodes.preferred = (self.nodes.preferred + 1) % len(self.nodes.urls)
+            self._suspect_withholding()
             phase = view["phase"] if view["phase"] in ("OPENING", "DEBATING") else "OPEN"
             unknown = dict.fromkeys(["winner", "resolution", "conclusive", "verdict"])
             return view | unknown | {"settled": False, "phase": phase}
@@ -154,12 +195,14 @@ class Reads:
                 proven |= {"phase": "VERIFIED", "resolution": claim | {"value": row[3].strip()}}
         return view | {"resolution": None} | proven | {"winner": answer.strip() or None}
 
-    def consultation(self, view: Fields, subject: UUID) -> Steps[Fields]:
+    def consultation(self, view: Fields, subject: UUID, is_polled: bool = False) -> Steps[Fields]:
         result = without(view, "answer", "truth", "correct", "conclusive") | {"id": str(subject), "verdict": None}
         if view["phase"] in PHASES:
+            if is_polled:
+                self._suspect_withholding()
             return without(result, "receipt")
         proven, answer = yield from self.verdict("consultation", subject)
-        winner = next((text for text in proven["verdict"]["texts"] if digest(text) == answer), None)
+        winner = next((text for text in proven["verdict"].get("texts", []) if digest(text) == answer), None)
         require(winner or "answer" not in view, "this is the winning draft")
         if winner:
             proven["answer"] = _draft(winner)

@@ -1,0 +1,124 @@
+internal import Platform
+package import Primitives
+
+/// The failover rule as one call or stream applies it. It decides on the responses that say what a
+/// node serves, and leaves other failures to the caller's retries.
+package struct FailoverCourse {
+  /// The next step after a response.
+  package enum Step: Equatable {
+    /// Treat the response as any other.
+    case proceed
+    /// Repeat the request at once, at this node.
+    case retry(at: Int)
+    /// No node can do better.
+    case fail
+  }
+
+  /// A proxy may pass the probe to another node than the request, so this could go on forever.
+  private static let surveysMax = 3
+
+  private let endpoints: [String]
+  private let authorityFile: String?
+  private var required: Set<String> = []
+  private var survey: NodeSurvey?
+  private var stayCount = 0
+  private var moveCount = 0
+  /// The nodes that cannot serve this call, however long it waits.
+  private var excluded: Set<Int> = []
+  private var foreignNodes: Set<Int> = []
+  private var triedNodes: Set<Int> = []
+  private var hasHeardCluster = false
+
+  package init(endpoints: [String], authorityFile: String?) {
+    self.endpoints = endpoints
+    self.authorityFile = authorityFile
+  }
+
+  /// Returns the header for an attempt at a node. Without `requiresLevels` it has no levels.
+  package mutating func headers(
+    for node: Int, _ preference: inout NodePreference, requiresLevels: Bool = true
+  ) -> [HTTPField] {
+    triedNodes.insert(node)
+    let hasGivenUp = stayCount >= Self.surveysMax
+    required =
+      requiresLevels && !hasGivenUp ? preference.requiredLevels(at: SystemClock.milliseconds) : []
+    return NodeOffer.requirement(cluster: preference.cluster, levels: required)
+  }
+
+  /// Whether a node is worth another attempt.
+  package func allows(_ node: Int) -> Bool { !excluded.contains(node) }
+
+  /// Rules a node out for this call, and returns the next one; `nil` if none is left.
+  package mutating func exclude(_ node: Int) -> Int? {
+    excluded.insert(node)
+    return endpoints.indices.map { (node + $0) % endpoints.count }.first(where: allows)
+  }
+
+  /// Returns the node of a cluster that has replaced the client's, once all nodes were tried.
+  package mutating func replacement(_ preference: inout NodePreference) -> Int? {
+    guard !hasHeardCluster, triedNodes.count >= endpoints.count,
+      let node = preference.adoptCluster(atAnyOf: foreignNodes)
+    else { return nil }
+    excluded.subtract(foreignNodes)
+    foreignNodes = []
+    return node
+  }
+
+  /// Decides what follows a node's response. `kind` is that of its problem, if it has one.
+  package mutating func step(
+    after status: Int, kind: String, _ offer: NodeOffer?, from node: Int,
+    _ preference: inout NodePreference
+  ) -> Step {
+    if let offer, !preference.admits(offer, of: node) {
+      if foreignNodes.insert(node).inserted {
+        // What the others said before may be from before a restore, so they are asked again.
+        hasHeardCluster = false
+        triedNodes = foreignNodes
+      }
+      let next = exclude(node)
+      return (replacement(&preference) ?? next).map(Step.retry) ?? .fail
+    }
+    hasHeardCluster = hasHeardCluster || offer != nil
+    if kind == "no-finality", preference.prefersQuorum {
+      return stepWithoutFinality(at: node, cluster: offer?.cluster)
+    }
+    guard status == 503 || status == 504, let offer, !required.isSubset(of: offer.levels) else {
+      return .proceed
+    }
+    guard moveCount < Self.surveysMax else { return .proceed }
+    let next = choose(from: node, offering: offer, &preference)
+    if next == node { stayCount += 1 } else { moveCount += 1 }
+    return .retry(at: next)
+  }
+
+  /// Returns the node at which to reopen a stream after a keep-alive; `nil` if it should stay open.
+  package mutating func reopening(
+    after offer: NodeOffer, from node: Int, _ preference: inout NodePreference
+  ) -> Int? {
+    guard preference.admits(offer, of: node),
+      !preference.requiredLevels(at: SystemClock.milliseconds).isSubset(of: offer.levels)
+    else { return nil }
+    let next = choose(from: node, offering: offer, &preference)
+    // Behind a proxy, the same address may lead to a better node.
+    let hasImproved = survey?.offers[node]?.levels.isStrictSuperset(of: offer.levels) == true
+    return next != node || hasImproved ? next : nil
+  }
+
+  private mutating func choose(
+    from node: Int, offering offer: NodeOffer, _ preference: inout NodePreference
+  ) -> Int {
+    var survey = NodeSurvey(of: endpoints, from: node, authorityFile: authorityFile)
+    for other in excluded { survey.offers[other] = nil }
+    self.survey = survey
+    return preference.choose(from: node, offering: offer, in: survey, at: SystemClock.milliseconds)
+  }
+
+  /// Asks only the nodes that may have finality, so that the error comes promptly.
+  private mutating func stepWithoutFinality(at node: Int, cluster: String?) -> Step {
+    guard endpoints.count > 1 else { return .fail }
+    let survey = survey ?? NodeSurvey(of: endpoints, from: node, authorityFile: authorityFile)
+    self.survey = survey
+    excluded.formUnion(endpoints.indices.filter { !survey.mayFinalize($0, in: cluster) })
+    return exclude(node).map(Step.retry) ?? .fail
+  }
+}

@@ -1,0 +1,34 @@
+package import HTTPClient
+package import Primitives
+
+/// What a node says that it serves, in the header `X-Serves` and in the keep-alives of streams.
+package struct NodeOffer: Hashable, Sendable {
+  package static let allLevels: Set<String> = ["local", "quorum", "final", "ordered"]
+  private static let clusterPrefix = "cluster="
+
+  package let cluster: String
+  /// The consistency levels that this client knows.
+  package let levels: Set<String>
+
+  /// Parses a list such as `cluster=3fa85f6457174562, local, quorum`.
+  package init?(_ text: String) {
+    let words = text.split { $0 == "," || $0 == " " }.map(String.init)
+    guard let word = words.first(where: { $0.hasPrefix(Self.clusterPrefix) }),
+      case let cluster = word.dropFirst(Self.clusterPrefix.count), cluster.allSatisfy(\.isHexDigit)
+    else { return nil }
+    self.cluster = String(cluster)
+    levels = Self.allLevels.intersection(words)
+  }
+
+  /// Returns `nil` for a response of release 0.9, or of a proxy.
+  package init?(of response: HTTPClientResponse) {
+    guard let text = response.header("X-Serves") else { return nil }
+    self.init(text)
+  }
+
+  /// Returns the header that makes a node refuse a request unless it has a cluster and levels.
+  package static func requirement(cluster: String?, levels: Set<String>) -> [HTTPField] {
+    let words = (cluster.map { [clusterPrefix + $0] } ?? []) + levels.sorted()
+    return words.isEmpty ? [] : [HTTPField("X-Require", words.joined(separator: ", "))]
+  }
+}

@@ -1,0 +1,53 @@
+internal import Crypto
+internal import HTTPClient
+internal import Platform
+internal import Primitives
+
+/// The responses of a client's nodes to one probe each, all sent at once.
+package struct NodeSurvey: Sendable {
+  private static let timeoutMilliseconds = 1_500
+  private static let nodesMax = 16
+
+  /// The offers of the nodes that are ready, by their index.
+  package var offers: [Int: NodeOffer] = [:]
+  /// The nodes that responded without an offer, as those of release 0.9 do.
+  package var silentNodes: Set<Int> = []
+  package var milliseconds = 0
+
+  package init() {}
+
+  /// Probes the current node and up to 15 others.
+  package init(of endpoints: [String], from current: Int, authorityFile: String?) {
+    let start = SystemClock.milliseconds
+    var others = endpoints.indices.filter { $0 != current }
+    while others.count >= Self.nodesMax {
+      others.remove(at: Entropy.number(in: others.indices))
+    }
+    let probes = ([current] + others).map {
+      (index: Int) -> (Int, Computation<HTTPClientResponse>) in
+      let url = APIClient.url(of: "/ready", at: endpoints[index])
+      let probe = Computation {
+        try APIClient.connection(trusting: authorityFile, isCancelled: nil).send(
+          method: "GET", url: url, headers: NodeOffer.requirement(cluster: nil, levels: ["local"]),
+          timeoutMilliseconds: Self.timeoutMilliseconds)
+      }
+      return (index, probe)
+    }
+    for (index, probe) in probes {
+      // A node that does not respond is no candidate.
+      guard let response = try? probe.value(), response.status < 500 else { continue }
+      if let offer = NodeOffer(of: response) {
+        offers[index] = offer
+      } else {
+        silentNodes.insert(index)
+      }
+    }
+    milliseconds = SystemClock.milliseconds - start
+  }
+
+  /// Whether a node may have finality in a cluster.
+  func mayFinalize(_ node: Int, in cluster: String?) -> Bool {
+    guard let offer = offers[node] else { return silentNodes.contains(node) }
+    return offer.levels.contains("final") && offer.cluster == cluster ?? offer.cluster
+  }
+}
