@@ -628,6 +628,9 @@ let testTargets: [Target] = [
       "Platform", "ServiceKit", "SwarmRuntime", "Encryption", "Polling", "Operations",
       "SwarmOracleClient",
     ], exclude: ["Golden"]),
+  .executableTarget(
+    name: "FailoverDriver", dependencies: ["SwarmOracleClient"], path: "Tests/FailoverDriver",
+    swiftSettings: settings + unoptimized),
   .target(name: "Polling", path: "Tests/Polling", cSettings: cSettings),
   .target(
     name: "TestTier", path: "Tests/TestTier", swiftSettings: settings + unoptimized),

@@ -12,6 +12,7 @@ case "$suite" in
   export | lifetimes) needs postgresql nats-server ;;
   retention) needs postgresql nats-server libfaketime ;;
   sink_contracts) needs postgresql pgbouncer nats-server openssl ;;
+  failover) needs haproxy ;;
   embedded) needs procps ;;
   history)
     needs postgresql nats-server
