@@ -38,7 +38,7 @@ package final class APIClient {
   /// By default the client stays on its side of a partition, as drills and benchmarks need.
   package var preference = NodePreference(prefersQuorum: false, pinsCluster: false)
   package var onFailover: ((Failover) -> Void)?
-  /// What the node of the last response serves; `nil` if it did not say.
+  /// The offer in the last response; `nil` if it had none.
   package private(set) var lastOffer: NodeOffer?
   /// The number of endpoints that the caller gave. Nodes have named the rest.
   let givenCount: Int

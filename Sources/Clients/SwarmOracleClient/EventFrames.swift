@@ -12,7 +12,7 @@ package struct EventFrames {
 
   private static let frameBytesMax = 16 << 20
 
-  /// What the last keep-alive said, until the reader takes it.
+  /// The offer in the last keep-alive, until the reader takes it.
   package var offer: NodeOffer?
   private var line: [UInt8] = []
   private var frame = Frame()

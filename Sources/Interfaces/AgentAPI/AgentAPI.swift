@@ -196,9 +196,11 @@ package final class AgentAPI {
     begin { [self] result in
       parkedCount -= 1
       waiter.map(offer.endWait)
+      if let release, release.hasHappened {
+        if case .success(.stream(_, let begin)) = result { begin(ClosedSink()) }
+        return
+      }
       switch result {
-      case .success(.stream(_, let begin)) where release?.hasHappened == true: begin(ClosedSink())
-      case _ where release?.hasHappened == true: break
       case .success(let reply): send(reply, route, since: start, responder, requirement)
       case .failure(let problem):
         send(.response(response(of: problem)), route, since: start, responder)

@@ -142,8 +142,9 @@ package struct ArchiveCatalog {
     let pending = usable.reduce(into: Frontier()) { $0.merge($1.header.pending) }
     return archives.last { archive in
       let followsAtLastHeight = archive.header.previous?.height == last.link.height
-      return archive.link.height > last.link.height
-        || needsPending && followsAtLastHeight && !pending.covers(archive.header.pending)
+      let addsBlocks = archive.link.height > last.link.height
+      let addsPending = followsAtLastHeight && !pending.covers(archive.header.pending)
+      return addsBlocks || (needsPending && addsPending)
     }
   }
 

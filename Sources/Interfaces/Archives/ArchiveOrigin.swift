@@ -30,7 +30,7 @@ package struct NodeSecurity: OptionSet, Hashable, Sendable {
 
 /// The position of a control state in its node's Raft log.
 package struct ControlPosition: Hashable, Sendable {
-  /// What the node knew about the state.
+  /// The commit status of the state at its node.
   package enum Standing: UInt8, Sendable {
     /// It is committed, but the node may have been lagging.
     case committed

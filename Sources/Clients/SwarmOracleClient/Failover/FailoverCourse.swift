@@ -100,7 +100,8 @@ package struct FailoverCourse {
     else { return nil }
     let next = choose(from: node, offering: offer, &preference)
     // Behind a proxy, the same address may lead to a better node.
-    let hasImproved = survey?.offers[node]?.levels.isStrictSuperset(of: offer.levels) == true
+    let probedLevels = survey?.offers[node]?.levels ?? []
+    let hasImproved = probedLevels.isStrictSuperset(of: offer.levels)
     return next != node || hasImproved ? next : nil
   }
 

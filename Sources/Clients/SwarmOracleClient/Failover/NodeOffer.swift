@@ -1,7 +1,7 @@
 package import HTTPClient
 package import Primitives
 
-/// What a node says that it serves, in the header `X-Serves` and in the keep-alives of streams.
+/// A node's cluster and consistency levels, from the header `X-Serves` or a stream's keep-alive.
 package struct NodeOffer: Hashable, Sendable {
   package static let allLevels: Set<String> = ["local", "quorum", "final", "ordered"]
   private static let clusterPrefix = "cluster="

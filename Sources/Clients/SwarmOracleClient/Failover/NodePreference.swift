@@ -1,6 +1,6 @@
 internal import Crypto
 
-/// What a client expects of its node: the cluster, and the consistency levels
+/// The cluster and the consistency levels that a client requires of its node
 /// (docs/clients.md#failover).
 package struct NodePreference: Sendable {
   /// The least time between two surveys, and its ratio to the duration of the last. Nodes that do

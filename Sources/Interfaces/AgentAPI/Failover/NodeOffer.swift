@@ -6,8 +6,8 @@ internal import Records
 internal import ServiceKit
 internal import SwarmBackend
 
-/// What a node serves for one swarm: it says so in every response, and turns away the requests that
-/// require more (docs/reference/api.md#choosing-a-node).
+/// A node's consistency levels for one swarm. It reports them in every response, and rejects
+/// requests that require more (docs/reference/api.md#choosing-a-node).
 final class NodeOffer {
   static let header = "X-Serves"
   /// The time for which requests reuse the result of a check.

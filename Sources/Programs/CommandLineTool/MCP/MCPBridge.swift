@@ -182,7 +182,8 @@ package final class MCPBridge: Sendable {
   }
 
   private static func awaitsPosition(_ response: JSONValue) -> Bool {
-    response["result"]?["structuredContent"]?["detail"]?.string?.contains("X-Position") == true
+    let detail = response["result"]?["structuredContent"]?["detail"]?.string ?? ""
+    return detail.contains("X-Position")
   }
 
   /// Whether a node is temporarily unavailable or read-only, so another one may succeed.
