@@ -13,10 +13,7 @@ import unittest
 from local_cluster import HTTP, ClusterCase
 
 
-class WritePath(ClusterCase):
-    def setUp(self):
-        self.up("4", limits={"snapshotBlocks": 32, "cachedQuestions": 0}, historySeconds=1, absenceSeconds=1)
-
+class Case(ClusterCase):
     def metric(self, name):
         return int(re.search(rf"^swarmoracle_{name} (\d+)", HTTP.get(self.apis[0] + "/metrics").text, re.M)[1])
 
@@ -43,6 +40,37 @@ class WritePath(ClusterCase):
         shutil.rmtree(self.home / f"swarm/node-{node}/data")
         self.tool(f"cluster start {node}")
         self.until(lambda: self.ask(node=node - 1))
+
+
+class NewLanes(Case):
+    def height(self):
+        return self.send("GET", "/v1/ledger/head")["finalized"]["height"]
+
+    def test_the_replay_of_salvaged_bundles_is_neither_a_failure_nor_a_loss(self):
+        self.up("3", limits={"snapshotBlocks": 128}, historySeconds=1, absenceSeconds=1)
+        while self.metric("snapshots_written_total") < 2:
+            self.ask()
+        # The ledger reaches the next snapshot before the live tables have replayed these answers.
+        while self.height() < 3 * 128 - 4:
+            question = self.ask("local")["id"]
+            self.answer(question, "It is on the Seine.", "local", 0)
+        self.ask()
+        self.tool("cluster down")
+        for node in range(1, 4):
+            self.tool(f"recover swarm/node-{node} --new-lane --apply")
+        self.tool("cluster up --detach")
+        self.until(lambda: self.ask() and self.height() > 3 * 128 + 20)
+        log = self.node / "node.log"
+        self.until(lambda: "restored all salvaged bundles" in log.read_text())
+        self.assertEqual(self.metric("snapshots_failed_total"), 0)
+        self.assertNotIn("data-lost", log.read_text())
+        [answer] = self.send("GET", f"/v1/questions/{question}/answers")["answers"]
+        self.assertEqual(answer["reasoning"], "It is on the Seine.")
+
+
+class WritePath(Case):
+    def setUp(self):
+        self.up("4", limits={"snapshotBlocks": 32, "cachedQuestions": 0}, historySeconds=1, absenceSeconds=1)
 
     def test_a_proof_covers_the_final_write_before_it(self):
         for number in range(12):

@@ -34,6 +34,7 @@ extension SwarmHost {
         else { return nil }
         return "blocks \(last + 1) to \(end) of \(setup.name)"
       case .bundles(let end):
+        if let rescue, rescue.isAdvancing(at: now) { return nil }
         let last = durableHeads[end.lane]?.number ?? 0
         return last < end.number
           ? "bundles \(last + 1) to \(end.number) of lane \(end.lane.digest.short) in \(setup.name)"

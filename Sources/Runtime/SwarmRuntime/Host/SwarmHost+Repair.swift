@@ -111,7 +111,7 @@ extension SwarmHost {
         .info, "salvaged bundles are waiting for predecessors lost in a repair",
         ["bundles": "\(count)"])
       let timer = loop.makeTimer { [unowned self] in submitRescued() }
-      rescue = Rescue(bundles: bundles, timer: timer)
+      rescue = Rescue(bundles: bundles, timer: timer, at: now)
       loop.arm(timer, at: loop.now() + Rescue.nanosecondsMin)
     } catch {
       logger.log(
@@ -137,7 +137,10 @@ extension SwarmHost {
         }
         let frames = try rescue.bundles.next(
           holding: durableFrontier, limit: SwarmHost.rescueBatchSize, stopped: Set(frozenLanes))
-        if !frames.isEmpty { stores?.verifier.submit(.frames(frames, from: .ownDisk, .pulled)) }
+        if !frames.isEmpty {
+          stores?.verifier.submit(.frames(frames, from: .ownDisk, .pulled))
+          rescue.submittedAt = now
+        }
       }
       loop.arm(rescue.timer, at: loop.now() + rescue.nextDelay(holding: durableFrontier))
       self.rescue = rescue
@@ -157,13 +160,19 @@ struct Rescue {
 
   let bundles: RescuedBundles
   let timer: TimerToken
+  /// The last time that a bundle was ready, or else the start.
+  var submittedAt: Instant
   private var durableFrontier = Frontier()
   private var nanoseconds = nanosecondsMin
 
-  init(bundles: RescuedBundles, timer: TimerToken) {
+  init(bundles: RescuedBundles, timer: TimerToken, at now: Instant) {
     self.bundles = bundles
     self.timer = timer
+    submittedAt = now
   }
+
+  /// Whether bundles are being restored, rather than waiting for lost ones.
+  func isAdvancing(at now: Instant) -> Bool { now < submittedAt + .seconds(3) }
 
   /// Returns the delay until the next poll, which doubles while there is no progress.
   mutating func nextDelay(holding frontier: Frontier) -> UInt64 {

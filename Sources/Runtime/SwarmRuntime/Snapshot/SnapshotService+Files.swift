@@ -1,11 +1,17 @@
 internal import Journal
 internal import Configuration
+internal import LaneStorage
 internal import LedgerStorage
 internal import Platform
+internal import Records
 internal import SnapshotCore
 internal import Synchronization
 internal import Telemetry
 internal import Wire
+
+/// An error indicating that a snapshot needs answers that the live tables have yet to apply. A
+/// repair that keeps the ledger leaves it ahead of them for a while.
+private struct LiveTablesBehind: Error {}
 
 extension SnapshotService {
   // MARK: Writing, on a background thread
@@ -22,6 +28,10 @@ extension SnapshotService {
         ["height": "\(height)", "rows": "\(manifest.rowCount)", "parts": "\(manifest.parts.count)"])
     } catch is SnapshotExport.Cancelled {
       // The node is stopping.
+    } catch is LiveTablesBehind {
+      state.withLock { $0.hasFailed = true }
+      logger.log(
+        .info, "postponed a snapshot until the live tables catch up", ["height": "\(height)"])
     } catch {
       state.withLock { state in
         state.statistics.recordFailure(error)
@@ -57,18 +67,24 @@ extension SnapshotService {
 
   /// Writes a delta on top of the newest snapshot if possible, and otherwise a full snapshot.
   private func writeFiles(_ source: SnapshotExport.Source, _ proof: SnapshotProof) throws -> Int {
-    let (directory, texts) = (paths.served(source.height), try openTexts())
+    let directory = paths.served(source.height)
+    let texts = try openTexts()
+    let isBehind = try !texts.applied().covers(source.view.reads.cut(at: source.height))
     func write(after base: StoredSnapshot?) throws -> Int {
       try SnapshotExport.remove(directory)
-      return try SnapshotExport.write(source, proof, to: directory, after: base, texts: texts) {
-        isStopping.load(ordering: .relaxed)
+      do {
+        return try SnapshotExport.write(source, proof, to: directory, after: base, texts: texts) {
+          isStopping.load(ordering: .relaxed)
+        }
+      } catch is TextMissing where isBehind {
+        throw LiveTablesBehind()
       }
     }
     if let base = state.withLock({ $0.isCorrupt ? nil : $0.served.last?.files }) {
       do {
         if base.layers.isTruncated { throw SnapshotError("a layer is truncated") }
         if base.layers.prefersDelta { return try write(after: base) }
-      } catch  where !(error is SnapshotExport.Cancelled) {
+      } catch  where !(error is SnapshotExport.Cancelled || error is LiveTablesBehind) {
         logger.log(
           .warning, "cannot extend the last snapshot; writing a full one",
           [
