@@ -55,6 +55,23 @@ struct SwarmClientFailoverTests {
       try swarm.send(["text": "Why?"], to: "/v1/questions?consistency=final", as: Posted.self)
     }
     #expect(error?.kind == "no-finality" && nodes[1].requests.map(\.path) == ["/ready"])
+    #expect(error?.detail.contains("may have been applied") == false)
+  }
+
+  @Test func `no finality does not deny an attempt that timed out`() throws {
+    let slow = try FakeServer(bytes: { _ in
+      FakeServer.response(504, #"{"type": "/problems/outcome-unknown"}"#)
+    })
+    let nodes = [slow, try Self.node("second", ["local"])]
+    defer { for node in nodes { node.stop() } }
+    let swarm = SwarmClient(nodes: nodes.map(\.url), token: "t")
+    swarm.prefersQuorum = false
+    let error = #expect(throws: APIRefusal.self) {
+      try swarm.send(
+        ["text": "Why?"], to: "/v1/questions?consistency=final", key: "k-1", as: Posted.self)
+    }
+    #expect(error?.kind == "no-finality")
+    #expect(error?.detail.contains("applied: retry with the idempotency key k-1") == true)
   }
 
   @Test func `a node of another cluster serves nothing after the first has died`() throws {

@@ -54,6 +54,8 @@ package final class APIClient {
   private let connection: ProcessLocal<HTTPConnection>
   private let isCancelled: @Sendable () -> Bool
   private var retryCounts = RetryCounts()
+  /// Whether an attempt of the current request may have taken effect.
+  private var hasUnknownAttempt = false
   /// The last position returned by a node.
   private var position: String?
   private var savedAt: Int?
@@ -342,6 +344,20 @@ package final class APIClient {
     _ method: String, _ path: String, _ body: [UInt8], _ headers: [HTTPField],
     _ retryPolicy: RetryPolicy
   ) throws -> [UInt8] {
+    hasUnknownAttempt = false
+    do {
+      return try retrying(method, path, body, headers, retryPolicy)
+    } catch let refusal as APIRefusal where refusal.status == 503 && hasUnknownAttempt {
+      // A 503 means that nothing was written, which is true only of the last attempt.
+      guard let key = headers.first(where: { $0.name == "Idempotency-Key" }) else { throw refusal }
+      throw refusal.warning(ofAttemptWith: key.value)
+    }
+  }
+
+  private func retrying(
+    _ method: String, _ path: String, _ body: [UInt8], _ headers: [HTTPField],
+    _ retryPolicy: RetryPolicy
+  ) throws -> [UInt8] {
     var backoff = retryPolicy.backoff
     var course = FailoverCourse(endpoints: endpoints, authorityFile: authorityFile)
     var timeouts: [Int: Int] = [:]
@@ -411,11 +427,13 @@ package final class APIClient {
         method: method, url: APIClient.url(of: path, at: endpoints[preferredIndex]),
         headers: headers + commonHeaders(for: path) + requirement, body: body,
         timeoutMilliseconds: timeoutMilliseconds)
+      if response.status == 502 || response.status == 504 { hasUnknownAttempt = true }
       lastOffer = NodeOffer(of: response)
       _ = lastOffer.map { preference.admits($0, of: preferredIndex) }
       return .success(response)
     } catch {
       guard error.reason != .cancelled else { throw Interruption() }
+      if error.reason != .cannotConnect { hasUnknownAttempt = true }
       // An attempt that is shorter than the node's wait for the position would never learn why.
       let isShort = preference.prefersQuorum && timeoutMilliseconds <= RetryPolicy.nodeMilliseconds
       if error.reason == .timedOut, isShort, !Self.isAboutLease(path) { _ = dropPosition() }

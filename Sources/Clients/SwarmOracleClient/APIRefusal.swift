@@ -8,7 +8,7 @@ public struct APIRefusal: Error, Hashable, Sendable, CustomStringConvertible {
   /// The last part of the problem's type, such as `already-answered`; empty when there is none.
   public let kind: String
   /// The problem's explanation.
-  public let detail: String
+  public private(set) var detail: String
   /// The hosts of the swarm, after `wrong-node`.
   private(set) var hosts: [String] = []
   /// In a signed swarm, the ID that the responding node claims.
@@ -37,6 +37,14 @@ public struct APIRefusal: Error, Hashable, Sendable, CustomStringConvertible {
     self.init(status: status, kind: kind, detail: detail)
     node = problem?["node"]?.string
     hosts = problem?["hosts"]?.array?.compactMap(\.string) ?? []
+  }
+
+  /// Returns this error with a warning that the write may have been applied nevertheless.
+  func warning(ofAttemptWith idempotencyKey: String) -> APIRefusal {
+    let advice = "retry with the idempotency key \(idempotencyKey) to get the result"
+    var refusal = self
+    refusal.detail += "; an earlier attempt may have been applied: \(advice)"
+    return refusal
   }
 
   /// The status and the detail, in one line.
