@@ -13,8 +13,10 @@ import json
 import os
 import queue
 import re
+import shutil
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 import unittest
@@ -23,6 +25,7 @@ from pathlib import Path
 import httpx2
 import swarmoracle
 from local_cluster import HTTP, PROGRAM, eventually, free_port
+from mock_models import Models, Panel
 from swarmoracle import NoFinality, NotFound, SwarmOracle, SwarmOracleError
 
 HERE = Path(__file__).resolve().parent
@@ -36,9 +39,14 @@ CALLS = ["read", *WRITES, "stream", "watch", "lock"]
 
 
 class Case(unittest.TestCase):
+    swarm = "main"
+
+    def create_cluster(self):
+        return self.enterContext(swarmoracle.local(4, executable=PROGRAM))
+
     def setUp(self):
-        self.cluster = self.enterContext(swarmoracle.local(4, executable=PROGRAM))
-        self.majority = self.cluster.agent("worker", node=3, failover=False)
+        self.cluster = self.create_cluster()
+        self.majority = self.cluster.agent("worker", node=3, failover=False, swarm=self.swarm)
         self.token = self.majority.token
         for node in range(1, 5):
             self.await_levels(node, "local, quorum, final, ordered")
@@ -56,7 +64,7 @@ class Case(unittest.TestCase):
 
     def start(self, *command, urls=None, **options):
         environment = os.environ | {"SWARMORACLE_API": ",".join(urls or self.cluster.urls)}
-        environment["SWARMORACLE_TOKEN"] = self.token
+        environment |= {"SWARMORACLE_TOKEN": self.token, "SWARMORACLE_SWARM": self.swarm}
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True, "bufsize": 1}
         process = self.enterContext(subprocess.Popen(command, env=environment, **pipes | options))
         self.addCleanup(process.kill)
@@ -66,7 +74,7 @@ class Case(unittest.TestCase):
         return self.majority.questions.ask("Was this asked after the fault?", consistency="final", **options).id
 
 
-class Table(Case):
+class Calls(Case):
     def check(self, fault, urls=None):
         """Returns the seconds from the fault to the first move of each SDK and call."""
         lines, results, moves = queue.Queue(), {}, {}
@@ -103,6 +111,8 @@ class Table(Case):
                     self.assertEqual(result, question)
         return moves
 
+
+class Table(Calls):
     def test_dead(self):
         self.check(lambda: self.cluster.kill(1))
 
@@ -141,6 +151,34 @@ class Table(Case):
         self.start("/usr/sbin/haproxy", "-db", "-f", file, stderr=subprocess.DEVNULL)
         eventually(lambda: HTTP.get(f"http://{address}/ready").is_success, ignoring=httpx2.HTTPError)
         return f"http://{address}"
+
+
+class OtherFeatures(Calls):
+    """A restored swarm beside `main`, on encrypted nodes, with closed access and retention."""
+
+    swarm = "orders"
+
+    def create_cluster(self):
+        home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+        def run(*command):
+            subprocess.run([PROGRAM, *command], cwd=home, check=True, capture_output=True)
+
+        with swarmoracle.local(4, directory=home / "swarm", executable=PROGRAM) as old:
+            nodes = json.loads((old.directory / "cluster.json").read_text())["nodes"]
+            old.run("swarm", "create", self.swarm, "--hosts", ",".join(node["id"] for node in nodes))
+            for swarm in "main", self.swarm:
+                for setting in ("reads", "token"), ("registration", "operator"), ("retentionSeconds", 30):
+                    old.operator(swarm=swarm).call(dict, "PUT", f"/v1/settings/{setting[0]}", body={"value": setting[1]})
+            run("backup", "create", "swarm", "--all", "--to", "archives")
+        run("cluster", "up", "4", "--dir", "new", "--from", "archives", "--all", "--encrypt", "--detach")
+        run("cluster", "down", "--dir", "new")
+        shutil.copy(home / f"swarm/{self.swarm}.admin.token", home / "new")
+        return self.enterContext(swarmoracle.local(directory=home / "new", executable=PROGRAM))
+
+    def test_isolated(self):
+        moves = self.check(self.isolate)
+        self.assertEqual({sdk for sdk, call in moves if call == "stream"}, set(DRIVERS))
 
 
 class Rule(Case):
@@ -234,6 +272,31 @@ class Programs(Case):
         eventually(lambda: self.majority.questions.get(question).answers, 30)
         agent.terminate()
         self.assertIn(f"failed over from {self.cluster.urls[0]}", agent.stderr.read())
+
+    def test_an_exporter_reads_and_reports_on_the_side_with_a_quorum(self):
+        operator = self.cluster.operator(node=3)
+        self.token = operator.agents.register("sink", exporter=True, consistency="final").api_key
+        rows, cursor = self.cluster.directory / "rows", self.cluster.directory / "cursor"
+        self.start(PROGRAM, "export", "--exec", f"cat >> {rows}", "--cursor-file", cursor, "--name", "sink")
+        operator.call(dict, "PUT", "/v1/settings/retentionSeconds", body={"value": 8})
+
+        def export():
+            question = self.ask()
+            height = operator.call(dict, "GET", "/v1/ledger/head")["finalized"]["height"]
+            eventually(lambda: question in rows.read_text(), 30, FileNotFoundError)
+            eventually(lambda: operator.call(dict, "GET", "/v1/ledger/retention")["exporters"][0]["height"] >= height)
+
+        export()
+        self.isolate()
+        export()
+
+    def test_panel_members_answer_on_the_side_with_a_quorum(self):
+        models = self.enterContext(Models())
+        self.addCleanup(models.shutdown)
+        panel = self.enterContext(Panel(PROGRAM, self.cluster.directory, *models.options, "--seconds=30"))
+        self.assertEqual(panel.ask("What is the capital of Australia?")["agreeing"], 2)
+        self.isolate()
+        self.assertEqual(panel.ask("Which city is the capital of Australia?", "--everyone")["agreeing"], 2)
 
     def test_a_command_and_the_mcp_bridge_leave_an_isolated_node(self):
         bridge = self.start(PROGRAM, "mcp", stderr=subprocess.DEVNULL)

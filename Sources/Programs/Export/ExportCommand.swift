@@ -63,10 +63,10 @@ package enum ExportCommand {
     signal(SIGPIPE, SIG_IGN)
     let addresses = try APIOptions.endpoints(arguments)
     let heartbeat = ExportHeartbeat(
-      connect: { addresses.map { credentials.client(polling: $0, milliseconds: 10_000) } },
-      name: arguments.value("name"), status: status, console: console)
+      credentials: credentials, endpoints: addresses, name: arguments.value("name"), status: status,
+      console: console)
     var exporter = Exporter(
-      source: FeedSource(heartbeat.connect, selection: selection.query), selection: selection,
+      source: FeedSource(addresses, credentials, selection: selection.query), selection: selection,
       open: open,
       heartbeat: heartbeat,
       start: arguments.value("after"), acceptsRestore: arguments.has("restored"),
@@ -80,6 +80,7 @@ package enum ExportCommand {
     throws -> Int32
   {
     let client = try APIOptions.credentials(arguments).client(APIOptions.endpoints(arguments))
+      .followingFailoverRule()
     guard
       try client.get("/v1/ledger/retention")["exporters"]?.array?.contains(where: {
         $0["name"]?.string == name

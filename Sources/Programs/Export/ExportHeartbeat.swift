@@ -6,7 +6,8 @@ internal import Records
 /// An exporter's reports to the swarm. They have a thread of their own, so that retention keeps
 /// waiting, and the lag stays current, while the sink is slow or down.
 struct ExportHeartbeat: Sendable {
-  let connect: @Sendable () -> [APIClient]
+  let credentials: APICredentials
+  let endpoints: [String]
   /// The registered name, if any.
   let name: String?
   let status: Monitor<ExportStatus>
@@ -14,8 +15,7 @@ struct ExportHeartbeat: Sendable {
 
   /// Reports once. Throws only permanent errors.
   func report() throws {
-    var nodes = connect()
-    try withAnyNode(of: &nodes) { node in
+    try withAnyNode(of: connect()) { node in
       _ = try node.get("/v1/ledger/retention")
       try report(to: node)
     }
@@ -24,11 +24,12 @@ struct ExportHeartbeat: Sendable {
   /// Starts a thread that reports for the lifetime of the process.
   func start() {
     _ = Computation<Void> {
-      var (nodes, reportedAt) = (connect(), SystemClock.nanoseconds)
+      let client = connect()
+      var reportedAt = SystemClock.nanoseconds
       while true {
         SystemClock.pause(milliseconds: 1_000)
         do {
-          try withAnyNode(of: &nodes) { node in
+          try withAnyNode(of: client) { node in
             let head = try node.get("/v1/ledger/head")["finalized"]?["height"]?.integer ?? 0
             status.update { $0.head = max($0.head, UInt64(clamping: head)) }
             let retention = try node.get("/v1/ledger/retention")
@@ -59,16 +60,26 @@ struct ExportHeartbeat: Sendable {
       status.value.cursor.map { ["cursor": .string($0)] } ?? .object([]))
   }
 
-  /// Runs `body` on each node until one succeeds. A node that fails, such as a read-only one, moves
-  /// to the end of the list.
-  private func withAnyNode(of nodes: inout [APIClient], _ body: (APIClient) throws -> Void) throws {
-    var errors: [any Error] = []
-    for node in nodes {
-      do { return try body(node) } catch { errors.append(error) }
-      nodes.append(nodes.removeFirst())
+  /// A report needs a quorum, so the exporter never stays with an isolated node.
+  private func connect() -> APIClient {
+    credentials.client(endpoints, retryPolicy: .probe(milliseconds: 10_000))
+      .followingFailoverRule(prefersQuorum: true)
+  }
+
+  /// Runs `body`, and repeats it at the other nodes if one rejects it: a node that lags may not
+  /// know the token yet.
+  private func withAnyNode(of client: APIClient, _ body: (APIClient) throws -> Void) throws {
+    var rejections: [any Error] = []
+    while rejections.count < endpoints.count {
+      do {
+        return try body(client)
+      } catch {
+        client.failOver()
+        guard Exporter.isPermanent(error) else { return warn(error) }
+        rejections.append(error)
+      }
     }
-    if let error = errors.first(where: Exporter.isPermanent) { throw error }
-    warn(errors[0])
+    throw rejections[0]
   }
 
   private func warn(_ error: any Error) {

@@ -165,7 +165,8 @@ struct Exporter {
       // The sink lacks parts of every question, so none may expire.
       status.update { $0.cursor = "0" }
       try heartbeat.report()
-      var (backfill, cursor) = (FeedSource(heartbeat.connect, selection: query), "oldest")
+      var backfill = FeedSource(heartbeat.endpoints, heartbeat.credentials, selection: query)
+      var cursor = "oldest"
       let head = try backfill.choose(for: cursor)
       while ChangeCursor(cursor)?.height ?? 0 <= head {
         let page = try backfill.page(after: cursor, waitSeconds: 0)

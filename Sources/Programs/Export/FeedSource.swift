@@ -35,11 +35,18 @@ struct FeedSource {
   /// The query that selects tables and columns.
   let selection: String
   private var currentNode = (index: 0, floor: UInt64(0))
+  /// The cluster that responded first. It matters until a cursor names a chain, which only one
+  /// cluster accepts.
+  private var firstCluster: String?
   private var prefetch: (cursor: String, page: Computation<Page>)?
 
-  init(_ connect: @Sendable () -> [APIClient], selection: String) {
+  init(_ endpoints: [String], _ credentials: APICredentials, selection: String) {
+    func connect() -> sending [APIClient] {
+      endpoints.map { credentials.client(polling: $0, milliseconds: 10_000) }
+    }
     prefetchClients = PrefetchClients(connect())
-    (nodes, self.selection) = (connect(), selection)
+    nodes = connect()
+    self.selection = selection
   }
 
   /// The node in use.
@@ -60,10 +67,11 @@ struct FeedSource {
     let responses = results.enumerated().compactMap { index, result in
       (try? result.get()).map { (index: index, page: $0, offer: nodes[index].lastOffer) }
     }
-    // Only the first cursor names no chain, so any cluster would accept it.
-    let cluster = (responses.first { $0.index == currentNode.index } ?? responses.first)?.offer?
-      .cluster
-    let pages = responses.filter { cluster == nil || $0.offer?.cluster ?? cluster == cluster }
+    firstCluster = firstCluster ?? responses.first?.offer?.cluster
+    let pages = responses.filter { response in
+      guard cursor == nil, let offer = response.offer else { return true }
+      return offer.cluster == firstCluster
+    }
     func rank(_ page: Page, _ offer: NodeOffer?) -> (Int, UInt64, Int, UInt64) {
       let repeats = page.floor >= cursor?.height ?? 0 && page.floor != cursor?.floor
       let missingLevels = NodeOffer.allLevels.subtracting(offer?.levels ?? NodeOffer.allLevels)
@@ -74,7 +82,7 @@ struct FeedSource {
     }
     let errors = results.compactMap { if case .failure(let error) = $0 { error } else { nil } }
     guard let best = pages.min(by: { rank($0.page, $0.offer) < rank($1.page, $1.offer) }) else {
-      throw errors.first(where: Exporter.isPermanent) ?? errors[0]
+      throw errors.first(where: Exporter.isPermanent) ?? errors.first ?? Self.otherChain
     }
     currentNode = (best.index, best.page.floor)
     return pages.map(\.page.head).max() ?? 0
