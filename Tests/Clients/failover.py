@@ -280,11 +280,14 @@ class Programs(Case):
         self.start(PROGRAM, "export", "--exec", f"cat >> {rows}", "--cursor-file", cursor, "--name", "sink")
         operator.call(dict, "PUT", "/v1/settings/retentionSeconds", body={"value": 8})
 
+        def exporters():
+            return operator.call(dict, "GET", "/v1/ledger/retention")["exporters"]
+
         def export():
             question = self.ask()
             height = operator.call(dict, "GET", "/v1/ledger/head")["finalized"]["height"]
             eventually(lambda: question in rows.read_text(), 30, FileNotFoundError)
-            eventually(lambda: operator.call(dict, "GET", "/v1/ledger/retention")["exporters"][0]["height"] >= height)
+            eventually(lambda: any(exporter["height"] >= height for exporter in exporters()))
 
         export()
         self.isolate()
