@@ -69,10 +69,12 @@ extension SwarmClient {
   private func release(_ lease: Int, _ keeper: LeaseKeeper, _ ttlMilliseconds: Int) -> Bool {
     let wasHeld = !keeper.isLost
     keeper.stop()
+    // The lease must not expire while a node hangs, or the lock would seem to have been lost.
+    let retryPolicy = RetryPolicy.standard(milliseconds: min(ttlMilliseconds, timeoutMilliseconds))
+      .renewing(ttlMilliseconds: ttlMilliseconds)
     do {
       _ = try client.send(
-        "DELETE", "/v1/leases/\(lease)", key: SwarmClient.freshKey(),
-        retryPolicy: .standard(milliseconds: min(ttlMilliseconds, timeoutMilliseconds)))
+        "DELETE", "/v1/leases/\(lease)", key: SwarmClient.freshKey(), retryPolicy: retryPolicy)
       return wasHeld
     } catch {
       // A lease that cannot be revoked expires by itself.
