@@ -206,6 +206,13 @@ class Rule(Case):
                 while time.monotonic() < end:
                     self.assertEqual([self.node_of(client) for client in clients], nodes)
 
+    def test_a_lock_is_not_lost_because_its_release_meets_a_hung_node(self):
+        node = self.cluster.leader() % 4 + 1
+        self.addCleanup(self.cluster.run, "cluster", "resume", node)
+        with self.cluster.client(self.token, node=node).locks.hold("job", ttl_milliseconds=6_000):
+            self.cluster.run("cluster", "pause", node)
+        self.assertRaises(NotFound, self.cluster.client(self.token, node=node % 4 + 1).locks.get, "job")
+
     def test_a_long_poll_moves_while_it_waits(self):
         holder = self.majority.leases.grant(60_000).lease
         self.majority.locks.acquire("job", holder)

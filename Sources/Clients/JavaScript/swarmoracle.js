@@ -170,9 +170,10 @@ export class SwarmOracle {
     const isRead = options.read || method === "GET";
     const mayRepeat = isRead || key !== undefined;
     const longer = Math.max((Number(query.timeout) || 0) - nodeMilliseconds, 0);
-    // A keep-alive must leave a node that hangs while the lease lasts.
-    const isKeepAlive = /\/leases\/[^/]+\/keepalive$/.test(path);
-    const first = Math.min(tryMilliseconds + longer + waiting, isKeepAlive ? (this.#leaseMilliseconds ?? 3_000) / 6 : Infinity);
+    // A keep-alive or a revocation must leave a node that hangs while the lease lasts.
+    const endsOwnLease = method === 'DELETE' && /\/leases\/[^/]+$/.test(path) && Boolean(this.#leaseMilliseconds);
+    const isUrgent = endsOwnLease || /\/leases\/[^/]+\/keepalive$/.test(path);
+    const first = Math.min(tryMilliseconds + longer + waiting, isUrgent ? (this.#leaseMilliseconds ?? 3_000) / 6 : Infinity);
     // A call that cannot be retried gains nothing from giving up early.
     const attempts = this.#nodes.map(() => (mayRepeat ? first : timeout));
     const tries = new Tries(this.#nodes.length, options.route?.node ?? this.#preferred, performance.now(), timeout);

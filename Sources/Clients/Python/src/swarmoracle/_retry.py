@@ -359,7 +359,8 @@ class Call:
         self._is_repeatable = self._is_read or key is not None
         node_seconds = max(_seconds(query, "timeout"), NODE_SECONDS)
         self._try_seconds = TRY_SECONDS + node_seconds - NODE_SECONDS + waiting_seconds(body or query)
-        if "/leases/" in path and path.endswith("/keepalive"):
+        ends_own_lease = method == "DELETE" and is_about_lease(path) and nodes.lease_seconds is not None
+        if ends_own_lease or ("/leases/" in path and path.endswith("/keepalive")):
             # It must leave a node that hangs while the lease lasts.
             self._try_seconds = min(self._try_seconds, (nodes.lease_seconds or UNKNOWN_LEASE_SECONDS) / 6)
         self.is_long_poll = waiting_seconds(body or query) > 0
