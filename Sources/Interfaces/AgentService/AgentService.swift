@@ -62,7 +62,7 @@ package final class AgentService {
   package init(backend: any AgentBackend, finality: (any LedgerBackend)? = nil) {
     self.backend = backend
     shared = SharedServices(backend: backend, finality: finality)
-    outcomes = OutcomeService(backend, shared.metrics)
+    outcomes = OutcomeService(shared)
     backend.feedObserver = events
   }
 

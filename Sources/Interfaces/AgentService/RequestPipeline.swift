@@ -124,11 +124,20 @@ package struct RequestPipeline: EndpointCaller {
         try endpoint.run((service, context), values)
       }
     }
-    guard backend.hasUnloaded, endpoint.binding?.path.hasPrefix("/v1/questions/") != false,
-      let question = context.pathParameters.first.flatMap({ QuestionID(text: $0) })
-    else { return try endpoint.run((service, context), values) }
-    return try backend.prefetching([question], for: ()).then { () throws(APIProblem) in
+    let questions = service.shared.questions
+    guard questions.hasUnloaded, let question = subjectQuestion(of: endpoint, context) else {
+      return try endpoint.run((service, context), values)
+    }
+    return try questions.preload([question], for: ()).then { () throws(APIProblem) in
       try endpoint.run((service, context), values)
     }
+  }
+
+  /// Returns the question that a request names, so that its handler need not wait for the disk.
+  private func subjectQuestion(of endpoint: ServiceEndpoint, _ context: RequestContext)
+    -> QuestionID?
+  {
+    if let path = endpoint.binding?.path, !path.hasPrefix("/v1/questions/") { return nil }
+    return context.pathParameters.first.flatMap { QuestionID(text: $0) }
   }
 }

@@ -37,13 +37,13 @@ extension QuestionHandler {
   {
     switch topic {
     case .question(let question):
-      guard let summary = backend.summary(of: question) else { return .now([]) }
+      guard let summary = questions.summary(of: question) else { return .now([]) }
       return try report(on: summary, textCount: 0).map { report in
         let event = TentativeEvent(report: report)
         return [FeedEvent("consensus:tentative", tier: "local", at: report.nowMilliseconds, event)]
       }
     case .leaderboard:
-      return try read(.leaderboard(after: nil, limit: Self.ranksMax)).map {
+      return try questions.ranks(after: nil, limit: Self.ranksMax).map {
         [stateEvent("leaderboard:updated", LeaderboardEvent(agents: $0))]
       }
     case .cluster:

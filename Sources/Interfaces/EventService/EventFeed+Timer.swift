@@ -54,7 +54,7 @@ extension EventFeed {
         case .cluster: group.markDirty(topic)
         case .question(let question):
           // The same answers yield a different outcome once the deadline has passed.
-          let deadline = backend.summary(of: question)?.deadlineMilliseconds ?? 0
+          let deadline = shared.questions.summary(of: question)?.deadlineMilliseconds ?? 0
           if last <= deadline, deadline < current { group.markDirty(topic) }
         case .questions, .agent, .ledger: break
         }

@@ -38,7 +38,7 @@ extension SharedServices {
       case .vote: return Fact("vote:submitted", stamp).event(Vote(message: message))
       }
     case .resolve(let resolution):
-      let question = backend.lookUp { $0.question(resolution.question) }
+      let question = questions.posted(resolution.question)
       return Fact("question:resolved", stamp).event(
         ResolutionEvent(
           resolution: resolution,

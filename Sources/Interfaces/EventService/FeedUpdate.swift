@@ -66,7 +66,7 @@ final class FeedUpdate {
         switch action {
         case .ask, .resolve: topics.append(.questions)
         case .answer:
-          if let asker = shared.backend.lookUp({ $0.question(question) })?.asker {
+          if let asker = shared.questions.posted(question)?.asker {
             topics.append(.agent(asker))
           }
         case .debate: break

@@ -18,6 +18,8 @@ package final class SharedServices {
   package let reader: RowReader
   package let metrics = CompatibilityMetrics()
   package let panels = PanelActivity()
+  /// A cache of `QuestionReader`.
+  var miscountedAnswers = MiscountedAnswers()
   /// The swarm's tag in consistency tokens.
   package let positionTag: UInt64?
   package private(set) lazy var writer = LaneWriter(

@@ -80,8 +80,7 @@ package final class SwarmBudget {
       for row in sets[0] {
         // The scrubber reports a corrupt row.
         guard let id = try? query.decode(row),
-          !backend.finalSummary.questions.mayBeUnloaded(id) || isUnsettled(id),
-          let question = backend.summary(of: id),
+          let question = shared.questions.summaryIfUnsettled(of: id),
           question.resolution == nil, question.deadlineMilliseconds > now
         else { continue }
         openCounts.questions += 1
@@ -89,12 +88,6 @@ package final class SwarmBudget {
         if question.answers < question.minimumAnswers { openCounts.unanswered += 1 }
       }
     }
-  }
-
-  private func isUnsettled(_ id: QuestionID) -> Bool {
-    let backend = shared.backend
-    return backend.lookUp { !$0.mayBeUnloaded(id) && $0.isResident(id) }
-      && !backend.finalSummary.questions.isSettled(id)
   }
 
   /// Records the number of busy and total workers that an agent pool reported.
@@ -140,7 +133,7 @@ package final class SwarmBudget {
     guard quota == .question, let key = call.options.idempotencyKey else {
       return false
     }
-    return shared.backend.summary(
+    return shared.questions.summary(
       of: RequestContext.identifier(for: key, scope: call.agent.agent.bytes, kind: 2)) != nil
   }
 

@@ -1,6 +1,6 @@
-package import SwarmState
-package import SwarmBackend
 package import ServiceKit
+internal import SwarmBackend
+package import SwarmState
 
 /// A handler of one request. Each conforming type exposes the parts of `shared` that it uses.
 package protocol SwarmHandler: SendableMetatype {
@@ -14,17 +14,13 @@ extension SwarmHandler {
 }
 
 /// A handler for resources that are stored as rows in the swarm's tables.
-package protocol TableHandler: SwarmHandler, LaneHandler {}
+package protocol TableHandler: SwarmHandler, LaneHandler, TableReader {}
 
 extension TableHandler {
   package var writer: LaneWriter { shared.writer }
-  package var reader: RowReader { shared.reader }
   package var isServing: Bool { shared.isServing }
   /// The error for a caller whose credentials were revoked while its request waited.
   package var revocation: APIProblem? { shared.access.refusal(of: context.credentials) }
-
-  /// Returns the final ledger, or throws if there is none.
-  package func finalLedger() throws(APIProblem) -> any LedgerBackend { try shared.finalLedger() }
 }
 
 /// The request pipeline, for services that call each other's endpoints.

@@ -96,11 +96,11 @@ private struct AgentView: DescribedObject, Listed {
   let isSuspended: Bool
   let signer: Signer?
 
-  init(_ row: AgentRow, _ backend: any TableBackend & AccessBackend) {
+  init(_ row: AgentRow, _ score: Score, _ backend: any TableBackend & AccessBackend) {
     self.row = row
     isSuspended = backend.isSuspended(row.agent)
     signer = backend.authority == nil ? nil : backend.finalSummary.signers[row.agent]
-    record = RecordView(of: row.agent, backend)
+    record = RecordView(of: row.agent, score, backend)
   }
 
   static var title: String? { "Agent" }
@@ -243,7 +243,9 @@ extension AgentHandler {
     if wantsFinal { return try getFinalAgent().map { .second($0) } }
     let id = try context.agentID()
     let existing = try requireAgent(id)
-    return try readRow(.agent(id), writtenBy: existing.stamp).map { .first(AgentView($0, backend)) }
+    return try readRow(.agent(id), writtenBy: existing.stamp).then { row throws(APIProblem) in
+      try questions.scores(of: [id]).map { .first(AgentView(row, $0[0], backend)) }
+    }
   }
 
   fileprivate func listAgents(
@@ -254,20 +256,11 @@ extension AgentHandler {
       request.page, of: .agents, filters: prefix.map { [$0.digits] } ?? [],
       now: backend.wallMilliseconds)
     let query = Query.agents(between: prefix?.bounds, after: range.after, limit: range.limit + 1)
-    return try read(query).map { rows in
-      Page(rows, limit: range.limit, next: { range.next(0, $0.agent) }, { AgentView($0, backend) })
-    }
-  }
-
-  /// The stored order holds only while no live score counts a refused operation.
-  private func ranks(after: PageKey?, limit: Int) throws(APIProblem) -> Deferred<[Rank]> {
-    let records = backend.finalSummary.records
-    guard records.hasDiverged else { return try read(.leaderboard(after: after, limit: limit)) }
-    let live = backend.lookUp { $0.trackRecords }
-    return deferredRead { done in
-      backend.compute(
-        { _ in Rank.page(of: records.scores(correcting: live), after: after, limit: limit) },
-        completion: done)
+    return try read(query).then { rows throws(APIProblem) in
+      try questions.scores(of: rows.map(\.agent)).map { scores in
+        let agents = zip(rows, scores).map { AgentView($0, $1, backend) }
+        return Page(agents, limit: range.limit, next: { range.next(0, $0.row.agent) }, { $0 })
+      }
     }
   }
 
@@ -275,7 +268,7 @@ extension AgentHandler {
     _ request: PageRequest
   ) throws(APIProblem) -> Deferred<Page<Rank>> {
     let range = try PageRange(request, of: .leaderboard, now: backend.wallMilliseconds)
-    return try ranks(after: range.after, limit: range.limit + 1).map { ranks in
+    return try questions.ranks(after: range.after, limit: range.limit + 1).map { ranks in
       var ranks = ranks
       for index in ranks.indices {
         ranks[index].isSuspended = backend.isSuspended(ranks[index].score.agent)

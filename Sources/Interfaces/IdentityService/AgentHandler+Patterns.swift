@@ -47,7 +47,7 @@ extension AnswerCount: DescribedObject {
   package static let properties: [Property<AnswerCount>] = [
     Property("at", note: "The start of the one-minute interval.") { Timestamp($0.milliseconds) },
     Property("value", note: "One spelling of the answer.") {
-      AnswerText.comparedText(in: $0.text)
+      AnswerRow.comparedText(in: $0.text)
     },
     Property("count", note: "The number of agents that gave this answer in the interval.") {
       $0.count
@@ -84,11 +84,11 @@ extension AgentHandler {
     guard backend.lookUp({ $0.agent(agent) }) != nil else {
       throw APIProblem(.notFound, "agent \(agent) not found on this node")
     }
-    return try read(.correlations(of: agent)).map(Correlations.init)
+    return try questions.correlations(of: agent).map(Correlations.init)
   }
 
   fileprivate func getAnswerPattern() throws(APIProblem) -> Deferred<PatternView> {
-    let question = try backend.question(of: context)
-    return try read(.timeline(of: question.question)).map(PatternView.init)
+    let question = try questions.load(for: context)
+    return try questions.timeline(of: question.question).map(PatternView.init)
   }
 }

@@ -25,8 +25,8 @@ struct RecordView {
   fileprivate let score: Score
   fileprivate let history: AgentHistory
 
-  init(of agent: AgentID, _ backend: any TableBackend) {
-    score = backend.score(of: agent) ?? Score(answersCounted: 0, resolvedAnswers: 0, correct: 0)
+  init(of agent: AgentID, _ score: Score, _ backend: any TableBackend) {
+    self.score = score
     history = backend.finalSummary.records[agent]
   }
 
@@ -92,12 +92,14 @@ private struct AgentStatistics: DescribedObject {
 extension AgentHandler {
   fileprivate func getStatistics() throws(APIProblem) -> Deferred<AgentStatistics> {
     let agent = try requireAgent(try context.agentID())
-    return try read(.lastActivity(of: agent.agent)).map { times in
-      let record = RecordView(of: agent.agent, backend)
-      return AgentStatistics(
-        record: record,
-        activeMilliseconds: max(
-          times.first ?? 0, record.history.activeMilliseconds, agent.stamp.time.milliseconds))
+    return try read(.lastActivity(of: agent.agent)).then { times throws(APIProblem) in
+      try questions.scores(of: [agent.agent]).map { scores in
+        let record = RecordView(of: agent.agent, scores[0], backend)
+        return AgentStatistics(
+          record: record,
+          activeMilliseconds: max(
+            times.first ?? 0, record.history.activeMilliseconds, agent.stamp.time.milliseconds))
+      }
     }
   }
 }

@@ -1,13 +1,14 @@
+internal import AnswerCore
+internal import ExecutionCore
+internal import HandlerKit
 internal import IdentityService
-internal import SwarmBackend
+internal import Operations
+internal import Primitives
 internal import QuestionService
 package import Records
-internal import Primitives
-internal import SwarmState
-internal import ExecutionCore
 internal import ServiceKit
-internal import Operations
-internal import AnswerCore
+internal import SwarmBackend
+internal import SwarmState
 
 /// A table of the change feed. `all` is the export allowlist: the feed exposes no other column.
 package struct FeedTable: Sendable {

@@ -94,9 +94,9 @@ extension LedgerHandler {
   > {
     let (id, call) = try (context.questionID(), erasing())
     // Sinks still have a question that has expired.
-    if backend.expiry(of: id) == nil {
-      _ = try backend.question(of: context)
-      guard backend.finalSummary.questions[id]?.isOver != false else {
+    if questions.expiry(of: id) == nil {
+      _ = try questions.load(for: context)
+      guard questions.ledgerLifecycle(of: id)?.isOver != false else {
         throw APIProblem(.notSettled, "question \(id) is not settled; close it first")
       }
     }

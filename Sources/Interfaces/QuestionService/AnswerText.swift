@@ -1,8 +1,9 @@
 internal import AnswerCore
+package import HandlerKit
 package import Operations
-package import Records
+internal import Records
 package import ServiceKit
-package import SwarmQueries
+internal import SwarmQueries
 internal import SwarmState
 
 /// The content of an agent's answer, with its confidence and stake.
@@ -49,12 +50,6 @@ package struct AnswerText: Request {
 
   /// The fields of an answer in a debate, which has no stake.
   static let unstakedFields = fields.filter { !["stake", "pass"].contains($0.rule.name) }
-
-  /// Returns the part of a stored answer that is compared with others, without padding.
-  package static func comparedText(in wording: StoredAnswerText) -> String {
-    let value = wording.value.trimmed
-    return value.isEmpty ? wording.content.trimmed : value
-  }
 
   /// Whether both answers are equal byte for byte.
   func isSame(as other: AnswerText) -> Bool {
@@ -112,13 +107,8 @@ extension AnswerText {
 }
 
 extension AnswerRow {
-  package var agent: AgentID { posting.agent }
   /// The answer's text; empty until it is revealed.
   package var text: AnswerText { AnswerText(stored: posting) }
-  /// The text that is compared with other answers.
-  var comparedText: String { AnswerText.comparedText(in: (posting.value, posting.content)) }
-  /// Whether it is a commitment that is not revealed yet.
-  package var isHidden: Bool { posting.comparedText.isEmpty }
 
   /// Whether the row has the operation's answer, or a commitment to it.
   func isSame(as operation: SwarmOperation) -> Bool {
@@ -133,21 +123,10 @@ extension AnswerRow {
 }
 
 /// The API representation of an answer.
-struct AnswerView: DescribedObject, Listed {
-  let row: AnswerRow
-  let live: AnswerSummary
-  /// The reason why the ledger rejected it.
-  var refusal: String?
-  var isCorrect: Bool?
-  var isUngraded = false
-
+extension ReconciledAnswer: DescribedObject, Listed {
   /// The fields that report why an answer has no weight or no grade.
-  static let refusalProperties: [Property<AnswerView>] = [
-    Property(
-      optional: "refused", note: "True if the ledger rejected the answer. It does not count."
-    ) {
-      $0.refusal.map { _ in true }
-    }, Property(optional: "refusedBecause") { $0.refusal },
+  static let standingProperties: [Property<ReconciledAnswer>] = [
+    Property(all: Standing.properties) { $0.standing },
     Property(optional: "abstained", note: "True if the answer is an abstention. It does not count.")
     {
       $0.row.key == .abstention ? true : nil
@@ -157,13 +136,13 @@ struct AnswerView: DescribedObject, Listed {
     },
     Property(
       optional: "ungraded", note: "True if the ground truth shows it to be neither right nor wrong."
-    ) { $0.isUngraded && $0.refusal == nil ? true : nil },
+    ) { $0.isUngraded ? true : nil },
   ]
 
-  static var title: String? { "Answer" }
-  static var listTitle: String? { "AnswerList" }
-  static var plural: String { "answers" }
-  static let properties: [Property<AnswerView>] = [
+  package static var title: String? { "Answer" }
+  package static var listTitle: String? { "AnswerList" }
+  package static var plural: String { "answers" }
+  package static let properties: [Property<ReconciledAnswer>] = [
     Property("question") { $0.row.posting.question }, Property("agent") { $0.row.agent },
     Property(optional: "hidden", note: "True while the answer is committed but not yet revealed.") {
       $0.row.isHidden ? true : nil
@@ -173,11 +152,11 @@ struct AnswerView: DescribedObject, Listed {
       AnswerText(stake: Millionths(Int64($0.row.posting.stakeMillionths)))
     },
     Property("counted", note: "Whether the answer counts toward the outcome.") {
-      $0.live.isCounted && $0.refusal == nil
+      $0.isCounted
     },
-    Property(all: refusalProperties) { $0 },
+    Property(all: standingProperties) { $0 },
     Property("correct", note: "Whether the answer matches the ground truth; null while unknown.") {
-      $0.refusal == nil ? $0.isCorrect : nil
+      $0.isCorrect
     },
     Property("createdAt") { Timestamp($0.row.stamp.time.milliseconds) },
     Property("operation") { $0.live.stamp },

@@ -1,6 +1,6 @@
 internal import AnswerCore
 internal import ExecutionCore
-internal import HandlerKit
+package import HandlerKit
 internal import Primitives
 internal import Records
 package import ServiceKit
@@ -112,9 +112,9 @@ extension QuestionHandler {
   package func report(
     on question: QuestionSummary, textCount: Int = .max
   ) throws(APIProblem) -> Deferred<ConsensusReport> {
-    let hasDecision = { backend.finalSummary.questions.hasDecision(on: question.question) }
+    let hasDecision = { questions.hasDecision(on: question.question) }
     let computed: Deferred<[DecidedQuestion]> =
-      hasDecision() ? .now([]) : try outcomes(of: [question])
+      hasDecision() ? .now([]) : try tentativeOutcome(of: question)
     return try computed.then { decided throws(APIProblem) in
       // The ledger may have decided meanwhile.
       guard let decided = decided.first, !hasDecision() else {
@@ -125,10 +125,26 @@ extension QuestionHandler {
       try texts(of: report, count: textCount).then { texts throws(APIProblem) in
         try verdict(on: question.question.bytes, hasEnded: report.progress.isSettled).map {
           var report = report
-          (report.texts, report.verdict) = (texts, $0)
+          report.texts = texts
+          report.verdict = $0
           return report
         }
       }
+    }
+  }
+
+  /// Computes an outcome. During a debate, it first looks up the refused messages, which unlike
+  /// refused answers are not in memory.
+  private func tentativeOutcome(of question: QuestionSummary) throws(APIProblem) -> Deferred<
+    [DecidedQuestion]
+  > {
+    let id = question.question
+    guard questions.ledgerLifecycle(of: id)?.phase == .debating else {
+      return try outcomes(of: [question])
+    }
+    return try questions.refusals(among: [id]).then { refusals throws(APIProblem) in
+      if let messages = refusals[id]?.rows.messages { outcomes.exclude(messages, from: id) }
+      return try outcomes(of: [question])
     }
   }
 
@@ -138,8 +154,8 @@ extension QuestionHandler {
     try readFinal(.decision(on: question.question)).then { decision throws(APIProblem) in
       guard let decision else { throw .ledgerReplaced }
       let now = backend.wallMilliseconds
-      let progress = progress(of: backend.summary(of: question.question) ?? question, at: now)
-      return try corrected([progress]).map {
+      let current = questions.summary(of: question.question) ?? question
+      return try questions.progress(of: [current], at: now).map {
         ConsensusReport(
           progress: $0[0], source: .stored(decision), statistics: decision.summary,
           lanesRoot: backend.lanesRoot, nowMilliseconds: now)
@@ -150,14 +166,16 @@ extension QuestionHandler {
   private func computedReport(_ decided: DecidedQuestion) throws(APIProblem) -> Deferred<
     ConsensusReport
   > {
-    let (question, explained) = (decided.question, decided.explained)
-    let progress = progress(
-      of: question, at: decided.milliseconds, outcome: explained.outcome.outcome)
+    let question = decided.question
+    let explained = decided.explained
     let leader = backend.finalSummary.leader(
       of: question, computed: explained.outcome.outcome.winner)
     var statistics = explained.summary(including: leader)
     statistics.winner = leader
-    return try corrected([progress]).map { [statistics] states in
+    let progress = try questions.progress(of: [question], at: decided.milliseconds) { _ in
+      explained.outcome.outcome
+    }
+    return try progress.map { [statistics] states in
       let isRefused = states[0].refusal != nil
       return ConsensusReport(
         progress: states[0], source: isRefused ? .rejected : .computed(explained),

@@ -1,9 +1,10 @@
-package import SwarmBackend
-package import HandlerKit
+internal import AnswerCore
 internal import ExecutionCore
+package import HandlerKit
 internal import Primitives
 internal import Records
-package import ServiceKit
+internal import ServiceKit
+internal import SwarmBackend
 internal import SwarmState
 
 /// The computation of outcomes: inline if cached or cheap, else on worker threads, once for all
@@ -19,17 +20,19 @@ package final class OutcomeService {
   private static let retryTimeout = TimeSpan.seconds(5)
 
   private unowned let backend: any TableBackend & ReadBackend & ClockBackend
+  private let reader: QuestionReader
   private let metrics: CompatibilityMetrics
   package private(set) var decisions = Decisions()
   /// Evicted answers that were loaded for an outcome.
   private var answerCache = AnswerCache()
+  /// The messages that the ledger has refused, of the debates that are in progress.
+  private var refusedMessages: [QuestionID: Set<DebateSlot>] = [:]
   var estimates = Estimates()
 
-  package init(
-    _ backend: any TableBackend & ReadBackend & ClockBackend, _ metrics: CompatibilityMetrics
-  ) {
-    self.backend = backend
-    self.metrics = metrics
+  package init(_ shared: SharedServices) {
+    backend = shared.backend
+    reader = shared.questions
+    metrics = shared.metrics
   }
 
   /// Ends all waits, and drops everything that was derived from the tables.
@@ -38,6 +41,7 @@ package final class OutcomeService {
     decisions.queue.removeWaiting()
     decisions.cache = OutcomeCache()
     answerCache = AnswerCache()
+    refusedMessages = [:]
     estimates.last = nil
   }
 
@@ -50,7 +54,7 @@ package final class OutcomeService {
     var answers: UInt32 = 0
     for question in questions {
       guard let input = input(of: question.question) else {
-        throw backend.unknownQuestion(question.question)
+        throw reader.unknownQuestion(question.question)
       }
       let cached = decisions.cache.outcome(of: question.question, input.version)
       if cached == nil {
@@ -64,7 +68,7 @@ package final class OutcomeService {
     let (root, now) = (backend.lanesRoot, backend.wallMilliseconds)
     return zip(questions, lookups).map { question, lookups in
       let snapshot = DecidedQuestion(
-        question: backend.summary(of: question.question) ?? question,
+        question: reader.summary(of: question.question) ?? question,
         explained: lookups.known ?? lookups.reading.explain(), lanesRoot: root, milliseconds: now)
       if lookups.known == nil {
         cache(snapshot, lookups.reading)
@@ -79,11 +83,17 @@ package final class OutcomeService {
 
   /// Returns a posted question's current answers, including evicted ones if they are cached.
   func input(of question: QuestionID) -> OutcomeInput? {
-    let summary = backend.finalSummary
-    let input = backend.lookUp { $0.outcomeInput(of: question) }?.reusing(answerCache[question])
-      .without(summary.questions.refusals(of: question))
-    return summary.records.hasDiverged && !summary.questions.isSettled(question)
-      ? input?.weighed(by: summary.records) : input
+    let input = reader.outcomeInput(of: question)?.reusing(answerCache[question])
+    guard let messages = refusedMessages[question] else { return input }
+    return input?.without(messages: messages)
+  }
+
+  /// Leaves messages out of the outcomes of a debate, until it settles.
+  func exclude(_ messages: Set<DebateSlot>, from question: QuestionID) {
+    refusedMessages = refusedMessages.filter {
+      reader.ledgerLifecycle(of: $0.key)?.phase == .debating
+    }
+    refusedMessages[question] = messages
   }
 
   private func cache(_ snapshot: DecidedQuestion, _ input: OutcomeInput) {
@@ -185,7 +195,7 @@ package final class OutcomeService {
     let startedAt = backend.now
     let (root, now) = (backend.lanesRoot, backend.wallMilliseconds)
     let tasks = job.questions.compactMap { id in
-      backend.summary(of: id).flatMap { question in
+      reader.summary(of: id).flatMap { question in
         input(of: id).map { (question: question, reading: $0) }
       }
     }
@@ -230,7 +240,7 @@ package final class OutcomeService {
       if isCurrent || index < waiters.countAtStart {
         request.outcomes[question] = snapshot
       } else {
-        enqueue(for: backend.summary(of: question) ?? snapshot.question, request)
+        enqueue(for: reader.summary(of: question) ?? snapshot.question, request)
       }
       if request.result != nil { finishedRequests.append(request) }
     }

@@ -1,9 +1,10 @@
-internal import SwarmBackend
 internal import AnswerCore
+internal import HandlerKit
 internal import Operations
 internal import Primitives
 internal import Records
 internal import ServiceKit
+internal import SwarmBackend
 internal import SwarmQueries
 internal import SwarmState
 

@@ -28,7 +28,7 @@ extension Endpoint<QuestionHandler> {
 }
 
 private let totalsProperties: [Property<AnswerTotals>] = [
-  Property("answers", note: "The number of answers submitted, whether or not they count.") {
+  Property("answers", note: "The number of answers that were not refused, counted or not.") {
     $0.count
   },
   Property("passes") { $0.passes }, Property("abstentions") { $0.abstentions },
@@ -83,6 +83,7 @@ private struct CategoryView: DescribedObject {
 private struct Analytics: DescribedObject {
   let categories: [CategoryTotals]
   let answers: AnswerTotals
+  let isTruncated: Bool
   let counts: LiveCounts
   let accuracyMillionths: UInt64?
 
@@ -101,7 +102,7 @@ private struct Analytics: DescribedObject {
     Property(
       "truncated",
       note: "Whether 4,096 questions or 100,000 answers were reached; shorten the period."
-    ) { $0.answers.isTruncated || $0.questions == CategoryTotals.questionsMax },
+    ) { $0.isTruncated },
     Property("totalAgents", note: "This and the following fields ignore the period.") {
       $0.counts.agents
     },
@@ -115,70 +116,44 @@ private struct Analytics: DescribedObject {
 /// Reads across questions, each of bounded cost.
 extension QuestionHandler {
   fileprivate func getMetrics() throws(APIProblem) -> Deferred<QuestionMetrics> {
-    let question = try backend.question(of: context)
-    return try read(.answerTotals(of: question.question)).map {
-      QuestionMetrics(question: question, totals: $0[0])
+    let question = try questions.load(for: context)
+    return try questions.totals(of: question.question).then { totals throws(APIProblem) in
+      try questions.progress(of: [question], at: backend.wallMilliseconds).map {
+        QuestionMetrics(question: $0[0].question, totals: totals)
+      }
     }
   }
 
   fileprivate func getAnalytics(_ request: PeriodRequest) throws(APIProblem) -> Deferred<Analytics>
   {
-    let (start, end) = (request.start ?? 0, request.end ?? .max)
+    let start = request.start ?? 0
+    let end = request.end ?? .max
     guard start <= end else {
       throw APIProblem(field: "query.end", rule: "range", "is before start")
     }
-    return try read(.categoryTotals(in: start..<end)).then { categories throws(APIProblem) in
-      try read(.answerTotals(in: start..<end)).map { answers in
-        Analytics(
-          categories: categories, answers: answers[0], counts: backend.lookUp { $0.counts },
-          accuracyMillionths: backend.finalSummary.accuracyMillionths)
-      }
+    return try questions.totals(in: start..<end).map { categories, answers, hasMore in
+      Analytics(
+        categories: categories, answers: answers, isTruncated: hasMore || answers.isTruncated,
+        counts: backend.lookUp { $0.counts },
+        accuracyMillionths: backend.finalSummary.accuracyMillionths)
     }
   }
 
   fileprivate func listAgentAnswers(_ request: PageRequest) throws(APIProblem) -> Deferred<
-    SubscribablePage<AnswerView>
+    SubscribablePage<ReconciledAnswer>
   > {
-    let (agent, eventsAfter) = (try context.agentID(), feedPosition)
+    let agent = try context.agentID()
+    let eventsAfter = feedPosition
     guard backend.lookUp({ $0.agent(agent) }) != nil else {
       throw APIProblem(.notFound, "agent \(agent) not found on this node")
     }
     let range = try PageRange(
       request, of: .answers, filters: ["by \(agent)"], now: backend.wallMilliseconds)
-    return try read(.windowEnd(after: range.after)).then { ends throws(APIProblem) in
-      try read(.answers(by: agent, after: range.after, through: ends.first, limit: range.limit + 1))
-        .then { answers throws(APIProblem) in
-          let page = answers.prefix(range.limit)
-          let last: QuestionPosition? =
-            answers.count > page.count
-            ? page.last.map { ($0.questionTime, $0.row.posting.question) } : ends.first
-          return try views(ofOnePerQuestion: page.map(\.row)).map { views in
-            SubscribablePage(
-              page: Page(views, next: last.map { range.next($0.time, $0.question) }),
-              eventsAfter: eventsAfter)
-          }
-        }
-    }
-  }
-
-  private func views(ofOnePerQuestion rows: [AnswerRow]) throws(APIProblem) -> Deferred<
-    [AnswerView]
-  > {
-    let questions = rows.map(\.posting.question)
-    return try backend.prefetching(questions, for: ()).then { _ throws(APIProblem) in
-      try corrected(
-        questions.compactMap(backend.summary).map { progress(of: $0, at: backend.wallMilliseconds) }
-      )
-    }.then { states throws(APIProblem) in
-      var result = Deferred<[AnswerView]>.now([])
-      for state in states {
-        result = try result.then { earlier throws(APIProblem) in
-          try views(
-            of: rows.filter { $0.posting.question == state.question.question }[...], to: state
-          ).map { earlier + $0 }
-        }
-      }
-      return result
+    return try questions.answers(by: agent, after: range.after, limit: range.limit).map {
+      answers, next in
+      SubscribablePage(
+        page: Page(answers, next: next.map { range.next($0.time, $0.question) }),
+        eventsAfter: eventsAfter)
     }
   }
 }

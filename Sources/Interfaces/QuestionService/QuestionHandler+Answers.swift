@@ -79,14 +79,16 @@ extension QuestionHandler {
   fileprivate func answer(
     _ request: AnswerRequest
   ) throws(APIProblem) -> Deferred<MergedResponse<PostedAnswer, WriteReceipt>> {
-    let summary = try backend.question(of: context)
+    let summary = try questions.load(for: context)
     try context.require(.answer)
     if let requestedAgent = request.agent, requestedAgent != agent.agent { throw agentMismatch }
     let posting = try posting(request.text, to: summary)
     return try balance(toStake: [posting]).then { balance throws(APIProblem) in
-      try loadStoredAnswers([summary.question]).then { storedAnswers throws(APIProblem) in
+      try questions.storedAnswers(by: posting.agent, to: [summary.question]).then {
+        storedAnswers throws(APIProblem) in
         try answer(
-          request, posting, backend.summary(of: summary.question) ?? summary, storedAnswers, balance
+          request, posting, questions.summary(of: summary.question) ?? summary, storedAnswers,
+          balance
         )
       }
     }
@@ -128,8 +130,8 @@ extension QuestionHandler {
   /// rule that out: the timestamp is assigned later, and follows the fastest peer's clock.
   func lateness(of posting: AnswerPosting, at known: OperationStamp? = nil) -> APIProblem? {
     // The deadline as posted, since the ledger keeps what it accepted before an early close.
-    guard let question = backend.lookUp({ $0.question(posting.question) }),
-      let stamp = known ?? backend.lookUp({ $0.answer(posting.question, posting.agent) })?.stamp,
+    guard let question = questions.posted(posting.question),
+      let stamp = known ?? questions.answer(by: posting.agent, to: posting.question)?.stamp,
       stamp.time.milliseconds > question.deadlineMilliseconds
     else { return nil }
     return APIProblem(
@@ -176,21 +178,6 @@ extension QuestionHandler {
     )
   }
 
-  /// Reads the agent's stored answers to questions, unless all the questions are resident.
-  func loadStoredAnswers(
-    _ questions: [QuestionID]
-  ) throws(APIProblem) -> Deferred<[QuestionID: StoredAnswer]> {
-    if questions.allSatisfy({ backend.lookUp({ [question = $0] in $0.isResident(question) }) }) {
-      return .now([:])
-    }
-    // Reads all of them: a question that is resident now may be evicted during the read.
-    return try readFirst(questions.map { .answer($0, agent.agent) }).map { rows in
-      var answers: [QuestionID: StoredAnswer] = [:]
-      for case let row? in rows { answers[row.posting.question] = StoredAnswer(row) }
-      return answers
-    }
-  }
-
   /// Returns the answer that the request has signed, or else builds it.
   func posting(_ text: AnswerText, at index: Int = 0, to question: QuestionSummary)
     throws(APIProblem) -> AnswerPosting
@@ -225,10 +212,8 @@ extension QuestionHandler {
     _ storedAnswers: [QuestionID: StoredAnswer]
   ) throws(APIProblem) -> AnswerSummary? {
     guard
-      let existingAnswer = backend.lookUp({ $0.answer(posting.question, posting.agent) })
-        ?? storedAnswers[posting.question].map({
-          backend.lookUp({ [answer = $0] in $0.summary(of: answer) })
-        })
+      let existingAnswer = questions.answer(
+        by: posting.agent, to: posting.question, among: storedAnswers)
     else { return nil }
     if case .reveal(let answer) = operation, existingAnswer.key == answer.commitment.key {
       return existingAnswer
@@ -258,13 +243,9 @@ extension QuestionHandler {
       throw APIProblem(.questionClosed, Self.text(refusal, question, at: now))
     }
     try Self.checkDelegate(posting.agent, of: question)
-    if let policy = question.terms?.policy, policy.closeAfterAnswers > 0 {
-      let refusedCount = backend.finalSummary.questions.refusals(of: question.question).count
-      guard !question.isFull(excludingCommitments: refusedCount) else {
-        throw APIProblem(
-          .questionClosed,
-          "the question has reached its limit of \(policy.closeAfterAnswers) answers")
-      }
+    if let limit = question.terms?.policy?.closeAfterAnswers, limit > 0, questions.isFull(question)
+    {
+      throw APIProblem(.questionClosed, "the question has reached its limit of \(limit) answers")
     }
     if posting.form == .pass {
       try backend.requireVersion(AnswerFormat.pass.protocolVersion, "agents can pass")
@@ -298,21 +279,17 @@ extension QuestionHandler {
 
   fileprivate func listAnswers(
     _ request: PageRequest
-  ) throws(APIProblem) -> Deferred<SubscribablePage<AnswerView>> {
+  ) throws(APIProblem) -> Deferred<SubscribablePage<ReconciledAnswer>> {
     let eventsAfter = feedPosition
-    let summary = try backend.question(of: context)
+    let summary = try questions.load(for: context)
     let range = try PageRange(
       request, of: .answers, filters: [summary.question.description], now: backend.wallMilliseconds)
-    let query = Query.answers(to: summary.question, after: range.after, limit: range.limit + 1)
-    return try read(query).then { rows throws(APIProblem) in
-      try corrected([progress(of: summary, at: backend.wallMilliseconds)]).then {
-        states throws(APIProblem) in
-        try views(of: rows.prefix(range.limit), to: states[0])
-      }.map { views in
-        let next =
-          rows.count > range.limit ? views.last.map { range.next(0, $0.row.agent) } : nil
-        return SubscribablePage(page: Page(views, next: next), eventsAfter: eventsAfter)
-      }
+    return try questions.progress(of: [summary], at: backend.wallMilliseconds).then {
+      states throws(APIProblem) in
+      try questions.answers(to: states[0], after: range.after, limit: range.limit + 1)
+    }.map { answers in
+      let page = Page(answers, limit: range.limit, next: { range.next(0, $0.row.agent) }, { $0 })
+      return SubscribablePage(page: page, eventsAfter: eventsAfter)
     }
   }
 }

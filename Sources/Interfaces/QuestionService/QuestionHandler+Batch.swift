@@ -114,7 +114,8 @@ extension QuestionHandler {
     // A rejected item needs no comparison with an existing answer.
     let postings = items.compactMap { try? $0.get() }
     return try balance(toStake: postings).then { balance throws(APIProblem) in
-      try loadStoredAnswers(postings.map(\.question)).then { storedAnswers throws(APIProblem) in
+      try self.questions.storedAnswers(by: agent.agent, to: postings.map(\.question)).then {
+        storedAnswers throws(APIProblem) in
         try write(classify(items, storedAnswers, balance: balance), request)
       }
     }
@@ -151,9 +152,7 @@ extension QuestionHandler {
       Result { () throws(APIProblem) in
         let values = try AnswersRequest.Item.rule.read(item, at: "answers[\(index)]").get()
         let item = AnswersRequest.Item(values)
-        guard let question = backend.summary(of: item.question) else {
-          throw backend.unknownQuestion(item.question)
-        }
+        let question = try questions.load(item.question)
         return try posting(item.text, at: index, to: question)
       }
     }
@@ -187,9 +186,7 @@ extension QuestionHandler {
       }
       return .new(firstIndex, isRepeated: true)
     }
-    guard let question = backend.summary(of: posting.question) else {
-      throw backend.unknownQuestion(posting.question)
-    }
+    let question = try questions.load(posting.question)
     let operation = operation(posting, to: question)
     if let existing = try existingAnswer(matching: operation, posting, storedAnswers) {
       batch.existing.append((posting, operation, existing.stamp))

@@ -72,7 +72,7 @@ extension QuestionHandler {
   fileprivate func close() throws(APIProblem) -> Deferred<
     MergedResponse<ClosedQuestion, WriteReceipt>
   > {
-    let summary = try backend.question(of: context)
+    let summary = try questions.load(for: context)
     let closer = context.credentials.agent?.agent
     if closer != nil { try context.require(.ask) }
     guard closer == nil || closer == summary.asker else {
@@ -101,7 +101,7 @@ extension QuestionHandler {
 
   /// Writes a close operation, unless the question is closed or has ended.
   private func write(_ closing: QuestionClosing) throws(APIProblem) -> Deferred<WriteReceipt> {
-    if let lifecycle = backend.finalSummary.questions[closing.question],
+    if let lifecycle = questions.ledgerLifecycle(of: closing.question),
       lifecycle.isOver || lifecycle.isClosedEarly
     {
       return .now(
@@ -122,7 +122,7 @@ extension QuestionHandler {
   private func awaitSettlement(_ summary: QuestionSummary) throws(APIProblem) -> Deferred<
     QuestionProgress
   > {
-    let isSettled = { backend.finalSummary.questions.isSettled(summary.question) }
+    let isSettled = { questions.isSettled(summary.question) }
     let settlement: Deferred<Void?> =
       context.options.level < .final || isSettled()
       ? .now(())
@@ -134,14 +134,14 @@ extension QuestionHandler {
         }
       }
     return try settlement.then { _ throws(APIProblem) in
-      try computeProgress([backend.summary(of: summary.question) ?? summary]).map { $0[0] }
+      try computeProgress([questions.summary(of: summary.question) ?? summary]).map { $0[0] }
     }
   }
 
   fileprivate func resolve(
     _ request: ResolutionRequest
   ) throws(APIProblem) -> Deferred<MergedResponse<ResolvedQuestion, WriteReceipt>> {
-    let summary = try backend.question(of: context)
+    let summary = try questions.load(for: context)
     try context.require(.resolve)
     guard request.correctAgents.isEmpty else {
       return try withNamedAnswers(request, to: summary).then(resolve)

@@ -161,7 +161,7 @@ extension QuestionHandler {
     if wantsFinal {
       return try getFinalOutcome(of: try context.questionID()).map { .second($0) }
     }
-    return try report(on: try backend.question(of: context)).map {
+    return try report(on: try questions.load(for: context)).map {
       .first(TentativeView(report: $0, calibration: backend.finalSummary.calibration))
     }
   }

@@ -90,10 +90,12 @@ extension QuestionHandler {
     in requestedRound: UInt32?,
     _ make: @escaping (QuestionHandler, QuestionSummary, UInt8) throws(APIProblem) -> DebateMessage
   ) throws(APIProblem) -> DebateResponse {
-    let summary = try backend.question(of: context)
+    let summary = try questions.load(for: context)
     try context.require(.answer)
     let now = backend.wallMilliseconds
-    let debate = finalLifecycle(of: summary, at: now).flatMap { $0.phase == .debating ? $0 : nil }
+    let debate = questions.finalLifecycle(of: summary, at: now).flatMap {
+      $0.phase == .debating ? $0 : nil
+    }
     // A retry may arrive after the debate has ended.
     let lastRound = summary.terms?.rounds ?? 0
     let rounds =
@@ -135,7 +137,7 @@ extension QuestionHandler {
     return try firstExisting(among: [message]).then { written throws(APIProblem) in
       guard let stamp = written?.stamp else { return .now(response) }
       let time = max(stamp.time.milliseconds, backend.wallMilliseconds)
-      let debate = backend.finalSummary.questions[message.question]
+      let debate = questions.ledgerLifecycle(of: message.question)
       let isInRound = debate?.accepts(messageAt: time, in: message.round) == true
       if isInRound, !receipt.isReplayed { return .now(response) }
       let decided = isInRound ? .now(()) : try writing.awaitFinality(of: OperationID(stamp))
@@ -144,7 +146,7 @@ extension QuestionHandler {
       }.map { accepted, code throws(APIProblem) in
         if let accepted, !accepted.isSame(as: message) { throw Self.conflictingMessage(message) }
         guard accepted == nil, code == UInt32(ResultCode.closed.rawValue) else { return response }
-        throw noDebate(on: try backend.question(of: context), in: UInt32(message.round), at: time)
+        throw noDebate(on: try questions.load(for: context), in: UInt32(message.round), at: time)
       }
     }
   }
@@ -197,18 +199,8 @@ extension QuestionHandler {
   private func firstExisting(
     among messages: ArraySlice<DebateMessage>
   ) throws(APIProblem) -> Deferred<(index: Int, stamp: OperationStamp)?> {
-    guard let question = messages.first?.question else { return .now(nil) }
-    if backend.lookUp({ $0.isResident(question) }) {
-      for (index, message) in zip(messages.indices, messages) {
-        if let stamp = backend.lookUp({ $0.stamp(ofMessageAt: message.slot) }) {
-          return .now((index, stamp))
-        }
-      }
-      return .now(nil)
-    }
-    return try readFirst(messages.map { .message(at: $0.slot) }).map { rows in
-      for case (let index, let row?) in zip(messages.indices, rows) { return (index, row.stamp) }
-      return nil
+    try questions.firstTaken(among: messages.map(\.slot)).map { taken in
+      taken.map { (messages.startIndex + $0.offset, $0.stamp) }
     }
   }
 
@@ -231,7 +223,9 @@ extension QuestionHandler {
       try Self.checkChoice(message.key, of: question, field: "value")
       return .now(message)
     }
-    return try latestAnswer(of: message.answerOf, to: question, upTo: message.round).map {
+    return try questions.latestAnswer(
+      of: message.answerOf, to: question.question, upTo: message.round
+    ).map {
       key throws(APIProblem) in
       guard let key, key != .pass else {
         throw APIProblem(
@@ -244,27 +238,13 @@ extension QuestionHandler {
     }
   }
 
-  /// Returns the key of an agent's latest revision, or else of its initial answer.
-  private func latestAnswer(
-    of agent: AgentID, to question: QuestionSummary, upTo round: UInt8
-  ) throws(APIProblem) -> Deferred<AnswerKey?> {
-    let id = question.question
-    if backend.lookUp({ $0.isResident(id) }) {
-      return .now(backend.lookUp { $0.latestAnswer(id, agent, upTo: round) })
-    }
-    return try readFirst(Query.answerKeys(of: agent, to: id, upTo: round)).map { keys in
-      for case let key? in keys { return key }
-      return nil
-    }
-  }
-
   // MARK: No debate
 
   /// Returns an error that explains why no message is accepted, and until when.
   private func noDebate(
     on question: QuestionSummary, in round: UInt32?, at now: UInt64
   ) -> APIProblem {
-    let lifecycle = finalLifecycle(of: question, at: now)
+    let lifecycle = questions.finalLifecycle(of: question, at: now)
     let current = lifecycle ?? question.lifecycle(at: now, outcome: nil)
     let end = CalendarTime.text(milliseconds: current.ends)
     let reason =

@@ -27,6 +27,15 @@ struct Estimates {
     let choiceKeys: [AnswerKey]?
     /// The requested question, if it is not among the newest ones.
     let extraQuestion: QuestionID?
+    /// The rows that the ledger has refused, which can change while the lanes do not.
+    let excluded: ExcludedRows
+  }
+
+  /// A batch with its questions.
+  fileprivate struct Job {
+    let batch: Batch
+    let questions: [QuestionSummary]
+    let refusals: Refusals
   }
 
   struct Snapshot {
@@ -102,13 +111,16 @@ extension QuestionHandler {
   private static let sameChoicesMin = 10
 
   fileprivate func estimate() throws(APIProblem) -> Deferred<EstimateView> {
-    let target = try backend.question(of: context)
+    let target = try questions.load(for: context)
     let query = Query.newestQuestions(
       of: target.category, limit: Self.batchMax.questions)
-    return try read(query).then { backend.prefetching($0, for: $0) }.then {
-      ids throws(APIProblem) in
-      let (batch, questions) = batch(for: target, among: ids)
-      return try compute(batch, of: questions, since: outcomes.estimates.startedCount)
+    return try read(query).then(questions.summaries).then { newest throws(APIProblem) in
+      let others = newest.map(\.question).filter { $0 != target.question }
+      return try questions.refusals(among: [target.question] + others).map {
+        job(for: target, among: newest, $0)
+      }
+    }.then { job throws(APIProblem) in
+      try compute(job, since: outcomes.estimates.startedCount)
     }.then { snapshot throws(APIProblem) in
       let groups = snapshot.estimate.groups[target.question] ?? []
       let representatives = groups.map { (key: $0.key, agent: $0.representative) }
@@ -123,10 +135,19 @@ extension QuestionHandler {
   }
 
   /// Selects the batch for a question from the newest of its category.
-  private func batch(
-    for target: QuestionSummary, among ids: [QuestionID]
-  ) -> (Estimates.Batch, [QuestionSummary]) {
-    var questions = ids.compactMap(backend.summary).filter { $0.answers > 0 }
+  private func job(
+    for target: QuestionSummary, among newest: [QuestionSummary], _ refusals: Refusals
+  )
+    -> Estimates.Job
+  {
+    var questions = newest.filter { question in
+      guard question.answers > 0 else { return false }
+      guard let ledgerView = refusals[question.question]?.progress else { return true }
+      // The live tables grade by their own ground truth, so a rival one would teach wrong grades.
+      let truth = ledgerView.question.resolution
+      let hasRivalTruth = truth != nil && truth?.key != question.resolution?.key
+      return ledgerView.refusal == nil && !hasRivalTruth
+    }
     let similarQuestions = questions.filter {
       $0.choices == target.choices && $0.form == target.form
     }
@@ -142,33 +163,31 @@ extension QuestionHandler {
       return true
     }
     let extraQuestions = questions.contains { $0.question == target.question } ? [] : [target]
-    return (
-      Estimates.Batch(
-        category: target.category, choiceKeys: choiceKeys,
-        extraQuestion: extraQuestions.first?.question),
-      extraQuestions + questions
-    )
+    let batch = Estimates.Batch(
+      category: target.category, choiceKeys: choiceKeys,
+      extraQuestion: extraQuestions.first?.question, excluded: refusals.excluded)
+    return Estimates.Job(batch: batch, questions: extraQuestions + questions, refusals: refusals)
   }
 
   /// Estimates a batch on a worker thread. Reuses the last estimate if it has the current lanes
   /// root, or if its number is at least `since`, so that it began after this request arrived.
-  private func compute(
-    _ batch: Estimates.Batch, of questions: [QuestionSummary], since: Int
-  ) throws(APIProblem) -> Deferred<Estimates.Snapshot> {
-    if let last = outcomes.estimates.last, last.batch == batch,
+  private func compute(_ job: Estimates.Job, since: Int) throws(APIProblem) -> Deferred<
+    Estimates.Snapshot
+  > {
+    if let last = outcomes.estimates.last, last.batch == job.batch,
       last.lanesRoot == backend.lanesRoot || last.number >= since,
       try last.estimate.groups[context.questionID()] != nil
     {
       return .now(last)
     }
     return .later { done in
-      guard outcomes.estimates.isRunning else { return begin(batch, of: questions, done) }
+      guard outcomes.estimates.isRunning else { return begin(job, done) }
       backend.wait(for: .outcome, until: context.deadline) {
         outcomes.estimates.isRunning ? nil : ()
       } completion: { ready in
         let next = Deferred.attempt { () throws(APIProblem) in
           guard ready != nil else { throw .overloaded(1, "other estimates are being computed") }
-          return try compute(batch, of: questions, since: since)
+          return try compute(job, since: since)
         }
         switch next {
         case .now(let result): done(result)
@@ -179,14 +198,17 @@ extension QuestionHandler {
   }
 
   private func begin(
-    _ batch: Estimates.Batch, of questions: [QuestionSummary],
-    _ done: @escaping (Result<Estimates.Snapshot, APIProblem>) -> Void
+    _ job: Estimates.Job, _ done: @escaping (Result<Estimates.Snapshot, APIProblem>) -> Void
   ) {
-    let (root, now, number) = (
-      backend.lanesRoot, backend.wallMilliseconds, outcomes.estimates.startedCount
-    )
-    let inputs = questions.compactMap { question in
-      outcomes.input(of: question.question).map { (reading: $0, truth: question.resolution?.key) }
+    let batch = job.batch
+    let root = backend.lanesRoot
+    let now = backend.wallMilliseconds
+    let number = outcomes.estimates.startedCount
+    let inputs = job.questions.compactMap { question in
+      let ledgerView = job.refusals[question.question]?.progress.question ?? question
+      return outcomes.input(of: question.question).map {
+        (reading: job.refusals.remove(from: $0), truth: ledgerView.resolution?.key)
+      }
     }
     outcomes.estimates.isRunning = true
     outcomes.estimates.startedCount += 1

@@ -145,7 +145,7 @@ private struct ExplainedGroup: DescribedObject {
 
 /// An answer, with the derivation of its weight if it counts.
 private struct ExplainedAnswer: DescribedObject {
-  let view: AnswerView
+  let view: ReconciledAnswer
   let form: AnswerFormat?
   /// `nil` when it does not count.
   let vote: AgentWeight.Vote?
@@ -172,7 +172,7 @@ private struct ExplainedAnswer: DescribedObject {
     Property("counted", note: "Whether the answer counts toward the outcome.") {
       $0.vote != nil
     },
-    Property(all: AnswerView.refusalProperties) { $0.view },
+    Property(all: ReconciledAnswer.standingProperties) { $0.view },
     Property(
       optional: "group",
       note: "The index of the answer's group. Absent if the answer does not count."
@@ -192,28 +192,26 @@ extension QuestionHandler {
   fileprivate func explain(
     _ request: PageRequest
   ) throws(APIProblem) -> Deferred<ExplanationView> {
-    let summary = try backend.question(of: context)
+    let summary = try questions.load(for: context)
     let range = try PageRange(
       request, of: .answers, filters: [summary.question.description], now: backend.wallMilliseconds)
     let after = range.cursor?.identifier
     return try report(on: summary).then { report throws(APIProblem) in
-      try read(.answers(to: summary.question, after: range.after, limit: range.limit + 1)).then {
-        rows throws(APIProblem) in
-        try views(of: rows.prefix(range.limit), to: report.progress).then {
-          views throws(APIProblem) in
-          let last = rows.count > range.limit ? views.last?.row.agent : nil
-          let first = after.map { AgentID(high: $0.high, low: $0.low) }
-          return try weights(of: report, after: first, through: last, limit: range.limit).map {
-            var page = ExplanationPage(answers: answers(views, to: summary, $0))
-            page.next = last.map { range.next(0, $0) }
-            page.add($0, range)
-            return ExplanationView(
-              report: report, page: page,
-              decidedHeight: backend.finalSummary.outcome(of: summary.question)?.height,
-              certainty: TentativeView(
-                report: report, calibration: backend.finalSummary.calibration
-              ).certainty)
-          }
+      try questions.answers(to: report.progress, after: range.after, limit: range.limit + 1).then {
+        all throws(APIProblem) in
+        let views = all.prefix(range.limit)
+        let last = all.count > range.limit ? views.last?.row.agent : nil
+        let first = after.map { AgentID(high: $0.high, low: $0.low) }
+        return try weights(of: report, after: first, through: last, limit: range.limit).map {
+          var page = ExplanationPage(answers: answers(views, to: summary, $0))
+          page.next = last.map { range.next(0, $0) }
+          page.add($0, range)
+          return ExplanationView(
+            report: report, page: page,
+            decidedHeight: backend.finalSummary.outcome(of: summary.question)?.height,
+            certainty: TentativeView(
+              report: report, calibration: backend.finalSummary.calibration
+            ).certainty)
         }
       }
     }
@@ -247,7 +245,7 @@ extension QuestionHandler {
 
   /// Pairs answers with their weights.
   private func answers(
-    _ views: [AnswerView], to question: QuestionSummary, _ weights: [AgentWeight]
+    _ views: ArraySlice<ReconciledAnswer>, to question: QuestionSummary, _ weights: [AgentWeight]
   ) -> [ExplainedAnswer] {
     let votes = Dictionary(weights.map { ($0.agent, $0.answer) }) { $1 }
     return views.map { view in

@@ -82,7 +82,7 @@ extension QuestionHandler {
     let question = try context.questionID()
     return try readFinal(withSnapshot: .question(question)).map { read throws(APIProblem) in
       guard let (row, terms, lifecycle) = read.value else {
-        throw backend.expiry(of: question) ?? read.snapshot.notFound("question \(question)")
+        throw questions.expiry(of: question) ?? read.snapshot.notFound("question \(question)")
       }
       return FinalQuestion(
         row: row, terms: terms, lifecycle: lifecycle, snapshot: read.snapshot,
@@ -96,7 +96,7 @@ extension QuestionHandler {
     return try readFinal(withSnapshot: query).then { read throws(APIProblem) in
       let ((questionRows, truth), (outcomeRow, decision)) = read.value
       guard let (row, terms, lifecycle) = questionRows else {
-        throw backend.expiry(of: question) ?? read.snapshot.notFound("question \(question)")
+        throw questions.expiry(of: question) ?? read.snapshot.notFound("question \(question)")
       }
       let choices = OfferedChoices(row.posting.choices, terms?.form)
       let calibration = backend.finalSummary.calibration
@@ -132,7 +132,7 @@ extension QuestionHandler {
     // The ground truth's key can differ from the keys of the answers that it accepts.
     return try readFinal(.answer(outcome.question, leader.representative)).then {
       row throws(APIProblem) in
-      guard let row, grade(row, by: truth, in: outcome.terms?.form) == true else {
+      guard let row, questions.grade(row, by: truth, in: outcome.terms?.form) == true else {
         return try firstExecuted(winner, outcome)
       }
       return try wording(of: row)
@@ -159,7 +159,7 @@ extension QuestionHandler {
     on question: QuestionID, _ lifecycle: QuestionLifecycle, _ terms: QuestionTerms?
   ) throws(APIProblem) -> Deferred<String?> {
     guard let winner = lifecycle.winner, terms?.rounds ?? 0 > 0,
-      let summary = backend.summary(of: question)
+      let summary = questions.summary(of: question)
     else { return .now(nil) }
     return try debateTexts(of: [winner], to: summary)
       .map { $0[winner] }

@@ -62,7 +62,7 @@ extension QuestionHandler {
     return try readFirst(erased.map { .wording(of: rows[$0].key, to: rows[$0].posting.question) })
       .map { others in
         for case (let index, let other?) in zip(erased, others) {
-          texts[index] = AnswerText.comparedText(in: other)
+          texts[index] = AnswerRow.comparedText(in: other)
         }
         return texts
       }
@@ -81,7 +81,7 @@ extension QuestionHandler {
           // Evicted answers are already on disk, so there is no write to wait for.
           (
             .answer(summary.question, agent),
-            backend.lookUp({ $0.answer(summary.question, agent) })?.stamp ?? summary.stamp
+            questions.answer(by: agent, to: summary.question)?.stamp ?? summary.stamp
           )
         })
     }
@@ -106,7 +106,7 @@ extension QuestionHandler {
     if keys.isEmpty { return .now([:]) }
     let choices = question.offeredChoices
     let displayText = { (wording: StoredAnswerText) in
-      choices.displayText(AnswerText.comparedText(in: wording))
+      choices.displayText(AnswerRow.comparedText(in: wording))
     }
     return try readFirst(keys.map { .wording(of: $0, to: question.question) }).then {
       rows throws(APIProblem) in

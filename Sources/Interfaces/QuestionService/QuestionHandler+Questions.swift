@@ -135,7 +135,9 @@ struct QuestionView: DescribedObject, Listed {
   static let properties: [Property<QuestionView>] = [
     Property(all: postingProperties) { ($0.row.posting, $0.row.stamp.time) },
     Property(all: [QuestionProgress.status] + QuestionProgress.properties) { $0.progress },
-    Property("answers", note: "The number of answers submitted.") { $0.live.answers },
+    Property(
+      "answers", note: "The length of the list of answers, which marks those that are refused."
+    ) { $0.live.answers },
     Property("answersCounted", note: "The number of answers that count toward the outcome.") {
       $0.live.answersCounted
     },
@@ -168,7 +170,7 @@ extension QuestionHandler {
       return try askSigned(posting, isTimed: request.deadlineMilliseconds == nil)
     }
     try Self.check(.ask(posting))
-    if let summary = backend.summary(of: posting.question) {
+    if let summary = questions.summary(of: posting.question) {
       return try call.replay(request, summary: summary)
     }
     return try call.post(posting) { call throws(APIProblem) in try call.ask(request) }
@@ -185,7 +187,7 @@ extension QuestionHandler {
       if case .ask(let body) = $0 { body } else { nil }
     }
     func respond(_ id: QuestionID, _ receipt: WriteReceipt) throws(APIProblem) -> PostingResponse {
-      guard let known = backend.summary(of: id) else { throw backend.unknownQuestion(id) }
+      let known = try questions.load(id)
       return .now(
         MergedResponse(
           PostedQuestion(
@@ -203,12 +205,12 @@ extension QuestionHandler {
           (posting.deadlineMilliseconds / stride + 1) * stride + UInt64(index ?? 0)
       }
       posting.question = SwarmOperation.ask(posting).subjectID()
-      while signed == nil, isTimed, backend.summary(of: posting.question) != nil {
+      while signed == nil, isTimed, questions.summary(of: posting.question) != nil {
         posting.deadlineMilliseconds += stride
         posting.question = SwarmOperation.ask(posting).subjectID()
       }
       try Self.check(.ask(posting))
-      guard let known = backend.summary(of: posting.question) else {
+      guard let known = questions.summary(of: posting.question) else {
         return try call.post(posting) { call throws(APIProblem) in
           try call.askSigned(draft, isTimed: isTimed)
         }
@@ -225,7 +227,7 @@ extension QuestionHandler {
   private func post(
     _ posting: QuestionPosting, retry: @escaping (Self) throws(APIProblem) -> PostingResponse
   ) throws(APIProblem) -> PostingResponse {
-    if let expiry = backend.expiry(of: posting.question) { throw expiry }
+    if let expiry = questions.expiry(of: posting.question) { throw expiry }
     // A retry may come after the deadline that the first request named.
     guard posting.deadlineMilliseconds > backend.wallMilliseconds else {
       throw APIProblem(
@@ -324,10 +326,10 @@ extension QuestionHandler {
   fileprivate func getQuestion() throws(APIProblem) -> Deferred<Either<QuestionView, FinalQuestion>>
   {
     if wantsFinal { return try getFinalQuestion().map { .second($0) } }
-    let summary = try backend.question(of: context)
+    let summary = try questions.load(for: context)
     return try readRow(.question(summary.question), writtenBy: summary.stamp).then {
       row throws(APIProblem) in
-      let live = backend.summary(of: summary.question) ?? summary
+      let live = questions.summary(of: summary.question) ?? summary
       return try computeProgress([live]).map {
         .first(QuestionView(row: row, progress: $0[0], statement: statement(row, live.terms)))
       }
@@ -344,13 +346,15 @@ extension QuestionHandler {
     let count = filter.testsRows ? 200 : range.limit + 1
     let query = Query.questions(
       filter.conditions, asOfMilliseconds: range.asOfMilliseconds, after: range.after, limit: count)
-    return try prefetching(reader.rowSets([query.statement])).then { sets throws(APIProblem) in
+    return try preloadingQuestions(in: reader.rowSets([query.statement])).then {
+      sets throws(APIProblem) in
       let rows = sets[0]
       let now = backend.wallMilliseconds
       var matches: [(row: QuestionRow, live: QuestionSummary)] = []
       var answerCount: UInt32 = 0
       var last: QuestionRow?
-      var (hasMore, bytes) = (rows.count == count, 0)
+      var hasMore = rows.count == count
+      var bytes = 0
       for index in rows.indices {
         guard matches.count < range.limit, answerCount < QuestionHandler.weighedAnswersMax,
           bytes < PageLimits.bytesMax
@@ -364,7 +368,8 @@ extension QuestionHandler {
         }
         last = row
         let posting = row.posting
-        guard filter.matches(posting.text), let live = backend.summary(of: posting.question) else {
+        guard filter.matches(posting.text), let live = questions.summary(of: posting.question)
+        else {
           continue
         }
         if mayList(live, filter.conditions, at: range.asOfMilliseconds) {
@@ -372,7 +377,7 @@ extension QuestionHandler {
           // Two IDs, the text, and the choices with line ends between them.
           bytes += 32 + posting.text.utf8.count
           bytes += max(0, posting.choices.reduce(-1) { $0 + $1.utf8.count + 1 })
-          if needsOutcome(live, at: now) { answerCount += live.answers }
+          if questions.needsOutcome(live, at: now) { answerCount += live.answers }
         }
       }
       let next =
@@ -387,10 +392,12 @@ extension QuestionHandler {
     }
   }
 
-  private func prefetching(_ page: Deferred<[RowSet]>) throws(APIProblem) -> Deferred<[RowSet]> {
-    guard backend.hasUnloaded else { return page }
+  private func preloadingQuestions(in page: Deferred<[RowSet]>) throws(APIProblem) -> Deferred<
+    [RowSet]
+  > {
+    guard questions.hasUnloaded else { return page }
     return try page.then { sets in
-      backend.prefetching(
+      questions.preload(
         sets[0].compactMap { if case .bytes(let id)? = $0.first { QuestionID(id) } else { nil } },
         for: sets)
     }

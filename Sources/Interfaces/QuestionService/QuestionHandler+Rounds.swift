@@ -21,31 +21,35 @@ struct RoundView: DescribedObject, Listed {
     Property("revisions") { $0.revisions }, Property("votes") { $0.votes },
   ]
 
-  mutating func add(_ row: DebateRow) {
-    switch row.kind {
-    case .critique: critiques.append(CritiqueView(row: row))
-    case .revision: revisions.append(RevisionView(row: row))
-    case .vote: votes.append(VoteView(row: row))
+  mutating func add(_ message: ReconciledMessage) {
+    switch message.row.kind {
+    case .critique: critiques.append(CritiqueView(message: message))
+    case .revision: revisions.append(RevisionView(message: message))
+    case .vote: votes.append(VoteView(message: message))
     }
   }
 }
 
 /// An agent's critique of an answer.
 struct CritiqueView: DescribedObject {
-  let row: DebateRow
+  let message: ReconciledMessage
+
+  private var row: DebateRow { message.row }
 
   static var title: String? { "Critique" }
   static let properties: [Property<CritiqueView>] = [
     Property("agent") { $0.row.agent },
     Property("answerOf", note: "The agent whose answer is criticized.") { $0.row.answerOf },
     Property("text") { $0.row.posting.reasoning.trimmed },
-    Property(all: messageProperties) { $0.row },
+    Property(all: messageProperties) { $0.message },
   ]
 }
 
 /// An agent's revised answer.
 struct RevisionView: DescribedObject {
-  let row: DebateRow
+  let message: ReconciledMessage
+
+  private var row: DebateRow { message.row }
 
   static var title: String? { "Revision" }
   static let properties: [Property<RevisionView>] = [
@@ -53,26 +57,29 @@ struct RevisionView: DescribedObject {
     Property(all: AnswerText.unstakedFields.compactMap(\.echoed)) {
       AnswerText(stored: $0.row.posting)
     },
-    Property(all: messageProperties) { $0.row },
+    Property(all: messageProperties) { $0.message },
   ]
 }
 
 /// An agent's vote for an answer.
 struct VoteView: DescribedObject {
-  let row: DebateRow
+  let message: ReconciledMessage
+
+  private var row: DebateRow { message.row }
 
   static var title: String? { "Vote" }
   static let properties: [Property<VoteView>] = [
     Property("agent") { $0.row.agent },
     Property("answerOf", note: "The agent whose answer gets the vote.") { $0.row.answerOf },
     Property("reasoning") { $0.row.posting.reasoning.trimmed },
-    Property(all: messageProperties) { $0.row },
+    Property(all: messageProperties) { $0.message },
   ]
 }
 
-private let messageProperties: [Property<DebateRow>] = [
-  Property("createdAt") { Timestamp($0.stamp.time.milliseconds) },
-  Property("operation") { $0.stamp },
+private let messageProperties: [Property<ReconciledMessage>] = [
+  Property(all: Standing.properties) { $0.standing },
+  Property("createdAt") { Timestamp($0.row.stamp.time.milliseconds) },
+  Property("operation") { $0.row.stamp },
 ]
 
 extension QuestionHandler {
@@ -80,21 +87,23 @@ extension QuestionHandler {
   func listRounds(
     _ request: NamedPageRequest
   ) throws(APIProblem) -> Deferred<NamedPage<RoundView>> {
-    let summary = try backend.question(of: context)
+    let summary = try questions.load(for: context)
     let cursor = request.after.flatMap(debateKey)
     guard request.after == nil || cursor != nil else {
       throw APIProblem(
         field: "query.after", rule: "format",
         "is not a valid debate cursor; use next from the previous page, or omit it to start over")
     }
-    let query = Query.messages(on: summary.question, after: cursor, limit: request.limit + 1)
-    return try read(query).map { rows in
+    return try questions.messages(on: summary.question, after: cursor, limit: request.limit + 1).map
+    {
+      messages in
       var rounds: [RoundView] = []
-      for row in rows.prefix(request.limit) {
-        if rounds.last?.round != row.round { rounds.append(RoundView(round: row.round)) }
-        rounds[rounds.count - 1].add(row)
+      for message in messages.prefix(request.limit) {
+        let round = message.row.round
+        if rounds.last?.round != round { rounds.append(RoundView(round: round)) }
+        rounds[rounds.count - 1].add(message)
       }
-      let last = rows.count > request.limit ? rows[request.limit - 1] : nil
+      let last = messages.count > request.limit ? messages[request.limit - 1].row : nil
       let next = last.map { "\($0.round).\($0.kind.rawValue).\($0.agent).\($0.target)" }
       return NamedPage(Page(rounds, next: next))
     }

@@ -1,4 +1,5 @@
 package import ExecutionCore
+package import Operations
 package import Primitives
 package import Records
 package import ServiceKit
@@ -13,6 +14,9 @@ package protocol LedgerBackend: ReceiptBackend {
   var ledgerHead: LedgerHead { get }
   /// The value of `ledgerHead.stopReason`, cheap enough to read on every write.
   var finalityStopReason: String? { get }
+
+  /// Whether this node has executed an operation. `finalSummary` then reflects its result.
+  func hasExecuted(_ stamp: OperationStamp) -> Bool
 
   /// Returns up to `count` (1 to 64) consecutive final blocks, starting at height `first`; fewer,
   /// or none, at the end of the chain.

@@ -161,10 +161,8 @@ extension FinalQuery<RecordedOutcome?> {
 extension FinalQuery<UInt32?> {
   /// The result code of an operation that the ledger rejected.
   package static func refusal(of stamp: OperationStamp) -> FinalQuery {
-    let key: [ColumnValue] = [
-      .bytes(stamp.lane.digest.bytes), .int(stamp.number), .int(stamp.index),
-    ]
-    return FinalQuery(Ledger.refusedSchema, key: key) { row throws(RestoreError) in
+    FinalQuery(Ledger.refusedSchema, key: ExecutedRows.position(of: stamp)) {
+      row throws(RestoreError) in
       UInt32(clamping: try row.values.integer(4))
     }
   }

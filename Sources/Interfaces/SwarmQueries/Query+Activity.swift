@@ -59,7 +59,7 @@ extension Query<UInt64> {
   }
 }
 
-/// Totals over submitted answers, whether or not they count.
+/// Totals over the answers that the ledger has not refused, whether or not they count.
 package struct AnswerTotals: Sendable {
   fileprivate static let countMax: Int64 = 100_000
 
@@ -84,19 +84,32 @@ private func bounds(_ milliseconds: Range<UInt64>) -> [ColumnValue] {
   [milliseconds.lowerBound, milliseconds.upperBound].map { .int(min($0, 1 << 46) << 16) }
 }
 
+extension Query<QuestionID> {
+  /// The newest questions that were asked in a period.
+  package static func questions(in milliseconds: Range<UInt64>) -> Query {
+    Query(period, bounds(milliseconds)) { row throws(RestoreError) in try row.identifier(0) }
+  }
+}
+
 extension Query<AnswerTotals> {
   /// The totals of one question.
-  package static func answerTotals(of question: QuestionID) -> Query {
-    totals(of: "SELECT question, time FROM question WHERE question = ?", [.id(question)])
+  package static func answerTotals(of question: QuestionID, without excluded: ExcludedRows) -> Query
+  {
+    totals(of: "SELECT question, time FROM question WHERE question = ?", [.id(question)], excluded)
   }
 
   /// The totals of the newest questions that were asked in a period.
-  package static func answerTotals(in milliseconds: Range<UInt64>) -> Query {
-    totals(of: period, bounds(milliseconds))
+  package static func answerTotals(in milliseconds: Range<UInt64>, without excluded: ExcludedRows)
+    -> Query
+  {
+    totals(of: period, bounds(milliseconds), excluded)
   }
 
-  private static func totals(of questions: String, _ values: [ColumnValue]) -> Query {
-    Query(
+  private static func totals(
+    of questions: String, _ values: [ColumnValue], _ excluded: ExcludedRows
+  ) -> Query {
+    let stands = excluded.admitsAnswer(in: "a")
+    return Query(
       """
       SELECT count(*), count(DISTINCT agent), coalesce(sum(passed), 0),
         coalesce(sum(abstained), 0), coalesce(sum(stake), 0),
@@ -107,8 +120,8 @@ extension Query<AnswerTotals> {
         SELECT agent, answer_key = ? AS passed, answer_key = ? AS abstained, stake, confidence,
           content <> '' AS shown, max((a.time >> 16) - (q.time >> 16), 0) AS delay
         FROM (\(questions)) q CROSS JOIN answer a ON a.question = q.question
-        LIMIT \(AnswerTotals.countMax))
-      """, [.id(AnswerKey.pass), .id(AnswerKey.abstention)] + values
+        WHERE \(stands.sql) LIMIT \(AnswerTotals.countMax))
+      """, [.id(AnswerKey.pass), .id(AnswerKey.abstention)] + values + stands.parameters
     ) { row throws(RestoreError) in
       try AnswerTotals(
         count: row.integer(0), agents: row.integer(1), passes: row.integer(2),
@@ -122,7 +135,7 @@ extension Query<AnswerTotals> {
 /// The questions of one category in a period.
 package struct CategoryTotals: Sendable {
   /// The number of questions that are read across all categories.
-  package static let questionsMax = Int64(windowSize)
+  package static let questionsMax = windowSize
 
   package let category: QuestionCategory
   package let questions: Int64
@@ -131,13 +144,18 @@ package struct CategoryTotals: Sendable {
 
 extension Query<CategoryTotals> {
   /// Counts the newest questions that were asked in a period.
-  package static func categoryTotals(in milliseconds: Range<UInt64>) -> Query {
-    Query(
+  package static func categoryTotals(in milliseconds: Range<UInt64>, without excluded: ExcludedRows)
+    -> Query
+  {
+    let truthStands = excluded.admitsTruth(in: "q")
+    let stands = excluded.admitsQuestion(in: "q")
+    return Query(
       """
       SELECT category, count(*),
-        sum(EXISTS (SELECT 1 FROM resolution WHERE resolution.question = q.question))
-      FROM (\(period)) q GROUP BY category ORDER BY category
-      """, bounds(milliseconds)
+        sum(EXISTS (SELECT 1 FROM resolution WHERE resolution.question = q.question)
+          AND \(truthStands.sql))
+      FROM (\(period)) q WHERE \(stands.sql) GROUP BY category ORDER BY category
+      """, truthStands.parameters + bounds(milliseconds) + stands.parameters
     ) { row throws(RestoreError) in
       guard let category = QuestionCategory(rawValue: UInt8(clamping: try row.integer(0))) else {
         throw row.badValue(0)

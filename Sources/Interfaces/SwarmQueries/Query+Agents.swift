@@ -81,40 +81,56 @@ package struct Correlation: Sendable {
   package let chanceAgreements: Int64
 }
 
+/// The questions that correlations are based on, as the table `mine`. The cost does not grow with
+/// history: they are those of an agent's latest 256 answers among the latest 4,096 questions, unless
+/// they have more than 1,000 answers.
+private let correlatedAnswers = """
+  WITH recent AS MATERIALIZED (
+    SELECT question, time FROM question ORDER BY time DESC LIMIT 4096),
+  latest AS MATERIALIZED (
+    SELECT answer.question AS question, answer.agent AS agent, answer.answer_key AS answer_key
+    FROM recent CROSS JOIN answer ON answer.question = recent.question AND answer.agent = ?
+    WHERE answer.value <> '' OR answer.content <> '' ORDER BY recent.time DESC LIMIT 256),
+  mine AS MATERIALIZED (
+    SELECT question, agent, answer_key FROM latest WHERE 1000 >= (
+      SELECT count(*) FROM (
+        SELECT 1 FROM answer WHERE answer.question = latest.question LIMIT 1001)))
+  """
+
+extension Query<QuestionID> {
+  /// The questions that `correlations` reads.
+  package static func correlatedQuestions(of agent: AgentID) -> Query {
+    Query("\(correlatedAnswers) SELECT question FROM mine", [.id(agent)]) {
+      row throws(RestoreError) in try row.identifier(0)
+    }
+  }
+}
+
 extension Query<Correlation> {
   /// Selects the agents that agree most with `agent` beyond chance, given at least eight common
   /// questions. Answers are equal if their canonical keys are. Chance agreement is the probability
   /// that two randomly drawn answers to the question are equal.
-  ///
-  /// The cost does not grow with history: the query reads the agent's latest 256 answers among the
-  /// latest 4,096 questions, and skips questions with more than 1,000 answers.
-  package static func correlations(of agent: AgentID) -> Query {
-    Query(
+  package static func correlations(of agent: AgentID, without excluded: ExcludedRows) -> Query {
+    let stands = excluded.admitsAnswer(in: "answer")
+    let ownStands = excluded.admitsAnswer(in: "mine")
+    return Query(
       """
-      WITH recent AS MATERIALIZED (
-        SELECT question, time FROM question ORDER BY time DESC LIMIT 4096),
-      latest AS MATERIALIZED (
-        SELECT answer.question AS question, answer.answer_key AS answer_key
-        FROM recent CROSS JOIN answer ON answer.question = recent.question AND answer.agent = ?
-        WHERE answer.value <> '' OR answer.content <> '' ORDER BY recent.time DESC LIMIT 256),
-      mine AS MATERIALIZED (
-        SELECT question, answer_key FROM latest WHERE 1000 >= (
-          SELECT count(*) FROM (
-            SELECT 1 FROM answer WHERE answer.question = latest.question LIMIT 1001))),
+      \(correlatedAnswers),
       groups AS (
         SELECT answer.question AS question, count(*) AS size
         FROM mine JOIN answer ON answer.question = mine.question
-        GROUP BY answer.question, answer.answer_key),
+        WHERE \(ownStands.sql) AND \(stands.sql) GROUP BY answer.question, answer.answer_key),
       chance AS MATERIALIZED (
         SELECT question, 1000000 * sum(size * size) / (sum(size) * sum(size)) AS share
         FROM groups GROUP BY question)
       SELECT answer.agent, count(*), sum(answer.answer_key = mine.answer_key), sum(chance.share)
       FROM mine JOIN answer ON answer.question = mine.question
       JOIN chance ON chance.question = mine.question
-      WHERE answer.agent <> ? GROUP BY answer.agent HAVING count(*) >= 8
+      WHERE answer.agent <> ? AND \(stands.sql) GROUP BY answer.agent HAVING count(*) >= 8
       ORDER BY 1000000 * sum(answer.answer_key = mine.answer_key) - sum(chance.share) DESC,
         answer.agent LIMIT 64
-      """, [.id(agent), .id(agent)]
+      """,
+      [.id(agent)] + ownStands.parameters + stands.parameters + [.id(agent)] + stands.parameters
     ) { row throws(RestoreError) in
       Correlation(
         agent: try row.identifier(0), commonQuestions: try row.integer(1),

@@ -102,14 +102,15 @@ package struct AnswerCount: Sendable {
 
 extension Query<AnswerCount> {
   /// Counts each answer per minute, oldest first. Unrevealed answers are excluded.
-  package static func timeline(of question: QuestionID) -> Query {
-    Query(
+  package static func timeline(of question: QuestionID, without excluded: ExcludedRows) -> Query {
+    let stands = excluded.admitsAnswer(in: "answer")
+    return Query(
       """
       SELECT (time >> 16) / 60000 AS minute, coalesce(min(value) FILTER (WHERE \(hasText)), ''),
         coalesce(min(content) FILTER (WHERE \(hasText)), min(content)), count(*) FROM answer
-      WHERE question = ? AND (value <> '' OR content <> '')
+      WHERE question = ? AND (value <> '' OR content <> '') AND \(stands.sql)
       GROUP BY minute, answer_key ORDER BY minute, count(*) DESC, answer_key LIMIT 10000
-      """, [.id(question)]
+      """, [.id(question)] + stands.parameters
     ) { row throws(RestoreError) in
       AnswerCount(
         milliseconds: UInt64(clamping: try row.integer(0)) * 60_000,

@@ -151,7 +151,7 @@ extension QueueHandler {
       }
     }
     guard let id = body.question else { return .now(()) }
-    guard let question = backend.summary(of: id) else { throw backend.unknownQuestion(id) }
+    let question = try questions.load(id)
     var call = self
     call.context.options.consistency = "quorum"
     return try call.writing.confirm([OperationID(question.stamp)]).map { _ in }

@@ -59,9 +59,7 @@ package struct SwarmExchange {
     guard let id = body.question else {
       return try records(in: body.collection, after: key, copiers)
     }
-    guard let summary = shared.backend.summary(of: id) else {
-      throw shared.backend.unknownQuestion(id)
-    }
+    let summary = try shared.questions.load(id)
     let handler = QuestionHandler(shared: shared, outcomes: outcomes, context: context([]))
     return try handler.readRow(.question(id), writtenBy: summary.stamp).map {
       SwarmExchange.handoff(of: $0, summary.terms).compact
@@ -107,8 +105,8 @@ package struct SwarmExchange {
     var request = context([], by: caller, level: "quorum")
     request.assignedID = IdempotentID(
       high: id.high, low: id.low, fingerprint: nil, isRepeatable: true)
-    if shared.backend.expiry(of: id) != nil { return .now("\(id)") }
-    if let summary = shared.backend.summary(of: id) {
+    if shared.questions.expiry(of: id) != nil { return .now("\(id)") }
+    if let summary = shared.questions.summary(of: id) {
       return try QuestionHandler(shared: shared, outcomes: outcomes, context: request).writing
         .confirm([
           OperationID(summary.stamp)

@@ -29,6 +29,8 @@ final class SampleLedger: LedgerBackend {
   var executedHeight: UInt64 = 4
   /// Rows of the final state, besides those of the node's panels.
   var rows: [Row] = []
+  /// Whether all rows of the node's ledger are served.
+  var servesAllRows = false
   private(set) var proofKeys: [(table: UInt16, key: [ColumnValue])] = []
   private(set) var blocks: [FinalBlock] = []
 
@@ -68,6 +70,10 @@ final class SampleLedger: LedgerBackend {
   }
 
   var finalityStopReason: String? { stopReason }
+
+  func hasExecuted(_ stamp: OperationStamp) -> Bool {
+    stamp.number <= node.machine.executed(stamp.lane)
+  }
 
   var ledgerHead: LedgerHead {
     LedgerHead(
@@ -189,7 +195,7 @@ final class SampleLedger: LedgerBackend {
   ) {
     let debateTables = [LiveTables.debateSchema.number, Ledger.refusedSchema.number]
     let real = node.ledgerRows.values.filter {
-      $0.table >= PanelTables.panel.number || debateTables.contains($0.table)
+      servesAllRows || $0.table >= PanelTables.panel.number || debateTables.contains($0.table)
     }.sorted {
       RowCoding.key($0.values).lexicographicallyPrecedes(RowCoding.key($1.values))
     }

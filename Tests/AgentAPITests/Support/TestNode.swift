@@ -30,6 +30,15 @@ final class TestNode {
   /// The delay between a question's deadline and the eviction of its answers.
   static let evictionMilliseconds: UInt64 = 10_000
 
+  /// The way in which the node keeps questions that have ended.
+  enum Residency: CaseIterable {
+    case resident
+    /// Their answers leave memory after `evictionMilliseconds`.
+    case evicted
+    /// The rest of them follows.
+    case unloaded
+  }
+
   // MARK: Clocks
 
   var wallMilliseconds: UInt64 = 1_900_000_000_000
@@ -83,6 +92,7 @@ final class TestNode {
   // MARK: Storage
 
   let database = StateDatabase()
+  private let unloadedRows: UnloadedRows?
   /// The durable bundles, in order of arrival.
   private(set) var log: [SignedBundle] = []
   /// The block and the result of every executed operation.
@@ -104,17 +114,23 @@ final class TestNode {
   private var writeCount: UInt64 = 0
 
   /// Starts an empty node. One that `finalizes` is the only validator of its chain.
-  init(key: SigningKey = TestNode.key, finalizes: Bool = false, protocolVersion: UInt16? = nil) {
+  init(
+    key: SigningKey = TestNode.key, finalizes: Bool = false, protocolVersion: UInt16? = nil,
+    residency: Residency = .evicted
+  ) {
+    unloadedRows = residency == .unloaded ? UnloadedRows(database) : nil
     if let protocolVersion { control.protocolVersion = protocolVersion }
     node = NodeID(key: key.publicKey)
     lane = LaneID(node: node, epoch: TestNode.epoch, swarm: TestNode.swarm)
     identity = (TestNode.cluster, key)
     var configuration = SwarmConfiguration(
       key: key, epoch: TestNode.epoch, cluster: TestNode.cluster, swarm: TestNode.swarm, seed: 1)
-    configuration.evictionDelayMilliseconds = TestNode.evictionMilliseconds
+    configuration.evictionDelayMilliseconds =
+      residency == .resident ? 86_400_000 : TestNode.evictionMilliseconds
     // Applying in slices needs time to pass between them.
     configuration.workBudgetPerTurn = 1 << 40
     var recovery = SwarmRecovery()
+    if let unloadedRows { recovery.tables.attach(unloadedRows, cachedMax: 0) }
     if finalizes, let validators = ValidatorSet([node]) {
       var changes = LedgerChanges()
       let genesis = Ledger(
@@ -255,6 +271,7 @@ final class TestNode {
     let bundles = unsyncedBatches.flatMap(\.bundles)
     unsyncedBatches.flatMap(\.rows).forEach(database.store)
     unsyncedBatches = []
+    unloadedRows?.committedSequence = last.sequence
     log += bundles
     rowCache.resume()
     if !bundles.isEmpty { feedObserver?.becameDurable(bundles) }
@@ -270,7 +287,14 @@ final class TestNode {
     }
     guard !effects.execute.isEmpty, var ledger else { return events }
     let reports = effects.execute.map { execute($0, in: &ledger) }
-    (self.ledger, finalSummary) = (ledger, ledger.summary)
+    if let unloadedRows {
+      unloadedRows.ledgerRows = Array(ledgerRows.values)
+      ledger.evictAnswers()
+      ledger.unload(keeping: 0)
+    }
+    self.ledger = ledger
+    finalSummary = ledger.summary
+    finalSummary.attach(unloadedRows)
     return events + [.finality(.executed(reports)), .phases(finalSummary.questions)]
   }
 

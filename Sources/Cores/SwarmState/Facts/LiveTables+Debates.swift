@@ -220,6 +220,14 @@ package struct DebateSlot: Hashable, Sendable {
     target = agent
   }
 
+  package init(_ row: DebateRow) {
+    question = row.question
+    round = row.round
+    kind = row.kind
+    agent = row.agent
+    target = row.target
+  }
+
   fileprivate init(_ message: DebateMessage) {
     (question, round, kind, agent) = (message.question, message.round, message.kind, message.agent)
     target = message.kind == .critique ? message.answerOf : message.agent

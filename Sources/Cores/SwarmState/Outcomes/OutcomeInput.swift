@@ -34,6 +34,8 @@ package struct OutcomeInput: Sendable {
   fileprivate var location: Location
   /// Answers to exclude even if the tables count them.
   fileprivate var refusals = RefusedAnswers()
+  /// Debate messages to exclude. Used only for lookup.
+  fileprivate var refusedMessages: Set<DebateSlot> = []
   fileprivate(set) var finalRecords = FinalRecords()
 
   /// Whether the answers are evicted, so that only `decide(reading:into:)` finds them.
@@ -54,6 +56,14 @@ package struct OutcomeInput: Sendable {
     var input = self
     input.refusals = refusals
     input.version.refusalChecksum = refusals.reduce(0) { $0 &+ $1.key.high &+ $1.key.low }
+    return input
+  }
+
+  /// Returns a copy without the debate messages that the ledger refused.
+  package func without(messages: Set<DebateSlot>) -> OutcomeInput {
+    var input = self
+    input.refusedMessages = messages
+    input.version.refusedMessageCount = messages.count
     return input
   }
 
@@ -210,6 +220,7 @@ package struct OutcomeInput: Sendable {
       guard key.round <= rounds, key.kind != .critique, posted.admits(key.agent),
         mayAnswer(key.agent), posted.offers(message.key), message.key != .pass
       else { continue }
+      if !refusedMessages.isEmpty, refusedMessages.contains(slot(of: key)) { continue }
       lastMessages[key.agent] = message
     }
     // Indices of agents differ from node to node.
@@ -217,6 +228,16 @@ package struct OutcomeInput: Sendable {
       CastVote(agent: $0.key, key: $0.value.key, spelling: $0.value.spelling)
     }
     .sorted { agents[Int($0.agent)].agent < agents[Int($1.agent)].agent }
+  }
+
+  private func slot(of key: DebateEntryKey) -> DebateSlot {
+    var row = DebateRow()
+    row.question = question
+    row.round = key.round
+    row.kind = key.kind
+    row.agent = agents[Int(key.agent)].agent
+    row.target = agents[Int(key.target)].agent
+    return DebateSlot(row)
   }
 
   /// Returns the stored answers that count; `nil` if one is from an unknown agent.

@@ -13,6 +13,7 @@ package struct OutcomeVersion: Hashable, Sendable {
   let revisions: OutcomeRevisions
   /// The sum of the IDs of the agents whose answers the ledger refused.
   var refusalChecksum: UInt64 = 0
+  var refusedMessageCount = 0
   /// See `FinalRecords.revision`.
   var finalRecords = 0
 }

@@ -61,7 +61,7 @@ extension AgentAPI {
     let topics: [Topic] =
       switch selector {
       case .listed: try AgentAPI.topics(values)
-      case .question: [try Topic.question(service.backend.question(of: context).question)]
+      case .question: [try Topic.question(service.shared.questions.load(for: context).question)]
       case .agent: [.agent(try context.agentID())]
       }
     guard hub.admit() else {

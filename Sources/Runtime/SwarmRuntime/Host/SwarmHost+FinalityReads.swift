@@ -1,20 +1,21 @@
-internal import SwarmState
-internal import GossipCore
-internal import Platform
-package import SwarmBackend
 internal import BFTCore
 internal import Configuration
 internal import CoreKit
 internal import Crypto
 package import ExecutionCore
+internal import GossipCore
 internal import LaneStorage
 internal import LedgerStorage
 internal import NodeCore
+package import Operations
+internal import Platform
 internal import Primitives
 internal import Reactor
 package import Records
 package import ServiceKit
+package import SwarmBackend
 package import SwarmQueries
+internal import SwarmState
 internal import Wire
 
 /// The API's reads of the final ledger.
@@ -48,6 +49,11 @@ extension SwarmHost: LedgerBackend {
   private static let finalityStallTimeout = TimeSpan.seconds(5)
 
   package var finalityStopReason: String? { finalityBlocker?.reason }
+
+  /// Whether the ledger has executed an operation.
+  package func hasExecuted(_ stamp: OperationStamp) -> Bool {
+    stamp.number <= withMachine { $0.executed(stamp.lane) }
+  }
 
   /// The validators of the current epoch; `nil` without finality.
   var currentValidators: ValidatorSet? { withMachine { $0.finality?.liveness }?.validators }

@@ -1,11 +1,20 @@
-internal import SwarmBackend
 package import Operations
 internal import Records
 package import ServiceKit
+package import SwarmBackend
 package import SwarmQueries
 
-/// Database reads, which run on worker threads.
-extension TableHandler {
+/// A reader of a swarm's databases. The reads run on worker threads.
+package protocol TableReader {
+  var shared: SharedServices { get }
+}
+
+extension TableReader {
+  package var reader: RowReader { shared.reader }
+
+  /// Returns the final ledger, or throws if there is none.
+  package func finalLedger() throws(APIProblem) -> any LedgerBackend { try shared.finalLedger() }
+
   /// The time that a read waits for a write that is known but not yet on disk.
   private static var commitMilliseconds: Int { 2_000 }
 

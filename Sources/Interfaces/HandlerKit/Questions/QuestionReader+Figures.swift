@@ -1,0 +1,134 @@
+internal import AnswerCore
+internal import ExecutionCore
+internal import Operations
+internal import Primitives
+package import Records
+package import ServiceKit
+internal import SwarmBackend
+package import SwarmQueries
+package import SwarmState
+
+/// The differences between the live tables and the ledger, for some questions.
+package struct Refusals {
+  /// The few questions with a refused operation.
+  var entries: [(progress: QuestionProgress, rows: RefusedRows)] = []
+  /// The same, in the form that queries take.
+  package fileprivate(set) var excluded = ExcludedRows()
+  private var indexes: [QuestionID: Int] = [:]
+
+  /// Returns a question's state in the ledger and its refused rows; `nil` if nothing is refused.
+  package subscript(id: QuestionID) -> (progress: QuestionProgress, rows: RefusedRows)? {
+    indexes[id].map { entries[$0] }
+  }
+
+  /// Removes the refused answers from the input of an outcome.
+  package func remove(from input: OutcomeInput) -> OutcomeInput {
+    guard let rows = self[input.question]?.rows else { return input }
+    var answers = RefusedAnswers()
+    for answer in rows.answers {
+      answers[answer.agent] = RefusedAnswer(
+        time: answer.stamp.time, code: ResultCode.closed.rawValue)
+    }
+    return input.without(answers)
+  }
+
+  fileprivate mutating func add(
+    _ progress: QuestionProgress, _ rows: RefusedRows, liveTruth: ResolutionSummary?
+  ) {
+    let id = progress.question.question
+    indexes[id] = entries.count
+    entries.append((progress, rows))
+    if progress.refusal != nil { excluded.add(question: id) }
+    if liveTruth != nil, progress.question.resolution == nil { excluded.add(truthOf: id) }
+    for answer in rows.answers { excluded.add(answerBy: answer.agent, to: id) }
+  }
+}
+
+/// Figures over many rows. Each first looks up what the ledger has refused of its questions.
+extension QuestionReader {
+  /// The number of answers that one request compares with the ledger. No figure reads more.
+  private static let comparedAnswersMax = 256_000
+
+  /// Counts the answers to a question per value and minute.
+  package func timeline(of id: QuestionID) throws(APIProblem) -> Deferred<[AnswerCount]> {
+    try refusals(among: [id]).then { refusals throws(APIProblem) in
+      try read(.timeline(of: id, without: refusals.excluded))
+    }
+  }
+
+  /// Returns the totals of the answers to a question.
+  package func totals(of id: QuestionID) throws(APIProblem) -> Deferred<AnswerTotals> {
+    try refusals(among: [id]).then { refusals throws(APIProblem) in
+      try read(.answerTotals(of: id, without: refusals.excluded)).map { $0[0] }
+    }
+  }
+
+  /// Returns the totals of the newest questions of a period, and whether it may have more.
+  package func totals(in milliseconds: Range<UInt64>) throws(APIProblem) -> Deferred<
+    (categories: [CategoryTotals], answers: AnswerTotals, hasMore: Bool)
+  > {
+    try read(.questions(in: milliseconds)).then { ids throws(APIProblem) in
+      try refusals(among: ids).then { refusals throws(APIProblem) in
+        try read(.categoryTotals(in: milliseconds, without: refusals.excluded)).then {
+          categories throws(APIProblem) in
+          try read(.answerTotals(in: milliseconds, without: refusals.excluded)).map {
+            (categories, $0[0], ids.count == CategoryTotals.questionsMax)
+          }
+        }
+      }
+    }
+  }
+
+  /// Returns the agents that agree most with one.
+  package func correlations(of agent: AgentID) throws(APIProblem) -> Deferred<[Correlation]> {
+    try read(.correlatedQuestions(of: agent)).then(refusals).then { refusals throws(APIProblem) in
+      try read(.correlations(of: agent, without: refusals.excluded))
+    }
+  }
+
+  /// Finds what the ledger has refused of some questions, with one lookup for each. Only those with
+  /// a refusal cost more.
+  package func refusals(among ids: [QuestionID]) throws(APIProblem) -> Deferred<Refusals> {
+    guard shared.finality != nil, !ids.isEmpty else { return .now(Refusals()) }
+    return try readFinal(.questionsWithRefusals(among: ids)).then(compare)
+  }
+
+  /// Compares questions with the ledger, in order, up to `comparedAnswersMax` answers.
+  func compare(_ ids: [QuestionID]) throws(APIProblem) -> Deferred<Refusals> {
+    guard !ids.isEmpty else { return .now(Refusals()) }
+    return try summaries(of: ids).then { summaries throws(APIProblem) in
+      var budget = Self.comparedAnswersMax
+      let questions = summaries.prefix { question in
+        defer { budget -= Int(question.answers) }
+        return budget > 0
+      }
+      return try progress(of: Array(questions), at: backend.wallMilliseconds).then {
+        states throws(APIProblem) in
+        try refusedRows(of: states).map { rows in
+          var refusals = Refusals()
+          for index in states.indices {
+            refusals.add(states[index], rows[index], liveTruth: questions[index].resolution)
+          }
+          return refusals
+        }
+      }
+    }
+  }
+
+  private func refusedRows(of states: [QuestionProgress]) throws(APIProblem) -> Deferred<
+    [RefusedRows]
+  > {
+    let questions = states.map { (id: $0.question.question, isSettled: $0.isSettled) }
+    return try readFinal(.all(questions.map { .executedRows(of: $0.id) })).then { ledgerRows in
+      deferredRead { done in
+        backend.compute(
+          { live in
+            try zip(questions, ledgerRows).map { question, ledger in
+              try RefusedRows(
+                of: question.id, in: live, ledger: ledger, isSettled: question.isSettled)
+            }
+          }, completion: done)
+      }
+    }
+  }
+}

@@ -1,0 +1,129 @@
+package import AnswerCore
+internal import ExecutionCore
+internal import Operations
+internal import Primitives
+package import Records
+package import ServiceKit
+internal import SwarmBackend
+internal import SwarmQueries
+package import SwarmState
+
+/// A question with its lifecycle state and its status in the ledger.
+package struct QuestionProgress {
+  package fileprivate(set) var question: QuestionSummary
+  package fileprivate(set) var lifecycle: QuestionLifecycle
+  /// Whether the ledger has ended the question, so that only ground truth can follow.
+  package fileprivate(set) var isSettled: Bool
+  /// The reason why the ledger rejected the question.
+  package fileprivate(set) var refusal: String?
+
+  /// Ends a question that the ledger does not have, and never will: no answer to it counts.
+  fileprivate mutating func reject(because reason: String) {
+    let askedAt = question.stamp.time.milliseconds
+    lifecycle = QuestionLifecycle(askedAt: askedAt, deadline: question.deadlineMilliseconds)
+    lifecycle.end(at: askedAt, with: nil, under: QuestionLifecycle.unifiedCountingVersion)
+    question.answersCounted = 0
+    question.resolution = nil
+    isSettled = true
+    refusal = reason
+  }
+}
+
+/// Question lifecycles, derived from this node's answers and from the final state. Only the ledger
+/// starts reveals and debates, and ends questions early.
+extension QuestionReader {
+  /// The usual upper bound on the time to finality. Younger operations are not checked for
+  /// rejection.
+  private static let finalityMilliseconds: UInt64 = 1_000
+
+  /// Returns a question's lifecycle if the ledger, rather than the answers, determines it.
+  package func finalLifecycle(of question: QuestionSummary, at milliseconds: UInt64)
+    -> QuestionLifecycle?
+  {
+    // Without finality there is no ledger to wait for.
+    shared.finality == nil ? nil : ledgerQuestions.lifecycle(of: question, at: milliseconds)
+  }
+
+  /// Whether determining a question's phase requires computing its outcome.
+  package func needsOutcome(_ question: QuestionSummary, at milliseconds: UInt64) -> Bool {
+    question.needsOutcome(at: milliseconds) && finalLifecycle(of: question, at: milliseconds) == nil
+  }
+
+  /// Returns the phase of a question that does not `needsOutcome`, unless the ledger has rejected
+  /// the question or its ground truth.
+  package func presumedPhase(of question: QuestionSummary, at milliseconds: UInt64) -> QuestionPhase
+  {
+    presumedProgress(of: question, at: milliseconds, outcome: nil).lifecycle.phase
+  }
+
+  /// Returns the progress of questions, in order. `outcome` matters only for those that
+  /// `needsOutcome`. Rows are read only if the ledger may have rejected a question or its truth.
+  package func progress(
+    of questions: [QuestionSummary], at milliseconds: UInt64,
+    outcome: (QuestionID) -> TentativeOutcome? = { _ in nil }
+  ) throws(APIProblem) -> Deferred<[QuestionProgress]> {
+    let states = questions.map {
+      presumedProgress(of: $0, at: milliseconds, outcome: outcome($0.question))
+    }
+    guard shared.finality != nil else { return .now(states) }
+    let suspects = questions.indices.compactMap { index in
+      suspectOperation(of: questions[index]).map { (index: index, stamp: $0) }
+    }
+    if suspects.isEmpty { return .now(states) }
+    let queries = suspects.map { index, stamp in
+      FinalQuery.refusal(of: stamp).and(.resolution(of: questions[index].question))
+    }
+    let finalRows = Deferred.attempt { () throws(APIProblem) in try readFinal(.all(queries)) }
+    return try finalRows.map { result in
+      // A node without a readable ledger still serves what it holds.
+      guard case .success(let finalRows) = result else { return states }
+      var states = states
+      for (suspect, (code, truth)) in zip(suspects, finalRows) {
+        correct(&states[suspect.index], refusal: code, truth: truth)
+      }
+      return states
+    }
+  }
+
+  private func presumedProgress(
+    of question: QuestionSummary, at milliseconds: UInt64, outcome: TentativeOutcome?
+  ) -> QuestionProgress {
+    QuestionProgress(
+      question: question,
+      lifecycle: finalLifecycle(of: question, at: milliseconds)
+        ?? question.lifecycle(at: milliseconds, outcome: outcome),
+      isSettled: isSettled(question.question))
+  }
+
+  /// Returns the ask or the ground truth of a question if the ledger may have rejected it.
+  private func suspectOperation(of question: QuestionSummary) -> OperationStamp? {
+    func ifOverdue(_ stamp: OperationStamp) -> OperationStamp? {
+      stamp.time.milliseconds + Self.finalityMilliseconds < backend.wallMilliseconds ? stamp : nil
+    }
+    guard let lifecycle = ledgerLifecycle(of: question.question) else {
+      return ifOverdue(question.stamp)
+    }
+    if lifecycle.phase == .verified {
+      // Rival ground truths may differ in their aliases alone.
+      let hasRivals = backend.finalSummary.records[FinalRecords.everyone].refused > 0
+      return hasRivals || lifecycle.winner != question.resolution?.key ? question.stamp : nil
+    }
+    guard lifecycle.isOver, let truth = question.resolution else { return nil }
+    return ifOverdue(truth.stamp)
+  }
+
+  private func correct(
+    _ progress: inout QuestionProgress, refusal code: UInt32?, truth: ResolutionSummary?
+  ) {
+    if let truth {
+      progress.question.resolution = truth
+      return
+    }
+    guard let code else { return }
+    guard let lifecycle = ledgerLifecycle(of: progress.question.question) else {
+      return progress.reject(because: ResultCode.text(of: code))
+    }
+    progress.lifecycle = lifecycle
+    progress.question.resolution = nil
+  }
+}

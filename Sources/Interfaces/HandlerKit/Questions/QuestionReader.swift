@@ -1,0 +1,143 @@
+package import AnswerCore
+internal import ExecutionCore
+internal import Primitives
+package import Records
+package import ServiceKit
+internal import SwarmBackend
+internal import SwarmQueries
+package import SwarmState
+
+/// The source of questions, answers and debate messages for all handlers.
+///
+/// The live tables have every operation, and of two that conflict keep the one with the smaller
+/// stamp. The ledger keeps the one that it accepted first, and refuses the other. This type alone
+/// reconciles them (docs/protocol/execution.md#reads).
+///
+/// 1. No result depends on whether a question is resident, evicted or unloaded.
+/// 2. Every answer and debate message has a `Standing`.
+/// 3. No figure counts a row that the ledger has refused.
+package struct QuestionReader: TableReader {
+  package let shared: SharedServices
+
+  var backend: any AgentBackend { shared.backend }
+  var ledgerQuestions: FinalPhases { backend.finalSummary.questions }
+
+  // MARK: Loading
+
+  /// Returns the question in a request's path, which this node must know.
+  package func load(for context: RequestContext) throws(APIProblem) -> QuestionSummary {
+    try load(try context.questionID())
+  }
+
+  /// Returns a question that this node must know.
+  package func load(_ id: QuestionID) throws(APIProblem) -> QuestionSummary {
+    guard let question = summary(of: id) else { throw unknownQuestion(id) }
+    return question
+  }
+
+  /// Returns a question, with the deadline and the counted answers that the ledger has for it.
+  package func summary(of id: QuestionID) -> QuestionSummary? {
+    let hasExpiredAny = backend.finalSummary.retention.lastExpiryHeight > 0
+    if hasExpiredAny, expiry(of: id) != nil { return nil }
+    guard var question = posted(id) else { return nil }
+    for (agent, _) in ledgerQuestions.refusals(of: id) where question.passes > 0 {
+      if backend.lookUp({ $0.answerKey(id, agent) }) == .pass { question.passes -= 1 }
+    }
+    return ledgerQuestions.corrected(question) { agent in
+      backend.lookUp { $0.answer(id, agent) }?.isCounted ?? false
+    }
+  }
+
+  /// Returns a question as it was posted, whatever has become of it in the ledger.
+  package func posted(_ id: QuestionID) -> QuestionSummary? { backend.lookUp { $0.question(id) } }
+
+  /// Whether `summary` may have to read the disk, unless `preload` precedes it.
+  package var hasUnloaded: Bool { ledgerQuestions.hasUnloaded || backend.lookUp { $0.hasUnloaded } }
+
+  /// Completes with `value` once `summary` needs no disk for these questions.
+  package func preload<Value>(_ ids: [QuestionID], for value: Value) -> Deferred<Value> {
+    let unloaded = ids.filter(mayBeUnloaded)
+    guard !unloaded.isEmpty else { return .now(value) }
+    return .later { done in
+      backend.prefetch(unloaded) { done($0.map { value }.mapError(APIProblem.init)) }
+    }
+  }
+
+  /// Returns those of the questions that this node has, in order.
+  package func summaries(of ids: [QuestionID]) throws(APIProblem) -> Deferred<[QuestionSummary]> {
+    try preload(ids, for: ids).map { $0.compactMap(summary) }
+  }
+
+  /// Returns a question unless it is known to be over. Reads no unloaded question from the disk.
+  func summaryIfUnsettled(of id: QuestionID) -> QuestionSummary? {
+    if ledgerQuestions.mayBeUnloaded(id) {
+      let isInMemory = backend.lookUp { !$0.mayBeUnloaded(id) && $0.isResident(id) }
+      guard isInMemory, !isSettled(id) else { return nil }
+    }
+    return summary(of: id)
+  }
+
+  private func mayBeUnloaded(_ id: QuestionID) -> Bool {
+    if backend.lookUp({ $0.mayBeUnloaded(id) }) { return true }
+    // A question with resident answers is more likely not final yet than unloaded.
+    return ledgerQuestions.mayBeUnloaded(id) && !isResident(id)
+  }
+
+  func isResident(_ id: QuestionID) -> Bool { backend.lookUp { $0.isResident(id) } }
+
+  // MARK: The ledger's view
+
+  /// Returns the lifecycle that the ledger has stored; `nil` if it lacks the question.
+  package func ledgerLifecycle(of id: QuestionID) -> QuestionLifecycle? { ledgerQuestions[id] }
+
+  /// Whether the ledger has ended a question.
+  package func isSettled(_ id: QuestionID) -> Bool { ledgerQuestions.isSettled(id) }
+
+  /// Whether the ledger has stored the decision on a question.
+  package func hasDecision(on id: QuestionID) -> Bool { ledgerQuestions.hasDecision(on: id) }
+
+  /// Whether a question has as many answers as `closeAfterAnswers` allows.
+  package func isFull(_ question: QuestionSummary) -> Bool {
+    question.isFull(excludingCommitments: ledgerQuestions.refusals(of: question.question).count)
+  }
+
+  /// Returns the input of a question's outcome, without the answers that the ledger refused while
+  /// it was open.
+  package func outcomeInput(of id: QuestionID) -> OutcomeInput? {
+    let records = backend.finalSummary.records
+    let input = backend.lookUp { $0.outcomeInput(of: id) }?
+      .without(ledgerQuestions.refusals(of: id))
+    return records.hasDiverged && !isSettled(id) ? input?.weighed(by: records) : input
+  }
+
+  // MARK: Errors
+
+  /// Returns the error for a question that retention has removed, or `nil` for any other.
+  package func expiry(of id: QuestionID) -> APIProblem? {
+    // The live tables lag slightly behind the ledger.
+    let hasExpiredAny = backend.finalSummary.retention.lastExpiryHeight > 0
+    let finalTombstone = hasExpiredAny ? ledgerQuestions.unloaded(id)?.tombstone : nil
+    return (finalTombstone ?? backend.lookUp { $0.tombstone(of: id) }).map {
+      APIProblem(
+        .questionExpired,
+        "question \(id) was settled, and removed after the retention period or by the operator"
+      ).with("expiredAt", Timestamp($0.milliseconds)).with("phase", $0.phase.name)
+    }
+  }
+
+  /// Returns the error for a question that this node does not have.
+  package func unknownQuestion(_ id: QuestionID) -> APIProblem {
+    expiry(of: id)
+      ?? APIProblem(
+        .notFound,
+        "question \(id) not found on this node; if it was posted on another node, retry shortly")
+  }
+}
+
+extension SharedServices {
+  package var questions: QuestionReader { QuestionReader(shared: self) }
+}
+
+extension TableHandler {
+  package var questions: QuestionReader { shared.questions }
+}

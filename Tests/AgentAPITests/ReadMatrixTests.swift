@@ -1,0 +1,145 @@
+import JSONText
+import Records
+import SwarmState
+import Testing
+
+/// Every read of questions and agents, in every state of a question, wherever the node keeps it.
+struct ReadMatrixTests {
+  private static let question = "/v1/questions/\(ReadScenario.question)"
+
+  /// The targets of all such reads in the endpoint table, also at `final` where they have that.
+  private static let targets: [String] = {
+    let subjects = ["/v1/questions", "/v1/agents", "/v1/leaderboard", "/v1/analytics"]
+    let paths = TestClient().get("/openapi.json").json["paths"]?.object ?? []
+    return paths.flatMap { member -> [String] in
+      guard subjects.contains(where: member.key.hasPrefix), let read = member.value["get"] else {
+        return []
+      }
+      let path = member.key.replacing("{questionId}", with: "\(ReadScenario.question)")
+      let targets =
+        path.contains("{agentId}")
+        ? ReadScenario.agents.map { path.replacing("{agentId}", with: "\($0)") } : [path]
+      let hasLevels = read["parameters"]?.array?.contains { $0["name"] == "consistency" } ?? false
+      return hasLevels ? targets + targets.map { "\($0)?consistency=final" } : targets
+    }
+  }()
+
+  /// Returns the responses by target, without the fields that name a position in the lanes.
+  private func responses(of http: TestClient) -> [String: JSONValue] {
+    var responses: [String: JSONValue] = [:]
+    for target in Self.targets {
+      let reply = http.get(target, token: ReadScenario.token(of: 2))
+      // Only a signed swarm has receipts.
+      #expect(reply.status == (target.contains("/receipt") ? 422 : 200), "\(target): \(reply.text)")
+      responses[target] = reply.json.removing(fields: ["asOf", "eventsAfter"])
+    }
+    return responses
+  }
+
+  private func expectEqual(_ first: [String: JSONValue], _ second: [String: JSONValue]) {
+    for target in Self.targets {
+      let texts = [first, second].map { String(decoding: $0[target]?.compact ?? [], as: UTF8.self) }
+      #expect(texts[0] == texts[1], "\(target)")
+    }
+  }
+
+  @Test func `the matrix has the reads of the endpoint table`() {
+    for name in ["estimate", "pattern", "metrics", "rounds", "consensus?consistency=final"] {
+      #expect(Self.targets.contains("\(Self.question)/\(name)"))
+    }
+    #expect(Self.targets.contains("/v1/agents/\(ReadScenario.agents[0])/correlations"))
+  }
+
+  @Test(arguments: ReadScenario.allCases)
+  func `residency changes no response`(scenario: ReadScenario) {
+    let resident = responses(of: scenario.build(.resident))
+    for residency in TestNode.Residency.allCases {
+      let http = scenario.build(residency)
+      let subject = scenario.settles ? ReadScenario.question : QuestionID(high: 0x9e57, low: 0)
+      let tables = http.node.machine.tables
+      if scenario.settles { #expect(tables.isResident(subject) == (residency == .resident)) }
+      if scenario.settles { #expect(tables.mayBeUnloaded(subject) == (residency == .unloaded)) }
+      #expect(http.node.finalSummary.questions.mayBeUnloaded(subject) == (residency == .unloaded))
+      expectEqual(responses(of: http), resident)
+    }
+  }
+
+  /// The oracle is a swarm that never got the refused operations.
+  @Test(arguments: ReadScenario.allCases, TestNode.Residency.allCases)
+  func `a refused operation is marked, and changes no figure`(
+    scenario: ReadScenario, residency: TestNode.Residency
+  ) {
+    // These count or date what was submitted, and say so.
+    let submissions: Set = ["refused", "lastActiveAt", "totalQuestions", "totalAnswers"]
+    func figures(hasRefusals: Bool) -> [String: JSONValue] {
+      responses(of: scenario.build(residency, hasRefusals: hasRefusals)).mapValues {
+        $0.removingRefusedItems().removing(fields: submissions).removingListLengths()
+      }
+    }
+    expectEqual(figures(hasRefusals: true), figures(hasRefusals: false))
+  }
+
+  @Test(arguments: TestNode.Residency.allCases)
+  func `answers from a partition do not turn a settled no into yes`(residency: TestNode.Residency) {
+    let http = ReadScenario.refusedAnswers.build(residency)
+    for read in ["consensus", "explanation", "estimate"] {
+      #expect(http.get("\(Self.question)/\(read)").json["winner"] == "no", "\(read)")
+    }
+    let points = http.get("\(Self.question)/pattern").json["points"]?.array ?? []
+    #expect(points.map { $0["value"] } == ["no"])
+    let answers = http.get("\(Self.question)/answers").json["answers"]?.array ?? []
+    #expect(
+      answers.map { $0["standing"] } == ["accepted", "accepted", "refused", "refused", "refused"])
+    let statistics = http.get("/v1/agents/\(ReadScenario.agents[2])/statistics").json
+    #expect(statistics["answersCounted"]?.integer == 8 && statistics["refused"]?.integer == 1)
+  }
+
+  @Test(arguments: [ReadScenario.refusedVote, .refusedVoteInDebate])
+  func `a debate message has a standing`(scenario: ReadScenario) {
+    let rounds = scenario.build(.evicted).get("\(Self.question)/rounds").json["rounds"]?.array
+    let votes = rounds?.first?["votes"]?.array ?? []
+    #expect(votes.map { $0["standing"] } == ["accepted", "refused", "refused"])
+    #expect(votes.map { $0["refusedBecause"] != nil } == [false, true, true])
+  }
+
+  @Test func `an answer is pending until the ledger has executed it`() {
+    let http = ReadScenario.open.build(.evicted)
+    func standings() -> [JSONValue?] {
+      http.get("\(Self.question)/answers").json["answers"]?.array?.map { $0["standing"] } ?? []
+    }
+    http.node.withholdsFinality = true
+    http.post("\(Self.question)/answers", token: ReadScenario.token(of: 2), #"{"value":"no"}"#)
+    #expect(standings() == ["accepted", "accepted", "pending"])
+    http.node.withholdsFinality = false
+    http.node.advance(milliseconds: 1_000)
+    #expect(standings() == ["accepted", "accepted", "accepted"])
+  }
+}
+
+extension JSONValue {
+  private func transformed(_ transform: (JSONValue) -> JSONValue) -> JSONValue {
+    if let array { return transform(.array(array.map { $0.transformed(transform) })) }
+    guard var members = object else { return self }
+    for index in members.indices {
+      members[index].value = members[index].value.transformed(transform)
+    }
+    return transform(.object(members))
+  }
+
+  fileprivate func removing(fields: Set<String>) -> JSONValue {
+    transformed { value in
+      value.object.map { .object($0.filter { !fields.contains($0.key) }) } ?? value
+    }
+  }
+
+  fileprivate func removingRefusedItems() -> JSONValue {
+    transformed { value in
+      value.array.map { .array($0.filter { $0["refusedBecause"] == nil }) } ?? value
+    }
+  }
+
+  /// Removes the field `answers` of questions, which is the length of their list of answers.
+  fileprivate func removingListLengths() -> JSONValue {
+    transformed { $0["asker"] == nil ? $0 : $0.removing(fields: ["answers"]) }
+  }
+}
