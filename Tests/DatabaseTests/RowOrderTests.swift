@@ -6,11 +6,11 @@ import Testing
 struct RowOrderTests {
   private static let names = TableSchema(
     number: 2, name: "names", columns: [.init("name", .text), .init("place", .integer)],
-    keyColumnCount: 1)
+    keyColumnCount: 1, residency: .resident, lifetime: .state)
   private static let pairs = TableSchema(
     number: 1, name: "pairs",
     columns: [.init("left", .bytes), .init("right", .integer), .init("place", .integer)],
-    keyColumnCount: 2)
+    keyColumnCount: 2, residency: .resident, lifetime: .state)
   private static let counts: [UInt16: Int] = [1: 2, 2: 1]
 
   private static func row(_ random: inout Xoshiro256, _ index: Int) -> Row {

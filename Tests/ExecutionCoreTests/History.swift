@@ -152,7 +152,7 @@ struct History {
   func reopening(with old: (key: Digest, row: Row)? = nil) throws -> StateRestorer {
     var restoring = StateRestorer(chain: History.chain, tree: ledger.trie)
     let rows = stored.entries.map { $0.key == old?.key ? old?.row ?? $0.value : $0.value }
-    for row in rows where !StateRestorer.evictableTables.contains(row.table) {
+    for row in rows where !Ledger.evictedTables.contains(row.table) {
       try restoring.add(row)
     }
     let waiting = restoring.openQuestions.map { ColumnValue.bytes($0.bytes) }
@@ -215,4 +215,10 @@ enum Make {
     .resolve(
       Resolution(question: question(number), resolver: agent(resolver), form: form, value: value))
   }
+}
+
+extension Ledger {
+  /// The tables that a ledger does not hold in full even if it unloads no question.
+  static let evictedTables = schemas.filter { ![.resident, .unloadable].contains($0.residency) }
+    .map(\.number)
 }

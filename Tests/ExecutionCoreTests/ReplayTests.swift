@@ -138,7 +138,7 @@ import Testing
     #expect(try intact.matchesTree())
     var count = 0
     for (key, row) in early.entries
-    where !StateRestorer.evictableTables.contains(row.table) && history.stored[key] != row {
+    where !Ledger.evictedTables.contains(row.table) && history.stored[key] != row {
       var restoring = try history.reopening(with: (key, row))
       #expect(try restoring.matchesTree() == false, "table \(row.table)")
       count += 1

@@ -193,7 +193,10 @@ struct SignedLedgerTests {
     tables.apply(swarm.history.blocks[0].bundles[0], into: &rows)
     #expect(rows.isEmpty)
     #expect(try swarm.run(bodies: tour.accepted.map(\.envelope.operation)).last == .unknownAgent)
-    #expect(Ledger.signedSchemas.flatMap(swarm.history.rows(of:)).isEmpty)
+    let signedSchemas = [
+      Ledger.signerSchema, FinalVerdict.schema, Ledger.spellingSchema, Ledger.serialSchema,
+    ]
+    #expect(signedSchemas.flatMap(swarm.history.rows(of:)).isEmpty)
   }
 
   @Test func `verdicts survive ground truth, expiry and purge`() throws {

@@ -32,13 +32,14 @@ enum TestTables {
   static let notes = TableSchema(
     number: 1, name: "notes",
     columns: [.init("id", .bytes), .init("title", .text), .init("score", .integer)],
-    keyColumnCount: 1, indexes: [["score", "id"]])
+    keyColumnCount: 1, residency: .resident, lifetime: .state, indexes: [["score", "id"]])
   static let links = TableSchema(
     number: 2, name: "links",
     columns: [.init("source", .bytes), .init("target", .integer), .init("weight", .integer)],
-    keyColumnCount: 2)
+    keyColumnCount: 2, residency: .resident, lifetime: .state)
   static let marks = TableSchema(
-    number: 3, name: "marks", columns: [.init("id", .text)], keyColumnCount: 1)
+    number: 3, name: "marks", columns: [.init("id", .text)], keyColumnCount: 1,
+    residency: .resident, lifetime: .state)
   static let all = [notes, links, marks]
 }
 

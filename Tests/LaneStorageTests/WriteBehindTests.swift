@@ -104,7 +104,7 @@ struct WriteBehindTests {
         .init("key", .bytes), .init("digest", .bytes), .init("encoded", .bytes),
         .init("seal", .integer),
       ],
-      keyColumnCount: 2, isChecksummed: true)
+      keyColumnCount: 2, residency: .resident, lifetime: .state, isChecksummed: true)
     var notes = TestTables.notes
     notes.archive = archive.number
     let directory = try TemporaryDirectory()

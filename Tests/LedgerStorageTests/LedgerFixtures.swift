@@ -111,11 +111,12 @@ struct ChainBuilder {
 enum TestTables {
   static let tallies = TableSchema(
     number: 1, name: "tallies",
-    columns: [.init("name", .text), .init("height", .integer)], keyColumnCount: 1)
+    columns: [.init("name", .text), .init("height", .integer)], keyColumnCount: 1,
+    residency: .resident, lifetime: .state)
   static let notes = TableSchema(
     number: 2, name: "notes",
     columns: [.init("place", .integer), .init("tag", .bytes), .init("note", .text)],
-    keyColumnCount: 2)
+    keyColumnCount: 2, residency: .resident, lifetime: .state)
   static let all = [tallies, notes]
 
   static func tally(_ name: String, _ height: UInt64) -> Row {

@@ -10,7 +10,8 @@ import Testing
     columns: [
       TableSchema.Column("name", .bytes), TableSchema.Column("title", .text),
       TableSchema.Column("size", .integer),
-    ], keyColumnCount: 1, indexes: [["title"], ["size", "name"]])
+    ], keyColumnCount: 1, residency: .resident, lifetime: .state,
+    indexes: [["title"], ["size", "name"]])
 
   @Test func `a digest covers table, types and values`() {
     let row = Row(RowTests.schema, [.bytes([1, 2]), .text("é"), .integer(-2)])
@@ -50,16 +51,19 @@ import Testing
 
   @Test func `an inconsistent schema traps`() async {
     await #expect(processExitsWith: .failure) {
-      _ = TableSchema(number: 1, name: "none", columns: [], keyColumnCount: 1)
+      _ = TableSchema(
+        number: 1, name: "none", columns: [], keyColumnCount: 1, residency: .resident,
+        lifetime: .state)
     }
     await #expect(processExitsWith: .failure) {
       _ = TableSchema(
-        number: 1, name: "keys", columns: [TableSchema.Column("a", .text)], keyColumnCount: 2)
+        number: 1, name: "keys", columns: [TableSchema.Column("a", .text)], keyColumnCount: 2,
+        residency: .resident, lifetime: .state)
     }
     await #expect(processExitsWith: .failure) {
       _ = TableSchema(
         number: 1, name: "index", columns: [TableSchema.Column("a", .text)], keyColumnCount: 1,
-        indexes: [["b"]])
+        residency: .resident, lifetime: .state, indexes: [["b"]])
     }
   }
 }
@@ -106,7 +110,7 @@ import Testing
     let table = TableSchema(
       number: 9, name: "own",
       columns: [.init("key", .integer), .init("text", .text), .init("seal", .integer)],
-      keyColumnCount: 1, isChecksummed: true)
+      keyColumnCount: 1, residency: .resident, lifetime: .state, isChecksummed: true)
     let row = Row(checksumming: [.integer(1), .text("one")], in: table)
     #expect(row.hasValidChecksum)
     for (column, value) in [(0, ColumnValue.integer(2)), (1, .text("two")), (2, .integer(0))] {

@@ -15,10 +15,10 @@ enum TestChain {
   static let notes = TableSchema(
     number: 1, name: "notes",
     columns: [.init("id", .integer), .init("owner", .text), .init("text", .bytes)],
-    keyColumnCount: 2)
+    keyColumnCount: 2, residency: .resident, lifetime: .state)
   static let marks = TableSchema(
     number: 2, name: "marks", columns: [.init("id", .bytes), .init("mark", .integer)],
-    keyColumnCount: 1)
+    keyColumnCount: 1, residency: .resident, lifetime: .state)
   static let tables = [notes, marks]
 
   static func set(_ keys: [SigningKey]) -> ValidatorSet {

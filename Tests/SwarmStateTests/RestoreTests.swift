@@ -53,7 +53,10 @@ import Wire
 
   @Test func `a duplicate row is rejected`() {
     // Some rows are not kept in memory; a duplicate of those changes the set hash instead.
-    let skipped = LiveTables.diskOnlyTables + [LiveTables.recordWriteSchema.number]
+    let skipped =
+      LiveTables.schemas.filter { $0.residency == .diskOnly }.map(\.number) + [
+        LiveTables.recordWriteSchema.number
+      ]
     for row in RestoreTests.rows where !skipped.contains(row.table) {
       let error = RestoreTests.restore(RestoreTests.rows + [row])
       #expect(error?.table == row.table)
@@ -121,11 +124,13 @@ import Wire
 
   @Test func `rows of an unknown table or schema are rejected`() {
     let foreign = TableSchema(
-      number: 77, name: "foreign", columns: [.init("key", .integer)], keyColumnCount: 1)
+      number: 77, name: "foreign", columns: [.init("key", .integer)], keyColumnCount: 1,
+      residency: .resident, lifetime: .state)
     let error = RestoreTests.restore([Row(foreign, [.integer(1)])])
     #expect(error?.reason == .unknownTable)
     let short = TableSchema(
-      number: 1, name: "agent", columns: [.init("agent", .bytes)], keyColumnCount: 1)
+      number: 1, name: "agent", columns: [.init("agent", .bytes)], keyColumnCount: 1,
+      residency: .resident, lifetime: .state)
     #expect(RestoreTests.restore([Row(short, [.bytes([])])])?.reason == .badValue(column: 1))
   }
 }

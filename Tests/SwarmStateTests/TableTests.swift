@@ -24,7 +24,7 @@ struct TableTests {
     run.evict(endedBefore: 1 << 48)
     let rows = Array(run.stored.rows.values)
     let digests = LiveTables.storedSchemas.filter {
-      $0.number < 27 && !LiveTables.diskOnlyTables.contains($0.number)
+      $0.number < 27 && $0.residency != .diskOnly
     }
     .map { "\($0.number) \(TableTests.digest(of: $0, rows))" }
     #expect(Set(rows.map(\.table)).isSuperset(of: Array(1...11) + Array(24...26)))

@@ -21,7 +21,7 @@ struct RowGroups {
     TableSchema(
       number: table.number, name: "\(table.name)_row",
       columns: [.init("row_group", .integer)] + table.columns.dropFirst(),
-      keyColumnCount: table.keyColumnCount)
+      keyColumnCount: table.keyColumnCount, residency: table.residency, lifetime: table.lifetime)
   }
 
   /// The statements that create the table of group numbers and the view.

@@ -13,7 +13,7 @@ extension Ledger {
       .init("agent", .bytes), .init("ungraded", .integer), .init("refused", .integer),
       .init("recent", .integer), .init("active", .integer),
     ],
-    keyColumnCount: 1)
+    keyColumnCount: 1, residency: .resident, lifetime: .state)
 
   /// The precision of `AgentHistory.activeMilliseconds`, which keeps most blocks from writing it.
   private static let activityMilliseconds: UInt64 = 3_600_000

@@ -12,13 +12,13 @@ extension Ledger {
     columns: [
       .init("question", .bytes), .init("answers_counted", .integer), .init("answers", .integer),
       .init("height", .integer), .init("time", .integer),
-    ], keyColumnCount: 1)
+    ], keyColumnCount: 1, residency: .unloadable, lifetime: .question)
 
   /// Decisions in the form of `StoredDecision`. Execution never reads them.
   package static let decisionPartSchema = TableSchema(
     number: 57, name: "decision_part",
     columns: [.init("question", .bytes), .init("part", .integer), .init("bytes", .bytes)],
-    keyColumnCount: 2)
+    keyColumnCount: 2, residency: .diskOnly, lifetime: .question)
 
   /// Stores a question's decision and returns its statistics; `nil` if the protocol version stores
   /// no decisions.

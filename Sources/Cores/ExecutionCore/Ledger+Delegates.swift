@@ -31,7 +31,7 @@ extension Ledger {
     columns: [
       .init("category", .integer), .init("height", .integer), .init("time", .integer),
       .init("agents", .bytes), .init("terms", .bytes), .init("before", .bytes),
-    ], keyColumnCount: 1)
+    ], keyColumnCount: 1, residency: .resident, lifetime: .state)
 
   /// The number of answers to a category's verified questions that a delegate needs.
   private static let answersMin: UInt32 = 50

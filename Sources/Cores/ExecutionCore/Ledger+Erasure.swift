@@ -22,8 +22,8 @@ extension Ledger {
   /// tables that it affects, so that a notice follows the rows of its height.
   package static let erasureSchema = TableSchema(
     number: 147, name: "erasure",
-    columns: [.init("kind", .text), .init("id", .bytes), .init("time", .integer)], keyColumnCount: 2
-  )
+    columns: [.init("kind", .text), .init("id", .bytes), .init("time", .integer)],
+    keyColumnCount: 2, residency: .diskOnly, lifetime: .tombstone)
 
   /// Plans the removal of a question that is settled, or whose ask was refused.
   mutating func planErasure(of question: QuestionID, at time: UInt64, _ read: RowLookup.Reader)

@@ -66,12 +66,6 @@ extension Ledger {
     return agents
   }
 
-  /// The tables whose rows `loadAnswers` needs, selected by the question as key prefix.
-  package static let evictableTables = [
-    LiveTables.answerSchema.number, LiveTables.debateSchema.number, stakeSchema.number,
-    refusedAnswerSchema.number,
-  ]
-
   /// Loads an evicted question's answers from its stored rows, with the digests that were written.
   ///
   /// The rows are not verified against the trie, which would dominate the cost. An answer's rows

@@ -31,7 +31,7 @@ extension Ledger {
   package static let verificationSchema = TableSchema(
     number: 61, name: "verification",
     columns: [.init("question", .bytes), .init("height", .integer), .init("time", .integer)],
-    keyColumnCount: 1)
+    keyColumnCount: 1, residency: .diskOnly, lifetime: .question)
 
   /// An index of the rows in `refusedSchema` by question.
   package static let refusalIndexSchema = TableSchema(
@@ -39,20 +39,12 @@ extension Ledger {
     columns: [
       .init("question", .bytes), .init("lane", .bytes), .init("number", .integer),
       .init("place", .integer),
-    ], keyColumnCount: 4)
+    ], keyColumnCount: 4, residency: .diskOnly, lifetime: .question)
 
-  /// The tables that decide whether a question is due.
+  /// The tables that decide whether a question is due. Callers take the first row for its state.
   package static let ageSchemas = [
     questionStateSchema, rewardSchema, decisionSchema, verificationSchema,
   ]
-
-  /// The other tables whose rows are keyed by a question and expire with it.
-  package static let expiringSchemas =
-    StoredQuestion.schemas + [
-      outcomeSchema, LiveTables.answerSchema, LiveTables.debateSchema,
-      LiveTables.requestRecordSchema, stakeSchema, decisionPartSchema, refusedAnswerSchema,
-      refusalIndexSchema, ExpiryPage.erasedAnswerSchema,
-    ]
 
   /// Plans the block's removals: reads the rows of due questions, stopping once it has `closingMax`
   /// rows.

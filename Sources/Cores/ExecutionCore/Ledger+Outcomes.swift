@@ -12,7 +12,7 @@ extension Ledger {
     columns: [
       .init("question", .bytes), .init("height", .integer), .init("answer_key", .bytes),
       .init("certainty", .integer),
-    ], keyColumnCount: 1)
+    ], keyColumnCount: 1, residency: .unloadable, lifetime: .question)
 
   /// Calibration buckets: the resolved questions and correct outcomes with a confidence from
   /// `least`, in millionths, up to the next bucket.
@@ -21,7 +21,7 @@ extension Ledger {
     columns: [
       .init("category", .integer), .init("least", .integer), .init("questions", .integer),
       .init("correct", .integer),
-    ], keyColumnCount: 2)
+    ], keyColumnCount: 2, residency: .resident, lifetime: .state)
 
   /// Stores a question's outcome, if the question has a form.
   mutating func storeOutcome(_ outcome: TentativeOutcome, of question: QuestionID) {

@@ -11,7 +11,7 @@ extension Ledger {
   /// `ProtocolVersion.initial`.
   package static let versionSchema = TableSchema(
     number: 42, name: "rules", columns: [.init("epoch", .integer), .init("rules", .integer)],
-    keyColumnCount: 1)
+    keyColumnCount: 1, residency: .resident, lifetime: .epoch)
 
   /// The epoch of the next block.
   var epoch: UInt64 { validatorSets.entries.last?.key ?? 0 }
@@ -20,7 +20,7 @@ extension Ledger {
   /// that a version added count only if stamped after that time.
   package static let activationSchema = TableSchema(
     number: 46, name: "rules_since", columns: [.init("rules", .integer), .init("time", .integer)],
-    keyColumnCount: 1)
+    keyColumnCount: 1, residency: .resident, lifetime: .epoch)
 
   /// The protocol version under which the next block is executed.
   var protocolVersion: UInt16 {

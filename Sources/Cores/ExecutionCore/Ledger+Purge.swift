@@ -12,7 +12,7 @@ extension Ledger {
   package static let duplicateSchema = TableSchema(
     number: 145, name: "duplicate_increment",
     columns: [.init("lane", .bytes), .init("number", .integer), .init("place", .integer)],
-    keyColumnCount: 3)
+    keyColumnCount: 3, residency: .diskOnly, lifetime: .tombstone)
   /// The maximum number of proposed rows that a block examines.
   private static let purgeKeysMax = 4_096
 

@@ -11,13 +11,13 @@ internal import SwarmState
 /// to rebuild the live tables at the cut without replaying the lanes (decision 0013).
 extension Ledger {
   /// Operations rejected with a code other than `invalid`. `time` is the bit pattern of the stamp's
-  /// time.
+  /// time. Expiry finds a question's rows through `refusalIndexSchema`; purging finds the others.
   package static let refusedSchema = TableSchema(
     number: 39, name: "refused",
     columns: [
       .init("lane", .bytes), .init("number", .integer), .init("place", .integer),
       .init("time", .integer), .init("code", .integer), .init("operation", .bytes),
-    ], keyColumnCount: 3)
+    ], keyColumnCount: 3, residency: .diskOnly, lifetime: .question, removal: .purge)
 
   mutating func refuse(_ operation: [UInt8], at stamp: OperationStamp, _ code: ResultCode) {
     put(
@@ -55,7 +55,7 @@ extension Ledger {
     columns: [
       .init("question", .bytes), .init("agent", .bytes), .init("time", .integer),
       .init("code", .integer),
-    ], keyColumnCount: 2)
+    ], keyColumnCount: 2, residency: .evictable, lifetime: .question)
 
   mutating func recordRefusal(
     of operation: SwarmOperation, at stamp: OperationStamp, _ code: ResultCode

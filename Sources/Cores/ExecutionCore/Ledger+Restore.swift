@@ -8,12 +8,7 @@ internal import Wire
 /// Restores the state from the newest row of every key, in any order; see `StateRestorer`.
 extension Ledger {
   /// The tables whose rows a restore only checks.
-  private static let checkedSchemas =
-    [
-      decisionPartSchema, verificationSchema, refusalIndexSchema, PanelTables.outcome,
-      FinalVerdict.schema,
-    ]
-    + markerSchemas
+  private static let diskOnlySchemas = ownSchemas.filter { $0.residency == .diskOnly }
 
   mutating func restore(
     _ row: Row, _ stakes: inout [RestoredStake]
@@ -61,7 +56,7 @@ extension Ledger {
     case PanelTables.request.number: _ = try PanelTables.latestID(row)
     // open set: numbers of tables come from storage.
     default:
-      guard let schema = Ledger.checkedSchemas.first(where: { $0.number == row.table }) else {
+      guard let schema = Ledger.diskOnlySchemas.first(where: { $0.number == row.table }) else {
         throw RestoreError(row.table, .unknownTable)
       }
       try columns.expect(schema)

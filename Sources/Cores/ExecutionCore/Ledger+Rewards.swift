@@ -27,13 +27,14 @@ extension Ledger {
     columns: [
       .init("question", .bytes), .init("asker", .bytes), .init("amount", .integer),
       .init("ends", .integer),
-    ], keyColumnCount: 1)
+    ], keyColumnCount: 1, residency: .resident, lifetime: .question)
 
-  /// The units that answers to ended questions may still forfeit.
+  /// The units that answers to ended questions may still forfeit. They are released with the
+  /// question's reward, so retention never finds one.
   package static let heldStakeSchema = TableSchema(
     number: 59, name: "held_stake",
     columns: [.init("question", .bytes), .init("agent", .bytes), .init("amount", .integer)],
-    keyColumnCount: 2)
+    keyColumnCount: 2, residency: .resident, lifetime: .question, removal: [])
 
   /// The base weight added to a correct answer's stake, so that unstaked answers are paid too.
   private static let baseStake: Int64 = 1_000_000

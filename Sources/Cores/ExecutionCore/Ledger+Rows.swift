@@ -14,7 +14,7 @@ extension Ledger {
       .init("agent", .bytes), .init("available", .integer), .init("locked", .integer),
       .init("right", .integer), .init("wrong", .integer), .init("stream_count", .integer),
       .init("stream_root", .bytes), .init("stream_peaks", .bytes),
-    ], keyColumnCount: 1)
+    ], keyColumnCount: 1, residency: .resident, lifetime: .state)
 
   /// The lifecycle of each question.
   package static let questionStateSchema = TableSchema(
@@ -23,7 +23,7 @@ extension Ledger {
       .init("question", .bytes), .init("phase", .integer), .init("round", .integer),
       .init("ends", .integer), .init("window", .integer), .init("winner", .bytes),
       .init("margin", .integer), .init("settled", .integer),
-    ], keyColumnCount: 1)
+    ], keyColumnCount: 1, residency: .unloadable, lifetime: .question)
 
   /// Accepted answers and their stakes. The column "place" is the execution order. A question with
   /// a policy has rows only for positive stakes, with 0 in that column.
@@ -32,18 +32,19 @@ extension Ledger {
     columns: [
       .init("question", .bytes), .init("agent", .bytes), .init("place", .integer),
       .init("answer_key", .bytes), .init("amount", .integer), .init("locked", .integer),
-    ], keyColumnCount: 2)
+    ], keyColumnCount: 2, residency: .evictable, lifetime: .question)
 
   /// Validators and their bonds.
   package static let validatorSchema = TableSchema(
     number: 35, name: "validator",
     columns: [.init("node", .bytes), .init("status", .integer), .init("bond", .integer)],
-    keyColumnCount: 1)
+    keyColumnCount: 1, residency: .resident, lifetime: .state)
 
   /// The validators of each epoch, in the form of `ValidatorSet`.
   package static let epochSchema = TableSchema(
     number: 36, name: "epoch_validators",
-    columns: [.init("epoch", .integer), .init("validators", .bytes)], keyColumnCount: 1)
+    columns: [.init("epoch", .integer), .init("validators", .bytes)], keyColumnCount: 1,
+    residency: .resident, lifetime: .epoch)
 
   /// A single row with key 0: the last block, the minted supply and the treasury.
   package static let supplySchema = TableSchema(
@@ -51,7 +52,7 @@ extension Ledger {
     columns: [
       .init("id", .integer), .init("height", .integer), .init("timestamp", .integer),
       .init("minted", .integer), .init("treasury", .integer),
-    ], keyColumnCount: 1)
+    ], keyColumnCount: 1, residency: .resident, lifetime: .state)
 
   /// The head of each lane at the cut.
   package static let laneSchema = TableSchema(
@@ -60,39 +61,20 @@ extension Ledger {
       .init("lane", .bytes), .init("node", .bytes), .init("epoch", .bytes),
       .init("number", .integer), .init("last_sequence", .integer), .init("last_time", .integer),
       .init("digest", .bytes), .init("peaks", .bytes),
-    ], keyColumnCount: 1)
+    ], keyColumnCount: 1, residency: .resident, lifetime: .state)
 
   /// The height of an epoch's first change of validators or protocol version. The epoch ends soon
   /// after.
   package static let changeSchema = TableSchema(
     number: 40, name: "validator_change",
-    columns: [.init("epoch", .integer), .init("height", .integer)], keyColumnCount: 1)
+    columns: [.init("epoch", .integer), .init("height", .integer)], keyColumnCount: 1,
+    residency: .resident, lifetime: .epoch)
 
   /// Forked validator lanes, with the bundle number of the fork.
   package static let forkSchema = TableSchema(
     number: 41, name: "lane_fork",
     columns: [.init("lane", .bytes), .init("node", .bytes), .init("number", .integer)],
-    keyColumnCount: 1)
-
-  /// Every table of the final state, in the order of their numbers.
-  package static let schemas: [TableSchema] =
-    LiveTables.schemas + [
-      accountSchema, questionStateSchema, stakeSchema, validatorSchema, epochSchema, supplySchema,
-      laneSchema, refusedSchema, changeSchema, forkSchema, versionSchema, outcomeSchema,
-      certaintySchema, activationSchema, rewardSchema, delegateSchema, decisionSchema,
-      decisionPartSchema,
-      refusedAnswerSchema, heldStakeSchema, verificationSchema, refusalIndexSchema, retentionSchema,
-    ] + PanelTables.all + [historySchema] + markerSchemas + signedSchemas
-
-  /// The tables that only signed swarms use.
-  package static let signedSchemas = [
-    signerSchema, FinalVerdict.schema, spellingSchema, serialSchema,
-  ]
-
-  /// The tables that only mark a removal, and that execution never loads.
-  static let markerSchemas = [
-    ExpiryPage.erasedAnswerSchema, duplicateSchema, PanelTables.tombstone, erasureSchema,
-  ]
+    keyColumnCount: 1, residency: .resident, lifetime: .state)
 
   /// Whether a table also belongs to the live state.
   package static func isLive(_ table: UInt16) -> Bool {

@@ -23,12 +23,12 @@ extension Ledger {
     columns: [
       .init("agent", .bytes), .init("custodial", .integer), .init("revoked", .integer),
       .init("answers", .integer), .init("serial", .integer),
-    ], keyColumnCount: 1)
+    ], keyColumnCount: 1, residency: .resident, lifetime: .state)
 
   /// The serial of each panel's definition. An owner may define several panels concurrently.
   package static let serialSchema = TableSchema(
     number: 154, name: "panel_serial", columns: [.init("panel", .text), .init("serial", .integer)],
-    keyColumnCount: 1)
+    keyColumnCount: 1, residency: .resident, lifetime: .state)
 
   /// Returns the reason why an authentic operation does not count, if any.
   func refusal(ofSigned operation: SwarmOperation, context: [UInt8]) -> ResultCode? {

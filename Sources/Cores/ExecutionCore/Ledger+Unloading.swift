@@ -8,12 +8,6 @@ internal import Merkle
 /// Unloading: eviction drops only an ended question's answers from memory; unloading drops the rest
 /// of the question. It is reloaded from storage when a block references it.
 extension Ledger {
-  /// The tables that `settlement` reads.
-  package static let settlementSchemas = ledgerSchemas + [LiveTables.tombstoneSchema]
-  private static let ledgerSchemas = [questionStateSchema, outcomeSchema, decisionSchema]
-  /// The tables whose rows `load` reads, selected by the question as key prefix.
-  package static let unloadedSchemas = StoredQuestion.schemas + ledgerSchemas
-
   /// Unloads all evicted questions except the latest `count`. Call it right after `evictAnswers`.
   package mutating func unload(keeping count: Int) {
     precondition(endedIndexes.isEmpty, "questions are unloaded before their answers are evicted")
@@ -106,7 +100,7 @@ extension Ledger {
   private static func schemasToCheck(among rows: [Row]) -> [TableSchema] {
     let presentTables = rows.map(\.table)
     guard presentTables.contains(questionStateSchema.number) else { return unloadedSchemas }
-    return ledgerSchemas
+    return ownUnloadedSchemas
       + StoredQuestion.schemas.filter {
         $0.number == LiveTables.tombstoneSchema.number
           ? presentTables.contains($0.number) : !presentTables.contains($0.number)

@@ -23,7 +23,7 @@ extension Ledger {
     columns: [
       .init("question", .bytes), .init("digest", .bytes), .init("answer_key", .bytes),
       .init("text", .text), .init("count", .integer),
-    ], keyColumnCount: 2)
+    ], keyColumnCount: 2, residency: .resident, lifetime: .state)
 
   mutating func recordSpelling(of posting: AnswerPosting, isFirst: Bool) {
     guard tables.question(posting.question)?.choices.isEmpty == true,

@@ -10,20 +10,22 @@ package enum PanelTables {
   /// The latest definition of each panel, as an operation.
   package static let panel = TableSchema(
     number: 136, name: "panel", columns: [.init("name", .text), .init("definition", .bytes)],
-    keyColumnCount: 1)
+    keyColumnCount: 1, residency: .resident, lifetime: .state)
 
   /// The records of open consultations.
   package static let open = TableSchema(
     number: 137, name: "open_consultation",
-    columns: [.init("consultation", .bytes), .init("record", .bytes)], keyColumnCount: 1)
+    columns: [.init("consultation", .bytes), .init("record", .bytes)], keyColumnCount: 1,
+    residency: .resident, lifetime: .state)
 
   /// The records of finished consultations, with the result for verifiers that do not recount.
+  /// A row is purged with its entries in `index`.
   package static let outcome = TableSchema(
     number: 138, name: "panel_outcome",
     columns: [
       .init("consultation", .bytes), .init("record", .bytes), .init("decided_by", .text),
       .init("author", .bytes), .init("text_digest", .bytes),
-    ], keyColumnCount: 1)
+    ], keyColumnCount: 1, residency: .diskOnly, lifetime: .period, removal: [])
 
   /// Two lists per panel: all consultations, and resolved consultations. `position` is the negated
   /// time of creation or resolution, so the newest sorts first.
@@ -32,27 +34,24 @@ package enum PanelTables {
     columns: [
       .init("panel", .text), .init("resolved", .integer), .init("position", .integer),
       .init("consultation", .bytes),
-    ], keyColumnCount: 4)
+    ], keyColumnCount: 4, residency: .diskOnly, lifetime: .period)
 
-  /// The latest consultation for each fingerprint of a request.
+  /// The latest consultation for each fingerprint of a request; purged with the consultation.
   package static let request = TableSchema(
     number: 140, name: "consultation_request",
     columns: [.init("asker", .bytes), .init("fingerprint", .bytes), .init("consultation", .bytes)],
-    keyColumnCount: 2)
+    keyColumnCount: 2, residency: .diskOnly, lifetime: .period, removal: [])
 
   /// The `TrackRecord` of each panel, from protocol version 8.
   package static let trackRecord = TableSchema(
     number: 141, name: "panel_track_record",
-    columns: [.init("panel", .text), .init("record", .bytes)], keyColumnCount: 1)
+    columns: [.init("panel", .text), .init("record", .bytes)], keyColumnCount: 1,
+    residency: .resident, lifetime: .state)
 
   /// The consultations that retention has removed, whose IDs are never used again.
   package static let tombstone = TableSchema(
     number: 146, name: "expired_consultation", columns: [.init("consultation", .bytes)],
-    keyColumnCount: 1)
-
-  /// The tables that execution never loads.
-  static let diskOnly = [outcome, index, request]
-  static let all = [panel, open] + diskOnly + [trackRecord]
+    keyColumnCount: 1, residency: .diskOnly, lifetime: .tombstone)
 
   /// Returns the row of a consultation, in `open` or `outcome`.
   package static func row(of consultation: Consultation) -> Row {

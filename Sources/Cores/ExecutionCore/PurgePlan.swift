@@ -11,9 +11,13 @@ package struct PurgePlan {
   /// The result of examining a row.
   package enum Verdict { case purged, kept, tooRecent }
 
-  /// The tables whose rows can be proposed. A row of the last two stands for its whole subject.
+  /// The tables whose rows can be proposed, in the order of the proposals. A row of a consultation
+  /// or a memory stands for its whole subject.
   package static let schemas =
-    MirroredRow.schemas + [Ledger.refusedSchema, PanelTables.index, LiveTables.memoryFactSchema]
+    MirroredRow.schemas
+    + (Ledger.ownSchemas + LiveTables.schemas).filter {
+      $0.removal.contains(.purge) && !MirroredRow.schemas.contains($0)
+    }
   /// The number of older versions that one proposed memory takes along.
   private static let depthMax = 16
 

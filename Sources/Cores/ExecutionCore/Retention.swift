@@ -118,7 +118,7 @@ extension Ledger {
     columns: [
       .init("kind", .integer), .init("name", .bytes), .init("first", .integer),
       .init("second", .integer), .init("third", .integer),
-    ], keyColumnCount: 2)
+    ], keyColumnCount: 2, residency: .resident, lifetime: .state)
 
   enum RetentionEntry: Int64 { case vote, exporter, heights, legacy, purge, restored, change }
 

@@ -38,20 +38,12 @@ package struct StateRestorer {
     if hasLiveTables { ledger.tables = LiveTables() }
   }
 
-  /// The tables whose settled rows are kept only in storage.
-  package static let evictableTables =
-    Ledger.evictableTables + [
-      Ledger.refusedSchema.number, Ledger.decisionPartSchema.number,
-      Ledger.verificationSchema.number, Ledger.refusalIndexSchema.number,
-      FinalVerdict.schema.number,
-    ]
-    + LiveTables.diskOnlyTables
-    + (PanelTables.diskOnly + Ledger.markerSchemas + LiveTables.lookupSchemas).map(\.number)
   /// The tables that grow with history, and that startup does not scan.
-  package static let historyTables = evictableTables + questionTables
+  package static let historyTables = Ledger.schemas.filter { $0.residency != .resident }.map(
+    \.number)
   private static let questionTables = Ledger.unloadedSchemas.map(\.number)
 
-  /// The unsettled questions. Valid once all tables outside `evictableTables` are added.
+  /// The unsettled questions. Valid once the resident and unloadable tables are added.
   package var openQuestions: [QuestionID] { ledger.activeQuestions }
 
   /// Adds a row, with its trie key if known. Throws if no ledger could have written the row.

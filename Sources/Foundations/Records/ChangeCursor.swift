@@ -97,5 +97,5 @@ extension BlockHeader {
     columns: [
       .init("height", .integer), .init("hash", .bytes), .init("time", .integer),
       .init("proposer", .bytes), .init("executed_root", .bytes),
-    ], keyColumnCount: 1)
+    ], keyColumnCount: 1, residency: .diskOnly, lifetime: .period)
 }

@@ -52,7 +52,10 @@ extension ColumnValue: Hashable {
   }
 }
 
-/// The schema of a live-state table, from which storage creates it and which every row must match.
+/// The schema of a table, from which storage creates it and which every row must match.
+///
+/// Startup, eviction, expiry and purging select their tables by `residency`, `lifetime` and
+/// `removal`. These are not stored, but those of a ledger table decide which rows a block removes.
 package struct TableSchema: Hashable, Sendable {
   /// The table's ID in encoded rows; never reused.
   package let number: UInt16
@@ -62,6 +65,9 @@ package struct TableSchema: Hashable, Sendable {
   package let columns: [Column]
   /// The number of leading columns that form the primary key.
   package let keyColumnCount: Int
+  package let residency: TableResidency
+  package let lifetime: TableLifetime
+  package let removal: TableRemoval
   /// Secondary indexes: the columns of each, in order.
   package let indexes: [[String]]
   /// Whether the rows are node-local. The rows digest does not cover them, so each ends in a
@@ -69,6 +75,8 @@ package struct TableSchema: Hashable, Sendable {
   package let isChecksummed: Bool
   /// The checksummed table that stores the digest and encoding of this table's replaced rows.
   package var archive: UInt16?
+  /// The table that has a row of every question that this one has a row of.
+  package var parent: UInt16?
   /// Whether many rows share their first column and are written at about the same time.
   package var isGrouped = false
   /// Whether readers follow the table by row ID, so that a removed row's ID must not be reused.
@@ -92,8 +100,10 @@ package struct TableSchema: Hashable, Sendable {
       && zip(columns, values).allSatisfy { $1.fits($0.type) }
   }
 
+  /// Declares a table. `removal` is for one that needs other mechanisms than its lifetime implies.
   package init(
     number: UInt16, name: String, columns: [Column], keyColumnCount: Int,
+    residency: TableResidency, lifetime: TableLifetime, removal: TableRemoval? = nil,
     indexes: [[String]] = [], isChecksummed: Bool = false
   ) {
     precondition(
@@ -106,6 +116,9 @@ package struct TableSchema: Hashable, Sendable {
     self.name = name
     self.columns = columns
     self.keyColumnCount = keyColumnCount
+    self.residency = residency
+    self.lifetime = lifetime
+    self.removal = removal ?? lifetime.removal
     self.indexes = indexes
     self.isChecksummed = isChecksummed
   }

@@ -27,7 +27,7 @@ struct FixedLedger {
   static let schema = TableSchema(
     number: 33, name: "question_state",
     columns: [.init("question", .bytes), .init("phase", .integer), .init("winner", .text)],
-    keyColumnCount: 1)
+    keyColumnCount: 1, residency: .resident, lifetime: .state)
   static let tables = [schema]
 
   init() throws {

@@ -156,7 +156,7 @@ struct SignedCall {
     let schema = TableSchema(
       number: table.rawValue, name: table.name,
       columns: key.indices.map { .init("key\($0)", Self.column(key[$0]).type) },
-      keyColumnCount: key.count)
+      keyColumnCount: key.count, residency: .diskOnly, lifetime: .state)
     signer.record(try proof.verify(trust, tables: [schema]))
     guard case .row(let path) = proof.subject, path.key == key else {
       throw VerificationFailure("the proof is of another row")

@@ -5,8 +5,6 @@ internal import Records
 /// History: the rows of questions, tombstones and record requests, which grow with time. Startup
 /// reads their totals, and the rows of *active* questions, whose answers are not evicted.
 extension LiveTables {
-  /// The tables that `HistoryTotalsRow` sums up.
-  static let historyTables = (StoredQuestion.schemas + lookupSchemas).map(\.number)
   /// The number of latest questions whose lists of choices a start remembers.
   private static let recentChoicesMax = 4_096
 
@@ -121,7 +119,7 @@ extension LiveTables {
 struct HistoryTotalsRow: LiveRow, Equatable {
   static let schema = TableSchema(
     of: HistoryTotalsRow.self, number: 150, name: "history_totals", keyColumnCount: 1,
-    isSealed: true)
+    residency: .resident, lifetime: .state, isSealed: true)
 
   var id: UInt8 = 0
   var questions = 0
@@ -152,7 +150,7 @@ struct HistoryTotalsRow: LiveRow, Equatable {
 struct ActiveQuestionRow: LiveRow {
   static let schema = TableSchema(
     of: ActiveQuestionRow.self, number: 151, name: "active_question", keyColumnCount: 1,
-    isSealed: true)
+    residency: .resident, lifetime: .question, isSealed: true)
 
   var question = QuestionID(high: 0, low: 0)
   /// `QuestionEntry.factChecksum`.

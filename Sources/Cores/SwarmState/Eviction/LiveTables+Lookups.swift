@@ -14,9 +14,6 @@ struct RowLookups {
 
 /// Rows that stay on disk, and in memory only until they are committed.
 extension LiveTables {
-  /// The tables that operations read by key.
-  package static let lookupSchemas = [recordRequestSchema, MemoryTombstone.schema]
-
   /// Throws unless a stored row decodes.
   package static func validate(_ row: Row) throws(RestoreError) {
     _ = try rows.first { $0.table == row.table }?.type.init(row)
@@ -54,7 +51,7 @@ extension LiveTables {
     }
   }
 
-  /// Accounts for a new row, or a removal, of `lookupSchemas`.
+  /// Accounts for a new row, or a removal, of a cached table.
   mutating func replaceStored(_ old: Row?, with new: Row, of table: TableSchema) {
     rowHash.replaceHistory(old?.digest, with: new.isRemoval ? nil : new.digest)
     let change = (new.isRemoval ? 0 : 1) - (old == nil ? 0 : 1)

@@ -7,17 +7,19 @@ extension LiveTables {
   /// A single row with key 0: the sum of the first 64 bits of the digests of all rows that startup
   /// reads.
   package static let checksumSchema = TableSchema(
-    of: ChecksumRow.self, number: 24, name: "rest_mark", keyColumnCount: 1, isSealed: true)
+    of: ChecksumRow.self, number: 24, name: "rest_mark", keyColumnCount: 1, residency: .resident,
+    lifetime: .state, isSealed: true)
 
   /// The totals of an evicted question's answers; zeros for an answered question that is not
   /// evicted.
   package static let questionTotalsSchema = TableSchema(
-    of: QuestionTotalsRow.self, number: 25, name: "rest_question", keyColumnCount: 1, isSealed: true
-  )
+    of: QuestionTotalsRow.self, number: 25, name: "rest_question", keyColumnCount: 1,
+    residency: .unloadable, lifetime: .question, isSealed: true)
 
   /// The totals of an agent's answers to evicted questions, apart from its score.
   package static let agentTotalsSchema = TableSchema(
-    of: AgentTotalsRow.self, number: 26, name: "rest_agent", keyColumnCount: 1, isSealed: true)
+    of: AgentTotalsRow.self, number: 26, name: "rest_agent", keyColumnCount: 1,
+    residency: .resident, lifetime: .state, isSealed: true)
 
   var checksumRow: Row { ChecksumRow(checksum: rowHash.startupChecksum).row }
 

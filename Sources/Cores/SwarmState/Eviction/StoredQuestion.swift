@@ -5,15 +5,13 @@ package import Records
 /// The stored facts about a question, without its text and answers.
 package struct StoredQuestion: Sendable {
   /// The replicated tables that store these facts, each with the question ID in its first column.
-  package static let schemas = [
-    LiveTables.questionSchema, LiveTables.formSchema, LiveTables.policySchema,
-    LiveTables.resolutionSchema, LiveTables.aliasSchema, LiveTables.tombstoneSchema,
-  ]
-
-  /// The tables that have a row only if an earlier one of `schemas` has.
-  fileprivate static let sideTables = [
-    LiveTables.formSchema, LiveTables.policySchema, LiveTables.aliasSchema,
-  ].map(\.number)
+  /// A table directly follows its parent.
+  package static let schemas: [TableSchema] = {
+    let tables = LiveTables.schemas.filter { $0.residency == .unloadable }
+    return tables.filter { $0.parent == nil }.flatMap { parent in
+      [parent] + tables.filter { $0.parent == parent.number }
+    }
+  }()
 
   let question: QuestionID
   private(set) var posting: (row: QuestionRow, digest: Digest)?
@@ -66,7 +64,7 @@ extension RowSource {
   package func question(_ question: QuestionID) throws -> StoredQuestion? {
     var rows: [Row] = []
     for table in StoredQuestion.schemas + [LiveTables.questionTotalsSchema]
-    where !rows.isEmpty || !StoredQuestion.sideTables.contains(table.number) {
+    where !rows.isEmpty || table.parent == nil {
       try forEachRow(of: table, where: .bytes(question.bytes)) { rows.append($0) }
     }
     return rows.isEmpty ? nil : try StoredQuestion(question, rows)

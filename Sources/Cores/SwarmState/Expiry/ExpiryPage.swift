@@ -9,7 +9,7 @@ package struct ExpiryPage: Sendable {
   package static let erasedAnswerSchema = TableSchema(
     number: 144, name: "erased_answer",
     columns: [.init("question", .bytes), .init("agent", .bytes), .init("time", .integer)],
-    keyColumnCount: 2)
+    keyColumnCount: 2, residency: .diskOnly, lifetime: .question)
   /// The ledger tables that hold these rows.
   package static let tables = [
     LiveTables.baseSchema, LiveTables.tombstoneSchema, MemoryTombstone.schema, erasedAnswerSchema,

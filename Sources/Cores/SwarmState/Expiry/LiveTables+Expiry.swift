@@ -22,7 +22,8 @@ struct Expiry {
 extension LiveTables {
   /// One node-local row with `nextExpiryHeight`.
   package static let expiryCursorSchema = TableSchema(
-    of: ExpiryCursor.self, number: 122, name: "expiry_mark", keyColumnCount: 1, isSealed: true)
+    of: ExpiryCursor.self, number: 122, name: "expiry_mark", keyColumnCount: 1,
+    residency: .resident, lifetime: .state, isSealed: true)
 
   /// The first height of the ledger whose tombstones and bases may be missing here.
   package var nextExpiryHeight: UInt64 { expiry.nextHeight }

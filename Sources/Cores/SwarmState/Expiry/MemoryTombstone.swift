@@ -6,7 +6,7 @@ package import Records
 package struct MemoryTombstone: LiveRow, StoredRow, Hashable {
   package static let schema = TableSchema(
     of: MemoryTombstone.self, number: 143, name: "expired_memory", keyColumnCount: 2,
-    hasAscendingRowIDs: true)
+    residency: .cached, lifetime: .tombstone, hasAscendingRowIDs: true)
   /// The column of `LiveTables.memoryFactSchema` that has the memory.
   package static let factColumn = 5
 

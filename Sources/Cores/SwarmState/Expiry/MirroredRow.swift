@@ -4,10 +4,10 @@ package import Records
 /// A live row that expires without a tombstone, and the ledger's version of it. The live tables
 /// remove such a row once its operation is final and the ledger no longer has it.
 package struct MirroredRow: Sendable {
-  /// The tables of idempotency records, and of operations on spaces.
-  package static let schemas = [
-    LiveTables.recordRequestSchema, LiveTables.requestRecordSchema, LiveTables.spaceFactSchema,
-  ]
+  /// The purged tables without tombstones: idempotency records, then operations on spaces.
+  package static let schemas = [TableLifetime.period, .state].flatMap { lifetime in
+    LiveTables.schemas.filter { $0.lifetime == lifetime && $0.removal.contains(.purge) }
+  }
 
   package let live: Row
   package let schema: TableSchema

@@ -47,7 +47,8 @@ extension QuestionPhase: ColumnCoded {}
 extension LiveTables {
   /// The tombstones of questions.
   package static let tombstoneSchema = TableSchema(
-    of: Tombstone.self, number: 121, name: "expired_question", keyColumnCount: 1)
+    of: Tombstone.self, number: 121, name: "expired_question", keyColumnCount: 1,
+    residency: .unloadable, lifetime: .tombstone)
 
   /// The number of questions that have expired here.
   package var tombstoneCount: Int { totals.tombstones }

@@ -94,7 +94,8 @@ struct TrackBase: LiveRow {
 extension LiveTables {
   /// The track records from expired questions.
   package static let baseSchema = TableSchema(
-    of: TrackBase.self, number: 120, name: "track_base", keyColumnCount: 3)
+    of: TrackBase.self, number: 120, name: "track_base", keyColumnCount: 3, residency: .resident,
+    lifetime: .state)
 
   // MARK: In the ledger
 

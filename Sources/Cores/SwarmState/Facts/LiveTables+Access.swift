@@ -27,7 +27,8 @@ struct AccessState {
 extension LiveTables {
   /// The current key of each agent that has rotated its key.
   package static let credentialSchema = TableSchema(
-    of: CredentialRow.self, number: 97, name: "agent_credential", keyColumnCount: 1)
+    of: CredentialRow.self, number: 97, name: "agent_credential", keyColumnCount: 1,
+    residency: .resident, lifetime: .state)
 
   /// Returns the registered agent whose current key has this digest. If several do, prefers the
   /// first to register with it, then the lowest ID.
@@ -104,7 +105,8 @@ struct CredentialRow: LiveRow {
 extension LiveTables {
   /// The session cutoff of each agent that has one; `before` is in Unix milliseconds.
   package static let revocationSchema = TableSchema(
-    of: RevocationRow.self, number: 88, name: "sessions_end", keyColumnCount: 1)
+    of: RevocationRow.self, number: 88, name: "sessions_end", keyColumnCount: 1,
+    residency: .resident, lifetime: .state)
 
   /// The maximum lead of a cutoff over its operation's stamp. Later cutoffs are clamped, or a
   /// Byzantine node could revoke all future sessions.

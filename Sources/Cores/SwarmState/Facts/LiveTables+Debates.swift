@@ -34,7 +34,8 @@ struct DebateEntry {
 extension LiveTables {
   /// The debate messages; `target` distinguishes an agent's critiques.
   package static let debateSchema = TableSchema(
-    of: DebateRow.self, number: 68, name: "debate_word", keyColumnCount: 5)
+    of: DebateRow.self, number: 68, name: "debate_word", keyColumnCount: 5, residency: .evictable,
+    lifetime: .question)
 
   mutating func postMessage(
     _ message: DebateMessage, _ stamp: OperationStamp, _ compact: CompactStamp,

@@ -7,15 +7,16 @@ package import Records
 /// The resulting state depends only on the set of operations. Few nodes need the whole state, and
 /// never at once, so readers derive it on demand from the rows of a space (`MemoryCore`).
 extension LiveTables {
-  /// The operations on whole spaces, and nodes' declarations of their roles.
+  /// The operations on whole spaces, and nodes' declarations of their roles. Superseded ones are
+  /// purged.
   package static let spaceFactSchema = TableSchema(
-    of: SpaceFactRow.self, number: 12, name: "space_fact", keyColumnCount: 5,
-    hasAscendingRowIDs: true)
+    of: SpaceFactRow.self, number: 12, name: "space_fact", keyColumnCount: 5, residency: .diskOnly,
+    lifetime: .state, removal: .purge, hasAscendingRowIDs: true)
 
   /// The operations on individual memories; `operation` is in the lane encoding.
   package static let memoryFactSchema = TableSchema(
     of: MemoryFactRow.self, number: 14, name: "memory_fact", keyColumnCount: 5,
-    indexes: [["memory"]], hasAscendingRowIDs: true)
+    residency: .diskOnly, lifetime: .memory, indexes: [["memory"]], hasAscendingRowIDs: true)
 
   /// The tables of operations about memories.
   package static let memoryTables = [spaceFactSchema.number, memoryFactSchema.number]
@@ -115,10 +116,8 @@ extension LiveTables {
   /// the question ID, or the request ID if there is no question.
   package static let requestRecordSchema = TableSchema(
     of: StoredRequest.self, number: 18, name: "request_record", keyColumnCount: 6,
+    residency: .diskOnly, lifetime: .period, removal: [.expiry, .purge],
     indexes: [["time"]])
-
-  /// The tables whose rows never change, and are not loaded at startup.
-  package static let diskOnlyTables = memoryTables + [requestRecordSchema.number]
 
   mutating func store(_ record: RequestRecord, _ stamp: OperationStamp, into rows: inout [Row]) {
     let row = StoredRequest(record: record, stamp: stamp).row

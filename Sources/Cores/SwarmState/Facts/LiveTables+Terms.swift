@@ -8,16 +8,19 @@ extension LiveTables {
   /// The `QuestionTerms` of questions; `type` and `mode` are enum raw values, and `tolerance` and
   /// `reward` are in millionths.
   package static let formSchema = TableSchema(
-    of: TermsRow.self, number: 64, name: "question_form", keyColumnCount: 1)
+    of: TermsRow.self, number: 64, name: "question_form", keyColumnCount: 1, residency: .unloadable,
+    lifetime: .question, parent: questionSchema)
 
   /// The policies of questions, see `QuestionPolicy`; `forfeit` is in millionths, and `words` is an
   /// encoded `QuestionWords`.
   package static let policySchema = TableSchema(
-    of: PolicyRow.self, number: 69, name: "question_policy", keyColumnCount: 1)
+    of: PolicyRow.self, number: 69, name: "question_policy", keyColumnCount: 1,
+    residency: .unloadable, lifetime: .question, parent: questionSchema)
 
   /// The aliases of ground truths, one per line.
   package static let aliasSchema = TableSchema(
-    of: AliasRow.self, number: 70, name: "resolution_alias", keyColumnCount: 2)
+    of: AliasRow.self, number: 70, name: "resolution_alias", keyColumnCount: 2,
+    residency: .unloadable, lifetime: .question, parent: resolutionSchema)
 
   /// Replaces or removes the terms and policy rows of a question.
   mutating func replaceTerms(

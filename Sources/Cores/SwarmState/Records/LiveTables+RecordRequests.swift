@@ -7,7 +7,7 @@ package import Records
 package struct DuplicateChange: LiveRow, Equatable {
   static let schema = TableSchema(
     of: DuplicateChange.self, number: 152, name: "pending_duplicate", keyColumnCount: 4,
-    isSealed: true)
+    residency: .resident, lifetime: .period, isSealed: true)
 
   package fileprivate(set) var stamp = OperationStamp.none
   var name = RecordName(collection: "", key: "")

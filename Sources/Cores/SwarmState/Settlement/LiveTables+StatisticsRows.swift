@@ -9,20 +9,24 @@ extension LiveTables {
   /// were correct. `errors` holds the `ErrorSketch` sums as zigzag varints; it is empty without
   /// errors.
   package static let topicRecordSchema = TableSchema(
-    of: TopicRecordRow.self, number: 65, name: "topic_record", keyColumnCount: 2)
+    of: TopicRecordRow.self, number: 65, name: "topic_record", keyColumnCount: 2,
+    residency: .resident, lifetime: .state)
 
   /// Recurring choice lists with ground truth: the choices' keys, how often each was correct, and
   /// the pooled confusion matrix, with one row per ground truth.
   package static let choiceListSchema = TableSchema(
-    of: ChoiceListRow.self, number: 66, name: "choice_list", keyColumnCount: 1)
+    of: ChoiceListRow.self, number: 66, name: "choice_list", keyColumnCount: 1,
+    residency: .resident, lifetime: .state)
 
   /// Each agent's confusion matrix, with one row per ground truth.
   package static let choiceTableSchema = TableSchema(
-    of: ChoiceTableRow.self, number: 67, name: "choice_table", keyColumnCount: 2)
+    of: ChoiceTableRow.self, number: 67, name: "choice_table", keyColumnCount: 2,
+    residency: .resident, lifetime: .state)
 
   /// Per agent and category, the errors on questions with a policy, see `ErrorRecord`.
   package static let errorsSchema = TableSchema(
-    of: ErrorsRow.self, number: 71, name: "topic_errors", keyColumnCount: 2)
+    of: ErrorsRow.self, number: 71, name: "topic_errors", keyColumnCount: 2, residency: .resident,
+    lifetime: .state)
 
   /// Writes the rows of changed statistics, within `budget`.
   mutating func writeStatistics(within budget: inout Int, into rows: inout [Row]) {

@@ -39,7 +39,8 @@ struct PostponedOperations {
 extension LiveTables {
   /// Postponed operations, in batches of up to 64.
   package static let postponedSchema = TableSchema(
-    of: PostponedRow.self, number: 27, name: "postponed", keyColumnCount: 2, isSealed: true)
+    of: PostponedRow.self, number: 27, name: "postponed", keyColumnCount: 2, residency: .resident,
+    lifetime: .state, isSealed: true)
 
   /// Whether any operations await their protocol version or their replay.
   package var hasPostponed: Bool { !postponed.isEmpty }

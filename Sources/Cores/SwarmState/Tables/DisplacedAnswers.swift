@@ -10,7 +10,7 @@ extension LiveTables {
   /// Rows of answers that were replaced or lost to an earlier one, by digest; node-local.
   package static let displacedAnswerSchema = TableSchema(
     of: DisplacedAnswerRow.self, number: 135, name: "displaced_answer", keyColumnCount: 2,
-    isSealed: true)
+    residency: .diskOnly, lifetime: .question, isSealed: true)
 
   /// The first protocol version under which every node keeps displaced answers.
   private static let displacedAnswerVersion: UInt16 = 7

@@ -84,7 +84,9 @@ extension TableSchema {
   /// Declares the table for a row type.
   init<Fact: LiveRow>(
     of _: Fact.Type, number: UInt16, name: String, keyColumnCount: Int,
-    indexes: [[String]] = [], isSealed: Bool = false, isGrouped: Bool = false,
+    residency: TableResidency, lifetime: TableLifetime, removal: TableRemoval? = nil,
+    parent: TableSchema? = nil, indexes: [[String]] = [], isSealed: Bool = false,
+    isGrouped: Bool = false,
     hasAscendingRowIDs: Bool = false, archive: TableSchema? = nil
   ) {
     var blank = Fact()
@@ -93,7 +95,9 @@ extension TableSchema {
     self.init(
       number: number, name: name,
       columns: columns.declarations + (isSealed ? [Column("seal", .integer)] : []),
-      keyColumnCount: keyColumnCount, indexes: indexes, isChecksummed: isSealed)
+      keyColumnCount: keyColumnCount, residency: residency, lifetime: lifetime, removal: removal,
+      indexes: indexes, isChecksummed: isSealed)
+    self.parent = parent?.number
     self.isGrouped = isGrouped
     self.hasAscendingRowIDs = hasAscendingRowIDs
     self.archive = archive?.number

@@ -141,17 +141,10 @@ extension LiveTables {
     try source.forEachRow(of: LiveTables.checksumSchema) { row in try restore(row) }
     let hasSums = rowHash.restoredChecksum != nil
     if hasSums, let storedHash = LatticeHash(rowsHash) { self.rowHash.set = storedHash }
-    var skippedTables =
-      LiveTables.evictableTables + LiveTables.diskOnlyTables + [
-        LiveTables.displacedAnswerSchema.number
-      ]
     try source.forEachRow(of: HistoryTotalsRow.schema) { try restore($0) }
     let skipsHistory = hasSums && restoration.history?.entryCount ?? .max > cachedMax ?? .max
-    if skipsHistory {
-      skippedTables += LiveTables.historyTables + [LiveTables.questionTotalsSchema.number]
-    }
     for schema in LiveTables.storedSchemas where schema.number != LiveTables.checksumSchema.number {
-      if hasSums && skippedTables.contains(schema.number) { continue }
+      if hasSums, !schema.isScannedAtStartup(skippingHistory: skipsHistory) { continue }
       try source.forEachRow(of: schema) { row in try restore(row) }
     }
     if skipsHistory {
@@ -159,7 +152,7 @@ extension LiveTables {
     }
     for index in restoration.residentQuestions {
       let question = ColumnValue.bytes(questions[Int(index)].question.bytes)
-      for table in [LiveTables.answerSchema, LiveTables.debateSchema] {
+      for table in LiveTables.evictableSchemas {
         try source.forEachRow(of: table, where: question) { try restore($0) }
       }
     }
@@ -172,7 +165,7 @@ extension LiveTables {
   }
 
   /// The tables whose rows stay in storage while their question is evicted.
-  private static let evictableTables = [answerSchema.number, debateSchema.number]
+  private static let evictableSchemas = schemas.filter { $0.residency == .evictable }
 
   /// Rejects sums that lack the checksum that is written with them.
   func requireChecksum(_ table: TableSchema) throws(RestoreError) {
@@ -196,6 +189,17 @@ extension LiveTables {
     }
     guard rowHash.restoredChecksum ?? rowHash.startupChecksum == rowHash.startupChecksum else {
       throw RestoreError(LiveTables.checksumSchema.number, .wrongHash)
+    }
+  }
+}
+
+extension TableSchema {
+  /// Whether startup reads the whole live table, given that the sums of the others are stored.
+  package func isScannedAtStartup(skippingHistory: Bool) -> Bool {
+    switch residency {
+    case .resident: true
+    case .unloadable, .cached: !skippingHistory
+    case .evictable, .diskOnly: false
     }
   }
 }

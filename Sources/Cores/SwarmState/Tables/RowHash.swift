@@ -9,7 +9,7 @@ struct RowHash {
   var set = LatticeHash()
   /// The sum of the first 64-bit words of the digests of all rows that startup reads or sums up.
   var startupChecksum: UInt64 = 0
-  /// The part of that sum from `LiveTables.historyTables`.
+  /// The part of that sum from the replicated tables that are unloadable or cached.
   var historyChecksum: UInt64 = 0
   /// The stored checksum, during a restore. `set` then comes from storage too, and is not updated.
   var restoredChecksum: UInt64?

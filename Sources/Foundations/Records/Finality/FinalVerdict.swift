@@ -13,7 +13,7 @@ package struct FinalVerdict: Hashable, Sendable {
     columns: [
       .init("subject", .bytes), .init("kind", .text), .init("phase", .text), .init("answer", .text),
       .init("supporters", .integer), .init("electorate", .integer), .init("conclusive", .integer),
-    ], keyColumnCount: 1)
+    ], keyColumnCount: 1, residency: .diskOnly, lifetime: .tombstone)
 
   /// The subject's ID.
   package let subject: [UInt8]
