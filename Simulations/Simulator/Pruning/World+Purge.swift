@@ -5,7 +5,7 @@ internal import Primitives
 internal import Records
 internal import SwarmState
 
-/// The counterpart of `PurgeDriver`, with a workload of increments and memories that are retried at
+/// The purging of `RetentionDriver`, with a workload of increments and memories that are retried at
 /// any node and after their expiry, and an operator who erases. Nodes propose every row,
 /// and wait for no absent member.
 extension World {

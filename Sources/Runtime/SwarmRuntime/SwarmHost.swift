@@ -60,7 +60,7 @@ package final class SwarmHost {
   var rescue: Rescue?
   var losses: [LossLog.Loss] = []
   var counters = SwarmCounters()
-  var retention = RetentionDriver()
+  private(set) lazy var retention = RetentionDriver(of: self)
   var arrivals = BundleArrivals()
   var fence = WriteFence()
   private var inlineBudget = InlineBudget()
@@ -123,8 +123,9 @@ package final class SwarmHost {
     memories = try MemoryReplicator(of: self, opened.stores)
     backup = BackupScheduler(of: self)
     beginRescue()
-    (retention, arrivals) = (RetentionDriver(), BundleArrivals())
-    retention.timer = loop.schedule(at: loop.now() + 1) { [weak self] in self?.tickRetention() }
+    arrivals = BundleArrivals()
+    retention = RetentionDriver(of: self)
+    retention.start()
   }
 
   /// Whether the swarm serves.

@@ -38,7 +38,7 @@ extension SwarmHost {
     if missing > 0 {
       findings.append((.behind, "this node is lagging by \(missing) bundles"))
     }
-    if let reason = exporterLag { findings.append((.exporterBehind, reason)) }
+    if let reason = retention.exporterLag { findings.append((.exporterBehind, reason)) }
     if let reason = forkedLanes { findings.append((.laneForked, reason)) }
     return findings + finalityConditions(at: now)
   }

@@ -109,7 +109,7 @@ extension SwarmHost {
     guard let stores = stores.take() else { return nil }
     if let rescue = rescue.take() { loop.cancel(rescue.timer) }
     pulls = [:]
-    retention.timer.take().map(loop.cancel)
+    retention.stop()
     return Teardown(stores: stores, stops: [backup?.stop(), memories?.stop()].compactMap(\.self))
   }
 

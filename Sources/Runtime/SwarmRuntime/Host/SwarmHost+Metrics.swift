@@ -17,7 +17,7 @@ extension SwarmHost: MetricSource {
       "Questions that retention has removed.", \.machine.tables.tombstoneCount),
     "swarmoracle_expiry_paused": Metric(
       "1 while this node proposes no expiry, after a start or a clock jump."
-    ) { $0.isExpiryPaused ? 1 : 0 },
+    ) { $0.retention.isPaused ? 1 : 0 },
     "swarmoracle_answers_hidden": Metric(
       "Commit-reveal answers that this node withholds until their questions close.",
       \.machine.answersPendingReveal),
