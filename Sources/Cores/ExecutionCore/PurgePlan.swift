@@ -9,7 +9,7 @@ internal import SwarmState
 /// memories and old settings of spaces. Proposers and execution both find due rows with it.
 package struct PurgePlan {
   /// The result of examining a row.
-  package enum Verdict { case purged, kept, tooRecent }
+  package enum Verdict: Sendable { case purged, kept, tooRecent }
 
   /// The tables whose rows can be proposed, in the order of the proposals. A row of a consultation
   /// or a memory stands for its whole subject.
