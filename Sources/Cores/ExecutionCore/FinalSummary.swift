@@ -64,7 +64,8 @@ package struct FinalSummary: Sendable {
   }
 
   mutating func setSigner(_ signer: Signer, of agent: AgentID) {
-    electorate += (signer.isElector ? 1 : 0) - (signers[agent]?.isElector == true ? 1 : 0)
+    if let old = signers[agent], old.isElector { electorate -= 1 }
+    if signer.isElector { electorate += 1 }
     signers[agent] = signer
     markChanged()
   }

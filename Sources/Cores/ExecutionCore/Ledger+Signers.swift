@@ -30,20 +30,26 @@ extension Ledger {
     number: 154, name: "panel_serial", columns: [.init("panel", .text), .init("serial", .integer)],
     keyColumnCount: 1, residency: .resident, lifetime: .state)
 
+  /// The signing context of a registration whose key the nodes hold.
+  private static let custodialContext: [UInt8] = [1]
+
   /// Returns the reason why an authentic operation does not count, if any.
   func refusal(ofSigned operation: SwarmOperation, context: [UInt8]) -> ResultCode? {
     if case .register(let body) = operation {
-      return context == [1] && body.capabilities.contains(.resolve) ? .notAllowed : nil
+      let isCustodial = context == Self.custodialContext
+      return isCustodial && body.capabilities.contains(.resolve) ? .notAllowed : nil
     }
     guard case .signed(let author?, _) = operation.signingRule else { return nil }
     guard let signer = summary.signers[author] else { return .unknownAgent }
     guard !signer.isRevoked else { return .notAllowed }
     guard case .panel(let body) = operation else { return nil }
     guard case .define(let panel) = body else {
-      return summary.panels.context(of: body) ?? context == context ? nil : .wrongContext
+      guard let expectedContext = summary.panels.context(of: body) else { return nil }
+      return context == expectedContext ? nil : .wrongContext
     }
-    return signer.isCustodial
-      ? .notAllowed : Self.serial(context) > panelSerials[panel.name] ?? 0 ? nil : .wrongContext
+    guard !signer.isCustodial else { return .notAllowed }
+    let lastSerial = panelSerials[panel.name] ?? 0
+    return Self.serial(context) > lastSerial ? nil : .wrongContext
   }
 
   /// Applies an accepted operation to the tables of signed swarms.
@@ -51,14 +57,17 @@ extension Ledger {
     switch operation {
     case .register(let body):
       update(body.agent) {
-        $0 = Signer(isCustodial: context == [1], mayAnswer: body.capabilities.contains(.answer))
+        $0 = Signer(
+          isCustodial: context == Self.custodialContext,
+          mayAnswer: body.capabilities.contains(.answer))
       }
     case .revoke(let body): update(body.agent) { $0?.isRevoked = true }
     case .panel(.define(let panel)):
       let serial = Self.serial(context)
       panelSerials[panel.name] = serial
       put(Row(Ledger.serialSchema, [.text(panel.name), .integer(Int64(bitPattern: serial))]))
-      if serial > summary.signers[panel.owner]?.serial ?? 0 {
+      let highestSerial = summary.signers[panel.owner]?.serial ?? 0
+      if serial > highestSerial {
         update(panel.owner) { $0?.serial = serial }
       }
     case .answer(let posting): recordSpelling(of: posting, isFirst: true)
@@ -72,7 +81,8 @@ extension Ledger {
 
   /// Whether only the agent itself can have signed its statements, and they still count.
   func signsForItself(_ agent: AgentID) -> Bool {
-    summary.signers[agent].map { !$0.isCustodial && !$0.isRevoked } ?? false
+    guard let signer = summary.signers[agent] else { return false }
+    return !signer.isCustodial && !signer.isRevoked
   }
 
   mutating func restoreSigner(_ columns: FinalColumns) throws(RestoreError) {

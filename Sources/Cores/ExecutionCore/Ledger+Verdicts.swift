@@ -26,7 +26,7 @@ extension Ledger {
     ], keyColumnCount: 2, residency: .resident, lifetime: .state)
 
   mutating func recordSpelling(of posting: AnswerPosting, isFirst: Bool) {
-    guard tables.question(posting.question)?.choices.isEmpty == true,
+    guard let question = tables.question(posting.question), question.choices.isEmpty,
       let key = isFirst ? tables.answerKey(posting.question, posting.agent) : posting.key,
       key.isVote
     else { return }
@@ -43,7 +43,8 @@ extension Ledger {
   mutating func restoreSpelling(_ columns: FinalColumns) throws(RestoreError) {
     try columns.expect(Ledger.spellingSchema)
     guard case .text(let text) = columns.row[3] else { throw columns.badValue(3) }
-    let (question, digest): (QuestionID, Digest) = try (columns.identifier(0), columns.digest(1))
+    let question: QuestionID = try columns.identifier(0)
+    let digest = try columns.digest(1)
     spellings[question, default: ChunkedMap()][digest] = try Spelling(
       key: columns.identifier(2), text: text, count: columns.count(4))
   }
@@ -51,13 +52,15 @@ extension Ledger {
   /// Writes the verdict of a question that has just ended.
   mutating func putVerdict(on index: Int, leader: AnswerKey?) {
     guard isSigned else { return }
-    let (question, phase) = (questions[index].question, questions[index].lifecycle.phase)
+    let question = questions[index].question
+    let phase = questions[index].lifecycle.phase
     var verdict = FinalVerdict(
       on: question.bytes, .question, phase: phase.name, electorate: summary.electorate)
     var best: Spelling?
     let wordings = spellings.removeValue(forKey: question) ?? ChunkedMap()
     for (digest, spelling) in wordings {
-      if spelling.key == leader, spelling.count > best?.count ?? -1 { best = spelling }
+      let bestCount = best?.count ?? -1
+      if spelling.key == leader, spelling.count > bestCount { best = spelling }
       put(
         Row(removing: [.bytes(question.bytes), .bytes(digest.bytes)], from: Ledger.spellingSchema))
     }
@@ -74,7 +77,8 @@ extension Ledger {
   /// Writes the verdict of a consultation that has just ended.
   mutating func putVerdict(on consultation: Consultation) {
     guard isSigned else { return }
-    let (members, procedure) = (consultation.panel.members, consultation.request.procedure)
+    let members = consultation.panel.members
+    let procedure = consultation.request.procedure
     var verdict = FinalVerdict(
       on: consultation.request.id.bytes, .consultation,
       phase: consultation.winner == nil ? "failed" : "decided", electorate: members.count)
@@ -87,14 +91,16 @@ extension Ledger {
         $0.value == winner.value && consultation.keys(of: $0)?.action == action
           && signsForItself($0.member)
       }
-      (verdict.answer, verdict.supporters) = (winner.text.digest.hexadecimal, supporters.count)
-      let isVote = consultation.isAdaptive || procedure.rule == .vote && procedure.rounds == 0
+      verdict.answer = winner.text.digest.hexadecimal
+      verdict.supporters = supporters.count
+      let isSingleVote = procedure.rule == .vote && procedure.rounds == 0
+      let isVote = consultation.isAdaptive || isSingleVote
       // An adaptive result depends on track records, which a node can bias.
       let isComplete =
         !consultation.isAdaptive && members.allSatisfy(signsForItself)
         && consultation.steps.allSatisfy(\.missing.isEmpty)
-      verdict.isConclusive =
-        isComplete || isVote && verdict.hasMajority && supporters.contains(winner)
+      let wonByMajority = isVote && verdict.hasMajority && supporters.contains(winner)
+      verdict.isConclusive = isComplete || wonByMajority
     }
     put(verdict.row)
   }
