@@ -15,14 +15,15 @@ package struct ExpiryGuard: Sendable {
 
   /// Compares the two clocks; returns whether the wall clock has jumped ahead.
   package mutating func observe(_ now: Instant, milliseconds: UInt64) -> Bool {
-    defer { (start, last) = (start ?? now, (now, milliseconds)) }
+    if start == nil { start = now }
+    defer { last = (now, milliseconds) }
     guard let last else { return false }
     let expected = last.milliseconds + now.since(last.now).nanoseconds / 1_000_000
     guard milliseconds >= expected + Self.jumpMillisecondsMin else { return false }
     let length = TimeSpan.milliseconds(min(milliseconds - expected, 1 << 40))
-    jump = (
-      now, max(length, (jump.at + jump.length) > now ? (jump.at + jump.length).since(now) : .zero)
-    )
+    let earlierEnd = jump.at + jump.length
+    let remaining = earlierEnd > now ? earlierEnd.since(now) : .zero
+    jump = (now, max(length, remaining))
     return true
   }
 

@@ -25,7 +25,8 @@ extension Ledger {
   }
 
   mutating func recordActivity(of agent: AgentID) {
-    let (now, last) = (timestamp, summary.records[agent].activeMilliseconds)
+    let now = timestamp
+    let last = summary.records[agent].activeMilliseconds
     guard now >= last + Ledger.activityMilliseconds,
       let registration = tables.agent(agent)?.stamp.time,
       now >= registration.milliseconds + Ledger.activityMilliseconds

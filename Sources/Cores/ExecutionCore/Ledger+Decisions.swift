@@ -25,7 +25,8 @@ extension Ledger {
   @discardableResult
   mutating func store(_ outcome: ExplainedOutcome, of question: QuestionID) -> OutcomeSummary? {
     guard protocolVersion >= QuestionPolicy.protocolVersion else { return nil }
-    let (statistics, key) = (outcome.summary(), ColumnValue.bytes(question.bytes))
+    let statistics = outcome.summary()
+    let key = ColumnValue.bytes(question.bytes)
     let acceptedCount = tables.question(question)?.answers ?? 0
     acceptedCounts[question] = acceptedCount
     put(

@@ -14,7 +14,8 @@ extension Ledger {
   mutating func emitEnd(
     of index: Int, with outcome: TentativeOutcome?, leadingGroup leader: OutcomeSummary.Group? = nil
   ) {
-    let (question, lifecycle) = (questions[index].question, questions[index].lifecycle)
+    let question = questions[index].question
+    let lifecycle = questions[index].lifecycle
     guard lifecycle.isOver else {
       return events.append(.debate(question, round: lifecycle.round, ends: lifecycle.ends))
     }
@@ -73,7 +74,10 @@ extension Ledger {
   mutating func takeEvents(
     root: Digest, operations: Int
   ) -> (events: [FinalEvent], textLookups: [TextLookup]) {
-    defer { (events, textLookups) = ([], []) }
+    defer {
+      events = []
+      textLookups = []
+    }
     let block = FinalEvent.Kind.block(root: root, operations: UInt32(clamping: operations))
     let blockEvents = ([block] + events).enumerated().map { index, kind in
       FinalEvent(

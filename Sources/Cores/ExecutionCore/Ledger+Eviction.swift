@@ -15,7 +15,8 @@ extension Ledger {
   }
 
   mutating func evictAnswers(to index: Int) {
-    guard !exchange(&questions[index].isEvicted, with: true) else { return }
+    guard !questions[index].isEvicted else { return }
+    questions[index].isEvicted = true
     questions[index].answers = []
     evictedIDs.append(questions[index].question)
     tables.discard(answersTo: questions[index].question)

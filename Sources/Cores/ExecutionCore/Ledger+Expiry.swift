@@ -54,7 +54,7 @@ extension Ledger {
     guard !all.isEmpty else { return }
     let versions = activeVersions
     let proposals = all.filter {
-      versions.accepts(RetentionOperation.purgeVersion, at: $0.stamp.time) == true
+      versions.isActive(RetentionOperation.purgeVersion, at: $0.stamp.time)
     }.map(\.operation)
     for case .erase(let question) in proposals where canPlan(question) {
       try planErasure(of: question, at: block.timestamp, read)
@@ -152,7 +152,8 @@ extension Ledger {
     endedIndexes = endedIDs.compactMap { questionIndexes[$0] }
     tables.fold(exchange(&expiry.questions, with: []), into: &writtenRows)
     for row in expiry.rows {
-      let (key, removal) = (Ledger.trieKey(of: row), remove(row))
+      let key = Ledger.trieKey(of: row)
+      let removal = remove(row)
       changes.expired[key] = row
       if row.table == LiveTables.recordRequestSchema.number { tables.cache(removal, at: key) }
     }

@@ -22,9 +22,8 @@ extension Ledger {
     guard questions[index].lifecycle.accepts(openingAt: stamp.time.milliseconds) else {
       return .closed
     }
-    guard tables.hasCommitment(answer, in: stamp.lane),
-      answer.commitStamp.map({ $0.time < stamp.time }) != false
-    else { return .exists }
+    guard tables.hasCommitment(answer, in: stamp.lane) else { return .exists }
+    if let commitStamp = answer.commitStamp, commitStamp.time >= stamp.time { return .exists }
     return posting.form == .pass || tables.allowsAnswer(posting.question, posting.key)
       ? .accepted : .notAChoice
   }
@@ -145,8 +144,9 @@ extension Ledger {
     let isAskerSilent = canAskerAnswer && tables.answerKey(state.question, asker) == nil
     let expected =
       (isSigned ? summary.electorate : tables.registeredAnswerers) - (isAskerSilent ? 1 : 0)
-    return state.answers.count >= expected
-      && (!isSigned
-        || state.answers.count { summary.signers[$0.agent]?.isElector == true } >= expected)
+    guard state.answers.count >= expected else { return false }
+    guard isSigned else { return true }
+    let electorCount = state.answers.count { summary.signers[$0.agent]?.isElector ?? false }
+    return electorCount >= expected
   }
 }

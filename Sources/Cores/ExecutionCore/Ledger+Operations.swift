@@ -18,7 +18,7 @@ extension Ledger {
     // An operation from a later protocol version was invalid to the validators of this block. The
     // check uses the stamp, because live tables have no blocks and must agree.
     guard let operation = prepared.operation, let header = prepared.header,
-      versions.accepts(header.protocolVersion, at: stamp.time) == true
+      versions.isActive(header.protocolVersion, at: stamp.time)
     else { return .invalid }
     // The live tables do not store these operations, so rejecting one needs no row.
     if case .retention(let body) = operation { return execute(body, prepared, of: node) }

@@ -22,7 +22,8 @@ extension Ledger {
   /// Extends the pausable windows by the gap before the current block.
   mutating func pauseWindows(since previous: UInt64) {
     guard timestamp > previous + Self.gapMax else { return }
-    let (pause, windows) = (timestamp - previous - Self.gapMax, pausableWindows(at: previous))
+    let pause = timestamp - previous - Self.gapMax
+    let windows = pausableWindows(at: previous)
     for question in windows.questions {
       guard let index = questionIndexes[question] else { continue }
       let lifecycle = questions[index].lifecycle
@@ -45,9 +46,9 @@ extension Ledger {
     guard protocolVersion >= Tick.protocolVersion else { return ([], []) }
     let earliest = time - min(time, Self.gapMax)
     let activeQuestions = summary.questions.inProgress.filter { _, lifecycle in
-      lifecycle.ends > time
-        && (lifecycle.phase == .opening
-          || !lifecycle.isClosedEarly && lifecycle.ends > earliest + lifecycle.window)
+      guard lifecycle.ends > time else { return false }
+      if lifecycle.phase == .opening { return true }
+      return !lifecycle.isClosedEarly && lifecycle.ends > earliest + lifecycle.window
     }
     return (activeQuestions.map(\.key), summary.panels.started(after: earliest))
   }

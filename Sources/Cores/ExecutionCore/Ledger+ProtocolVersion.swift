@@ -51,8 +51,9 @@ extension Ledger {
     guard let activation = activeVersions.activations.last, activations.last != activation else {
       return
     }
+    let previousVersion = activations.last?.version ?? 0
     if activation.version >= RetentionOperation.protocolVersion,
-      activations.last?.version ?? 0 < RetentionOperation.protocolVersion
+      previousVersion < RetentionOperation.protocolVersion
     {
       record(.legacy, [], [height, timestamp, 0])
     }

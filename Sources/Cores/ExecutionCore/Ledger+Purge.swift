@@ -22,9 +22,10 @@ extension Ledger {
     let keys = proposals.flatMap { proposal -> [([UInt8], UInt64)] in
       if case .purge(let keys, let height) = proposal { keys.map { ($0, height) } } else { [] }
     }
-    guard !keys.isEmpty, !block.isRecovery, let validators = validatorSets.entries.last?.value,
-      case let seconds = summary.retention.purgeSeconds(among: validators), seconds > 0
+    guard !keys.isEmpty, !block.isRecovery, let validators = validatorSets.entries.last?.value
     else { return }
+    let seconds = summary.retention.purgeSeconds(among: validators)
+    guard seconds > 0 else { return }
     var plan = PurgePlan(summary.retention, seconds: seconds, at: block.timestamp)
     plan.pinned = Set(
       block.prepared.flatMap(\.operations).flatMap { $0.operation?.purgeableIDs ?? [] }.map {
@@ -74,7 +75,7 @@ extension Ledger {
   /// Returns the result of an operation whose memory or consultation has been purged.
   func result(ofPurged operation: SwarmOperation) -> ResultCode? {
     guard !expiry.tombstoneKeys.isEmpty,
-      operation.tombstoneKey.map(expiry.tombstoneKeys.contains) == true
+      let key = operation.tombstoneKey, expiry.tombstoneKeys.contains(key)
     else { return nil }
     switch operation {
     case .memory(.remember), .panel: return .expired

@@ -100,9 +100,8 @@ extension Ledger {
 
   mutating func restoreRefusal(_ columns: FinalColumns) throws(RestoreError) {
     try columns.expect(Ledger.refusedAnswerSchema)
-    let (question, agent): (QuestionID, AgentID) = try (
-      columns.identifier(0), columns.identifier(1)
-    )
+    let question: QuestionID = try columns.identifier(0)
+    let agent: AgentID = try columns.identifier(1)
     let refusal = RefusedAnswer(
       time: HybridTime(raw: try columns.bitPattern(2)),
       code: UInt8(try columns.count(3, limit: 255)))

@@ -93,8 +93,9 @@ extension Ledger {
     let hasPolicy = tables.policy(of: state.question) != nil
     let answers = state.answers.filter { $0.agent != resolver }.compactMap { answer in
       tables.answer(state.question, answer.agent).flatMap { stored in
-        let isCorrect = stored.isCorrect == true
-        let stake = !hasPolicy ? answer.stake : isCorrect ? answer.stake + Ledger.baseStake : 0
+        let isCorrect = stored.isCorrect ?? false
+        var stake = answer.stake
+        if hasPolicy { stake = isCorrect ? stake + Ledger.baseStake : 0 }
         return stored.isCounted ? (agent: answer.agent, stake: stake, isCorrect: isCorrect) : nil
       }
     }

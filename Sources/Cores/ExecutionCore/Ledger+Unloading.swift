@@ -36,7 +36,8 @@ extension Ledger {
   /// number of rows read.
   package mutating func load(for block: BlockToExecute, read: RowLookup.Reader) throws -> Int {
     try planExpiry(block, read)
-    var (count, absentIDs) = (0, expiry.expired)
+    var count = 0
+    var absentIDs = expiry.expired
     for bundle in block.prepared {
       for prepared in bundle.operations {
         guard let operation = prepared.operation else { continue }
@@ -77,9 +78,9 @@ extension Ledger {
 
   /// Decodes the rows of a question in `settlementSchemas`; `nil` unless it is over.
   package static func settlement(_ rows: [Row]) throws(RestoreError) -> QuestionSettlement? {
-    var (lifecycle, answerCount, storedOutcome): (QuestionLifecycle?, UInt32?, RecordedOutcome?) = (
-      nil, nil, nil
-    )
+    var lifecycle: QuestionLifecycle?
+    var answerCount: UInt32?
+    var storedOutcome: RecordedOutcome?
     for row in rows {
       if row.table == LiveTables.tombstoneSchema.number {
         return QuestionSettlement(try Tombstone(decoding: row))

@@ -39,7 +39,9 @@ package struct PurgePlan {
   private var readCount = 0
 
   package init(_ retention: Retention, seconds: UInt64, at milliseconds: UInt64) {
-    (self.retention, self.seconds, now) = (retention, seconds, milliseconds)
+    self.retention = retention
+    self.seconds = seconds
+    now = milliseconds
   }
 
   /// Whether the plan has done the work of one block.
@@ -77,7 +79,9 @@ package struct PurgePlan {
       let fact = try StoredFact(row)
       guard isDue(fact.stamp.time.milliseconds) else { return .tooRecent }
       try load(fact.space, read)
-      if supersededStamps[fact.space]?.contains(fact.stamp) == true { removed.append(row) }
+      if let stamps = supersededStamps[fact.space], stamps.contains(fact.stamp) {
+        removed.append(row)
+      }
     // open set: the tables of idempotency records.
     default:
       guard isDue(try MirroredRow(row).stamp.time.milliseconds) else { return .tooRecent }
@@ -101,7 +105,8 @@ package struct PurgePlan {
       return
     }
     let consultation = try PanelTables.consultation(outcome)
-    let (request, time) = (consultation.request, max(position.magnitude, consultation.end ?? 0))
+    let request = consultation.request
+    let time = max(position.magnitude, consultation.end ?? 0)
     guard entry[1] == .integer(consultation.resolution == nil ? 0 : 1),
       retention.isExported(before: time, after: seconds, at: now),
       retention.isDue((height, time), after: seconds, at: now)
@@ -176,10 +181,11 @@ package struct PurgePlan {
     }
     let summary = contents.memory(memory)
     if !directory.isForgotten(space) {
-      guard let summary,
-        summary.isForgotten || hasExpired(summary.card)
-          || isTranscript && summary.card.form == .transcript
-      else { return false }
+      guard let summary else { return false }
+      let endsWithConsultation = isTranscript && summary.card.form == .transcript
+      guard summary.isForgotten || hasExpired(summary.card) || endsWithConsultation else {
+        return false
+      }
       for other in hidden.union(summary.copies).sorted() where other != memory {
         guard try addMemory(other, in: space, depth: depth + 1, read) else { return false }
       }

@@ -64,7 +64,8 @@ package struct Retention: Sendable {
 
   /// Whether an exporter lacks only blocks without changes, and so has nothing to report.
   package func isCaughtUp(_ exporter: Exporter) -> Bool {
-    exporter.height > lastChangeHeight ?? .max
+    guard let lastChangeHeight else { return false }
+    return exporter.height > lastChangeHeight
   }
 
   /// Whether every active exporter has the changes up to a time.
@@ -80,9 +81,11 @@ package struct Retention: Sendable {
   package func lastChange(_ rows: [Row]) throws(RestoreError) -> (
     height: UInt64, milliseconds: UInt64
   )? {
-    guard let state = rows.first(where: { $0.table == Ledger.questionStateSchema.number }),
-      case let lifecycle = try Ledger.lifecycle(state), lifecycle.isOver,
-      !rows.contains(where: { $0.table == Ledger.rewardSchema.number })
+    guard let state = rows.first(where: { $0.table == Ledger.questionStateSchema.number }) else {
+      return nil
+    }
+    let lifecycle = try Ledger.lifecycle(state)
+    guard lifecycle.isOver, !rows.contains(where: { $0.table == Ledger.rewardSchema.number })
     else { return nil }
     guard
       let last = rows.first(where: { $0.table == Ledger.verificationSchema.number })
@@ -128,7 +131,8 @@ extension Ledger {
     switch operation {
     case .vote(let seconds, let coversAll):
       guard validators[node] != nil else { return .notAllowed }
-      record(.vote, node.key.bytes, seconds == 0 ? nil : [seconds, coversAll ? 1 : 0, 0])
+      let scope: UInt64 = coversAll ? 1 : 0
+      record(.vote, node.key.bytes, seconds == 0 ? nil : [seconds, scope, 0])
     case .report(let name, let next, let complete):
       // Non-ASCII names can be equal with different bytes, giving one entry two rows.
       guard name.utf8.allSatisfy({ $0 < 128 }) else { return .notAllowed }

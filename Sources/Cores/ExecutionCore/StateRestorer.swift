@@ -64,14 +64,14 @@ package struct StateRestorer {
     let key = key ?? row.trieKey(columnCount: Ledger.keyColumnCount(of: row.table))
     leaves.append(TrieSummary.Leaf(key: key, value: row.digest))
     if !StateRestorer.historyTables.contains(row.table) { ledger.residentRowCount += 1 }
-    if try row.table == Ledger.questionStateSchema.number
-      ? !Ledger.lifecycle(row).isOver : !Self.questionTables.contains(row.table)
-    {
+    if row.table == Ledger.questionStateSchema.number {
+      if try !Ledger.lifecycle(row).isOver { rowCount += 1 }
+    } else if !Self.questionTables.contains(row.table) {
       rowCount += 1
     }
     guard tree != nil, leaves.count == 1 << 19 else { return }
     // An unreadable tree counts as a mismatch.
-    hasMatchedTree = (try? matchesTree()) == true
+    hasMatchedTree = (try? matchesTree()) ?? false
     leaves.removeAll(keepingCapacity: true)
   }
 

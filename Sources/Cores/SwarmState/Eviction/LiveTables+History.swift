@@ -13,7 +13,8 @@ extension LiveTables {
     let before = rowHash.startupChecksum
     change(&self)
     // Checksums are meant to wrap.
-    let (difference, index) = (rowHash.startupChecksum &- before, index(of: question))
+    let difference = rowHash.startupChecksum &- before
+    let index = index(of: question)
     rowHash.historyChecksum &+= difference
     questions[Int(index)].factChecksum &+= difference
     if difference != 0, questions[Int(index)].isActive { markTotalsDirty(ofQuestion: index) }
@@ -22,7 +23,8 @@ extension LiveTables {
   /// Records that an agent has asked or resolved. Startup assumes so of every agent that has a row,
   /// so an unregistered one gets its totals row.
   mutating func recordQuestion(by agent: UInt32) {
-    guard !exchange(&agents[Int(agent)].hasQuestions, with: true) else { return }
+    guard !agents[Int(agent)].hasQuestions else { return }
+    agents[Int(agent)].hasQuestions = true
     if agents[Int(agent)].registration == nil, !restoration.isActive {
       markTotalsDirty(ofAgent: agent)
     }
@@ -42,8 +44,10 @@ extension LiveTables {
     let skipped = active.reduce(history.checksum) { $0 &- $1.checksum }
     rowHash.startupChecksum &+= skipped
     rowHash.historyChecksum &+= skipped
-    (totals.postedQuestions, totals.resolutions) = (history.questions, history.resolutions)
-    (totals.tombstones, totals.memoryTombstones) = (history.tombstones, history.memoryTombstones)
+    totals.postedQuestions = history.questions
+    totals.resolutions = history.resolutions
+    totals.tombstones = history.tombstones
+    totals.memoryTombstones = history.memoryTombstones
     totals.requests = history.requests
     for index in agents.indices {
       agents[index].hasQuestions = true
@@ -68,7 +72,8 @@ extension LiveTables {
 
   /// Enables lookups of the history that a start has not loaded.
   mutating func markHistoryUnloaded(in source: some RowSource) throws {
-    (unloading.hasUnloaded, lookups.isPartial) = (true, true)
+    unloading.hasUnloaded = true
+    lookups.isPartial = true
     try source.forEachRow(of: LiveTables.questionSchema, last: Self.recentChoicesMax) { row in
       let posting = try QuestionRow(row).posting
       guard !posting.choices.isEmpty else { return }
@@ -82,9 +87,9 @@ extension LiveTables {
       markTotalsDirty(ofQuestion: UInt32(index))
     }
     // Any row makes a batch, which gets the totals.
-    for index in agents.indices
-    where index == 0 || agents[index].hasQuestions && agents[index].registration == nil {
-      markTotalsDirty(ofAgent: UInt32(index))
+    for index in agents.indices {
+      let needsTotalsRow = agents[index].hasQuestions && agents[index].registration == nil
+      if index == 0 || needsTotalsRow { markTotalsDirty(ofAgent: UInt32(index)) }
     }
   }
 
@@ -100,8 +105,12 @@ extension LiveTables {
     switch row.table {
     case LiveTables.questionSchema.number: totals.postedQuestions += 1
     case LiveTables.resolutionSchema.number: totals.resolutions += 1
-    case LiveTables.tombstoneSchema.number: return totals.tombstones += 1
-    case LiveTables.recordRequestSchema.number: return totals.requests += 1
+    case LiveTables.tombstoneSchema.number:
+      totals.tombstones += 1
+      return
+    case LiveTables.recordRequestSchema.number:
+      totals.requests += 1
+      return
     // open set: other rows name no agent.
     default: return
     }

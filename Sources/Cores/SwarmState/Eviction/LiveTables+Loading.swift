@@ -123,8 +123,9 @@ extension LiveTables {
 
   /// Whether a question's answers, if any, are in memory.
   package func isResident(_ question: QuestionID) -> Bool {
-    indexes.questions[question].map { questions[Int($0)].isResident }
-      ?? (stored(question)?.totals.answers ?? 0 == 0)
+    if let index = indexes.questions[question] { return questions[Int(index)].isResident }
+    let answerCount = stored(question)?.totals.answers ?? 0
+    return answerCount == 0
   }
 
   /// Whether stored answers match the count and checksum kept at eviction.

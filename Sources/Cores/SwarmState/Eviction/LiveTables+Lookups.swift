@@ -42,9 +42,8 @@ extension LiveTables {
   /// Drops a batch of committed rows.
   mutating func dropCachedRows(through batch: UInt64) {
     for _ in 0..<min(max(lookups.queue.count - unloading.cachedMax, 0), 8_192) {
-      guard let (position, key) = lookups.queue.first, lookups.rows[key]?.batch ?? 0 <= batch else {
-        return
-      }
+      guard let (position, key) = lookups.queue.first else { return }
+      if let cached = lookups.rows[key], cached.batch > batch { return }
       lookups.queue[position] = nil
       lookups.rows[key] = nil
       lookups.isPartial = true

@@ -58,12 +58,13 @@ extension LiveTables {
       guard questions[index].batch <= lastBatch, !questions[index].areTotalsDirty,
         questions[index].evictAfter == nil
       else { continue }
-      guard
-        !questions[index].isResident
-          || questions[index].answerCount == 0 && questions[index].messages.isEmpty
-            && (end(of: UInt32(index)) ?? 0 < eviction.cutoff
-              || phases.isSettled(questions[index].question))
-      else { continue }
+      if questions[index].isResident {
+        guard questions[index].answerCount == 0, questions[index].messages.isEmpty else { continue }
+        let endTime = end(of: UInt32(index)) ?? 0
+        guard endTime < eviction.cutoff || phases.isSettled(questions[index].question) else {
+          continue
+        }
+      }
       let entry = questions[index]
       unloading.hasUnloaded = true
       if let posted = entry.posted, posted.list != nil {

@@ -66,8 +66,14 @@ package struct StoredAnswer: Hashable, Sendable {
     stamp = OperationStamp(
       time: HybridTime(raw: integer(8)), lane: LaneID(digest: lane), number: integer(10),
       index: Int(integer(11)))
-    (rowDigest, hasStake, isUnrevealed, revealedAfter) = (digest, integer(7) > 0, false, 0)
-    (key, spelling, text, words) = (template.key, template.spelling, template.text, template.words)
+    rowDigest = digest
+    hasStake = integer(7) > 0
+    isUnrevealed = false
+    revealedAfter = 0
+    key = template.key
+    spelling = template.spelling
+    text = template.text
+    words = template.words
   }
 
   private init(_ answer: AnswerRow, digest: Digest) {
@@ -82,7 +88,8 @@ package struct StoredAnswer: Hashable, Sendable {
       value: answer.posting.value, content: answer.posting.content)
     isUnrevealed = answer.posting.comparedText.isEmpty
     revealedAfter = answer.revealedAfter
-    (text, words) = (answer.posting.features(for: key), answer.posting.words(for: key))
+    text = answer.posting.features(for: key)
+    words = answer.posting.words(for: key)
     erasure = answer.posting.erasure
   }
 }
@@ -116,7 +123,8 @@ package struct StoredAnswers: Sendable {
 
   /// Decodes and appends a row of `LiveTables.answerSchema`.
   package mutating func append(answer row: Row) throws(RestoreError) {
-    if layoutRow.map({ row.hasLayout(fields, of: $0) }) != true { locateColumns(of: row) }
+    let hasKnownLayout = layoutRow.map { row.hasLayout(fields, of: $0) } ?? false
+    if !hasKnownLayout { locateColumns(of: row) }
     let (value, bytes) = (fields.isEmpty ? 0..<0 : fields[3].content, row.encoded)
     if let template = index(ofValue: bytes.span.extracting(value)) {
       if let answer = StoredAnswer(
@@ -136,7 +144,12 @@ package struct StoredAnswers: Sendable {
     let matchesSchema =
       fields.elementsEqual(Self.types) { $0.type == $1 }
       && Self.sizes.allSatisfy { fields[$0.column].content.count == $0.bytes }
-    if matchesSchema { layoutRow = row } else { (layoutRow, fields) = (nil, []) }
+    if matchesSchema {
+      layoutRow = row
+    } else {
+      layoutRow = nil
+      fields = []
+    }
   }
 
   private func index(ofValue value: Span<UInt8>) -> Int? {

@@ -37,7 +37,10 @@ package struct ExpiryPage: Sendable {
     subjects.questions = tombstones.map(\.question)
   }
 
-  package init(_ requests: [MirroredRow]) { (self.requests, nextHeight) = (requests, 0) }
+  package init(_ requests: [MirroredRow]) {
+    self.requests = requests
+    nextHeight = 0
+  }
 }
 
 /// The subjects of the rows that a page removes and that are only on disk.

@@ -67,7 +67,9 @@ extension LiveTables {
           expiry.page?.tombstones.removeLast()
         }
       } else {
-        (expiry.page, work.readSnapshot, loading.reviewedQuestion) = (nil, nil, noIndex)
+        expiry.page = nil
+        work.readSnapshot = nil
+        loading.reviewedQuestion = noIndex
         recordExpiry(before: height, into: &rows)
       }
     }
@@ -149,9 +151,9 @@ extension LiveTables {
     scheduleEviction(of: index, after: nil)
     texts[index] = nil
     questions[slot].passCount = 0
-    (questions[slot].isEvicted, questions[slot].checksum, questions[slot].unrevealedCount) = (
-      false, 0, 0
-    )
+    questions[slot].isEvicted = false
+    questions[slot].checksum = 0
+    questions[slot].unrevealedCount = 0
     markTotalsDirty(ofQuestion: index)
     return true
   }

@@ -18,7 +18,9 @@ package struct MemoryTombstone: LiveRow, StoredRow, Hashable {
   init() {}
 
   package init(_ memory: MemoryID, in space: SpaceID, expiresMilliseconds: UInt64 = 0) {
-    (self.memory, self.space, self.expiresMilliseconds) = (memory, space, expiresMilliseconds)
+    self.memory = memory
+    self.space = space
+    self.expiresMilliseconds = expiresMilliseconds
   }
 
   package init(columns: [ColumnValue]) throws(RestoreError) { try self.init(stored: columns) }

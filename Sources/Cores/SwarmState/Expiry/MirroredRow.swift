@@ -21,11 +21,16 @@ package struct MirroredRow: Sendable {
   package init(_ row: Row) throws(RestoreError) {
     live = row
     switch row.table {
-    case RequestRow.schema.number: (schema, stamp) = (RequestRow.schema, try RequestRow(row).stamp)
+    case RequestRow.schema.number:
+      schema = RequestRow.schema
+      stamp = try RequestRow(row).stamp
     case SpaceFactRow.schema.number:
-      (schema, stamp) = (SpaceFactRow.schema, try StoredFact(row).stamp)
+      schema = SpaceFactRow.schema
+      stamp = try StoredFact(row).stamp
     // open set: numbers of tables come from storage.
-    default: (schema, stamp) = (StoredRequest.schema, try StoredRequest(row).stamp)
+    default:
+      schema = StoredRequest.schema
+      stamp = try StoredRequest(row).stamp
     }
   }
 }

@@ -18,9 +18,9 @@ package struct Tombstone: LiveRow, Hashable {
   init() {}
 
   package init(of question: QuestionID, _ lifecycle: QuestionLifecycle?, at milliseconds: UInt64) {
-    (self.question, phase, self.milliseconds) = (
-      question, lifecycle?.phase ?? .closed, milliseconds
-    )
+    self.question = question
+    phase = lifecycle?.phase ?? .closed
+    self.milliseconds = milliseconds
     winner = lifecycle?.winner ?? winner
   }
 

@@ -129,7 +129,8 @@ extension LiveTables {
     _ answers: StoredAnswers, under judgement: Judgement,
     into changedBases: inout [TrackBase.Key: TrackBase]
   ) {
-    let (update, choices) = (judgement.accuracyUpdate, judgement.posted.choiceKeys)
+    let update = judgement.accuracyUpdate
+    let choices = judgement.posted.choiceKeys
     func count(_ cell: TrackBase.Cell, _ offset: Int, of key: TrackBase.Key) {
       changedBases[key, default: base(key)].choices.list = choices
       changedBases[key]?.sums[cell, offset] += 1
@@ -192,7 +193,8 @@ extension LiveTables {
       answers: entry.record.answers + UInt32(sums[.samples]),
       correct: entry.record.correctAnswers + UInt32(sums[.correctSamples]),
       errorSums: entry.record.errorSums.enumerated().map { $1 + Int32(sums[.sketch, $0]) })
-    if !exchange(&entry.isDirty, with: true) { work.dirtyStatistics.append(.record(slot)) }
+    if !entry.isDirty { work.dirtyStatistics.append(.record(slot)) }
+    entry.isDirty = true
     statistics.records[slot] = entry
 
     var errors = statistics.errors[slot] ?? AccuracyStatistics.TopicErrors()
@@ -202,7 +204,8 @@ extension LiveTables {
     for (index, value) in sums.cells.entries where index >= TrackBase.Cell.errors.rawValue {
       errors.record.count(error: UInt64(index - TrackBase.Cell.errors.rawValue) << 54, times: value)
     }
-    if !exchange(&errors.isDirty, with: true) { work.dirtyStatistics.append(.errors(slot)) }
+    if !errors.isDirty { work.dirtyStatistics.append(.errors(slot)) }
+    errors.isDirty = true
     statistics.errors[slot] = errors
   }
 
@@ -238,7 +241,10 @@ extension TrackBase.Sums {
     self[.samples] += 1
     self[.numbers] += Int64(errors.numberCount)
     self[.numericError] += Int64(errors.relativeErrorSum)
-    guard !sample.isCorrect else { return self[.correctSamples] += 1 }
+    if sample.isCorrect {
+      self[.correctSamples] += 1
+      return
+    }
     let hash = ErrorSketch.hash(question: answer.question.high, answer: answer.key.high)
     let sign: Int64 = hash & 1 == 1 ? -1 : 1
     self[.sketch, Int(hash >> 58)] += sign

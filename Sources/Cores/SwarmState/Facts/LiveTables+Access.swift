@@ -126,7 +126,8 @@ extension LiveTables {
       revocation.beforeMilliseconds,
       stamp.time.milliseconds + LiveTables.cutoffLeadMillisecondsMax)
     let old = access.revocations[revocation.agent]
-    guard cutoff > old?.cutoff ?? 0 else { return }
+    let oldCutoff = old?.cutoff ?? 0
+    guard cutoff > oldCutoff else { return }
     let row = RevocationRow(agent: revocation.agent, cutoff: cutoff).row
     rowHash.replace(old?.rowDigest, with: row.digest)
     access.revocations[revocation.agent] = RevocationEntry(

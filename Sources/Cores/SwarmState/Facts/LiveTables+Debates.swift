@@ -178,7 +178,8 @@ package struct StoredDebateMessage: Hashable, Sendable {
     stamp = row.stamp
     rowDigest = digest
     spelling = AnswerSpelling.fingerprint(value: row.posting.value, content: row.posting.content)
-    (text, words) = (row.posting.features(for: row.key), row.posting.words(for: row.key))
+    text = row.posting.features(for: row.key)
+    words = row.posting.words(for: row.key)
     isErased = row.posting.erasure != nil
   }
 
@@ -230,7 +231,10 @@ package struct DebateSlot: Hashable, Sendable {
   }
 
   fileprivate init(_ message: DebateMessage) {
-    (question, round, kind, agent) = (message.question, message.round, message.kind, message.agent)
+    question = message.question
+    round = message.round
+    kind = message.kind
+    agent = message.agent
     target = message.kind == .critique ? message.answerOf : message.agent
   }
 }

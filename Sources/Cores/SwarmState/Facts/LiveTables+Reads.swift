@@ -64,7 +64,8 @@ extension LiveTables {
   package func answersByStamp(to question: QuestionID) -> [JudgedAnswer] {
     guard let index = indexes.questions[question] else { return [] }
     let (lanes, answers) = (lanes, questions[Int(index)].answers)
-    var (results, stamps) = ([JudgedAnswer](), [CompactStamp]())
+    var results = [JudgedAnswer]()
+    var stamps = [CompactStamp]()
     results.reserveCapacity(answers.count)
     stamps.reserveCapacity(answers.count)
     for (agent, answer) in answers {
@@ -164,12 +165,12 @@ extension LiveTables {
       return false
     }
     let entry = questions[Int(question)]
-    if let answer = entry.answers[agent], !answer.isCommitment, key ?? answer.key == answer.key {
+    if let answer = entry.answers[agent], !answer.isCommitment, key == nil || key == answer.key {
       return true
     }
     return (1...max(round, 1)).contains { round in
       let slot = DebateEntryKey(round: round, kind: .revision, agent: agent, target: agent)
-      return entry.messages[slot].map { key ?? $0.key == $0.key } ?? false
+      return entry.messages[slot].map { key == nil || key == $0.key } ?? false
     }
   }
 

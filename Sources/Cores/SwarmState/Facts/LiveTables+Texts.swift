@@ -42,17 +42,22 @@ extension LiveTables {
         resolution.value, key: resolution.key, aliases: resolution.aliases)
     else { return false }
     // The words of debate messages are not reloaded after eviction, so they must not decide this.
-    if truth.grade(key, features: texts[question]?[key], words: nil) == true { return true }
+    if let isCorrect = truth.grade(key, features: texts[question]?[key], words: nil), isCorrect {
+      return true
+    }
     let variants = Set(
       questions[Int(question)].answers.lazy.filter { $0.value.key == key }.map(\.value.words))
     // order: only membership is tested.
     let grades = variants.map { truth.grade(key, features: nil, words: $0) }
-    return grades.contains(true) ? true : grades.contains(nil) ? nil : false
+    if grades.contains(true) { return true }
+    return grades.contains(nil) ? nil : false
   }
 
   /// Computes and stores the features of a text, if its key needs them.
   mutating func indexText(_ content: String, _ key: AnswerKey, to question: UInt32) {
-    guard TextFeatures.isFreeTextKey(key), texts[question]?.contains(key) != true else { return }
+    guard TextFeatures.isFreeTextKey(key) else { return }
+    let isIndexed = texts[question]?.contains(key) ?? false
+    guard !isIndexed else { return }
     storeFeatures(TextFeatures(of: content, key: key), key, to: question)
   }
 

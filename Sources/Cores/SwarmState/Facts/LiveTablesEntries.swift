@@ -97,10 +97,11 @@ struct QuestionEntry {
   var isActive: Bool { !isEvicted && (answerCount > 0 || !messages.isEmpty) }
 
   mutating func evict(to totals: QuestionTotalsRow) {
-    (isEvicted, isResident) = (true, false)
-    (answerCount, answersCounted, checksum) = (
-      totals.answers, totals.answersCounted, totals.checksum
-    )
+    isEvicted = true
+    isResident = false
+    answerCount = totals.answers
+    answersCounted = totals.answersCounted
+    checksum = totals.checksum
   }
 
   var totals: ReadSnapshot.Question {

@@ -27,12 +27,13 @@ extension LiveTables {
 
   /// Whether a write at a time is from before copies kept their origin.
   package func predatesOrigins(_ time: HybridTime) -> Bool {
-    activeVersions.accepts(RecordChange.originVersion, at: time) != true
+    !activeVersions.isActive(RecordChange.originVersion, at: time)
   }
 
   /// Whether superseded writes of a record may have been pruned.
   package func hasFullHistory(_ record: RecordID) -> Bool {
-    entry(of: record)?.history.count ?? 0 > OperationLimits.supersededWrites
+    guard let entry = entry(of: record) else { return false }
+    return entry.history.count > OperationLimits.supersededWrites
   }
 
   /// Returns the copies that merge a source's live writes, oldest first, and its `supersededDots`.
@@ -42,7 +43,8 @@ extension LiveTables {
     -> [(index: Int, context: [RecordDot])]
   {
     let clock = entry(of: record)?.clock ?? RecordClock()
-    let (known, live) = (supersededDots(of: record), clock.liveWrites.map { dot($0.dot) })
+    let known = supersededDots(of: record)
+    let live = clock.liveWrites.map { dot($0.dot) }
     func isNew(_ dot: RecordDot) -> Bool {
       dot.time.raw > clock.floor && !known.contains { $0.lane == dot.lane && dot.time <= $0.time }
     }

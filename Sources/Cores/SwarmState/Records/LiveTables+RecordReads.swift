@@ -38,7 +38,10 @@ extension LiveTables {
   package var occupiedRecordCount: Int { recordStore.occupiedCount }
 
   /// Whether a record counts in `occupiedRecordCount`.
-  package func isOccupied(_ record: RecordID) -> Bool { entry(of: record)?.isEmpty == false }
+  package func isOccupied(_ record: RecordID) -> Bool {
+    guard let entry = entry(of: record) else { return false }
+    return !entry.isEmpty
+  }
 
   /// Returns an element's live additions, which a change to it supersedes; empty if the element is
   /// not in the set.

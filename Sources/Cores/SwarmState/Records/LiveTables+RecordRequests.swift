@@ -95,23 +95,27 @@ extension LiveTables {
 
   /// Adopts the ledger's version of a request, unless the request has changed here since.
   mutating func adopt(_ update: MirroredRow, into rows: inout [Row]) {
-    let (old, schema, key) = (update.live, update.schema, update.live.trieKey(update.schema))
+    let old = update.live
+    let schema = update.schema
+    let key = update.live.trieKey(update.schema)
     let new = update.final ?? Row(removing: old, from: schema)
     guard old.table == RequestRow.schema.number else {
       // Of the other tables, only removals are cached.
-      guard new.isRemoval, lookups.isPartial ? storedRow(old, of: schema) == old : !isCached(key)
-      else { return }
+      guard new.isRemoval else { return }
+      let isUnchanged = lookups.isPartial ? storedRow(old, of: schema) == old : !isCached(key)
+      guard isUnchanged else { return }
       rowHash.set.remove(old.digest)
       cache(new, at: key)
       return rows.append(new)
     }
-    guard storedRow(old, of: schema) == old, recordStore.duplicates[key] ?? [] == update.duplicates
+    guard storedRow(old, of: schema) == old,
+      (recordStore.duplicates[key] ?? []) == update.duplicates
     else { return }
     recordStore.duplicates[key] = nil
     replaceStored(old, with: new, of: schema)
     rows += update.duplicates.map(\.removal) + [new]
     for change in update.counted
-    where activeVersions.accepts(RetentionOperation.purgeVersion, at: change.stamp.time) == true {
+    where activeVersions.isActive(RetentionOperation.purgeVersion, at: change.stamp.time) {
       let index = recordStore.index(ofRecord: change.name)
       recordStore.records[Int(index)].total? += Int128(change.delta)
       writeRow(of: change.name, at: index, into: &rows)

@@ -25,9 +25,10 @@ extension LiveTables {
   ) {
     if let origin = change.origin {
       // A postponed copy follows later changes of its lane, so only its row reveals a duplicate.
-      let isDuplicate = entry(of: change.name.record)?.history.contains { $0.stamp == compact }
+      let isDuplicate =
+        entry(of: change.name.record)?.history.contains { $0.stamp == compact } ?? false
       // No later write could supersede a copy from the future (R1).
-      guard isDuplicate != true, origin.time < stamp.time else { return }
+      guard !isDuplicate, origin.time < stamp.time else { return }
     } else {
       guard recordStore.advance(to: compact) else { return }
     }

@@ -95,7 +95,8 @@ struct RecordClock {
 
   /// Whether the context or the floor supersedes a dot.
   private func covers(_ dot: ContextEntry) -> Bool {
-    dot.time <= context.first { $0.lane == dot.lane }?.time ?? floor
+    let seenTime = context.first { $0.lane == dot.lane }?.time ?? floor
+    return dot.time <= seenTime
   }
 
   /// Compares two writes of the same lane.

@@ -41,4 +41,9 @@ package struct ActiveVersions: Hashable, Sendable {
     if version <= ProtocolVersion.initial { return true }
     return activations.first { $0.version >= version }.map { time > $0.time }
   }
+
+  /// Whether a version is active, and was already at `time`.
+  package func isActive(_ version: UInt16, at time: HybridTime) -> Bool {
+    accepts(version, at: time) ?? false
+  }
 }

@@ -25,9 +25,11 @@ struct CanonicalFormCache: Sendable {
 
   /// Returns the cached result of `compute`, computing it on a miss.
   mutating func entry(for posting: AnswerPosting) -> Entry {
-    guard let form = posting.form, form.isLenient, !form.kind.isNumber,
-      case let content = posting.comparedText.utf8, content.count <= Self.textBytesMax
-    else { return Self.compute(posting) }
+    guard let form = posting.form, form.isLenient, !form.kind.isNumber else {
+      return Self.compute(posting)
+    }
+    let content = posting.comparedText.utf8
+    guard content.count <= Self.textBytesMax else { return Self.compute(posting) }
     let cacheKey = CacheKey(form: form, bytes: Array(content))
     if let cachedEntry = entries[cacheKey] { return cachedEntry }
     if entries.count == Self.entriesMax { entries.removeAll(keepingCapacity: true) }

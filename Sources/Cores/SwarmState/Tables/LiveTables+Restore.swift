@@ -142,7 +142,9 @@ extension LiveTables {
     let hasSums = rowHash.restoredChecksum != nil
     if hasSums, let storedHash = LatticeHash(rowsHash) { self.rowHash.set = storedHash }
     try source.forEachRow(of: HistoryTotalsRow.schema) { try restore($0) }
-    let skipsHistory = hasSums && restoration.history?.entryCount ?? .max > cachedMax ?? .max
+    // Tables of format version 9 or earlier do not count their history.
+    let historyCount = restoration.history?.entryCount ?? .max
+    let skipsHistory = hasSums && historyCount > (cachedMax ?? .max)
     for schema in LiveTables.storedSchemas where schema.number != LiveTables.checksumSchema.number {
       if hasSums, !schema.isScannedAtStartup(skippingHistory: skipsHistory) { continue }
       try source.forEachRow(of: schema) { row in try restore(row) }
@@ -187,7 +189,7 @@ extension LiveTables {
     guard questionTotals == agentTotals else {
       throw RestoreError(LiveTables.agentTotalsSchema.number, .wrongSums)
     }
-    guard rowHash.restoredChecksum ?? rowHash.startupChecksum == rowHash.startupChecksum else {
+    if let restored = rowHash.restoredChecksum, restored != rowHash.startupChecksum {
       throw RestoreError(LiveTables.checksumSchema.number, .wrongHash)
     }
   }

@@ -19,9 +19,8 @@ struct PolicyRow: LiveRow {
     columns.visit(&policy.forfeitMillionths, "forfeit", in: OperationLimits.forfeitMillionths)
     var rules = RulesColumn(policy: policy, words: words)
     columns.visit(&rules, "words")
-    (policy.boundsWeights, policy.limitsNewcomers) = (
-      rules.policy.boundsWeights, rules.policy.limitsNewcomers
-    )
+    policy.boundsWeights = rules.policy.boundsWeights
+    policy.limitsNewcomers = rules.policy.limitsNewcomers
     words = rules.words
 
   }

@@ -98,7 +98,8 @@ struct ChoiceListRow: LiveRow {
   mutating func visit(_ columns: inout Columns) {
     columns.visit(&list, "list")
     columns.visit(&category, "category")
-    let (id, topic) = (list, category)
+    let id = list
+    let topic = category
     columns.visit(&choices, "choices") { ChoiceListID($0.list, of: topic) == id }
     let count = choices.list.count
     columns.visit(&truths, "truths") { $0.counts.count == count }
