@@ -14,7 +14,7 @@ package final class Attachment: Sendable {
   }
 
   /// Whether the other store has made the data durable.
-  package var isSynced: Bool { outcome.read { $0 == true } }
+  package var isSynced: Bool { outcome.read { $0 ?? false } }
 
   /// Reports the end of the other store's sync, which must not wait for the lanes.
   package func finish(isSynced: Bool) { outcome.update { $0 = isSynced } }

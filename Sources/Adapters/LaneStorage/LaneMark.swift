@@ -20,7 +20,8 @@ package struct LaneMark: Sendable {
 
   init?(of directory: String) {
     guard let words = JournalMark.read(of: directory) else { return nil }
-    (bundleCount, lastFingerprint) = (words[0], words[1])
+    bundleCount = words[0]
+    lastFingerprint = words[1]
     localHead = (Digest(words: words[2], words[3], words[4], words[5]), words[6], words[7])
   }
 

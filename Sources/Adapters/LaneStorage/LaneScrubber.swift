@@ -61,9 +61,10 @@ final class LaneScrubber: Sendable {
     schedule = Scrubber(
       firstNanoseconds: wasClosed ? interval : LaneScrubber.startupDelayNanoseconds,
       intervalNanoseconds: interval)
-    (self.directory, self.tables, self.logger, self.onCorruption) = (
-      directory, tables, logger, onCorruption
-    )
+    self.directory = directory
+    self.tables = tables
+    self.logger = logger
+    self.onCorruption = onCorruption
   }
 
   /// Scrubs until the schedule is stopped.

@@ -9,7 +9,10 @@ struct LogAppender {
 
   init(after heads: [LaneHead] = []) { for head in heads { self.heads[head.lane] = head } }
 
-  func contains(_ header: BundleHeader) -> Bool { header.number <= heads[header.lane]?.number ?? 0 }
+  func contains(_ header: BundleHeader) -> Bool {
+    let headNumber = heads[header.lane]?.number ?? 0
+    return header.number <= headNumber
+  }
 
   func isContinued(by header: BundleHeader) -> Bool {
     guard let head = heads[header.lane] else { return header.number == 1 }

@@ -105,8 +105,8 @@ struct LogSalvage {
       // A file that cannot even be opened holds nothing to salvage.
       try (try? PageScan(path, readsLog: true))?.forEachRecord(of: [.logged, .current]) {
         (record) throws(SQLiteError) in
-        guard let stored = StoredBundle(record: record), exchange(&previous, with: record) != record
-        else { return }
+        guard let stored = StoredBundle(record: record), record != previous else { return }
+        previous = record
         try salvage(stored)
       }
       report.rejected = max(rejected, report.rejected)

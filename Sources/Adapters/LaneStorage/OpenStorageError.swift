@@ -46,7 +46,8 @@ package struct OpenStorageError: Error, Sendable {
       self.init(.logCorrupt(findings: [error.message]), directory: directory)
     default:
       if let versions = (error as? SQLiteError)?.newerVersion {
-        let (found, known) = (versions.found, versions.supported)
+        let found = versions.found
+        let known = versions.supported
         self.init(.newerVersion(file: file.name, found: found, known: known), directory: directory)
       } else {
         self.init(.database, directory: directory, underlying: error as? SQLiteError)

@@ -44,7 +44,7 @@ package final class Reader {
   /// `applied`, may then lack acknowledged steps.
   package func beginSnapshot(currentIn tables: [TableSchema]) throws {
     precondition(snapshot == (true, false), "a snapshot begins at the first read")
-    if rowBuffer?.hasRows(of: tables) == true { try rowBuffer?.commitRows() }
+    if let rowBuffer, rowBuffer.hasRows(of: tables) { try rowBuffer.commitRows() }
     try committedState.beginRead()
     snapshot.isOpen = true
   }

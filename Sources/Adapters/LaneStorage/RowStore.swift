@@ -94,7 +94,8 @@ final class RowStore: Sendable {
   func runInBackground(_ body: @escaping @Sendable () -> Void) { _ = worker.submit(.run(body)) }
 
   func requestMaintenance() {
-    if buffer.withLock({ !exchange(&$0.isMaintenanceRequested, with: true) }) {
+    let wasRequested = buffer.withLock { exchange(&$0.isMaintenanceRequested, with: true) }
+    if !wasRequested {
       _ = worker.submit(.maintainLog)
     }
   }
@@ -114,7 +115,8 @@ final class RowStore: Sendable {
 
   /// Whether the disk is too full to defer commits.
   var isLowOnSpace: Bool {
-    options.reserve?.isReleased == true || buffer.withLock { $0.isLowOnSpace }
+    if let reserve = options.reserve, reserve.isReleased { return true }
+    return buffer.withLock { $0.isLowOnSpace }
   }
 
   /// Buffers a step whose bundles are durable. Blocks if the thread has fallen behind.
@@ -129,12 +131,16 @@ final class RowStore: Sendable {
       buffer.byteCount += step.byteCount
       let isBlocking =
         isWriteThrough || WriteBehind.isFull(rows: buffer.rowCount / 2, bytes: buffer.byteCount / 2)
-      var jobs: [Job] = exchange(&buffer.isTimerSet, with: true) ? [] : [.startTimer]
+      var jobs: [Job] = buffer.isTimerSet ? [] : [.startTimer]
+      buffer.isTimerSet = true
       // A block covers about four groups.
       let isDue =
         WriteBehind.isFull(rows: buffer.rowCount, bytes: buffer.byteCount)
         || WriteBehind.isDue(rows: buffer.rowCount, steps: buffer.steps.count / 4)
-      if isDue, !exchange(&buffer.isFlushRequested, with: true) { jobs.append(.flush) }
+      if isDue, !buffer.isFlushRequested {
+        buffer.isFlushRequested = true
+        jobs.append(.flush)
+      }
       return (isBlocking, jobs)
     }
     if isBlocking { try BackgroundJob.rowFlush.hold(commitRows) }
@@ -144,7 +150,7 @@ final class RowStore: Sendable {
   /// Whether any of `tables` has an uncommitted row.
   func hasRows(of tables: [TableSchema]) -> Bool {
     buffer.withLock { buffer in
-      tables.contains { buffer.lastSteps[$0.number] ?? 0 > buffer.committedCount }
+      tables.contains { buffer.lastSteps[$0.number, default: 0] > buffer.committedCount }
     }
   }
 
@@ -160,7 +166,7 @@ final class RowStore: Sendable {
       let target = buffer.withLock({ $0.steps.isEmpty ? nil : $0.committedCount + $0.steps.count })
     else { return }
     do throws(StorageFailure) {
-      try options.reserve.retryWhileFull({ $0.underlying?.isDiskFull == true }) {
+      try options.reserve.retryWhileFull({ $0.underlying?.isDiskFull ?? false }) {
         () throws(StorageFailure) in
         try withWriter { (writer) throws(SQLiteError) in try commit(through: target, &writer) }
       }

@@ -114,7 +114,9 @@ private struct Opener: Sendable {
   ) {
     let state = try OpenedState.open(
       directory: directory, tables: tables, cacheBytes: options.stateCacheBytes)
-    let (applied, rowsHash, origin) = (state.applied, state.rowsHash, state.origin)
+    let applied = state.applied
+    let rowsHash = state.rowsHash
+    let origin = state.origin
     let writer = StateWriter(
       connection: state.connection, tables: state.layout, rowsHash: rowsHash, applied: applied)
     return (try RowStore(writer, behind: log, in: directory, options), applied, rowsHash, origin)

@@ -88,7 +88,8 @@ package struct TailJournal: Sendable {
     }
     // An attachment must not outlive the deletion of its original.
     if !attachments.isEmpty { try blocks.zero(file, from: TailJournal.framesStart, to: chain.end) }
-    (chain, attachments) = (FrameChain(at: TailJournal.framesStart, salt: salt), [])
+    chain = FrameChain(at: TailJournal.framesStart, salt: salt)
+    attachments = []
   }
 
   /// Removes the file durably, if there is one.
@@ -143,7 +144,8 @@ package struct TailJournal: Sendable {
       scan.attachments += frame.payload.attachments
       chain.advance(past: frame, in: name)
     }
-    (scan.restorableBlocks, scan.lastFrame) = (chain.restorableBlocks, chain.lastFrame)
+    scan.restorableBlocks = chain.restorableBlocks
+    scan.lastFrame = chain.lastFrame
     guard file.count < byteCountMin else { return scan }
     return Scan(
       bundles: scan.bundles, corruption: JournalCorruption(name, at: file.count, "truncated"))
@@ -151,7 +153,8 @@ package struct TailJournal: Sendable {
 
   /// The restorable blocks of frames that were acknowledged.
   package static func restorableBlocks(in directory: String) throws -> [RestorableBlock] {
-    let (mark, scan) = (LaneMark(of: directory), try read(in: directory))
+    let mark = LaneMark(of: directory)
+    let scan = try read(in: directory)
     return scan.restorableBlocks.filter {
       $0.frame < scan.lastFrame || scan.bundles.last?.digest.words.0 == mark?.lastFingerprint
     }
@@ -165,8 +168,10 @@ package struct TailJournal: Sendable {
     let scan = try read(in: directory)
     var appender = LogAppender(after: try LogReader.lanes(log).map(\.head))
     // If the log contains a frame, it contains all earlier ones.
-    if let corruption = scan.corruption, scan.afterCorruption.map(appender.contains) != true {
-      throw log.corruption("\(corruption)")
+    if let corruption = scan.corruption {
+      guard let next = scan.afterCorruption, appender.contains(next) else {
+        throw log.corruption("\(corruption)")
+      }
     }
     for bundle in scan.bundles where !appender.contains(bundle.header) {
       guard appender.isContinued(by: bundle.header) else {

@@ -38,7 +38,8 @@ package enum Verification {
     let start = SystemClock.nanoseconds
     var report = VerificationReport()
     var stateReport = VerificationReport()
-    let (mark, state) = (LaneMark(of: directory), try openRows(in: directory, &stateReport))
+    let mark = LaneMark(of: directory)
+    let state = try openRows(in: directory, &stateReport)
     let log = try DatabaseFile.log.file(in: directory).open(.reader, cacheBytes: 8 * 1_048_576)
     check(.rows, in: &stateReport) { () throws(SQLiteError) in try state.map(beginSnapshot) }
     let tail = try TailJournal.read(in: directory)

@@ -17,7 +17,8 @@ package enum BlockPruning {
   package static func nextHeight(
     upTo limit: UInt64, in reads: LedgerReads, isPrunable: (Block) -> Bool
   ) throws(LedgerError) -> UInt64? {
-    let (first, tip) = try (reads.firstHeight(), reads.executedTip()?.height ?? 0)
+    let first = try reads.firstHeight()
+    let tip = try reads.executedTip()?.height ?? 0
     let end = min(limit, tip - min(tip, keptCount), first + stepCount)
     var height = first
     while height < end, let final = try reads.block(at: height), isPrunable(final.block) {

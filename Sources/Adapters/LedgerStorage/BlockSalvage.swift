@@ -36,13 +36,15 @@ struct BlockSalvage {
     // A ledger that has lost its first epoch has lost its first state too, and is rebuilt.
     guard !blocks.isEmpty, let lastEpoch = try database.reads.epochs().last?.epoch else { return }
     let tip = try database.reads.tip()
-    var (height, hash) = (tip?.height ?? 0, tip?.block.hash ?? database.reads.chain.digest)
+    var height = tip?.height ?? 0
+    var hash = tip?.block.hash ?? database.reads.chain.digest
     var transaction = LedgerTransaction()
     while let block = blocks[height + 1], block.block.header.parentHash == hash,
       let next = blocks[height + 2]?.block.header.epoch, next <= lastEpoch || epoch(next) != nil
     {
       transaction.blocks.append(block)
-      (height, hash) = (block.height, block.block.hash)
+      height = block.height
+      hash = block.block.hash
     }
     while let last = transaction.blocks.last, last.certificate == nil {
       transaction.blocks.removeLast()

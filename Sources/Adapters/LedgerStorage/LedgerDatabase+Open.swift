@@ -101,7 +101,8 @@ extension LedgerDatabase {
   /// Checks an existing file, fully after an unclean shutdown unless it is large. Also checkpoints
   /// its write-ahead log, which a killed process may have left only in the page cache.
   private static func check(_ ledger: inout OpenedLedger) throws(LedgerError) {
-    let (reads, directory) = (ledger.reads, ledger.directory)
+    let reads = ledger.reads
+    let directory = ledger.directory
     let wasClosed = try reads.value(LedgerMeta.clean) != nil
     let isLarge = Files.byteCount(of: reads.connection.path) > checkedBytesMax
     let findings = try LedgerError.wrapping(in: directory) {

@@ -86,7 +86,7 @@ extension LedgerReads {
     ).first
     if let lastEpoch = try epoch(last), let handover = EpochHandover(lastEpoch),
       let boundary = try block(named: handover.boundary),
-      boundary.height > certifiedBlock?.height ?? 0
+      boundary.height > (certifiedBlock?.height ?? 0)
     {
       let isIncluded = handovers.last == handover
       return CertifiedHeader(

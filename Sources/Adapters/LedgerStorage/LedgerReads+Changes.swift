@@ -41,7 +41,8 @@ extension LedgerReads {
     page.next = start
     var (entries, end) = ([Entry](), page.head + 1)
     for table in Set(tables).sorted() {
-      let minHeight = start.position?.table ?? 0 > table ? startHeight + 1 : startHeight
+      let startTable = start.position?.table ?? 0
+      let minHeight = startTable > table ? startHeight + 1 : startHeight
       guard minHeight < end else { continue }
       let key = start.position.flatMap { $0.table == table ? $0.key : nil } ?? []
       entries +=

@@ -86,11 +86,13 @@ extension LedgerScrub {
     // state, at height 0.
     let (first, height) = (try reads.firstHeight(), advance[1].unsigned)
     let isImported = try reads.value(LedgerMeta.firstHeight) != nil
-    if height == 0 || isImported && height <= first { return nil }
-    let isInBlock = try reads.blocks(from: height, count: 1).first?.block.body.advances.contains {
+    let predatesImport = isImported && height <= first
+    if height == 0 || predatesImport { return nil }
+    let advances = try reads.blocks(from: height, count: 1).first?.block.body.advances ?? []
+    let isInBlock = advances.contains {
       $0.lane.digest.bytes == values[0].blob && $0.digest.bytes == values[2].blob
     }
-    return isInBlock == true
+    return isInBlock
       ? nil : LedgerFinding("cut", values[0].name, "its block has a different digest")
   }
 

@@ -59,7 +59,8 @@ package struct LedgerScrub: Sendable {
         result.recordCount = rows.count
         // Pruning may have overtaken the scan.
         if try rows.first?.first == .integer(Int64(clamping: reads.firstHeight())) {
-          (lastHash, lastHeight) = (nil, nil)
+          lastHash = nil
+          lastHeight = nil
         }
         for values in rows { try check(values, of: table, reads, &result) }
       }

@@ -171,13 +171,16 @@ package struct LedgerVerification {
         let stored = StoredBlock(values)
         if stored.height != height + 1 {
           report.add(LedgerFinding("blocks", "\(height + 1)", "it is missing"))
-          (lastHeader, lastHash) = (nil, .zero)
+          lastHeader = nil
+          lastHash = .zero
         }
         height = stored.height
         report.height = height
         switch stored.decoded() {
         // The scrub has reported the failure.
-        case .failure: (lastHeader, lastHash) = (nil, .zero)
+        case .failure:
+          lastHeader = nil
+          lastHash = .zero
         case .success(let finalBlock): check(finalBlock)
         }
       }

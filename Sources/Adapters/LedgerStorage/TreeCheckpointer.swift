@@ -181,7 +181,8 @@ package struct TreeCheckpointer {
 
   /// Stops, and writes the index of the committed tree, so that the next startup replays no change.
   package mutating func close(_ tree: SparseMerkleTrie, height: UInt64) {
-    let (deadline, last) = (SystemClock.nanoseconds + Self.closeNanosecondsMax, pending)
+    let deadline = SystemClock.nanoseconds + Self.closeNanosecondsMax
+    let last = pending
     stop()
     var tree = tree
     // A write that has completed has replaced the file of `tree`.

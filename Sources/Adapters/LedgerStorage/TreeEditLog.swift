@@ -30,7 +30,8 @@ final class TreeEditLog: TrieEditLog {
   private let state = Lock(State())
 
   init(in directory: String, after index: TreeIndexFile?) {
-    (self.directory, base) = (directory, index)
+    self.directory = directory
+    base = index
   }
 
   private var baseCount: Int { base?.slotCount ?? 0 }

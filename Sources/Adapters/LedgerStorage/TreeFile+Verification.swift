@@ -18,7 +18,8 @@ extension TreeFile {
         [.integer(Int64(clamping: file.height))])
       // Retention may have pruned that height.
       let first = try ledger.integer("SELECT min(height) FROM executed WHERE height > 0") ?? 0
-      return root == tree.root.bytes || root == nil && file.height < first
+      let isPruned = root == nil && file.height < first
+      return root == tree.root.bytes || isPruned
         ? nil : "it is not the tree of height \(file.height)"
     } catch is SQLiteError {
       // The database check reports this.

@@ -116,9 +116,8 @@ package final class TreeFile: TrieIndex {
     guard size >= endBytes, let end = file.read(at: size - endBytes, count: endBytes),
       end.starts(with: magic)
     else { throw TrieFileError("\(path) is not a tree file") }
-    let (leaves, sections) = (
-      Int(clamping: number(end, at: 16)), Int(clamping: number(end, at: 24))
-    )
+    let leaves = Int(clamping: number(end, at: 16))
+    let sections = Int(clamping: number(end, at: 24))
     guard leaves <= size / leafBytes, sections <= size / sectionBytes,
       leaves * leafBytes + sections * sectionBytes + endBytes == size
     else { throw TrieFileError("\(path) is incomplete") }
@@ -193,9 +192,11 @@ package final class TreeFile: TrieIndex {
     throws -> TreeFile
   {
     let sections = try TreeOutput(sectionsPath(in: Files.parent(of: output.file.path))) { _ in }
-    var (count, sectionCount) = (0, 0)
+    var count = 0
+    var sectionCount = 0
     try tree.forEachSection { section, leaves in
-      (count, sectionCount) = (count + section.count, sectionCount + 1)
+      count += section.count
+      sectionCount += 1
       try sections.append {
         $0.write(UInt16(section.depth))
         $0.write(UInt16(section.count))

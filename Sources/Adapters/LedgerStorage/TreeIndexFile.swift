@@ -28,7 +28,8 @@ struct TreeIndexFile {
       let end = file.read(at: size - Self.endBytes, count: Self.endBytes),
       end.starts(with: Self.signature(of: tree))
     else { return nil }
-    (self.file, slotCount) = (file, (size - Self.endBytes) / TrieIndexWriter.slotBytes)
+    self.file = file
+    slotCount = (size - Self.endBytes) / TrieIndexWriter.slotBytes
     height = TreeFile.number(end, at: 32)
     editCount = min(Int(clamping: TreeFile.number(end, at: 40)), slotCount)
   }

@@ -16,7 +16,8 @@ final class TreeOutput {
   private var offset = 0
 
   init(_ path: String, checkAbort: @escaping (_ offset: Int) throws -> Void) throws {
-    (self.path, self.checkAbort) = (path, checkAbort)
+    self.path = path
+    self.checkAbort = checkAbort
     file = try StoredFile(path: path + ".new", isNew: true)
   }
 

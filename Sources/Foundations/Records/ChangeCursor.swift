@@ -45,7 +45,10 @@ package struct ChangeCursor: Hashable, Sendable, CustomStringConvertible {
     guard parts.count == 4 || parts.count == 6, numbers.count == 3,
       let chain = UInt64(parts[0], radix: 16)
     else { return nil }
-    (self.chain, height, floor, waivedHeight) = (chain, numbers[0], numbers[1], numbers[2])
+    self.chain = chain
+    height = numbers[0]
+    floor = numbers[1]
+    waivedHeight = numbers[2]
     guard parts.count == 6 else { return }
     guard let table = UInt16(parts[4]), let key = Base64.bytes(urlText: parts[5]) else {
       return nil

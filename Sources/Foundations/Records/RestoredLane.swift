@@ -14,8 +14,9 @@ package struct RestoredLane: Sendable {
 
   package init(head: LaneHead, base: LaneHead? = nil, outline: LaneOutline) {
     let baseNumber = base?.number ?? 0
+    let isOneLane = base == nil || base?.lane == head.lane
     precondition(
-      base.map { $0.lane == head.lane } ?? true && outline.base == baseNumber
+      isOneLane && outline.base == baseNumber
         && outline.last == head.number,
       "lane \(head.lane.digest.short) of \(head.number) bundles after \(baseNumber) "
         + "has those after "

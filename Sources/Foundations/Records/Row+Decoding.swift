@@ -6,7 +6,8 @@ extension Row {
     table: UInt16, columns: [ColumnValue]
   ) {
     let span = bytes.span.bytes
-    var (cursor, values) = (WireCursor(), [ColumnValue]())
+    var cursor = WireCursor()
+    var values = [ColumnValue]()
     let table = try cursor.readUInt16(span)
     values.reserveCapacity(12)
     while cursor.offset < bytes.count {

@@ -64,7 +64,8 @@ extension Row {
   /// Whether this row's columns have the same types and sizes as `fields`, the columns of `other`.
   package func hasLayout(_ fields: [Field], of other: Row) -> Bool {
     guard encoded.count == other.encoded.count else { return false }
-    let (bytes, otherBytes) = (encoded.span, other.encoded.span)
+    let bytes = encoded.span
+    let otherBytes = other.encoded.span
     for field in fields {
       // The type, and the length if there is one.
       for offset in field.start..<field.content.lowerBound where bytes[offset] != otherBytes[offset]

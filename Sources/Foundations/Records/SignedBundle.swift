@@ -18,7 +18,9 @@ package struct SignedBundle: Hashable, SignedValue, WireCodable {
     package let verifiedCount: Int
 
     package init(payloads: [[UInt8]], contexts: [[UInt8]], verifiedCount: Int) {
-      (self.payloads, self.contexts, self.verifiedCount) = (payloads, contexts, verifiedCount)
+      self.payloads = payloads
+      self.contexts = contexts
+      self.verifiedCount = verifiedCount
     }
 
     /// The number of operations that are not authentic.

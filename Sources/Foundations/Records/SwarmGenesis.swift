@@ -91,12 +91,13 @@ package struct SwarmGenesis: Hashable, Sendable {
 
   /// Whether a swarm can start from it.
   package var isValid: Bool {
-    SwarmGenesis.isValidName(name) && name != "main"
+    let canBeSigned = !followsHosts && validators.count >= SwarmGenesis.signedValidatorsMin
+    return SwarmGenesis.isValidName(name) && name != "main"
       && protocolVersion >= SwarmGenesis.minimumVersion
       && (1...SwarmGenesis.hostsMax).contains(validators.count)
       && zip(validators, validators.dropFirst()).allSatisfy(<)
       && (1...BlockLimits.numberMax).contains(base?.height ?? 1)
-      && (!isSigned || !followsHosts && validators.count >= SwarmGenesis.signedValidatorsMin)
+      && (!isSigned || canBeSigned)
   }
 
   package var id: SwarmID {

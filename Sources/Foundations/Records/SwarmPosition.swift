@@ -81,7 +81,7 @@ package struct SwarmPosition: Equatable, Sendable {
   /// Rewinds a lane to just before bundle `number`, if it has reached it.
   package mutating func rewind(_ lane: LaneID, before number: UInt64) {
     let prefix = LanePrefix(lane)
-    guard number > 0, numbers[prefix] ?? 0 >= number else { return }
+    guard number > 0, let reached = numbers[prefix], reached >= number else { return }
     numbers[prefix] = number > 1 ? number - 1 : nil
   }
 

@@ -67,13 +67,15 @@ struct SnapshotRun: Sendable {
     guard from <= to else { throw .notCanonical }
     let bytes = try read(1, from * SnapshotRun.entryBytes..<to * SnapshotRun.entryBytes)
     let span = bytes.span.bytes
-    var (cursor, result) = (WireCursor(), [Entry]())
+    var cursor = WireCursor()
+    var result = [Entry]()
     result.reserveCapacity(to - from)
     for _ in from..<to {
-      let (key, fingerprint) = try (cursor.readDigest(span), cursor.readUInt64(span))
+      let key = try cursor.readDigest(span)
+      let fingerprint = try cursor.readUInt64(span)
       let (offset, count) = try (Int(cursor.readUInt32(span)), Int(cursor.readUInt32(span)))
       guard shift >= 0 || key.leadingBits(depth) == prefix else { continue }
-      guard offset == result.last?.bytes.upperBound ?? offset else { throw .notCanonical }
+      if let previous = result.last, offset != previous.bytes.upperBound { throw .notCanonical }
       result.append(Entry(key: key, fingerprint: fingerprint, bytes: offset..<offset + count))
     }
     return result

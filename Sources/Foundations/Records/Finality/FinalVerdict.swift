@@ -28,7 +28,10 @@ package struct FinalVerdict: Hashable, Sendable {
   package var isConclusive = false
 
   package init(on subject: [UInt8], _ kind: Kind, phase: String, electorate: Int) {
-    (self.subject, self.kind, self.phase, self.electorate) = (subject, kind, phase, electorate)
+    self.subject = subject
+    self.kind = kind
+    self.phase = phase
+    self.electorate = electorate
   }
 
   /// Decodes the columns of a row; `nil` if they are malformed.
@@ -41,9 +44,9 @@ package struct FinalVerdict: Hashable, Sendable {
       let kind = Kind(rawValue: name)
     else { return nil }
     self.init(on: subject, kind, phase: phase, electorate: Int(electorate))
-    (self.answer, self.supporters, isConclusive) = (
-      answer, Int(supporters), values[6] == .integer(1)
-    )
+    self.answer = answer
+    self.supporters = Int(supporters)
+    isConclusive = values[6] == .integer(1)
   }
 
   package var hasMajority: Bool { 2 * supporters > electorate }
