@@ -28,8 +28,9 @@ package struct AccessPolicy: Hashable, Sendable {
   /// Returns whether a node that enforces `current` must adopt this policy. Without a pinned key,
   /// it trusts the signer of its first policy.
   package func supersedes(_ current: AccessPolicy?, pinnedKey: Digest?) -> Bool {
-    signer == (pinnedKey ?? current?.signer ?? signer)
-      && current.map { $0.signer != signer || $0.serial < serial } != false && isValid
+    if let trustedKey = pinnedKey ?? current?.signer, signer != trustedKey { return false }
+    if let current, current.signer == signer, current.serial >= serial { return false }
+    return isValid
   }
 
   private var digest: Digest {

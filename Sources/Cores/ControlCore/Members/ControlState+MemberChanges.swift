@@ -67,7 +67,10 @@ extension ControlState {
     guard policy.supersedes(accessPolicy, pinnedKey: policy.signer) else { throw .stalePolicy }
     accessPolicy = policy
     // A restored cluster has another operator key, and stays closed by its settings.
-    if policy.isClosed { (settings[.registration], settings[.reads]) = (1, 1) }
+    if policy.isClosed {
+      settings[.registration] = 1
+      settings[.reads] = 1
+    }
   }
 
   // MARK: Snapshots
@@ -82,8 +85,9 @@ extension ControlState {
   {
     memberChanges = try cursor.list([], limit: Self.memberChangesMax, bytesEach: 40, span)
     accessPolicy = try cursor.optional(nil, span)
-    guard Set(memberChanges.map(\.id)).count == memberChanges.count, accessPolicy?.isValid != false
-    else { throw .invalid("unsound membership changes") }
+    let hasUniqueIDs = Set(memberChanges.map(\.id)).count == memberChanges.count
+    let hasValidPolicy = accessPolicy?.isValid ?? true
+    guard hasUniqueIDs, hasValidPolicy else { throw .invalid("unsound membership changes") }
   }
 }
 
@@ -93,36 +97,42 @@ extension MemberChange {
     guard terms.invites else { return .unknown }
     if let enrollment, enrollment.node != node { return .used }
     if phase == .cancelled { return .revoked }
-    return enrollment == nil && (phase != .invited || milliseconds >= terms.expiresMilliseconds)
-      ? .expired : nil
+    guard enrollment == nil else { return nil }
+    return phase != .invited || milliseconds >= terms.expiresMilliseconds ? .expired : nil
   }
 
   fileprivate mutating func enroll(_ new: Enrollment, at time: UInt64) throws(MemberRefusal) {
     if let refusal = refusal(of: new.node, at: time) { throw refusal }
     guard new.isValid(for: id) else { throw .invalidSignature }
-    if enrollment == nil { (enrollment, phase) = (new, signature == nil ? .done : .joined) }
+    if enrollment == nil {
+      enrollment = new
+      phase = signature == nil ? .done : .joined
+    }
   }
 
   fileprivate mutating func advance(to next: Phase) {
-    guard !isFinished, next.rawValue > phase.rawValue,
-      next == .cancelled || (next == .expired) == (phase == .invited)
-    else { return }
+    guard !isFinished, next.rawValue > phase.rawValue else { return }
+    switch next {
+    case .cancelled: break
+    case .expired: guard phase == .invited else { return }
+    // Only an enrollment uses an invitation.
+    case .invited, .joined, .running, .standby, .done: guard phase != .invited else { return }
+    }
     phase = next
   }
 
   /// Two changes that each shrink the cluster were checked against the same state.
   fileprivate func conflicts(with other: MemberChange) -> Bool {
-    let (ours, theirs) = (terms, other.terms)
-    if !ours.name.isEmpty && ours.name == theirs.name
-      || !ours.address.isEmpty && ours.address == theirs.address
-    {
-      return true
-    }
+    let ours = terms
+    let theirs = other.terms
+    if !ours.name.isEmpty, ours.name == theirs.name { return true }
+    if !ours.address.isEmpty, ours.address == theirs.address { return true }
     guard ours.leaver != nil, theirs.leaver != nil else { return false }
     // A swarm that was created after a change was signed needs a change of its own.
     if theirs.kind == .validators, !theirs.seats.contains(where: { covers($0.chain) }) {
       return false
     }
-    return ours.leaver == theirs.leaver || !ours.invites && !theirs.invites
+    let doBothShrink = !ours.invites && !theirs.invites
+    return ours.leaver == theirs.leaver || doBothShrink
   }
 }

@@ -24,7 +24,8 @@ package struct ChangeTerms: Hashable, Sendable {
     package let successor: NodeID?
 
     package init(on chain: ChainID, successor: NodeID? = nil) {
-      (self.chain, self.successor) = (chain, successor)
+      self.chain = chain
+      self.successor = successor
     }
   }
 
@@ -48,7 +49,9 @@ package struct ChangeTerms: Hashable, Sendable {
   package var expiresMilliseconds: UInt64
 
   package init(_ kind: Kind, id: NodeID, expiresMilliseconds: UInt64) {
-    (self.kind, self.id, self.expiresMilliseconds) = (kind, id, expiresMilliseconds)
+    self.kind = kind
+    self.id = id
+    self.expiresMilliseconds = expiresMilliseconds
   }
 
   /// Whether a new node takes part.
@@ -106,7 +109,9 @@ package struct MemberChange: Hashable, Sendable {
   package internal(set) var isLeaverLost: Bool
 
   package init(_ terms: ChangeTerms, signature: Signature?, isLeaverLost: Bool = false) {
-    (self.terms, self.signature, self.isLeaverLost) = (terms, signature, isLeaverLost)
+    self.terms = terms
+    self.signature = signature
+    self.isLeaverLost = isLeaverLost
     phase = terms.invites ? .invited : .running
   }
 
@@ -125,7 +130,9 @@ package struct MemberChange: Hashable, Sendable {
 
   /// Verifies the signatures from the operator key to the invited node.
   package func isAuthorized(by key: Digest) -> Bool {
-    signature.map { terms.isSigned($0, by: key) } == true && enrollment?.isValid(for: id) != false
+    guard let signature, terms.isSigned(signature, by: key) else { return false }
+    guard let enrollment else { return true }
+    return enrollment.isValid(for: id)
   }
 }
 

@@ -10,33 +10,33 @@ extension MemberReconciler {
   package func seats(leftBy leaver: NodeID, isReplaced: Bool, preferred: NodeID? = nil)
     -> [ChangeTerms.Seat]
   {
-    let (swarms, current) = (state.swarms, validators[main, default: []])
+    let swarms = state.swarms
+    let current = validators[main, default: []]
     let hosted = swarms.filter { $0.host(leaver) != nil }
     if isReplaced { return ([main] + hosted.map(\.chain)).map { .init(on: $0) } }
     let invited = state.memberChanges.filter { $0.phase == .standby }.compactMap {
       $0.successor(on: main)
     }
-    let load = { (node: NodeID) in
+    func rank(_ node: NodeID) -> (load: Int, node: NodeID) {
       (node == preferred ? -1 : swarms.count { $0.host(node) != nil }, node)
     }
     let available = members.filter {
       $0 != leaver && reachable.contains($0) && !isLeaving($0)
         && control.desiredRole(of: $0) != .edge
-    }.sorted { load($0) < load($1) }
+    }.sorted { rank($0) < rank($1) }
     let trusted = available.filter {
       $0 == preferred || current.contains($0) || invited.contains($0)
     }
     let successor = trusted.first {
       current.contains(leaver) ? !current.contains($0) : $0 == preferred
     }
-    return [.init(on: main, successor: successor)]
-      + hosted.map { swarm in
-        .init(
-          on: swarm.chain,
-          successor: (swarm.genesis.followsHosts ? available : trusted).first {
-            canSucceed(leaver, $0, in: swarm)
-          })
-      }
+    var seats = [ChangeTerms.Seat(on: main, successor: successor)]
+    for swarm in hosted {
+      let candidates = swarm.genesis.followsHosts ? available : trusted
+      let host = candidates.first { canSucceed(leaver, $0, in: swarm) }
+      seats.append(ChangeTerms.Seat(on: swarm.chain, successor: host))
+    }
+    return seats
   }
 
   private func canSucceed(_ leaver: NodeID, _ node: NodeID, in swarm: SwarmRecord) -> Bool {
@@ -69,9 +69,7 @@ extension MemberReconciler {
     let swarm = state.swarms.first { $0.chain == seat.chain }
     guard swarm != nil || seat.chain == main else { return "the change is for an unknown chain" }
     let title = swarm?.name ?? "main"
-    if swarm?.genesis.isSigned == true,
-      terms.leaver.map({ validators[seat.chain]?.contains($0) ?? true }) ?? true
-    {
+    if let swarm, swarm.genesis.isSigned, mayChangeValidators(terms, on: seat.chain) {
       return "\(title) is signed, so the operator key cannot change its validators; "
         + "each of them must run 'swarmoracle validators change'"
     }
@@ -84,14 +82,20 @@ extension MemberReconciler {
       }
     }
     if let fault = finalityFault(on: seat.chain, of: title) { return fault }
-    guard terms.leaver.map(validators[seat.chain, default: []].contains) != false else {
+    if let leaver = terms.leaver, !validators[seat.chain, default: []].contains(leaver) {
       return nil
     }
-    if swarm?.genesis.followsHosts != true, let fault = trustFault(on: seat.chain, of: title) {
-      return fault
-    }
-    return terms.invites
-      ? nil : fault(replacing: terms.leaver, by: seat.successor, on: seat.chain, of: title)
+    let followsHosts = swarm?.genesis.followsHosts ?? false
+    if !followsHosts, let fault = trustFault(on: seat.chain, of: title) { return fault }
+    // An invited successor is not known yet.
+    guard !terms.invites else { return nil }
+    return fault(replacing: terms.leaver, by: seat.successor, on: seat.chain, of: title)
+  }
+
+  /// False only if the leaver is known not to be a validator of the chain.
+  private func mayChangeValidators(_ terms: ChangeTerms, on chain: ChainID) -> Bool {
+    guard let leaver = terms.leaver, let current = validators[chain] else { return true }
+    return current.contains(leaver)
   }
 
   func finalityFault(on chain: ChainID, of swarm: String) -> String? {
@@ -119,7 +123,8 @@ extension MemberReconciler {
     -> String?
   {
     guard let current = validators[chain] else { return "waiting for a host of \(swarm)" }
-    let next = current.filter { $0 != leaver && $0 != successor } + (successor.map { [$0] } ?? [])
+    var next = current.filter { $0 != leaver && $0 != successor }
+    if let successor { next.append(successor) }
     let minimum = chain == main ? min(ExecutionLimits.validatorsMin, current.count) : 1
     guard next.count >= minimum else {
       return

@@ -18,8 +18,8 @@ extension MemberReconciler {
     if let step = moves.first(where: { $0.operation != nil }) ?? moves.first { return step }
     if let step = awaiting(change.successor(on: main)) { return step }
     if control.desiredRole(of: leaver) != .edge {
-      return demotionFault(of: leaver).map { Step($0) }
-        ?? Step("demoting \(name(leaver))", .setMember(leaver, role: .edge))
+      if let fault = demotionFault(of: leaver) { return Step(fault) }
+      return Step("demoting \(name(leaver))", .setMember(leaver, role: .edge))
     }
     if votes(leaver) { return Step("demoting \(name(leaver))") }
     var step = Step(
@@ -34,43 +34,45 @@ extension MemberReconciler {
     guard swarm.drainingMilliseconds == nil else {
       return Step("waiting for the termination of \(swarm.name)")
     }
-    let (text, successor) = (
-      "moving \(swarm.name) off \(name(leaver))", change.successor(on: swarm.chain)
-    )
-    let removal = Step(
-      text, .swarm(swarm.number, .changeHost(leaver, reachable.contains(leaver) ? .remove : .evict))
-    )
+    let text = "moving \(swarm.name) off \(name(leaver))"
+    let successor = change.successor(on: swarm.chain)
+    let isUp = reachable.contains(leaver)
+    let removal = Step(text, .swarm(swarm.number, .changeHost(leaver, isUp ? .remove : .evict)))
     // An eviction would not wait for validators that have lost their quorum.
     if let fault = finalityFault(on: swarm.chain, of: swarm.name) { return Step(fault) }
     if let changing = swarm.changingHost {
       guard changing.node == leaver else {
         return awaiting(changing.isLeaving ? nil : changing.node) ?? Step(text)
       }
-      return replica.state == .evicting || replica.isLeaving && reachable.contains(leaver)
-        ? Step(text) : removal
+      // A graceful removal needs the leaver, so it turns into an eviction if that goes down.
+      let isUnderWay = isUp ? replica.isLeaving : replica.state == .evicting
+      return isUnderWay ? Step(text) : removal
     }
     if let successor, swarm.host(successor) == nil {
-      return awaiting(successor) ?? hostFault(of: successor, in: swarm).map { Step($0) }
-        ?? Step(text, .swarm(swarm.number, .changeHost(successor, .add)))
+      if let step = awaiting(successor) { return step }
+      if let fault = hostFault(of: successor, in: swarm) { return Step(fault) }
+      return Step(text, .swarm(swarm.number, .changeHost(successor, .add)))
     }
     if !swarm.genesis.followsHosts,
       let step = validatorStep(change, on: swarm.chain, of: swarm.name)
     {
       return step
     }
-    return fault(replacing: leaver, by: nil, on: swarm.chain, of: swarm.name).map { Step($0) }
-      ?? removal
+    if let fault = fault(replacing: leaver, by: nil, on: swarm.chain, of: swarm.name) {
+      return Step(fault)
+    }
+    return removal
   }
 }
 
 extension ControlPlane {
   /// Whether a node is removed, or is in the last step of its replacement.
   package func isDeparting(_ node: NodeID) -> Bool {
-    isRemoved(node)
-      || desiredRole(of: node) == .edge
-        && state.memberChanges.contains {
-          $0.phase == .running && $0.terms.kind == .replace && $0.terms.leaver == node
-        }
+    if isRemoved(node) { return true }
+    guard desiredRole(of: node) == .edge else { return false }
+    return state.memberChanges.contains {
+      $0.phase == .running && $0.terms.kind == .replace && $0.terms.leaver == node
+    }
   }
 }
 

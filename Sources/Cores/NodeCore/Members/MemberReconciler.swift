@@ -26,7 +26,8 @@ package struct MemberReconciler {
     package var handover: NodeID?
 
     init(_ text: String, _ operation: ControlOperation? = nil) {
-      (self.text, self.operation) = (text, operation)
+      self.text = text
+      self.operation = operation
     }
   }
 
@@ -52,7 +53,10 @@ package struct MemberReconciler {
   package var wallMilliseconds: UInt64 = 0
 
   package init(_ control: ControlPlane, main: ChainID, at now: Moment) {
-    (self.control, self.main, self.now, state) = (control, main, now, control.state)
+    self.control = control
+    self.main = main
+    self.now = now
+    state = control.state
   }
 
   /// The number of validators that the setting `failureTolerance` needs.
@@ -78,9 +82,9 @@ package struct MemberReconciler {
       return Step("\(name(node)) is being drained", change.advancing(to: .cancelled))
     }
     let step = stepInPhase(of: change)
-    return step.operation == nil && untrusted.contains(change.id)
-      ? Step("its operator key was replaced; revoke it, and see 'swarmoracle member role --help'")
-      : step
+    guard step.operation == nil, untrusted.contains(change.id) else { return step }
+    return Step(
+      "its operator key was replaced; revoke it, and see 'swarmoracle member role --help'")
   }
 
   private func stepInPhase(of change: MemberChange) -> Step {
@@ -154,10 +158,10 @@ package struct MemberReconciler {
     let ready = state.memberChanges.filter {
       [.running, .standby].contains($0.phase) && $0.terms.role == nil
     }.compactMap(\.enrollment?.node).filter { state.member($0) == nil && reachable.contains($0) }
-    // Two voters are less available than one.
     let room = min(targetSize, Int(state.settings.votersMax)) - voters.count
-    return voters.count + ready.count >= 3 && ready.prefix(max(room, 0)).contains(node)
-      ? .voter : nil
+    // Two voters are less available than one.
+    guard voters.count + ready.count >= 3 else { return nil }
+    return ready.prefix(max(room, 0)).contains(node) ? .voter : nil
   }
 
   /// Whether a change can still add its node to the validators of `main`, without removing another.
@@ -174,50 +178,58 @@ package struct MemberReconciler {
     for change in changes.filter({ !$0.terms.invites }) + changes.filter(\.terms.invites)
     where isCandidate(change) && !untrusted.contains(change.id) {
       guard let node = change.successor(on: main), reachable.contains(node), !isLeaving(node),
-        !control.isRemoved(node), !change.terms.invites || control.desiredRole(of: node) != .edge,
-        !ready.contains(where: { $0.successor(on: main) == node })
+        !control.isRemoved(node)
       else { continue }
+      if change.terms.invites, control.desiredRole(of: node) == .edge { continue }
+      if ready.contains(where: { $0.successor(on: main) == node }) { continue }
       ready.append(change)
     }
     let count = validators[main, default: []].count
-    let (wanted, minimum) = (
-      max(targetSize - count, ready.count { !$0.terms.invites }),
-      ExecutionLimits.validatorsMin - count
-    )
+    let wanted = max(targetSize - count, ready.count { !$0.terms.invites })
+    let minimum = ExecutionLimits.validatorsMin - count
     // Two or three validators tolerate no failure, and fail more often than one.
-    return wanted > 0 && ready.count >= minimum ? Array(ready.prefix(max(wanted, minimum))) : []
+    guard wanted > 0, ready.count >= minimum else { return [] }
+    return Array(ready.prefix(max(wanted, minimum)))
   }
 
   private func validatorStep(_ change: MemberChange) -> Step? {
     if isCandidate(change) {
-      return awaiting(change.successor(on: main))
-        ?? (dueCandidates(among: state.memberChanges).contains(change)
-          ? awaitingConsent(on: main, of: "main") : nil)
+      if let step = awaiting(change.successor(on: main)) { return step }
+      let isDue = dueCandidates(among: state.memberChanges).contains(change)
+      return isDue ? awaitingConsent(on: main, of: "main") : nil
     }
-    let swarms =
-      change.terms.kind == .validators ? state.swarms.filter { change.covers($0.chain) } : []
-    return ([(main, "main")] + swarms.map { ($0.chain, $0.name) }).lazy.compactMap {
-      validatorStep(change, on: $0, of: $1)
-    }.first
+    if let step = validatorStep(change, on: main, of: "main") { return step }
+    guard change.terms.kind == .validators else { return nil }
+    for swarm in state.swarms where change.covers(swarm.chain) {
+      if let step = validatorStep(change, on: swarm.chain, of: swarm.name) { return step }
+    }
+    return nil
   }
 
   /// Returns the wait for a chain's validators, unless they have changed as required.
   func validatorStep(_ change: MemberChange, on chain: ChainID, of swarm: String) -> Step? {
     guard let current = validators[chain] else { return Step("waiting for a host of \(swarm)") }
+    let leaver = change.terms.leaver
     let successor = change.successor(on: chain)
     guard change.covers(chain) else {
-      guard change.terms.kind != .validators, change.terms.leaver.map(current.contains) == true
-      else { return nil }
+      guard change.terms.kind != .validators, let leaver, current.contains(leaver) else {
+        return nil
+      }
       return Step(
         "this change does not cover the validators of \(swarm); see 'swarmoracle member "
           + "role --help'"
       )
     }
-    guard change.terms.leaver.map(current.contains) ?? (successor.map(current.contains) == false)
-    else { return nil }
-    return awaiting(successor) ?? fault(
-      replacing: change.terms.leaver, by: successor, on: chain, of: swarm
-    ).map { Step($0) } ?? awaitingConsent(on: chain, of: swarm)
+    if let leaver {
+      guard current.contains(leaver) else { return nil }
+    } else {
+      guard let successor, !current.contains(successor) else { return nil }
+    }
+    if let step = awaiting(successor) { return step }
+    if let fault = fault(replacing: leaver, by: successor, on: chain, of: swarm) {
+      return Step(fault)
+    }
+    return awaitingConsent(on: chain, of: swarm)
   }
 
   private func awaitingConsent(on chain: ChainID, of swarm: String) -> Step {

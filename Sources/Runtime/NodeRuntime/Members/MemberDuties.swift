@@ -18,14 +18,21 @@ internal import Telemetry
 /// A node's periodic part in membership changes: as the invited node, as a validator, and as the
 /// Raft leader. `MemberReconciler` makes the decisions.
 final class MemberDuties {
-  private enum Task: Hashable { case catchingUp, step(ControlOperation), consent(ChainID) }
+  private enum Task: Hashable {
+    case catchingUp
+    case step(ControlOperation)
+    case consent(ChainID)
+
+    var isStep: Bool { if case .step = self { true } else { false } }
+  }
 
   private unowned let node: NodeHost
   private var runningTasks: Set<Task> = []
   /// A write of this node. Once it is final here, the node has executed the chain up to its head.
   private var marker: [OperationID]?
-  /// The verdicts on signatures under one pinned key.
-  private var verdicts: (key: Digest?, byChange: [MemberChange: Bool]) = (nil, [:])
+  /// The cached results of verifying changes with `verificationKey`.
+  private var verifications: [MemberChange: Bool] = [:]
+  private var verificationKey: Digest?
   /// The changes whose keys each chain has retired.
   private var retired: [ChainID: Set<NodeID>] = [:]
 
@@ -40,21 +47,15 @@ final class MemberDuties {
     // A node that replays the Raft log passes through changes that were revoked since.
     guard !changes.isEmpty, node.main.isOpen, node.fleet.main.catchUp.isCaughtUp else { return }
     if let change = ownChange, change.phase == .joined { reportWhenCaughtUp(change) }
-    let manual = node.fleet.hosted.filter {
-      // Whoever holds the operator key could otherwise replace a signed swarm's validators.
-      $0.swarmRecord?.genesis.followsHosts != true && $0.swarm.authority == nil
-    }.map(
-      \.swarm)
+    let manual = node.fleet.hosted.filter(needsConsent).map(\.swarm)
     retired = retired.filter { entry in manual.contains { $0.setup.chain == entry.key } }
     for swarm in manual where swarm.isOpen { consent(in: swarm) }
     guard changes.contains(where: { !$0.isFinished }),
       node.withMachine({ $0.control.raft.isLeader })
     else { return }
     // Each step is checked against the result of the one before, unless that waits for memories.
-    guard !runningTasks.contains(where: { if case .step = $0 { true } else { false } }) else {
-      return
-    }
-    take(reconciler.steps[...])
+    guard !runningTasks.contains(where: \.isStep) else { return }
+    proposeFirstAccepted(of: reconciler.steps[...])
   }
 
   private func reportWhenCaughtUp(_ change: MemberChange) {
@@ -81,13 +82,12 @@ final class MemberDuties {
 
   // MARK: The leader
 
-  /// Proposes the first step that is accepted.
-  private func take(_ steps: ArraySlice<MemberReconciler.Step>) {
+  private func proposeFirstAccepted(of steps: ArraySlice<MemberReconciler.Step>) {
     guard let step = steps.first, let operation = step.operation else { return }
     runningTasks.insert(.step(operation))
     let skip = { [self] in
       end(.step(operation))
-      take(steps.dropFirst())
+      proposeFirstAccepted(of: steps.dropFirst())
     }
     let propose = { [self] in
       // The change may have been revoked meanwhile, or the leaver have gone down.
@@ -108,28 +108,36 @@ final class MemberDuties {
     memories.handover(
       of: leaver, isRemoval: operation == .removeMember(leaver),
       until: node.moment.instant + .seconds(1)
-    ) {
-      $0 == .complete ? propose() : skip()
+    ) { handover in
+      if handover == .complete { propose() } else { skip() }
     }
   }
 
   // MARK: Validators
 
+  /// Whether a swarm's validators change by the operator's signature.
+  private func needsConsent(_ hosted: HostedSwarm) -> Bool {
+    if let record = hosted.swarmRecord, record.genesis.followsHosts { return false }
+    // Whoever holds the operator key could otherwise replace a signed swarm's validators.
+    return hosted.swarm.authority == nil
+  }
+
+  private func mayNeedConsent(_ change: MemberChange, on chain: ChainID) -> Bool {
+    guard change.phase != .invited, change.covers(chain) else { return false }
+    return !retired[chain, default: []].contains(change.id) && isAuthorized(change)
+  }
+
   private func consent(in swarm: SwarmHost) {
     let chain = swarm.setup.chain
-    guard swarm.withMachine({ $0.finality?.engine.isValidator }) == true,
-      changes.contains(where: {
-        $0.phase != .invited && $0.covers(chain) && retired[chain]?.contains($0.id) != true
-          && isAuthorized($0)
-      }),
-      runningTasks.insert(.consent(chain)).inserted
-    else { return }
+    let isValidator = swarm.withMachine { $0.finality?.engine.isValidator ?? false }
+    guard isValidator, changes.contains(where: { mayNeedConsent($0, on: chain) }) else { return }
+    guard runningTasks.insert(.consent(chain)).inserted else { return }
     let epoch = swarm.withMachine { $0.finality?.engine.epoch }
     swarm.validatorStatuses { [self] result in
       end(.consent(chain))
-      guard case .success(let statuses) = result, swarm.isOpen, case let machine = swarm.machine,
-        machine.finality?.engine.epoch == epoch
-      else { return }
+      guard case .success(let statuses) = result, swarm.isOpen else { return }
+      let machine = swarm.machine
+      guard machine.finality?.engine.epoch == epoch else { return }
       retired[chain] = Set(changes.map(\.id)).intersection(statuses.map(\.node))
       guard
         let event = reconciler.consent(on: chain, in: machine, statuses, isAuthorized: isAuthorized)
@@ -147,12 +155,22 @@ final class MemberDuties {
   }
 
   private func isAuthorized(_ change: MemberChange) -> Bool {
-    if verdicts.key != operatorKey || verdicts.byChange.count > 2 * ControlState.memberChangesMax {
-      verdicts = (operatorKey, [:])
+    if verificationKey != operatorKey || verifications.count > 2 * ControlState.memberChangesMax {
+      verificationKey = operatorKey
+      verifications = [:]
     }
-    let verdict = verdicts.byChange[change] ?? (operatorKey.map(change.isAuthorized) == true)
-    verdicts.byChange[change] = verdict
-    return verdict
+    guard let operatorKey else { return false }
+    if let cached = verifications[change] { return cached }
+    let isValid = change.isAuthorized(by: operatorKey)
+    verifications[change] = isValid
+    return isValid
+  }
+
+  /// Whether a member has pinned this node's operator key, or any key if this node has none.
+  private func trustsOperatorKey(_ report: ProtectionReport) -> Bool {
+    guard report.operatorKey != .zero else { return false }
+    guard let operatorKey else { return true }
+    return report.operatorKey == operatorKey
   }
 }
 
@@ -169,7 +187,9 @@ extension MemberDuties: MembershipBackend {
   }
 
   var reconciler: MemberReconciler {
-    let (control, reports, main) = (node.withMachine { $0.control }, reports, node.main.setup.chain)
+    let control = node.withMachine { $0.control }
+    let reports = reports
+    let main = node.main.setup.chain
     var reconciler = MemberReconciler(control, main: main, at: node.moment)
     reconciler.wallMilliseconds = node.wallMilliseconds
     reconciler.untrusted = Set(changes.filter { !$0.isFinished && isUntrusted($0) }.map(\.id))
@@ -180,9 +200,7 @@ extension MemberDuties: MembershipBackend {
       }
       guard let report = reports[member.node] else { continue }
       if !report.hasMasterKey { reconciler.unencrypted.insert(member.node) }
-      if report.operatorKey == .zero || report.operatorKey != operatorKey ?? report.operatorKey {
-        reconciler.unpinned.insert(member.node)
-      }
+      if !trustsOperatorKey(report) { reconciler.unpinned.insert(member.node) }
     }
     reconciler.validators[main] =
       node.main.isOpen ? node.main.withMachine { $0.finality?.engine.validators.members } : nil

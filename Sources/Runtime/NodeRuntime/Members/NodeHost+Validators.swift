@@ -127,7 +127,8 @@ extension NodeHost {
     guard swarm.isOpen else {
       throw AdminCommandError("\(HealthCondition.repairing.meaning): retry")
     }
-    let isAbstaining = engine.isQueryingPeers || engine.view <= engine.lastDoubtfulView ?? 0
+    let lastDoubtfulView = engine.lastDoubtfulView ?? 0
+    let isAbstaining = engine.isQueryingPeers || engine.view <= lastDoubtfulView
     if isAbstaining {
       if let reason = engine.resumeBlocker { throw AdminCommandError(reason) }
       swarm.step(.finality(.resumeVoting))

@@ -16,24 +16,30 @@ final class OperatorTrust {
   private var storedPolicy: AccessPolicy?
   /// The control state's policy when it was last examined.
   private var examinedPolicy: AccessPolicy?
-  private var (isStoring, isProposing) = (false, false)
+  private var isStoring = false
+  private var isProposing = false
 
   init(of node: NodeHost) {
     self.node = node
     pinnedKey = node.configuration.operatorKey
-    (policy, storedPolicy) = (node.configuration.accessPolicy, node.configuration.accessPolicy)
+    policy = node.configuration.accessPolicy
+    storedPolicy = node.configuration.accessPolicy
   }
 
   /// The restrictions that hold whatever the replicated settings are.
   var forcedSettings: Set<ControlSetting> {
-    let access = policy?.isClosed == true ? .closed : node.configuration.settings.access
-    return Set(
-      (access.closesRegistration ? [.registration] : []) + (access.closesReads ? [.reads] : []))
+    var access = node.configuration.settings.access
+    if let policy, policy.isClosed { access = .closed }
+    var settings: Set<ControlSetting> = []
+    if access.closesRegistration { settings.insert(.registration) }
+    if access.closesReads { settings.insert(.reads) }
+    return settings
   }
 
   /// Reads the pin again, after `node trust`.
   func reloadPin() throws {
-    (pinnedKey, examinedPolicy) = (try OperatorKey.pinned(in: node.configuration.directory), nil)
+    pinnedKey = try OperatorKey.pinned(in: node.configuration.directory)
+    examinedPolicy = nil
     adoptPolicy()
   }
 

@@ -18,8 +18,10 @@ final class StartupDialler {
   private lazy var lookup = NameLookup(loop) { [unowned self] in dial($0, at: $1) }
 
   init(_ configuration: NodeConfiguration, _ transport: QUICTransport, _ loop: EventLoop) {
-    (contacts, seeds) = (KnownPeers.contacts(configuration), configuration.settings.transportSeeds)
-    (self.transport, self.loop) = (transport, loop)
+    contacts = KnownPeers.contacts(configuration)
+    seeds = configuration.settings.transportSeeds
+    self.transport = transport
+    self.loop = loop
     poll(withSeeds: contacts.contains(where: \.addresses.isEmpty))
   }
 

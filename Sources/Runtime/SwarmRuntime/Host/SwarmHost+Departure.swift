@@ -20,56 +20,63 @@ struct WriteFence {
   var isConfirmed = false
   /// The hidden answers that other members can reveal.
   var recoverable: Set<HiddenAnswer> = []
-  var isAsking = false
+  /// Whether a request for the members' escrows is in flight.
+  var isQueryingEscrows = false
 }
 
 /// The fencing of writes at a node that leaves the cluster, since no peer would replicate them.
 extension SwarmHost {
   package var isLeavingCluster: Bool {
-    let (localNode, isFenced) = (configuration.node, moment.instant < fence.end)
+    let localNode = configuration.node
+    let isFenced = moment.instant < fence.end
     return node.withMachine {
-      $0.control.isDeparting(localNode)
-        || isFenced && $0.control.desiredRole(of: localNode) == .edge
+      if $0.control.isDeparting(localNode) { return true }
+      return isFenced && $0.control.desiredRole(of: localNode) == .edge
     }
   }
 
   var hasConfirmedDeparture: Bool { fence.isConfirmed && isLeavingCluster }
 
-  /// Fences an edge node, and returns whether other members hold all that it has acknowledged.
+  /// Fences an edge node, and returns whether other members hold all that it has acknowledged. It
+  /// starts the checks that take time, so the caller retries.
   func prepareForRemoval() -> Bool {
-    let (localNode, members) = (configuration.node, MemoryReplicator.view(of: self).members)
+    let localNode = configuration.node
+    let members = MemoryReplicator.view(of: self).members
     guard let memories, members.contains(where: { $0.node == localNode && $0.isEdge }) else {
       return false
     }
     if moment.instant >= fence.end { fence = WriteFence() }
     fence.end = moment.instant + WriteFence.lifetime
-    let peers = members.filter { $0.isReachable && !$0.isEdge }.map(\.node)
-    guard canOthersRevealAnswers(),
-      let head = machine.ownHead(replicatedToAnyOf: peers)
-    else {
-      return false
+    if protocolVersion >= ChangeTerms.protocolVersion {
+      guard !fence.isQueryingEscrows, let answers = machine.hiddenAnswers else { return false }
+      let unconfirmed = HiddenAnswerBatch(answers.filter { !fence.recoverable.contains($0) })
+      guard unconfirmed.answers.isEmpty else {
+        queryEscrows(of: unconfirmed)
+        return false
+      }
     }
-    if exchange(&fence.head, with: head) != head { memories.invalidateStatus() }
+    let peers = members.filter { $0.isReachable && !$0.isEdge }.map(\.node)
+    guard let head = machine.ownHead(replicatedToAnyOf: peers) else { return false }
+    if fence.head != head {
+      fence.head = head
+      memories.invalidateStatus()
+    }
     guard memories.isHandedOver else { return false }
     fence.isConfirmed = true
     return true
   }
 
-  /// Whether no hidden answer needs this node. Otherwise it asks the members, for the next call.
-  private func canOthersRevealAnswers() -> Bool {
-    guard protocolVersion >= ChangeTerms.protocolVersion else { return true }
-    guard !fence.isAsking, let answers = machine.hiddenAnswers else { return false }
-    let batch = HiddenAnswerBatch(answers.filter { !fence.recoverable.contains($0) })
-    guard !batch.answers.isEmpty else { return true }
-    fence.isAsking = true
+  /// Asks all members for their escrows, and records the answers that they can reveal.
+  private func queryEscrows(of batch: HiddenAnswerBatch) {
+    fence.isQueryingEscrows = true
     memories?.broadcast(.escrows, batch.encoded, until: moment.instant + .seconds(1)) {
       [weak self] responses in
-      self?.fence.isAsking = false
-      for (index, answer) in batch.answers.enumerated()
-      where HiddenAnswer.isRecoverable(responses.values.compactMap { $0.dropFirst(index).first }) {
-        self?.fence.recoverable.insert(answer)
+      guard let self else { return }
+      fence.isQueryingEscrows = false
+      for (index, answer) in batch.answers.enumerated() {
+        let thresholds = responses.values.compactMap { $0.dropFirst(index).first }
+        if HiddenAnswer.isRecoverable(thresholds) { fence.recoverable.insert(answer) }
       }
     }
-    return false
   }
 }
