@@ -19,7 +19,9 @@ package struct Envelope: Hashable, Sendable {
   package init(
     _ operation: SwarmOperation, context: [UInt8] = [], on chain: ChainID, by key: SigningKey
   ) {
-    (self.operation, self.context, publicKey) = (operation.encoded, context, key.publicKey)
+    self.operation = operation.encoded
+    self.context = context
+    publicKey = key.publicKey
     signature = key.sign(Self.digest(operation.statement, context, chain), as: .agent)
   }
 

@@ -18,13 +18,16 @@ package struct SigningAuthority: Hashable, Sendable {
   private var isRestored = false
 
   package init(chain: ChainID, admin: AgentID) {
-    (self.chain, nonce) = (chain, SwarmGenesis.nonce(admin: admin))
+    self.chain = chain
+    nonce = SwarmGenesis.nonce(admin: admin)
   }
 
   /// Returns `nil` unless the swarm is signed.
   package init?(_ genesis: SwarmGenesis?) {
     guard let genesis, genesis.isSigned else { return nil }
-    (chain, nonce, isRestored) = (genesis.chain, genesis.nonce, genesis.base != nil)
+    chain = genesis.chain
+    nonce = genesis.nonce
+    isRestored = genesis.base != nil
   }
 
   /// Verifies an envelope. The operation's own validation is left to the caller.
@@ -42,13 +45,17 @@ package struct SigningAuthority: Hashable, Sendable {
     if isRestored, case .reveal(let answer) = operation, answer.commitStamp != nil,
       let origin = Digest(envelope.context)
     {
-      (chain, envelope.context) = (ChainID(digest: origin), [])
+      chain = ChainID(digest: origin)
+      envelope.context = []
     }
-    guard envelope.context.count == contextBytes, contextBytes != 1 || envelope.context[0] <= 1
-    else { throw .context }
+    guard envelope.context.count == contextBytes else { throw .context }
+    // A context of one byte is a Boolean.
+    if contextBytes == 1, envelope.context[0] > 1 { throw .context }
     let signer = AgentID(publicKey: envelope.publicKey)
-    guard author.map({ $0 == signer }) ?? (SwarmGenesis.nonce(admin: signer) == nonce) else {
-      throw .signer
+    if let author {
+      guard signer == author else { throw .signer }
+    } else {
+      guard SwarmGenesis.nonce(admin: signer) == nonce else { throw .signer }
     }
     guard operation.hasValidSubjectID else { throw .subject }
     guard envelope.signs(operation.statement, on: chain) else { throw .signature }
@@ -61,12 +68,14 @@ package struct SigningAuthority: Hashable, Sendable {
     -> SignedBundle
   {
     guard bundle.authentication == nil else { return bundle }
-    var (payloads, contexts, verifiedCount) = ([[UInt8]](), [[UInt8]](), 0)
+    var payloads: [[UInt8]] = []
+    var contexts: [[UInt8]] = []
+    var verifiedCount = 0
     for (index, bytes) in bundle.operations.enumerated() {
       guard bytes.first == Envelope.tag else {
         // What does not decode is invalid anyway.
-        payloads.append(
-          (try? SwarmOperation(decoding: bytes))?.signingRule == .unsigned ? bytes : [])
+        let operation = try? SwarmOperation(decoding: bytes)
+        payloads.append(operation?.signingRule == .unsigned ? bytes : [])
         contexts.append([])
         continue
       }

@@ -114,10 +114,8 @@ package struct ArchiveBuilder {
         let end = try source.finalHeight(above: height) ?? height
         let hasBundles = try !source.pending(above: end, archived: previous.header.pending).ranges
           .isEmpty
-        guard
-          end > height || hasBundles || control.isNew
-            || previous.inventory?.incompleteSpaces ?? 0 > 0
-        else {
+        let incompleteSpaces = previous.inventory?.incompleteSpaces ?? 0
+        guard end > height || hasBundles || control.isNew || incompleteSpaces > 0 else {
           return nil
         }
         return try write(control, after: previous, through: end, of: source) { writer in
@@ -150,16 +148,16 @@ package struct ArchiveBuilder {
   ) throws -> ArchiveSummary? {
     let paths = SwarmPaths(data: configuration.swarmDirectory)
     let hasInitialState = InitialState(paths).exists
-    func hasNews(through end: UInt64) throws -> Bool {
-      try end > archivedHeight
-        || control.isNew && (configuration.genesis.swarm != nil || hasInitialState)
-        || !source.pending(above: end, archived: Frontier()).ranges.isEmpty
+    func hasNewData(through end: UInt64) throws -> Bool {
+      if end > archivedHeight { return true }
+      if control.isNew, configuration.genesis.swarm != nil || hasInitialState { return true }
+      return try !source.pending(above: end, archived: Frontier()).ranges.isEmpty
     }
     for height in paths.heightsServed.reversed() {
       do {
         let snapshot = try open(paths.served(height))
         let end = try source.finalHeight(above: height) ?? height
-        guard try hasNews(through: end) else { return nil }
+        guard try hasNewData(through: end) else { return nil }
         return try write(control, after: nil, through: end, of: source) { writer in
           try append(snapshot, to: writer)
           try append(above: height, through: end, of: source, to: writer)
@@ -177,7 +175,7 @@ package struct ArchiveBuilder {
           + "back up another node until then")
     }
     let end = try source.finalHeight(above: 0) ?? 0
-    guard try hasNews(through: end) else { return nil }
+    guard try hasNewData(through: end) else { return nil }
     return try write(control, after: nil, through: end, of: source) { writer in
       if hasInitialState { try append(InitialState(paths), to: writer) }
       try append(above: 0, through: end, of: source, to: writer)
@@ -209,7 +207,8 @@ package struct ArchiveBuilder {
   }
 
   private func append(_ state: InitialState, to writer: Append) throws {
-    var (checker, index) = (InitialStateChecker(), 0)
+    var checker = InitialStateChecker()
+    var index = 0
     while let page = state.page(index) {
       try checker.add(page)
       try writer(.initialRows(page))
@@ -277,13 +276,10 @@ package struct ArchiveBuilder {
     let gaps = try previous?.gaps() ?? MemoryGaps()
     var trailer = try collector?.finish(filling: gaps)
     trailer?.controlRevision = control.position.revision
-    let hasNewMemories = trailer.map {
-      $0.inventory.contents + $0.inventory.keys > 0 || $0.gaps != gaps
-    }
-    guard
-      end != previous?.link.height || control.isNew || hasNewMemories == true
-        || !pending.ranges.isEmpty
-    else {
+    let hasNewBlocks = end != previous?.link.height
+    let hasNewMemories =
+      trailer.map { $0.inventory.contents + $0.inventory.keys > 0 || $0.gaps != gaps } ?? false
+    guard hasNewBlocks || control.isNew || hasNewMemories || !pending.ranges.isEmpty else {
       return nil
     }
     return try writer.finish(trailer)

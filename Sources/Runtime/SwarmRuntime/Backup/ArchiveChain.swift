@@ -14,8 +14,8 @@ package struct ArchiveChain: Sendable {
   /// Whether each recipient of the next archive can also decrypt the whole chain.
   package func isDecryptable(by recipients: [ArchiveRecipient]) -> Bool {
     archives.allSatisfy { archive in
-      !archive.isEncrypted
-        || !recipients.isEmpty && recipients.allSatisfy(archive.recipients.contains)
+      guard archive.isEncrypted else { return true }
+      return !recipients.isEmpty && recipients.allSatisfy(archive.recipients.contains)
     }
   }
 

@@ -92,9 +92,9 @@ final class ArchiveSource {
     ranges: [(LaneID, ClosedRange<UInt64>)], ends: Frontier
   ) {
     let cut = try ledger.snapshot { (reads) throws(LedgerError) in try reads.cut(at: height) }
-    var (ranges, ends, all): ([(LaneID, ClosedRange<UInt64>)], Frontier, Frontier) = (
-      [], Frontier(), frontier
-    )
+    var ranges: [(LaneID, ClosedRange<UInt64>)] = []
+    var ends: Frontier = Frontier()
+    var all: Frontier = frontier
     all.merge(archived)
     for (lane, end) in all.entries where end > cut[lane] {
       ends[lane] = end

@@ -29,11 +29,12 @@ package struct BackupOutcome: Sendable {
   package func write(into writer: inout JSONWriter) {
     let last = created ?? newest
     let inventory = created?.inventory
+    let pendingCount = last?.header.pending.count ?? 0
     let fields: [(String, JSONValue)] = [
       ("file", created.map { .string($0.path) } ?? .null), ("bytes", Self.number(created?.bytes)),
       ("full", created.map { .bool($0.isFull) } ?? .null),
       ("height", Self.number(last?.link.height ?? 0)),
-      ("hasPending", .bool(last?.header.pending.count ?? 0 > 0)),
+      ("hasPending", .bool(pendingCount > 0)),
       ("encrypted", last.map { .bool($0.isEncrypted) } ?? .null),
       ("texts", Self.number(inventory?.contents)), ("keys", Self.number(inventory?.keys)),
       ("lostTexts", Self.number(inventory?.lostContents)),

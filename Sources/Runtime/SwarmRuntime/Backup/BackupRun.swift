@@ -86,18 +86,19 @@ package struct BackupRun: Sendable {
     // Each recipient of the next archive must also be able to decrypt its predecessors.
     var continues = chain?.isDecryptable(by: recipients.archive) ?? true
     if !recipients.archive.isEmpty {
-      continues = continues && chain?.hasKeys(for: recipients.keys) ?? true
+      if let chain, !chain.hasKeys(for: recipients.keys) { continues = false }
       target.memories = try StoredMemories(
         of: configuration, in: cluster, keyRecipients: recipients.keys, logger, unless: isCancelled)
-    } else if !cluster.isCurrent, chain?.last.isEncrypted == true {
+    } else if !cluster.isCurrent, let chain, chain.last.isEncrypted {
       throw BackupUnavailable.recipientsUnknown
-    } else if cluster.swarm?.settings.isEncrypted == true {
+    } else if let swarm = cluster.swarm, swarm.settings.isEncrypted {
       throw BackupUnavailable(
         "an encrypted swarm needs encrypted backups; see 'swarmoracle backup key --help'")
     }
-    let wantsFull =
-      options?.isFull ?? false || !continues || scrubs && isCorrupt(chain, isCancelled)
-    let isComplete = chain?.last.inventory?.incompleteSpaces ?? 0 == 0
+    var wantsFull = options?.isFull ?? false
+    if !continues { wantsFull = true }
+    if !wantsFull, scrubs { wantsFull = isCorrupt(chain, isCancelled) }
+    let incompleteSpaces = chain?.last.inventory?.incompleteSpaces ?? 0
     let builder = ArchiveBuilder(
       of: configuration, for: target, at: now, logger: logger, unless: isCancelled)
     // An archive that cannot be read does not have the state.
@@ -105,9 +106,9 @@ package struct BackupRun: Sendable {
     let state = ArchiveBuilder.Control(
       bytes: try control(), position: cluster.position,
       isNew: cluster.hasControlState(newerThan: archivedRevision ?? 0))
-    let created = try builder.make(
-      after: wantsFull ? nil : plan.previous(in: listing.archives, at: now),
-      beyond: wantsFull || !isComplete ? 0 : plan.height(of: listing.archives), control: state)
+    let previous = wantsFull ? nil : plan.previous(in: listing.archives, at: now)
+    let archivedHeight = wantsFull || incompleteSpaces > 0 ? 0 : plan.height(of: listing.archives)
+    let created = try builder.make(after: previous, beyond: archivedHeight, control: state)
     if let created { listing.add(created) }
     removeObsolete()
     var outcome = try outcome(listing, cluster, created: created, isTooSoon: false)

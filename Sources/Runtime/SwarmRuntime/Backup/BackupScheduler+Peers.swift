@@ -44,7 +44,9 @@ extension BackupScheduler {
           + ProtocolVersion.firstRelease(supporting: BackupRequest.protocolVersion)
         return completion(.success(cluster))
       }
-      let (handle, host, isStopping) = (swarm.loop.handle, LoopBound(self), isStopping)
+      let handle = swarm.loop.handle
+      let host = LoopBound(self)
+      let isStopping = isStopping
       cluster.fetch = { member, request in
         BackupScheduler.wait(unless: isStopping) { deliver in
           let body = request.encoded

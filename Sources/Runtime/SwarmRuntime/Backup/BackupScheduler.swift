@@ -99,7 +99,7 @@ final class BackupScheduler {
     }
     if let pending = pendingBackups.first {
       begin(pending.options, at: now)
-    } else if progress?.isDue(at: now) ?? false {
+    } else if let progress, progress.isDue(at: now) {
       begin(nil, at: now)
     }
   }
@@ -111,7 +111,10 @@ final class BackupScheduler {
   ) {
     let heads = swarm.durableHeads.entries.map(\.value)
     let isFinal = { [unowned swarm] in
-      heads.allSatisfy { swarm.machine.finality?.executed($0.lane) ?? .max >= $0.number }
+      heads.allSatisfy { head in
+        guard let executed = swarm.machine.finality?.executed(head.lane) else { return true }
+        return executed >= head.number
+      }
     }
     let enqueue = { [weak self] in
       guard let self, !isStopping.isSet else { return reply(.failure(BackupScheduler.closedError)) }
@@ -158,12 +161,15 @@ final class BackupScheduler {
     _ options: BackupOptions?, in cluster: Result<BackupCluster, BackupUnavailable>, at now: UInt64
   ) {
     let start = swarm.loop.now()
-    let (directory, chain) = (status.directory, swarm.setup.chain)
+    let directory = status.directory
+    let chain = swarm.setup.chain
     // The thread releases this copy early: until then, each change to the control state triggers
     // copy-on-write.
     let state = Monitor(
       Optional(node.withMachine { $0.control.state }.archived(for: node.swarmRecord?.number)))
-    let (configuration, logger, isStopping) = (swarm.backupConfiguration, swarm.logger, isStopping)
+    let configuration = swarm.backupConfiguration
+    let logger = swarm.logger
+    let isStopping = isStopping
     let handle = swarm.loop.handle
     let host = LoopBound(self)
     let scrubs =
@@ -179,11 +185,11 @@ final class BackupScheduler {
           isStopping.isSet
         }
       }
-      // After a failure, the age of the last good backup comes from the directory, if it is
-      // readable.
-      let archives =
-        (try? result.get()) == nil
-        ? try? directory.map { try ArchiveDirectory($0, of: chain, .silent).archives } : nil
+      var archives: [ArchiveSummary]?
+      if case .failure = result, let directory {
+        // The age of the last good backup then comes from the directory, if it is readable.
+        archives = try? ArchiveDirectory(directory, of: chain, .silent).archives
+      }
       let newest = archives?.map(\.createdMilliseconds).max()
       _ = handle.post { _ in
         host.value?.finish(

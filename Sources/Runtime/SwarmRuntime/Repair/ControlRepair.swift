@@ -15,7 +15,8 @@ package struct ControlRepair {
 
   /// Inspects the log in the data directory of a node.
   package init(node: String, data: String) throws {
-    (self.node, path) = (node, "\(data)/control")
+    self.node = node
+    path = "\(data)/control"
     report = try ControlStorage.inspect(path)
     // The surviving part of the log may predate other members.
     let peers = Files.contents(of: Files.resolve(NodeConfiguration.peersFileName, in: node)) ?? []
@@ -46,7 +47,8 @@ package struct ControlRepair {
   /// rather than discard a log that no majority can replace.
   package func run(isForced: Bool) throws -> String? {
     if memberCount == 1, let copy = try truncate() { return copy }
-    guard isForced || report.configuration?.voters.count ?? memberCount >= 3 else { return nil }
+    let voterCount = report.configuration?.voters.count ?? memberCount
+    guard isForced || voterCount >= 3 else { return nil }
     let markerPath = Files.resolve(NodeConfiguration.foundedFileName, in: node)
     // Without it, an initial member would restart in its first incarnation and could vote twice.
     if !Files.exists(markerPath) { try Files.create(markerPath, Array("yes\n".utf8)) }

@@ -28,7 +28,8 @@ package struct LedgerMark {
 
   /// If the ledger is behind the mark, records the missing blocks as lost and removes the mark.
   package func retireIfAhead() throws {
-    guard LedgerDatabase.storedHeight(in: paths.ledger.installed) ?? 0 < height else { return }
+    let storedHeight = LedgerDatabase.storedHeight(in: paths.ledger.installed) ?? 0
+    guard storedHeight < height else { return }
     try LossLog(in: paths.root).add(.blocks(through: height))
     try JournalMark.remove(of: paths.ledger.installed)
   }

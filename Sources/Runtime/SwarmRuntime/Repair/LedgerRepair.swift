@@ -47,7 +47,7 @@ struct LedgerRepair {
   /// indicate another fault.
   func runIfMarked() throws {
     guard Files.exists(marker) else { return }
-    guard try repairLog.isExhausted(atMilliseconds: SystemClock.wallMilliseconds) == false else {
+    if try repairLog.isExhausted(atMilliseconds: SystemClock.wallMilliseconds) {
       throw StartError(
         "the ledger in \(directory) is corrupt; this node's databases were repaired "
           + "\(RepairLog.repairsMax) times within an hour, so the disk or RAM of this host is "

@@ -90,9 +90,9 @@ package enum Rejoin {
             + "the node again")
       }
       // Keep the existing data until the node's own snapshot is known to be intact.
-      let usesOwnSnapshot = state.scope != .all
-      if usesOwnSnapshot, try OwnSnapshot.stage(paths, setup) == false {
-        state.scope = .all
+      if state.scope != .all {
+        let isStaged = try OwnSnapshot.stage(paths, setup)
+        if !isStaged { state.scope = .all }
       }
       // Opening may have set corrupt rows aside within the same second.
       let files = [paths.swarm.installed, paths.rows, paths.ledger.installed].map {
@@ -124,7 +124,8 @@ package enum Rejoin {
     }
     state.stage = .none
     state.scope = .all
-    (state.reason, state.heightMin) = ("", 0)
+    state.reason = ""
+    state.heightMin = 0
     state.times = Array(state.times.suffix(2 * attemptsMax))
     try write(state, setup)
   }

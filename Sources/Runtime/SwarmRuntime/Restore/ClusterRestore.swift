@@ -83,7 +83,8 @@ package enum ClusterRestore {
   private static func hiddenAnswers(in archives: ArchiveSet, for ledger: Ledger) throws
     -> [WithheldOperation]
   {
-    var (recovery, count) = (AnswerRecovery(), ledger.unrevealedCount)
+    var recovery = AnswerRecovery()
+    let count = ledger.unrevealedCount
     for archive in archives.newestEncrypted where recovery.answers.count < count {
       try archives.read(archive) {
         if case .withheld(let item) = $0 { recovery.add(item, to: ledger) }

@@ -30,7 +30,9 @@ struct InitialState {
   mutating func flush() throws {
     try Files.makeDirectory(directory)
     try StoredFile.replace("\(directory)/\(pageCount)", with: SnapshotRowCodec.encode(rows))
-    (rows, byteCount, pageCount) = ([], 0, pageCount + 1)
+    rows = []
+    byteCount = 0
+    pageCount += 1
   }
 
   /// Returns a page; `nil` if it is missing or unreadable, which the caller detects by the root.

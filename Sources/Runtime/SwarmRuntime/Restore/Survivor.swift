@@ -46,8 +46,8 @@ package struct Survivor {
             .trashed
           } else if log?.state.swarm(swarm)?.host(node.node) != nil {
             .hosted
-          } else if !swarm.isSigned,
-            log?.state.hasReleased(swarm, from: node.node, since: 0) == true
+          } else if !swarm.isSigned, let log,
+            log.state.hasReleased(swarm, from: node.node, since: 0)
           {
             .terminated
           } else { .orphaned }

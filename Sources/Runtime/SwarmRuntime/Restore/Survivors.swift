@@ -29,9 +29,8 @@ package struct Survivors {
     guard let swarm = genesis.swarm else { return logs.first?.state.archived(for: nil) }
     // Releases before 0.9 wrote no copy.
     let saved = copies.compactMap { try? StoredControl.copy(in: $0.directory) }
-    return (logs.compactMap { $0.state.lastState(of: swarm) }.prefix(1) + saved).filter {
-      $0.swarm(swarm) != nil
-    }.max { $0.revision < $1.revision }
+    let logged = logs.compactMap { $0.state.lastState(of: swarm) }.prefix(1)
+    return (logged + saved).filter { $0.swarm(swarm) != nil }.max { $0.revision < $1.revision }
   }
 
   /// Whether these copies have every bundle that an earlier generation's have.
@@ -56,7 +55,8 @@ package struct Survivors {
     for (index, copy) in copies.enumerated() {
       try reading(copy) {
         let files = try copy.readable(in: "\(directory)/\(index)")
-        let (source, paths) = (try ArchiveSource(files), SwarmSetup(files).paths)
+        let source = try ArchiveSource(files)
+        let paths = SwarmSetup(files).paths
         let canBegin =
           try !paths.heightsServed.isEmpty || InitialState(paths).exists || source.hasFullHistory()
         sources.append((copy, files, (canBegin ? 1 : 0, try source.tipHeight())))

@@ -23,9 +23,9 @@ package struct SwarmRestore: Sendable {
 
   /// Whether a swarm is the one that was backed up, or descends from it.
   package func sharesTokens(with swarm: SwarmRecord) -> Bool {
-    swarm.genesis == original.record.genesis
-      || swarm.adminDigest == plan.adminDigest && plan.adminDigest != .zero
-      || swarm.genesis.base?.chain == plan.genesis.base?.chain
+    if swarm.genesis == original.record.genesis { return true }
+    if plan.adminDigest != .zero, swarm.adminDigest == plan.adminDigest { return true }
+    return swarm.genesis.base?.chain == plan.genesis.base?.chain
   }
 
   /// Replays archives into an empty directory, for the given first hosts in a cluster. A signed
@@ -65,9 +65,8 @@ package struct SwarmRestore: Sendable {
       validators: hosts, followsHosts: old.followsHosts)
     guard old.isSigned || admin != nil else { return genesis }
     guard old.isSigned else { throw StartError("\(old.name) is not signed; omit --admin") }
-    (genesis.nonce, genesis.protocolVersion) = (
-      admin.map(SwarmGenesis.nonce) ?? old.nonce, old.protocolVersion
-    )
+    genesis.nonce = admin.map(SwarmGenesis.nonce) ?? old.nonce
+    genesis.protocolVersion = old.protocolVersion
     // A sole validator could certify another history forever.
     guard genesis.nonce != old.nonce, genesis.isValid else {
       throw StartError(
@@ -85,9 +84,8 @@ package struct SwarmRestore: Sendable {
       let old = state.swarms.first(where: { $0.chain == genesis.base?.chain }),
       let original = ArchivedSwarm(old.genesis, in: state)
     else { throw ArchiveUnusable("it has no settings of a swarm") }
-    (plan, self.original) = (
-      SwarmPlan(genesis, old.settings, adminDigest: old.adminDigest), original
-    )
+    plan = SwarmPlan(genesis, old.settings, adminDigest: old.adminDigest)
+    self.original = original
   }
 }
 

@@ -39,7 +39,8 @@ package final class SnapshotDownload {
   private init(_ setup: SwarmSetup, _ genesis: ValidatorSet, isRequired: Bool) throws {
     self.setup = setup
     self.isRequired = isRequired
-    (paths, chain) = (setup.paths, setup.chain)
+    paths = setup.paths
+    chain = setup.chain
     checkpoint = setup.isMain ? setup.configuration.joinToken?.checkpoint : nil
     fetch = SnapshotFetch(
       chain: chain, genesis: genesis, checkpoint: checkpoint, tables: Ledger.schemas)
@@ -58,7 +59,10 @@ package final class SnapshotDownload {
     _ event: SnapshotFetch.Event, at now: Instant, network: (SnapshotFetch.Effects) -> Void
   ) throws {
     guard !isFinished else { return }
-    if !hasStarted { (hasStarted, offerDeadline) = (true, now + SnapshotDownload.offerTimeout) }
+    if !hasStarted {
+      hasStarted = true
+      offerDeadline = now + SnapshotDownload.offerTimeout
+    }
     var effects = SnapshotFetch.Effects()
     fetch.handle(event, at: Moment(instant: now, wallMilliseconds: 0), into: &effects)
     if let start = effects.started { try begin(start.manifest, keeping: start.kept) }
@@ -74,13 +78,15 @@ package final class SnapshotDownload {
     }
     var hasTimedOut = false
     if let offerDeadline, offerDeadline <= now {
-      (hasTimedOut, self.offerDeadline) = (fetch.lacksSource, nil)
+      hasTimedOut = fetch.lacksSource
+      self.offerDeadline = nil
     }
     if hasTimedOut, isRequired {
       setup.logger.logCondition(
         .joining, "this node needs a snapshot, but no reachable peer has one", at: .warning)
     }
-    if fetch.isComplete || !isRequired && (hasTimedOut || fetch.hasNoOffer) { isFinished = true }
+    let givesUp = !isRequired && (hasTimedOut || fetch.hasNoOffer)
+    if fetch.isComplete || givesUp { isFinished = true }
   }
 
   /// Builds a fresh swarm's databases from a snapshot if a peer has one, and waits for one if it is
@@ -92,10 +98,9 @@ package final class SnapshotDownload {
     let paths = setup.paths
     try SnapshotInstall.finish(paths)
     let isRequired = try isRequired || cannotReplay(setup, paths)
-    let isWanted =
-      isRequired
-      || !setup.isFounding && setup.configuration.settings.bootstrap == .snapshot
-    guard isRequired ? paths.isIncomplete : paths.isFresh, isWanted else { return SnapshotJoin() }
+    let isPreferred = !setup.isFounding && setup.configuration.settings.bootstrap == .snapshot
+    let needsData = isRequired ? paths.isIncomplete : paths.isFresh
+    guard needsData, isRequired || isPreferred else { return SnapshotJoin() }
     let genesis = try setup.genesisValidators()
     let client = try SnapshotDownload(setup, genesis, isRequired: isRequired)
     if !client.isFinished {

@@ -104,7 +104,9 @@ enum SnapshotExport {
       precondition(
         view.executed.rowsRoot == ledger.rowsRoot,
         "the rows of height \(ledger.height) are not committed")
-      (self.view, tree, rowCount) = (view, ledger.trie, ledger.rowCount)
+      self.view = view
+      tree = ledger.trie
+      rowCount = ledger.rowCount
     }
 
     var height: UInt64 { view.executed.height }

@@ -65,11 +65,20 @@ final class SnapshotRelay: Sendable {
   func run(
     _ download: SnapshotDownload, connect: () -> Void, network: (SnapshotFetch.Effects) -> Void
   ) throws {
-    queue.update { ($0.isRunning, $0.events) = (true, [.deadline]) }
-    defer { queue.update { ($0.isRunning, $0.events) = (false, []) } }
+    queue.update {
+      $0.isRunning = true
+      $0.events = [.deadline]
+    }
+    defer {
+      queue.update {
+        $0.isRunning = false
+        $0.events = []
+      }
+    }
     connect()
     while !download.isFinished {
-      let (due, now) = (download.nextDeadline?.nanoseconds ?? .max, SystemClock.nanoseconds)
+      let due = download.nextDeadline?.nanoseconds ?? .max
+      let now = SystemClock.nanoseconds
       let events = queue.wait(nanoseconds: min(due - min(due, now), 1_000_000_000)) {
         queue -> [SnapshotFetch.Event]? in
         defer { queue.events = [] }

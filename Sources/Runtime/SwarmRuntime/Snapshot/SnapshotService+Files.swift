@@ -170,7 +170,8 @@ extension SnapshotService {
   private func part(_ index: Int, of files: StoredSnapshot) -> [UInt8]? {
     guard files.has(part: index) else { return nil }
     do { return try files.part(index) } catch {
-      if !state.withLock({ exchange(&$0.isCorrupt, with: true) }) {
+      let wasCorrupt = state.withLock { exchange(&$0.isCorrupt, with: true) }
+      if !wasCorrupt {
         logger.log(
           .warning, "a snapshot is corrupt; the next one replaces it",
           ["height": "\(files.manifest.height)", "reason": "\(error)"])

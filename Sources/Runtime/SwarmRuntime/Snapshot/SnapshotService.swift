@@ -176,7 +176,9 @@ final class SnapshotService: Sendable {
   /// Decides whether a snapshot is due at a multiple of the interval, which is committed alone. A
   /// ledger that is being rebuilt revisits heights that already have snapshots.
   private func begin(_ height: UInt64, _ ledger: Ledger, _ candidates: inout Candidates) {
-    guard candidates.certifiedSource == nil, !isWriting, height > latestHeight ?? 0 else { return }
+    guard candidates.certifiedSource == nil, !isWriting else { return }
+    let newest = latestHeight ?? 0
+    guard height > newest else { return }
     let hasFailed = state.withLock { state -> Bool in
       defer { state.hasFailed = false }
       return state.hasFailed || state.isCorrupt
