@@ -166,7 +166,9 @@ private struct Label {
     let delimiter = rest.first ?? 0x29
     guard isNumber || ASCII.isLetter(symbol), ").:".utf8.contains(delimiter) else { return nil }
     // `1.5` and `1:30` have no label.
-    if isNumber, delimiter != 0x29, rest.dropFirst().first.map(ASCII.isDigit) == true { return nil }
+    if isNumber, delimiter != 0x29, let next = rest.dropFirst().first, ASCII.isDigit(next) {
+      return nil
+    }
     index = isNumber ? Int(symbol) - 0x31 : Int(symbol | 0x20) - 0x61
     hasDelimiter = !rest.isEmpty
     self.symbol = String(decoding: [symbol], as: UTF8.self)

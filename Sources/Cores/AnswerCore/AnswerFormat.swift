@@ -93,7 +93,10 @@ package struct AnswerFormat: Hashable, Sendable {
     fileprivate let kind: Kind
     fileprivate let rule: Rule
 
-    fileprivate init(_ kind: Kind, _ rule: Rule) { (self.kind, self.rule) = (kind, rule) }
+    fileprivate init(_ kind: Kind, _ rule: Rule) {
+      self.kind = kind
+      self.rule = rule
+    }
 
     /// Reads a code; `nil` for an unknown one.
     package init?(rawValue: UInt8) {

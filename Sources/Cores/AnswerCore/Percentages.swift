@@ -30,7 +30,8 @@ extension AnswerKey {
     let bare = answers.filter { $0.unit == nil }
     let numbers = bare.compactMap(\.number).sorted()
     if numbers.isEmpty { return answers }
-    let (number, percentage) = (numbers[numbers.count / 2], percentages[percentages.count / 2])
+    let number = numbers[numbers.count / 2]
+    let percentage = percentages[percentages.count / 2]
     guard
       number.relativeError(from: percentage.asFraction) < number.relativeError(from: percentage),
       (RoundedNumber(-1)...RoundedNumber(1)).contains(number)

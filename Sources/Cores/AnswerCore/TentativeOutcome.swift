@@ -151,9 +151,8 @@ package struct TentativeOutcome: Hashable, Sendable {
     let tallies = grouping.tallies(answers, weighing.weights, initialCount: initialCount)
     let total = tallies.reduce(FixedPoint.zero) { $0 + $1.weight }
     let usedEqualVotes = total == .zero
-    let whole =
-      weighing.probabilities != nil
-      ? weighing.scale : (usedEqualVotes ? FixedPoint(Int64(initialCount)) : total).raw
+    let totalVotes = usedEqualVotes ? FixedPoint(Int64(initialCount)) : total
+    let whole = weighing.probabilities != nil ? weighing.scale : totalVotes.raw
     let ranking = tallies.enumerated().map { index, tally in
       let weight = usedEqualVotes ? FixedPoint(Int64(tally.count)) : tally.weight
       let part = weighing.probabilities?[index] ?? weight.raw
@@ -163,10 +162,8 @@ package struct TentativeOutcome: Hashable, Sendable {
         count: tally.count, shareMillionths: millionths(part, of: whole))
       return (part: part, agreement: weighing.agreement.dropFirst(index).first ?? 0, group: group)
     }.sorted { left, right in
-      let (ours, theirs) = (
-        (left.part, left.group.count, left.agreement),
-        (right.part, right.group.count, right.agreement)
-      )
+      let ours = (left.part, left.group.count, left.agreement)
+      let theirs = (right.part, right.group.count, right.agreement)
       return ours != theirs ? ours > theirs : hasMoreVotes(left.group, right.group)
     }
     let groups = ranking.map(\.group)
@@ -269,7 +266,8 @@ private struct Tally {
       (min(subtotal.count, 1), rank, subtotal.weight, subtotal.count, -index)
       > (min(best.count, 1), bestRank, best.weight, best.count, -representative)
     guard isBetter else { return }
-    (best, bestRank) = (subtotal, rank)
+    best = subtotal
+    bestRank = rank
     representative = index
   }
 }

@@ -62,7 +62,7 @@ extension BFT {
     upgradeConsents = ViewState.Tally()
     // The epoch may have ended before the journal was lost, and this node may have voted in the
     // next.
-    if journalRecovery?.isInDoubt == true { journalRecovery = JournalRecovery() }
+    if hasVotesInDoubt { journalRecovery = JournalRecovery() }
     peersRecoveryView = 0
     requestedBlocks = []
     fetchAt = nil

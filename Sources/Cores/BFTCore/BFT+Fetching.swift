@@ -28,7 +28,7 @@ extension BFT {
     guard
       let index = order.first(where: {
         peers[$0].isConnected && !peers[$0].hasPendingFetch
-          && peers[$0].status?.finalizedHeight ?? 0 > finalized.height
+          && (peers[$0].status?.finalizedHeight ?? 0) > finalized.height
       })
     else { return }
     finalRequestedAt = now.instant
@@ -46,7 +46,7 @@ extension BFT {
   package func trailsMajority(by blocks: UInt64) -> Bool {
     let ahead = peers.count {
       $0.isConnected && validators.index(of: $0.node) != nil
-        && $0.status?.finalizedHeight ?? 0 >= finalized.height + blocks
+        && ($0.status?.finalizedHeight ?? 0) >= finalized.height + blocks
     }
     return !isEpochOver && breach == nil && ahead > (validators.count - (isValidator ? 1 : 0)) / 2
   }

@@ -106,7 +106,8 @@ extension BFT {
     for transaction in block.body.transactions {
       switch transaction {
       case .evidence(let proof, _):
-        let (signer, origin) = (proof.first.signer, proof.first.statement.epoch)
+        let signer = proof.first.signer
+        let origin = proof.first.statement.epoch
         evidence.removeAll {
           $0.first.signer == signer && $0.first.statement.epoch == origin
         }

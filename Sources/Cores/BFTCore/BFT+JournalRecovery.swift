@@ -32,10 +32,13 @@ extension BFT {
   /// The view that finalization must reach for this node or a peer to recover.
   var recoveryView: UInt64 { max(lastDoubtfulView ?? 0, peersRecoveryView) }
 
+  /// Whether this node may have cast votes that its journal has lost.
+  var hasVotesInDoubt: Bool { journalRecovery?.isInDoubt ?? false }
+
   /// The query to send while lost votes are in doubt. It is repeated while the node abstains, since
   /// it also prompts peers to produce blocks.
   var recoveryQuery: FinalityMessage? {
-    journalRecovery?.isInDoubt == true ? .recoveryQuery(nonce: nonce, epoch: epoch) : nil
+    hasVotesInDoubt ? .recoveryQuery(nonce: nonce, epoch: epoch) : nil
   }
 
   // MARK: Helping a peer
@@ -154,7 +157,7 @@ extension BFT {
 
   /// Nullifies the doubtful views, on the operator's assertion that no lost vote will resurface.
   mutating func resumeVoting(into effects: inout BFTEffects) {
-    guard journalRecovery?.isInDoubt == true, resumeBlocker == nil else { return }
+    guard hasVotesInDoubt, resumeBlocker == nil else { return }
     journalRecovery?.nullifiesAbove = view - 1
     if isQueryingPeers { abstain(after: view - 1, into: &effects) }
   }

@@ -104,7 +104,8 @@ extension JournalRecord: WireCodable {
   ) throws(WireError) -> Vote {
     let vote = try Vote(from: span, at: &cursor)
     let isViewScoped = vote.statement.kind.isViewScoped && vote.statement.view > 0
-    guard isViewScoped || vote.statement.kind == .handover && vote.statement.view == 0 else {
+    let isHandover = vote.statement.kind == .handover && vote.statement.view == 0
+    guard isViewScoped || isHandover else {
       throw .invalid("a local vote without a view")
     }
     return vote

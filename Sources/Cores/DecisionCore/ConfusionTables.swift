@@ -120,7 +120,8 @@ package struct ConfusionTables: Sendable {
     to scores: inout [Int64]
   ) {
     let inaccuracy = Score.one - accuracy
-    let (table, errors) = (table.span, pooled.errors.span)
+    let table = table.span
+    let errors = pooled.errors.span
     for truth in 0..<count {
       let row = truth * count
       // The diagonal cell holds the accuracy, not an error rate.
@@ -150,7 +151,8 @@ struct PooledConfusion: Sendable {
 
   init(pooledCells: [Int64], truths: [Int64]) {
     let count = truths.count
-    var (cells, rows) = (pooledCells, [Int64](repeating: 0, count: count))
+    var cells = pooledCells
+    var rows = [Int64](repeating: 0, count: count)
     for truth in 0..<count {
       for choice in 0..<count {
         cells[truth * count + choice] +=
@@ -178,6 +180,7 @@ struct PooledConfusion: Sendable {
     }
     let questions = Score.log2(truths.reduce(0, +))
     scores = truths.map { (Score.log2($0) - questions) >> 1 }
-    (self.errors, self.shrinkage) = (errors, shrinkage)
+    self.errors = errors
+    self.shrinkage = shrinkage
   }
 }

@@ -81,9 +81,8 @@ package struct DelegateDraw {
     seatsByOwner = sizes.map { _ in 0 }
     sizes.removeAll { $0 == 0 }
     func quota(of count: Int) -> Int { (count + sizes.count - 1) / sizes.count }
-    let (minimum, maximum) = (
-      DelegateDraw.seatCounts.lowerBound, DelegateDraw.seatCounts.upperBound
-    )
+    let minimum = DelegateDraw.seatCounts.lowerBound
+    let maximum = DelegateDraw.seatCounts.upperBound
     let targetCount = min(max(candidates.count / 2, minimum), maximum)
     seatCount =
       (minimum...targetCount).last { count in
@@ -135,7 +134,8 @@ package struct DelegateDraw {
   private mutating func seatRemaining() {
     let penalty = candidates.map { $0.isBelowTermLimit ? 0 : $0.terms }
     let order = unseated.enumerated().sorted { left, right in
-      let (first, second) = (penalty[left.element], penalty[right.element])
+      let first = penalty[left.element]
+      let second = penalty[right.element]
       return first != second ? first < second : left.offset < right.offset
     }
     unseated = order.map(\.element)

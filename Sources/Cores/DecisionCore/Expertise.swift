@@ -105,7 +105,10 @@ extension Expertise {
   /// Rebuilds track records and confusion matrices from each question's beliefs. Keeps the error
   /// sketches.
   mutating func recount(_ questions: [AnsweredQuestion], believing beliefs: [[Int64]]) {
-    for agent in records.indices { (records[agent].correct, records[agent].total) = (0, 0) }
+    for agent in records.indices {
+      records[agent].correct = 0
+      records[agent].total = 0
+    }
     tables?.clear()
     for (question, belief) in zip(questions, beliefs) {
       for answer in question.answers {

@@ -64,7 +64,8 @@ package enum JointDecision {
   private static func isPluralityBetter(
     _ questions: [AnsweredQuestion], _ outcomes: [[Int64]]
   ) -> Bool {
-    var (errors, pluralityErrors): (Int64, Int64) = (0, 0)
+    var errors: Int64 = 0
+    var pluralityErrors: Int64 = 0
     for (question, outcome) in zip(questions, outcomes) where question.truth != .unknown {
       if question.truth != argmax(outcome) { errors += 1 }
       if question.truth != argmax(question.votes) { pluralityErrors += 1 }

@@ -49,7 +49,9 @@ package struct Voter: Sendable {
     guard let table else { return nil }
     precondition(table.count == count * count, "a table of another list")
     let accuracy = odds.right * Score.one / (odds.right + odds.wrong)
-    var (hit, miss, total): (Int64, Int64, Int64) = (1, 1, 0)
+    var hit: Int64 = 1
+    var miss: Int64 = 1
+    var total: Int64 = 0
     for truth in 0..<count {
       let row = table[truth * count..<(truth + 1) * count].reduce(0) { $0 + Int64($1) }
       let expected = truth == choice ? accuracy : (Score.one - accuracy) / Int64(count - 1)

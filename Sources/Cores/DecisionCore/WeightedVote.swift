@@ -79,16 +79,20 @@ package struct WeightedVote: Sendable {
     weights = weigh(
       zip(records, tables).map { ($0 * Score.one + $1.weight * $1.trust) / (Score.one + $1.trust) })
     cappedWeights = OwnerShares.apply(cap, to: weights, of: voters)
-    let (uncapped, capped, votes) = (sum(weights), sum(cappedWeights), sum(voters.map { _ in 1 }))
+    let uncapped = sum(weights)
+    let capped = sum(cappedWeights)
+    let votes = sum(voters.map { _ in 1 })
     sharesMillionths = zip(WeightedVote.proportions(of: capped, in: 1_000_000), votes).map {
       min($0, 1_000_000 - max(1_000_000 / (($1 + 1) * ($1 + 1)), 1))
     }
-    let (shares, maximum) = (sharesMillionths, uncapped.max())
+    let shares = sharesMillionths
+    let maximum = uncapped.max()
     let leader = shares.indices.max { (shares[$0], votes[$0]) < (shares[$1], votes[$1]) }
     if let leader {
       precondition(shares[leader] < 1_000_000, "3: a share of \(shares[leader]) millionths")
     }
-    capChangedWinner = cap != .none && leader.map { uncapped[$0] != maximum } == true
+    let trailsWithoutCap = leader.map { uncapped[$0] != maximum } ?? false
+    capChangedWinner = cap != .none && trailsWithoutCap
     guard voters.contains(where: { $0.table != nil }) else {
       estimates = nil
       return
@@ -156,7 +160,8 @@ package struct WeightedVote: Sendable {
       guard group.count > 1 else { continue }
       var rootSum: Int64 = 0
       for (precedingCount, index) in zip(Int64(0)..., group) {
-        var (similarity, sharedCount): (Int64, Int64) = (0, 0)
+        var similarity: Int64 = 0
+        var sharedCount: Int64 = 0
         voters[index].errors.forEachComponent { cell, component in
           similarity += component * groupVector[cell]
           if component * groupVector[cell] > 0 { sharedCount += 1 }

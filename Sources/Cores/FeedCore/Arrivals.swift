@@ -160,9 +160,10 @@ package struct Arrivals<Content> {
 
   /// Returns whether any arrival after a position was evicted.
   func isEvicted(after cursor: SwarmPosition, _ kind: PositionParts) -> Bool {
-    kind.contains(.lanes) && lanes.entries.contains { $0.value.lastEvicted > cursor[$0.key] }
-      || kind.contains(.height) && height.lastEvicted > cursor.height
-      || kind.contains(.revision) && revision.lastEvicted > cursor.revision
+    if kind.contains(.height), height.lastEvicted > cursor.height { return true }
+    if kind.contains(.revision), revision.lastEvicted > cursor.revision { return true }
+    guard kind.contains(.lanes) else { return false }
+    return lanes.entries.contains { $0.value.lastEvicted > cursor[$0.key] }
   }
 
   /// Returns whether a position's lanes may refer to other bundles than they do on this node.

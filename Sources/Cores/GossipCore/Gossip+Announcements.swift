@@ -63,7 +63,8 @@ extension Gossip {
 
   /// Sends new progress to a few random peers that have not received it.
   mutating func announceDelta(at now: Moment, into effects: inout GossipEffects) {
-    (digestDue, digestNotBefore) = (nil, now.instant + limits.digestInterval)
+    digestDue = nil
+    digestNotBefore = now.instant + limits.digestInterval
     var order = peers.indices.filter { peers[$0].isConnected }
     random.shuffle(&order)
     let allProgress = fullProgress()

@@ -7,7 +7,8 @@ extension Gossip {
   mutating func updateLag(ofLane index: Int, at now: Moment) {
     let lane = lanes[index].lane
     let isBehind = isAnyPeer(aheadInLane: index, pullable: false)
-    if !isBehind || lanes[index].isStopped || lane == ownLane && lanes[index].agreedEnd == nil {
+    let isWrittenHere = lane == ownLane && lanes[index].agreedEnd == nil
+    if !isBehind || lanes[index].isStopped || isWrittenHere {
       lanes[index].behindSince = nil
     } else if lanes[index].behindSince == nil {
       lanes[index].behindSince = now.instant

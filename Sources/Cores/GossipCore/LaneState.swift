@@ -98,9 +98,10 @@ struct LaneState: Sendable {
 
   /// Prunes everything up to an applied bundle.
   mutating func moveBase(to head: LaneHead) {
+    let expected = head.digest.words.0
     precondition(
       head.lane == lane && head.number <= synced && head.number > base.number
-        && fingerprint(of: head.number) ?? head.digest.words.0 == head.digest.words.0,
+        && (fingerprint(of: head.number) ?? expected) == expected,
       "G1: lane \(name) based at \(base.number), synced to \(synced), is to begin at \(head.number)"
     )
     outline.moveBase(to: head.number)

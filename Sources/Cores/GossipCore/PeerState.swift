@@ -42,7 +42,7 @@ struct PeerState: Sendable {
     // For equal progress, keep the earlier configuration: it shows that the peer knew no later
     // voters then. At the same index, another configuration may have replaced it.
     let isEarlier =
-      update.synced == previous.synced && version?.index ?? 0 <= voters[update.lane]?.index ?? 0
+      update.synced == previous.synced && (version?.index ?? 0) <= (voters[update.lane]?.index ?? 0)
     if update.synced > previous.synced || isEarlier { voters[update.lane] = version }
     let isAhead = update.applied >= previous.applied
     progress[update.lane] = LaneProgress(

@@ -24,7 +24,8 @@ extension Membership {
   /// would repeat one that may still be acked.
   mutating func allocateSequence() -> UInt64 {
     let isClockFarBehind = clockMilliseconds + Membership.ackWindowMilliseconds < nextSequence
-    if clockMilliseconds > nextSequence || isClockFarBehind && clockMilliseconds > 0 {
+    let canRewind = isClockFarBehind && clockMilliseconds > 0
+    if clockMilliseconds > nextSequence || canRewind {
       nextSequence = clockMilliseconds
     }
     defer { nextSequence += 1 }

@@ -67,7 +67,7 @@ extension Membership {
   ) {
     guard let index = index(of: peer), entries[index].state.isPresent, isActive else { return }
     suspect(index, entries[index].incarnation, by: node, at: now, into: &effects)
-    if entries[index].suspicion?.hasCrashHint == false {
+    if let hasCrashHint = entries[index].suspicion?.hasCrashHint, !hasCrashHint {
       entries[index].suspicion?.hasCrashHint = true
       entries[index].suspicion?.start = now
     }

@@ -39,10 +39,10 @@ package enum Placement {
   package static func isReplica(
     _ node: NodeID, of space: SpaceID, label: String, count: Int, among nodes: [PlacedNode]
   ) -> Bool {
+    let replicaCount = count == 0 ? replicas : count
     // No ranking is needed if every node is a replica.
-    label.isEmpty && nodes.count <= (count == 0 ? replicas : count)
-      ? nodes.contains { $0.node == node }
-      : replicas(of: space, label: label, count: count, among: nodes).contains(node)
+    if label.isEmpty, nodes.count <= replicaCount { return nodes.contains { $0.node == node } }
+    return replicas(of: space, label: label, count: count, among: nodes).contains(node)
   }
 
   private static func weight(_ space: SpaceID, _ node: NodeID) -> UInt64 {

@@ -58,7 +58,8 @@ package struct SpaceContents: Sendable {
       let existing = entries[restoration.copy]?.original ?? restoration.memory
       entries[restoration.copy, default: MemoryEntry()].original = min(existing, restoration.memory)
     case .overwrite(let overwrite):
-      let (memory, successor) = (overwrite.memory, overwrite.successor)
+      let memory = overwrite.memory
+      let successor = overwrite.successor
       entries[memory, default: MemoryEntry()].replacers.append((stamp, successor, nil))
       entries[successor, default: MemoryEntry()].overwritten.append(memory)
     case .describe, .admit, .label, .erase, .addKey: break

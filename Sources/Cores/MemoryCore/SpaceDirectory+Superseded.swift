@@ -11,9 +11,11 @@ extension SpaceDirectory {
   > {
     // Used only for lookup.
     var latest: [[UInt8]: OperationStamp] = [:]
-    var (superseded, announcements) = (Set<OperationStamp>(), Set<[UInt8]>())
+    var superseded = Set<OperationStamp>()
+    var announcements = Set<[UInt8]>()
     for (operation, stamp) in operations.sorted(by: { $0.1 < $1.1 }) {
-      var (slot, isNeeded) = ([UInt8](), false)
+      var slot: [UInt8] = []
+      var isNeeded = false
       switch operation {
       case .admit(let grant): slot = [0] + grant.agent.bytes + grant.reader.bytes
       case .label: slot = [1] + stamp.lane.digest.bytes

@@ -47,7 +47,8 @@ package struct SpaceDirectory: Sendable {
     }
 
     func isForgotten(_ space: SpaceID) -> Bool {
-      !forgottenBy.isEmpty && owner(of: space).map(forgottenBy.contains) == true
+      guard !forgottenBy.isEmpty, let owner = owner(of: space) else { return false }
+      return forgottenBy.contains(owner)
     }
 
     func owner(of space: SpaceID) -> AgentID? {
@@ -120,7 +121,7 @@ package struct SpaceDirectory: Sendable {
   }
 
   private mutating func addToIndex(_ space: SpaceID, of agent: AgentID) {
-    if spacesByAgent[agent]?.contains(space) == true { return }
+    if spacesByAgent[agent, default: []].contains(space) { return }
     spacesByAgent[agent, default: []].append(space)
   }
 }
@@ -136,7 +137,9 @@ extension SpaceDirectory {
     var description = latest.description
     if space == .common {
       (description.name, description.readers) = ("common", .swarm)
-      (description.label, description.replicas, description.lifetimeSeconds) = ("", 0, 0)
+      description.label = ""
+      description.replicas = 0
+      description.lifetimeSeconds = 0
     }
     return SpaceSummary(
       owner: entry.owner(of: space), description: description, keys: entry.knownKeys.map(\.key),
@@ -150,7 +153,8 @@ extension SpaceDirectory {
 
   /// Returns whether a space's owner has forgotten it (D3, D4).
   package func isForgotten(_ space: SpaceID) -> Bool {
-    !forgetRequests.isEmpty && entries[space]?.isForgotten(space) == true
+    guard !forgetRequests.isEmpty, let entry = entries[space] else { return false }
+    return entry.isForgotten(space)
   }
 
   /// Returns an agent's current private space.

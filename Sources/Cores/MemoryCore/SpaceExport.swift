@@ -121,7 +121,7 @@ package struct SpaceExport: Sendable {
       path.append(step)
       let gap = older.isForgotten ? step.gap + 1 : 0
       guard gap <= SpaceReader.gapMax, seen.insert(older.card.memory).inserted,
-        try isExportedEarlier(older, besides: step.memory.card.memory, reader) == false
+        try !isExportedEarlier(older, besides: step.memory.card.memory, reader)
       else { continue }
       path.append((older, try predecessors(of: older), gap))
     }

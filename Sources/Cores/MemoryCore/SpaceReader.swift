@@ -100,8 +100,8 @@ package struct SpaceReader {
       for current in level {
         for claims in try contents(current).links(at: current) {
           let link = claims[0]
-          guard relation ?? link.relation == link.relation, seen.insert(LinkKey(link)).inserted
-          else { continue }
+          if let relation, link.relation != relation { continue }
+          guard seen.insert(LinkKey(link)).inserted else { continue }
           guard summaries.count < Self.resultsMax else { return summaries }
           let uplift = try contents(link.source).uplift(from: link.source, to: link.target)
           // Observations take precedence over claims.

@@ -54,11 +54,13 @@ package struct CatchUpTracker: Sendable {
   /// second.
   package mutating func check(at machine: borrowing NodeMachine, now: Instant) -> Lag? {
     let isLogCurrent = CatchUpTracker.isLogCurrent(machine.control, at: now)
-    let wasPaused = checkedAt.map {
-      now.since($0) > .milliseconds(CatchUpTracker.staleMillisecondsMax)
-    }
+    let staleAfter = TimeSpan.milliseconds(CatchUpTracker.staleMillisecondsMax)
+    let wasPaused = checkedAt.map { now.since($0) > staleAfter } ?? false
     checkedAt = now
-    if !isLogCurrent || wasPaused == true { (isCaughtUp, target) = (false, nil) }
+    if !isLogCurrent || wasPaused {
+      isCaughtUp = false
+      target = nil
+    }
     guard isLogCurrent else { return .raftLog }
     // The second attempt is for a target that is reached as soon as it is set.
     for _ in 0..<2 {
@@ -86,7 +88,8 @@ package struct CatchUpTracker: Sendable {
     {
       // Skip bundles that no peer offers any more, such as those of a forked lane.
       let isDelivered = target.frontier.entries.allSatisfy { lane, number in
-        swarm.gossip.head(of: lane)?.number ?? 0 >= min(number, peerFrontier[lane])
+        let delivered = swarm.gossip.head(of: lane)?.number ?? 0
+        return delivered >= min(number, peerFrontier[lane])
       }
       if isDelivered { target.batch = swarm.lastBatch }
     }
@@ -132,7 +135,8 @@ package struct CatchUpTracker: Sendable {
   /// Whether the node is listed in its current incarnation, and is a voter if it should be.
   private static func hasRole(_ control: ControlPlane) -> Bool {
     if control.isEdgeWithoutLog { return true }
-    let (localMember, configuration) = (control.member, control.raft.configuration)
+    let localMember = control.member
+    let configuration = control.raft.configuration
     guard configuration.member(localMember.id) != nil,
       !configuration.members(of: localMember.node).contains(where: {
         $0 != localMember && configuration.isVoter($0.id)

@@ -127,8 +127,8 @@ extension NodeMachine {
       || control.commonVersion != cluster.commonVersion
       || control.state.settings.writesPerMinute != cluster.writesPerMinute
       || control.roundTrip != cluster.roundTrip
-      || !swarmNumbers.isEmpty
-        && lastPropagated != (control.state.swarmsChanged, control.hasBeenCurrent)
+      || (!swarmNumbers.isEmpty
+        && lastPropagated != (control.state.swarmsChanged, control.hasBeenCurrent))
     {
       notifySwarms(at: now, into: &effects)
     }

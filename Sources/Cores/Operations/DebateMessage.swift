@@ -49,7 +49,9 @@ package struct DebateMessage: OperationBody {
     self.init(.critique)
     self.round = round
     self.answerOf = answerOf
-    (payload.question, payload.agent, payload.reasoning) = (question, agent, text)
+    payload.question = question
+    payload.agent = agent
+    payload.reasoning = text
   }
 
   /// Votes for an answer and all equivalent ones.
@@ -61,7 +63,9 @@ package struct DebateMessage: OperationBody {
     self.round = round
     self.answerOf = answerOf
     votedKey = key
-    (payload.question, payload.agent, payload.reasoning) = (question, agent, reasoning)
+    payload.question = question
+    payload.agent = agent
+    payload.reasoning = reasoning
   }
 
   package var question: QuestionID { payload.question }

@@ -34,8 +34,10 @@ package enum PassCause: String, CaseIterable, Sendable {
       "input is too long", "input token count", "maximum prompt length", "maximum model length",
       "input token limit", "tokens exceeds the model", "reduce the length of the messages",
     ]
-    self =
-      phrases.contains { text.contains($0) }
-      ? .contextLength : text.contains("token limit truncated") ? .tokenLimit : .other
+    if phrases.contains(where: { text.contains($0) }) {
+      self = .contextLength
+    } else {
+      self = text.contains("token limit truncated") ? .tokenLimit : .other
+    }
   }
 }

@@ -53,15 +53,16 @@ package struct QuestionPosting: OperationBody {
   package var form: AnswerFormat? { terms?.form }
 
   var header: OperationHeader {
+    let boundsWeights = terms?.policy?.boundsWeights ?? false
     let (tag, version): (UInt8, UInt16) =
       switch terms {
       case nil: (2, ProtocolVersion.initial)
       case let terms? where terms.policy == nil: (24, AnswerFormat.protocolVersion)
-      case let terms? where terms.policy?.boundsWeights == true:
-        (46, AnswerFormat.wholeAnswerVersion)
+      case .some where boundsWeights: (46, AnswerFormat.wholeAnswerVersion)
       case .some: (32, QuestionPolicy.protocolVersion)
       }
-    let textByteCount = form?.isLenient == true ? text.utf8.count : 0
+    let isLenient = form?.isLenient ?? false
+    let textByteCount = isLenient ? text.utf8.count : 0
     return OperationHeader(
       tag: tag, protocolVersion: max(version, form?.protocolVersion ?? 0), author: asker,
       action: .ask,

@@ -41,11 +41,13 @@ package struct Resolution: OperationBody {
 
   var header: OperationHeader {
     let (tag, version): (UInt8, UInt16) =
-      form == nil
-      ? (4, ProtocolVersion.initial)
-      : aliases.isEmpty
-        ? (26, AnswerFormat.protocolVersion)
-        : (33, hasLargeAliases ? AnswerFormat.wholeAnswerVersion : QuestionPolicy.protocolVersion)
+      if form == nil {
+        (4, ProtocolVersion.initial)
+      } else if aliases.isEmpty {
+        (26, AnswerFormat.protocolVersion)
+      } else {
+        (33, hasLargeAliases ? AnswerFormat.wholeAnswerVersion : QuestionPolicy.protocolVersion)
+      }
     return OperationHeader(
       tag: tag, protocolVersion: max(version, form?.protocolVersion ?? 0), author: resolver,
       action: .resolve,

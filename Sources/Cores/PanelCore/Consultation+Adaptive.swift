@@ -11,7 +11,8 @@ extension Consultation {
 
   /// Whether every member has had the whole first step, whatever the others answered.
   package var askedEveryone: Bool {
-    asksEveryone || !isAdaptive && (!steps[0].isClosing || steps[0].missing.isEmpty)
+    if asksEveryone { return true }
+    return !isAdaptive && (!steps[0].isClosing || steps[0].missing.isEmpty)
   }
 
   /// Whether a member's first draft is the ground truth; `nil` without one, or if the member was
@@ -44,7 +45,8 @@ extension Consultation {
   /// Whether it can get a ground truth. A failure counts if it was asked in order to learn, or the
   /// track record would lack the hardest questions.
   package var isResolvable: Bool {
-    winner != nil || end != nil && cancellation == nil && asksEveryone
+    if winner != nil { return true }
+    return end != nil && cancellation == nil && asksEveryone
   }
 
   /// Whether a missing member is worth waiting for when its provider is rate-limited.
@@ -54,12 +56,13 @@ extension Consultation {
     guard nextMembers.isEmpty else {
       return drafts.count + panel.members.count - step.members.count < minimumAnswers
     }
-    return drafts.count < minimumAnswers || majority == nil && drafts.contains { $0.kind != .prose }
+    if drafts.count < minimumAnswers { return true }
+    return majority == nil && drafts.contains { $0.kind != .prose }
   }
 
   var asksEveryone: Bool {
-    request.options?.asksEveryone == true
-      || request.id.low % 100 < UInt64(panel.policy?.samplePercent ?? 0)
+    if let options = request.options, options.asksEveryone { return true }
+    return request.id.low % 100 < UInt64(panel.policy?.samplePercent ?? 0)
   }
 
   var graceMilliseconds: UInt64? {
@@ -99,9 +102,10 @@ extension Consultation {
   var shouldBeginGrace: Bool {
     guard graceMilliseconds != nil, !step.isClosing, !hasAgreed,
       steps[0].members.count == panel.members.count,
-      step.phase == .drafting || step.phase == .debating, case let missing = step.missing,
-      !missing.isEmpty
+      step.phase == .drafting || step.phase == .debating
     else { return false }
+    let missing = step.missing
+    guard !missing.isEmpty else { return false }
     let fixed = drafts.filter { !missing.contains($0.member) }
     guard fixed.count + missing.count >= minimumAnswers else { return true }
     guard drafts.count >= minimumAnswers, isAdaptive || request.procedure.rule == .vote else {
@@ -125,7 +129,9 @@ extension Consultation {
   }
 
   private func isConfident(_ accuracy: Accuracy?) -> Bool {
-    (accuracy?.count == 0 ? nil : accuracy)?.probability ?? 0 >= request.options?.minConfidence ?? 0
+    let minimum = request.options?.minConfidence ?? 0
+    guard let accuracy, accuracy.count > 0 else { return minimum == 0 }
+    return accuracy.probability >= minimum
   }
 
   private func weight(of member: AgentID) -> UInt32 {

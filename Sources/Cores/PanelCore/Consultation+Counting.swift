@@ -76,7 +76,9 @@ extension Consultation {
   /// The best ranked contender. Ties go to the most common action, then to the most common answer,
   /// and then by panel order.
   var leader: (draft: Contribution, basis: Basis) {
-    let (drafts, contenders, results) = (drafts, contenders, ranking)
+    let drafts = drafts
+    let contenders = contenders
+    let results = ranking
     let sortKeys = contenders.map { draft in
       (
         zip(drafts, results).first { $0.0 == draft }?.1 ?? 0, actionCount(of: draft, in: drafts),

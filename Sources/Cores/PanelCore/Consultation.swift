@@ -180,7 +180,10 @@ package struct Consultation: Hashable, Sendable {
   /// Asks further members, begins the grace period or the next step, or decides. It must be due.
   package mutating func advance(at time: UInt64) {
     precondition(isDue(at: time), "step \(steps.count - 1) of \(request.id) is not due")
-    guard cancellation == nil else { return end = time }
+    guard cancellation == nil else {
+      end = time
+      return
+    }
     guard nextMembers.isEmpty, !shouldBeginGrace else { return mark(asking: nextMembers, at: time) }
     switch step.phase {
     case .drafting, .debating: endDrafting(at: time)
@@ -219,10 +222,15 @@ package struct Consultation: Hashable, Sendable {
   }
 
   private mutating func endDrafting(at time: UInt64) {
-    let (drafts, members) = (drafts, responsiveMembers)
-    guard drafts.count >= minimumAnswers else { return end = time }
+    let drafts = drafts
+    let members = responsiveMembers
+    guard drafts.count >= minimumAnswers else {
+      end = time
+      return
+    }
     let isUnanimous = drafts.allSatisfy { $0.value == drafts[0].value }
-    if isAdaptive, case let vote = adaptiveVote,
+    let vote = isAdaptive ? adaptiveVote : nil
+    if let vote,
       let draft = vote.winner.flatMap({ step.contributions[$0] }),
       draft.kind != .prose || vote.support > 1 || drafts.count < 3
     {
@@ -241,7 +249,8 @@ package struct Consultation: Hashable, Sendable {
   }
 
   private mutating func endRanking(at time: UInt64) {
-    let (best, members) = (leader, responsiveMembers)
+    let best = leader
+    let members = responsiveMembers
     guard request.procedure.rule == .synthesize, best.draft.kind != .toolCall, members.count > 1,
       members.contains(best.draft.member)
     else { return decide(best, at: time) }
@@ -270,10 +279,11 @@ package struct Consultation: Hashable, Sendable {
   }
 
   private mutating func decide(_ choice: (draft: Contribution, basis: Basis), at time: UInt64) {
-    (winner, basis, end) = (
+    winner =
       choice.basis == .vote || choice.basis == .order
-        ? commonWording(of: choice.draft) : choice.draft, choice.basis, time
-    )
+      ? commonWording(of: choice.draft) : choice.draft
+    basis = choice.basis
+    end = time
   }
 }
 

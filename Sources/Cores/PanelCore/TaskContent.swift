@@ -16,7 +16,8 @@ package struct TaskContent: Sendable {
   package var reviews: [(text: TextReference, labels: [String])] = []
 
   package init(phase: Consultation.Phase, prompt: TextReference) {
-    (self.phase, self.prompt) = (phase, prompt)
+    self.phase = phase
+    self.prompt = prompt
   }
 
   /// Creates a member's task in the current step.

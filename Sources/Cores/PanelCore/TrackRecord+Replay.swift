@@ -58,8 +58,8 @@ extension TrackRecord {
     for sample in samples where !sample.isEmpty && !sample.contains(Grade.absent) {
       let votes = order.prefix(strategy == .best ? 1 : .max).map {
         index -> WeightedVote<UInt8>.Vote? in
-        sample[index] < Grade.right
-          ? nil : (nil, sample[index], strategy == .vote ? 1 : weights.members[index].weight)
+        guard sample[index] >= Grade.right else { return nil }
+        return (nil, sample[index], strategy == .vote ? 1 : weights.members[index].weight)
       }
       let vote = WeightedVote(votes, stoppingAfter: strategy == .adaptive ? minimum : .max)
       body(vote, vote.winner.map { sample[order[$0]] } == Grade.right)

@@ -3,9 +3,13 @@ package enum Agreement: Int, CaseIterable, Sendable {
   case unanimous, majority, several, single
 
   init(support: Int, asked: Int) {
-    self =
-      support == asked
-      ? .unanimous : 2 * support > asked ? .majority : support > 1 ? .several : .single
+    if support == asked {
+      self = .unanimous
+    } else if 2 * support > asked {
+      self = .majority
+    } else {
+      self = support > 1 ? .several : .single
+    }
   }
 }
 

@@ -15,7 +15,8 @@ extension Raft {
   mutating func startPreVote(at now: Instant, into effects: inout RaftEffects) {
     setLeader(nil, into: &effects)
     // A vote that is still being synced cannot have been counted yet.
-    guard isPromotable, vote == nil || disk.term == term && disk.vote == vote else {
+    let isVoteDurable = disk.term == term && disk.vote == vote
+    guard isPromotable, vote == nil || isVoteDurable else {
       resetElectionTimer(at: now)
       return
     }

@@ -126,7 +126,7 @@ extension Raft {
     case .snapshot:
       if progress[slot].match >= log.baseIndex {
         progress[slot].replicate()
-      } else if progress[slot].match >= progress[slot].snapshot?.metadata.index ?? .max {
+      } else if let sent = progress[slot].snapshot?.metadata.index, progress[slot].match >= sent {
         // The log was compacted meanwhile, so the probe offers the newer snapshot.
         progress[slot].probe()
       }
@@ -177,7 +177,8 @@ extension Raft {
     // delay the next. After a membership change, this may be the last chance to send one.
     let isChanged = sentCommit < configurationIndex && configurationIndex <= commit
     let isUrgent = isChanged || progress[slot].awaitedIndex > sentCommit || noticeAt <= now
-    if progress[slot].isProbeDue || hasNewCommit && isUrgent {
+    let isNoticeDue = hasNewCommit && isUrgent
+    if progress[slot].isProbeDue || isNoticeDue {
       sendEmpty(slot, at: now, into: &effects)
     } else if hasNewCommit {
       timers.commitNotice = noticeAt

@@ -220,7 +220,8 @@ extension Raft {
   ) {
     let newSnapshot = RaftSnapshot(
       metadata: download.metadata, verified: download.chunks.compactMap(\.self))
-    let (index, entryTerm) = (newSnapshot.metadata.index, newSnapshot.metadata.term)
+    let index = newSnapshot.metadata.index
+    let entryTerm = newSnapshot.metadata.term
     precondition(
       role == .follower && index > commit, "R3: \(role) takes snapshot \(index) over \(commit)")
     log.reset(index: index, term: entryTerm)

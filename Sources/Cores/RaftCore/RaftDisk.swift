@@ -36,9 +36,12 @@ struct RaftDisk: Sendable {
   var compactedThrough: UInt64?
 
   init(_ state: RaftHardState, lastIndex: UInt64) {
-    (term, submittedTerm) = (state.term, state.term)
-    (vote, submittedVote) = (state.vote, state.vote)
-    (persistedIndex, submittedIndex) = (lastIndex, lastIndex)
+    term = state.term
+    submittedTerm = state.term
+    vote = state.vote
+    submittedVote = state.vote
+    persistedIndex = lastIndex
+    submittedIndex = lastIndex
   }
 
   /// Whether a received snapshot is not yet durable, so that the log has no durable base.
@@ -90,8 +93,12 @@ struct RaftDisk: Sendable {
         sequence: sequence, term: term, vote: vote, lastIndex: log.lastIndex,
         isInstall: installedSnapshot != nil, start: now))
     sequence += 1
-    (submittedTerm, submittedVote, submittedIndex) = (term, vote, log.lastIndex)
-    (installedSnapshot, localSnapshot, compactedThrough) = (nil, nil, nil)
+    submittedTerm = term
+    submittedVote = vote
+    submittedIndex = log.lastIndex
+    installedSnapshot = nil
+    localSnapshot = nil
+    compactedThrough = nil
     return write
   }
 

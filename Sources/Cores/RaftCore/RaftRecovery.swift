@@ -37,7 +37,8 @@ struct RecoveredLog {
     _ recovery: ControlRecovery, bootstrap: RaftConfiguration?
   ) throws(RaftRecoveryFault) {
     let metadata = recovery.snapshot?.metadata
-    let (snapshotIndex, snapshotTerm) = (metadata?.index ?? 0, metadata?.term ?? 0)
+    let snapshotIndex = metadata?.index ?? 0
+    let snapshotTerm = metadata?.term ?? 0
     var log = RaftLog(baseIndex: snapshotIndex, baseTerm: snapshotTerm)
     var entries = recovery.entries[...]
     if let last = entries.last, last.index > snapshotIndex, let first = entries.first {

@@ -199,8 +199,9 @@ package struct WebhookDeliveryQueue: Sendable {
 
   /// The next dead event to look up for redelivery.
   package var nextLookup: String? {
-    redelivery == nil && inFlight?.isDead != true && !progress.isEnded
-      ? pendingRedeliveries.first : nil
+    guard redelivery == nil, !progress.isEnded else { return nil }
+    if let inFlight, inFlight.isDead { return nil }
+    return pendingRedeliveries.first
   }
 
   /// Accepts the result of a dead event's lookup; `nil` if the event no longer exists.

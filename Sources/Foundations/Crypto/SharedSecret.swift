@@ -5,7 +5,8 @@ extension SigningKey {
   /// Derives the X25519 shared secret with another key, converting both from Ed25519; `nil` if the
   /// public key is invalid.
   package func secret(sharedWith other: Digest) -> Digest? {
-    var (secretKey, peerKey) = ([UInt8](repeating: 0, count: 32), [UInt8](repeating: 0, count: 32))
+    var secretKey = [UInt8](repeating: 0, count: 32)
+    var peerKey = [UInt8](repeating: 0, count: 32)
     var shared = [UInt8](repeating: 0, count: 32)
     guard
       unsafe crypto_sign_ed25519_sk_to_curve25519(&secretKey, seed.bytes + publicKey.bytes) == 0,

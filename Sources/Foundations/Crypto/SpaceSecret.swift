@@ -76,7 +76,8 @@ package struct SpaceSecret: Sendable {
       guard ciphertext.count >= end, let messageKey = box.decrypt(Array(ciphertext[start..<end])),
         messageKey.count == 32
       else { return nil }
-      (key, start) = (messageKey, end)
+      key = messageKey
+      start = end
     }
     return SpaceSecret.decryptBody(Array(ciphertext[start...]), context, by: key)
   }

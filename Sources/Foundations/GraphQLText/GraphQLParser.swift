@@ -193,7 +193,8 @@ package struct GraphQLParser {
   }
 
   private mutating func literal(isConstant: Bool) throws(GraphQLError) -> Document.Literal {
-    let (kind, location) = (token.kind, token.location)
+    let kind = token.kind
+    let location = token.location
     try advance()
     let form: Document.Literal.Form
     switch kind {

@@ -17,9 +17,10 @@ struct CompactJSON {
     let end: Unicode.Scalar = isObject ? "}" : "]"
     if accept(end, bytes) { return true }
     repeat {
-      guard !isObject || string(bytes) && accept(":", bytes), value(bytes, depth: depth - 1) else {
-        return false
+      if isObject {
+        guard string(bytes), accept(":", bytes) else { return false }
       }
+      guard value(bytes, depth: depth - 1) else { return false }
     } while accept(",", bytes)
     return accept(end, bytes)
   }

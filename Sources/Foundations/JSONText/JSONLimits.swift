@@ -33,7 +33,9 @@ package struct JSONLimits: Equatable, Sendable {
   /// The limits for input whose size its reader has already bounded, such as a prompt.
   package static var document: JSONLimits {
     var limits = request
-    (limits.bytesMax, limits.stringBytesMax, limits.membersMax) = (256 << 20, 64 << 20, 1 << 19)
+    limits.bytesMax = 256 << 20
+    limits.stringBytesMax = 64 << 20
+    limits.membersMax = 1 << 19
     return limits
   }
 }

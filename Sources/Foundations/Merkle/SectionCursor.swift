@@ -88,7 +88,8 @@ struct SectionCursor {
   {
     var start = self
     skipSubtree(depth: depth)
-    let (from, count) = (start.consumed, consumed.leaves - start.consumed.leaves)
+    let from = start.consumed
+    let count = consumed.leaves - start.consumed.leaves
     if count > TriePage.leavesMax {
       return try .joined(start.takeSubtree(depth: depth + 1), start.takeSubtree(depth: depth + 1))
     }

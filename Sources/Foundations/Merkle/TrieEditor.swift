@@ -60,7 +60,8 @@ struct TrieEditor {
   private mutating func apply(_ range: Range<Int>, to page: TriePage, depth: Int)
     throws(TrieFileError) -> Node
   {
-    var (cursor, table) = (try SectionCursor(page, depth: depth), PageTable())
+    var cursor = try SectionCursor(page, depth: depth)
+    var table = PageTable()
     table.sections.reserveCapacity(cursor.table.sections.count + 1)
     table.changes.reserveCapacity(page.changes.count + range.count)
     let hash = try apply(range, &cursor, depth: depth, into: &table).hash
@@ -75,7 +76,8 @@ struct TrieEditor {
   ) throws(TrieFileError) -> TrieSummary {
     if range.isEmpty { return try cursor.copySubtree(depth: depth, into: &table) }
     guard cursor.section.depth == depth else {
-      let (middle, start) = (edits[range].split(at: depth), table.sections.count)
+      let middle = edits[range].split(at: depth)
+      let start = table.sections.count
       let summary = try TrieSummary.joined(
         apply(range.lowerBound..<middle, &cursor, depth: depth + 1, into: &table),
         apply(middle..<range.upperBound, &cursor, depth: depth + 1, into: &table))
@@ -110,7 +112,8 @@ struct TrieEditor {
       return (subtree, subtree)
     }
     let edit = edits[first]
-    if range.count == 1, leaves.isEmpty || leaves.count == 1 && leaves.first?.key == edit.key {
+    let hasOnlyEditedLeaf = leaves.count == 1 && leaves.first?.key == edit.key
+    if range.count == 1, leaves.isEmpty || hasOnlyEditedLeaf {
       hadValue[first] = !leaves.isEmpty
       let after = edit.value.map { TrieSummary.leaf(Blake2b.hash(edit.key, $0, .trieLeaf)) }
       return (TrieSummary(of: leaves, below: depth), after ?? .empty)

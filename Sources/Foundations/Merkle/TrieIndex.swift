@@ -45,14 +45,18 @@ final class StoredNode: Sendable {
   private let cached = Mutex<SparseMerkleTrie.Inner?>(nil)
 
   init(hash: Digest, count: Int, childSlot: Int, in index: (any TrieIndex)?) {
-    (self.hash, self.count, self.childSlot, self.index) = (hash, count, childSlot, index)
+    self.hash = hash
+    self.count = count
+    self.childSlot = childSlot
+    self.index = index
   }
 
   /// Reads the children and verifies them. A scan passes `.max`, so that it caches nothing.
   func load(depth: Int) throws(TrieFileError) -> SparseMerkleTrie.Inner {
     if let node = cached.withLock({ $0 }) { return node }
     guard let index else { preconditionFailure("slot \(childSlot) is read before it is written") }
-    let (bytes, size) = (try index.slots(at: childSlot..<childSlot + 2), TrieIndexWriter.slotBytes)
+    let bytes = try index.slots(at: childSlot..<childSlot + 2)
+    let size = TrieIndexWriter.slotBytes
     let node = try SparseMerkleTrie.Inner(
       index.node(in: Array(bytes.prefix(size))), index.node(in: Array(bytes.suffix(size))))
     guard node.hash == hash else { throw .index }
@@ -89,7 +93,8 @@ extension TrieIndex {
 
   private func decode(_ slot: [UInt8]) throws(WireError) -> SparseMerkleTrie.Node {
     let span = slot.span.bytes
-    var (cursor, end) = (WireCursor(), WireCursor(offset: SlotKind.checkedBytes))
+    var cursor = WireCursor()
+    var end = WireCursor(offset: SlotKind.checkedBytes)
     let (hash, kind) = try (cursor.readDigest(span), SlotKind(rawValue: cursor.readUInt8(span)))
     if kind == .leaf { return .leaf(SparseMerkleTrie.Leaf(hash, try cursor.readDigest(span))) }
     guard try end.readUInt64(span) == SlotKind.checksum(of: slot) else { throw .invalid("a slot") }

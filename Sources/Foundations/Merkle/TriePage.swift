@@ -15,7 +15,10 @@ final class TriePage: Sendable {
     let writtenCount: UInt16
     let changeCount: UInt16
 
-    var summary: TrieSummary { count == 0 ? .empty : count == 1 ? .leaf(hash) : .inner(hash) }
+    var summary: TrieSummary {
+      if count == 0 { return .empty }
+      return count == 1 ? .leaf(hash) : .inner(hash)
+    }
     var stored: TrieSection { TrieSection(depth: Int(depth), count: Int(count), hash: hash) }
   }
 
@@ -118,7 +121,8 @@ struct PageTable {
           changeCount: UInt16(changes.count)))
       return self.changes += changes.lazy.map(\.change)
     }
-    let (leafSplit, writtenSplit) = (leaves.split(at: depth), written.split(at: depth))
+    let leafSplit = leaves.split(at: depth)
+    let writtenSplit = written.split(at: depth)
     let changeSplit = changes.split(at: depth)
     append(
       leaves[..<leafSplit], written: written[..<writtenSplit], changes: changes[..<changeSplit],

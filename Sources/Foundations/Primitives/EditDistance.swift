@@ -16,7 +16,8 @@ extension String {
         }
         current.append(cost)
       }
-      (secondPrevious, previous) = (previous, current)
+      secondPrevious = previous
+      previous = current
     }
     return previous[right.count]
   }

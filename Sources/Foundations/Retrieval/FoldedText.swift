@@ -110,9 +110,9 @@ package struct FoldedText: Sendable {
     func isLowercase(_ offset: Int) -> Bool {
       offset < source.count && (0x61...0x7a).contains(source[offset])
     }
-    return isUppercase(offset)
-      && (isLowercase(offset - 1)
-        || isUppercase(offset - 1) && isLowercase(offset + 1) && isLowercase(offset + 2))
+    guard isUppercase(offset) else { return false }
+    if isLowercase(offset - 1) { return true }
+    return isUppercase(offset - 1) && isLowercase(offset + 1) && isLowercase(offset + 2)
   }
 
   private mutating func append(scalar: UInt32) {

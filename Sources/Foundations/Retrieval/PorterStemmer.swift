@@ -57,7 +57,7 @@ package struct PorterStemmer {
       if measure(letters.count - 3) > 0 { letters.removeLast() }
       return
     }
-    let count = hasSuffix(Self.ed) ? 2 : hasSuffix(Self.ing) ? 3 : 0
+    let count = if hasSuffix(Self.ed) { 2 } else if hasSuffix(Self.ing) { 3 } else { 0 }
     guard count > 0, hasVowel(letters.count - count) else { return }
     letters.removeLast(count)
     if hasSuffix(Self.at) || hasSuffix(Self.bl) || hasSuffix(Self.iz) {

@@ -19,7 +19,8 @@ package enum Ranking {
   /// Maps an unbounded relevance monotonically to a score below `unit`.
   package static func score(_ relevance: Int64) -> Int64 {
     guard relevance > knee else { return relevance }
-    let (excess, headroom) = (relevance - knee, unit - knee)
+    let excess = relevance - knee
+    let headroom = unit - knee
     return knee + headroom * excess / (excess + headroom)
   }
 }

@@ -74,7 +74,8 @@ package struct WordIndex: Sendable {
     postingCount -= occurrences[slot].count
     for entry in occurrences[slot] { removePosting(Int(entry >> 32), Int(entry & 0xffff_ffff)) }
     for entry in slot == count - 1 ? [] : occurrences[count - 1] {
-      let (termID, position) = (Int(entry >> 32), Int(entry & 0xffff_ffff))
+      let termID = Int(entry >> 32)
+      let position = Int(entry & 0xffff_ffff)
       postings[termID][position] = UInt32(slot) << 4 | postings[termID][position] & 15
     }
     lengths.swapAt(slot, count - 1)
@@ -112,7 +113,9 @@ package struct WordIndex: Sendable {
       keptTerms.append(terms[termID])
       keptPostings.append(postings[termID])
     }
-    (terms, postings, freeIDs) = (keptTerms, keptPostings, [])
+    terms = keptTerms
+    postings = keptPostings
+    freeIDs = []
     termIDs = Dictionary(minimumCapacity: terms.count)
     for (termID, term) in terms.enumerated() { termIDs[term] = UInt32(termID) }
     // Renumbering preserves order, so each text's entries stay sorted.
@@ -165,7 +168,8 @@ package struct WordIndex: Sendable {
   /// Returns for each slot the number of distinct terms shared with `terms`, in millionths of the
   /// larger term set.
   package func overlaps(of slots: [UInt32], with terms: [UInt64]) -> [Int32] {
-    let (queryIDs, count) = (Set(indexedTermIDs(terms)), max(1, Set(terms).count))
+    let queryIDs = Set(indexedTermIDs(terms))
+    let count = max(1, Set(terms).count)
     return slots.map { slot in
       let entries = occurrences[Int(slot)]
       return Int32(

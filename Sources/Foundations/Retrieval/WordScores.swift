@@ -40,7 +40,8 @@ package struct WordScores: Sendable {
 
   /// Returns the BM25 term weight before IDF for an index of `impacts`; at most 140.
   static func impact(_ index: Int, averageLength: Int) -> UInt32 {
-    let (length, count) = (LengthClass.length(UInt8(index >> 4)), index & 15)
+    let length = LengthClass.length(UInt8(index >> 4))
+    let count = index & 15
     let impact = 36_045 * count / (256 * count + 77 + 230 * 16 * length / averageLength)
     // BM25 values a term in a very long text as if it were absent (Lv and Zhai, "Lower-bounding
     // term frequency normalization", 2011), so below half of the usual 64 it falls more slowly.

@@ -13,7 +13,8 @@ package struct ArchivedSwarm: Sendable {
   /// Returns `nil` unless the state has the swarm.
   package init?(_ genesis: SwarmGenesis, in state: ControlState) {
     guard let record = state.swarm(genesis) else { return nil }
-    (self.record, self.state) = (record, state)
+    self.record = record
+    self.state = state
   }
 
   /// Stands in for a state that is lost: closed access, default settings and no admin token.
@@ -22,7 +23,8 @@ package struct ArchivedSwarm: Sendable {
     settings[.maxAgents] = 0
     var state = ControlState(protocolVersion: max(genesis.protocolVersion, ProtocolVersion.latest))
     _ = state.bootstrap(.createSwarm(SwarmPlan(genesis, settings, adminDigest: .zero)))
-    (record, self.state) = (state.swarms[0], state)
+    record = state.swarms[0]
+    self.state = state
   }
 
   /// The swarms that it had peerings with.
@@ -101,7 +103,8 @@ package struct ArchivedSwarm: Sendable {
     }
     let renumber = { $0 == record.number ? swarm.number : counterpart(of: $0, in: target)?.number }
     return messages.compactMap { message in
-      var (spec, time) = (message.spec, message.sentMilliseconds)
+      var spec = message.spec
+      let time = message.sentMilliseconds
       guard let source = renumber(message.source), let receiver = renumber(spec.target) else {
         return nil
       }

@@ -53,13 +53,15 @@ extension ControlState {
       stub.peerings.removeAll { $0.other != number }
       guard number == nil || !stub.peerings.isEmpty || subject?.peering(with: stub.number) != nil
       else { continue }
-      (stub.adminDigest, stub.loans) = (.zero, [])
+      stub.adminDigest = .zero
+      stub.loans = []
       part.swarmTable[stub.number] = stub
       part.scopes[stub.number] = newScope(
         for: SwarmPlan(stub.genesis, stub.settings, adminDigest: .zero))
     }
     guard let number else { return part }
-    (part.swarmTable[number], part.scopes[number]) = (subject, scopes[number])
+    part.swarmTable[number] = subject
+    part.scopes[number] = scopes[number]
     for message in messages(of: number) where message.isOpen && permits(message) {
       part.queue[message.id] = message
     }

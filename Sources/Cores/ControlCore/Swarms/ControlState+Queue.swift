@@ -118,7 +118,9 @@ extension ControlState {
     guard admits(message) else { throw .queueFull }
     let lifetime = max(end, message.expiresMilliseconds) - message.sentMilliseconds
     message.spec.expiresSeconds = UInt32(clamping: (lifetime + 999) / 1_000)
-    (message.state, message.attempts, message.result) = (.queued, 0, [])
+    message.state = .queued
+    message.attempts = 0
+    message.result = []
     message.dueMilliseconds = message.expiresMilliseconds
     queue[id] = message
     return true

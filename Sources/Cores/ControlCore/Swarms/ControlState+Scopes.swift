@@ -69,9 +69,10 @@ extension ControlState {
       let swarm = try SwarmRecord(from: span, at: &cursor)
       try swarmTable.expectAscending(swarm.number)
       let bytes = try cursor.readBytes(span, limit: span.byteCount)
+      let format = bytes.first ?? 0
       // The format is checked before the recursion, whose depth a peer must not choose.
       guard swarm.isValid(at: revision), self.swarm(named: swarm.name) == nil,
-        bytes.first ?? 0 < ControlState.swarmsFormat
+        format < ControlState.swarmsFormat
       else { throw .invalid("an unsound swarm") }
       let scope = try ControlState(
         decoding: bytes, through: appliedIndex, bounds: ControlBounds(of: swarm.settings),

@@ -187,10 +187,9 @@ extension SwarmRecord {
       case (.remove, _): .leaving
       }
     guard state != old?.state else { return }
-    guard
-      hosts.allSatisfy({ $0.state == .active || $0.node == node })
-        || evictsSeveral && state == .evicting && isOnlyEvicting
-    else { throw .hostsChanging }
+    let isOnlyChange = hosts.allSatisfy { $0.state == .active || $0.node == node }
+    let joinsEviction = evictsSeveral && state == .evicting && isOnlyEvicting
+    guard isOnlyChange || joinsEviction else { throw .hostsChanging }
     guard activeHosts != [node] else { throw .lastHost }
     hosts.removeAll { $0.node == node }
     if let state {

@@ -80,7 +80,8 @@ package struct QueuedMessage: Hashable, Sendable {
   mutating func backOff(at now: UInt64) {
     guard attempts < spec.attemptsMax else { return finish(as: .dead, at: now) }
     let backoff = min(UInt64(500) << min(attempts, 10), 300_000)
-    (state, dueMilliseconds) = (.delayed, min(now + backoff, expiresMilliseconds))
+    state = .delayed
+    dueMilliseconds = min(now + backoff, expiresMilliseconds)
   }
 }
 
@@ -143,7 +144,8 @@ package struct MessageQueue: Sendable {
   }
 
   private mutating func account(for message: QueuedMessage, _ sign: Int) {
-    let (spec, rank) = (message.spec, UInt64(MessageSpec.priorityMax - message.spec.priority))
+    let spec = message.spec
+    let rank = UInt64(MessageSpec.priorityMax - message.spec.priority)
     var slots: [(List, UInt64)] = [
       (.inbox(spec.target), 0), (.outbox(message.source), 0),
       (message.isOpen ? .open : .finished, message.dueMilliseconds),

@@ -85,7 +85,9 @@ extension WebhookUpdate: ControlCoded {
     var (owner, version, progress): (AgentID?, UInt64, WebhookProgress?) = (nil, 0, nil)
     switch self {
     case .redeliver(_, let agent): owner = agent
-    case .progress(_, let since, let value): (version, progress) = (since, value)
+    case .progress(_, let since, let value):
+      version = since
+      progress = value
     }
     return try coder.flag(progress != nil, span)
       ? .progress(id, since: coder.positive(version, span), coder.nested(progress ?? .blank, span))

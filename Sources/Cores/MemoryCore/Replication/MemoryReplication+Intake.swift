@@ -40,7 +40,7 @@ extension MemoryReplication {
   private func receipt(for batch: ReplicaBatch, _ store: some ReplicaStore) throws -> KeepReceipt {
     var receipt = KeepReceipt()
     receipt.foreignSpaces = batch.spaces.filter { !replicates($0) }
-    for text in batch.texts where try canDecrypt(text, store) == false {
+    for text in batch.texts where try !canDecrypt(text, store) {
       receipt.unreadableTexts.append(text.memory)
     }
     return receipt
@@ -85,9 +85,8 @@ extension MemoryReplication {
       let summary = try lookUp(text.reference, store)?.summary
       if let summary, isObsolete(summary) { continue }
       let storedText = try changes.insertions[text.memory] ?? store.text(of: text.memory)
-      if try summary.map({ $0.card.digest != text.digest }) == true
-        || isClaimed(storedText, outside: text.space, store)
-      {
+      let contradictsCard = summary.map { $0.card.digest != text.digest } ?? false
+      if try contradictsCard || isClaimed(storedText, outside: text.space, store) {
         keepAsSpare(text, &changes)
         continue
       }

@@ -72,9 +72,10 @@ extension MemoryReplication {
       texts += repair.unavailableTexts.sorted { $0.key < $1.key }
         .map { MemoryReference($0.key, in: $0.value) }
     }
-    (repair.recentTexts, repair.recentKeys, repair.recentDue, repair.unresponsiveNodes) = (
-      [], [], nil, []
-    )
+    repair.recentTexts = []
+    repair.recentKeys = []
+    repair.recentDue = nil
+    repair.unresponsiveNodes = []
     repair.round = Repair.Round(
       isFull: isFull, keysLeft: keys.sorted(), textsLeft: texts, hasMoreRows: isFull)
   }
@@ -92,7 +93,8 @@ extension MemoryReplication {
       try loadPage(&round, &store, &effects)
     }
     var fetch = ReplicaFetch()
-    (fetch.spaces, fetch.texts) = (round.spaces, round.texts.map(\.memory))
+    fetch.spaces = round.spaces
+    fetch.texts = round.texts.map(\.memory)
     if let source = round.sources.first, !fetch.isEmpty {
       round.request = send(ReplicaRequest(.fetch, body: fetch.encoded), to: source, &effects)
     }

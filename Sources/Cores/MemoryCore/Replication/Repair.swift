@@ -100,7 +100,7 @@ struct Repair: Sendable {
   /// Records that the text which a card names is stored.
   mutating func recordStored(_ text: EncryptedContent) {
     abandon(text.memory)
-    if lostKeys[text.space]?.contains(where: text.isEncrypted) == true {
+    if let keys = lostKeys[text.space], keys.contains(where: text.isEncrypted) {
       undecryptableTexts[text.memory] = text.space
     }
   }

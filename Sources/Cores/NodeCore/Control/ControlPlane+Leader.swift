@@ -86,9 +86,8 @@ extension ControlPlane {
   /// Proposes dropping idempotency keys that are past retention by this leader's clock. A new
   /// leader restarts their age, as with leases.
   mutating func expireIdempotencyKeys(at now: Moment, into effects: inout ControlPlaneEffects) {
-    guard raft.role == .leader, state.allows(.pruneIdempotency(through: 0)),
-      keyAges.nextDue ?? .origin <= now.instant
-    else { return }
+    guard raft.role == .leader, state.allows(.pruneIdempotency(through: 0)) else { return }
+    if let due = keyAges.nextDue, due > now.instant { return }
     let expired = keyAges.sample(
       at: now.instant, applied: state.appliedIndex, retaining: configuration.idempotencyRetention)
     guard let expired, let oldest = state.oldestIdempotencyIndex, oldest <= expired else { return }

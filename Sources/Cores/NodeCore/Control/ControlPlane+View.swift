@@ -109,7 +109,8 @@ extension ControlPlane {
     let current = raft.configuration
     let measured = membership.quorumRoundTrip(
       among: current.voters.compactMap { current.member($0)?.node })
-    let (low, high) = (min(measured, roundTrip), max(measured, roundTrip))
+    let low = min(measured, roundTrip)
+    let high = max(measured, roundTrip)
     guard high > .milliseconds(10), high * 4 > low * 5 else { return }
     roundTrip = measured
     raft.handle(.measured(roundTrip: measured), at: now, into: &raftEffects)

@@ -46,7 +46,9 @@ extension FinalityPlane {
       (1..<BatchWait.operationsMax).contains(load.operations),
       demandedOperations(after: request.parentChain, gossip) < wait.operations
     else { return false }
-    (deferredBody, deferredUntil, batchTarget) = (request, wait.until, wait.operations)
+    deferredBody = request
+    deferredUntil = wait.until
+    batchTarget = wait.operations
     return true
   }
 

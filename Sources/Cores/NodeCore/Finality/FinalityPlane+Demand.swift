@@ -88,9 +88,8 @@ extension FinalityPlane {
   /// Whether bundles above `chain`, blocks on top of the final one, are due for a block.
   mutating func isAdvanceDue(after chain: [Block] = []) -> Bool {
     guard hasAdvance else { return false }
-    if protocolVersion.current < BlockDemand.requiredVersion || demand.isOverdue && chain.isEmpty {
-      return true
-    }
+    if protocolVersion.current < BlockDemand.requiredVersion { return true }
+    if demand.isOverdue, chain.isEmpty { return true }
     let base = CutBase(after: chain)
     var budget = CutBudget(
       operations: FinalityPlane.lazyOperationsMax, bytes: CutBuilder.bytesMax / 4)

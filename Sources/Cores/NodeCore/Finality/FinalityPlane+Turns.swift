@@ -157,7 +157,9 @@ extension FinalityPlane {
   private mutating func propose(
     _ request: BodyRequest, _ gossip: borrowing Gossip, at now: Moment
   ) {
-    (deferredBody, deferredUntil, batchTarget) = (nil, nil, nil)
+    deferredBody = nil
+    deferredUntil = nil
+    batchTarget = nil
     if isBacklogged {
       deferredBody = request
       return

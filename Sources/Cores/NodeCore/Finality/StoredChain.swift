@@ -43,7 +43,8 @@ package struct StoredChain: Sendable {
       epochs[$0].handover == nil && epochs[$0 - 1].epoch + 1 == epochs[$0].epoch
     }
     guard let index else { return nil }
-    let (ended, begun) = (epochs[index - 1], epochs[index])
+    let ended = epochs[index - 1]
+    let begun = epochs[index]
     let boundary = BlockReference(
       epoch: ended.epoch, view: 0, height: begun.parent.height, hash: begun.parent.hash)
     // The first epoch's parent hash is the chain id.

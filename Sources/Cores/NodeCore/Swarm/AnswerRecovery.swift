@@ -31,9 +31,11 @@ package struct AnswerRecovery: Sendable {
 
   /// Adds an exported item. Only an answer that matches an open commitment is kept.
   package mutating func add(_ item: [UInt8], to ledger: Ledger) {
-    guard let bytes = open(item), var answer = SwarmOperation.anyReveal(in: bytes),
-      case let posting = answer.posting,
-      ledger.question(posting.question)?.isOver == false,
+    guard let bytes = open(item), var answer = SwarmOperation.anyReveal(in: bytes) else {
+      return
+    }
+    let posting = answer.posting
+    guard let question = ledger.question(posting.question), !question.isOver,
       let stamp = ledger.tables.answer(posting.question, posting.agent)?.stamp
     else { return }
     // The commitment's lane has ended, so the reveal must refer to it.
@@ -49,7 +51,7 @@ package struct AnswerRecovery: Sendable {
   private mutating func open(_ item: [UInt8]) -> [UInt8]? {
     guard let entry = HeldEscrow(stored: item.dropLast(SharePad.byteCount)) else { return item }
     guard let pad = SharePad(Array(item.suffix(SharePad.byteCount))),
-      pads[entry.stamp]?.contains(pad) != true
+      !pads[entry.stamp, default: []].contains(pad)
     else { return nil }
     pads[entry.stamp, default: []].append(pad)
     return entry.escrow.open(with: pads[entry.stamp] ?? [])

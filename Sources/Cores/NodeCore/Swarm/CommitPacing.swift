@@ -36,24 +36,29 @@ struct CommitDelay: Sendable {
     hasNewWrite = true
   }
 
-  /// Returns whether to delay the commit for more writes.
-  mutating func shouldWait(pending count: Int, at now: Instant) -> Bool {
+  /// Begins, continues or ends a delay for more writes. The commit waits while there is a
+  /// `deadline`.
+  mutating func update(pending count: Int, at now: Instant) {
     guard let end = deadline else {
       if count < concurrency, backoff.left == 0, delay > .zero {
-        (deadline, hasNewWrite) = (now + delay, false)
+        deadline = now + delay
+        hasNewWrite = false
       } else {
-        (concurrency, backoff.left) = (count, max(backoff.left - 1, 0))
+        concurrency = count
+        backoff.left = max(backoff.left - 1, 0)
       }
-      return deadline != nil
+      return
     }
-    if count < concurrency, now < end { return true }
+    if count < concurrency, now < end { return }
     concurrency = hasNewWrite ? (count + concurrency + 1) / 2 : count
     backoff = hasNewWrite ? (0, 0) : (min(2 * backoff.next + 1, Self.backoffMax), backoff.next)
     deadline = nil
-    return false
   }
 
-  mutating func beginCommit(at now: Instant) { (commitStart, deadline) = (now, nil) }
+  mutating func beginCommit(at now: Instant) {
+    commitStart = now
+    deadline = nil
+  }
 
   mutating func endCommit(at now: Instant) {
     delay = min(TimeSpan(nanoseconds: 2 * now.since(commitStart).nanoseconds), Self.delayMax)

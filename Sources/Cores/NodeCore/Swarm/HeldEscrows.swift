@@ -25,7 +25,10 @@ struct HeldEscrow: Sendable {
     guard case .commit(let commitment)? = SwarmOperation.escrowOperation(operation),
       let escrow = commitment.escrow
     else { return nil }
-    (self.commitment, self.escrow, self.stamp, self.home) = (commitment, escrow, stamp, home)
+    self.commitment = commitment
+    self.escrow = escrow
+    self.stamp = stamp
+    self.home = home
     var writer = WireWriter()
     // No operation has this tag.
     writer.write(UInt8(0))
@@ -108,11 +111,16 @@ struct HeldEscrows: Sendable {
 
   /// Stores an escrow if this node has a share of it and capacity; returns whether it was added.
   mutating func hold(_ entry: HeldEscrow, until deadline: UInt64) -> Bool {
-    let (questionID, agent) = (entry.commitment.question, entry.commitment.agent)
+    let questionID = entry.commitment.question
+    let agent = entry.commitment.agent
     guard let secret = secret(with: entry.home),
-      entry.escrow.index(of: entry.escrow.pad(by: secret)) != nil,
-      questions[questionID]?.answers[agent]?.contains(where: { $0.home == entry.home }) != true
+      entry.escrow.index(of: entry.escrow.pad(by: secret)) != nil
     else { return false }
+    if let held = questions[questionID]?.answers[agent],
+      held.contains(where: { $0.home == entry.home })
+    {
+      return false
+    }
     guard byteCounts[entry.home, default: 0] + entry.stored.bytes.count <= Self.bytesPerNodeMax
     else {
       refusedCount += 1
@@ -155,9 +163,10 @@ struct HeldEscrows: Sendable {
     var revealed: [HeldEscrow] = []
     update(answer.posting.question, answer.posting.agent) { escrows in
       let commitmentHash = answer.commitment.commitmentHash
-      let isRevealed = { (entry: HeldEscrow) in
-        entry.commitment.commitmentHash == commitmentHash
-          && (answer.commitStamp.map { $0 == entry.stamp } ?? (lane == entry.stamp.lane))
+      let isRevealed = { (entry: HeldEscrow) -> Bool in
+        guard entry.commitment.commitmentHash == commitmentHash else { return false }
+        if let stamp = answer.commitStamp { return entry.stamp == stamp }
+        return entry.stamp.lane == lane
       }
       revealed = escrows.filter(isRevealed)
       escrows.removeAll(where: isRevealed)
@@ -208,7 +217,8 @@ struct HeldEscrows: Sendable {
   mutating func due(at now: Instant) -> [(sealed: AnswerCommitment, operation: [UInt8])] {
     guard let first = nextCheck, first <= now else { return [] }
     var operations: [(sealed: AnswerCommitment, operation: [UInt8])] = []
-    for (questionID, var question) in questions where question.due.map({ $0 <= now }) == true {
+    for (questionID, var question) in questions {
+      guard let due = question.due, due <= now else { continue }
       for (agent, var escrows) in question.answers {
         for index in escrows.indices {
           if let next = next(for: &escrows[index], checks: question.checks) {
@@ -217,7 +227,8 @@ struct HeldEscrows: Sendable {
         }
         question.answers[agent] = escrows
       }
-      (question.due, question.checks) = (now + Self.checkInterval, question.checks + 1)
+      question.due = now + Self.checkInterval
+      question.checks += 1
       questions[questionID] = question
     }
     nextCheck = questions.compactMap(\.value.due).min()

@@ -32,7 +32,8 @@ package struct HostChangeTracker: Sendable {
     areMemoriesPlaced: Bool, isReachable: (NodeID) -> Bool
   ) -> Blocker? {
     guard let subject = swarm.changingHost else { return nil }
-    let (gossip, localNode) = (machine.gossip, machine.node)
+    let gossip = machine.gossip
+    let localNode = machine.node
     let isSurvivor =
       subject.state == .evicting && Self.hasAllThatRemains(of: swarm, in: gossip, isReachable)
     guard isCaughtUp || isSurvivor, gossip.voters?.index == swarm.version else {
@@ -86,7 +87,8 @@ package struct HostChangeTracker: Sendable {
       swarm.activeHosts.allSatisfy(isReachable)
     else { return false }
     for (lane, number) in gossip.frontierAhead.entries where gossip.fault(of: lane) == nil {
-      if gossip.head(of: lane)?.number ?? 0 < number { return false }
+      let delivered = gossip.head(of: lane)?.number ?? 0
+      if delivered < number { return false }
     }
     return true
   }
@@ -99,7 +101,8 @@ package struct HostChangeTracker: Sendable {
     guard swarm.genesis.followsHosts, machine.gossip.voters?.index == swarm.version,
       let engine = machine.finality?.engine, engine.consentBlocker == nil
     else { return nil }
-    let (localNode, validators) = (machine.node, engine.validators.members)
+    let localNode = machine.node
+    let validators = engine.validators.members
     let removed = Array(
       validators.filter { swarm.host($0)?.isLeaving ?? true }.prefix(min(1, validators.count - 1)))
     // Adding a validator again ends the epoch, which voids consent to its reversed removal.
@@ -110,7 +113,7 @@ package struct HostChangeTracker: Sendable {
     let hasConsented = engine.proposedChanges.contains {
       $0.added == added && $0.removed == removed && $0.supporters.contains(localNode)
     }
-    return hasConsented || added.isEmpty && removed.isEmpty
-      ? nil : .proposeChange(added: added, removed: removed)
+    let isEmpty = added.isEmpty && removed.isEmpty
+    return hasConsented || isEmpty ? nil : .proposeChange(added: added, removed: removed)
   }
 }

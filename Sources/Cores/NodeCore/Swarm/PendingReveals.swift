@@ -38,8 +38,11 @@ struct PendingReveal: Sendable {
 
   /// Wraps an operation about an answer that another node committed.
   init(_ operation: [UInt8], about commitment: AnswerCommitment) {
-    (self.commitment, self.operation) = (commitment, WithheldOperation(operation))
-    (revealAt, deadline, isOwn) = (0, 0, false)
+    self.commitment = commitment
+    self.operation = WithheldOperation(operation)
+    revealAt = 0
+    deadline = 0
+    isOwn = false
   }
 }
 

@@ -35,7 +35,8 @@ package struct SwarmLink: Sendable {
   package mutating func receive(_ handshake: Handshake) -> (
     hasExited: Bool, mustReply: Bool, hasBegun: Bool
   ) {
-    let (wasUp, isNew) = (isUp, handshake.nonce != peerNonce)
+    let wasUp = isUp
+    let isNew = handshake.nonce != peerNonce
     peerNonce = handshake.nonce
     isUp = peerNonce != 0 && handshake.echo == localNonce
     return (wasUp && (isNew || !isUp), isNew && peerNonce != 0, isUp && (isNew || !wasUp))

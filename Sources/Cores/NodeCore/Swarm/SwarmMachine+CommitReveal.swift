@@ -85,8 +85,8 @@ extension SwarmMachine {
     guard !reveals.isEmpty else { return }
     for (question, lifecycle) in phases.inProgress where lifecycle.phase == .opening {
       // After a stall, the next block extends the window.
-      reveals.revealNow(
-        question, until: finalVersion ?? 0 >= Tick.protocolVersion ? nil : lifecycle.ends)
+      let isExtensible = (finalVersion ?? 0) >= Tick.protocolVersion
+      reveals.revealNow(question, until: isExtensible ? nil : lifecycle.ends)
     }
     let lateAnswers = reveals.popEnded(phases)
     reveals.drop(lateAnswers)

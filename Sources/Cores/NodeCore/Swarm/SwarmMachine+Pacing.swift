@@ -39,7 +39,8 @@ extension SwarmMachine {
     let commitDue = commitDelay.deadline.flatMap { $0 > now.instant ? $0 : nil }
     guard lazySync.isHolding else { return commitDue }
     // The finality plane has run since the batch was delayed, and may now need it synced.
-    let syncDue = finality?.awaitsSync == true ? now.instant : lazySync.due
+    let isAwaited = finality?.awaitsSync ?? false
+    let syncDue = isAwaited ? now.instant : lazySync.due
     return min(syncDue, commitDue ?? syncDue)
   }
 }

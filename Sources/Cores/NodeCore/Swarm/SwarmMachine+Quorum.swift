@@ -61,7 +61,8 @@ extension SwarmMachine {
       if levelsByLane[position.lane] == nil {
         levelsByLane[position.lane] = levels(of: position.lane)
       }
-      if levelsByLane[position.lane]?.has(waiters[index].level, position.number) == true {
+      if let levels = levelsByLane[position.lane], levels.has(waiters[index].level, position.number)
+      {
         effects.notices.append(
           .write(
             waiters[index].identifier, .reached(waiters[index].level, waiters[index].operations)))

@@ -24,7 +24,8 @@ extension SwarmMachine {
   }
 
   private mutating func tickTime() -> UInt64? {
-    guard let deadline = finality?.awaitedWatermark, finality?.engine.isValidator == true,
+    let isValidator = finality?.engine.isValidator ?? false
+    guard isValidator, let deadline = finality?.awaitedWatermark,
       gossip.lastOwnTime.milliseconds <= deadline
     else { return nil }
     return deadline + 1

@@ -114,10 +114,9 @@ extension SwarmMachine {
         queuedOperations + reveals.due.count >= BundleLimits.operationsMax
         || queuedBytes + reveals.dueByteCount >= BundleLimits.bodyBytesMax / 2
       guard ownInFlight.isEmpty || isFull else { return }
-      if !isFull, reveals.due.isEmpty,
-        commitDelay.shouldWait(pending: queue.count + waiters.count, at: now.instant)
-      {
-        return
+      if !isFull, reveals.due.isEmpty {
+        commitDelay.update(pending: queue.count + waiters.count, at: now.instant)
+        if commitDelay.deadline != nil { return }
       }
       guard writeBundle(at: now) else { return }
       commitDelay.beginCommit(at: now.instant)
@@ -259,7 +258,8 @@ extension SwarmMachine {
 
   /// Whether local writes wait for the clock to catch up or to be confirmed.
   package var isAwaitingClock: Bool {
-    stampAt != nil || cluster.clockUncertainUntil != nil && !queue.isEmpty
+    if stampAt != nil { return true }
+    return cluster.clockUncertainUntil != nil && !queue.isEmpty
   }
 
   private mutating func sign(

@@ -70,9 +70,9 @@ struct FieldCheck: FieldVisitor {
   }
 
   func expectConsistent(_ terms: QuestionTerms) throws(OperationFault) {
-    if terms.policy == nil && terms.form.protocolVersion > AnswerFormat.protocolVersion
-      || terms.form.type == AnswerFormat.pass.type
-    {
+    let lacksPolicy =
+      terms.policy == nil && terms.form.protocolVersion > AnswerFormat.protocolVersion
+    if lacksPolicy || terms.form.type == AnswerFormat.pass.type {
       throw OperationFault("mode", .invalidForType(terms.form.kind))
     }
     if terms.mode == .dpor || terms.delegates.isEmpty { return }

@@ -18,7 +18,9 @@ package struct MemoryOverwrite: OperationBody {
   init() {}
 
   package init(space: SpaceID, memory: MemoryID, successor: MemoryID) {
-    (self.space, self.memory, self.successor) = (space, memory, successor)
+    self.space = space
+    self.memory = memory
+    self.successor = successor
   }
 
   var header: OperationHeader {

@@ -31,13 +31,17 @@ package enum PanelOperation: OperationBody {
   package static let protocolVersion: UInt16 = 7
 
   static let blanks: [PanelOperation] = {
-    var (panel, request, contribution) = (PanelDefinition(), ConsultationRequest(), Contribution())
+    var panel = PanelDefinition()
+    var request = ConsultationRequest()
+    var contribution = Contribution()
     let original: [PanelOperation] = [
       .define(panel), .consult(request), .contribute(contribution),
       .resolve(ConsultationResolution()),
     ]
     // order: `keys` is a struct.
-    (panel.policy, request.options, contribution.keys) = (.init(), .init(), .init())
+    panel.policy = .init()
+    request.options = .init()
+    contribution.keys = .init()
     return original + [
       .define(panel), .consult(request), .contribute(contribution),
       .cancel(ConsultationCancellation()),
