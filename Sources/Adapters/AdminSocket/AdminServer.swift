@@ -188,6 +188,7 @@ private struct FileIdentity: Equatable {
   init?(_ path: String) {
     // Binding reports why a path is unusable.
     guard let status = try? Files.status(of: path, followsLinks: false) else { return nil }
-    (identity, isSocket) = (status.identity, status.kind == .socket)
+    identity = status.identity
+    isSocket = status.kind == .socket
   }
 }

@@ -15,13 +15,17 @@ extension ControlStorage {
       scan.corruptions.allSatisfy({ SnapshotFile.index(of: $0.file) == nil })
     else { return false }
     let snapshotIndex = scan.snapshot?.index ?? 0
-    let (last, segment) = (log.entries.last?.index ?? snapshotIndex, log.segments[active])
-    guard last >= snapshotIndex, log.entries.first?.index ?? 0 <= snapshotIndex + 1,
-      scan.snapshot?.supersededFrames ?? 0 <= log.chain.lastFrame
+    let last = log.entries.last?.index ?? snapshotIndex
+    let segment = log.segments[active]
+    let first = log.entries.first?.index ?? 0
+    let supersededFrames = scan.snapshot?.supersededFrames ?? 0
+    guard last >= snapshotIndex, first <= snapshotIndex + 1, supersededFrames <= log.chain.lastFrame
     else { return false }
     try prepare(scan.mark != nil && log.chain.lastFrame >= scan.durableFrames ? nil : last)
-    for name in try directory.names().reversed()
-    where SegmentHeader.number(of: name) ?? 0 > segment.header.number { try directory.remove(name) }
+    for name in try directory.names().reversed() {
+      guard let number = SegmentHeader.number(of: name) else { continue }
+      if number > segment.header.number { try directory.remove(name) }
+    }
     let file = try directory.openExisting(segment.file)
     try file.truncate(to: segment.end)
     try file.sync()

@@ -106,7 +106,8 @@ struct DirectoryScan: Sendable {
     require(
       mark.map { $0.raftIncarnation == slot.raftIncarnation } ?? true, HardStateSlot.file, 0,
       "belongs to another incarnation of the log")
-    let (counter, frames) = (max(log.slotCounter, mark?.slot ?? 0), durableFrames)
+    let counter = max(log.slotCounter, mark?.slot ?? 0)
+    let frames = durableFrames
     // Releases with a `JournalMark` mirror each change to both slots, so losing the second write
     // loses no state.
     require(

@@ -64,9 +64,13 @@ struct RecoveredSlots: Hashable, Sendable {
     let first = HardStateSlot.decode(in: file, slot: 0)
     let second = HardStateSlot.decode(in: file, slot: 1)
     if let first, first.counter > second?.counter ?? 0 {
-      (newest, newestIndex, other) = (first, 0, second)
+      newest = first
+      newestIndex = 0
+      other = second
     } else if let second {
-      (newest, newestIndex, other) = (second, 1, first)
+      newest = second
+      newestIndex = 1
+      other = first
     } else {
       return nil
     }

@@ -53,7 +53,8 @@ struct SnapshotFile: Sendable {
   ) throws(IOError) -> Int {
     try directory.remove(temporary)
     let file = try StoredFile(directory.open(temporary, .cached))
-    var (offset, syncedOffset) = (0, 0)
+    var offset = 0
+    var syncedOffset = 0
     for part in [encodedHeader] + snapshot.chunks {
       try file.append(part, at: offset)
       offset += part.count

@@ -30,9 +30,12 @@ final class LogPages {
     }
     let count = file.frameCount
     hasInvalidFrame = header == nil && count > 0
-    var (salt, checksum) = (header?[16..<24], header.map { LogPages.pair($0, 24) })
-    var (uncommitted, isCurrent) = ([Int: Int](), true)
-    var (validEnd, laterCommits) = (LogPages.headerBytes, 0)
+    var salt = header?[16..<24]
+    var checksum = header.map { LogPages.pair($0, 24) }
+    var uncommitted: [Int: Int] = [:]
+    var isCurrent = true
+    var validEnd = LogPages.headerBytes
+    var laterCommits = 0
     let starts = [0] + stride(from: LogPages.frameHeaderBytes, to: frameBytes, by: 8)
     for offset in (0..<count).map({ LogPages.headerBytes + $0 * frameBytes }) {
       let frame = file.read(at: offset, count: frameBytes)

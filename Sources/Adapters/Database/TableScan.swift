@@ -26,7 +26,9 @@ package struct TableScan: Sendable {
     let statement = try connection.cached(
       "SELECT \(columns) FROM \(table)"
         + (position.isEmpty ? "" : " WHERE (\(names)) > (\(placeholders))") + " ORDER BY \(names)")
-    var (rows, byteCount, lastKey) = ([[ColumnValue]](), 0, position)
+    var rows: [[ColumnValue]] = []
+    var byteCount = 0
+    var lastKey = position
     isFinished = try statement.withBound(position) { () throws(SQLiteError) in
       while rows.count < rowsMax, byteCount < bytesMax {
         guard try statement.step() else { return true }

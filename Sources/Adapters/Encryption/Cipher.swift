@@ -30,7 +30,8 @@ final class Cipher: @unchecked Sendable {
     }
     guard status == 0, let created else { preconditionFailure("GnuTLS refused a key: \(status)") }
     let random = Entropy.digest().words
-    (handle, self.number) = (created, number)
+    handle = created
+    self.number = number
     nonce = (random.0, UInt32(truncatingIfNeeded: random.1))
   }
 

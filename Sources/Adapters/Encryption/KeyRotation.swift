@@ -97,13 +97,14 @@ package struct KeyRotation {
   private func step(
     _ file: EncryptedFile, from firstUnit: Int, _ coder: inout UnitCoder, _ journal: DiskFile
   ) throws(IOError) -> Int {
-    let (offset, size, cipher) = (
-      file.layout.offset(of: firstUnit), file.layout.unitBytes, coder.currentCipher()
-    )
+    let offset = file.layout.offset(of: firstUnit)
+    let size = file.layout.unitBytes
+    let cipher = coder.currentCipher()
     let old = try file.exclusively { () throws(IOError) in
       try file.file.read(at: offset, upTo: KeyRotation.stepUnits * size)
     }
-    var (new, changedRanges) = (old, [Range<Int>]())
+    var new = old
+    var changedRanges: [Range<Int>] = []
     for (unit, start) in zip(firstUnit..., stride(from: 0, to: old.count, by: size)) {
       let range = start..<min(start + size, old.count)
       guard old[range].withUnsafeBytes(Cipher.number) == cipher.number - 1 else { continue }

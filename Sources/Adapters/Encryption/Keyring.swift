@@ -127,18 +127,18 @@ package final class Keyring: Sendable {
 
   /// The key with a number; `nil` if it is retired or unknown.
   func key(_ number: UInt32) -> Digest? {
-    let cachedKey = state.withLock { state in
-      number == state.keys.number
-        ? state.keys.key
-        : state.retiredKeys[number] ?? (number == state.keys.number - 1 ? state.keys.previous : nil)
+    let cachedKey = state.withLock { state -> Digest? in
+      if number == state.keys.number { return state.keys.key }
+      if let key = state.retiredKeys[number] { return key }
+      return number == state.keys.number - 1 ? state.keys.previous : nil
     }
     // A running node may have rotated since this process read the file. The newer key is not
     // adopted for writes, because it may not be durable yet.
     guard cachedKey == nil, number > keys.number, let storedKeys = storedFile?.keys else {
       return cachedKey
     }
-    return number == storedKeys.number
-      ? storedKeys.key : number == storedKeys.number - 1 ? storedKeys.previous : nil
+    if number == storedKeys.number { return storedKeys.key }
+    return number == storedKeys.number - 1 ? storedKeys.previous : nil
   }
 
   private var storedFile: (keys: KeyFile, master: MasterKey, isIntact: Bool)? {

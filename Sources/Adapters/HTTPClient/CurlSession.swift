@@ -191,6 +191,7 @@ extension HTTPTransfer {
 
   /// Returns 0 to continue; any other value aborts the transfer.
   static let onProgress: curl_xferinfo_callback = { context, _, _, _, _ in
-    HTTPTransfer.transfer(context)?.isCancelled?() == true ? 1 : 0
+    guard let isCancelled = HTTPTransfer.transfer(context)?.isCancelled else { return 0 }
+    return isCancelled() ? 1 : 0
   }
 }

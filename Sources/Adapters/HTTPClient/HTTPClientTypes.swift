@@ -41,7 +41,9 @@ package struct HTTPClientError: Error, Equatable, Sendable, CustomStringConverti
   package let message: String
 
   package init(url: String, reason: Reason, message: String) {
-    (self.url, self.reason, self.message) = (url, reason, message)
+    self.url = url
+    self.reason = reason
+    self.message = message
   }
 
   package var description: String { "\(url): \(message)" }

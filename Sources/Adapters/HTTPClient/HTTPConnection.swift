@@ -38,7 +38,8 @@ package final class HTTPConnection {
     isCancelled: (@Sendable () -> Bool)? = nil
   ) {
     session = Self.makeSession((certificateAuthorityPath, verifiesHostname, proxies))
-    (self.responseBytesMax, self.isCancelled) = (responseBytesMax, isCancelled)
+    self.responseBytesMax = responseBytesMax
+    self.isCancelled = isCancelled
   }
 
   /// Sends a request and waits for the complete response; error statuses do not throw.

@@ -46,7 +46,9 @@ package struct LargeBodies: Sendable {
   package let includes: @Sendable (_ segments: [String]) -> Bool
 
   package init(bytesMax: Int, hint: String, includes: @escaping @Sendable ([String]) -> Bool) {
-    (self.bytesMax, self.hint, self.includes) = (bytesMax, hint, includes)
+    self.bytesMax = bytesMax
+    self.hint = hint
+    self.includes = includes
   }
 }
 

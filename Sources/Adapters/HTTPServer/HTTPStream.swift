@@ -46,7 +46,8 @@ package final class HTTPStream {
   private var connection: ((Signal) -> Void)?
 
   package init(bytesMax: Int, connection: ((Signal) -> Void)?) {
-    (self.bytesMax, self.connection) = (bytesMax, connection)
+    self.bytesMax = bytesMax
+    self.connection = connection
   }
 
   /// Returns a stream that has already ended.

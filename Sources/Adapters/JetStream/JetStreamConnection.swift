@@ -112,7 +112,8 @@ package final class JetStreamConnection {
       guard status == NATS_NOT_FOUND else { return status }
       var configuration = kvConfig()
       kvConfig_Init(&configuration)
-      (configuration.Bucket, configuration.Replicas) = (name, replicas)
+      configuration.Bucket = name
+      configuration.Replicas = replicas
       return js_CreateKeyValue(&bucket, context, &configuration)
     }
     try check(status)

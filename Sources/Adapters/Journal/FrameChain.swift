@@ -150,7 +150,8 @@ package struct FrameChain<Payload: FramePayload>: Sendable {
     Parity.add(bytes[badOffset..<badOffset + block.count], to: &block)
     bytes[badOffset..<badOffset + block.count] = block[...]
     guard var result = frame(in: bytes, at: 0) else { return nil }
-    (result.byteCount, result.restored) = (bytes.count, (end + badOffset, block))
+    result.byteCount = bytes.count
+    result.restored = (end + badOffset, block)
     return result
   }
 

@@ -101,9 +101,9 @@ enum FrameSpacing {
 
   /// Returns the stored size of the frame at an offset, excluding its parity; `nil` without parity.
   static func protectedBytes(in file: [UInt8], at offset: Int) -> Int? {
-    guard let length = usedBytes(in: file, at: offset),
-      case let flags = file[offset + lengthOffset + 3], UInt32(flags) << 24 & Parity.flag != 0
-    else { return nil }
+    guard let length = usedBytes(in: file, at: offset) else { return nil }
+    let flags = file[offset + lengthOffset + 3]
+    guard UInt32(flags) << 24 & Parity.flag != 0 else { return nil }
     return flags & flag == 0 ? DiskBlock.roundUp(length) : byteCount(usedBytes: length)
   }
 

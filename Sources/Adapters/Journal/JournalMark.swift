@@ -14,7 +14,8 @@ package final class JournalMark: Sendable {
   package static let suffix = ".mark"
 
   private static let syncDelay: UInt64 = 1_000_000_000
-  private static let (byteCount, countersMax) = (128, 8)
+  private static let byteCount = 128
+  private static let countersMax = 8
   private static let format = BlockFormat(magic: "SOMARK01", .storedValues)
 
   private let file: DiskFile

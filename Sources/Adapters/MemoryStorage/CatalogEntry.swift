@@ -75,7 +75,10 @@ package struct CatalogEntry: Sendable {
     var labels = EntryLabels(ListPosition(time: row[4].number, sequence: row[5].number, of: memory))
     (labels.session, labels.version) = (row[6].number, row[7].number)
     labels.others = row[8].unpacked()
-    (self.labels, encrypted, model, vector) = (labels, row[9].blob, row[10].number, row[11].blob)
+    self.labels = labels
+    encrypted = row[9].blob
+    model = row[10].number
+    vector = row[11].blob
   }
 }
 

@@ -52,7 +52,8 @@ package final class CatalogWriter {
       if let existing {
         try mark(existing)
       } else {
-        (id, addedCount) = (id + 1, addedCount + 1)
+        id += 1
+        addedCount += 1
         try run("INSERT INTO entry (id, memory, space) VALUES (?, ?, ?)", [.integer(id)] + name)
       }
     }
@@ -137,8 +138,12 @@ package final class CatalogWriter {
     try unpost(entry)
     try classify(entry, isSuperseded: isSuperseded)
     let state: CatalogEntry.State =
-      isSuperseded
-      ? (isLocked ? .supersededLocked : .supersededAbsent) : isLocked ? .locked : .absent
+      switch (isSuperseded, isLocked) {
+      case (true, true): .supersededLocked
+      case (true, false): .supersededAbsent
+      case (false, true): .locked
+      case (false, false): .absent
+      }
     try clear(entry.id, state: state, expires: expires)
   }
 
@@ -149,7 +154,8 @@ package final class CatalogWriter {
   ) throws(SQLiteError) -> Bool {
     try removeLabels(entry)
     try classify(entry, isSuperseded: isSuperseded)
-    var (labels, isLast) = (labels, !isSuperseded)
+    var labels = labels
+    var isLast = !isSuperseded
     if isSuperseded {
       try unpost(entry)
       try clear(entry.id)
@@ -162,7 +168,8 @@ package final class CatalogWriter {
     if !isLast {
       labels.others = (labels.others + [labels.session, labels.version]).filter { $0 != 0 }.map(
         EntryLabels.superseded)
-      (labels.session, labels.version) = (0, isSuperseded ? 0 : labels.version)
+      labels.session = 0
+      labels.version = isSuperseded ? 0 : labels.version
     }
     for label in labels.others { try insert(label, labels.position, entry) }
     if labels.session != 0 {
@@ -175,7 +182,8 @@ package final class CatalogWriter {
         try insert(MemoryCatalog.sessionHeads, labels.position, entry)
       }
     }
-    let state: CatalogEntry.State = isLast ? .ready : isSuperseded ? .superseded : .hidden
+    let state: CatalogEntry.State =
+      if isLast { .ready } else if isSuperseded { .superseded } else { .hidden }
     let numbers = [
       state.rawValue, Int64(clamping: expires), labels.position.time, labels.position.sequence,
       labels.session, labels.version,

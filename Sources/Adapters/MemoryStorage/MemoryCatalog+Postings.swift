@@ -91,7 +91,8 @@ extension CatalogWriter {
             key + [.integer(row.last)])
         }
         let unchangedPostings = (row?.list ?? []).filter { changes[$0] == nil }
-        try insert((unchangedPostings + changed.filter { changes[$0] == true }).sorted(), into: key)
+        let addedPostings = changed.filter { changes[$0, default: false] }
+        try insert((unchangedPostings + addedPostings).sorted(), into: key)
       }
     }
     postings = PostingChanges()

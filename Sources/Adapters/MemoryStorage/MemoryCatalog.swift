@@ -81,7 +81,8 @@ package struct MemoryCatalog {
   /// Deletes all that was derived from the texts of a space, and marks those entries as stale. The
   /// entries without a text stay: a node that is not a replica calls this after each write.
   func clear(_ space: SpaceID) throws(SQLiteError) {
-    let (name, limit) = ([ColumnValue.bytes(space.bytes)], MemoryCatalog.clearBatchSize)
+    let name = [ColumnValue.bytes(space.bytes)]
+    let limit = MemoryCatalog.clearBatchSize
     for (table, key) in [("label", "name, time, sequence, tie"), ("posting", "bucket, last")] {
       while try integer("SELECT 1 FROM \(table) WHERE space = ? LIMIT 1", name) != nil {
         try change { (writer) throws(SQLiteError) in
@@ -95,9 +96,9 @@ package struct MemoryCatalog {
       CatalogEntry.State.stale, .locked, .hidden, .ready, .superseded, .supersededLocked,
     ] {
       var last: Int64 = 0
-      while case let batch = try entries(state, in: space, after: last, limit: limit),
-        let end = batch.last
-      {
+      while true {
+        let batch = try entries(state, in: space, after: last, limit: limit)
+        guard let end = batch.last else { break }
         try change { (writer) throws(SQLiteError) in
           for entry in batch { try writer.clear(entry.id) }
         }

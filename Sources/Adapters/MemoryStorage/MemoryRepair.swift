@@ -94,7 +94,8 @@ package struct MemoryRepair: Sendable {
   }
 
   private func rowsAfterInvalidFrame(_ file: MemoryFile) throws -> MemoryScan.Batch {
-    var (batch, seen) = (MemoryScan.Batch(table: file.content), Set<[ColumnValue]>())
+    var batch = MemoryScan.Batch(table: file.content)
+    var seen = Set<[ColumnValue]>()
     let path = file.path(in: directory)
     guard SQLiteFile(path: path).hasInvalidFrame else { return batch }
     try PageScan(path, readsLog: true).forEachRecord(inIndexes: file == .keys, of: [.logged]) {

@@ -73,7 +73,8 @@ struct DiskImage {
 
   /// The inodes that have a name below some directories, now or after a power loss.
   private func reachable(from roots: [Int]) -> Set<Int> {
-    var (found, pending) = (Set<Int>(), roots)
+    var found = Set<Int>()
+    var pending = roots
     let unsynced = Dictionary(grouping: dirty.joined(), by: \.directory)
     while let inode = pending.popLast() {
       guard found.insert(inode).inserted else { continue }

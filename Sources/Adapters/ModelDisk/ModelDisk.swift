@@ -18,7 +18,8 @@ package final class ModelDisk: Sendable {
 
     /// Returns the disk that a power loss at that moment leaves.
     package func afterPowerLoss(keepingPercent percent: Int = 0, seed: UInt64 = 0) -> ModelDisk {
-      var (image, random) = (image, Xoshiro256(seed: seed))
+      var image = image
+      var random = Xoshiro256(seed: seed)
       image.losePower { random.next(below: 100) < percent }
       return ModelDisk(image)
     }

@@ -11,7 +11,10 @@ final class ModelFile: OpenFile {
   private let position = Atomic(0)
 
   init(_ inode: Int, path: String, flags: Int32, of files: ModelFileSystem) {
-    (self.inode, self.path, self.flags, self.files) = (inode, path, flags, files)
+    self.inode = inode
+    self.path = path
+    self.flags = flags
+    self.files = files
     files.image.withLock { $0.inodes[inode].openCount += 1 }
   }
 

@@ -23,7 +23,8 @@ final class ModelFileSystem: FileSystem {
   private let owner = (geteuid(), getegid())
 
   init(_ image: DiskImage, device: UInt, root: String?) {
-    (self.device, self.root) = (device, root ?? "/model-disk-\(device)")
+    self.device = device
+    self.root = root ?? "/model-disk-\(device)"
     self.image = Mutex(image)
   }
 

@@ -17,9 +17,8 @@ struct SparseBytes {
 
   static func isZero(_ bytes: ArraySlice<UInt8>) -> Bool {
     bytes.withUnsafeBufferPointer { bytes in
-      bytes.baseAddress.map {
-        bytes.isEmpty || $0[0] == 0 && memcmp($0, $0 + 1, bytes.count - 1) == 0
-      } ?? true
+      guard let start = bytes.baseAddress, !bytes.isEmpty else { return true }
+      return start[0] == 0 && memcmp(start, start + 1, bytes.count - 1) == 0
     }
   }
 

@@ -137,7 +137,8 @@ package struct DiskSpace: Sendable {
   }
 
   package init(bytes: UInt64, isOutOfInodes: Bool) {
-    (self.bytes, self.isOutOfInodes) = (bytes, isOutOfInodes)
+    self.bytes = bytes
+    self.isOutOfInodes = isOutOfInodes
   }
 
   /// Whether less than 1 MiB can be written in a directory. Probes with an allocation, since free

@@ -10,7 +10,8 @@ public struct Lock<Value: ~Copyable>: ~Copyable, @unchecked Sendable {
 
   /// Guards `value`.
   public init(_ initialValue: consuming sending Value) {
-    (handle, value) = (LockHandle(), .allocate(capacity: 1))
+    handle = LockHandle()
+    value = .allocate(capacity: 1)
     value.initialize(to: initialValue)
   }
 

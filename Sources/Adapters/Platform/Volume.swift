@@ -19,7 +19,8 @@ package final class Volume: Sendable {
   private let slots: [Slot]
 
   init(root: String, _ fileSystem: any FileSystem, slotCount: Int) {
-    (self.root, self.fileSystem) = (root, fileSystem)
+    self.root = root
+    self.fileSystem = fileSystem
     slots = (0..<slotCount).map { _ in Slot() }
   }
 

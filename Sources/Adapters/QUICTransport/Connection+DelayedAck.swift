@@ -41,9 +41,10 @@ extension Connection {
     guard isConfirmed, contender == nil, datagrams.isEmpty, pendingResets.isEmpty,
       bidirectionalCredit == 0
     else { return false }
-    return consensusOut?.hasUnsent != true && controlOut?.hasUnsent != true
-      && bundlesOut?.hasUnsent != true && !requestRotation.contains(where: \.hasUnsent)
-      && !isRetransmitting
+    if let consensusOut, consensusOut.hasUnsent { return false }
+    if let controlOut, controlOut.hasUnsent { return false }
+    if let bundlesOut, bundlesOut.hasUnsent { return false }
+    return !requestRotation.contains(where: \.hasUnsent) && !isRetransmitting
   }
 
   /// Whether lost stream data is still unacknowledged. The library queues its retransmission, which

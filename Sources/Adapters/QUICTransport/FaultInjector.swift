@@ -76,7 +76,8 @@ struct FaultInjector {
     if fault.blocksOut { return .block }
     if isLost(fault) { return .drop }
     let (bound, overflow) = fault.jitterNanoseconds.addingReportingOverflow(1)
-    let extra = fault.jitterNanoseconds == 0 ? 0 : random.next(below: overflow ? .max : bound)
+    let limit = overflow ? .max : bound
+    let extra = fault.jitterNanoseconds == 0 ? 0 : random.next(below: limit)
     let (delay, isInfinite) = fault.delayNanoseconds.addingReportingOverflow(extra)
     if isInfinite { return .drop }
     return delay == 0 ? .pass : .delay(delay)

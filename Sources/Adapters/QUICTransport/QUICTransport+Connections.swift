@@ -288,7 +288,8 @@ extension QUICTransport {
       ("connection", "\(connection.id)"), ("reason", "\(reason)"),
     ]
     // A discovery dial may reach no peer, or this node itself.
-    if connection.isDiscovery && peer == nil || ownAddresses.contains(connection.address) {
+    let foundNoPeer = connection.isDiscovery && peer == nil
+    if foundNoPeer || ownAddresses.contains(connection.address) {
       log(.debug, "nobody met", fields)
       return
     }

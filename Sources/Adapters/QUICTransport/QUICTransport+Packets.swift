@@ -245,10 +245,9 @@ extension QUICTransport {
       case .dialler: connection.handshakeConfirmed
       case .acceptor: connection.handshakeCompleted
       }
-    if isConfirmedByBoth, !connection.isConfirmed,
-      connection.fault?.blocks != true || relayedPeer(of: connection) != nil
-    {
-      confirm(connection)
+    if isConfirmedByBoth, !connection.isConfirmed {
+      let isBlocked = connection.fault?.blocks ?? false
+      if !isBlocked || relayedPeer(of: connection) != nil { confirm(connection) }
     }
     if !connection.hasEnded { markReceived(connection) }
   }

@@ -33,9 +33,8 @@ extension QUICTransport {
   /// Relays a silent peer's packets through the first usable candidate. The current relay has
   /// evidently failed, so it is chosen only if there is no alternative.
   package func relay(_ peer: PeerKey, through candidates: [PeerKey]) {
-    let (usable, current) = (
-      candidates.filter { directLink(to: $0) != nil }, route(to: peer)?.relay
-    )
+    let usable = candidates.filter { directLink(to: $0) != nil }
+    let current = route(to: peer)?.relay
     guard targets[peer] != nil, let relay = usable.first(where: { $0 != current }) ?? usable.first
     else { return }
     setRoute(to: peer, through: relay)
@@ -85,16 +84,17 @@ extension QUICTransport {
   }
 
   private func deliver(_ frame: RelayFrame, through relay: PeerKey) {
-    let (peer, now) = (frame.peer, loop.now())
+    let peer = frame.peer
+    let now = loop.now()
     guard let address = targets[peer]?.address,
       let socket = sockets.first(where: { $0.address.family == address.family })
     else { return }
     if frame.flags.contains(.restored) { return endRoute(to: peer) }
     let current = route(to: peer)
-    if frame.flags.contains(.receivesDirectly), now < current?.receivesDirectlyUntil ?? 0 {
+    if frame.flags.contains(.receivesDirectly), now < (current?.receivesDirectlyUntil ?? 0) {
       send(RelayFrame(flags: .restored, peer: peer), through: relay)
       endRoute(to: peer)
-    } else if current != nil || now >= byKey[peer]?.staysDirectUntil ?? 0 {
+    } else if current != nil || now >= (byKey[peer]?.staysDirectUntil ?? 0) {
       setRoute(to: peer, through: relay)
       relays[peer]?.isConfirmed = true
     }
@@ -140,7 +140,8 @@ extension QUICTransport {
   private func setRoute(to peer: PeerKey, through relay: PeerKey) {
     var route = route(to: peer) ?? RelayRoute(relay: relay, expiry: 0)
     if route.expiry == 0 { log(.debug, "relaying", [("peer", "\(peer)"), ("relay", "\(relay)")]) }
-    (route.relay, route.expiry) = (relay, loop.now() + RelayRoute.lifetime)
+    route.relay = relay
+    route.expiry = loop.now() + RelayRoute.lifetime
     relays[peer] = route
   }
 

@@ -58,7 +58,10 @@ struct ReturnPath {
   private(set) var isRelayed = false
 
   init(relayedTo socket: UDPSocket, from remote: UnsafeRawBufferPointer) {
-    (self.socket, self.remote, source, isRelayed) = (socket, remote, nil, true)
+    self.socket = socket
+    self.remote = remote
+    source = nil
+    isRelayed = true
   }
 
   init(_ socket: UDPSocket, _ datagrams: cplatform_datagrams) {

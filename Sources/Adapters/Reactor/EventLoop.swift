@@ -194,7 +194,8 @@ package final class EventLoop {
   /// Costs nothing if the hook has yet to run in this iteration.
   package func requestTurnEnd(of hook: TurnEndHook? = nil) {
     requireOwnThread()
-    if hook?.index ?? 0 < nextHook { wantsAnotherTurn = true }
+    let index = hook?.index ?? 0
+    if index < nextHook { wantsAnotherTurn = true }
   }
 
   /// Keeps an object alive as long as the loop's thread runs.

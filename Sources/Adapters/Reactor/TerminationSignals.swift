@@ -46,7 +46,8 @@ package enum TerminationSignals {
       while true {
         let number = System.sockets.nextSignal(descriptor)
         guard number > 0 else { return }
-        let terminates = number != SIGHUP || exitsOnHangup && (reload == nil || !hasTerminal)
+        let hangupTerminates = exitsOnHangup && (reload == nil || !hasTerminal)
+        let terminates = number != SIGHUP || hangupTerminates
         if terminates { handler(number) } else { reload?() }
       }
     }

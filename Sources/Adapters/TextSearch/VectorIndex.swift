@@ -50,7 +50,8 @@ struct VectorIndex: Sendable {
   /// vector, if any.
   mutating func remove(at position: Int) -> UInt32? {
     precondition(position < count, "vector \(position) of \(count)")
-    let (chunk, last) = (position / VectorChunk.maxCapacity, chunks.count - 1)
+    let chunk = position / VectorChunk.maxCapacity
+    let last = chunks.count - 1
     makeUnique(chunk)
     makeUnique(last)
     chunks[chunk].replace(position % VectorChunk.maxCapacity, withLastOf: chunks[last])
@@ -86,11 +87,10 @@ struct VectorIndex: Sendable {
 
   /// Returns the cosine of a query and a vector, in millionths.
   func cosine(_ query: PreparedVector, at position: Int) -> Int32 {
-    let (chunk, position) = (
-      chunks[position / VectorChunk.maxCapacity], position % VectorChunk.maxCapacity
-    )
-    let product = cvectors_product(query.components, chunk.vector(position), dimensions)
-    return Cosine.millionths(product, query.inverseNorm, chunk.inverseNorms[position])
+    let chunk = chunks[position / VectorChunk.maxCapacity]
+    let offset = position % VectorChunk.maxCapacity
+    let product = cvectors_product(query.components, chunk.vector(offset), dimensions)
+    return Cosine.millionths(product, query.inverseNorm, chunk.inverseNorms[offset])
   }
 
   /// Passes the cosine and owner of the query's nearest allowed vectors to `collect`: at least
@@ -101,9 +101,9 @@ struct VectorIndex: Sendable {
   ) {
     workspace.reserve(count)
     // Locals avoid an exclusivity check on every access to a class property.
-    let (positions, vectors, products) = (
-      workspace.positions, workspace.vectors, workspace.products
-    )
+    let positions = workspace.positions
+    let vectors = workspace.vectors
+    let products = workspace.products
     var candidateCount = 0
     if allowed?.count ?? count > Self.exactLimit {
       candidateCount = scan(query.table, limit: min(limit, count), allowed, workspace)
@@ -129,9 +129,8 @@ struct VectorIndex: Sendable {
     cvectors_products(query.components, vectors, candidateCount, dimensions, products)
     for index in 0..<candidateCount {
       let position = Int(positions[index])
-      let (buffer, offset) = (
-        buffers[position / VectorChunk.maxCapacity], position % VectorChunk.maxCapacity
-      )
+      let buffer = buffers[position / VectorChunk.maxCapacity]
+      let offset = position % VectorChunk.maxCapacity
       let cosine = Cosine.millionths(products[index], query.inverseNorm, buffer.inverses[offset])
       collect(cosine, buffer.owners[offset])
     }
@@ -141,7 +140,8 @@ struct VectorIndex: Sendable {
   private func scan(
     _ table: [UInt8], limit: Int, _ allowed: SlotSet?, _ workspace: Workspace
   ) -> Int {
-    let (estimates, positions) = (workspace.estimates, workspace.positions)
+    let estimates = workspace.estimates
+    let positions = workspace.positions
     func scan(_ bits: UnsafePointer<UInt64>?) -> Int {
       func pass(_ head: UnsafePointer<UInt8>?, _ shortlist: inout cvectors_shortlist) {
         for (index, chunk) in chunks.enumerated() {

@@ -53,9 +53,8 @@ final class UnixStream: Descriptor {
   var input: [UInt8] = []
 
   override var readiness: UInt32 {
-    CPLATFORM_WRITABLE
-      | (peer == nil
-        ? CPLATFORM_HANGUP | CPLATFORM_READABLE : input.isEmpty ? 0 : CPLATFORM_READABLE)
+    guard peer != nil else { return CPLATFORM_WRITABLE | CPLATFORM_HANGUP | CPLATFORM_READABLE }
+    return input.isEmpty ? CPLATFORM_WRITABLE : CPLATFORM_WRITABLE | CPLATFORM_READABLE
   }
 
   override func close(_ kernel: VirtualKernel) {

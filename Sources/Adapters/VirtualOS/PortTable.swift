@@ -18,7 +18,10 @@ struct PortTable {
   }
 
   /// Whether the host of an address has no power, and so does not respond at all.
-  func isSilent(_ port: Port) -> Bool { bindings[port]?.process.machine.isPowered == false }
+  func isSilent(_ port: Port) -> Bool {
+    guard let binding = bindings[port] else { return false }
+    return !binding.process.machine.isPowered
+  }
 
   /// Replaces port 0 with one that was never used.
   func completed(_ address: SocketAddress) -> SocketAddress {

@@ -12,7 +12,8 @@ final class PseudoFile: OpenFile {
   init(
     _ text: String = "", onWrite: @escaping @Sendable (UnsafeRawBufferPointer) -> Void = { _ in }
   ) {
-    (content, self.onWrite) = (Array(text.utf8), onWrite)
+    content = Array(text.utf8)
+    self.onWrite = onWrite
   }
 
   func status() -> FileStatus {

@@ -55,8 +55,9 @@ struct VirtualFileSystem: FileSystem {
   }
 
   private func procEntry(_ path: String) -> (VirtualProcess, Substring)? {
-    guard path.hasPrefix("/proc/"), case let parts = path.split(separator: "/", maxSplits: 2),
-      parts.count == 3,
+    guard path.hasPrefix("/proc/") else { return nil }
+    let parts = path.split(separator: "/", maxSplits: 2)
+    guard parts.count == 3,
       let process = Int32(parts[1]).flatMap(kernel.process(_:)), process.status == nil
     else { return nil }
     return (process, parts[2])
@@ -70,7 +71,9 @@ private final class MachineFile: OpenFile {
   private let process: VirtualProcess
 
   init(_ file: any OpenFile, _ kernel: VirtualKernel) {
-    (self.file, self.kernel, process) = (file, kernel, kernel.process)
+    self.file = file
+    self.kernel = kernel
+    process = kernel.process
   }
 
   deinit { process.lockedFiles.removeAll { $0 === file } }

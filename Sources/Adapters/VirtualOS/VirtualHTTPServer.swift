@@ -46,7 +46,8 @@ final class VirtualHTTPServer: HTTPListener {
     private weak let server: VirtualHTTPServer?
 
     init(_ call: HTTPCall, of server: VirtualHTTPServer) {
-      (id, self.call) = (server.counters.requests, call)
+      id = server.counters.requests
+      self.call = call
       self.server = server
     }
 
@@ -96,8 +97,10 @@ final class VirtualHTTPServer: HTTPListener {
       SocketAddress(host: configuration.address, port: configuration.port) ?? .loopback)
     pollDescriptor = try SystemCallError.check(
       kernel.ports.bind(port, to: .tcp(address), in: kernel.process), "bind \(address)")
-    (boundPort, streamBytesMax) = (address.port, configuration.streamBytesMax)
-    (self.handler, self.kernel) = (handler, kernel)
+    boundPort = address.port
+    streamBytesMax = configuration.streamBytesMax
+    self.handler = handler
+    self.kernel = kernel
   }
 
   var timeoutMilliseconds: Int? { hasResumed ? 0 : nil }
@@ -134,7 +137,8 @@ final class VirtualHTTPServer: HTTPListener {
         response.status,
         response.headers + (response.contentType.map { [HTTPField("Content-Type", $0)] } ?? [])
       )
-      (call.body, call.isComplete) = (response.body, exchange.stream == nil)
+      call.body = response.body
+      call.isComplete = exchange.stream == nil
     }
     while let stream = exchange.stream {
       let count = withUnsafeTemporaryAllocation(byteCount: 1_024, alignment: 1) { buffer in
@@ -144,7 +148,8 @@ final class VirtualHTTPServer: HTTPListener {
       }
       if count == 0 { break }
       guard count < 0 || call.isClosed else { continue }
-      (exchange.stream, call.isComplete) = (nil, true)
+      exchange.stream = nil
+      call.isComplete = true
       stream.report(stream.end(isCompleted: !call.isClosed, isShutdown: false))
     }
     if call.isComplete || !call.body.isEmpty { kernel.scheduler.wake(call.waiters) }

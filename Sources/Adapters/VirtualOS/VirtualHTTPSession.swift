@@ -38,9 +38,9 @@ struct VirtualHTTPSession: HTTPSession {
         call.isComplete || call.isClosed || !call.body.isEmpty
       }
       // The receiver of a chunk may block, and more may arrive meanwhile.
-      let (chunk, isComplete, isClosed) = (
-        exchange(&call.body, with: []), call.isComplete, call.isClosed
-      )
+      let chunk = exchange(&call.body, with: [])
+      let isComplete = call.isComplete
+      let isClosed = call.isClosed
       chunk.withUnsafeBytes { scheduler.audit.add($0) }
       transfer.headers = call.head?.headers ?? []
       let wantsMore = chunk.isEmpty || chunk.withUnsafeBytes(transfer.receiveBody)
@@ -52,7 +52,7 @@ struct VirtualHTTPSession: HTTPSession {
         return head.status
       }
       if isClosed { throw failure(.connectionLost) }
-      if transfer.isCancelled?() == true { throw failure(.cancelled) }
+      if let isCancelled = transfer.isCancelled, isCancelled() { throw failure(.cancelled) }
     }
     throw failure(.timedOut)
   }

@@ -26,7 +26,8 @@ extension VirtualKernel {
 
   /// Lets a sync take its time, and decides how it ends.
   func sync(_ path: String) -> ModelDisk.SyncVerdict {
-    let (machine, start) = (process.machine, scheduler.now)
+    let machine = process.machine
+    let start = scheduler.now
     machine.slowdowns.removeAll { $0.until <= start }
     let extra = machine.slowdowns.map { min($0.nanoseconds, $0.until - start) }.max() ?? 0
     scheduler.pause(
@@ -37,7 +38,8 @@ extension VirtualKernel {
       machine.hasFailed = true
       losePower(machine)
     }
-    guard exchange(&machine.failsNextSync, with: false) else { return .perform }
+    guard machine.failsNextSync else { return .perform }
+    machine.failsNextSync = false
     machine.hasFailed = true
     log(machine, "the sync of \(path) fails")
     return .fail

@@ -25,7 +25,8 @@ package final class VirtualMachine: @unchecked Sendable {
   var isPowered = true
 
   init(_ directory: String, syncLatency: ClosedRange<UInt64>) {
-    (self.directory, self.syncLatency) = (directory, syncLatency)
+    self.directory = directory
+    self.syncLatency = syncLatency
   }
 
   func wallNanoseconds(elapsed: UInt64) -> UInt64 {

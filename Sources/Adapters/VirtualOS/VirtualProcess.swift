@@ -28,7 +28,10 @@ final class VirtualProcess: @unchecked Sendable {
   /// Far above the real descriptors, so that a real system call on one fails.
   private var lastDescriptor: Int32 = 1 << 24
 
-  init(id: Int32, on machine: VirtualMachine) { (self.id, self.machine) = (id, machine) }
+  init(id: Int32, on machine: VirtualMachine) {
+    self.id = id
+    self.machine = machine
+  }
 
   func add(_ descriptor: Descriptor) -> Int32 {
     lastDescriptor += 1

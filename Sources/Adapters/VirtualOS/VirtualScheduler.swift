@@ -135,7 +135,8 @@ final class VirtualScheduler: Scheduler, @unchecked Sendable {
     let thread = current
     queue?.threads.append(thread)
     if deadline < 1 << 63 { arm(thread, at: max(now, deadline) + latency()) }
-    if case let next = nextThread(), next !== thread {
+    let next = nextThread()
+    if next !== thread {
       next.resume()
       thread.suspend()
     }
@@ -166,7 +167,7 @@ final class VirtualScheduler: Scheduler, @unchecked Sendable {
     waiters[address] = queue
     block(on: queue, until: deadline)
     // The address may be reused, which must have no effect on the run.
-    if waiters[address]?.threads.isEmpty == true { waiters[address] = nil }
+    if let remaining = waiters[address], remaining.threads.isEmpty { waiters[address] = nil }
   }
 
   // MARK: Scheduler
@@ -206,7 +207,7 @@ final class VirtualScheduler: Scheduler, @unchecked Sendable {
     unlock(lock)
     block(at: condition, until: deadline ?? .max)
     self.lock(lock)
-    return now < deadline ?? .max
+    return now < (deadline ?? .max)
   }
 
   func broadcast(_ condition: RawCondition) {

@@ -11,7 +11,8 @@ final class Burst {
   let source = UnsafeMutablePointer<cplatform_address>.allocate(capacity: 1)
 
   init(_ content: UnsafeBufferPointer<UInt8>, segmentBytes: Int, from address: SocketAddress) {
-    (bytes, self.segmentBytes) = (.allocate(capacity: content.count), segmentBytes)
+    bytes = .allocate(capacity: content.count)
+    self.segmentBytes = segmentBytes
     _ = bytes.initialize(from: content)
     source.initialize(to: address.kernelAddress)
   }
@@ -57,7 +58,8 @@ extension VirtualSockets {
       return -EINVAL
     }
     let socket = DatagramSocket()
-    (socket.address, address.pointee) = (bound, bound.kernelAddress)
+    socket.address = bound
+    address.pointee = bound.kernelAddress
     return kernel.ports.bind(socket, to: .udp(bound), in: kernel.process)
   }
 
@@ -93,7 +95,8 @@ extension VirtualSockets {
     guard
       let destination = SocketAddress(kernelBytes: .init(start: address, count: Int(addressBytes)))
     else { return Int64(-EINVAL) }
-    let (socket, scheduler) = (object(descriptor, DatagramSocket.self), kernel.scheduler)
+    let socket = object(descriptor, DatagramSocket.self)
+    let scheduler = kernel.scheduler
     let burst = Burst(
       .init(start: bytes, count: count), segmentBytes: segmentBytes, from: socket.address)
     // The content depends on TLS's own randomness, and nothing else does.

@@ -26,7 +26,8 @@ struct VirtualSockets: Sockets {
   func makePoll() -> Int32 { kernel.process.add(Poll()) }
 
   func watch(_ poll: Int32, _ descriptor: Int32, _ interest: UInt32, _ tag: UInt64) -> Int32 {
-    let (poll, watched) = (object(poll, Poll.self), object(descriptor, Descriptor.self))
+    let poll = object(poll, Poll.self)
+    let watched = object(descriptor, Descriptor.self)
     poll.watches.append((descriptor, watched, interest | CPLATFORM_HANGUP | CPLATFORM_FAILED, tag))
     watched.pollWaiters = poll.waiters
     return 0
@@ -46,7 +47,8 @@ struct VirtualSockets: Sockets {
     _ poll: Int32, _ events: UnsafeMutablePointer<cplatform_event>, _ capacity: Int32,
     _ timeoutNanoseconds: Int64
   ) -> Int32 {
-    let (poll, deadline) = (object(poll, Poll.self), deadline(after: timeoutNanoseconds))
+    let poll = object(poll, Poll.self)
+    let deadline = deadline(after: timeoutNanoseconds)
     var count = 0
     kernel.scheduler.preempt()
     kernel.scheduler.wait(on: poll.waiters, until: deadline) {
@@ -115,8 +117,10 @@ struct VirtualSockets: Sockets {
     guard let port = port(path), let listener = kernel.ports.listener(port) as? UnixListener else {
       return -ENOENT
     }
-    let (client, server) = (UnixStream(), UnixStream())
-    (client.peer, server.peer) = (server, client)
+    let client = UnixStream()
+    let server = UnixStream()
+    client.peer = server
+    server.peer = client
     client.peerProcess = kernel.ports.bindings[port]?.process.id ?? 0
     listener.backlog.append(server)
     listener.notify(kernel)

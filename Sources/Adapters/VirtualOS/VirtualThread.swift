@@ -19,7 +19,8 @@ final class VirtualThread: @unchecked Sendable {
   private let semaphore = UnsafeMutablePointer<sem_t>.allocate(capacity: 1)
 
   init(_ number: UInt64, in process: VirtualProcess) {
-    (self.number, self.process) = (number, process)
+    self.number = number
+    self.process = process
     sem_init(semaphore, 0, 0)
   }
 

@@ -16,7 +16,8 @@ final class EncryptedPages: PagesFile {
       throw IOError("open", path, code: ENOKEY)
     }
     let file = try keyring.open(path, isReadOnly: isReadOnly)
-    (self.keyring, self.file) = (keyring, file)
+    self.keyring = keyring
+    self.file = file
     super.init(try ProcessLocks(file.file, isReadOnly: isReadOnly), isReadOnly: isReadOnly)
     if !isReadOnly { try discardTornCreation() }
   }
@@ -36,8 +37,9 @@ final class EncryptedPages: PagesFile {
       var fullPage = [UInt8](repeating: 0, count: EncryptedPages.pageBytes)
       let isValid = try file.read(unit: page, into: &fullPage) == .content(file.layout.contentBytes)
       bytes.copyBytes(from: fullPage[pageOffset..<pageOffset + bytes.count])
+      if isValid { return SQLITE_OK }
       // SQLite peeks at the header before it opens the log, which may replace a torn first page.
-      return isValid ? SQLITE_OK : page == 0 ? .shortRead : .notAuthentic
+      return page == 0 ? .shortRead : .notAuthentic
     }
     bytes.initializeMemory(as: UInt8.self, repeating: 0)
     switch try file.read(unit: page, into: start) {

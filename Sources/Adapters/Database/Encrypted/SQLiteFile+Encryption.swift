@@ -50,9 +50,8 @@ package struct PageSource {
 
   /// The number of complete frames in a log.
   var frameCount: Int {
-    let (bytes, layout) = (
-      Int(Files.byteCount(of: file.path)) - UnitLayout.log.start, UnitLayout.log
-    )
+    let bytes = Int(Files.byteCount(of: file.path)) - UnitLayout.log.start
+    let layout = UnitLayout.log
     return max(0, encrypted == nil ? bytes / layout.contentBytes : bytes / layout.unitBytes - 1)
   }
 

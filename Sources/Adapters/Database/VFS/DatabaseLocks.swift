@@ -67,7 +67,8 @@ final class SystemLocks: DatabaseLocks {
       defer { free(file) }
       throw IOError("open", String(cString: name), code: errno)
     }
-    (self.file, methods) = (file, file.pointee.pMethods)
+    self.file = file
+    methods = file.pointee.pMethods
   }
 
   deinit {

@@ -7,7 +7,8 @@ final class PlaintextPages: PagesFile {
 
   /// Takes the arguments of `xOpen`.
   init(_ name: UnsafePointer<CChar>, flags: Int32) throws(IOError) {
-    let (path, isReadOnly) = (String(cString: name), flags & SQLITE_OPEN_READONLY != 0)
+    let path = String(cString: name)
+    let isReadOnly = flags & SQLITE_OPEN_READONLY != 0
     let descriptor = try SharedDescriptor(path, isReadOnly: isReadOnly)
     let locks: any DatabaseLocks =
       try Volume.containing(path).isHostBacked
@@ -65,7 +66,8 @@ private final class SharedDescriptor {
       let identity = try file.status().identity
       var entry = registry[identity] ?? (0, [:])
       let sharedFile = entry.files[isReadOnly] ?? file
-      (entry.users, entry.files[isReadOnly]) = (entry.users + 1, sharedFile)
+      entry.users += 1
+      entry.files[isReadOnly] = sharedFile
       registry[identity] = entry
       return (sharedFile, identity)
     }

@@ -93,10 +93,12 @@ final class SharedIndex: Sendable {
         guard (try? state.file.lock(byte: SharedIndex.pinByte, .exclusive)) == true else {
           return false
         }
-        (locks.excludesPins, state.pinExclusions) = (true, state.pinExclusions + 1)
+        locks.excludesPins = true
+        state.pinExclusions += 1
       }
       for slot in slots {
-        state.slots[slot] = kind == .exclusive ? -1 : otherHolders(slot) + (kind == .shared ? 1 : 0)
+        let ownHolders = kind == .shared ? 1 : 0
+        state.slots[slot] = kind == .exclusive ? -1 : otherHolders(slot) + ownHolders
       }
       let mask = 1 << slots.upperBound - 1 << slots.lowerBound
       locks.shared = kind == .shared ? locks.shared | mask : locks.shared & ~mask
@@ -104,7 +106,8 @@ final class SharedIndex: Sendable {
       // The pin lock outlasts the slot locks, because SQLite writes a restarted log's header only
       // after releasing them.
       if locks.excludesPins, locks.exclusive == 0 {
-        (locks.excludesPins, state.pinExclusions) = (false, state.pinExclusions - 1)
+        locks.excludesPins = false
+        state.pinExclusions -= 1
         // If unlocking fails, the next checkpoint retries it.
         if state.pinExclusions == 0 {
           _ = try? state.file.lock(byte: SharedIndex.pinByte, .unlocked)

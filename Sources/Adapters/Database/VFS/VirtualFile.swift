@@ -36,7 +36,8 @@ class PagesFile: VirtualFile {
   weak var log: VirtualFile?
 
   init(_ locks: any DatabaseLocks, isReadOnly: Bool) {
-    (self.locks, self.isReadOnly) = (locks, isReadOnly)
+    self.locks = locks
+    self.isReadOnly = isReadOnly
   }
 
   func openLog(_ path: String) throws(IOError) -> VirtualFile {

@@ -68,7 +68,9 @@ final class HostFile: OpenFile {
   private let isOwned: Bool
 
   init(_ descriptor: Int32, flags: Int32 = 0, isOwned: Bool) {
-    (self.descriptor, self.flags, self.isOwned) = (descriptor, flags, isOwned)
+    self.descriptor = descriptor
+    self.flags = flags
+    self.isOwned = isOwned
   }
 
   deinit { if isOwned { _ = close(descriptor) } }
@@ -117,11 +119,22 @@ final class HostFile: OpenFile {
   func lock(byte: Int?, _ kind: DiskFile.ByteLock, waiting: Bool) throws(Errno) -> Bool {
     func attempt() -> Int32 {
       guard let byte else {
-        let operation = kind == .shared ? LOCK_SH : kind == .exclusive ? LOCK_EX : LOCK_UN
+        let operation =
+          switch kind {
+          case .shared: LOCK_SH
+          case .exclusive: LOCK_EX
+          case .unlocked: LOCK_UN
+          }
         return flock(descriptor, waiting ? operation : operation | LOCK_NB)
       }
       var range = flock()
-      range.l_type = Int16(kind == .shared ? F_RDLCK : kind == .exclusive ? F_WRLCK : F_UNLCK)
+      let type =
+        switch kind {
+        case .shared: F_RDLCK
+        case .exclusive: F_WRLCK
+        case .unlocked: F_UNLCK
+        }
+      range.l_type = Int16(type)
       (range.l_start, range.l_len) = (byte, 1)
       // F_OFD_SETLKW and F_OFD_SETLK, which Glibc does not export.
       return unsafe fcntl(descriptor, waiting ? 38 : 37, &range)

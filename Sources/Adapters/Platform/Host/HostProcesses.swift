@@ -41,7 +41,8 @@ struct HostProcesses: Processes {
   }
 
   func nextSignal(of signals: [Int32], milliseconds: Int) -> (signal: Int32, isFromKernel: Bool)? {
-    var (set, details) = (sigset_t(), siginfo_t())
+    var set = sigset_t()
+    var details = siginfo_t()
     for signal in signals { sigaddset(&set, signal) }
     var time = timespec(tv_sec: milliseconds / 1_000, tv_nsec: milliseconds % 1_000 * 1_000_000)
     let signal = sigtimedwait(&set, &details, &time)

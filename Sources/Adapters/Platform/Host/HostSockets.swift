@@ -85,10 +85,12 @@ struct HostSockets: Sockets {
   }
 
   func reserve(_ address: inout cplatform_address, isTCP: Bool, isReusable: Bool) -> Int32 {
-    var (length, yes) = (address.length, Int32(1))
+    var length = address.length
+    var yes = Int32(1)
     return withUnsafeMutablePointer(to: &address.bytes) { bytes in
       let address = UnsafeMutableRawPointer(bytes).assumingMemoryBound(to: sockaddr.self)
-      let (family, type) = (Int32(address.pointee.sa_family), isTCP ? SOCK_STREAM : SOCK_DGRAM)
+      let family = Int32(address.pointee.sa_family)
+      let type = isTCP ? SOCK_STREAM : SOCK_DGRAM
       let descriptor = socket(family, Int32(type.rawValue | SOCK_CLOEXEC.rawValue), 0)
       guard descriptor >= 0 else { return -errno }
       let size = socklen_t(MemoryLayout<Int32>.size)

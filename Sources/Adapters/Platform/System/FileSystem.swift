@@ -71,8 +71,11 @@ package struct FileStatus: Sendable {
   private let device: UInt
 
   package init(_ kind: Kind, byteCount: Int, mode: UInt32, device: UInt, inode: UInt) {
-    (self.kind, self.byteCount, self.mode) = (kind, byteCount, mode)
-    (self.device, self.inode) = (device, inode)
+    self.kind = kind
+    self.byteCount = byteCount
+    self.mode = mode
+    self.device = device
+    self.inode = inode
   }
 
   /// The device and the inode, which identify the file for as long as it is open.

@@ -17,7 +17,9 @@ package enum System {
   package static func install(
     scheduler: any Scheduler, sockets: any Sockets, processes: any Processes, files: any FileSystem
   ) {
-    (self.scheduler, self.sockets, self.processes) = (scheduler, sockets, processes)
+    self.scheduler = scheduler
+    self.sockets = sockets
+    self.processes = processes
     rootVolume = Volume(root: "", files, slotCount: 0)
   }
 }
