@@ -87,7 +87,7 @@ final class KeyCheck: OutboundOnlyDelegate {
   func transport(
     _ transport: QUICTransport, shouldAccept key: PeerKey, role: ConnectionRole
   ) -> Bool {
-    isKeyInUse = isKeyInUse || role == .dialler && key == self.key
+    if role == .dialler, key == self.key { isKeyInUse = true }
     return false
   }
 

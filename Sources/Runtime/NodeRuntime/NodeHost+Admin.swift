@@ -84,9 +84,8 @@ extension NodeHost {
   }
 
   private func acknowledgeLoss(_ reply: @escaping (String) -> Void) {
-    let (lostWrites, steps) = (
-      swarms.flatMap(\.missingWrites), swarms.map { $0.acknowledgeLosses() }
-    )
+    let lostWrites = swarms.flatMap(\.missingWrites)
+    let steps = swarms.map { $0.acknowledgeLosses() }
     logger.log(
       .warning, "the operator acknowledged a loss", ["lost": lostWrites.joined(separator: ", ")])
     for swarm in fleet.hosted { swarm.checkHealth(force: true) }
@@ -241,7 +240,7 @@ extension NodeHost {
       "step": .string(reconciler.step(of: change).text),
       "votes": .bool(logVoters.contains(configuration.node)),
       "validates": .bool(
-        reconciler.validators[reconciler.main]?.contains(configuration.node) == true),
+        reconciler.validators[reconciler.main, default: []].contains(configuration.node)),
     ]
   }
 

@@ -30,7 +30,8 @@ package enum NodeProgram {
     _ configuration: NodeConfiguration, _ output: LogOutput, _ logger: Logger,
     _ service: ServiceNotifier?
   ) -> Int32 {
-    var (configuration, isUp) = (configuration, false)
+    var configuration = configuration
+    var isUp = false
     do {
       try Files.checkWritable(configuration.dataDirectory)
       try KeyCheck.run(configuration)

@@ -51,7 +51,10 @@ final class SnapshotClient: OutboundOnlyDelegate {
     defer { loop.deregister(signals) }
     dialler = StartupDialler(configuration, transport, loop)
     // The node binds the same port next.
-    defer { (self.transport, dialler) = (nil, nil) }
+    defer {
+      self.transport = nil
+      dialler = nil
+    }
     try loop.run()
     transport.shutdown { [loop] in loop.stop() }
     try loop.run()
@@ -122,7 +125,9 @@ final class SnapshotClient: OutboundOnlyDelegate {
     _ transport: QUICTransport, disconnected id: PeerConnectionID, key: PeerKey,
     reason: DisconnectReason
   ) {
-    guard let index = index(of: key), dialler?.disconnected(key, id) == true else { return }
+    guard let index = index(of: key) else { return }
+    let wasCurrent = dialler?.disconnected(key, id) ?? false
+    guard wasCurrent else { return }
     handle(.disconnected(PeerIndex(UInt16(index))))
   }
 

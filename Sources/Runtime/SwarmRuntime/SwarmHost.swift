@@ -110,10 +110,15 @@ package final class SwarmHost {
   /// Starts the opened stores. The node must already have their core.
   package func start(_ opened: OpenedSwarm) throws {
     precondition(stores == nil, "the swarm \(setup.name) is open")
-    (stores, losses) = (opened.stores, opened.losses)
-    (durableHeads, durableRowsHash) = (SortedMap(), withMachine { $0.tables.rowsHash.bytes })
+    stores = opened.stores
+    losses = opened.losses
+    durableHeads = SortedMap()
+    durableRowsHash = withMachine { $0.tables.rowsHash.bytes }
     for head in withMachine({ $0.gossip.heads }) { durableHeads[head.lane] = head }
-    (batchesInFlight, pendingBatches, rowCache, durableBatch) = ([], [], RowCache(), 0)
+    batchesInFlight = []
+    pendingBatches = []
+    rowCache = RowCache()
+    durableBatch = 0
     finality = FinalityProgress(executed: opened.stores.executed, delays: finality.delays)
     lag = (LagDetector(), LagDetector())
     opened.stores.inbox.attach(wakeup)

@@ -60,7 +60,8 @@ extension HostedSwarm {
   /// Adds the readiness conditions. Each is present until the node has ruled it out, so their
   /// absence means that it is safe to take down the next node.
   private func addReadinessConditions(to findings: inout [ConditionFinding]) {
-    var (tracker, now) = (catchUp, node.moment.instant)
+    var tracker = catchUp
+    let now = node.moment.instant
     let lag = node.withMachine { tracker.check(at: $0, now: now) }
     catchUp = tracker
     // A swarm that has caught up needs no leader.

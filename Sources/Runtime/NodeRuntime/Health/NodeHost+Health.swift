@@ -88,7 +88,8 @@ extension NodeHost {
     if let count = healthMonitor.connectionsMax {
       findings.append((.fewConnections, "at most \(count) agents can connect at a time"))
     }
-    if case let orphans = fleet.orphans, !orphans.isEmpty {
+    let orphans = fleet.orphans
+    if !orphans.isEmpty {
       findings.append(
         (
           .swarmsOrphaned,
@@ -130,7 +131,8 @@ extension NodeHost {
     }
     if let reason = brokenLinks { findings.append((.linkBroken, reason)) }
     if let reason = olderMembers { findings.append((.oldMembers, reason)) }
-    if main.isOpen, case let lagging = fleet.swarmsBehind, !lagging.isEmpty {
+    let lagging = main.isOpen ? fleet.swarmsBehind : []
+    if !lagging.isEmpty {
       findings.append(
         (.swarmsBehind, "these swarms have not caught up here: \(NodeHost.list(lagging))"))
     }

@@ -32,7 +32,8 @@ final class ProtectionMonitor {
   private var node: NodeHost { fleet.node }
 
   var swarms: [SwarmProtection] {
-    let (now, state) = (node.moment.instant, fleet.controlState)
+    let now = node.moment.instant
+    let state = fleet.controlState
     if let cache, now < cache.until, cache.revision == state.swarmsChanged { return cache.swarms }
     var cluster = SwarmProtection.Cluster()
     for member in node.members where member.role != nil {
@@ -42,7 +43,8 @@ final class ProtectionMonitor {
         member.node == node.configuration.node ? localReport : reports[member.node]
       if node.links.isReachable(member.node) { cluster.reachable.insert(member.node) }
     }
-    (cluster.voters, cluster.nowMilliseconds) = (node.voters, node.wallMilliseconds)
+    cluster.voters = node.voters
+    cluster.nowMilliseconds = node.wallMilliseconds
     let swarms = ([nil] + state.swarms).map { SwarmProtection($0, in: cluster) }
     cache = (swarms, state.swarmsChanged, now + Self.cacheTime)
     return swarms
@@ -52,9 +54,8 @@ final class ProtectionMonitor {
     var report = ProtectionReport()
     report.makesBackups = node.configuration.settings.backup != nil
     report.hasMasterKey = node.configuration.masterKey != nil
-    (report.operatorKey, report.policySerial) = (
-      node.trust.pinnedKey ?? .zero, node.trust.policy?.serial ?? 0
-    )
+    report.operatorKey = node.trust.pinnedKey ?? .zero
+    report.policySerial = node.trust.policy?.serial ?? 0
     for hosted in fleet.hosted {
       report.replicas[hosted.swarmRecord?.number ?? 0] = replica(of: hosted)
     }
@@ -68,18 +69,20 @@ final class ProtectionMonitor {
 
     let now = node.moment.instant
     let due = node.links.dialTargets.entries.map(\.key).filter { peer in
-      node.links.isConnected(peer) && polledAt[peer].map { now >= $0 + .seconds(2) } ?? true
+      guard node.links.isConnected(peer) else { return false }
+      guard let lastPoll = polledAt[peer] else { return true }
+      return now >= lastPoll + .seconds(2)
     }
-    for peer in due.sorted(by: { polledAt[$0] ?? .origin < polledAt[$1] ?? .origin }).prefix(
-      Self.pollsMax)
-    { request(of: peer) { _ in } }
+    let oldestFirst = due.sorted { polledAt[$0, default: .origin] < polledAt[$1, default: .origin] }
+    for peer in oldestFirst.prefix(Self.pollsMax) { request(of: peer) { _ in } }
   }
 
   /// Requests the reports of all connected peers, and completes with those that did not respond.
   func refresh(completion: @escaping (_ silent: Set<NodeID>) -> Void) {
     let peers = node.links.connectedPeers.map(\.node)
     guard !peers.isEmpty else { return node.main.later { completion([]) } }
-    var (pendingCount, silent) = (peers.count, Set<NodeID>())
+    var pendingCount = peers.count
+    var silent = Set<NodeID>()
     for peer in peers {
       request(of: peer) { hasResponded in
         if !hasResponded { silent.insert(peer) }
@@ -103,8 +106,9 @@ final class ProtectionMonitor {
   /// A host that is down cannot report that it has made no last backup, so the other nodes do.
   private func cancelTerminationIfUnsaved(_ swarm: SwarmRecord) {
     guard swarm.drainingMilliseconds != nil else { return }
-    let hosts = swarm.hosts.filter {
-      ($0.node == node.configuration.node ? localReport : reports[$0.node])?.makesBackups == true
+    let hosts = swarm.hosts.filter { host in
+      let report = host.node == node.configuration.node ? localReport : reports[host.node]
+      return report?.makesBackups ?? false
     }
     guard !hosts.isEmpty,
       !hosts.contains(where: { $0.hasConfirmed || node.links.isReachable($0.node) })
@@ -113,9 +117,9 @@ final class ProtectionMonitor {
   }
 
   private func replica(of hosted: HostedSwarm) -> ProtectionReport.Replica? {
-    var (replica, swarm, conditions) = (
-      ProtectionReport.Replica(), hosted.swarm, hosted.lastConditions
-    )
+    var replica = ProtectionReport.Replica()
+    let swarm = hosted.swarm
+    let conditions = hosted.lastConditions
     // Peers would keep a report of the moment that a first opening takes.
     if hosted.api == nil, hosted.tenant?.failure == nil,
       node.moment.instant < hosted.createdAt + .seconds(5)
@@ -124,7 +128,8 @@ final class ProtectionMonitor {
     }
     replica.isServing = swarm.isOpen && conditions.blockers.isEmpty
     if swarm.isOpen, let engine = swarm.machine.finality?.engine {
-      (replica.epoch, replica.validators) = (engine.epoch, engine.validators.members)
+      replica.epoch = engine.epoch
+      replica.validators = engine.validators.members
       replica.canVote = replica.isServing && !engine.isRecovering
     }
     replica.backedUpMilliseconds = swarm.backedUpMilliseconds ?? 0

@@ -20,7 +20,8 @@ extension PeerLinks {
     savePeers(addresses)
     addresses[configuration.node] = nil
     for (member, _) in dialTargets.entries where addresses[member] == nil {
-      (dialTargets[member], resolvedAddresses[member]) = (nil, nil)
+      dialTargets[member] = nil
+      resolvedAddresses[member] = nil
       transport.forget(member.key)
     }
     let families = transport.boundAddresses.map(\.family)

@@ -47,7 +47,8 @@ extension PeerLinks {
       injectedFaults.remote = (lease, expiry)
     }
     let newFaults = injectedFaults.remote?.lease.faults ?? []
-    guard newFaults != previous?.lease.faults ?? [] else { return nil }
+    let oldFaults = previous?.lease.faults ?? []
+    guard newFaults != oldFaults else { return nil }
     logger.audit([
       LogField("operation", "injectFaults"), LogField("subject", lease.holder),
       LogField("body", newFaults.map(\.peer.key.short).joined(separator: ",")),
@@ -65,7 +66,9 @@ extension PeerLinks {
 extension PeerFault {
   fileprivate init(_ fault: FaultLease.Fault) {
     self.init(key: fault.peer.key)
-    (blocksIn, blocksOut, lossMillionths) = (fault.blocksIn, fault.blocksOut, fault.lossMillionths)
+    blocksIn = fault.blocksIn
+    blocksOut = fault.blocksOut
+    lossMillionths = fault.lossMillionths
     delayNanoseconds = fault.delayMicroseconds * 1_000
     jitterNanoseconds = fault.jitterMicroseconds * 1_000
   }

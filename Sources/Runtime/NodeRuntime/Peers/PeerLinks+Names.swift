@@ -44,7 +44,8 @@ extension PeerLinks {
     return members.indices.map { index in
       let shortID = members[index].key.short
       guard let name = memberNames[index] else { return shortID }
-      return counts[name, default: 0] > (isPresent[index] ? 1 : 0) ? "\(name)@\(shortID)" : name
+      let namesakes = counts[name, default: 0] - (isPresent[index] ? 1 : 0)
+      return namesakes > 0 ? "\(name)@\(shortID)" : name
     }
   }
 }

@@ -27,11 +27,14 @@ final class ControlCopy {
   }
 
   func update() {
-    let (node, state, record) = (tenant.node, tenant.fleet.controlState, tenant.record)
+    let node = tenant.node
+    let state = tenant.fleet.controlState
+    let record = tenant.record
     guard isCurrent, let due, node.moment.instant >= due,
       saved.map({ $0 != (record, state.changeHint(for: record)) }) ?? true
     else { return }
-    (saved, self.due) = ((record, state.changeHint(for: record)), nil)
+    saved = (record, state.changeHint(for: record))
+    self.due = nil
     tenant.fleet.offload { [isClosed, directory = tenant.configuration.swarmDirectory] in
       try isClosed.update { isClosed in
         Result {
@@ -46,7 +49,8 @@ final class ControlCopy {
             Self.intervalMin, .milliseconds(UInt64(try result.get() / Self.bytesPerMillisecond)))
       } catch {
         logger.log(.warning, "cannot save the swarm's control state", ["reason": "\(error)"])
-        (saved, self.due) = (nil, node.moment.instant + .seconds(30))
+        saved = nil
+        self.due = node.moment.instant + .seconds(30)
       }
     }
   }

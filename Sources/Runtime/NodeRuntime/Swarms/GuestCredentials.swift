@@ -44,7 +44,7 @@ final class GuestCredentials {
       entries[source]?[agent]?.usedAt = now
       return now < entry.reportedAt + Self.ageMax ? entry.state : nil
     }
-    guard entries[source]?.count ?? 0 < Self.agentsMax,
+    guard entries[source, default: [:]].count < Self.agentsMax,
       fleet.node.commandVersion >= CredentialState.protocolVersion
     else { return nil }
     if entries.isEmpty { schedule() }

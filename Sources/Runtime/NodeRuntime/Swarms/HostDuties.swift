@@ -58,7 +58,7 @@ final class HostDuties {
     {
       swarm.step(.finality(event))
     }
-    if tenant.replica?.hasConfirmed == false, !runningTasks.contains(.confirming) {
+    if let replica = tenant.replica, !replica.hasConfirmed, !runningTasks.contains(.confirming) {
       if let start = record.drainingMilliseconds {
         drain(since: start, budget)
       } else {
@@ -89,10 +89,11 @@ final class HostDuties {
     let isChanging =
       operations != lastMeasurement?.operations || record.drainingMilliseconds != nil
       || record.settings[.autoscale] == 1
-    guard now >= sampleDue || isChanging && now >= (lastMeasurement?.at ?? .origin) + .seconds(1),
-      runningTasks.insert(.measuring).inserted
-    else { return }
-    let (start, setup) = ((operations, now, tenant.node.wallMilliseconds), swarm.setup)
+    let measuredAt = lastMeasurement?.at ?? .origin
+    let isStale = isChanging && now >= measuredAt + .seconds(1)
+    guard now >= sampleDue || isStale, runningTasks.insert(.measuring).inserted else { return }
+    let start = (operations, now, tenant.node.wallMilliseconds)
+    let setup = swarm.setup
     swarm.compute { [limit = record.settings[.diskBytes]] _ in
       setup.fileBytes(limit: limit)
     } completion: { [self] result in
@@ -153,9 +154,9 @@ final class HostDuties {
 
   private func advanceHostChange() {
     guard record.changingHost != nil else { return }
-    let (record, isCaughtUp, arePlaced) = (
-      record, tenant.hosted.catchUp.isCaughtUp, swarm.areMemoriesPlaced
-    )
+    let record = record
+    let isCaughtUp = tenant.hosted.catchUp.isCaughtUp
+    let arePlaced = swarm.areMemoriesPlaced
     let reachable = record.hosts.map(\.node).filter(tenant.peers.isReachable)
     wait = swarm.withMachine {
       hostChange.blocker(
@@ -166,7 +167,8 @@ final class HostDuties {
   }
 
   private func drain(since start: UInt64, _ budget: SwarmBudget) {
-    let isQuiet = lastMeasurement?.milliseconds ?? 0 > start && budget.usage.openQuestions == 0
+    let measuredMilliseconds = lastMeasurement?.milliseconds ?? 0
+    let isQuiet = measuredMilliseconds > start && budget.usage.openQuestions == 0
     guard isQuiet || tenant.node.wallMilliseconds >= start + SwarmRecord.questionGraceMilliseconds
     else {
       return

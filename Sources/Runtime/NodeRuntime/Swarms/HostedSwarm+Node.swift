@@ -31,12 +31,13 @@ extension HostedSwarm: SwarmNode {
 
   var status: NodeStatus {
     var status = node.status(of: swarm)
-    guard let tenant, case let record = tenant.record else { return status }
+    guard let tenant else { return status }
+    let record = tenant.record
     status.peers.removeAll { record.host($0.node) == nil }
-    (status.voters, status.votersReachable) = (
-      record.activeHosts.count, record.activeHosts.count(where: links.isReachable)
-    )
-    (status.isQuorumReachable, status.conditions) = (tenant.isQuorumReachable, conditions)
+    status.voters = record.activeHosts.count
+    status.votersReachable = record.activeHosts.count(where: links.isReachable)
+    status.isQuorumReachable = tenant.isQuorumReachable
+    status.conditions = conditions
     return status
   }
 

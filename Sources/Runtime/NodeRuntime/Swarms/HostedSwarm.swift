@@ -44,7 +44,10 @@ final class HostedSwarm {
   }
 
   init(_ setup: SwarmSetup, as index: SwarmIndex, at node: NodeHost, tenant: Tenant? = nil) {
-    (self.setup, self.index, self.node, self.tenant) = (setup, index, node, tenant)
+    self.setup = setup
+    self.index = index
+    self.node = node
+    self.tenant = tenant
     logger = tenant?.logger ?? node.logger
     createdAt = Moment(of: node.loop).instant
     catchUp = CatchUpTracker(of: index)
@@ -57,8 +60,9 @@ final class HostedSwarm {
   /// Whether serving would pass off lost data as an empty swarm. `main` must serve to join its
   /// peers, so it counts only on a single node, until the operator acknowledges the loss.
   var isLost: Bool {
-    swarm.hasLostItsCopy
-      && (tenant != nil || node.links.dialTargets.isEmpty && !swarm.missingWrites.isEmpty)
+    guard swarm.hasLostItsCopy else { return false }
+    if tenant != nil { return true }
+    return node.links.dialTargets.isEmpty && !swarm.missingWrites.isEmpty
   }
 
   /// Starts serving the open swarm, or resumes after a repair.

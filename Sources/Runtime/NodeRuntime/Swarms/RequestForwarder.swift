@@ -55,7 +55,7 @@ final class RequestForwarder {
     _ responder: Responder,
     reject: @escaping (APIProblem) -> Void
   ) {
-    let isReadOnly = { [self] in readOnlyUntil[$0] ?? .origin > fleet.node.moment.instant }
+    let isReadOnly = { [self] in readOnlyUntil[$0, default: .origin] > fleet.node.moment.instant }
     let fields =
       request.headers.all.filter { $0.name.lowercased() != EntryPolicy.header.lowercased() }
       + policy.values.map { HTTPField(EntryPolicy.header, $0) }
@@ -82,9 +82,8 @@ final class RequestForwarder {
           readOnlyUntil[host] = fleet.node.moment.instant + RequestForwarder.readOnlyExpiry
           return attempt(hosts.dropFirst() + [host])
         }
-        if failure != .mayHaveRun || request.method == .get && !responder.isDisconnected() {
-          return attempt(hosts.dropFirst())
-        }
+        if failure != .mayHaveRun { return attempt(hosts.dropFirst()) }
+        if request.method == .get, !responder.isDisconnected() { return attempt(hosts.dropFirst()) }
         reject(
           APIProblem(
             .outcomeUnknown, "the swarm's host did not respond; retry with the same Idempotency-Key"
@@ -104,9 +103,8 @@ final class RequestForwarder {
     if name == nil, rest.count <= RequestForwarder.bytesMax {
       return send(Array(rest), number, to: host, responder, onFailure: onFailure)
     }
-    let (name, chunk) = (
-      name ?? Entropy.digest().hexadecimal, rest.prefix(ForwardedUploads.chunkBytes)
-    )
+    let name = name ?? Entropy.digest().hexadecimal
+    let chunk = rest.prefix(ForwardedUploads.chunkBytes)
     let isLast = chunk.count == rest.count
     let head = HTTPHead(
       isLast ? ForwardedUploads.methods.last : ForwardedUploads.methods.more, name,
@@ -125,9 +123,9 @@ final class RequestForwarder {
     _ bytes: [UInt8], _ number: SwarmNumber, to host: NodeID, _ responder: Responder,
     onFailure: @escaping (Failure) -> Void
   ) {
-    var (response, sink, failure): (HTTPResponse?, (any EventSink)?, Failure) = (
-      nil, nil, .mayHaveRun
-    )
+    var response: HTTPResponse?
+    var sink: (any EventSink)?
+    var failure: Failure = .mayHaveRun
     var id: RequestID?
     id = fleet.calls.begin(.forward, number, bytes, to: host) { frame in
       let (part, content) = (frame.first.flatMap(Part.init), Array(frame.dropFirst()))
@@ -168,7 +166,8 @@ final class RequestForwarder {
   func serve(_ bytes: [UInt8], _ id: RequestID, at api: AgentAPI?) throws(WireError) {
     var cursor = WireCursor()
     let head = try HTTPHead(from: bytes.span.bytes, at: &cursor)
-    let (name, isLast) = (head.targetOrType, head.methodOrStatus == ForwardedUploads.methods.last)
+    let name = head.targetOrType
+    let isLast = head.methodOrStatus == ForwardedUploads.methods.last
     guard isLast || head.methodOrStatus == ForwardedUploads.methods.more else {
       return try serve(whole: bytes, id, at: api)
     }
@@ -302,7 +301,9 @@ private struct HTTPHead: WireCodable {
   var fields: [HTTPField] = []
 
   init(_ methodOrStatus: String, _ targetOrType: String, _ fields: [HTTPField]) {
-    (self.methodOrStatus, self.targetOrType, self.fields) = (methodOrStatus, targetOrType, fields)
+    self.methodOrStatus = methodOrStatus
+    self.targetOrType = targetOrType
+    self.fields = fields
   }
 
   func encode(into writer: inout WireWriter) {

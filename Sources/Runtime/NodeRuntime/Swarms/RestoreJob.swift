@@ -48,9 +48,10 @@ final class RestoreJob {
     completion: @escaping (Result<Outcome, any Error>) -> Void
   ) {
     self.joins = joins
-    (self.fleet, self.isCopy, self.protects, self.completion) = (
-      fleet, isCopy, protects, completion
-    )
+    self.fleet = fleet
+    self.isCopy = isCopy
+    self.protects = protects
+    self.completion = completion
   }
 
   func start(from directory: String) {
@@ -78,7 +79,8 @@ final class RestoreJob {
   }
 
   private func resume(_ restore: SwarmRestore) {
-    let (node, genesis) = (fleet.node.configuration, restore.plan.genesis)
+    let node = fleet.node.configuration
+    let genesis = restore.plan.genesis
     if genesis.isSigned { return resumeSigned(restore) }
     guard let earlier = fleet.controlState.swarm(named: genesis.name),
       earlier.genesis.base?.chain == genesis.base?.chain,
@@ -204,9 +206,8 @@ final class RestoreJob {
         guard results.count == batch.count else { return }
         guard !results.contains(nil) else { return finish(Self.interruption) }
         outcome.operationCount += batch.count
-        propose(
-          operations.dropFirst(batch.count),
-          refused: refused + results.count { $0?.isRefused == true }, then: next)
+        let refusedCount = results.compactMap(\.self).count(where: \.isRefused)
+        propose(operations.dropFirst(batch.count), refused: refused + refusedCount, then: next)
       }
     }
   }

@@ -32,7 +32,8 @@ struct SwarmFiles: Sendable {
 
   static func mark(_ directory: String, _ genesis: Genesis, since revision: UInt64) throws {
     try Files.makeDirectory(directory)
-    let (mark, text) = ("\(directory)/\(markerName)", Array("\(revision)\n".utf8))
+    let mark = "\(directory)/\(markerName)"
+    let text = Array("\(revision)\n".utf8)
     // Unchanged files are not rewritten, so that a swarm opens on a full disk.
     if (try? StoredFile.read(mark)) != text { try StoredFile.replace(mark, with: text) }
     let document = "\(directory)/\(Genesis.fileName)"

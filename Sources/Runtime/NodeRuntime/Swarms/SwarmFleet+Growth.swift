@@ -23,9 +23,8 @@ extension SwarmFleet {
       ($0.role == "voter" || $0.role == "learner") && $0.isReachable
     }.map(\.node)
     reports(on: tenant.record.number, from: candidates, withHistory: false) { [self] reports in
-      let (swarm, validators) = (
-        tenant.record, tenant.swarm.machine.finality?.engine.validators.members ?? []
-      )
+      let swarm = tenant.record
+      let validators = tenant.swarm.machine.finality?.engine.validators.members ?? []
       func respond(waiting reason: String?) {
         let fields: JSONValue = [
           "waiting": reason.map { .string($0) } ?? .null,
@@ -39,18 +38,17 @@ extension SwarmFleet {
       if let host = swarm.changingHost, !host.isLeaving, !candidates.contains(host.node) {
         return change(host.node, .evict, of: swarm) { respond(waiting: "another host") }
       }
+      let lagging = swarm.activeHosts.first { !(reports[$0]?.isReady ?? false) }
       // A node that has just failed is still listed as reachable, so it must respond first.
-      if let host = swarm.changingHost?.node
-        ?? swarm.activeHosts.first(where: { reports[$0]?.isReady != true })
-        ?? next.flatMap({ reports[$0] == nil ? $0 : nil })
-      {
+      let silent = next.flatMap { reports[$0] == nil ? $0 : nil }
+      if let host = swarm.changingHost?.node ?? lagging ?? silent {
         let name = node.links.names[host] ?? host.key.short
         return respond(waiting: "\(name) to \(reports[host] == nil ? "respond" : "catch up")")
       }
       if let next { return change(next, .add, of: swarm) { respond(waiting: "the next host") } }
       let added = swarm.activeHosts.filter { !validators.contains($0) }
       guard !added.isEmpty, validators == [node.configuration.node] else {
-        let isKnown = validators.allSatisfy { reports[$0]?.isValidator == true }
+        let isKnown = validators.allSatisfy { reports[$0]?.isValidator ?? false }
         guard isKnown, !validators.isEmpty else { return respond(waiting: "the validators") }
         return tenant.swarm.escrowRecoveredAnswers { isDone in
           respond(waiting: isDone ? nil : "the escrows of hidden answers")
@@ -70,13 +68,13 @@ extension SwarmFleet {
     _ reports: [NodeID: HostReport]
   ) -> NodeID? {
     let rank = { [swarms = controlState.swarms] (node: NodeID) in
-      (
-        preferred.contains(node) ? 0 : 1, reports[node]?.isReadOnly == false ? 0 : 1,
-        swarms.count { $0.host(node) != nil }
-      )
+      let isReadOnly = reports[node]?.isReadOnly ?? true
+      let load = swarms.count { $0.host(node) != nil }
+      return (preferred.contains(node) ? 0 : 1, isReadOnly ? 1 : 0, load)
     }
     return candidates.filter {
-      swarm.host($0) == nil && (reports[$0]?.hasMasterKey != false || !swarm.settings.isEncrypted)
+      let mayHaveMasterKey = reports[$0]?.hasMasterKey ?? true
+      return swarm.host($0) == nil && (mayHaveMasterKey || !swarm.settings.isEncrypted)
     }.min { rank($0) < rank($1) }
   }
 

@@ -40,7 +40,8 @@ extension SwarmFleet: SwarmDirectory {
     on swarm: SwarmNumber, from nodes: [NodeID], withHistory: Bool,
     completion: @escaping ([NodeID: HostReport]) -> Void
   ) {
-    var (results, pendingCount) = ([NodeID: HostReport](), nodes.count)
+    var results: [NodeID: HostReport] = [:]
+    var pendingCount = nodes.count
     for host in nodes {
       // The call to this node itself ends at once, without a response.
       calls.call(.usage, swarm, [withHistory ? 1 : 0], to: host, within: .seconds(1)) {
@@ -182,7 +183,7 @@ extension SwarmFleet: SwarmRoutes {
   }
 
   func misdirection(for swarm: SwarmRecord) -> APIProblem {
-    if self.swarm(swarm.number)?.hosted.isLost == true {
+    if let tenant = self.swarm(swarm.number), tenant.hosted.isLost {
       return APIProblem(
         notReady: [ConditionReport(.copyLost, sinceMilliseconds: node.wallMilliseconds)],
         atMilliseconds: node.wallMilliseconds)

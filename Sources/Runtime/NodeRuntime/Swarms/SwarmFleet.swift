@@ -104,7 +104,8 @@ final class SwarmFleet {
     let (used, limit) = connections()
     guard 4 * used > 3 * limit else { return false }
     let total = tenants.reduce(SwarmFleet.mainWeight) { $0 + $1.record.settings.weight }
-    return swarm.hosted.api?.connectionCount ?? 0 > limit * swarm.record.settings.weight / total
+    let connectionCount = swarm.hosted.api?.connectionCount ?? 0
+    return connectionCount > limit * swarm.record.settings.weight / total
   }
 
   /// Proposes a Raft command; the result is `nil` if its outcome is unknown.
@@ -145,7 +146,8 @@ final class SwarmFleet {
     }
     guard !isStopping, always || reconciledVersion.map({ $0 != version }) ?? true else { return }
     reconciledVersion = version
-    let (state, localNode) = (controlState, node.configuration.node)
+    let state = controlState
+    let localNode = node.configuration.node
     let assignedSwarms = state.swarms.filter { $0.host(localNode) != nil }
     for swarm in tenants {
       if let record = state.swarm(swarm.record.genesis), record.number == swarm.record.number,
@@ -158,9 +160,10 @@ final class SwarmFleet {
     }
     for record in assignedSwarms where swarm(record.number) == nil {
       let name = record.genesis.directoryName
+      let storedSince = stored[name]?.since ?? .max
       // A node that replays its log passes through swarms that are long gone.
       if !busyDirectories.contains(name), mayOpen(record.genesis),
-        stored[name]?.since ?? .max <= state.revision || version.isCurrent
+        storedSince <= state.revision || version.isCurrent
       {
         open(record)
       }
@@ -218,7 +221,8 @@ final class SwarmFleet {
   private func retire(_ swarm: Tenant) {
     tenants.removeAll { $0 === swarm }
     retiredSwarms.append((swarm, node.moment.instant + SwarmFleet.retirementDelay))
-    let (save, close) = (swarm.controlCopy.close(), swarm.hosted.retire())
+    let save = swarm.controlCopy.close()
+    let close = swarm.hosted.retire()
     work(on: swarm.directoryName, "a swarm is closed at this node") {
       let saved = Result(catching: save)
       try close()
@@ -269,17 +273,15 @@ final class SwarmFleet {
       $0.record.changingHost != nil
         || $0.hosted.lastConditions.contains { $0.condition == .catchingUp }
     }
-    let next =
-      tenants.isEmpty && retiredSwarms.isEmpty
-      ? trashDue : now + .milliseconds(isSettling ? 100 : 1_000)
+    let interval = TimeSpan.milliseconds(isSettling ? 100 : 1_000)
+    let next = tenants.isEmpty && retiredSwarms.isEmpty ? trashDue : now + interval
     node.loop.arm(timer, at: next.nanoseconds)
   }
 
   private func emptyTrash() {
     trashDue = node.moment.instant + .seconds(3_600)
-    let (now, retention) = (
-      node.wallMilliseconds, UInt64(node.configuration.settings.trashDays) * 86_400_000
-    )
+    let now = node.wallMilliseconds
+    let retention = UInt64(node.configuration.settings.trashDays) * 86_400_000
     offload { [files] in
       try files.emptyTrash { _, time in now - min(now, time) >= retention }
     } completion: { [logger = node.logger] in

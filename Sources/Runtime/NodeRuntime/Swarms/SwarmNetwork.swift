@@ -48,7 +48,8 @@ final class SwarmNetwork: SwarmLinks {
   /// Begins and ends sessions, so that there is one with each connected host while the swarm is
   /// open.
   func update() {
-    let (hosts, now) = (swarm.isOpen ? connectedPeers.map(\.index) : [], links.moment.instant)
+    let hosts = swarm.isOpen ? connectedPeers.map(\.index) : []
+    let now = links.moment.instant
     for (peer, session) in sessions where !hosts.contains(peer) {
       sessions[peer] = nil
       if session.link.isUp { swarm.step(.disconnected(peer)) }
@@ -68,7 +69,10 @@ final class SwarmNetwork: SwarmLinks {
 
   func willReplaceCore() { sessions = [:] }
 
-  func didReplaceCore() { (knownPeerCount, openedAt) = (0, links.moment.instant) }
+  func didReplaceCore() {
+    knownPeerCount = 0
+    openedAt = links.moment.instant
+  }
 
   func peerChanged(_ peer: PeerIndex, isConnected: Bool) {
     if sessions.removeValue(forKey: peer)?.link.isUp == true { swarm.step(.disconnected(peer)) }
@@ -101,8 +105,8 @@ final class SwarmNetwork: SwarmLinks {
         try SwarmLink.Handshake(decoding: Array(frame.dropFirst())), from: peer)
     }
     guard isUp(peer) else {
-      if channel == .consensus, sessions[peer]?.earlyFrames.count ?? 0 < SwarmNetwork.earlyFramesMax
-      {
+      let earlyCount = sessions[peer]?.earlyFrames.count ?? 0
+      if channel == .consensus, earlyCount < SwarmNetwork.earlyFramesMax {
         sessions[peer]?.earlyFrames.append(frame)
       }
       return

@@ -20,7 +20,8 @@ extension Tenant {
   private static let slotMilliseconds: UInt64 = 23
 
   func startBulk(bytes: Int) -> Bool {
-    let (hosts, length) = (record.activeHosts, Tenant.slotMilliseconds)
+    let hosts = record.activeHosts
+    let length = Tenant.slotMilliseconds
     let (slot, elapsed) = node.wallMilliseconds.quotientAndRemainder(dividingBy: length)
     // The second half of a slot lets its write reach the next host.
     guard node.moment.instant >= max(bulkDue, fleet.bulkDue), elapsed < length / 2,
@@ -34,7 +35,8 @@ extension Tenant {
     guard bytes > WriteThrottle.bulkBytes,
       case let ratio = fleet.busyWeight / record.settings.weight, ratio > 1
     else { return }
-    let (now, cost) = (node.moment.instant, bytes * Tenant.nanosecondsPerByte)
+    let now = node.moment.instant
+    let cost = bytes * Tenant.nanosecondsPerByte
     bulkDue = max(
       bulkDue, now + min(TimeSpan(nanoseconds: UInt64(cost * ratio)), Tenant.pauseMax))
     fleet.bulkDue = max(

@@ -33,7 +33,9 @@ final class Tenant {
   var isBackingUpForPeer = false
 
   init(_ record: SwarmRecord, as index: SwarmIndex, in fleet: SwarmFleet) throws {
-    (self.record, self.index, self.fleet) = (record, index, fleet)
+    self.record = record
+    self.index = index
+    self.fleet = fleet
     directoryName = record.genesis.directoryName
     configuration = fleet.node.configuration.hosting(record.genesis)
     logger = fleet.node.logger.adding(LogField("swarm", record.name))
@@ -46,10 +48,13 @@ final class Tenant {
   var replica: SwarmReplica? { record.host(configuration.node) }
   /// The API, if this node serves the swarm's clients.
   var servingAPI: AgentAPI? {
-    swarm.isOpen && replica?.state == .active && hosted.api?.service.shared.isLost == false
-      ? hosted.api : nil
+    guard swarm.isOpen, replica?.state == .active, let api = hosted.api else { return nil }
+    return api.service.shared.isLost ? nil : api
   }
-  var isDeparting: Bool { replica?.isLeaving == true && duties.confirmedVersion == record.version }
+  var isDeparting: Bool {
+    guard let replica, replica.isLeaving else { return false }
+    return duties.confirmedVersion == record.version
+  }
   var isQuorumReachable: Bool { isQuorum(peers.isReachable) }
 
   func isQuorum(_ isIncluded: (NodeID) -> Bool) -> Bool {
@@ -59,7 +64,8 @@ final class Tenant {
   /// The conditions of the disk and of the other hosts.
   var environmentConditions: [ConditionFinding] {
     var findings: [ConditionFinding] = node.isDiskFull ? [(.diskFull, nil)] : []
-    if swarm.isOpen, !isQuorumReachable, case let hosts = record.activeHosts {
+    if swarm.isOpen, !isQuorumReachable {
+      let hosts = record.activeHosts
       findings.append(
         (
           .noQuorum,

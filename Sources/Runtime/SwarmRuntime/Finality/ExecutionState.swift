@@ -85,7 +85,8 @@ struct ExecutionState {
     self.ledger = ledger
     history = LedgerHistory(at: ledger)
     self.database = database
-    (self.lanes, self.authority) = (lanes, authority)
+    self.lanes = lanes
+    self.authority = authority
     isLowOnSpace = WriteBehind.isLowOnSpace(database.directory)
   }
 
@@ -143,11 +144,11 @@ struct ExecutionState {
 
   /// Executes bundles that were never final, in an unsigned block; only a restore may.
   mutating func recover(_ bundles: [SignedBundle]) throws {
-    let (block, reads) = (
-      RecoveryCut.block(of: bundles, after: ledger, authority: authority), database.reads
-    )
+    let block = RecoveryCut.block(of: bundles, after: ledger, authority: authority)
+    let reads = database.reads
     _ = try ledger.load(for: block, read: reads.read)
-    var (changes, transaction) = (LedgerChanges(), LedgerTransaction())
+    var changes = LedgerChanges()
+    var transaction = LedgerTransaction()
     _ = try ledger.execute(block, into: &changes)
     transaction.rows = changes.rows
     transaction.unpackedKeys = Redaction.answerKeys(among: changes.rows)
@@ -251,7 +252,8 @@ struct ExecutionState {
 
   /// Whether the buffer has tombstones, which readers look for in the database.
   private var hasUnflushedExpiry: Bool {
-    unflushed.executed.first?.height ?? .max <= ledger.summary.retention.lastRemovalHeight
+    guard let oldest = unflushed.executed.first?.height else { return false }
+    return oldest <= ledger.summary.retention.lastRemovalHeight
   }
 
   /// Converts an execution error to one that states the cause and the remedy.
@@ -315,8 +317,8 @@ struct ExecutionState {
     let isDue =
       writesThrough || hasSingleValidator || hasUnflushedExpiry || isLowOnSpace || unflushed.isFull
       || !transaction.epochs.isEmpty
-      || unflushed.dueNanoseconds ?? 0 <= SystemClock.nanoseconds
-      || snapshots?.isCandidate(ledger.height, candidates) ?? true
+      || (unflushed.dueNanoseconds ?? 0) <= SystemClock.nanoseconds
+      || (snapshots?.isCandidate(ledger.height, candidates) ?? true)
     if isDue { return try flush(with: &transaction) }
     try database.commit(transaction, durable: true)
     try didCommit(transaction)
@@ -331,11 +333,11 @@ struct ExecutionState {
   /// Runs the work that is due by the monotonic clock, and returns the next deadline.
   mutating func runTimers() throws -> UInt64? {
     if unflushed.dueNanoseconds ?? .max <= SystemClock.nanoseconds { try flush() }
-    if eviction.dueNanoseconds ?? .max <= SystemClock.nanoseconds {
+    if let due = eviction.dueNanoseconds, due <= SystemClock.nanoseconds {
       eviction.dueNanoseconds = nil
       BackgroundJob.tree.hold { TreeFile.evictCaches(of: ledger.trie) }
     }
-    if rebase?.dueNanoseconds ?? .max <= SystemClock.nanoseconds {
+    if let due = rebase?.dueNanoseconds, due <= SystemClock.nanoseconds {
       BackgroundJob.tree.hold { releaseOldTree() }
     }
     return [unflushed.dueNanoseconds, eviction.dueNanoseconds, rebase?.dueNanoseconds]
@@ -354,7 +356,8 @@ struct ExecutionState {
   }
 
   private mutating func commitRows(with transaction: inout LedgerTransaction) throws {
-    let (buffer, protocolVersion) = (unflushed, ledger.activeVersions)
+    let buffer = unflushed
+    let protocolVersion = ledger.activeVersions
     unflushed = UnflushedRows(expecting: buffer.rows.count)
     let abridges = snapshots != nil && !hasSingleValidator
     transaction.rows =

@@ -137,7 +137,8 @@ final class ExecutionWorker: Sendable {
   private func publishFlushState(_ state: borrowing ExecutionState) {
     let (isPending, count) = (state.unflushed.dueNanoseconds != nil, state.flushCount)
     let waiters = flushState.withLock { flushState in
-      (flushState.isPending, flushState.count) = (isPending, count)
+      flushState.isPending = isPending
+      flushState.count = count
       return isPending ? [] : exchange(&flushState.waiters, with: [])
     }
     for waiter in waiters { waiter() }

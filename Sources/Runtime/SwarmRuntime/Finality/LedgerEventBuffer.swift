@@ -54,7 +54,8 @@ extension LedgerReads {
         // Blocks executed by an older release, or covered by a snapshot, have no stored events.
         let executedHeight = try executedTip()?.height ?? 0
         if executedHeight > page.through {
-          (page.through, page.isComplete) = (executedHeight, false)
+          page.through = executedHeight
+          page.isComplete = false
         }
         break
       }

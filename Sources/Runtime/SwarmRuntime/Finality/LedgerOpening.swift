@@ -135,10 +135,10 @@ struct LedgerOpening {
       return nil
     }
     let expected = LedgerReads.expectedRowCount(restorer.rowCount, at: view.executed.height)
-    // An unreadable file counts as a mismatch. Format version 9 has no such count.
-    guard try reads.value(expected.name) ?? expected.bytes == expected.bytes,
-      let matches = try? restorer.matchesTree(), matches
-    else { return nil }
+    // Format version 9 has no such count.
+    if let stored = try reads.value(expected.name), stored != expected.bytes { return nil }
+    // An unreadable file counts as a mismatch.
+    guard let matches = try? restorer.matchesTree(), matches else { return nil }
     return try restorer.finish()
   }
 

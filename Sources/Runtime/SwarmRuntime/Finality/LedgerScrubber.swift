@@ -82,7 +82,8 @@ final class LedgerScrubber: Sendable {
       if let finding = step.findings.first { return LedgerCorruption(finding: finding.description) }
       let latestCommit = tree.value
       if try step.leaves.allSatisfy({ try latestCommit.tree.value(of: $0.key) == $0.value }) {
-        (scrub, retries) = (after, 0)
+        scrub = after
+        retries = 0
       } else if latestCommit.height == height {
         return LedgerCorruption(
           finding: "a row of height \(latestCommit.height) is not the latest version")
@@ -90,7 +91,10 @@ final class LedgerScrubber: Sendable {
         // Blocks were committed between the two reads. Rows that change with every block are read
         // by execution anyway.
         retries += 1
-        if retries == LedgerScrubber.retriesMax { (scrub, retries) = (after, 0) }
+        if retries == LedgerScrubber.retriesMax {
+          scrub = after
+          retries = 0
+        }
       }
       guard round.pause(nanoseconds: LedgerScrubber.pauseNanoseconds) else { return nil }
     }

@@ -46,10 +46,9 @@ enum StoredSegments {
         finalBlocks.append(FinalizedBlock(block: entry.block, certificate: entry.certificate))
         isCertified = isCertified || entry.certificate != nil
         byteCount += Int(entry.block.header.bodyByteCount)
+        if isCertified, finalBlocks.count >= count { break search }
         // A segment must fit in one message.
-        if byteCount > FinalityMessage.bytesMax || isCertified && finalBlocks.count >= count {
-          break search
-        }
+        if byteCount > FinalityMessage.bytesMax { break search }
       }
       if page.count < LedgerReads.blocksMax { break }
     }

@@ -106,10 +106,13 @@ extension SwarmHost {
       requestIDs.append(id)
     }
     wait(for: .reading, until: now + .seconds(1)) { [weak self] in
-      requestIDs.allSatisfy { self?.arrivals.requests[$0]?.isDone != false } ? () : nil
+      let areDone = requestIDs.allSatisfy { self?.arrivals.requests[$0]?.isDone ?? true }
+      return areDone ? () : nil
     } completion: { [weak self] _ in
       guard let self else { return completion(.success([])) }
-      for id in requestIDs where arrivals.requests[id]?.isDone == false { links.cancel(id) }
+      for id in requestIDs {
+        if let request = arrivals.requests[id], !request.isDone { links.cancel(id) }
+      }
       completion(
         .success(
           ([hop(of: bundle)]

@@ -10,9 +10,8 @@ extension SwarmHost {
   /// Loads the answers that the tables are blocked on, on a dedicated reader thread.
   func loadAnswers(_ loads: [LoadRequest]) {
     guard let stores else { return }
-    let (packed, ledger) = (
-      loads.map { PackedAnswers($0, of: machine.tables) }, stores.urgentReader
-    )
+    let packed = loads.map { PackedAnswers($0, of: machine.tables) }
+    let ledger = stores.urgentReader
     // Storage that has stopped has already reported its failure.
     _ = stores.storage.read(as: .urgent) { reader in
       try SwarmRepair.detectingCorruptRows {

@@ -47,7 +47,8 @@ extension SwarmHost: AgentBackend {
   // MARK: Writes
 
   package func writeAllowance(of agent: AgentID, after count: Int) -> WriteAllowance? {
-    let (now, score) = (wallMilliseconds, finalSummary.records.score(of: agent))
+    let now = wallMilliseconds
+    let score = finalSummary.records.score(of: agent)
     return withMachine { $0.writeAllowance(of: agent, after: count, finalScore: score, at: now) }
   }
 

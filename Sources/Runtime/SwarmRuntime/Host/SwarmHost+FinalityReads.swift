@@ -208,7 +208,9 @@ extension SwarmHost: LedgerBackend {
       $0.waits.end(wait, with: $1)
     }
     guard let stores else { return rejectAsBusy(end) }
-    let (deliver, ledger, inbox) = (deliverOnLoop(end), stores.reader, stores.inbox)
+    let deliver = deliverOnLoop(end)
+    let ledger = stores.reader
+    let inbox = stores.inbox
     stores.worker.whenFlushed { [storage = stores.storage] in
       if storage.read({ try body(ledger, $0) }, completion: deliver) != .accepted {
         inbox.call { end($0, busy) }
@@ -368,9 +370,9 @@ extension SwarmHost: LedgerBackend {
       $0.waits.end(wait, with: $1)
     }
     let deliver = deliverOnLoop(end)
-    if stores?.worker.submit(.inspect { state in deliver(Result { try body(state) }) }) != true {
-      rejectAsBusy(end)
-    }
+    guard let worker = stores?.worker else { return rejectAsBusy(end) }
+    let isAccepted = worker.submit(.inspect { state in deliver(Result { try body(state) }) })
+    if !isAccepted { rejectAsBusy(end) }
   }
 
   /// Returns the Merkle path from an operation to the lanes root; `nil` if it does not exist.

@@ -19,7 +19,8 @@ extension SwarmHost {
     guard isOpen else { return diskConditions + [(.repairing, nil)] }
     var findings = diskConditions + loadConditions
     if rescue != nil { findings.append((.rescueAwaited, nil)) }
-    if let reason = memoryStore.checkCorruption(at: now, isComplete: memories?.isComplete == true) {
+    let hasAllMemories = memories?.isComplete ?? false
+    if let reason = memoryStore.checkCorruption(at: now, isComplete: hasAllMemories) {
       findings.append((.memoriesCorrupt, reason))
     }
     if let reason = backup?.overdueReason { findings.append((.backupLate, reason)) }

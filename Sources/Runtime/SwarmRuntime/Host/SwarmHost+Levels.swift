@@ -9,15 +9,16 @@ extension SwarmHost {
   private static let silenceMax = TimeSpan.seconds(1)
 
   package var servedLevels: ServedLevels {
-    let isStalled = diskStall ?? .zero >= DiskDeadline.stallMax
+    let isStalled = (diskStall ?? .zero) >= DiskDeadline.stallMax
     let isLeaving = node.isDeparting || isLeavingCluster
     guard isRunning, !isDiskFull, !isStalled, !isLeaving else { return [] }
     let hasLeader = node.leaderKnownSince != nil
     // An isolated node suspects itself first, so its failure detector takes many seconds. Raft
     // notices at once, and so tells when silence means a partition.
     func isResponsive(_ member: NodeID) -> Bool {
-      links.isReachable(member)
-        && (hasLeader || links.silence(of: member) ?? .zero < Self.silenceMax)
+      guard links.isReachable(member) else { return false }
+      guard !hasLeader, let silence = links.silence(of: member) else { return true }
+      return silence < Self.silenceMax
     }
     var levels: ServedLevels = hasLeader ? [.local, .ordered] : .local
     if node.isQuorum(isResponsive) { levels.insert(.quorum) }

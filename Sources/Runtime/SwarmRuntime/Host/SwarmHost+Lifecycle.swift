@@ -40,7 +40,8 @@ extension SwarmHost {
 
   /// Stops serving permanently, and returns a blocking function that closes the files.
   package func retire() -> @Sendable () throws -> Void {
-    let (teardown, reopening) = (detach(), reopening.take())
+    let teardown = detach()
+    let reopening = reopening.take()
     reopening?.relay.stop()
     stopServing()
     return {

@@ -35,7 +35,8 @@ extension SwarmHost {
 
   /// Whether this node had a copy of the swarm, lost it, and has received none from a peer.
   package var hasLostItsCopy: Bool {
-    isOpen && withMachine { $0.tables.counts.agents == 0 }
-      && machine.finality.map { $0.engine.isRecovering && $0.engine.finalized.height == 0 } == true
+    guard isOpen, withMachine({ $0.tables.counts.agents == 0 }) else { return false }
+    guard let engine = machine.finality?.engine else { return false }
+    return engine.isRecovering && engine.finalized.height == 0
   }
 }

@@ -57,7 +57,8 @@ extension SwarmHost: MetricSource {
   ]
 
   private var queueStatus: InboxStatus {
-    let (number, now) = (node.swarmRecord?.number ?? 0, node.wallMilliseconds)
+    let number = node.swarmRecord?.number ?? 0
+    let now = node.wallMilliseconds
     return node.withMachine { $0.control.state.inbox(of: number, at: now) }
   }
 

@@ -50,7 +50,8 @@ extension SwarmHost {
 
   /// Processes a frame of a response, if the request is this swarm's.
   package func receiveResponse(_ frame: [UInt8], _ id: RequestID) {
-    if memories?.receive(frame, id) == true || arrivals.receive(frame, id) { return }
+    if let memories, memories.receive(frame, id) { return }
+    if arrivals.receive(frame, id) { return }
     guard let (pull, peer, byteCount) = pulls[id] else {
       return snapshotRequests.receive(frame, id)
     }
@@ -72,7 +73,7 @@ extension SwarmHost {
   /// Processes the end of a response, if the request is this swarm's.
   package func endResponse(_ id: RequestID, _ reason: ResponseEnd) {
     arrivals.requests[id]?.isDone = true
-    if memories?.end(id, reason) == true { return }
+    if let memories, memories.end(id, reason) { return }
     if let event = snapshotRequests.end(id, reason) { reopening?.relay.post(event) }
     guard let (pull, _, _) = pulls.removeValue(forKey: id) else { return }
     switch reason {
@@ -102,7 +103,9 @@ extension SwarmHost {
     case .probe: memories.serve(try ReplicaProbe(decoding: body), id)
     case .recall: memories.serveQuery(body, id)
     case .handover:
-      links.respond(id, [(body == [1] ? prepareForRemoval() : memories.isHandedOver) ? 1 : 0])
+      let isRemoval = body == [1]
+      let isComplete = isRemoval ? prepareForRemoval() : memories.isHandedOver
+      links.respond(id, [isComplete ? 1 : 0])
     case .keep, .fetch: memories.serve(kind == .keep ? .keep : .fetch, body, id, of: member)
     case .join, .name, .scoped, .forward, .content, .usage, .credentials, .protection, .backUpSwarm,
       .enroll:

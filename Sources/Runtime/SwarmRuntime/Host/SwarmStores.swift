@@ -36,7 +36,9 @@ final class SwarmStores: Sendable {
     self.storage = storage
     self.join = join
     self.inbox = inbox
-    (journal, finalityVerifier, worker) = (finality.journal, finality.verifier, finality.worker)
+    journal = finality.journal
+    finalityVerifier = finality.verifier
+    worker = finality.worker
     (reader, snapshots, scrubber) = (finality.reader, finality.snapshots, finality.scrubber)
     urgentReader = finality.urgentReader
     executed = finality.executed
@@ -125,9 +127,8 @@ final class SwarmInbox: Sendable {
 
   @Sendable func report(_ corruption: StorageCorruption) {
     state.withLock { state in
-      if state.corruption == nil || state.corruption?.file == .state && corruption.file == .log {
-        state.corruption = corruption
-      }
+      let isWorse = state.corruption?.file == .state && corruption.file == .log
+      if state.corruption == nil || isWorse { state.corruption = corruption }
     }
     post(.corrupt(corruption))
   }

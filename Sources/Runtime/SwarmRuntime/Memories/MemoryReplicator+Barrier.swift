@@ -42,12 +42,15 @@ extension MemoryReplicator {
     toleratingSilence limit: TimeSpan = .zero,
     completion: @escaping ([NodeID: [UInt8]]) -> Void
   ) {
-    let peers = Self.view(of: swarm).members.filter {
-      ($0.isReachable || swarm.links.silence(of: $0.node) ?? limit < limit)
-        && $0.node != swarm.configuration.node
+    let peers = Self.view(of: swarm).members.filter { member in
+      guard member.node != swarm.configuration.node else { return false }
+      if member.isReachable { return true }
+      guard let silence = swarm.links.silence(of: member.node) else { return false }
+      return silence < limit
     }
     if peers.isEmpty { loop.schedule(at: loop.now()) { completion([:]) } }
-    var (responses, remaining) = ([NodeID: [UInt8]](), peers.count)
+    var responses: [NodeID: [UInt8]] = [:]
+    var remaining = peers.count
     for peer in peers {
       sendRequest(kind, body, of: peer.node, until: deadline) { result in
         if case .success(let response) = result { responses[peer.node] = response }

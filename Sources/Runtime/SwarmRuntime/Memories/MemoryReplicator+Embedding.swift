@@ -109,9 +109,17 @@ extension MemoryReplicator {
   func embedMemories() {
     guard let state = embedding, isRunning else { return }
     guard !state.isBusy else { return updateEmbedding { $0.hasNewMemories = true } }
-    updateEmbedding { ($0.isBusy, $0.hasNewMemories) = (true, false) }
+    updateEmbedding {
+      $0.isBusy = true
+      $0.hasNewMemories = false
+    }
     let isRetryDue = state.isRetryDue
-    if isRetryDue { updateEmbedding { ($0.isRetryDue, $0.isRetryScheduled) = (false, false) } }
+    if isRetryDue {
+      updateEmbedding {
+        $0.isRetryDue = false
+        $0.isRetryScheduled = false
+      }
+    }
     // Counting is linear in the size of the backlog.
     let isCountDue = state.countedAt.map { moment.instant >= $0 + .seconds(1) } ?? true
     withEngine { engine -> ([UnembeddedText], (pending: Int, deferred: Int)?) in
@@ -126,8 +134,11 @@ extension MemoryReplicator {
       guard case .success(let (texts, backlog)) = result else { return resume(after: .seconds(1)) }
       if let backlog { recordBacklog(backlog) }
       guard !texts.isEmpty else {
-        updateEmbedding { ($0.isBusy, $0.batchFailure) = (false, nil) }
-        if embedding?.hasNewMemories == true { embedMemories() }
+        updateEmbedding {
+          $0.isBusy = false
+          $0.batchFailure = nil
+        }
+        if let embedding, embedding.hasNewMemories { embedMemories() }
         return
       }
 
@@ -149,7 +160,8 @@ extension MemoryReplicator {
       resume(after: max(state.retryDelay, .seconds(min(fault.retryAfterSeconds ?? 0, 60))))
     case .success(let batch):
       updateEmbedding {
-        ($0.batchFailure, $0.retryDelay) = (nil, EmbeddingState.retryDelays.lowerBound)
+        $0.batchFailure = nil
+        $0.retryDelay = EmbeddingState.retryDelays.lowerBound
       }
       if let reason = batch.refusal {
         swarm.logger.log(.warning, "the embedding server rejected a memory", ["reason": reason])

@@ -52,7 +52,8 @@ extension MemoryReplicator {
     completion: @escaping (Bool) -> Void
   ) {
     let peers = replicas.filter { $0 != swarm.configuration.node }
-    var (missing, spare) = (count, peers.count - count)
+    var missing = count
+    var spare = peers.count - count
     guard missing > 0, spare >= 0 else { return completion(missing <= 0) }
     for peer in peers {
       sendRequest(.probe, probe.encoded, of: peer, until: deadline) { response in
@@ -72,7 +73,8 @@ extension MemoryReplicator {
       completion.skipsSync = probe.texts.isEmpty && probe.publicKeys.isEmpty
     } completion: { [weak self] result in
       // A failure counts as a denial.
-      _ = self?.swarm.links.finishResponse(id, [[(try? result.get()) == true ? 1 : 0]])
+      let isConfirmed = (try? result.get()) ?? false
+      _ = self?.swarm.links.finishResponse(id, [[isConfirmed ? 1 : 0]])
     }
   }
 

@@ -44,13 +44,15 @@ extension MemoryReplicator {
   ) {
     queryOnce(queries, until: deadline) { [weak self] responses in
       let isIncomplete = zip(queries, responses).contains { query, response in
-        guard case .texts = query.kind else { return response?.isBehind == true }
-        return response?.shortfall(of: query) ?? 0 > 0
+        guard let response else { return false }
+        guard case .texts = query.kind else { return response.isBehind }
+        return response.shortfall(of: query) > 0
       }
-      let awaitsVectors = responses.contains { $0?.awaitsVectors == true }
+      let received = responses.lazy.compactMap(\.self)
+      let awaitsVectors = received.contains(where: \.awaitsVectors)
       guard let self else { return completion(responses) }
       let isLagging =
-        responses.contains { $0?.isBehind == true } && driver.view.members.allSatisfy(\.isReachable)
+        received.contains(where: \.isBehind) && driver.view.members.allSatisfy(\.isReachable)
       let delays: [TimeSpan] =
         if isLagging { Self.lagRetryDelays } else if isIncomplete { Self.retryDelays } else {
           awaitsVectors ? Self.vectorRetryDelays : []

@@ -91,7 +91,8 @@ extension MemoryReplicator {
 
   private func refreshView() {
     var (old, new) = (driver.view, MemoryReplicator.view(of: swarm))
-    (driver.view, driver.viewRefreshedAt) = (new, moment.instant)
+    driver.view = new
+    driver.viewRefreshedAt = moment.instant
     if old.isCaughtUp != new.isCaughtUp
       || !old.members.elementsEqual(
         new.members, by: { ($0.node, $0.isEdge) == ($1.node, $1.isEdge) })
@@ -105,7 +106,10 @@ extension MemoryReplicator {
 
   /// Lets the core do its background work, one step at a time.
   func tick() {
-    guard !driver.isTicking else { return driver.isTickPending = true }
+    guard !driver.isTicking else {
+      driver.isTickPending = true
+      return
+    }
     driver.isTicking = true
     step(.tick, onCommit: nil) { [self] _ in
       driver.isTicking = false
@@ -126,13 +130,15 @@ extension MemoryReplicator {
     }
     if moment.instant >= driver.viewRefreshedAt + MemoryReplicator.viewLifetime { refreshView() }
     driver.submittedStep += 1
-    let (number, view) = (driver.submittedStep, driver.view)
+    let number = driver.submittedStep
+    let view = driver.view
     let now = Moment(instant: moment.instant, wallMilliseconds: node.wallMilliseconds)
     // If the step fails, the replicas fetch these batches themselves.
     let batches = exchange(&driver.bufferedBatches, with: [])
     var areRequestsSent = false
     let sendRequests = { [weak self] (step: Step) in
-      guard !exchange(&areRequestsSent, with: true) else { return }
+      guard !areRequestsSent else { return }
+      areRequestsSent = true
       onCommit?()
       self?.send(step.effects)
     }
@@ -170,7 +176,9 @@ extension MemoryReplicator {
 
   private func perform(_ step: Step, _ number: UInt64) {
     if number > driver.reportedStep {
-      (driver.reportedStep, driver.status, driver.failure) = (number, step.status, nil)
+      driver.reportedStep = number
+      driver.status = step.status
+      driver.failure = nil
       (counters.replication, counters.status) = (step.counters, step.status)
       driver.batchDue = step.batchDue
       let wait = max(step.deadline, moment.instant).since(moment.instant)
@@ -188,11 +196,11 @@ extension MemoryReplicator {
     for (id, member, request) in effects.requests {
       let deadline = moment.instant + MemoryReplicator.requestTimeout
       sendRequest(request.kind == .keep ? .keep : .fetch, request.body, of: member, until: deadline)
-      {
+      { [weak self] result in
+        guard let self else { return }
+        let hasDiskSpace = request.kind == .keep || !isDiskFull
         // To the core all failures of a request are the same.
-        [weak self] result in
-        let hasDiskSpace = request.kind == .keep || self?.isDiskFull == false
-        self?.step(.response(id, hasDiskSpace ? try? result.get() : nil))
+        step(.response(id, hasDiskSpace ? try? result.get() : nil))
       }
     }
   }
@@ -282,8 +290,8 @@ extension MemoryReplicator {
       guard swarm.links.isReachable(member) else { return completion(.unknown) }
       guard canQuery else { return completion(.unsupported) }
       if member == swarm.configuration.node {
-        return completion(
-          (isRemoval ? swarm.prepareForRemoval() : isHandedOver) ? .complete : .pending)
+        let isComplete = isRemoval ? swarm.prepareForRemoval() : isHandedOver
+        return completion(isComplete ? .complete : .pending)
       }
       sendRequest(
         .handover, isRemoval ? [1] : [], of: member,

@@ -80,7 +80,8 @@ private struct StagedWrite<Value: Sendable>: Sendable {
     }
     let replicas = engine.replicas(of: space)
     let countsItself = !batch.secrets.isEmpty && engine.replication.isReplica(of: space)
-    plan = (probe, replicas, (isQuorum ? replicas.count / 2 + 1 : 1) - (countsItself ? 1 : 0))
+    let required = isQuorum ? replicas.count / 2 + 1 : 1
+    plan = (probe, replicas, countsItself ? required - 1 : required)
   }
 }
 

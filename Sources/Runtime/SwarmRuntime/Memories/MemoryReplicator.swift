@@ -58,7 +58,8 @@ final class MemoryReplicator: MemoryBackend {
     let files = MemoryFiles(swarm.setup.paths, key: swarm.configuration.nodeKey)
     try Files.makeDirectory(files.directory)
     let (storage, reserve) = (stores.storage, swarm.setup.reserve)
-    let (localNode, view) = (swarm.configuration.node, MemoryReplicator.view(of: swarm))
+    let localNode = swarm.configuration.node
+    let view = MemoryReplicator.view(of: swarm)
     driver = ReplicationDriver(view: view)
     let settings = swarm.configuration.settings.embeddings
     embedding = try settings.map { settings in

@@ -92,8 +92,10 @@ final class MemoryWorker: Sendable {
     let start = SystemClock.nanoseconds
     var now: UInt64 { SystemClock.nanoseconds - start }
     var maintenance = MemoryMaintenance(engine.store, scrubSeconds: scrubSeconds, at: 0)
-    var (due, pauseEnd): (UInt64, UInt64) = (0, 0)
-    var (deferredJobs, reportedCount): ([Work], UInt64?) = ([], nil)
+    var due: UInt64 = 0
+    var pauseEnd: UInt64 = 0
+    var deferredJobs: [Work] = []
+    var reportedCount: UInt64?
     var rowsMax: Int64 = 0
     defer {
       _ = perform(deferredJobs, .failure(MemoryEngineClosed(reason: "the node is stopping")))
@@ -122,17 +124,20 @@ final class MemoryWorker: Sendable {
       if isScrubRequested.exchange(false, ordering: .relaxed) { maintenance.scrubNow() }
       let before = maintenance.statistics
       let events = BackgroundJob.memories.hold { maintenance.step(at: now) }
-      let (end, isUrgent) = (now, !progress.isCurrent && progress.hasMore || !deferredJobs.isEmpty)
+      let end = now
+      let isCatchingUp = !progress.isCurrent && progress.hasMore
+      let isUrgent = isCatchingUp || !deferredJobs.isEmpty
       // Recalls wait for vectors, and embedding starts only from here.
       let isAwaited = progress.hasMore || engine.model != nil
       let idle = isAwaited ? 0 : maintenance.nextStep - min(end, maintenance.nextStep)
       let pause = min(2 * (end - sliceStart), Self.pauseNanosecondsMax)
       pauseEnd = isUrgent ? 0 : end + max(pause, min(idle, Self.idlePause.nanoseconds))
       rowsMax = isAwaited ? .max : engine.lastFactRow + Self.idlePause.facts
-      due =
-        isUrgent || progress.hasMore
-        ? pauseEnd
-        : max(pauseEnd, jobs.isEmpty ? maintenance.nextIdleStep(at: end) : maintenance.nextStep)
+      if isUrgent || progress.hasMore {
+        due = pauseEnd
+      } else {
+        due = max(pauseEnd, jobs.isEmpty ? maintenance.nextIdleStep(at: end) : maintenance.nextStep)
+      }
       guard !events.isEmpty || maintenance.statistics != before else { continue }
       report(.maintained(events, maintenance.statistics))
     }
@@ -142,7 +147,8 @@ final class MemoryWorker: Sendable {
   private func perform(_ jobs: [Work], _ engine: Result<MemoryEngine, any Error>) -> [Work] {
     var completions: [Completion] = []
     var deferredJobs: [Work] = []
-    var (rest, capacity) = (jobs[...], Self.groupMax - jobs.count)
+    var rest = jobs[...]
+    var capacity = Self.groupMax - jobs.count
     /// Requests that arrive before a sync share it.
     func next() -> Work? {
       if rest.isEmpty, !completions.isEmpty, capacity > 0, queue.pendingCount > 0 {
