@@ -16,6 +16,8 @@ package import Records
 /// 1. A successor takes a role before the leaver gives it up.
 /// 2. A leaver is evicted only while it is down, and only if the operator has declared it lost.
 /// 3. A consent rests on the operator's signature for that chain, and retires its one-time key.
+///
+/// `MemberReconcilerTests` checks them.
 package struct MemberReconciler {
   /// The next step of a change, or the reason that it waits.
   package struct Step: Hashable, Sendable {
