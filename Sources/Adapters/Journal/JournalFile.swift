@@ -42,8 +42,8 @@ package struct JournalFile: Sendable {
       let count = min(block.count, size - bytes.count)
       switch try file.read(unit: bytes.count / block.count, into: &block) {
       case .content(file.layout.contentBytes): bytes += block
-      case .hole, .absent: bytes += repeatElement(0, count: count)
-      case .content, .corrupt, .keyMissing: bytes += repeatElement(0xff, count: count)
+      case .hole, .absent: bytes += Array(repeating: 0, count: count)
+      case .content, .corrupt, .keyMissing: bytes += Array(repeating: 0xff, count: count)
       }
     }
     return bytes
