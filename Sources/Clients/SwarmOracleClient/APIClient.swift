@@ -192,10 +192,8 @@ package final class APIClient {
 
   /// Adds hosts with the current scheme, so that TLS is never dropped.
   func addHosts(_ hosts: [String]) {
-    let (scheme, swarm) = (
-      endpoints[preferredIndex].prefix { $0 != ":" },
-      APIClient.split(endpoints[preferredIndex]).swarm
-    )
+    let scheme = endpoints[preferredIndex].prefix { $0 != ":" }
+    let swarm = APIClient.split(endpoints[preferredIndex]).swarm
     for host in hosts {
       let url = "\(scheme)://\(host.split(separator: "://").last ?? "")\(swarm)"
       if !endpoints.contains(url) { endpoints.append(url) }

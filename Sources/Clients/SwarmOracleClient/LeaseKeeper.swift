@@ -28,8 +28,10 @@ final class LeaseKeeper: Sendable {
   }
 
   func start(like owner: APIClient) {
-    let (endpoints, preferredIndex) = (owner.endpoints, owner.preferredIndex)
-    let (token, authorityFile) = (owner.token, owner.authorityFile)
+    let endpoints = owner.endpoints
+    let preferredIndex = owner.preferredIndex
+    let token = owner.token
+    let authorityFile = owner.authorityFile
     var ownerPreference = owner.preference
     // Every failed renewal moves on by itself.
     ownerPreference.prefersQuorum = false

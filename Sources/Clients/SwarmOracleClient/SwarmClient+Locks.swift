@@ -22,7 +22,8 @@ extension SwarmClient {
     _ name: String, ttlMilliseconds: Int = 15_000, waitMilliseconds: Int? = nil,
     _ body: (HeldLock) throws -> Result
   ) throws -> Result {
-    let (process, requestedAt) = (getpid(), SystemClock.milliseconds)
+    let process = getpid()
+    let requestedAt = SystemClock.milliseconds
     let lease = try send(
       ["ttlMilliseconds": ttlMilliseconds], to: "/v1/leases", as: LeaseResponse.self
     )

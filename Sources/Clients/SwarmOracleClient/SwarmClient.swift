@@ -150,7 +150,8 @@ public final class SwarmClient {
     var state = key.utf8.reduce(UInt64(0xcbf2_9ce4_8422_2325)) {
       ($0 ^ UInt64($1)) &* 0x100_0000_01b3
     }
-    var (bucket, jump): (UInt64, UInt64) = (0, 0)
+    var bucket: UInt64 = 0
+    var jump: UInt64 = 0
     while jump < count {
       bucket = jump
       state = state &* 2_862_933_555_777_941_757 &+ 1

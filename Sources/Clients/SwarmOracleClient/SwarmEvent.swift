@@ -75,7 +75,9 @@ public struct SwarmEvent: Sendable {
     self.type = type
     self.json = json
     self.cursor = cursor
-    (id, tier, at) = (envelope.id, envelope.tier, envelope.at)
+    id = envelope.id
+    tier = envelope.tier
+    at = envelope.at
     payload =
       switch type {
       case "question:new": .questionNew(try Coding.decode(json))

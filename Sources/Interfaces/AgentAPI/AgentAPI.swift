@@ -182,7 +182,8 @@ package final class AgentAPI {
   ) {
     guard responder.park() else { return }
     parkedCount += 1
-    let (start, requirement) = (incoming.start, incoming.requirement)
+    let start = incoming.start
+    let requirement = incoming.requirement
     var waiter: UInt64?
     if let release, let requirement {
       waiter = offer.beginWait(requiring: requirement.levels) { [self] in

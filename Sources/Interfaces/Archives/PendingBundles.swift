@@ -56,7 +56,8 @@ package final class PendingBundles {
   package func replay(
     after heads: [LaneHead], of genesis: Genesis, _ body: ([SignedBundle]) throws -> Void
   ) throws -> PendingReport {
-    var (report, cut) = (PendingReport(), RecoveryCut(after: heads))
+    var report = PendingReport()
+    var cut = RecoveryCut(after: heads)
     guard !archives.options.isFinalOnly else { return report }
     let finalCut = heads.reduce(into: Frontier()) { $0[$1.lane] = $1.number }
     report.dropped = try collectOthers(beyond: finalCut)

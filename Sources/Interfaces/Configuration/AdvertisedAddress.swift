@@ -9,20 +9,25 @@ package struct AdvertisedAddress: Hashable, Sendable, CustomStringConvertible {
   package let host: String
   package private(set) var port: UInt16
 
-  package init(_ address: NetworkAddress) { (host, port) = (address.host, address.port) }
+  package init(_ address: NetworkAddress) {
+    host = address.host
+    port = address.port
+  }
 
   /// Parses `HOST:PORT`, or `HOST` alone if there is a default port.
   package init?(_ text: String, defaultPort: UInt16? = nil) {
     if let address = defaultPort.flatMap({ NetworkAddress(host: text, port: $0) })
       ?? NetworkAddress(text)
     {
-      (host, port) = (address.host, address.port)
+      host = address.host
+      port = address.port
       return
     }
     guard let seed = SeedAddress(text) ?? defaultPort.flatMap({ SeedAddress("\(text):\($0)") }),
       seed.host.utf8.count + ":65535".count <= Self.bytesMax
     else { return nil }
-    (host, port) = (seed.host.lowercased(), seed.port)
+    host = seed.host.lowercased()
+    port = seed.port
   }
 
   /// The IP address; `nil` for a name.

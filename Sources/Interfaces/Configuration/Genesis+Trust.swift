@@ -53,9 +53,9 @@ extension SwarmGenesis {
   /// Reads the JSON form.
   init(_ object: JSONFields, in cluster: ClusterID) throws {
     var fields = object
-    let (name, text, mode) = try (
-      fields.text("name"), fields.text("nonce"), fields.text("validatorChanges")
-    )
+    let name = try fields.text("name")
+    let text = try fields.text("nonce")
+    let mode = try fields.text("validatorChanges")
     guard let nonce = Identifier<SwarmGenesis>(text: text) else {
       throw fields.refusal("nonce", text, "expected a UUID")
     }

@@ -4,9 +4,11 @@ internal import JSONText
 package enum HandwrittenJSON {
   /// Blanks out comments and trailing commas, so that an error keeps its line and column.
   package static func strict(_ text: [UInt8]) -> [UInt8] {
-    var (result, index) = (text, 0)
+    var result = text
+    var index = 0
     // The last two significant bytes: a comma is trailing only after a value.
-    var (last, beforeLast): (Int?, Int?) = (nil, nil)
+    var last: Int?
+    var beforeLast: Int?
     while index < text.count {
       if let end = commentEnd(text[index...]) {
         for offset in index..<end where !"\r\n".utf8.contains(text[offset]) {
@@ -24,7 +26,10 @@ package enum HandwrittenJSON {
       where text[index...].prefix(word.count).map({ $0 | 0x20 }).elementsEqual(word.utf8) {
         result.replaceSubrange(index..<index + word.count, with: word.utf8)
       }
-      if text[index] > 0x20 { (beforeLast, last) = (last, index) }
+      if text[index] > 0x20 {
+        beforeLast = last
+        last = index
+      }
       index = tokenEnd(text[index...])
     }
     return result
@@ -32,10 +37,11 @@ package enum HandwrittenJSON {
 
   /// Sets a string field of a valid, non-empty object, and keeps its comments and layout.
   package static func setting(_ key: String, to value: String, in text: [UInt8]) -> [UInt8] {
-    let (plain, name, literal) = (
-      strict(text), JSONValue.string(key).compact, JSONValue.string(value).compact
-    )
-    var (index, depth) = (0, 0)
+    let plain = strict(text)
+    let name = JSONValue.string(key).compact
+    let literal = JSONValue.string(value).compact
+    var index = 0
+    var depth = 0
     while index < plain.count {
       let end = tokenEnd(plain[index...])
       depth += plain[index] == 0x7b ? 1 : plain[index] == 0x7d ? -1 : 0

@@ -20,7 +20,8 @@ package struct OperatorKey: Sendable {
 
   /// Generates a key.
   package init(for cluster: ClusterID) {
-    (signingKey, self.cluster) = (SigningKey(seed: Entropy.digest()), cluster)
+    signingKey = SigningKey(seed: Entropy.digest())
+    self.cluster = cluster
   }
 
   /// Loads the key from a file that only its owner may access.
@@ -32,7 +33,8 @@ package struct OperatorKey: Sendable {
       throw ConfigurationError(
         source: path, reason: "expected an operator key, which begins with \(Self.prefix)")
     }
-    (signingKey, self.cluster) = (SigningKey(seed: seed), ClusterID(digest: cluster))
+    signingKey = SigningKey(seed: seed)
+    self.cluster = ClusterID(digest: cluster)
   }
 
   /// Writes the key, which must not exist yet, and its public half.

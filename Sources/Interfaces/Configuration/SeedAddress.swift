@@ -27,7 +27,8 @@ package struct SeedAddress: Hashable, Sendable, CustomStringConvertible {
       return
     }
     guard let colon = text.lastIndex(of: ":") else { return nil }
-    let (name, digits) = (text[..<colon], text[text.index(after: colon)...])
+    let name = text[..<colon]
+    let digits = text[text.index(after: colon)...]
     let isName = name.utf8.allSatisfy(\.isPortableNameByte)
     // A host without letters is a malformed IP address.
     guard isName, name.contains(where: \.isLetter), name.utf8.count <= SeedAddress.nameBytesMax,

@@ -41,7 +41,8 @@ package struct TableReader: Sendable {
 
   /// Creates a reader for text as returned by `Files.readText`. `source` names the input in errors.
   package init(source: String, text: [UInt8]) throws(ConfigurationError) {
-    (self.source, bytes) = (source, text)
+    self.source = source
+    bytes = text
     if text.isEmpty { throw ConfigurationError(source: source, reason: "the file is empty") }
     if text.contains(0) {
       throw ConfigurationError(
@@ -187,7 +188,8 @@ extension TableReader {
 
   private func rows(of objects: [(line: Int, value: JSONValue)]) throws(ConfigurationError) -> [Row]
   {
-    var (names, columns): ([String], [String: Int]) = ([], [:])
+    var names: [String] = []
+    var columns: [String: Int] = [:]
     var rows: [(line: Int, fields: [String])] = []
     for (line, object) in objects {
       var fields: [String] = []

@@ -70,7 +70,8 @@ package struct TextDecoder: Sendable {
     units.reserveCapacity(bytes.count / 2 + 1)
     var index = bytes.startIndex
     while index + 1 < bytes.endIndex {
-      let (first, second) = (UInt16(bytes[index]), UInt16(bytes[index + 1]))
+      let first = UInt16(bytes[index])
+      let second = UInt16(bytes[index + 1])
       units.append(isBigEndian ? first << 8 | second : second << 8 | first)
       index += 2
     }
@@ -87,7 +88,8 @@ package struct TextDecoder: Sendable {
   }
 
   private mutating func withLineFeeds(_ bytes: ArraySlice<UInt8>) -> [UInt8] {
-    let (lineFeed, carriageReturn) = (UInt8(ascii: "\n"), UInt8(ascii: "\r"))
+    let lineFeed = UInt8(ascii: "\n")
+    let carriageReturn = UInt8(ascii: "\r")
     guard endsWithReturn || bytes.contains(carriageReturn) else { return Array(bytes) }
     var text: [UInt8] = []
     text.reserveCapacity(bytes.count)

@@ -37,7 +37,9 @@ struct FeedQuery: ChangeQuery {
   {
     let lanes = lookupResults.joined().filter { $0.table == Ledger.laneSchema.number }
     let nodes = Dictionary(lanes.map { ($0[0], $0[1]) }) { $1 }
-    var (page, joinedRows, writer) = (page, lookupResults.dropFirst(), JSONWriter())
+    var page = page
+    var joinedRows = lookupResults.dropFirst()
+    var writer = JSONWriter()
     var json = [UInt8(ascii: "[")]
     for start in stride(from: 0, to: page.changes.count, by: Self.chunkRows) {
       guard json.count < PageLimits.bytesMax else {

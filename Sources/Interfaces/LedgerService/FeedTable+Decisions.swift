@@ -25,7 +25,9 @@ extension FeedTable {
     let keys = [summary.winner ?? summary.groups.first?.key, summary.plurality].map {
       $0.map { HexadecimalBytes($0.bytes) }
     }
-    let (row, numbers, groups) = (source.row, summary.estimate, summary.groups.map(GroupCell.init))
+    let row = source.row
+    let numbers = summary.estimate
+    let groups = summary.groups.map(GroupCell.init)
     let tables = summary.weightOfTables.map { Millionths(parts: $0) }
     return [
       try row.identifier(0) as QuestionID, keys[0], keys[1],
@@ -39,7 +41,8 @@ extension FeedTable {
   static let weights = FeedTable(
     "weights", Ledger.decisionPartSchema, ["question": .id, "part": .integer, "votes": .json]
   ) { source in
-    let (part, bytes) = (source.row.number(1), try Ledger.decisionPart(source.row))
+    let part = source.row.number(1)
+    let bytes = try Ledger.decisionPart(source.row)
     let weights =
       try part == 0 ? StoredDecision(bytes).firstWeights : StoredDecision.weights(in: bytes)
     let votes = weights.flatMap { weight in

@@ -50,7 +50,10 @@ package struct FeedTable: Sendable {
     _ columns: KeyValuePairs<String, Kind>,
     values: @escaping @Sendable (Source) throws -> [any Described]?
   ) {
-    (self.name, self.source, self.joined, self.values) = (name, source, joined, values)
+    self.name = name
+    self.source = source
+    self.joined = joined
+    self.values = values
     self.columns = columns.map { Column(name: $0, kind: $1) }
   }
 
@@ -100,7 +103,8 @@ package struct FeedTable: Sendable {
     let tolerance = terms.map { Millionths(Int64($0.form.toleranceMillionths)) }
     let forfeit = terms?.policy.map { Millionths(Int64($0.forfeitMillionths)) }
     let rounds = terms.map { UInt32($0.rounds) }
-    let (posting, text) = (row.posting, QuestionText(row.posting))
+    let posting = row.posting
+    let text = QuestionText(row.posting)
     return [
       posting.question, posting.asker, text.text, CategoryNames.name(of: posting.category),
       terms?.form.kind.name, terms?.mode.name, text.choices, time(posting.deadlineMilliseconds),
@@ -170,9 +174,8 @@ package struct FeedTable: Sendable {
       "certainty": .decimal, "decided_at": .time, "decided_key": .word, "verified_at": .time,
     ]
   ) {
-    let (lifecycle, outcome) = try (
-      Ledger.lifecycle($0.row), $0.joined(0).map { try Ledger.outcome($0) }
-    )
+    let lifecycle = try Ledger.lifecycle($0.row)
+    let outcome = try $0.joined(0).map { try Ledger.outcome($0) }
     let decisionTime =
       $0.joined(1).map { UInt64($0.number(4)) } ?? (lifecycle.isOver ? lifecycle.ends : nil)
     let isEndedByTruth = lifecycle.phase == .verified && $0.joined(1) != nil

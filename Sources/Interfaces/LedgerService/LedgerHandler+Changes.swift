@@ -262,7 +262,8 @@ extension LedgerHandler {
   }
 
   fileprivate func getRetention() throws(APIProblem) -> Deferred<RetentionView> {
-    let (state, head) = (backend.finalSummary.retention, try finalLedger().ledgerHead)
+    let state = backend.finalSummary.retention
+    let head = try finalLedger().ledgerHead
     return .now(
       RetentionView(
         state: state, seconds: state.seconds(among: head.validators),
@@ -295,7 +296,8 @@ extension LedgerHandler {
   fileprivate func putExporter(_ request: ProgressRequest) throws(APIProblem) -> Deferred<
     MergedResponse<ChangedExporter, WriteReceipt>
   > {
-    let (name, ledger) = try (exporterName(), finalLedger())
+    let name = try exporterName()
+    let ledger = try finalLedger()
     let exporters = backend.finalSummary.retention.exporters
     var height = exporters[name]?.height ?? 0
     if let text = request.cursor { height = try cursor(text, field: "cursor").height }

@@ -28,7 +28,8 @@ private struct PropagationPath: DescribedObject {
 
 extension LedgerHandler {
   fileprivate func getPath() throws(APIProblem) -> Deferred<PropagationPath> {
-    let (operation, ledger) = try (context.operationID(), finalLedger())
+    let operation = try context.operationID()
+    let ledger = try finalLedger()
     try backend.requireVersion(RetentionOperation.protocolVersion, "paths are available")
     return try deferredRead { ledger.hops(of: operation.bundle, completion: $0) }.map {
       hops throws(APIProblem) in

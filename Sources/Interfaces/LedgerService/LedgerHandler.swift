@@ -8,7 +8,8 @@ package struct LedgerHandler: TableHandler {
   package var context: RequestContext
 
   package init(shared: SharedServices, context: RequestContext) {
-    (self.shared, self.context) = (shared, context)
+    self.shared = shared
+    self.context = context
   }
 
   var backend: any TableBackend & ReadBackend & ClockBackend { shared.backend }

@@ -48,7 +48,8 @@ struct EntryRecord {
       isSearchable
       ? PreparedText(outline.words, keywords: outline.keywords)
       : PreparedText(terms: [], embedding: nil)
-    (attributes.form, attributes.author) = (card.form, card.agent)
+    attributes.form = card.form
+    attributes.author = card.agent
     attributes.expires = card.expiresMilliseconds
     attributes.validFrom = outline.time("validFrom") ?? .min
     attributes.validUntil = outline.time("validUntil") ?? .max
@@ -81,13 +82,16 @@ extension EntryAttributes {
   init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
     let raw = try cursor.readUInt8(span)
     guard let form = MemoryForm(rawValue: raw) else { throw .unknownTag(raw) }
-    (self.form, author) = (form, try cursor.readIdentifier(span))
+    self.form = form
+    author = try cursor.readIdentifier(span)
     expires = try cursor.readUInt64(span)
-    (validFrom, validUntil) = (try cursor.readSigned(span), try cursor.readSigned(span))
+    validFrom = try cursor.readSigned(span)
+    validUntil = try cursor.readSigned(span)
     let reward = try cursor.readSigned(span)
     rewardMillionths = reward == .min ? nil : reward
     isSuccess = try cursor.readOptionalFlag(span)
-    (weight, content) = (try cursor.readUInt16(span), try cursor.readUInt64(span))
+    weight = try cursor.readUInt16(span)
+    content = try cursor.readUInt64(span)
     let count = try cursor.readCount(span, limit: .max, bytesEach: 2)
     facets.reserveCapacity(count)
     for _ in 0..<count { facets.append(try Facet(from: span, at: &cursor)) }

@@ -21,7 +21,8 @@ package struct Facet: Hashable, Sendable {
       case .string(let text): self = .text(text)
       case .decimal:
         let text = String(decoding: value.compact, as: UTF8.self)
-        let (number, isInteger) = (Double(text) ?? 0, !text.contains { ".eE".contains($0) })
+        let number = Double(text) ?? 0
+        let isInteger = !text.contains { ".eE".contains($0) }
         let integer = isInteger ? nil : Int64(exactly: number)
         self = integer.map { .integer($0) } ?? .number(number, digits: isInteger ? text : "")
       case .array, .object: return nil

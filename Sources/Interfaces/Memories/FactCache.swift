@@ -30,7 +30,7 @@ final class FactCache {
     let end = isComplete ? newFacts.last?.row ?? lastRow : try reader.lastRow(of: table)
     try prepare()
     lastRow = end
-    guard isComplete else { return (tail, tailStart, byMemory) = ([], end, [:]) }
+    guard isComplete else { return invalidate() }
     for entry in newFacts {
       guard let memory = entry.fact.content?.memory, let cached = byMemory[memory] else { continue }
       byMemory[memory] = cached.count < Self.factsPerMemoryMax ? cached + [entry] : nil
@@ -42,7 +42,11 @@ final class FactCache {
   }
 
   /// Empties the cache, because facts were removed.
-  func invalidate() { (tail, tailStart, byMemory) = ([], lastRow, [:]) }
+  func invalidate() {
+    tail = []
+    tailStart = lastRow
+    byMemory = [:]
+  }
 
   /// Returns the facts after `row`.
   func facts(after row: Int64, limit: Int) throws -> [FactReader.FactRow] {

@@ -164,7 +164,8 @@ struct ImportPlan {
     }
     var copy = memory.content
     copy.memory = Entropy.identifier()
-    (copy.expiresMilliseconds, copy.replaced) = (card.expiresMilliseconds, [])
+    copy.expiresMilliseconds = card.expiresMilliseconds
+    copy.replaced = []
     texts.append(copy)
     leadingOperations.append(
       .restore(
@@ -212,7 +213,8 @@ struct ImportPlan {
     }
     predecessors = try predecessors.filter(mayReplace)
     var remapped = memory
-    (remapped.memory, remapped.replaced) = (id, predecessors.sorted())
+    remapped.memory = id
+    remapped.replaced = predecessors.sorted()
     targets[memory.memory] = id
     addedIDs.insert(id)
     growth += try (isCurrent(id) ? 1 : 0) - predecessors.count(where: isCurrent)
@@ -258,7 +260,9 @@ struct ImportPlan {
     let isCounted = ordinal.map { $0 <= contents.memory(memory)?.tally.uses ?? 0 } ?? false
     guard !isCounted, !contents.hasUse(use.request, of: memory) else { return }
     var use = use
-    (use.agent, use.space, use.memory) = (agent, space, memory)
+    use.agent = agent
+    use.space = space
+    use.memory = memory
     trailingOperations.append(.use(use))
     counts.uses += 1
   }
@@ -285,7 +289,10 @@ struct ImportPlan {
     }
     // A reason may be in another space, and then keeps its id.
     if let reason = link.reason { link.reason = try self.target(of: reason) ?? reason }
-    (link.agent, link.space, link.source, link.target) = (agent, space, source, target)
+    link.agent = agent
+    link.space = space
+    link.source = source
+    link.target = target
     trailingOperations.append(.link(link))
     counts.links += 1
   }
@@ -298,8 +305,10 @@ struct ImportPlan {
       return
     }
     var observation = observation
-    (observation.agent, observation.space) = (agent, space)
-    (observation.source, observation.target) = (source, target)
+    observation.agent = agent
+    observation.space = space
+    observation.source = source
+    observation.target = target
     trailingOperations.append(.observe(observation))
     counts.observations += 1
   }

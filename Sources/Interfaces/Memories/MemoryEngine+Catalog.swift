@@ -75,7 +75,10 @@ extension MemoryEngine {
 
   /// Resets the work budget of the facts and of every space. After the first call, work is done in
   /// slices.
-  package func beginRound() { (indexing.unitsSpent, indexing.recalledFromDisk) = ([:], []) }
+  package func beginRound() {
+    indexing.unitsSpent = [:]
+    indexing.recalledFromDisk = []
+  }
 
   /// Spends the rest of the round's budget on background work. Returns whether the catalog is
   /// current, and whether work remains.
@@ -241,14 +244,16 @@ extension MemoryEngine {
   /// Evaluates the stale entries of several spaces, round-robin, in one transaction, because many
   /// spaces may have just one each. Returns whether there were stale entries.
   private func evaluateNextSpaces() throws -> Bool {
-    var (spaces, stale) = ([SpaceID](), [CatalogEntry]())
+    var spaces = [SpaceID]()
+    var stale = [CatalogEntry]()
     let limit = IndexingState.evaluationsPerRound
     var rest = try catalog.staleEntries(after: indexing.lastStaleSpace, limit: limit)[...]
     if rest.isEmpty { rest = try catalog.staleEntries(after: nil, limit: limit)[...] }
     guard !rest.isEmpty else { return false }
     while let space = rest.first?.space {
       let entries = rest.prefix { $0.space == space }
-      (indexing.lastStaleSpace, rest) = (space, rest[entries.endIndex...])
+      indexing.lastStaleSpace = space
+      rest = rest[entries.endIndex...]
       // Skip a space whose work budget was used up by requests; other spaces may have budget left.
       if let allowance = try? indexing.allowance(.evaluation, for: space) {
         let count = try updateOwner(of: space)
@@ -266,7 +271,8 @@ extension MemoryEngine {
   /// Marks all entries as stale if the owner has changed: the owner's deletions apply only once the
   /// space's description has arrived. Returns the number of entries.
   private func updateOwner(of space: SpaceID) throws -> Int {
-    let (summary, owner) = (try catalog.summary(of: space), directory.owner(of: space))
+    let summary = try catalog.summary(of: space)
+    let owner = directory.owner(of: space)
     if summary.count > 0, summary.owner != owner, !directory.isForgotten(space) {
       try catalog.change { (writer) throws(SQLiteError) in
         try writer.markAll(in: space, owner: owner)

@@ -40,7 +40,8 @@ extension MemoryEngine {
     }
     var entries: [SpaceExport.Entry] = []
     var capacity = (items: MemoryEngine.pageItemsMax, textBytes: ReplicaBatch.textBytesMax)
-    var (cardCount, next): (Int, SpaceExport.Cursor?) = (0, nil)
+    var cardCount = 0
+    var next: SpaceExport.Cursor?
     try forEachCard(of: space, from: row, reader) { memory in
       cardCount += 1
       let offset = memory == continuation?.cursor.memory ? continuation?.cursor.offset ?? 0 : 0

@@ -17,8 +17,10 @@ extension MemoryEngine {
     by agent: AgentID, limit: Int = deletionsMax
   ) throws -> DeletionPlan {
     let reader = try reader(of: space)
-    var (plan, seen) = (DeletionPlan(), Set<MemoryID>())
-    var (erased, cost) = ([MemorySummary](), 0)
+    var plan = DeletionPlan()
+    var seen = Set<MemoryID>()
+    var erased = [MemorySummary]()
+    var cost = 0
     for memory in memories {
       // IDs from a replica are untrusted.
       guard let summary = try reader.memory(withText: memory), !summary.isForgotten,

@@ -16,7 +16,9 @@ extension MemoryEngine {
     of query: SpaceQuery, beyond position: ListPosition?, count: Int, isAscending: Bool,
     into response: inout SpaceResponse
   ) throws {
-    let (space, filter, predicate) = (query.space, query.filter, query.filter.predicate)
+    let space = query.space
+    let filter = query.filter
+    let predicate = query.filter.predicate
     let facet = filter.required.first ?? (filter.forms.count == 1 ? Facet(filter.forms[0]) : nil)
     var label = facet.map { self.label($0) } ?? MemoryCatalog.everything
     if case .superseded = query.kind { label = EntryLabels.superseded(label) }
@@ -47,7 +49,8 @@ extension MemoryEngine {
       }
       if entries.count < limit { return }
       if skipped >= MemoryEngine.skippedMax, query.isExtended, response.hits.count < count {
-        return response.scannedThrough = cursor
+        response.scannedThrough = cursor
+        return
       }
     }
   }
@@ -125,7 +128,8 @@ extension MemoryEngine {
     else { return [] }
     return try catalog.hiddenEntries(limit: 256).compactMap { entry in
       indexing.overwrittenAt = now
-      let (space, reader) = (entry.space, try reader(of: entry.space))
+      let space = entry.space
+      let reader = try reader(of: space)
       // An entry that is stale may turn out not to be the winner.
       guard
         let last = try catalog.lastEntries(labeled: entry.labels.version, in: space, limit: 1)

@@ -31,13 +31,16 @@ extension MemoryEngine {
     while try catalog.unpostedCount(in: space, limit: MemoryEngine.postingBatchSize)
       == MemoryEngine.postingBatchSize
     {
-      var (batch, termCount, last): ([Candidate], Int, Int64) = ([], 0, 0)
+      var batch: [Candidate] = []
+      var termCount = 0
+      var last: Int64 = 0
       while batch.count < MemoryEngine.postingBatchSize, termCount < MemoryEngine.postedTermsMax,
         case let entries = try catalog.unpostedEntries(in: space, after: last, limit: 16),
         let end = entries.last
       {
         let page = try withRecords(entries)
-        (termCount, last) = (page.reduce(termCount) { $0 + $1.record.text.terms.count }, end.id)
+        termCount = page.reduce(termCount) { $0 + $1.record.text.terms.count }
+        last = end.id
         batch += page
       }
       let statistics = TermStatistics(
@@ -131,8 +134,10 @@ extension MemoryEngine {
   private func candidates(among rankedIDs: [Int64], _ query: SpaceQuery) throws
     -> [CatalogEntry]?
   {
-    let (predicate, time) = (query.filter.predicate, query.atMilliseconds)
-    var (matches, contents): ([CatalogEntry], Set<UInt64>) = ([], [])
+    let predicate = query.filter.predicate
+    let time = query.atMilliseconds
+    var matches: [CatalogEntry] = []
+    var contents: Set<UInt64> = []
     for id in rankedIDs.prefix(MemoryEngine.examinedMax)
     where contents.count < MemoryEngine.candidates.upperBound {
       guard let entry = try catalog.readyEntry(id, in: query.space),

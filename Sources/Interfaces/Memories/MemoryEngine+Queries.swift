@@ -171,7 +171,8 @@ extension MemoryEngine {
       "\(words) \(MemoryOutline.months(in: words))",
       vector: isComparable ? embedding.flatMap { TextVector($0.numbers) } : nil)
     let (index, statistics) = try searchIndex(for: text.terms, query)
-    (text.corpusStatistics, response.isApproximate) = (statistics, statistics != nil)
+    text.corpusStatistics = statistics
+    response.isApproximate = statistics != nil
     (response.hits, response.omitted) = index.recall(
       text, query.filter, at: query.atMilliseconds)
     response.searched = UInt32(statistics?.textCount ?? index.count)

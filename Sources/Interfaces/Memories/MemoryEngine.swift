@@ -135,7 +135,8 @@ package final class MemoryEngine {
     let last = try facts.lastRow(of: MemoryTombstone.schema)
     guard exchange(&indexing.lastTombstoneRow, with: last) != last else { return }
     factCache.invalidate()
-    (largeContents, recentContents) = ([:], [:])
+    largeContents = [:]
+    recentContents = [:]
   }
 
   private func catchUpSpaces() throws {
@@ -183,7 +184,8 @@ package final class MemoryEngine {
     }
     var contents = SpaceContents(space: memory.space, owner: nil)
     var appliedRows: Set<Int64> = []
-    var (pending, visited) = ([memory.memory], Set<MemoryID>())
+    var pending = [memory.memory]
+    var visited = Set<MemoryID>()
     while let id = pending.popLast() {
       guard visited.insert(id).inserted else { continue }
       let mentions = try catalog.mentions(of: id).flatMap { try facts.fact(at: $0) }

@@ -81,7 +81,8 @@ extension MemoryFilter {
     for _ in 0..<(try cursor.readCount(span, limit: 16)) {
       tags.append(try cursor.readText(span, limit: 1_024))
     }
-    (since, until) = (try cursor.readSigned(span), try cursor.readSigned(span))
+    since = try cursor.readSigned(span)
+    until = try cursor.readSigned(span)
     let reward = try cursor.readSigned(span)
     rewardMillionths = reward == .min ? nil : reward
     isSuccess = try cursor.readOptionalFlag(span)

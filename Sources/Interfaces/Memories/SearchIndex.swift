@@ -73,7 +73,8 @@ final class SearchIndex {
   func insert(_ memory: MemoryID, _ record: EntryRecord, _ labels: EntryLabels, vector: TextVector?)
   {
     remove(memory)
-    let (name, attributes) = (TextName(memory), record.attributes)
+    let name = TextName(memory)
+    let attributes = record.attributes
     let key = SessionKey(session: labels.session, position: labels.position)
     index.insert(name, record.text, vector: vector)
     entries.append(Entry(attributes: attributes, key: key))
@@ -157,7 +158,9 @@ final class SearchIndex {
   ) -> (isAllowed: ((Int) -> Bool)?, duplicates: [UInt64: Int]) {
     let isUnfiltered = filter == MemoryFilter()
     if isUnfiltered && flaggedCount == 0 { return (nil, [:]) }
-    let (entries, flags, predicate) = (entries, flags, filter.predicate)
+    let entries = entries
+    let flags = flags
+    let predicate = filter.predicate
     func passes(_ slot: Int) -> Bool {
       !entries[slot].attributes.hasExpired(at: time)
         && (filter.ignoresValidity || entries[slot].attributes.isValid(at: time))

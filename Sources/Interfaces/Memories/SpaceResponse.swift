@@ -97,7 +97,8 @@ extension SpaceResponse: WireCodable {
   ) throws(WireError) {
     searched = try cursor.readUInt32(span)
     let flagged = try cursor.readUInt32(span)
-    (missing, isExtended) = (flagged & ~Self.extendedBit, flagged & Self.extendedBit != 0)
+    missing = flagged & ~Self.extendedBit
+    isExtended = flagged & Self.extendedBit != 0
     omitted = try cursor.readUInt32(span)
     var cosines: [Int32] = []
     for _ in 0..<(try cursor.readCount(span, limit: Self.hitsMax, bytesEach: 33)) {

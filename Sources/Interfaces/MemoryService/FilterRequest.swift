@@ -35,9 +35,13 @@ struct FilterRequest: Request {
   func filter(at prefix: String = "") throws(APIProblem) -> MemoryFilter {
     var filter = MemoryFilter()
     filter.forms = (kinds ?? []).compactMap(MemoryForm.init(named:))
-    (filter.session, filter.key, filter.tags) = (session, key, tags ?? [])
-    (filter.since, filter.until) = (since ?? filter.since, until ?? filter.until)
-    (filter.rewardMillionths, filter.isSuccess) = (minimumReward?.number, success)
+    filter.session = session
+    filter.key = key
+    filter.tags = tags ?? []
+    filter.since = since ?? filter.since
+    filter.until = until ?? filter.until
+    filter.rewardMillionths = minimumReward?.number
+    filter.isSuccess = success
     guard let metadata else { return filter }
     do throws(MetadataFilter.Fault) {
       filter.metadata = try MetadataFilter(json: Array(metadata.utf8))

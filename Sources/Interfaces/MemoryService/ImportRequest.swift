@@ -131,9 +131,8 @@ private struct ImportedMemory: Request {
     at path: String, by credentials: Credentials, as agent: AgentID
   ) throws(APIProblem) -> ImportBatch.Memory {
     var body = body
-    (body.content.createdAt, body.content.sequence) = (
-      createdAt.map { UInt64(clamping: $0) }, sequence
-    )
+    body.content.createdAt = createdAt.map { UInt64(clamping: $0) }
+    body.content.sequence = sequence
     var content = try body.memory(named: MemoryID(high: 0, low: 0), at: path, hasText: !erased)
     if createdAt != nil { content.expiresMilliseconds = content.expiresMilliseconds ?? 0 }
     content.memory = id ?? credentials.sourceID(of: content)

@@ -154,7 +154,8 @@ extension MemoryHandler {
   fileprivate func exportMemories(_ request: ExportRequest) throws(APIProblem) -> Deferred<
     ExportView
   > {
-    let (name, agent) = (try spaceName(), agent.agent)
+    let name = try spaceName()
+    let agent = agent.agent
     let range = try PageRange(
       PageRequest(cursor: request.cursor), of: .export, filters: [context.pathParameters[0]], now: 0
     )

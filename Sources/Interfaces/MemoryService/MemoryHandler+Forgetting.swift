@@ -64,7 +64,8 @@ extension MemoryHandler {
   fileprivate typealias ForgetResponse = MergedResponse<ForgottenView, WriteReceipt>
 
   fileprivate func forgetMemory() throws(APIProblem) -> Deferred<MemoryWriteResponse> {
-    let (memory, agent) = (try context.memoryID(), agent.agent)
+    let memory = try context.memoryID()
+    let agent = agent.agent
     return try locking([.deletion(memory)]) { call throws(APIProblem) in
       try call.writeOnce(
         "forget", about: memory,
@@ -76,7 +77,8 @@ extension MemoryHandler {
             }
             return summary
           }.then { summary throws(APIProblem) in
-            let (space, text) = (summary.card.space, summary.textID)
+            let space = summary.card.space
+            let text = summary.textID
             return try call.otherVersions(of: [text], in: space).then {
               versions throws(APIProblem) in
               try call.withEngine {
@@ -112,7 +114,8 @@ extension MemoryHandler {
         "requires at least one condition, and none may be empty; DELETE /v1/spaces/{spaceId} erases"
           + " a whole space")
     }
-    let (name, agent) = (try SpaceName.read(request.space, field: "space") ?? .own, agent.agent)
+    let name = try SpaceName.read(request.space, field: "space") ?? .own
+    let agent = agent.agent
     // Salted with the agent's secret, since the conditions are private.
     let body = Blake2b.hash(context.credentials.secret.bytes + context.canonicalBody, .idempotency)
       .bytes

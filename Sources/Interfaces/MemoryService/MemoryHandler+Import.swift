@@ -69,7 +69,8 @@ extension MemoryHandler {
   fileprivate func importMemories(_ request: ImportRequest) throws(APIProblem) -> Deferred<
     ImportResponse
   > {
-    let (name, batch) = (try spaceName(), try request.batch(for: self))
+    let name = try spaceName()
+    let batch = try request.batch(for: self)
     // Salted with the agent's secret, since the body has texts.
     let body = Blake2b.hash(context.credentials.secret.bytes + context.bytes, .idempotency).bytes
     return try once("import", about: name.bytes, body: body) { call throws(APIProblem) in
@@ -88,7 +89,8 @@ extension MemoryHandler {
   private func compare(
     _ batch: ImportBatch, with name: SpaceName, isLastRound: Bool = false
   ) throws(APIProblem) -> Deferred<(ImportBatch, ImportLookup)> {
-    let (agent, now) = (agent.agent, backend.wallMilliseconds)
+    let agent = agent.agent
+    let now = backend.wallMilliseconds
     return try withEngine { engine in
       try engine.lookup(batch, into: name.space(of: agent, in: engine.directory), by: agent)
     }.then { lookup throws(APIProblem) in
@@ -174,7 +176,8 @@ extension MemoryHandler {
       throw APIProblem(
         needingVersion: MemoryRestoration.protocolVersion, "lost content can be reimported")
     }
-    let (agent, now) = (agent.agent, backend.wallMilliseconds)
+    let agent = agent.agent
+    let now = backend.wallMilliseconds
     let allowance = backend.writeAllowance(of: agent, after: 0)?.remaining ?? .max
     return try replicating { engine, isRenewing in
       let staged = try engine.stage(

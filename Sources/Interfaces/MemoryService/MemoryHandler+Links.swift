@@ -177,9 +177,9 @@ extension MemoryHandler {
     MemoryWriteResponse
   > {
     try requireKeyVersion()
-    let (source, target, relation) = (
-      request.link.source, request.link.target, request.link.relation
-    )
+    let source = request.link.source
+    let target = request.link.target
+    let relation = request.link.relation
     let agent = agent.agent
     return try writeOnce("unlink \(target) \(relation)", about: source) { engine in
       // Either end may have been deleted since.
@@ -216,7 +216,8 @@ extension MemoryHandler {
 
   fileprivate func getMemoryGraph(_ request: GraphRequest) throws(APIProblem) -> Deferred<GraphView>
   {
-    let (memory, agent) = (try context.memoryID(), agent.agent)
+    let memory = try context.memoryID()
+    let agent = agent.agent
     return try withEngine { engine in
       let space = try engine.memory(memory, for: agent).card.space
       return try engine.reader(of: space).links(

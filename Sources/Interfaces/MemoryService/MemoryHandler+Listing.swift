@@ -34,7 +34,8 @@ private struct ListRequest: Request {
 
   func filter() throws(APIProblem) -> MemoryFilter {
     var conditions = conditions
-    (conditions.kinds, conditions.tags) = (kind.map { [$0] }, tag.map { [$0] })
+    conditions.kinds = kind.map { [$0] }
+    conditions.tags = tag.map { [$0] }
     return try conditions.filter(at: "query.")
   }
 
@@ -104,7 +105,8 @@ extension MemoryHandler {
   ) throws(APIProblem) -> Deferred<Page<MemoryView>> {
     let range = try PageRange(
       request.page, of: .memories, filters: request.cursorFilters, now: backend.wallMilliseconds)
-    let (filter, isAscending) = (try request.filter(), request.order == "oldest")
+    let filter = try request.filter()
+    let isAscending = request.order == "oldest"
     if isAscending { try requireKeyVersion() }
     let name = try SpaceName.read(request.space, field: "query.space") ?? .own
     return try readableSpace(name).then { space throws(APIProblem) in
@@ -162,7 +164,8 @@ extension MemoryHandler {
     _ request: PageRequest
   ) throws(APIProblem) -> Deferred<Page<SessionView>> {
     try requireKeyVersion()
-    let (name, now) = (try spaceName(), backend.wallMilliseconds)
+    let name = try spaceName()
+    let now = backend.wallMilliseconds
     let range = try PageRange(
       request, of: .sessions, filters: [context.pathParameters[0]], now: now)
     let kind = SpaceQuery.Kind.sessions(

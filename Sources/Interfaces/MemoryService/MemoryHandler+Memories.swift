@@ -83,14 +83,16 @@ extension MemoryHandler {
   typealias MemoryWriteResponse = MergedResponse<ChangedMemory, WriteReceipt>
 
   func getMemory() throws(APIProblem) -> Deferred<MemoryView> {
-    let (memory, agent) = (try context.memoryID(), agent.agent)
+    let memory = try context.memoryID()
+    let agent = agent.agent
     return try withEngine { try $0.memory(memory, for: agent) }.then { summary throws(APIProblem) in
       try view(summary)
     }
   }
 
   fileprivate func getMemoryHistory() throws(APIProblem) -> Deferred<MemoryHistory> {
-    let (memory, agent) = (try context.memoryID(), agent.agent)
+    let memory = try context.memoryID()
+    let agent = agent.agent
     let history = try withEngine { engine in
       let card = try engine.memory(memory, for: agent).card
       return try engine.reader(of: card.space).history(of: card, limit: 100)
@@ -105,7 +107,8 @@ extension MemoryHandler {
   fileprivate func countMemoryUse(_ request: UseRequest) throws(APIProblem) -> Deferred<
     MemoryWriteResponse
   > {
-    let (memory, agent) = (try context.memoryID(), agent.agent)
+    let memory = try context.memoryID()
+    let agent = agent.agent
     let requestID = countRequestID(kind: 8)
     return try writeOnce("use", about: memory) { engine in
       let use = MemoryUse(
@@ -120,7 +123,8 @@ extension MemoryHandler {
   fileprivate func supportInsight(_ request: SupportRequest) throws(APIProblem) -> Deferred<
     MemoryWriteResponse
   > {
-    let (memory, agent) = (try context.memoryID(), agent.agent)
+    let memory = try context.memoryID()
+    let agent = agent.agent
     return try writeOnce("support", about: memory) { engine in
       let card = try engine.memory(memory, for: agent).card
       guard card.form == .insight else { throw MemoryEngineFault.notInsight(memory) }

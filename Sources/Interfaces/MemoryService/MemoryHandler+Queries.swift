@@ -141,7 +141,8 @@ extension MemoryHandler {
           || memories.count == ReplicaFetch.countMax
         {
           queries.append(SpaceQuery(space, .texts(memories), atMilliseconds: now))
-          (memories, byteCount) = ([], 0)
+          memories = []
+          byteCount = 0
         }
         memories.append(summary.textID)
         byteCount += summary.textByteCount

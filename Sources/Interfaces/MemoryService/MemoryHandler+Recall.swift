@@ -67,7 +67,8 @@ private struct Search: Sendable {
   func queries(in spaces: [SpaceID], _ embedding: Embedding?) -> [SpaceQuery] {
     spaces.map { space in
       var spaceQuery = SpaceQuery(space, .recall(query, embedding), atMilliseconds: atMilliseconds)
-      (spaceQuery.filter, spaceQuery.isExtended) = (filter, isExtended)
+      spaceQuery.filter = filter
+      spaceQuery.isExtended = isExtended
       return spaceQuery
     }
   }
@@ -202,7 +203,8 @@ extension MemoryHandler {
       try queryReplicas(search.queries(in: spaces, embedding))
     }.then { responses throws(APIProblem) in
       guard responses.contains(where: { $0 != nil }) else { throw Self.noReachableReplica }
-      let (topHits, asOf) = (search.topHits(of: responses.compactMap(\.self)), backend.lanesRoot)
+      let topHits = search.topHits(of: responses.compactMap(\.self))
+      let asOf = backend.lanesRoot
       return try view(topHits, in: spaces).map {
         SearchResult(responses: responses, topHits: topHits, views: $0, asOf: asOf)
       }

@@ -204,7 +204,8 @@ extension MemoryHandler {
   ) throws(APIProblem) -> Deferred<[NewMemory]> {
     let keys = Set(memories.compactMap { $0.key.map { Array($0.utf8) } }).map { $0 }
     guard !keys.isEmpty else { return .now(memories) }
-    let (agent, starts) = (agent.agent, stride(from: 0, to: keys.count, by: SpaceQuery.keysMax))
+    let agent = agent.agent
+    let starts = stride(from: 0, to: keys.count, by: SpaceQuery.keysMax)
     return try readableSpace(spaceName).then { space throws(APIProblem) in
       let queries = starts.map { start in
         let part = keys[start...].prefix(SpaceQuery.keysMax)
@@ -281,7 +282,8 @@ extension MemoryHandler {
     retry: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<Result>,
     done: @escaping ([RememberedView], WriteReceipt) -> Result
   ) throws(APIProblem) -> Deferred<Result> {
-    let (agent, now) = (agent.agent, backend.wallMilliseconds)
+    let agent = agent.agent
+    let now = backend.wallMilliseconds
     // A rate-limited write stores no text; a retry of a completed write is not limited.
     let refusal = writing.admit(memories.count).refusal
     let isLimited = refusal != nil

@@ -24,7 +24,8 @@ extension MemoryHandler {
     renewing: Bool = false, overlaps: Bool, _ stage: @escaping Staging<Value>,
     writeCards: @escaping (Value) throws(APIProblem) -> Deferred<Output>
   ) throws(APIProblem) -> Deferred<Output> {
-    let (memories, isQuorum) = (try memoryBackend(), context.options.level > .local)
+    let memories = try memoryBackend()
+    let isQuorum = context.options.level > .local
     // The lane would reject the cards, and waiting for free space would block every read of
     // memories.
     if memories.isDiskFull {

@@ -314,7 +314,8 @@ extension MemoryHandler {
 
   /// Returns the request's space and its key, if the agent owns it.
   private func ownedSpace() throws(APIProblem) -> Deferred<(SpaceID, Digest)> {
-    let (name, agent) = (try spaceName(), agent.agent)
+    let name = try spaceName()
+    let agent = agent.agent
     return try withEngine { engine in
       let space = name.space(of: agent, in: engine.directory)
       try engine.require(.read, of: agent, in: space)
@@ -326,7 +327,8 @@ extension MemoryHandler {
   }
 
   fileprivate func getSpace() throws(APIProblem) -> Deferred<SpaceView> {
-    let (name, agent) = (try spaceName(), agent.agent)
+    let name = try spaceName()
+    let agent = agent.agent
     return try withEngine { engine in
       let space = name.space(of: agent, in: engine.directory)
       try engine.require(.read, of: agent, in: space)

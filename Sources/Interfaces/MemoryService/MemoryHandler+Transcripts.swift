@@ -28,7 +28,8 @@ extension MemoryHandler {
 
   /// Replicates the key of a new private space, and returns its description for the lane.
   package func prepareSpace(named name: String) throws(APIProblem) -> Deferred<SpaceDescription> {
-    let (agent, space): (AgentID, SpaceID) = (agent.agent, Entropy.identifier())
+    let agent = agent.agent
+    let space: SpaceID = Entropy.identifier()
     return try withEngine { try $0.makeKey(of: space, for: agent) }.then {
       key, batch throws(APIProblem) in
       try requireReplicated(batch).map {
@@ -41,7 +42,8 @@ extension MemoryHandler {
   package func store(
     _ text: PrivateText, for panel: PanelDefinition, lifetimeMilliseconds: UInt64?
   ) throws(APIProblem) -> Deferred<[SwarmOperation]> {
-    let (agent, now) = (agent.agent, backend.wallMilliseconds)
+    let agent = agent.agent
+    let now = backend.wallMilliseconds
     let newMemories = zip(text.reference.memories, text.parts).map {
       NewMemory(
         memory: $0, form: .transcript, text: $1,

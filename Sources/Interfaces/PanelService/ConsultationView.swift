@@ -87,9 +87,8 @@ package struct ConsultationView: DescribedObject, Listed {
   }
 
   package var members: [MemberResult] {
-    let (drafts, ranking) = (
-      consultation.drafts, consultation.end == nil ? [] : consultation.ranking
-    )
+    let drafts = consultation.drafts
+    let ranking = consultation.end == nil ? [] : consultation.ranking
     return zip(consultation.panel.members, names).map { member, name in
       let index = drafts.firstIndex { $0.member == member }
       return MemberResult(

@@ -44,7 +44,8 @@ extension PanelHandler {
   }
 
   private func open(_ input: ConsultRequest) throws(APIProblem) -> Deferred<Consultation> {
-    let (call, prompt) = (try finalizing(), try input.prompt())
+    let call = try finalizing()
+    let prompt = try input.prompt()
     let panel = try askablePanel(named: input.panel)
     let isUpgraded = backend.protocolVersion >= PanelPolicy.protocolVersion
     if input.compare != nil {
@@ -57,7 +58,9 @@ extension PanelHandler {
       throw APIProblem(promptBytes: bytes.count)
     }
     var request = ConsultationRequest()
-    (request.asker, request.panel, request.space) = (agent.agent, panel.name, panel.space)
+    request.asker = agent.agent
+    request.panel = panel.name
+    request.space = panel.space
     request.procedure = input.procedure.applied(to: panel.procedure)
     request.fingerprint = keyedHash(
       "request", input.parameters(for: panel).compact + prompt.json.compact)
@@ -66,7 +69,8 @@ extension PanelHandler {
       // The salt of an independent sample tells it from a concurrent one with the same id.
       let text = PrivateText(
         bytes, salt: isSample ? Entropy.identifier() : keyedHash("prompt", id.bytes))
-      (request.id, request.prompt) = (id, text.reference)
+      request.id = id
+      request.prompt = text.reference
       request.options = input.options(
         for: panel,
         areRequired: text.reference.isLarge || isUpgraded && !prompt.callableTools.isEmpty)
@@ -75,7 +79,8 @@ extension PanelHandler {
       }
       return text
     }
-    var (chooser, last) = (self, PrivateText?.none)
+    var chooser = self
+    var last = PrivateText?.none
     if backend.authority != nil {
       chooser.subjectID = {
         last = complete($0)

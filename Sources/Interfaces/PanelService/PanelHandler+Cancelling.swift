@@ -33,7 +33,8 @@ extension PanelHandler {
     guard consultation.panel.policy?.cancelsAbandoned == true,
       let caller = context.credentials.agent?.agent, consultation.isControlled(by: caller)
     else { return }
-    let (activity, id) = (shared.panels, consultation.request.id)
+    let activity = shared.panels
+    let id = consultation.request.id
     if activity.awaitedUntil[id] == nil {
       activity.awaitedUntil = activity.awaitedUntil.filter { directory.open[$0.key] != nil }
     }
@@ -63,9 +64,9 @@ extension PanelHandler {
   > {
     try backend.requireVersion(PanelPolicy.protocolVersion, "consultations can be cancelled")
     var cancellation = ConsultationCancellation()
-    (cancellation.consultation, cancellation.agent, cancellation.isAutomatic) = (
-      id, agent.agent, isAutomatic
-    )
+    cancellation.consultation = id
+    cancellation.agent = agent.agent
+    cancellation.isAutomatic = isAutomatic
     return try finalizing().commit(.cancel(cancellation), nil, in: id) { $0.end != nil }
   }
 }

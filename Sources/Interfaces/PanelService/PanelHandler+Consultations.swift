@@ -142,7 +142,9 @@ extension PanelHandler {
       consultation: consultation, names: names(of: consultation.panel.members), root: root)
     var position = context.position
     position.height = max(position.height, try finalLedger().executedHeight)
-    (view.showsSteps, view.position, view.verdict) = (withTranscript, position, verdict)
+    view.showsSteps = withTranscript
+    view.position = position
+    view.verdict = verdict
     view.access = mayRead(consultation) ? .readable : .hidden
     guard view.access == .readable, withTranscript || consultation.end != nil else {
       return .now(view)
@@ -176,7 +178,8 @@ extension PanelHandler {
   fileprivate func listConsultations(
     _ query: ConsultationsQuery
   ) throws(APIProblem) -> Deferred<NamedPage<ConsultationView>> {
-    let (panel, limit) = (try panel(named: context.pathParameters[0]), query.page.limit)
+    let panel = try panel(named: context.pathParameters[0])
+    let limit = query.page.limit
     let list = FinalQuery.consultations(
       of: panel.name, areResolved: query.areResolved, after: try query.page.after.map(Self.cursor),
       limit: limit + 1)
@@ -252,9 +255,11 @@ extension PanelHandler {
         let json: JSONValue = ["value": .string(displayText), "comparedAs": .string(canonical)]
         var text = PrivateText(json.compact, salt: keyedHash("truth", id.bytes))
         var truth = ConsultationResolution()
-        (truth.resolver, truth.value) = (agent.agent, texts[0].value(of: canonical))
+        truth.resolver = agent.agent
+        truth.value = texts[0].value(of: canonical)
         if let signed = try signedTruth(of: id) { (truth, text) = signed }
-        (truth.text, truth.witness) = (text.reference, consultation.encoded)
+        truth.text = text.reference
+        truth.witness = consultation.encoded
         return try call.commit(.resolve(truth), text, in: id) { current throws(APIProblem) in
           guard let existing = current.resolution else { return false }
           guard existing.value == truth.value else {

@@ -134,7 +134,8 @@ extension PanelHandler {
         "must be 1 to 64 letters, digits, '.', '-' or '_', without a leading dot")
     }
     var panel = PanelDefinition()
-    (panel.name, panel.owner) = (context.pathParameters[0], agent.agent)
+    panel.name = context.pathParameters[0]
+    panel.owner = agent.agent
     panel.members = try agents(request.members, field: "members")
     panel.askers = try agents(request.askers ?? [], field: "askers")
     panel.procedure = request.procedure.applied(to: PanelProcedure())
@@ -206,7 +207,9 @@ extension PanelHandler {
     MergedResponse<DeletedPanel, WriteReceipt>
   > {
     var panel = try requireOwner(try panel(named: context.pathParameters[0]))
-    (panel.members, panel.askers, panel.minimumAnswers) = ([], [], 1)
+    panel.members = []
+    panel.askers = []
+    panel.minimumAnswers = 1
     panel = try signedDefinition(isDeletion: true) ?? panel
     let response = DeletedPanel(name: panel.name)
     return try finalizing().once("deletePanel", about: Array(panel.name.utf8)) {

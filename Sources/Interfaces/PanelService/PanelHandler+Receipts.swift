@@ -100,7 +100,8 @@ extension PanelHandler {
   private func proof(of consultation: Consultation) throws(APIProblem) -> Deferred<
     (LedgerProof, Consultation)
   > {
-    let (ledger, table) = (try finalLedger(), PanelTables.outcome)
+    let ledger = try finalLedger()
+    let table = PanelTables.outcome
     return try deferredRead {
       ledger.ledgerProof(
         ofRowIn: table.number, key: [.bytes(consultation.request.id.bytes)], links: .changes,

@@ -32,9 +32,8 @@ extension PanelHandler {
     try backend.requireVersion(PanelOperation.protocolVersion, "panels are available")
     try requireFinality()
     var call = self
-    (call.context.options.consistency, call.context.includesReceipts) = (
-      WriteLevel.final.rawValue, false
-    )
+    call.context.options.consistency = WriteLevel.final.rawValue
+    call.context.includesReceipts = false
     return call
   }
 

@@ -60,7 +60,8 @@ extension Endpoint<PanelHandler> {
 extension PanelHandler {
   fileprivate func listTasks(_ request: TasksRequest) throws(APIProblem) -> Deferred<TaskList> {
     try requireFinality()
-    let (panel, member) = (try panel(named: context.pathParameters[0]), agent.agent)
+    let panel = try panel(named: context.pathParameters[0])
+    let member = agent.agent
     func tasks(_ directory: PanelDirectory) -> [Consultation] {
       directory.openIDs(of: panel.name).compactMap { directory.open[$0] }.filter {
         // After a stall the next block postpones an overdue step, which is then listed.
@@ -160,19 +161,21 @@ extension PanelHandler {
   ) throws(APIProblem) -> Deferred<(Contribution, JSONValue)> {
     let step = try step(of: consultation)
     var result = Contribution()
-    (result.consultation, result.member) = (consultation.request.id, agent.agent)
-    (result.inputTokens, result.outputTokens) = (request.inputTokens, request.outputTokens)
+    result.consultation = consultation.request.id
+    result.member = agent.agent
+    result.inputTokens = request.inputTokens
+    result.outputTokens = request.outputTokens
     result.step = UInt8(step)
     let reasoning = JSONValue.text(request.reasoning == "" ? nil : request.reasoning)
-    let (phase, candidates) = (
-      consultation.steps[step].phase, consultation.candidates(for: agent.agent, in: step)
-    )
+    let phase = consultation.steps[step].phase
+    let candidates = consultation.candidates(for: agent.agent, in: step)
     if let pass = Contribution.Kind.passes.first(where: { $0.name == request.pass }) {
       result.kind = pass
       return .now((result, request.storedPass))
     }
     if phase == .ranking || phase == .reviewing {
-      (result.kind, result.scores) = (.ballot, try request.ballot(candidates: candidates.count))
+      result.kind = .ballot
+      result.scores = try request.ballot(candidates: candidates.count)
       return .now((result, .present(["reasoning": reasoning])))
     }
     let target = candidates.indices.first { TaskContent.label($0) == request.against }

@@ -15,7 +15,8 @@ package struct PanelHandler: TableHandler {
   var subjectID: ((ConsultationID) -> ConsultationID)?
 
   package init(shared: SharedServices, context: RequestContext) {
-    (self.shared, self.context) = (shared, context)
+    self.shared = shared
+    self.context = context
   }
 
   var backend: any TableBackend & AccessBackend { shared.backend }

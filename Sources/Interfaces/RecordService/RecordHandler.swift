@@ -8,7 +8,8 @@ package struct RecordHandler: TableHandler {
   package var context: RequestContext
 
   package init(shared: SharedServices, context: RequestContext) {
-    (self.shared, self.context) = (shared, context)
+    self.shared = shared
+    self.context = context
   }
 
   var backend: any TableBackend & ClockBackend { shared.backend }

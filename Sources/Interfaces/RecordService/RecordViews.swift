@@ -22,7 +22,8 @@ struct WriteView: DescribedObject {
   let node: NodeID?
 
   init(_ write: WriteExcerpt, _ backend: any TableBackend) {
-    (row, valueBytes) = (write.row, write.valueBytes)
+    row = write.row
+    valueBytes = write.valueBytes
     node = backend.lastOperation(of: row.stamp.lane)?.node
   }
 

@@ -26,8 +26,11 @@ package struct FeedPage: Sendable {
   package let retentionHeight: UInt64
 
   package init(_ page: ChangePage, changes: [UInt8], retentionHeight: UInt64) {
-    (next, head, floor) = (page.next, page.head, page.floor)
-    (self.changes, self.retentionHeight) = (changes, retentionHeight)
+    next = page.next
+    head = page.head
+    floor = page.floor
+    self.changes = changes
+    self.retentionHeight = retentionHeight
   }
 
   package var isEmpty: Bool { changes.count == 2 }

@@ -10,7 +10,9 @@ package struct Hop: DescribedObject, Sendable {
   package let milliseconds: UInt64
 
   package init(node: NodeID, from: NodeID?, milliseconds: UInt64) {
-    (self.node, self.from, self.milliseconds) = (node, from, milliseconds)
+    self.node = node
+    self.from = from
+    self.milliseconds = milliseconds
   }
 
   package static var title: String? { "Hop" }

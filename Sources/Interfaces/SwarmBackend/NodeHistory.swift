@@ -76,9 +76,8 @@ package final class NodeHistory {
   private func advance(to now: Instant) {
     let intervals = now.since(sampleStart).nanoseconds / (Self.intervalSeconds * 1_000_000_000)
     guard intervals > 0 else { return }
-    (currentSample.p50Microseconds, currentSample.p99Microseconds) = (
-      percentile(50), percentile(99)
-    )
+    currentSample.p50Microseconds = percentile(50)
+    currentSample.p99Microseconds = percentile(99)
     pastSamples.append(currentSample)
     pastSamples += repeatElement(Sample(), count: min(Int(intervals - 1), Self.samplesMax))
     pastSamples.removeFirst(max(0, pastSamples.count - Self.samplesMax))

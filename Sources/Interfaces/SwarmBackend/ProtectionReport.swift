@@ -9,7 +9,10 @@ package struct ProtectionReport: Hashable, Sendable {
     package let name: String
     package let text: String
 
-    package init(_ name: String, _ text: String) { (self.name, self.text) = (name, text) }
+    package init(_ name: String, _ text: String) {
+      self.name = name
+      self.text = text
+    }
   }
 
   /// The node's replica of one swarm.
@@ -64,12 +67,16 @@ extension ProtectionReport: WireCodable {
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
     let features = try cursor.readUInt8(span)
-    (makesBackups, hasMasterKey) = (features & 1 != 0, features & 2 != 0)
-    (operatorKey, policySerial) = (try cursor.readDigest(span), try cursor.readVariable(span))
+    makesBackups = features & 1 != 0
+    hasMasterKey = features & 2 != 0
+    operatorKey = try cursor.readDigest(span)
+    policySerial = try cursor.readVariable(span)
     for _ in 0..<(try cursor.readCount(span, limit: Self.countMax)) {
-      let (number, flags) = (try cursor.readVariable(span), try cursor.readUInt8(span))
+      let number = try cursor.readVariable(span)
+      let flags = try cursor.readUInt8(span)
       var replica = Replica()
-      (replica.isServing, replica.canVote) = (flags & 1 != 0, flags & 2 != 0)
+      replica.isServing = flags & 1 != 0
+      replica.canVote = flags & 2 != 0
       replica.epoch = try cursor.readVariable(span)
       replica.backedUpMilliseconds = try cursor.readVariable(span)
       for _ in 0..<(try cursor.readCount(span, limit: ValidatorSet.countMax)) {

@@ -27,7 +27,9 @@ package struct SwarmProtection: Sendable {
     package let intended: Int
 
     fileprivate init(_ level: String, spare: Int, intended: Int) {
-      (self.level, actual, self.intended) = (level, max(spare, -1), max(intended, 0))
+      self.level = level
+      actual = max(spare, -1)
+      self.intended = max(intended, 0)
     }
   }
 
@@ -44,7 +46,8 @@ package struct SwarmProtection: Sendable {
 
   /// Assesses a swarm, or `main` for `nil`.
   package init(_ swarm: SwarmRecord?, in cluster: Cluster) {
-    let (number, hosts) = (swarm?.number ?? 0, swarm?.hosts.map(\.node) ?? cluster.members)
+    let number = swarm?.number ?? 0
+    let hosts = swarm?.hosts.map(\.node) ?? cluster.members
     func count(_ nodes: [NodeID], _ test: KeyPath<ProtectionReport.Replica, Bool>) -> Int {
       nodes.count {
         cluster.reachable.contains($0) && hosts.contains($0)
@@ -54,11 +57,12 @@ package struct SwarmProtection: Sendable {
     let replicas = hosts.compactMap { cluster.reports[$0]?.replicas[number] }
     let validators =
       replicas.filter { !$0.validators.isEmpty }.max { $0.epoch < $1.epoch }?.validators ?? hosts
-    (name, validatorCount) = (swarm?.name ?? "main", validators.count)
-    (hostCount, intendedHosts) = (
-      swarm?.activeHosts.count ?? hosts.count, swarm?.intendedHosts ?? hosts.count
-    )
-    let (voters, size) = (cluster.voters, swarm?.intendedHosts ?? cluster.voters.count)
+    name = swarm?.name ?? "main"
+    validatorCount = validators.count
+    hostCount = swarm?.activeHosts.count ?? hosts.count
+    intendedHosts = swarm?.intendedHosts ?? hosts.count
+    let voters = cluster.voters
+    let size = swarm?.intendedHosts ?? cluster.voters.count
     let majorities = (swarm?.voterSets ?? [voters]).map {
       count($0, \.isServing) - $0.count / 2 - 1
     }

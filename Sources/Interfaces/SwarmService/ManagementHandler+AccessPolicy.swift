@@ -55,7 +55,8 @@ extension ManagementHandler {
   fileprivate func getPolicy() throws(APIProblem) -> Deferred<PolicyView> {
     let membership = try membership()
     return try probe().map { [members] _ in
-      let (policy, reports) = (membership.accessPolicy, membership.reports)
+      let policy = membership.accessPolicy
+      let reports = membership.reports
       return PolicyView(
         policy: policy,
         outdated: members.filter {
@@ -67,9 +68,8 @@ extension ManagementHandler {
   fileprivate func putPolicy(_ request: SignedPolicyRequest) throws(APIProblem) -> Deferred<
     PolicyView
   > {
-    let (policy, membership): (AccessPolicy, _) = try (
-      decode(request.policy, field: "policy"), membership()
-    )
+    let policy: AccessPolicy = try decode(request.policy, field: "policy")
+    let membership = try membership()
     guard policy.signer == membership.operatorKey, policy.cluster == backend.identity.cluster,
       policy.isValid
     else { throw Self.untrustedKey }

@@ -44,7 +44,8 @@ package struct SwarmHealth {
   ) {
     self.protection = protection.first { $0.name == swarm.name }
     let reports = swarm.hosts.compactMap { byHost[$0.node] }
-    (self.swarm, self.reports) = (swarm, reports)
+    self.swarm = swarm
+    self.reports = reports
     limits = state.limits(of: swarm)
     inbox = state.inbox(of: swarm.number, at: reports.map(\.usage.milliseconds).max() ?? 0)
     hosts = swarm.hosts.map {
@@ -100,7 +101,8 @@ package struct SwarmHealth {
     if swarm.settings.isolation == .strict, let shortage = protection?.hostShortage {
       gaps.append(shortage)
     }
-    let (hosts, validators) = (swarm.hosts.count, reports.count(where: \.isValidator))
+    let hosts = swarm.hosts.count
+    let validators = reports.count(where: \.isValidator)
     if swarm.changingHost == nil, reports.count(where: \.isReady) == hosts,
       (validators - 1) / 3 < (hosts - 1) / 3
     {
@@ -117,9 +119,8 @@ package struct SwarmHealth {
       failures.append("no majority of the hosts is ready, so quorum writes fail")
     }
     let readyHosts = reports.values.filter(\.isReady)
-    let (present, quorum) = (
-      readyHosts.count(where: \.isValidator), readyHosts.map(\.validatorQuorum).min() ?? 1
-    )
+    let present = readyHosts.count(where: \.isValidator)
+    let quorum = readyHosts.map(\.validatorQuorum).min() ?? 1
     if present < quorum {
       failures.append(
         "finality needs \(quorum) validators, and \(present) are ready; "

@@ -181,11 +181,12 @@ extension ManagementHandler {
   }
 
   fileprivate func planChange(_ request: PlanRequest) throws(APIProblem) -> Deferred<PlanView> {
-    let (membership, leaver, successor) = try (
-      membership(), request.leaver.map(member), request.successor.map(member)
-    )
+    let membership = try membership()
+    let leaver = try request.leaver.map(member)
+    let successor = try request.successor.map(member)
     return try probe().map { [members] reconciler in
-      let (swarms, reports) = (state.swarms, membership.reports)
+      let swarms = state.swarms
+      let reports = membership.reports
       let seats =
         leaver.map {
           reconciler.seats(leftBy: $0, isReplaced: request.isReplaced, preferred: successor)

@@ -21,10 +21,8 @@ extension ManagementHandler {
     >
   {
     let candidates = eligibleHosts.filter(\.isReachable)
-    let (nodes, count) = (
-      requestedHosts ?? candidates.map(\.node),
-      requestedHosts?.count ?? count ?? min(4, eligibleHosts.count)
-    )
+    let nodes = requestedHosts ?? candidates.map(\.node)
+    let count = requestedHosts?.count ?? count ?? min(4, eligibleHosts.count)
     guard nodes.count >= max(count, 1) else {
       throw APIProblem(
         .noHosts,
@@ -78,7 +76,8 @@ extension ManagementHandler {
   private func spread(
     _ count: Int, over candidates: [MemberStatus], _ reports: [NodeID: HostReport]
   ) -> [NodeID] {
-    var (pool, selection) = (candidates, [MemberStatus]())
+    var pool = candidates
+    var selection = [MemberStatus]()
     let swarms = state.swarms
     func rank(_ member: MemberStatus) -> (Int, Int, Int, Int) {
       let sameRegion = selection.filter { $0.view?.region == member.view?.region }

@@ -10,7 +10,9 @@ package struct QueueHandler: TableHandler {
   package var context: RequestContext
 
   package init(shared: SharedServices, exchange: SwarmExchange, context: RequestContext) {
-    (self.shared, self.exchange, self.context) = (shared, exchange, context)
+    self.shared = shared
+    self.exchange = exchange
+    self.context = context
   }
 
   var backend: any TableBackend & AccessBackend { shared.backend }

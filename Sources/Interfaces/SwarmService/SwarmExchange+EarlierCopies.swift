@@ -42,7 +42,8 @@ extension SwarmExchange {
   private func adopting(
     _ known: [OperationStamp], into source: SyncedRecord, of caller: Credentials
   ) -> SyncedRecord {
-    let (id, scope) = (source.name.record, caller.agent?.agent.bytes ?? [])
+    let id = source.name.record
+    let scope = caller.agent?.agent.bytes ?? []
     func copy(of operation: String?) -> RecordRequestSummary? {
       let request: RecordRequestID = RequestContext.identifier(
         for: operation ?? "", scope: scope, kind: 4)
@@ -122,7 +123,8 @@ extension SwarmExchange {
   {
     let id = source.name.record
     let (record, known) = shared.backend.lookUp { ($0.record(id), $0.supersededDots(of: id)) }
-    let (live, superseded) = ((record?.writes ?? []).map(\.dot), known + source.superseded)
+    let live = (record?.writes ?? []).map(\.dot)
+    let superseded = known + source.superseded
     let isEmptied = (live + source.writes.map(\.origin)).allSatisfy { dot in
       superseded.contains { $0.lane == dot.lane && dot.time <= $0.time }
     }

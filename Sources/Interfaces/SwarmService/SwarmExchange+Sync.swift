@@ -30,10 +30,12 @@ extension SwarmExchange {
   {
     var handler = RecordHandler(shared: shared, context: context([collection], level: "final"))
     handler.context.includesReceipts = false
-    let (policy, limit) = (try handler.requireCollection().policy, Self.pageWrites)
+    let policy = try handler.requireCollection().policy
+    let limit = Self.pageWrites
     return try handler.read(.records(in: collection, prefix: "", after: key, limit: limit)).then {
       [handler, keepsOrigins] rows throws(APIProblem) in
-      var (records, stamps) = ([SyncedRecord](), [(RecordID, OperationStamp)]())
+      var records = [SyncedRecord]()
+      var stamps = [(RecordID, OperationStamp)]()
       for row in rows {
         let (record, writes) = snapshot(of: row.name, withSiblings: keepsOrigins)
         guard stamps.count + writes.count <= limit else { break }
@@ -46,7 +48,8 @@ extension SwarmExchange {
       }.map { [records] writes in
         let page = records.compactMap { record -> JSONValue? in
           var record = record
-          let (id, key) = (record.name.record, record.name.key)
+          let id = record.name.record
+          let key = record.name.key
           record.writes = writes.map(\.row).filter { $0.record == id }.map {
             .init(
               origin: $0.dot,
@@ -165,7 +168,8 @@ extension SwarmExchange {
 
   /// Waits until a new operation is stamped later than some writes of another swarm.
   private func awaitClock(after dots: [RecordDot]) throws(APIProblem) -> Deferred<Void> {
-    let (backend, latest) = (shared.backend, dots.map(\.time.milliseconds).max() ?? 0)
+    let backend = shared.backend
+    let latest = dots.map(\.time.milliseconds).max() ?? 0
     let now = backend.wallMilliseconds
     guard now <= latest else { return .now(()) }
     let problem = APIProblem(

@@ -19,7 +19,9 @@ package struct AgentKey: Hashable, Sendable {
   package var seed: Digest?
 
   package init(_ genesis: SwarmGenesis, token: String, seed: Digest?) {
-    (self.genesis, self.token, self.seed) = (genesis, token, seed)
+    self.genesis = genesis
+    self.token = token
+    self.seed = seed
   }
 
   /// Whether a credential is meant to be a key, and so must never be sent.

@@ -96,7 +96,8 @@ package final class AgentSigner: Sendable {
       }
       return statement
     }
-    let (path, now) = ("\(directory)/\(fileName(of: slot))", SystemClock.wallMilliseconds)
+    let path = "\(directory)/\(fileName(of: slot))"
+    let now = SystemClock.wallMilliseconds
     let lock = try Directory(directory).lock()
     defer { extendLifetime(lock) }
     try sweep(directory, at: now)

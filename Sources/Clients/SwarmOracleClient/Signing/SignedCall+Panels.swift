@@ -11,11 +11,10 @@ extension SignedCall {
   func define(_ name: String) throws -> JSONValue {
     let current = try failingOver { try self.panel(name) }
     var panel = current ?? PanelDefinition()
-    (panel.name, panel.owner) = (name, try author)
-    (panel.members, panel.askers) = try (
-      body.texts("members").map { try $0.identifier() },
-      body.texts("askers").map { try $0.identifier() }
-    )
+    panel.name = name
+    panel.owner = try author
+    panel.members = try body.texts("members").map { try $0.identifier() }
+    panel.askers = try body.texts("askers").map { try $0.identifier() }
     panel.minimumAnswers = 1
     if method == "PUT" {
       panel.procedure = try procedure(PanelProcedure())
@@ -87,9 +86,10 @@ extension SignedCall {
         "swarm": .present(["compare": body.nonNull("compare")])
       ]), "prompt " + key)
     var request = ConsultationRequest()
-    (request.asker, request.panel, request.space, request.prompt) = (
-      try author, name, panel.space, prompt.reference
-    )
+    request.asker = try author
+    request.panel = name
+    request.space = panel.space
+    request.prompt = prompt.reference
     request.procedure = try procedure(panel.procedure)
     let options = try policy(panel.policy ?? PanelPolicy()).options
     let hasSettings =
@@ -108,7 +108,8 @@ extension SignedCall {
 
   func cancel(_ id: ConsultationID) throws -> JSONValue {
     var cancellation = ConsultationCancellation()
-    (cancellation.consultation, cancellation.agent) = (id, try author)
+    cancellation.consultation = id
+    cancellation.agent = try author
     return try write([Statement(operation: .panel(.cancel(cancellation)))]) {
       try verified(consultation: $0, id)
     }
@@ -120,16 +121,17 @@ extension SignedCall {
       throw APIRefusal(
         status: 409, kind: "question-closed", detail: "the consultation's texts cannot be read")
     }
-    let (value, slot) = (body.prose("value"), "truth-\(id)")
+    let value = body.prose("value")
+    let slot = "truth-\(id)"
     let drafts = ([record.winner].compactMap(\.self) + record.drafts).compactMap {
       texts[$0.text]?.json
     }
     let compared = try signer.rules.key(ofTruth: value, for: prompt.json, among: drafts)
     let text = text(["value": .string(value), "comparedAs": .string(compared)], slot)
     var truth = ConsultationResolution()
-    (truth.resolver, truth.value, truth.text) = (
-      try author, prompt.value(of: compared), text.reference
-    )
+    truth.resolver = try author
+    truth.value = prompt.value(of: compared)
+    truth.text = text.reference
     return try write([
       Statement(operation: .panel(.resolve(truth)), context: id.bytes, text: text, slot: slot)
     ]) { try verified(consultation: $0, id) }
@@ -138,12 +140,12 @@ extension SignedCall {
   func contribute(to id: ConsultationID, step: String) throws -> JSONValue {
     let (content, prompt, _, needsKeys) = try task(of: id, step: step)
     var result = Contribution()
-    (result.consultation, result.member, result.step, result.keys) = (
-      id, try author, UInt8(step) ?? .max, .init()
-    )
-    (result.inputTokens, result.outputTokens) = try (
-      body.number("inputTokens") ?? 0, body.number("outputTokens") ?? 0
-    )
+    result.consultation = id
+    result.member = try author
+    result.step = UInt8(step) ?? .max
+    result.keys = .init()
+    result.inputTokens = try body.number("inputTokens") ?? 0
+    result.outputTokens = try body.number("outputTokens") ?? 0
     var json: JSONValue = [:]
     if let pass: Contribution.Kind = try body.choice("pass") {
       result.kind = pass
@@ -153,9 +155,8 @@ extension SignedCall {
       ])
     } else if content.phase == .ranking || content.phase == .reviewing {
       let labels = content.candidates.indices.map(TaskContent.label)
-      (result.kind, result.scores) = (
-        .ballot, try labels.compactMap { try body["scores"]?.number($0) }
-      )
+      result.kind = .ballot
+      result.scores = try labels.compactMap { try body["scores"]?.number($0) }
       guard result.scores.count(where: { $0 <= PanelLimits.scoreMax }) == labels.count else {
         throw APIRefusal(
           invalid: "scores must have an integer from 0 to 10 for each of "

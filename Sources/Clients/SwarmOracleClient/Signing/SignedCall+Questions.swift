@@ -51,7 +51,8 @@ extension SignedCall {
 
   func ask() throws -> JSONValue {
     var posting = QuestionPosting()
-    (posting.asker, posting.choices) = (try author, body.texts("choices"))
+    posting.asker = try author
+    posting.choices = body.texts("choices")
     posting.text = body.prose("text", minimum: OperationLimits.questionText.lowerBound)
     posting.category = try body.choice("category") ?? .factual
     posting.terms = try terms(of: posting)
@@ -76,7 +77,8 @@ extension SignedCall {
         toleranceMillionths: body.number("tolerance", scale: 6) ?? 0)
       : .inferred(from: posting.choices)
     var terms = QuestionTerms(posting.choices.isEmpty ? form.lenient : form)
-    (terms.mode, terms.rounds) = try (body.choice("mode") ?? .hybrid, body.number("rounds") ?? 0)
+    terms.mode = try body.choice("mode") ?? .hybrid
+    terms.rounds = try body.number("rounds") ?? 0
     terms.rewardMillionths = try body.number("reward", scale: 6) ?? 0
     terms.policy = try QuestionPolicy(
       closeAfterAnswers: body.number("closeAfterAnswers") ?? 0,
@@ -129,7 +131,8 @@ extension SignedCall {
 
   private func answer(_ fields: JSONValue, to name: String) throws -> Statement {
     let question = try question(name.identifier()).posting
-    let (posting, slot) = (try posting(fields, to: question), "answer-\(question.question)")
+    let posting = try posting(fields, to: question)
+    let slot = "answer-\(question.question)"
     let salt = AnswerSalt(truncating: signer.key.secret(slot))
     return Statement(
       operation: question.terms?.mode == .bft
@@ -137,8 +140,10 @@ extension SignedCall {
   }
 
   private func posting(_ fields: JSONValue, to question: QuestionPosting) throws -> AnswerPosting {
-    let (isPass, minimum) = (fields["pass"]?.bool == true, OperationLimits.content.lowerBound)
-    var (value, content) = (fields.prose("value"), fields.prose("content", minimum: minimum))
+    let isPass = fields["pass"]?.bool == true
+    let minimum = OperationLimits.content.lowerBound
+    var value = fields.prose("value")
+    var content = fields.prose("content", minimum: minimum)
     guard isPass == (value.isEmpty && content.isEmpty) else {
       throw APIRefusal(invalid: "an answer has a value or content, and a pass has neither")
     }
@@ -185,7 +190,8 @@ extension SignedCall {
   private func latestAnswer(of agent: AgentID, to question: QuestionID, upTo round: UInt8) throws
     -> AnswerKey
   {
-    let (question, agent) = (ColumnValue.bytes(question.bytes), ColumnValue.bytes(agent.bytes))
+    let question = ColumnValue.bytes(question.bytes)
+    let agent = ColumnValue.bytes(agent.bytes)
     var column: ColumnValue?
     for round in (1...min(max(Int64(round), 1), 3)).reversed() where column == nil {
       column = try row(.debateWord, question, .integer(round), .integer(2), agent, agent)?[6]

@@ -131,13 +131,12 @@ extension SignedCall {
         let prompt = texts.popFirst(),
         case let own = view["own"] == nil ? nil : texts.popFirst(), texts.count >= labels.count
       else { throw VerificationFailure("a task lacks its texts") }
-      let (candidates, reviews) = (
-        texts.dropLast(labels.count), Array(zip(texts.suffix(labels.count), labels))
-      )
+      let candidates = texts.dropLast(labels.count)
+      let reviews = Array(zip(texts.suffix(labels.count), labels))
       var content = TaskContent(phase: phase, prompt: prompt.reference)
-      (content.own, content.candidates, content.reviews) = (
-        own?.reference, candidates.map(\.reference), reviews.map { ($0.reference, $1) }
-      )
+      content.own = own?.reference
+      content.candidates = candidates.map(\.reference)
+      content.reviews = reviews.map { ($0.reference, $1) }
       let context = JSONValue.string(Hexadecimal.text(content.context))
       guard let record = try record(of: id.bytes), Set(record.texts).isSuperset(of: content.texts)
       else {

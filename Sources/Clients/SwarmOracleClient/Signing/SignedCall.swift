@@ -226,10 +226,8 @@ struct SignedCall {
   }
 
   private func hasEffect(_ operation: SwarmOperation, _ context: [UInt8]) throws -> Bool {
-    let (question, author) = (
-      ColumnValue.bytes(operation.question?.bytes ?? []),
-      ColumnValue.bytes(operation.author?.bytes ?? [])
-    )
+    let question = ColumnValue.bytes(operation.question?.bytes ?? [])
+    let author = ColumnValue.bytes(operation.author?.bytes ?? [])
     switch operation {
     case .register: return try row(.signer, author) != nil
     case .revoke(let body): return try row(.signer, .bytes(body.agent.bytes))?[2] == .integer(1)

@@ -25,7 +25,8 @@ struct VerbatimRules: TextRules {
   }
 
   func draft(of request: JSONValue, for _: JSONValue) throws -> (Contribution.Kind, JSONValue) {
-    let (content, value) = (request.nonNull("content"), request.prose("value"))
+    let content = request.nonNull("content")
+    let value = request.prose("value")
     if let calls = request.nonNull("toolCalls"), calls != [] {
       return (
         .toolCall,

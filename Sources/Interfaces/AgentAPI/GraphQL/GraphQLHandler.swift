@@ -97,7 +97,8 @@ extension GraphQLRequest {
     guard let document = value["query"]?.string else {
       throw APIProblem(.malformedJSON, "query is required and must be a string")
     }
-    let (operation, variables) = (value["operationName"], value["variables"])
+    let operation = value["operationName"]
+    let variables = value["variables"]
     guard operation == nil || operation?.isNull == true || operation?.string != nil else {
       throw APIProblem(.malformedJSON, "operationName must be a string")
     }

@@ -20,9 +20,13 @@ struct MCPResource {
       .split(separator: "/", omittingEmptySubsequences: false).map(String.init)
     switch (parts.first, parts.count) {
     case ("leaderboard", 1):
-      (operation, parameters, topic) = ("getLeaderboard", [], .leaderboard)
+      operation = "getLeaderboard"
+      parameters = []
+      topic = .leaderboard
     case ("ledger", 2) where parts[1] == "head":
-      (operation, parameters, topic) = ("getLedgerHead", [], .ledger)
+      operation = "getLedgerHead"
+      parameters = []
+      topic = .ledger
     case ("questions", 2),
       ("questions", 3) where parts.count == 2 || parts[2] == "consensus":
       guard let topic = Topic("question:\(parts[1])") else { return nil }

@@ -46,15 +46,14 @@ extension ConsultationView {
   var created: JSONValue { .number(consultation.steps[0].start / 1_000) }
 
   var tokens: (input: JSONValue, output: JSONValue, total: JSONValue) {
-    var (input, output) = (inputTokens, outputTokens)
+    var input = inputTokens
+    var output = outputTokens
     if consultation.panel.policy?.reportsDraftUsage == true {
       let firstDraft =
         consultation.winner.flatMap { consultation.steps[0][$0.member] }
         ?? consultation.contributions.first
-      (input, output) = (
-        Int(firstDraft?.inputTokens ?? 0),
-        Int((consultation.winner ?? firstDraft)?.outputTokens ?? 0)
-      )
+      input = Int(firstDraft?.inputTokens ?? 0)
+      output = Int((consultation.winner ?? firstDraft)?.outputTokens ?? 0)
     }
     return (.number(input), .number(output), .number(input + output))
   }

@@ -22,9 +22,10 @@ final class CompletionRun {
     _ api: AgentAPI, _ format: any CompletionFormat, for caller: Credentials,
     isDisconnected: @escaping () -> Bool
   ) {
-    (self.api, self.format, self.caller, self.isDisconnected) = (
-      api, format, caller, isDisconnected
-    )
+    self.api = api
+    self.format = format
+    self.caller = caller
+    self.isDisconnected = isDisconnected
   }
 
   func respond(_ initialView: ConsultationView) -> Deferred<Reply> {

@@ -51,7 +51,8 @@ extension OpenAIError {
   /// incomplete.
   init?(_ reply: ConsultationView) {
     guard reply.answer == nil, !reply.abstains else { return nil }
-    let (name, noRetry) = ("consultation \(reply.id)", [HTTPField("X-Should-Retry", "false")])
+    let name = "consultation \(reply.id)"
+    let noRetry = [HTTPField("X-Should-Retry", "false")]
     if reply.consultation.cancellation?.isAutomatic == false {
       self.init(status: 409, code: "cancelled", message: "\(name) was cancelled", headers: noRetry)
     } else if reply.consultation.cancellation != nil {

@@ -20,7 +20,8 @@ struct ResponsesFormat: CompletionFormat {
     }
     let system: [JSONValue] =
       request.nonNull("instructions").map { [["role": "system", "content": $0]] } ?? []
-    let (format, choice) = (request["text"]?["format"], request["tool_choice"])
+    let format = request["text"]?["format"]
+    let choice = request["tool_choice"]
     return .present([
       "messages": .array(system + (try messages(request["input"]))),
       "tools": request["tools"]?.array.map { .array($0.map { nested($0, "function") }) }
@@ -170,11 +171,11 @@ struct ResponsesFormat: CompletionFormat {
     var emptyItem = item.merging(["status": "in_progress"])
     let body: [(String, JSONValue)]
     if let part = item["content"]?.array?.first {
-      (itemLocation, emptyItem) = (
-        itemLocation.merging(["content_index": .integer(0)]), emptyItem.merging(["content": []])
-      )
-      let (type, field) =
-        part["type"] == "refusal" ? ("refusal", "refusal") : ("output_text", "text")
+      itemLocation = itemLocation.merging(["content_index": .integer(0)])
+      emptyItem = emptyItem.merging(["content": []])
+      let isRefusal = part["type"] == "refusal"
+      let type = isRefusal ? "refusal" : "output_text"
+      let field = isRefusal ? "refusal" : "text"
       let textLocation = itemLocation.merging(["logprobs": part["logprobs"]])
       body = [
         ("content_part.added", itemLocation.merging(["part": part.merging([field: ""])])),

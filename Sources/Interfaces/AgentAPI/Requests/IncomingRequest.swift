@@ -21,8 +21,11 @@ final class IncomingRequest {
     requirement: Requirement? = nil, isDisconnected: @escaping () -> Bool
   ) {
     self.requirement = requirement
-    (self.request, self.segments, self.route) = (request, segments, route)
-    (self.start, self.isDisconnected) = (start, isDisconnected)
+    self.request = request
+    self.segments = segments
+    self.route = route
+    self.start = start
+    self.isDisconnected = isDisconnected
     entry =
       request.headers[EntryPolicy.header] == nil
       ? EntryPolicy() : EntryPolicy(values: request.headers.values(EntryPolicy.header))

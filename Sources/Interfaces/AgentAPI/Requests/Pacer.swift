@@ -26,7 +26,10 @@ final class Pacer {
   /// Charges work that the caller runs immediately; returns false if this iteration has already
   /// spent `slices` slices.
   func tryCharge(_ cost: Int, slices: Int = 1) -> Bool {
-    if turn != backend.now { (turn, spentCost) = (backend.now, 0) }
+    if turn != backend.now {
+      turn = backend.now
+      spentCost = 0
+    }
     guard spentCost < slices * Pacer.slice else { return false }
     spentCost += cost
     return true
@@ -50,7 +53,8 @@ final class Pacer {
   }
 
   private func resume() {
-    (turn, spentCost) = (backend.now, 0)
+    turn = backend.now
+    spentCost = 0
     var dueCount = 0
     while dueCount < queue.count, tryCharge(queue[dueCount].cost) { dueCount += 1 }
     let jobs = queue.prefix(dueCount).map(\.work)

@@ -64,7 +64,8 @@ struct ContributionRequest: Request {
 
   /// Returns a ballot's scores in the order of its candidates.
   func ballot(candidates count: Int) throws(APIProblem) -> [UInt8] {
-    let (json, labels) = (JSONValue(parsing: scores ?? ""), (0..<count).map(TaskContent.label))
+    let json = JSONValue(parsing: scores ?? "")
+    let labels = (0..<count).map(TaskContent.label)
     let values = labels.compactMap { json?[$0]?.fixedPoint(scale: 0).flatMap(UInt8.init(exactly:)) }
     guard json?.object?.count == count, values.count(where: { $0 <= PanelLimits.scoreMax }) == count
     else {

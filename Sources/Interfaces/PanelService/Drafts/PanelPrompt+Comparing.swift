@@ -32,7 +32,8 @@ extension PanelPrompt {
   /// Returns the part of structured output or tool arguments that is compared.
   func decision(in data: JSONValue, _ schema: SchemaCheck) -> JSONValue {
     guard comparesDecisions else { return data.normalized }
-    var (first, second) = (schema, schema)
+    var first = schema
+    var second = schema
     if let pointers = json["swarm"]?["compare"]?.array?.compactMap(\.string) {
       let complete = first.decision(in: data, schema.root, omitsReasons: false)
       let fields = Set(pointers).compactMap { pointer in
@@ -71,7 +72,8 @@ extension PanelPrompt {
     }
     if form.kind == .short { return (value, key(ofShort: value)) }
     // The canonical text of a number lacks its unit, which only its key has.
-    let (text, key) = (form.text(of: value), form.key(of: value))
+    let text = form.text(of: value)
+    let key = form.key(of: value)
     return (
       value,
       (form.kind.isNumber || form.readsWholeAnswer) && key != form.key(of: text)
@@ -85,7 +87,8 @@ extension PanelPrompt {
     guard comparesDecisions, form == nil else {
       return try read(value: shortAnswer(inProse: truth.trimmed) ?? truth).canonical
     }
-    let (call, parsed) = (draft["toolCalls"]?.array?.first, JSONValue(parsing: truth))
+    let call = draft["toolCalls"]?.array?.first
+    let parsed = JSONValue(parsing: truth)
     let calls = parsed.map { $0.array ?? [$0] } ?? []
     if !calls.isEmpty,
       calls.allSatisfy({ named in

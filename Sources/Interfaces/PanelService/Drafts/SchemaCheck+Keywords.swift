@@ -8,8 +8,10 @@ extension SchemaCheck {
     let day = #"((0[1-9]|1[0-2])-(0[1-9]|1\d|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31)"#
     let date = #"(\d{4}-\#(day)|\#(leapYear)-02-29)"#
     let time = #"([01]\d|2[0-3]):[0-5]\d:([0-5]\d|60)(\.\d+)?([Zz]|[+-]\d\d:[0-5]\d)"#
-    let (label, hex) = ("[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?", "[0-9A-Fa-f]")
-    let (octet, group) = (#"(25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)"#, hex + "{1,4}")
+    let label = "[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?"
+    let hex = "[0-9A-Fa-f]"
+    let octet = #"(25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)"#
+    let group = hex + "{1,4}"
     let ipv4 = #"(\#(octet)\.){3}\#(octet)"#
     return [
       "date": date, "time": time, "date-time": date + "[Tt]" + time, "ipv4": ipv4,
@@ -24,7 +26,8 @@ extension SchemaCheck {
   mutating func satisfies(
     _ value: JSONValue, _ keyword: JSONMember, in schema: JSONValue, depth: Int
   ) -> Bool {
-    let (rule, options) = (keyword.value, keyword.value.array ?? [])
+    let rule = keyword.value
+    let options = keyword.value.array ?? []
     switch keyword.key {
     case "const": return normalized(value) == normalized(rule)
     case "enum":

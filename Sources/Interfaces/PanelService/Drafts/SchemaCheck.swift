@@ -22,7 +22,8 @@ struct SchemaCheck {
   private(set) var obstacle: String?
 
   init(_ schema: JSONValue?, isStrict: Bool = false) {
-    (root, self.isStrict) = (schema ?? ["type": "object"], isStrict)
+    root = schema ?? ["type": "object"]
+    self.isStrict = isStrict
   }
 
   /// Returns the first violation.
@@ -158,10 +159,10 @@ struct SchemaCheck {
     where field(key.string ?? "", of: .object(fields)) == nil {
       return budget < 0 ? nil : " lacks \(key.compactText.prefix(80))"
     }
-    let (properties, patterned, others, names) = (
-      schema["properties"], schema["patternProperties"]?.object ?? [],
-      schema["additionalProperties"], schema["propertyNames"]
-    )
+    let properties = schema["properties"]
+    let patterned = schema["patternProperties"]?.object ?? []
+    let others = schema["additionalProperties"]
+    let names = schema["propertyNames"]
     for member in fields where budget >= 0 {
       let rules =
         [field(member.key, of: properties)].compactMap(\.self)

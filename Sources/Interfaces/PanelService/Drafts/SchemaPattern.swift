@@ -42,7 +42,8 @@ final class SchemaPattern {
 
   /// Searches a string. The result is meaningless if the budget becomes negative.
   func isFound(in string: String, budget: inout Int) -> Bool {
-    (text, self.budget) = (Array(string.unicodeScalars), budget)
+    text = Array(string.unicodeScalars)
+    self.budget = budget
     defer { budget = self.budget }
     return !ends(of: root, from: Array(0...text.count)).isEmpty
   }
@@ -66,7 +67,9 @@ final class SchemaPattern {
     case .alternatives(let sequences):
       return Array(Set(sequences.flatMap { $0.reduce(starts) { ends(of: $1, from: $0) } }))
     case .repetition(let body, let counts):
-      var (reached, positions, count) = (Set<Int>(), starts, 0)
+      var reached = Set<Int>()
+      var positions = starts
+      var count = 0
       while !positions.isEmpty {
         if count >= counts.lowerBound {
           positions = positions.filter { reached.insert($0).inserted }
@@ -162,7 +165,8 @@ final class SchemaPattern {
       return "*+?".contains(source.first ?? "*")
         ? nil : parseItem().map { .character([$0], isNegated: false) }
     }
-    var (items, isNegated): ([Item], Bool) = ([], accept("^"))
+    var items: [Item] = []
+    let isNegated = accept("^")
     while !accept("]") {
       guard let first = parseItem() else { return nil }
       items.append(first)

@@ -17,14 +17,16 @@ package struct CredentialState: Hashable, Sendable {
   package init(of agent: AgentID, at backend: any AccessBackend) {
     let replacement = backend.keyReplacement(of: agent)
     sessionsEnd = backend.sessionsEnd(of: agent)
-    (generation, keyDigest) = (replacement?.generation ?? 0, replacement?.tokenDigest)
+    generation = replacement?.generation ?? 0
+    keyDigest = replacement?.tokenDigest
   }
 
   /// Adds a later report, which may come from a lagging host.
   package mutating func merge(_ other: CredentialState) {
     sessionsEnd = max(sessionsEnd, other.sessionsEnd)
     if other.generation >= generation {
-      (generation, keyDigest) = (other.generation, other.keyDigest)
+      generation = other.generation
+      keyDigest = other.keyDigest
     }
   }
 

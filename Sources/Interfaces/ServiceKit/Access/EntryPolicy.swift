@@ -15,7 +15,8 @@ package struct EntryPolicy: Sendable {
   package var forcedSettings: Set<ControlSetting>
 
   package init(readOnlyNode: NodeID? = nil, forcedSettings: Set<ControlSetting> = []) {
-    (self.readOnlyNode, self.forcedSettings) = (readOnlyNode, forcedSettings)
+    self.readOnlyNode = readOnlyNode
+    self.forcedSettings = forcedSettings
   }
 
   /// Reads the values of all instances of the header.

@@ -159,7 +159,8 @@ package struct DateText {
     }
     let parts =
       digits.count == 4 ? DateText.pairs(digits) : [digits, consumeDigits(after: ":") ?? "0"]
-    let (hours, minutes) = (Int(parts[0]) ?? .max, Int(parts[1]) ?? .max)
+    let hours = Int(parts[0]) ?? .max
+    let minutes = Int(parts[1]) ?? .max
     offsetMinutes = hours < 24 && minutes < 60 ? (isAhead ? 1 : -1) * (hours * 60 + minutes) : .max
   }
 
@@ -182,7 +183,8 @@ package struct DateText {
   /// Returns the year, followed by the month and day if they are given.
   private mutating func date() -> [Int]? {
     if numbers.count == 1, [8, 14].contains(numbers[0].count), month == nil {
-      let (digits, pairs) = (numbers[0], DateText.pairs(numbers[0]))
+      let digits = numbers[0]
+      let pairs = DateText.pairs(numbers[0])
       guard pairs.count == 4 || scanClock(Array(pairs[4...])) else { return nil }
       numbers = [digits.prefix(4), pairs[2], pairs[3]]
     }

@@ -126,12 +126,19 @@ package final class Endpoint<Handler>: @unchecked Sendable {
     problems: [ProblemKind],
     run: @escaping (Handler, FieldValues) throws(APIProblem) -> Deferred<Output>
   ) {
-    (self.name, self.binding, self.summary, self.access) = (name, binding, summary, access)
+    self.name = name
+    self.binding = binding
+    self.summary = summary
+    self.access = access
     self.policy = policy
-    (self.kind, self.query, self.body, self.result) = (kind, query, body, result)
-    (self.isSecret, self.acceptsIdempotencyKey, self.problems, self.run) = (
-      isSecret, acceptsIdempotencyKey, problems, run
-    )
+    self.kind = kind
+    self.query = query
+    self.body = body
+    self.result = result
+    self.isSecret = isSecret
+    self.acceptsIdempotencyKey = acceptsIdempotencyKey
+    self.problems = problems
+    self.run = run
   }
 }
 

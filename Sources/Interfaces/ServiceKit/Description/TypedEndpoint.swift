@@ -12,7 +12,8 @@ package struct TypedEndpoint<Handler, Input: Request, Result: Response>: @unchec
   private let function: Function
 
   package init(_ function: @escaping Function, declare: (@escaping Function) -> Endpoint<Handler>) {
-    (self.function, erased) = (function, declare(function))
+    self.function = function
+    erased = declare(function)
     precondition(erased.policy.adjust == nil, "the policy of \(erased.name) needs untyped fields")
   }
 

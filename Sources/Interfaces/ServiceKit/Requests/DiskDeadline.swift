@@ -15,7 +15,9 @@ package struct DiskDeadline {
   private let isWrite: Bool
 
   package init(_ call: RequestContext, isWrite: Bool, on backend: any ClockBackend) {
-    (self.backend, deadline, self.isWrite) = (backend, call.deadline, isWrite)
+    self.backend = backend
+    deadline = call.deadline
+    self.isWrite = isWrite
     stallMin = .milliseconds(UInt64(max(call.options.timeoutMilliseconds / 2, 500)))
   }
 

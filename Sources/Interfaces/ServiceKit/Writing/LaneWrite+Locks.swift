@@ -24,7 +24,9 @@ extension LaneHandler {
     _ work: @escaping (Self) throws(APIProblem) -> Deferred<Value>
   ) throws(APIProblem) -> Deferred<Value> {
     guard !objects.isEmpty else { return try work(self) }
-    let (locks, writer, backend) = (context.locks ?? HeldObjects(), writer, writer.backend)
+    let locks = context.locks ?? HeldObjects()
+    let writer = writer
+    let backend = writer.backend
     let needed = Set(objects).subtracting(locks.objects)
     var call = self
     call.context.locks = locks

@@ -7,7 +7,8 @@ package final class WriteTiming {
   private var text = ""
 
   package init(since start: Instant) {
-    (self.start, last) = (start, start)
+    self.start = start
+    last = start
     text.reserveCapacity(96)
   }
 

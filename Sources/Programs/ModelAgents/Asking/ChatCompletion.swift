@@ -79,7 +79,8 @@ struct ChatCompletion {
   /// Some servers count thinking only in the total, or cached input only beside the prompt.
   private static func tokens(in usage: JSONValue?) -> (input: Int?, output: Int?) {
     let count = { (value: JSONValue?) in Int(min(max(value?.integer ?? 0, 0), 10_000_000)) }
-    let (prompt, completion) = (count(usage?["prompt_tokens"]), count(usage?["completion_tokens"]))
+    let prompt = count(usage?["prompt_tokens"])
+    let completion = count(usage?["completion_tokens"])
     let cached = count(
       usage?["prompt_tokens_details"]?["cached_tokens"] ?? usage?["cache_read_input_tokens"])
     let reasoning = count(
@@ -110,7 +111,8 @@ enum ServerMessage {
   static func text(_ body: [UInt8], redacting secret: String?) -> String {
     // A body that is not JSON is shown verbatim.
     let json = (try? JSONValue.parse(body)).map { $0.array?.first ?? $0 }
-    let (error, detail) = (json?["error"], json?["detail"]?.array?.first)
+    let error = json?["error"]
+    let detail = json?["detail"]?.array?.first
     // OpenRouter wraps the provider's own response.
     if let raw = error?["metadata"]?.nonNull("raw") {
       return "\(line(error?["message"]?.string ?? "", redacting: secret)): "

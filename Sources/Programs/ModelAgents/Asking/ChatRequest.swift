@@ -53,12 +53,17 @@ package struct ChatRequest: Sendable {
   /// Whether a server that reports so many input tokens has dropped a part of the prompt. A word
   /// is at least one token. No context is as small as the counts that a prompt cache can cause.
   func isCutOff(at tokens: Int) -> Bool {
-    var (words, nonASCII, bytes, isInWord) = (0, 0, 0, false)
+    var words = 0
+    var nonASCII = 0
+    var bytes = 0
+    var isInWord = false
     for part in messages.flatMap({ $0["content"]?.parts ?? [] }) {
       for byte in (part["text"]?.string ?? "").utf8 {
         let isLetter = (0x61...0x7A).contains(byte | 0x20) || (0x30...0x39).contains(byte)
         if isLetter, !isInWord { words += 1 }
-        (nonASCII, bytes, isInWord) = (nonASCII + Int(byte >> 7), bytes + 1, isLetter)
+        nonASCII += Int(byte >> 7)
+        bytes += 1
+        isInWord = isLetter
       }
     }
     return tokens >= 500 && 4 * tokens < 3 * min(words + nonASCII / 12, bytes / 5)

@@ -15,7 +15,8 @@ package final class ModelBudget: Sendable {
     package var tokens: Int?
 
     package init(requests: Int? = nil, tokens: Int? = nil) {
-      (self.requests, self.tokens) = (requests, tokens)
+      self.requests = requests
+      self.tokens = tokens
     }
   }
 
@@ -46,7 +47,8 @@ package final class ModelBudget: Sendable {
 
   /// Restores the usage from the file at `path`, and keeps that file up to date.
   package init(_ limits: Limits, path: String?) {
-    (self.limits, self.path) = (limits, path)
+    self.limits = limits
+    self.path = path
     let json = path.flatMap(Files.contents).flatMap {
       JSONValue(parsing: String(decoding: $0, as: UTF8.self))
     }

@@ -32,7 +32,8 @@ package final class ModelSession {
   private(set) var errorCode: String?
 
   package init(_ model: ChatModel, over connection: HTTPConnection, timeoutMilliseconds: Int) {
-    (self.model, self.connection) = (model, connection)
+    self.model = model
+    self.connection = connection
     deadline = SystemClock.milliseconds + timeoutMilliseconds
   }
 
@@ -174,9 +175,8 @@ package final class ModelSession {
   private func metered(
     _ request: ChatRequest, limit: Int?, _ send: (ChatRequest) throws(ModelFault) -> ChatCompletion
   ) throws(ModelFault) -> ChatCompletion {
-    let (input, start) = (
-      model.budget == nil ? 0 : request.estimatedTokens, SystemClock.milliseconds
-    )
+    let input = model.budget == nil ? 0 : request.estimatedTokens
+    let start = SystemClock.milliseconds
     let reservation = try model.budget?.reserve(
       input: input, output: limit ?? 0, mayWait: servesAskers,
       atMilliseconds: SystemClock.wallMilliseconds)

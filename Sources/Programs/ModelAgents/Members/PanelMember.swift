@@ -22,7 +22,9 @@ package final class PanelMember: RunnableAgent {
     _ settings: ModelAgent.Settings, of panel: String,
     report: @escaping @Sendable (ModelAgent.Event) -> Void
   ) {
-    (self.settings, self.panel, self.report) = (settings, panel, report)
+    self.settings = settings
+    self.panel = panel
+    self.report = report
     queue = TaskQueue(concurrency: settings.concurrency)
   }
 
@@ -82,7 +84,8 @@ package final class PanelMember: RunnableAgent {
     client.onFailover = settings.nodes.onFailover
     var memory = AgentMemory(settings.memory, client)
     var cursor: Int64 = 0
-    var (registration, isDisconnected) = (settings.registration, false)
+    var registration = settings.registration
+    var isDisconnected = false
     repeat {
       do {
         if let (id, isNew) = try registration.map(questionClient.register), isNew {
@@ -93,7 +96,8 @@ package final class PanelMember: RunnableAgent {
         let list = try client.get(
           "/v1/panels/\(panel)/tasks?after=\(cursor)&waitMilliseconds=\(wait)")
         if isDisconnected { report(.nodesRecovered) }
-        (cursor, isDisconnected) = (list["cursor"]?.integer ?? 0, false)
+        cursor = list["cursor"]?.integer ?? 0
+        isDisconnected = false
         queue.reconcile(with: list)
         if !queue.add(PanelJob.all(in: list, from: client.preferredIndex)) { client.failOver() }
         memory.learn(from: panel, report)
@@ -105,7 +109,8 @@ package final class PanelMember: RunnableAgent {
 
         if !isDisconnected { report(.nodesUnreachable("\(error)")) }
         // A restored cluster may be behind the cursor.
-        (cursor, isDisconnected) = (0, true)
+        cursor = 0
+        isDisconnected = true
         client.failOver()
         _ = isStopped.pause(milliseconds: min(settings.pollMilliseconds, 250))
       }

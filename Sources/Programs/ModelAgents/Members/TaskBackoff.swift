@@ -21,7 +21,8 @@ final class TaskBackoff {
   private var generator = Xoshiro256(seed: Entropy.seed())
 
   init(_ job: PanelJob, _ breaker: ModelBreaker) {
-    (self.job, self.breaker) = (job, breaker)
+    self.job = job
+    self.breaker = breaker
     end = job.deadline - min((job.deadline - SystemClock.milliseconds) / 10, 1_000)
   }
 
@@ -48,9 +49,8 @@ final class TaskBackoff {
   }
 
   private func wait(_ milliseconds: Int) -> Bool {
-    let (start, isLong) = (
-      SystemClock.milliseconds, waitedMilliseconds + milliseconds > Self.optionalMillisecondsMax
-    )
+    let start = SystemClock.milliseconds
+    let isLong = waitedMilliseconds + milliseconds > Self.optionalMillisecondsMax
     defer { waitedMilliseconds += SystemClock.milliseconds - start }
     return start + milliseconds < end
       && job.demand.wait(nanoseconds: UInt64(milliseconds) * 1_000_000) {

@@ -27,7 +27,10 @@ struct TaskWorker {
     _ settings: ModelAgent.Settings, _ queue: TaskQueue, _ isStopped: Monitor<Bool>,
     _ report: @escaping (ModelAgent.Event) -> Void
   ) {
-    (self.settings, self.isStopped, self.report, self.queue) = (settings, isStopped, report, queue)
+    self.settings = settings
+    self.isStopped = isStopped
+    self.report = report
+    self.queue = queue
     client = settings.nodes.client(timeoutMilliseconds: 8_000) { isStopped.value }
     connection = settings.model.connection { [currentJob] in
       isStopped.value || currentJob.value?.demand.value == .ended
@@ -39,7 +42,8 @@ struct TaskWorker {
     let backoff = TaskBackoff(job, settings.breaker)
     let session = ModelSession(
       settings.model, over: connection, timeoutMilliseconds: backoff.end - SystemClock.milliseconds)
-    (session.servesAskers, session.shouldRetry) = (true, backoff.wait(after:))
+    session.servesAskers = true
+    session.shouldRetry = backoff.wait(after:)
     do {
       if let fault = try schedule(job, session, backoff), job.demand.value != .ended {
         try pass(job, fault, session)
@@ -65,7 +69,8 @@ struct TaskWorker {
   private func schedule(_ job: PanelJob, _ session: ModelSession, _ backoff: TaskBackoff) throws
     -> ModelFault?
   {
-    let (start, breaker) = (SystemClock.milliseconds, settings.breaker)
+    let start = SystemClock.milliseconds
+    let breaker = settings.breaker
     guard !job.wasQueued || start + queue.latencyMilliseconds < backoff.end else {
       return Self.overloaded
     }
@@ -95,14 +100,17 @@ struct TaskWorker {
   }
 
   private func pass(_ job: PanelJob, _ fault: ModelFault, _ session: ModelSession) throws {
-    var (logged, kind, content): (ModelFault, JSONValue, String?) = (fault, "failed", nil)
+    var logged = fault
+    var kind: JSONValue = "failed"
+    var content: String?
     // The reason for an unusable reply can quote it, and logs are not encrypted.
     switch fault {
     case .overBudget: kind = "budget"
     case .unreadable where fault == .noAnswer: kind = "abstained"
     case .unreadable where fault != .truncated: logged = .unreadable("the reply was unusable")
     case .incomplete(let cause, _, let text):
-      (logged, content) = (cause == .refused ? .unreadable("the model refused") : fault, text)
+      logged = cause == .refused ? .unreadable("the model refused") : fault
+      content = text
     case .unreadable, .refused, .malformed, .transport: break
     }
     report(.failed(question: job.consultation, logged))

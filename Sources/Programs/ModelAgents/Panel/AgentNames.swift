@@ -15,7 +15,8 @@ package struct AgentNames {
     // Reserve space for a numeric suffix.
     let charactersMax = OperationLimits.name.upperBound - 3
     let base = preferredName ?? AgentNames.shortened(model, charactersMax)
-    var (name, number) = (base, 1)
+    var name = base
+    var number = 1
     while !usedNames.insert(AgentNames.file(name)).inserted {
       number += 1
       name = "\(AgentNames.prefix(base, charactersMax)) \(number)"

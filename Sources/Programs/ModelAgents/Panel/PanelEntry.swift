@@ -65,7 +65,8 @@ package struct PanelEntry: Sendable {
     if let text = try fields.optionalText("url") {
       address = ChatAddress(text)
       if address == nil { throw fields.refusal("url", text, ChatAddress.expectation) }
-      (key, keyHeader) = (.standard, nil)
+      key = .standard
+      keyHeader = nil
     }
     model = try fields.optionalText("model") ?? model
     count = try fields.optionalInteger("count", in: 1...PanelEntry.agentsMax) ?? count

@@ -41,7 +41,8 @@ package struct PanelFile: Sendable {
     let agents = try fields.objects("agents", count: 1...PanelEntry.agentsMax)
     try fields.expectNoMore()
     entries = try agents.map { agent in
-      var (fields, entry) = (agent, baseEntry)
+      var fields = agent
+      var entry = baseEntry
       try entry.parse(&fields)
       try fields.expectNoMore()
       return entry

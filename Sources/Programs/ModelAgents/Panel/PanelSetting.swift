@@ -60,7 +60,9 @@ package struct PanelSetting: Sendable {
   package let option: Option
 
   private init(_ key: String, _ kind: Kind, _ option: Option) {
-    (self.key, self.kind, self.option) = (key, kind, option)
+    self.key = key
+    self.kind = kind
+    self.option = option
   }
 
   /// Returns the fields that a command line sets, and otherwise those of `defaults`.

@@ -29,7 +29,8 @@ struct AgentMemory {
   private var isFailing = false
 
   init(_ settings: MemorySettings?, _ client: APIClient) {
-    (self.settings, self.client) = (settings, client)
+    self.settings = settings
+    self.client = client
   }
 
   /// Returns the part of a system prompt that quotes the memories on a question.

@@ -66,7 +66,8 @@ package struct CircuitBreaker: Sendable {
   /// Records a reply from the server.
   package mutating func succeeded() {
     state = .closed(failures: 0)
-    (openings, forbiddenCount) = (0, 0)
+    openings = 0
+    forbiddenCount = 0
   }
 
   /// Records a failed request.

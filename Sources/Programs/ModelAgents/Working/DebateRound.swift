@@ -51,7 +51,8 @@ struct DebateRound: Hashable, Sendable {
       positions.filter { answerKeys.insert(question.key(of: $0.answer)).inserted }.prefix(
         Self.labels.count))
     guard !rivals.isEmpty else { return nil }
-    (self.number, self.ownAnswer) = (number, ownAnswer)
+    self.number = number
+    self.ownAnswer = ownAnswer
   }
 
   func request(_ question: AskedQuestion) -> ChatRequest {
