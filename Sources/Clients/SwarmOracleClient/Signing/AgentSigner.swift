@@ -83,16 +83,14 @@ package final class AgentSigner: Sendable {
   }
 
   /// Returns the statement to send for a slot that stays open for at most `days`.
-  func claim(_ slot: String, for statement: JSONValue, days: UInt64) throws -> JSONValue {
+  func claim(_ slot: StatementSlot, for statement: JSONValue, days: UInt64) throws -> JSONValue {
     guard let directory = state.withLock({ $0.journal }) else {
       let digest = JSONValue.string(SHA256.hash(statement.compact).hexadecimal)
-      guard remember(digest, as: slot) == digest else {
+      guard remember(digest, as: slot.name) == digest else {
         throw APIRefusal(
-          status: 409,
-          kind: slot.hasPrefix("answer")
-            ? "already-answered"
-            : slot.hasPrefix("truth") ? "already-resolved" : "already-submitted",
-          detail: "this key has already signed a different statement for \(slot); repeat that one")
+          status: 409, kind: slot.conflictKind,
+          detail: "this key has already signed a different statement for \(slot.name); "
+            + "repeat that one")
       }
       return statement
     }
@@ -111,14 +109,16 @@ package final class AgentSigner: Sendable {
   }
 
   /// Deletes the saved statement of a slot that the ledger has provably filled.
-  func release(_ slot: String) throws {
+  func release(_ slot: StatementSlot) throws {
     if let directory = state.withLock({ $0.journal }) {
       try Files.removeIfPresent("\(directory)/\(fileName(of: slot))")
     }
   }
 
-  /// A restored swarm needs new signatures.
-  private func fileName(of slot: String) -> String { "\(key.genesis.chain.digest.short)-\(slot)" }
+  /// The name includes the chain, because a restored swarm needs new signatures.
+  private func fileName(of slot: StatementSlot) -> String {
+    "\(key.genesis.chain.digest.short)-\(slot.name)"
+  }
 
   private func sweep(_ directory: String, at now: UInt64) throws {
     guard state.withLock({ $0.sweepMilliseconds <= now }) else { return }

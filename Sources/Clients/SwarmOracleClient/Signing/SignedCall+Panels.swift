@@ -122,12 +122,12 @@ extension SignedCall {
         status: 409, kind: "question-closed", detail: "the consultation's texts cannot be read")
     }
     let value = body.prose("value")
-    let slot = "truth-\(id)"
+    let slot = StatementSlot.consultationTruth(id)
     let drafts = ([record.winner].compactMap(\.self) + record.drafts).compactMap {
       texts[$0.text]?.json
     }
     let compared = try signer.rules.key(ofTruth: value, for: prompt.json, among: drafts)
-    let text = text(["value": .string(value), "comparedAs": .string(compared)], slot)
+    let text = text(["value": .string(value), "comparedAs": .string(compared)], slot.name)
     var truth = ConsultationResolution()
     truth.resolver = try author
     truth.value = prompt.value(of: compared)
@@ -170,8 +170,8 @@ extension SignedCall {
     json = json.merging([
       "reasoning": body.nonNull("reasoning"), "critique": body.nonNull("critique"),
     ])
-    let slot = "step-\(id)-\(result.step)"
-    let text = json == [:] ? nil : text(json, slot)
+    let slot = StatementSlot.contribution(id, step: result.step)
+    let text = json == [:] ? nil : text(json, slot.name)
     result.text = text?.reference ?? TextReference()
     if !needsKeys, !result.text.isLarge { result.keys = nil }
     return try write([

@@ -100,7 +100,9 @@ extension SignedCall {
   func act(_ action: String, on name: String) throws -> JSONValue? {
     switch action {
     case "answers": return try write([answer(body, to: name)])
-    case "critiques", "revisions", "votes": return try debate(action, on: name.identifier())
+    case "critiques": return try debate(.critique, on: name.identifier())
+    case "revisions": return try debate(.revision, on: name.identifier())
+    case "votes": return try debate(.vote, on: name.identifier())
     case "close":
       let isAdmin = try SwarmGenesis.nonce(admin: author) == signer.key.genesis.nonce
       return try write([
@@ -117,7 +119,8 @@ extension SignedCall {
         question: posting.question, resolver: author, form: posting.form,
         value: posting.choice(body.prose("value")),
         aliases: body.texts("aliases").map(posting.choice))
-      return try write([Statement(operation: .resolve(truth), slot: "truth-\(posting.question)")])
+      let slot = StatementSlot.questionTruth(posting.question)
+      return try write([Statement(operation: .resolve(truth), slot: slot)])
     default: return nil
     }
   }
@@ -132,8 +135,8 @@ extension SignedCall {
   private func answer(_ fields: JSONValue, to name: String) throws -> Statement {
     let question = try question(name.identifier()).posting
     let posting = try posting(fields, to: question)
-    let slot = "answer-\(question.question)"
-    let salt = AnswerSalt(truncating: signer.key.secret(slot))
+    let slot = StatementSlot.answer(question.question)
+    let salt = AnswerSalt(truncating: signer.key.secret(slot.name))
     return Statement(
       operation: question.terms?.mode == .bft
         ? .reveal(AnswerReveal(posting, salt: salt)) : .answer(posting), slot: slot)
@@ -161,27 +164,30 @@ extension SignedCall {
       stakeMillionths: fields.number("stake", scale: 6) ?? 0)
   }
 
-  private func debate(_ action: String, on id: QuestionID) throws -> JSONValue {
+  private func debate(_ kind: DebateMessageKind, on id: QuestionID) throws -> JSONValue {
     let (question, view) = try question(id)
     let round: UInt8 = try body.number("round") ?? max(view.number("round") ?? 1, 1)
     let message: DebateMessage
-    var slot = "\(action)-\(id)-\(round)"
-    if action == "revisions" {
+    let slot: StatementSlot
+    switch kind {
+    case .revision:
       message = DebateMessage(revising: try posting(body, to: question), round: round)
-    } else if action == "critiques" {
+      slot = .revision(id, round: round)
+    case .critique:
       guard body.prose("text").utf8.count >= OperationLimits.critique.lowerBound else {
         throw APIRefusal(invalid: "text must have at least 10 bytes")
       }
       message = try DebateMessage(
         criticizing: body.prose("answerOf").identifier(), to: id, by: author, round: round,
         text: body.prose("text", minimum: OperationLimits.critique.lowerBound))
-      slot += "-\(message.answerOf)"
-    } else {
+      slot = .critique(id, round: round, answerOf: message.answerOf)
+    case .vote:
       let target: AgentID = try body.prose("answerOf").identifier()
       message = try DebateMessage(
         votingFor: target,
         withKey: failingOver { try latestAnswer(of: target, to: id, upTo: round) }, to: id,
         by: author, round: round, reasoning: body.prose("reasoning"))
+      slot = .vote(id, round: round)
     }
     return try write(
       [Statement(operation: .debate(message), slot: slot)], body.merging(["round": .number(round)]))

@@ -18,8 +18,8 @@ struct SignedCall {
     let operation: SwarmOperation
     var context: [UInt8] = []
     var text: PrivateText?
-    /// The name of the write-once slot that it fills.
-    var slot: String?
+    /// The write-once slot that it fills.
+    var slot: StatementSlot?
   }
 
   /// The ledger's tables that clients read.
