@@ -229,7 +229,7 @@ package final class APIClient {
     {
       return reply
     }
-    guard body?["apiKey"]?.string.map(AgentKey.isKey) != true else {
+    if let credential = body?["apiKey"]?.string, AgentKey.isKey(credential) {
       throw APIRefusal(
         status: 403, kind: "signature-required",
         detail: "only the admin's key file can register a signing key")

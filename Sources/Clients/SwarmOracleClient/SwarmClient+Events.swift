@@ -19,14 +19,15 @@ extension SwarmClient {
     let path = "/v1/events?rooms=" + Coding.escaped(rooms.joined(separator: ","))
     return try subscribe(path, after: cursor, isCancelled: isCancelled) { frame, cursor in
       var data = frame.data
-      if client.agentKey != nil, case let event = try JSONValue.parse(data),
-        frame.type == "question:new" || event["posted"] != nil
-      {
-        let posted = event["posted"] ?? .null
-        data =
-          event.merging([
-            "posted": try SignedCall.verified(question: posted), "question": posted["id"],
-          ]).compact
+      if client.agentKey != nil {
+        let event = try JSONValue.parse(data)
+        if frame.type == "question:new" || event["posted"] != nil {
+          let posted = event["posted"] ?? .null
+          data =
+            event.merging([
+              "posted": try SignedCall.verified(question: posted), "question": posted["id"],
+            ]).compact
+        }
       }
       return try body(SwarmEvent(type: frame.type, json: data, cursor: cursor))
     }

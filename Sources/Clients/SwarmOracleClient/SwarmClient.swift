@@ -64,9 +64,11 @@ public final class SwarmClient {
     self.timeoutMilliseconds = timeoutMilliseconds
     let key = (signingKey ?? (token == nil ? ClientEnvironment().signingKeyPath : nil)).map(
       AgentKey.text(at:))
+    // An empty token overrides the environment's.
+    let bearerToken = token == "" ? nil : (token ?? ClientEnvironment().token)
     client = APIClient(
       endpoints: nodes.map { APIClient.address($0, swarm: swarm ?? ClientEnvironment().swarm) },
-      token: key ?? (token == "" ? nil : token ?? ClientEnvironment().token),
+      token: key ?? bearerToken,
       retryPolicy: .standard(milliseconds: timeoutMilliseconds), positions: NullPositionStore()
     ).followingFailoverRule(prefersQuorum: ClientEnvironment().prefersQuorum)
   }
@@ -186,9 +188,9 @@ public final class SwarmClient {
     if isLease, let ttl = reply["ttlMilliseconds"]?.integer {
       leaseMilliseconds = min(leaseMilliseconds ?? .max, Int(ttl))
     }
-    if client.agentKey != nil, !allowsInconclusive, reply["conclusive"]?.bool == false,
-      reply["winner"] ?? reply["answer"] != nil, method != "PUT"
-    {
+    let hasWinner = reply["winner"] != nil || reply["answer"] != nil
+    let isConclusive = reply["conclusive"]?.bool ?? true
+    if client.agentKey != nil, !allowsInconclusive, hasWinner, !isConclusive, method != "PUT" {
       throw Inconclusive(json: reply.compact)
     }
     return try decode(reply)

@@ -37,19 +37,19 @@ package struct AgentKey: Hashable, Sendable {
 
   /// Parses a key file.
   package init(text: String) throws(VerificationFailure) {
+    let unusable = VerificationFailure(
+      "the key file is missing, damaged, or not for a signed swarm")
     guard let json = JSONValue(parsing: text.trimmingPrefix("\u{FEFF}")),
       json["format"]?.string == Self.format,
       let token = json["token"]?.string, token.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }),
-      // The one error below covers all damage.
+      // One error covers all damage.
       let genesis = try? SwarmGenesis(
         decoding: json["genesis"]?.string.flatMap(Hexadecimal.bytes) ?? []),
       genesis.isSigned, json["chain"]?.string == genesis.chain.digest.hexadecimal,
-      json["swarm"]?.string == genesis.name,
-      case let seed = json["seed"]?.string.flatMap({ Digest(hexadecimal: $0) }),
-      seed != nil || json.nonNull("seed") == nil
-    else {
-      throw VerificationFailure("the key file is missing, damaged, or not for a signed swarm")
-    }
+      json["swarm"]?.string == genesis.name
+    else { throw unusable }
+    let seed = json["seed"]?.string.flatMap { Digest(hexadecimal: $0) }
+    guard seed != nil || json.nonNull("seed") == nil else { throw unusable }
     self.init(genesis, token: token, seed: seed)
   }
 

@@ -46,7 +46,8 @@ package final class AgentSigner: Sendable {
 
   func record(_ proven: ProvenState) {
     state.withLock {
-      if $0.validators?.height ?? 0 < proven.height {
+      let knownHeight = $0.validators?.height ?? 0
+      if proven.height > knownHeight {
         $0.validators = (proven.height, proven.validators)
       }
     }
@@ -65,7 +66,10 @@ package final class AgentSigner: Sendable {
   func remember(_ value: JSONValue, as name: String) -> JSONValue {
     state.withLock {
       if let first = $0.recent[name] ?? $0.older[name] { return first }
-      if $0.recent.count == Self.entriesMax { $0.older = exchange(&$0.recent, with: [:]) }
+      if $0.recent.count == Self.entriesMax {
+        $0.older = $0.recent
+        $0.recent = [:]
+      }
       $0.recent[name] = value
       return value
     }
@@ -75,8 +79,8 @@ package final class AgentSigner: Sendable {
   func time(of request: String) -> UInt64 {
     let now = state.withLock {
       let wall = SystemClock.wallMilliseconds
-      // A clock that was far ahead has been corrected.
-      $0.milliseconds = $0.milliseconds > wall + 60_000 ? wall : max($0.milliseconds + 1, wall)
+      let wasClockSetBack = $0.milliseconds > wall + 60_000
+      $0.milliseconds = wasClockSetBack ? wall : max($0.milliseconds + 1, wall)
       return $0.milliseconds
     }
     return UInt64(remember(.number(now), as: "time " + request).integer ?? 0)
@@ -120,13 +124,15 @@ package final class AgentSigner: Sendable {
     "\(key.genesis.chain.digest.short)-\(slot.name)"
   }
 
+  /// Deletes expired statements, at most once an hour.
   private func sweep(_ directory: String, at now: UInt64) throws {
     guard state.withLock({ $0.sweepMilliseconds <= now }) else { return }
     state.withLock { $0.sweepMilliseconds = now + 3_600_000 }
     for path in Files.namesIfReadable(in: directory).map({ "\(directory)/\($0)" }) {
       // A file that cannot be read stays, and keeps its slot closed.
       let entry = try? JSONValue.parse(Files.contents(of: path) ?? [], limits: .document)
-      if entry?["expires"]?.integer ?? .max < now { try Files.removeIfPresent(path) }
+      guard let expiry = entry?["expires"]?.integer, expiry < now else { continue }
+      try Files.removeIfPresent(path)
     }
   }
 }

@@ -14,6 +14,9 @@ extension JSONValue {
       ? "" : text + String(repeating: " ", count: max(0, minimum - text.unicodeScalars.count))
   }
 
+  /// Returns whether a field is `true`.
+  func flag(_ name: String) -> Bool { self[name]?.bool ?? false }
+
   func texts(_ name: String) -> [String] {
     self[name]?.array?.compactMap(\.string?.withoutPadding) ?? []
   }

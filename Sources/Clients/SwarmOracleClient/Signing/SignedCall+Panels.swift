@@ -35,9 +35,8 @@ extension SignedCall {
         }
     }
     var next = Int64(signer.time(of: key))
-    if case .integer(let last)? = try failingOver({ try row(.signer, .bytes(panel.owner.bytes)) })?[
-      4]
-    {
+    let ownerRow = try failingOver { try row(.signer, .bytes(panel.owner.bytes)) }
+    if case .integer(let last)? = ownerRow?[4] {
       next = max(next, min(last, .max - 1) + 1)
     }
     let serial = signer.remember(.integer(next), as: "serial " + key).integer ?? next
@@ -61,7 +60,7 @@ extension SignedCall {
     policy.options.graceSeconds = try body.number("graceSeconds") ?? defaults.options.graceSeconds
     policy.options.minConfidence =
       try body.number("minConfidence", scale: 6) ?? defaults.options.minConfidence
-    policy.options.asksEveryone = body["askEveryone"]?.bool == true
+    policy.options.asksEveryone = body.flag("askEveryone")
     policy.samplePercent = try body.number("samplePercent") ?? defaults.samplePercent
     policy.textSeconds = try body.number("textSeconds") ?? defaults.textSeconds
     policy.heartbeatNodes = try body.number("heartbeatNodes") ?? 0
@@ -94,7 +93,8 @@ extension SignedCall {
     let options = try policy(panel.policy ?? PanelPolicy()).options
     let hasSettings =
       panel.policy != nil || options != ConsultationOptions() || request.procedure.rule == .adaptive
-    if hasSettings || prompt.reference.isLarge || prompt.json["tools"]?.array?.isEmpty == false {
+    let tools = prompt.json["tools"]?.array ?? []
+    if hasSettings || prompt.reference.isLarge || !tools.isEmpty {
       request.options = options
     }
     request.fingerprint = KeyedHash(truncating: prompt.reference.digest)

@@ -9,7 +9,7 @@ internal import Records
 extension SignedCall {
   func register() throws -> JSONValue {
     let credential = body["apiKey"]?.string ?? "so_" + signer.key.secret("token " + key).hexadecimal
-    let isCustodial = body["custodial"]?.bool == true
+    let isCustodial = body.flag("custodial")
     var agent =
       try AgentKey.isKey(credential)
       ? AgentKey(text: credential)
@@ -29,8 +29,8 @@ extension SignedCall {
         names.contains($0.0)
       }.map(\.1))
     if capabilities.isEmpty, body["capabilities"] != [] { capabilities = [.ask, .answer] }
-    if body["readOnly"]?.bool == true { capabilities = .readOnly }
-    if body["exporter"]?.bool == true { capabilities = .exporter }
+    if body.flag("readOnly") { capabilities = .readOnly }
+    if body.flag("exporter") { capabilities = .exporter }
     let registration = AgentRegistration(
       agent: id, name: body.prose("name", minimum: OperationLimits.name.lowerBound),
       description: body.prose("description"),
@@ -83,7 +83,7 @@ extension SignedCall {
     terms.policy = try QuestionPolicy(
       closeAfterAnswers: body.number("closeAfterAnswers") ?? 0,
       forfeitMillionths: body.number("forfeit", scale: 6) ?? 0, boundsWeights: true)
-    terms.policy?.limitsNewcomers = body["limitNewcomers"]?.bool == true
+    terms.policy?.limitsNewcomers = body.flag("limitNewcomers")
     if terms.mode == .dpor,
       case .bytes(let ids)? = try failingOver({
         try row(.delegates, .integer(Int64(posting.category.rawValue)))
@@ -143,11 +143,12 @@ extension SignedCall {
   }
 
   private func posting(_ fields: JSONValue, to question: QuestionPosting) throws -> AnswerPosting {
-    let isPass = fields["pass"]?.bool == true
+    let isPass = fields.flag("pass")
     let minimum = OperationLimits.content.lowerBound
     var value = fields.prose("value")
     var content = fields.prose("content", minimum: minimum)
-    guard isPass == (value.isEmpty && content.isEmpty) else {
+    let isEmpty = value.isEmpty && content.isEmpty
+    guard isPass == isEmpty else {
       throw APIRefusal(invalid: "an answer has a value or content, and a pass has neither")
     }
     if value.isEmpty, content.withoutPadding.unicodeScalars.count < minimum {

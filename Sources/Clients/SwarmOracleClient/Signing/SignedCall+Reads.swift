@@ -43,9 +43,9 @@ extension SignedCall {
   }
 
   func outcome(of id: QuestionID) throws -> JSONValue {
-    do { return try read(path) { try verified(outcome: $0, id) } } catch let refusal as APIRefusal
-      where refusal.kind == "question-expired"
-    {
+    do {
+      return try read(path) { try verified(outcome: $0, id) }
+    } catch let refusal as APIRefusal where refusal.kind == "question-expired" {
       return try failingOver {
         try verified(outcome: ["question": .string(id.description), "settled": .bool(true)], id)
       }
@@ -53,10 +53,11 @@ extension SignedCall {
   }
 
   private func verified(outcome view: JSONValue, _ id: QuestionID) throws -> JSONValue {
-    guard view["settled"]?.bool == true else {
+    guard view.flag("settled") else {
       // This node may be withholding the verdict.
       client.failOver()
-      let phase = ["OPENING", "DEBATING"].first { $0 == view["phase"] } ?? "OPEN" as JSONValue
+      let debatePhases: [JSONValue] = ["OPENING", "DEBATING"]
+      let phase = debatePhases.first { $0 == view["phase"] } ?? "OPEN"
       return view.merging([
         "settled": .bool(false), "phase": phase, "winner": nil, "resolution": nil,
         "conclusive": nil, "verdict": nil,
@@ -93,13 +94,14 @@ extension SignedCall {
     guard receipt.draft != nil || view["answer"] == nil else {
       throw VerificationFailure("the receipt lacks the answer")
     }
-    if view["truth"] ?? view["correct"] != nil, case let (record, texts) = try transcript(of: id),
-      let truth = record.resolution
-    {
-      result = result.merging([
-        "truth": texts[truth.text]?.json["value"],
-        "correct": .bool(truth.value == record.winner?.value),
-      ])
+    if view["truth"] != nil || view["correct"] != nil {
+      let (record, texts) = try transcript(of: id)
+      if let truth = record.resolution {
+        result = result.merging([
+          "truth": texts[truth.text]?.json["value"],
+          "correct": .bool(truth.value == record.winner?.value),
+        ])
+      }
     }
     result = result.merging([
       "phase": .string(receipt.verdict.phase), "answer": receipt.draft.map(Self.draft),
@@ -127,9 +129,10 @@ extension SignedCall {
     try read("/v1/consultations/\(id)/steps/\(step)") { view in
       var texts = (view["texts"]?.array ?? []).compactMap(PrivateText.init)[...]
       let labels = (view["reviews"]?.array ?? []).map { $0.texts("labels") }
-      guard let phase = Consultation.Phase(rawValue: view["phase"]?.string ?? ""),
-        let prompt = texts.popFirst(),
-        case let own = view["own"] == nil ? nil : texts.popFirst(), texts.count >= labels.count
+      let prompt = texts.popFirst()
+      let own = view["own"] == nil ? nil : texts.popFirst()
+      guard let phase = Consultation.Phase(rawValue: view["phase"]?.string ?? ""), let prompt,
+        texts.count >= labels.count
       else { throw VerificationFailure("a task lacks its texts") }
       let candidates = texts.dropLast(labels.count)
       let reviews = Array(zip(texts.suffix(labels.count), labels))

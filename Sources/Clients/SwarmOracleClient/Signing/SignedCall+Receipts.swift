@@ -63,6 +63,7 @@ extension SignedCall {
 extension VerdictReceipt {
   /// Whether it shows what was asked, and for a panel's answer its text.
   var isWhole: Bool {
-    verdict.kind == .consultation ? draft != nil || verdict.answer.isEmpty : question != nil
+    guard verdict.kind == .consultation else { return question != nil }
+    return draft != nil || verdict.answer.isEmpty
   }
 }

@@ -20,13 +20,14 @@ struct SignedCall {
     var text: PrivateText?
     /// The write-once slot that it fills.
     var slot: StatementSlot?
+
+    var needsAdmin: Bool { if case .signed(nil, _) = operation.signingRule { true } else { false } }
   }
 
   /// The ledger's tables that clients read.
   enum Table: UInt16 {
-    case answer = 3, resolution = 4, questionState = 33, delegates = 48, debateWord = 68, panel =
-      136
-    case openConsultation = 137, panelOutcome = 138, signer = 148, verdict = 149
+    case answer = 3, resolution = 4, questionState = 33, delegates = 48, debateWord = 68
+    case panel = 136, openConsultation = 137, panelOutcome = 138, signer = 148, verdict = 149
 
     var name: String {
       "\(self)".map { $0.isUppercase ? "_" + $0.lowercased() : String($0) }.joined()
@@ -180,32 +181,27 @@ struct SignedCall {
       ])
     ])
     let query = path.drop { $0 != "?" }.dropFirst().split(separator: "&")
-    // The electorate must be what the admin believes it to be.
-    let isFinal =
-      signer.hasJournal
-      || !query.contains { $0 == "consistency=local" || $0 == "consistency=quorum" }
-      || statements.contains {
-        if case .signed(nil, _) = $0.operation.signingRule { true } else { false }
-      }
+    let asksForLess = query.contains { $0 == "consistency=local" || $0 == "consistency=quorum" }
+    // The admin's statements are always final: the electorate must be what it believes it to be.
+    let isFinal = signer.hasJournal || !asksForLess || statements.contains(where: \.needsAdmin)
+    let finalQuery = query.filter { !$0.hasPrefix("consistency=") } + ["consistency=final"]
     let target =
-      isFinal
-      ? path.prefix { $0 != "?" } + "?"
-        + (query.filter { !$0.hasPrefix("consistency=") } + ["consistency=final"]).joined(
-          separator: "&") : path
+      isFinal ? path.prefix { $0 != "?" } + "?" + finalQuery.joined(separator: "&") : path
     return try failingOver {
       let reply = try client.sendUnverified(
         method, target, request, key: key, retryPolicy: retryPolicy)
       for receipt in reply["receipts"]?.array ?? [] {
         _ = try verified(operationReceipt: receipt, receipt["operation"]?.string ?? "")
       }
-      let results = path.contains("/answers/batch") ? reply["results"]?.array ?? [] : []
-      for (index, entry) in signed.enumerated()
-      where isFinal && results.dropFirst(index).first?["status"] != "refused" {
+      guard isFinal else { return try finish(reply) }
+      let results = path.contains("/answers/batch") ? (reply["results"]?.array ?? []) : []
+      for (index, entry) in signed.enumerated() {
+        if index < results.count, results[index]["status"] == "refused" { continue }
         let envelope = try Envelope(decoding: entry["envelope"]?.string.flatMap(Base64.bytes) ?? [])
         guard try hasEffect(SwarmOperation(decoding: envelope.operation), envelope.context) else {
           throw VerificationFailure("the ledger does not show the write")
         }
-        try statements[index].slot.map(signer.release)
+        if let slot = statements[index].slot { try signer.release(slot) }
       }
       return try finish(reply)
     }
@@ -220,9 +216,9 @@ struct SignedCall {
       "text": statement.text.map { .string(String(decoding: $0.bytes, as: UTF8.self)) },
       "salt": .text(statement.text?.salt.description),
     ])
-    return try statement.slot.map {
-      try signer.claim($0, for: json, days: statement.operation.question == nil ? 2 : 400)
-    } ?? json
+    guard let slot = statement.slot else { return json }
+    let isAboutQuestion = statement.operation.question != nil
+    return try signer.claim(slot, for: json, days: isAboutQuestion ? 400 : 2)
   }
 
   private func hasEffect(_ operation: SwarmOperation, _ context: [UInt8]) throws -> Bool {
@@ -238,10 +234,11 @@ struct SignedCall {
       return key == .bytes(body.commitment.key.bytes) || key == .bytes(body.posting.key.bytes)
     case .resolve(let body):
       return try row(.resolution, question, author)?[2] == .bytes(body.key.bytes)
-    // It has no window left, or is settled.
     case .close:
-      return try row(.questionState, question).map { $0[4] == .integer(0) || $0[7] == .integer(1) }
-        ?? false
+      guard let state = try row(.questionState, question) else { return false }
+      let hasWindow = state[4] != .integer(0)
+      let isSettled = state[7] == .integer(1)
+      return !hasWindow || isSettled
     case .debate(let body):
       let target = body.kind == .critique ? .bytes(body.answerOf.bytes) : author
       return try row(
@@ -250,7 +247,8 @@ struct SignedCall {
     case .panel(.define(let body)): return try panel(body.name) == body
     case .panel(.consult(let body)): return try record(of: body.id.bytes) != nil
     case .panel(.contribute(let body)):
-      return try record(of: body.consultation.bytes)?.contributions.contains(body) == true
+      guard let record = try record(of: body.consultation.bytes) else { return false }
+      return record.contributions.contains(body)
     case .panel(.resolve(let body)): return try record(of: context)?.resolution?.value == body.value
     case .panel(.cancel(let body)): return try row(.verdict, .bytes(body.consultation.bytes)) != nil
     default: return false

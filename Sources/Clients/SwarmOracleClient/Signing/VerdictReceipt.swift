@@ -19,9 +19,8 @@ package struct VerdictReceipt {
   package init(_ receipt: JSONValue, _ trust: LedgerTrust) throws(LedgerProofError) {
     // A reader would mistake other fields for verified ones.
     guard receipt["format"]?.string == ProofFile.verdictFormat,
-      let texts = (receipt["texts"] ?? []).array,
-      receipt.object?.allSatisfy({ ["format", "proof", "statement", "texts"].contains($0.key) })
-        == true
+      let texts = (receipt["texts"] ?? []).array, let fields = receipt.object,
+      fields.allSatisfy({ ["format", "proof", "statement", "texts"].contains($0.key) })
     else { throw .format("a verdict's receipt has only format, proof, statement and texts") }
     let proof = try LedgerProof(json: receipt["proof"] ?? .null)
     state = try proof.verify(trust, tables: [FinalVerdict.schema])

@@ -47,9 +47,13 @@ package final class SignedStatements {
     for encoded in fields.envelopes {
       writer.metrics.envelopesVerified += 1
       let bytes = Base64.bytes(encoded) ?? []
-      let (envelope, operation) = try Result { () throws(SigningAuthority.Fault) in
-        try authority.open(bytes)
-      }.mapError { APIProblem(field: "signed.envelopes", rule: "invalid", $0.rawValue) }.get()
+      let envelope: Envelope
+      let operation: SwarmOperation
+      do throws(SigningAuthority.Fault) {
+        (envelope, operation) = try authority.open(bytes)
+      } catch {
+        throw APIProblem(field: "signed.envelopes", rule: "invalid", error.rawValue)
+      }
       if let fault = operation.validate() {
         // No node's ledger counts this statement, so its author may sign another for the same slot.
         let digest = SHA256.hash(authority.chain.digest.bytes + bytes, domain: "malformed")
@@ -57,7 +61,9 @@ package final class SignedStatements {
         throw APIProblem(field: "\(fault.field)", rule: "invalid", fault.description)
           .with("signature", Hexadecimal.text(signature.bytes))
       }
-      guard case .signed(caller.agent?.agent, _) = operation.signingRule else {
+      // The author is `nil` for the admin, whose token names no agent.
+      guard case .signed(let author, _) = operation.signingRule, author == caller.agent?.agent
+      else {
         throw APIProblem(.forbidden, "the token and the signature are of different agents")
       }
       if operations.isEmpty { context = envelope.context }
