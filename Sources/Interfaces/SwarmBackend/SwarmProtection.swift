@@ -49,9 +49,10 @@ package struct SwarmProtection: Sendable {
     let number = swarm?.number ?? 0
     let hosts = swarm?.hosts.map(\.node) ?? cluster.members
     func count(_ nodes: [NodeID], _ test: KeyPath<ProtectionReport.Replica, Bool>) -> Int {
-      nodes.count {
-        cluster.reachable.contains($0) && hosts.contains($0)
-          && cluster.reports[$0]?.replicas[number]?[keyPath: test] != false
+      nodes.count { node in
+        guard cluster.reachable.contains(node), hosts.contains(node) else { return false }
+        guard let replica = cluster.reports[node]?.replicas[number] else { return true }
+        return replica[keyPath: test]
       }
     }
     let replicas = hosts.compactMap { cluster.reports[$0]?.replicas[number] }
@@ -67,11 +68,12 @@ package struct SwarmProtection: Sendable {
       count($0, \.isServing) - $0.count / 2 - 1
     }
     let quorum = validators.count - (validators.count - 1) / 3
+    let ready = count(validators, \.canVote)
     tolerances = [
       Tolerance("local", spare: count(hosts, \.isServing) - 1, intended: intendedHosts - 1),
       Tolerance("quorum", spare: majorities.min() ?? -1, intended: (size - 1) / 2),
       Tolerance(
-        "final", spare: count(validators, \.canVote) - quorum,
+        "final", spare: ready - quorum,
         intended: (max(size, validators.count) - 1) / 3),
       Tolerance(
         "ordered", spare: voters.count(where: cluster.reachable.contains) - voters.count / 2 - 1,
@@ -86,7 +88,7 @@ package struct SwarmProtection: Sendable {
           "no-finality",
           "no host is reachable; start one, or if all disks are lost, terminate the swarm with "
             + "--force and see 'swarmoracle swarm restore --help'"))
-    } else if case let ready = count(validators, \.canVote), ready < quorum {
+    } else if ready < quorum {
       problems.append(
         .init(
           "no-finality",
@@ -94,9 +96,10 @@ package struct SwarmProtection: Sendable {
             + "they are lost for good, see 'swarmoracle swarm recover --help'"))
     }
     addProblems(of: hosts, number, cluster)
-    addWarnings(
-      hasValidatorGap: swarm?.changingHost == nil
-        && (validators.count - 1) / 3 < (min(max(size, swarm == nil ? 4 : 0), hostCount) - 1) / 3)
+    // `main` should have four validators even with fewer Raft voters.
+    let intendedValidators = min(swarm == nil ? max(size, 4) : size, hostCount)
+    let toleratesFewerFaults = (validators.count - 1) / 3 < (intendedValidators - 1) / 3
+    addWarnings(hasValidatorGap: swarm?.changingHost == nil && toleratesFewerFaults)
   }
 
   private mutating func addProblems(of hosts: [NodeID], _ number: SwarmNumber, _ cluster: Cluster) {
@@ -106,13 +109,10 @@ package struct SwarmProtection: Sendable {
           .init(problem.name, "\(cluster.names[host] ?? host.key.short): \(problem.text)"))
       }
     }
-    // A cluster in which no node makes backups does not intend any.
-    guard cluster.reports.values.contains(where: \.makesBackups),
-      hosts.contains(where: cluster.reachable.contains),
-      !hosts.contains(where: {
-        cluster.reachable.contains($0) && cluster.reports[$0]?.makesBackups != false
-      })
-    else { return }
+    let intendsBackups = cluster.reports.values.contains(where: \.makesBackups)
+    let reachableHosts = hosts.filter(cluster.reachable.contains)
+    let mayBeBackedUp = reachableHosts.contains { cluster.reports[$0]?.makesBackups ?? true }
+    guard intendsBackups, !reachableHosts.isEmpty, !mayBeBackedUp else { return }
     problems.append(
       .init(
         Self.noBackups,

@@ -57,11 +57,9 @@ extension ManagementHandler {
     return try probe().map { [members] _ in
       let policy = membership.accessPolicy
       let reports = membership.reports
-      return PolicyView(
-        policy: policy,
-        outdated: members.filter {
-          $0.role != nil && reports[$0.node]?.policySerial != policy?.serial ?? 0
-        }.map(\.name))
+      let serial = policy?.serial ?? 0
+      let outdated = members.filter { $0.role != nil && reports[$0.node]?.policySerial != serial }
+      return PolicyView(policy: policy, outdated: outdated.map(\.name))
     }
   }
 

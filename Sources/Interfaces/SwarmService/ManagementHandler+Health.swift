@@ -113,9 +113,11 @@ package struct SwarmHealth {
 
   private static func failures(of swarm: SwarmRecord, _ reports: [NodeID: HostReport]) -> [String] {
     var failures: [String] = []
-    if swarm.voterSets.contains(where: { voters in
-      2 * voters.count { reports[$0]?.isReady == true } <= voters.count
-    }) {
+    let hasMajorities = swarm.voterSets.allSatisfy { voters in
+      let readyCount = voters.count { reports[$0]?.isReady ?? false }
+      return 2 * readyCount > voters.count
+    }
+    if !hasMajorities {
       failures.append("no majority of the hosts is ready, so quorum writes fail")
     }
     let readyHosts = reports.values.filter(\.isReady)

@@ -180,7 +180,9 @@ extension ManagementHandler {
   /// other swarm only that swarm can be named.
   func requestedSwarm() throws(APIProblem) -> SwarmRecord {
     let swarm = state.swarm(named: context.pathParameters[0])
-    guard budget.map({ $0.number == swarm?.number }) ?? context.credentials.isOperator else {
+    let isAuthorized =
+      if let budget { budget.number == swarm?.number } else { context.credentials.isOperator }
+    guard isAuthorized else {
       throw APIProblem(.unauthenticated, "the token is not valid in this swarm")
     }
     if let swarm { return swarm }
@@ -240,9 +242,8 @@ extension ManagementHandler {
       try backend.requireVersion(SwarmCommand.recoveryVersion, "replicas can be changed")
       return try submit(.setReplicas(replicas))
     }
-    return try submit(.update(changes.list)) {
-      changes[flag: .encrypted] == true ? $0.hosts.map(\.node) : []
-    }
+    let enablesEncryption = changes[flag: .encrypted] ?? false
+    return try submit(.update(changes.list)) { enablesEncryption ? $0.hosts.map(\.node) : [] }
   }
 
   fileprivate func terminate(_ request: ForceRequest) throws(APIProblem) -> Deferred<SwarmView> {

@@ -187,6 +187,7 @@ extension ManagementHandler {
     return try probe().map { [members] reconciler in
       let swarms = state.swarms
       let reports = membership.reports
+      let memberReports = members.filter { $0.role != nil }.compactMap { reports[$0.node] }
       let seats =
         leaver.map {
           reconciler.seats(leftBy: $0, isReplaced: request.isReplaced, preferred: successor)
@@ -196,7 +197,7 @@ extension ManagementHandler {
         seats: seats.map { seat in
           SeatView(seat: seat, swarm: swarms.first { $0.chain == seat.chain }?.name ?? "main")
         },
-        isEncrypted: members.contains { $0.role != nil && reports[$0.node]?.hasMasterKey == true },
+        isEncrypted: memberReports.contains(where: \.hasMasterKey),
         makesBackups: leaver.flatMap { reports[$0]?.makesBackups } ?? false)
     }
   }
@@ -205,15 +206,17 @@ extension ManagementHandler {
     ChangeView
   > {
     let signed: MemberChange = try decode(request.change, field: "change")
-    guard try membership().operatorKey.map(signed.isAuthorized) == true else {
+    guard let operatorKey = try membership().operatorKey, signed.isAuthorized(by: operatorKey)
+    else {
       throw Self.untrustedKey
     }
     return try probe().then { reconciler throws(APIProblem) in
-      // A replacement is for a live or a dead node alike. A drain is forced by the operator.
-      let isDown = signed.terms.leaver.map(reconciler.reachable.contains) == false
+      // A replacement evicts a leaver that is down. A drain does so only if the operator says so.
+      let isLeaverDown = signed.terms.leaver.map { !reconciler.reachable.contains($0) } ?? false
+      let replacesDownNode = isLeaverDown && signed.terms.invites
       let change = MemberChange(
         signed.terms, signature: signed.signature,
-        isLeaverLost: signed.isLeaverLost || isDown && signed.terms.invites)
+        isLeaverLost: signed.isLeaverLost || replacesDownNode)
       if state.memberChange(change.id) == nil {
         guard backend.wallMilliseconds < change.terms.expiresMilliseconds else {
           throw APIProblem(

@@ -28,23 +28,20 @@ extension ManagementHandler {
         .noHosts,
         "\(count) hosts are needed, and \(nodes.count) are reachable; set replicas or hosts")
     }
-    return try reports(from: encrypted == false && requestedHosts != nil ? [] : nodes).then {
+    let mayEncrypt = encrypted ?? true
+    let needsReports = mayEncrypt || requestedHosts == nil
+    return try reports(from: needsReports ? nodes : []).then {
       reports throws(APIProblem) in
       let masterKeyCount = reports.values.count(where: \.hasMasterKey)
       // A node that does not respond must not turn encryption off.
-      guard
-        encrypted ?? (masterKeyCount > 0 && masterKeyCount + nodes.count - reports.count >= count)
-      else {
+      let silentCount = nodes.count - reports.count
+      let encryptsByDefault = masterKeyCount > 0 && masterKeyCount + silentCount >= count
+      guard encrypted ?? encryptsByDefault else {
         return .now((requestedHosts ?? spread(count, over: candidates, reports), false))
       }
       guard masterKeyCount >= count else { throw missingMasterKeys(among: nodes, reports) }
-      return .now(
-        (
-          requestedHosts
-            ?? spread(
-              count, over: candidates.filter { reports[$0.node]?.hasMasterKey == true }, reports),
-          true
-        ))
+      let keyHolders = candidates.filter { reports[$0.node]?.hasMasterKey ?? false }
+      return .now((requestedHosts ?? spread(count, over: keyHolders, reports), true))
     }
   }
 
@@ -61,9 +58,11 @@ extension ManagementHandler {
   private func missingMasterKeys(among nodes: [NodeID], _ reports: [NodeID: HostReport])
     -> APIProblem
   {
-    let reasons = members.filter {
-      nodes.contains($0.node) && reports[$0.node]?.hasMasterKey != true
-    }.prefix(8).map {
+    let lacking = members.filter { member in
+      let hasMasterKey = reports[member.node]?.hasMasterKey ?? false
+      return nodes.contains(member.node) && !hasMasterKey
+    }
+    let reasons = lacking.prefix(8).map {
       "\($0.name) \(reports[$0.node] == nil ? "does not respond" : "has none")"
     }
     return APIProblem(
@@ -81,8 +80,9 @@ extension ManagementHandler {
     let swarms = state.swarms
     func rank(_ member: MemberStatus) -> (Int, Int, Int, Int) {
       let sameRegion = selection.filter { $0.view?.region == member.view?.region }
+      let isReadOnly = reports[member.node]?.isReadOnly ?? false
       return (
-        reports[member.node]?.isReadOnly == true ? 1 : 0, sameRegion.count,
+        isReadOnly ? 1 : 0, sameRegion.count,
         sameRegion.count { $0.view?.zone == member.view?.zone },
         swarms.count { $0.host(member.node) != nil }
       )
