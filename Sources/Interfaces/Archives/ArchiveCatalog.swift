@@ -100,10 +100,12 @@ package struct ArchiveCatalog {
       })
     else { return false }
     let words = name.split(separator: "-").dropLast()
+    let time = words.last ?? ""
     return !names.contains { other in
       let otherWords = other.split(separator: "-").dropLast()
-      return other.hasSuffix(ArchiveFormat.suffix) && otherWords.dropLast() == words.dropLast()
-        && otherWords.last ?? "" >= words.last ?? ""
+      let otherTime = otherWords.last ?? ""
+      let isSameSwarm = otherWords.dropLast() == words.dropLast()
+      return other.hasSuffix(ArchiveFormat.suffix) && isSameSwarm && otherTime >= time
     }
   }
 

@@ -69,10 +69,10 @@ struct ArchiveOrderChecker {
     guard hasGenesis else { throw ArchiveFault("it has no genesis document") }
     try expectNoPart()
     guard isCertified else { throw ArchiveFault("its last block, \(height), has no certificate") }
-    guard height == announcedHeight ?? height else {
+    if let announcedHeight, announcedHeight != height {
       throw ArchiveFault("its header has a different height")
     }
-    guard height > 0 || hasInitialRows || !isFull || !needsBlocks else {
+    if isFull, needsBlocks, height == 0, !hasInitialRows {
       throw ArchiveFault("it has neither a snapshot nor a block")
     }
   }

@@ -19,7 +19,8 @@ extension ArchiveSet {
     package init(secret: ArchiveSecret? = nil) { self.secret = secret }
 
     func isInTime(_ header: ArchiveHeader) -> Bool {
-      header.createdMilliseconds <= untilMilliseconds ?? .max
+      guard let untilMilliseconds else { return true }
+      return header.createdMilliseconds <= untilMilliseconds
     }
 
     func mayBeInTime(_ headless: DamagedArchive) -> Bool {
@@ -61,12 +62,13 @@ extension ArchiveSet {
     if chain.isEmpty, let earliest = later.first(where: \.isFull) {
       throw Self.tooEarlyError(earliest)
     }
-    if let orphan = catalog.orphan(after: chain, needsPending: !options.isFinalOnly)
-      ?? (chain.isEmpty ? later.last : nil)
-    {
-      let cause = catalog.damaged.last { $0.height == orphan.header.previous?.height }
-      throw cause.map { Self.irreplaceableError($0, after: chain.last) }
-        ?? Self.missingArchiveError(before: orphan, in: all, after: chain.last)
+    var orphan = catalog.orphan(after: chain, needsPending: !options.isFinalOnly)
+    if orphan == nil, chain.isEmpty { orphan = later.last }
+    if let orphan {
+      if let cause = catalog.damaged.last(where: { $0.height == orphan.header.previous?.height }) {
+        throw Self.irreplaceableError(cause, after: chain.last)
+      }
+      throw Self.missingArchiveError(before: orphan, in: all, after: chain.last)
     }
     let chainPaths = Set(chain.map(\.path))
     let others = catalog.archives.filter { !chainPaths.contains($0.path) }.reversed()

@@ -63,7 +63,10 @@ package struct ArchiveSet {
       // An archive from another node may repeat blocks, and the handovers before them.
       var handovers: [ArchiveRecord] = []
       try read(archive) { record in
-        if case .handover = record { return handovers.append(record) }
+        if case .handover = record {
+          handovers.append(record)
+          return
+        }
         guard case .block(let block, _) = record else { return try body(record, archive) }
         defer { handovers = [] }
         guard block.height > height else { return }

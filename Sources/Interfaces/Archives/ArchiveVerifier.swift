@@ -50,7 +50,8 @@ package struct ArchiveVerifier {
       do throws(ArchiveFault) { try check.verifyRecord(record) } catch {
         throw error.at(archive.path)
       }
-      if try pending.collect(record) == false { try observe(record) }
+      let isPending = try pending.collect(record)
+      if !isPending { try observe(record) }
     }
     var report: ArchiveReport
     do throws(ArchiveFault) { report = try check.makeReport() } catch {

@@ -22,8 +22,11 @@ struct ControlCandidate {
     let confirmed = candidates.filter { $0.header.origin?.control.standing == .confirmed }
     // Revisions start again when a Raft log is reset or cut off.
     let recent = candidates.filter { candidate in
-      !confirmed.contains { $0.seemsLater(than: candidate) && !candidate.follows($0, predecessors) }
-        && !candidates.contains { $0.wasReset(since: candidate, predecessors) }
+      let isSuperseded = confirmed.contains {
+        $0.seemsLater(than: candidate) && !candidate.follows($0, predecessors)
+      }
+      if isSuperseded { return false }
+      return !candidates.contains { $0.wasReset(since: candidate, predecessors) }
     }
     // A deposed leader's log can be the longest, and still lack what its successor committed.
     let term = recent.compactMap(\.header.origin?.control.term).max() ?? 0

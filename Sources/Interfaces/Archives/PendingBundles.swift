@@ -90,7 +90,8 @@ package final class PendingBundles {
       report.unknownAuthors.insert(header.node)
       if cut.isFull { try body(cut.takeBundles()) }
     }
-    if case let rest = cut.takeBundles(), !rest.isEmpty { try body(rest) }
+    let rest = cut.takeBundles()
+    if !rest.isEmpty { try body(rest) }
     report.unknownAuthors.subtract(
       heads.map(\.node) + genesis.voters.map(\.node) + (genesis.swarm?.validators ?? []))
     return report

@@ -40,7 +40,9 @@ final class UnfinishedFile {
       let path = Files.resolve(name, in: directory)
       // A file that cannot be locked or removed belongs to another writer, or is left to the
       // operator.
-      guard let stale = try? DiskFile(updating: path), (try? stale.lock(waiting: false)) == true
+      guard let stale = try? DiskFile(updating: path),
+        let isLocked = try? stale.lock(waiting: false),
+        isLocked
       else { continue }
       try? Files.removeIfPresent(path)
     }

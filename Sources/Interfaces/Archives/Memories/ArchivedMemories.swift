@@ -87,8 +87,8 @@ package final class ArchivedMemories {
     report.missing = try index.markMissing { memory, space, facts in
       directory.retainedCard(of: memory, in: space, given: facts, at: milliseconds)
     }
-    for archive in archives.chain + archives.contentSources
-    where report.missing > 0 && archive.inventory?.contents ?? 0 > 0 {
+    for archive in archives.chain + archives.contentSources where report.missing > 0 {
+      guard let inventory = archive.inventory, inventory.contents > 0 else { continue }
       try archives.read(archive) { record in
         guard case .text(let content) = record, try accept(content, by: keys[content.space] ?? [])
         else {
@@ -116,8 +116,8 @@ package final class ArchivedMemories {
     let keyIDs = directory.spaces.flatMap { space in
       (directory.space(space)?.keys ?? []).map { SpaceKeyID(space: space, publicKey: $0) }
     }
-    for archive in archives.contentSources
-    where archive.inventory?.keys ?? 0 > 0 && keyIDs.contains(where: { secrets[$0] == nil }) {
+    for archive in archives.contentSources where keyIDs.contains(where: { secrets[$0] == nil }) {
+      guard let inventory = archive.inventory, inventory.keys > 0 else { continue }
       try archives.read(archive) { if case .key(let key) = $0 { collect(key) } }
     }
     var keys: [SpaceID: [SpaceSecret]] = [:]

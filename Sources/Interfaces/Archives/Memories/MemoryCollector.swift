@@ -207,7 +207,7 @@ package final class MemoryCollector {
 
   private func recordGap(_ memory: MemoryID, in space: SpaceID) {
     let insertion = gaps.spaces[space, default: MemoryGaps.Gap()].memories?.insert(memory)
-    if insertion?.inserted == true { listedCount += 1 }
+    if let insertion, insertion.inserted { listedCount += 1 }
     if listedCount > MemoryGaps.listedMax { stopListing(space) }
   }
 
