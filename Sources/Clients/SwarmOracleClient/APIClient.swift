@@ -384,7 +384,8 @@ package final class APIClient {
       }
       if dropPosition(after: error) { continue }
       let action = action(of: error, under: retryPolicy, isRepeatable: isRepeatable)
-      if (error as? APIRefusal)?.kind == "read-only" || isStalled && action == .final {
+      let isReadOnly = (error as? APIRefusal)?.kind == "read-only"
+      if isReadOnly || (isStalled && action == .final) {
         // The request had no effect, and retrying on this node will not help.
         guard let next = course.exclude(preferredIndex) else { throw error }
         move(to: next, because: error)

@@ -111,9 +111,8 @@ package struct RetryPolicy: Sendable {
   func action(of error: any Error) -> Action {
     switch error {
     case let refusal as APIRefusal where permanentKinds.contains(refusal.kind): .final
-    case let refusal as APIRefusal:
-      retryStatuses.contains(refusal.status)
-        ? .wait : failoverStatuses.contains(refusal.status) ? .leave : .final
+    case let refusal as APIRefusal where retryStatuses.contains(refusal.status): .wait
+    case let refusal as APIRefusal where failoverStatuses.contains(refusal.status): .leave
     case let failure as HTTPClientError:
       switch failure.reason {
       case .cannotConnect, .connectionLost: .leave

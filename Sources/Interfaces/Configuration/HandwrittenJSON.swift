@@ -44,7 +44,8 @@ package enum HandwrittenJSON {
     var depth = 0
     while index < plain.count {
       let end = tokenEnd(plain[index...])
-      depth += plain[index] == 0x7b ? 1 : plain[index] == 0x7d ? -1 : 0
+      if plain[index] == UInt8(ascii: "{") { depth += 1 }
+      if plain[index] == UInt8(ascii: "}") { depth -= 1 }
       if depth == 1, plain[index..<end].elementsEqual(name),
         plain[end...].first(where: { $0 > 0x20 }) == 0x3a,
         let start = plain[end...].firstIndex(of: 0x22)

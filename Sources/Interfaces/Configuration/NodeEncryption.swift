@@ -100,7 +100,7 @@ package struct NodeEncryption: Sendable {
       Environment.value(Self.environmentVariable)
       ?? settings.masterKeyFile.map { Files.resolve($0, in: directory) }
     // A pipe can be read only once, and a missing file is reported below.
-    if let path, (try? Files.status(of: path))?.isRegular == false { return nil }
+    if let path, let status = try? Files.status(of: path), !status.isRegular { return nil }
     do {
       guard let (key, path) = try loadMasterKey(), key.id != id else { return nil }
       return "\(path) holds the master key \(key.id), and this node needs \(id)"

@@ -223,7 +223,7 @@ extension ControlHandler {
           seenRevision = backend.controlRevision
           let lock = lock(claim.name)
           if let lock, lock.holder == claim.lease { return .held(token: lock.token) }
-          if lock?.waiters.contains(claim.lease) != true { return .dequeued }
+          guard let lock, lock.waiters.contains(claim.lease) else { return .dequeued }
         }
         guard due <= clock.now else { return nil }
         due = clock.now + Self.clientPollInterval

@@ -253,7 +253,7 @@ extension LedgerHandler {
       }
       return try hasChanges.then { hasChanges throws(APIProblem) in
         if let revocation { throw revocation }
-        guard hasChanges == true, !context.isDisconnected() else { return .now(list) }
+        guard let hasChanges, hasChanges, !context.isDisconnected() else { return .now(list) }
         var next = query
         next.after = page.next
         return try changes(next, until: deadline)
@@ -271,13 +271,14 @@ extension LedgerHandler {
         coversAll: state.purgeSeconds(among: head.validators) > 0, base: head.base))
   }
 
+  private func isExporter(named name: String) -> Bool {
+    agent.capabilities == .exporter
+      && agent.name.unpadded(to: OperationLimits.name.lowerBound) == name
+  }
+
   private func exporterName() throws(APIProblem) -> String {
     let name = context.pathParameters[0]
-    guard
-      context.credentials.isOperator
-        || agent.capabilities == .exporter
-          && agent.name.unpadded(to: OperationLimits.name.lowerBound) == name
-    else {
+    guard context.credentials.isOperator || isExporter(named: name) else {
       throw APIProblem(
         .forbidden,
         "this endpoint requires the operator token, or that of an exporter agent with this name")

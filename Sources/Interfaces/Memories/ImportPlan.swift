@@ -99,8 +99,9 @@ struct ImportPlan {
 
   /// Whether no space has the id: texts are stored and memories are addressed by id alone.
   private func isFree(_ id: MemoryID) throws -> Bool {
-    try engine.card(of: id) == nil && !engine.isPurged(id)
-      && engine.store.text(of: id)?.space ?? space == space
+    guard try engine.card(of: id) == nil, try !engine.isPurged(id) else { return false }
+    guard let text = try engine.store.text(of: id) else { return true }
+    return text.space == space
   }
 
   /// Returns the target ID of an existing or planned memory, or `nil` for any other.
@@ -229,7 +230,9 @@ struct ImportPlan {
   private func isCurrent(_ id: MemoryID) throws -> Bool {
     let contents = try reader.contents(id)
     guard !replacedIDs.contains(id), contents.replacement(of: id) == nil else { return false }
-    return addedIDs.contains(id) || contents.memory(id)?.isForgotten == false
+    if addedIDs.contains(id) { return true }
+    guard let memory = contents.memory(id) else { return false }
+    return !memory.isForgotten
   }
 
   /// Returns the newest version of a replaced memory, unless that version is deleted.

@@ -44,7 +44,8 @@ extension MemoryEngine {
     var next: SpaceExport.Cursor?
     try forEachCard(of: space, from: row, reader) { memory in
       cardCount += 1
-      let offset = memory == continuation?.cursor.memory ? continuation?.cursor.offset ?? 0 : 0
+      let offset =
+        if let cursor = continuation?.cursor, cursor.memory == memory { cursor.offset } else { 0 }
       var end: Int? = cardCount > MemoryEngine.pageCardsMax ? 0 : nil
       if end == nil, let export = try export(of: memory, asOf, isResumed: offset > 0, reader) {
         let (entry, rest) = export.entry(from: offset, budget: &capacity)

@@ -124,8 +124,9 @@ extension MemoryEngine {
   /// they are applied.
   func overwrites(at now: Instant) throws -> [MemoryOperation] {
     guard replication.view.protocolVersion >= MemoryOverwrite.protocolVersion,
-      replication.view.isCaughtUp, indexing.overwrittenAt.map({ $0 + .seconds(1) <= now }) ?? true
+      replication.view.isCaughtUp
     else { return [] }
+    if let last = indexing.overwrittenAt, now < last + .seconds(1) { return [] }
     return try catalog.hiddenEntries(limit: 256).compactMap { entry in
       indexing.overwrittenAt = now
       let space = entry.space

@@ -91,7 +91,7 @@ extension MemoryEngine {
     let hasCapacity = { [self] in
       indexing.indexes.values.reduce(0) { $0 + $1.byteCount } < MemoryEngine.indexBytesMax / 2
     }
-    if indexing.indexes[space] != nil || replication.isReplica(of: space) && hasCapacity() {
+    if indexing.indexes[space] != nil || (replication.isReplica(of: space) && hasCapacity()) {
       _ = try searchIndex(of: space)
     }
     indexing.pendingLoads.removeAll { $0 == space }

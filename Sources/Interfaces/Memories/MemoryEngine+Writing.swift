@@ -88,8 +88,10 @@ extension MemoryEngine {
         continue
       }
       // The card of an earlier attempt may be in flight, so its text is reused if possible.
-      let reusedText =
-        summary != nil || previousText?.isEncrypted(to: key.publicKey) == true ? previousText : nil
+      let reusedText = previousText.flatMap { text in
+        let isReusable = summary != nil || text.isEncrypted(to: key.publicKey)
+        return isReusable ? text : nil
+      }
       let context = MemoryEngine.context(space, item.memory, item.form)
       let ciphertext =
         reusedText?.bytes ?? key.secret?.encrypt(item.text, context: context)

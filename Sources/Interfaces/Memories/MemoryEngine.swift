@@ -133,7 +133,8 @@ package final class MemoryEngine {
     // A card must not become visible before the space description that precedes it.
     try factCache.advance(after: catchUpSpaces)
     let last = try facts.lastRow(of: MemoryTombstone.schema)
-    guard exchange(&indexing.lastTombstoneRow, with: last) != last else { return }
+    guard last != indexing.lastTombstoneRow else { return }
+    indexing.lastTombstoneRow = last
     factCache.invalidate()
     largeContents = [:]
     recentContents = [:]

@@ -110,7 +110,8 @@ package struct MetadataFilter: Hashable, Sendable {
   }
 
   private mutating func add(_ connective: Connective, _ operands: [JSONValue]) throws(Fault) {
-    guard !operands.isEmpty, operands.allSatisfy({ $0.object?.isEmpty == false }) else {
+    let hasEmptyOperand = operands.contains { $0.object?.isEmpty ?? true }
+    guard !operands.isEmpty, !hasEmptyOperand else {
       throw Fault(detail: "requires a list of non-empty filters for $\(connective.rawValue)")
     }
     hasExtendedOperators = true
@@ -128,11 +129,12 @@ package struct MetadataFilter: Hashable, Sendable {
       return conditions.append(Condition(path: path, comparison: .eq, operands: [scalar]))
     }
     let fields = value.object ?? []
+    let elements = value.array ?? []
     // Without a condition, a deletion by this filter would match everything.
-    guard path.isEmpty || !fields.isEmpty || value.array?.isEmpty == false else {
+    guard path.isEmpty || !fields.isEmpty || !elements.isEmpty else {
       throw Fault(detail: "has an empty list or object for \(path.dropFirst())")
     }
-    for element in value.array ?? [] { try add(element, at: path) }
+    for element in elements { try add(element, at: path) }
     let areOperators = !path.isEmpty && fields.allSatisfy { Comparison(key: $0.key) != nil }
     for field in fields {
       if areOperators, let comparison = Comparison(key: field.key) {
@@ -155,7 +157,8 @@ package struct MetadataFilter: Hashable, Sendable {
   /// Tells the operands of `OR` from the value of a field of that name, such as a US state.
   private static func hasFilters(_ value: JSONValue) -> Bool {
     (value.array ?? [value]).contains { operand in
-      operand.object.map { $0.isEmpty || $0.contains { Comparison(key: $0.key) == nil } } ?? false
+      guard let fields = operand.object else { return false }
+      return fields.isEmpty || fields.contains { Comparison(key: $0.key) == nil }
     }
   }
 
@@ -168,7 +171,8 @@ package struct MetadataFilter: Hashable, Sendable {
     let isOrdered = [.gt, .gte, .lt, .lte].contains(comparison)
     guard operands.count == elements?.count, !isOrdered || operands[0].precedes(operands[0]) != nil
     else {
-      let expected = isList ? "a list of scalars" : isOrdered ? "a number or a string" : "a scalar"
+      let scalar = isOrdered ? "a number or a string" : "a scalar"
+      let expected = isList ? "a list of scalars" : scalar
       throw Fault(detail: "requires \(expected) for $\(comparison.rawValue) of \(path.dropFirst())")
     }
     if comparison == .contains || comparison == .icontains {

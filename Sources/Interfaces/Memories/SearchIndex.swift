@@ -180,7 +180,8 @@ final class SearchIndex {
       if flags[slot].contains(.duplicate) {
         return newestSlots[entries[slot].attributes.content] == slot
       }
-      return isUnfiltered && flags[slot].isEmpty || passes(slot)
+      if isUnfiltered, flags[slot].isEmpty { return true }
+      return passes(slot)
     }
     return (isAllowed, duplicates)
   }

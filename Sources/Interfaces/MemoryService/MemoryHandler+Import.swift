@@ -94,7 +94,8 @@ extension MemoryHandler {
     return try withEngine { engine in
       try engine.lookup(batch, into: name.space(of: agent, in: engine.directory), by: agent)
     }.then { lookup throws(APIProblem) in
-      let matches = lookup.matches.map { $0?.isExpired(at: now) == false ? $0 : nil }
+      let matches = lookup.matches.map { match in match.flatMap { $0.isExpired(at: now) ? nil : $0 }
+      }
       return try texts(of: matches.compactMap(\.self)).then { result throws(APIProblem) in
         guard result.allResponded else { throw Self.noReachableReplica }
         var batch = batch
@@ -106,9 +107,9 @@ extension MemoryHandler {
           batch.memories[index].isLost = match != nil && stored == nil
           let firstContent = firstByID[content.memory] ?? content
           firstByID[content.memory] = firstContent
+          let form = match?.card.form ?? firstContent.form
           let isSame =
-            content.form == match?.card.form ?? firstContent.form
-            && MemoryContent.areSame(content.text, stored ?? firstContent.text)
+            content.form == form && MemoryContent.areSame(content.text, stored ?? firstContent.text)
           guard !isSame, !isLastRound else { continue }
           batch.memories[index].content.memory = context.credentials.sourceID(of: content)
           batch.memories[index].isOutdated = match?.replacement != nil

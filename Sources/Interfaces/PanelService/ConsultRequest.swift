@@ -57,7 +57,7 @@ package struct ConsultRequest: Request {
     }
     let singleMessage: JSONValue = ["messages": [["role": "user", "content": .text(text)]]]
     let chatJSON = chat.map { JSONValue(parsing: $0) ?? .null } ?? singleMessage
-    guard compare?.allSatisfy({ $0.first == "/" }) != false else {
+    if let compare, !compare.allSatisfy({ $0.first == "/" }) {
       throw APIProblem(
         field: "compare", rule: "format", "must list JSON pointers, such as /verdict")
     }

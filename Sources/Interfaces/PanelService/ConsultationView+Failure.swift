@@ -26,7 +26,8 @@ extension ConsultationView {
       shared = groups[0]
     }
     let rank = { (pass: PassResult) in
-      pass.content?.isEmpty == false || pass.code != nil ? shared.count { $0 == pass } : 0
+      let hasDetail = !(pass.content ?? "").isEmpty || pass.code != nil
+      return hasDetail ? shared.count { $0 == pass } : 0
     }
     var result = shared.max { rank($0) < rank($1) } ?? PassResult(cause: .other)
     result.retryAfterSeconds = shared.compactMap(\.retryAfterSeconds).max()
@@ -36,11 +37,11 @@ extension ConsultationView {
   /// Returns why a member gave no first draft; `nil` if it did, may still, or was not awaited.
   func pass(of member: AgentID) -> PassResult? {
     guard let item = consultation.steps[0][member] else {
-      let hasTimedOut =
-        consultation.end != nil && consultation.cancellation == nil
-        && consultation.steps[0].members.contains(member)
-        && (consultation.askedEveryone
-          || consultation.winner == nil && !consultation.steps[0].isClosing)
+      guard consultation.end != nil, consultation.cancellation == nil,
+        consultation.steps[0].members.contains(member)
+      else { return nil }
+      let endedEarly = consultation.winner != nil || consultation.steps[0].isClosing
+      let hasTimedOut = consultation.askedEveryone || !endedEarly
       return hasTimedOut ? PassResult(cause: .timeout) : nil
     }
     guard !item.kind.isDraft else { return nil }

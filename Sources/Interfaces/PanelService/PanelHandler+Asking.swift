@@ -73,7 +73,7 @@ extension PanelHandler {
       request.prompt = text.reference
       request.options = input.options(
         for: panel,
-        areRequired: text.reference.isLarge || isUpgraded && !prompt.callableTools.isEmpty)
+        areRequired: text.reference.isLarge || (isUpgraded && !prompt.callableTools.isEmpty))
       if backend.authority != nil {
         request.id = SwarmOperation.panel(.consult(request)).subjectID()
       }
@@ -237,7 +237,8 @@ extension PanelHandler {
 extension Consultation {
   /// Whether it ended without a result, and not at its asker's request.
   fileprivate var isRetryable: Bool {
-    end != nil && winner == nil && cancellation?.isAutomatic != false
+    if let cancellation, !cancellation.isAutomatic { return false }
+    return end != nil && winner == nil
   }
 }
 

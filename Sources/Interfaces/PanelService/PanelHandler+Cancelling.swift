@@ -30,7 +30,7 @@ extension PanelHandler {
 
   /// Records that a client waits for a consultation that would otherwise be cancelled.
   func keepAlive(_ consultation: Consultation, milliseconds: UInt64) {
-    guard consultation.panel.policy?.cancelsAbandoned == true,
+    guard let policy = consultation.panel.policy, policy.cancelsAbandoned,
       let caller = context.credentials.agent?.agent, consultation.isControlled(by: caller)
     else { return }
     let activity = shared.panels
@@ -45,7 +45,8 @@ extension PanelHandler {
   /// Cancels a consultation whose client has left, if its panel says so and no other waits for it.
   package func abandon(_ consultation: Consultation) {
     let id = consultation.request.id
-    guard consultation.panel.policy?.cancelsAbandoned == true, directory.open[id] != nil else {
+    guard let policy = consultation.panel.policy, policy.cancelsAbandoned, directory.open[id] != nil
+    else {
       return
     }
     let awaitedUntil = shared.panels.awaitedUntil[id]

@@ -106,7 +106,8 @@ extension SwarmExchange {
           let hasSuccessor = live.contains { write in
             !source.superseded.contains { $0.lane == write.dot.lane && write.dot.time <= $0.time }
           }
-          if hasSuccessor, values.contains(copy.fields["value"]) || isPruned && older.isEmpty {
+          let mayBePruned = isPruned && older.isEmpty
+          if hasSuccessor, values.contains(copy.fields["value"]) || mayBePruned {
             source.superseded = Set(source.superseded + [copy.origin]).sorted()
           }
         }

@@ -117,8 +117,8 @@ struct ClientOperation: Sendable {
     let pagingNames =
       pages.map { $0.parameter == "from" ? ["limit"] : ["limit", $0.parameter] } ?? []
     self.query = query.filter { parameter in
-      !(parameter.name == "timeout" || hasVariants && parameter.name == "consistency")
-        && !pagingNames.contains(parameter.name)
+      let selectsVariant = hasVariants && parameter.name == "consistency"
+      return parameter.name != "timeout" && !selectsVariant && !pagingNames.contains(parameter.name)
     }
   }
 

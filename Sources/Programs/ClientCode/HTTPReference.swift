@@ -188,7 +188,8 @@ package struct HTTPReference {
       .filter { $0.fields.count >= 8 && $0.fields.count < allFields.count }
       .filter { $0.fields.allSatisfy(allFields.contains) }
       .max { $0.fields.count < $1.fields.count }
-    let ownFields = allFields.filter { base?.fields.contains($0) != true }
+    let baseFields = base?.fields ?? []
+    let ownFields = allFields.filter { !baseFields.contains($0) }
     let (groups, fields) = FieldGroup.split(ownFields, by: fieldGroups)
     let baseLink = base.map { "fields of " + MarkdownPage.link("`\($0.name)`") }
     let links = ([baseLink] + groups.map(\.link)).compactMap(\.self)

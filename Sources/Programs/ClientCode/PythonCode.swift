@@ -163,7 +163,7 @@ struct PythonCode {
     }
     let optional = { (field: ClientField) in
       let isCondition =
-        operation.deletesByFilter && operation.body?.contains { $0.name == field.name } == true
+        operation.deletesByFilter && (operation.body ?? []).contains { $0.name == field.name }
       return "        \(field.name.inSnakeCase): \(PythonCode.input(field.type)) | None = "
         + (isCondition ? "OMITTED," : "None,")
     }

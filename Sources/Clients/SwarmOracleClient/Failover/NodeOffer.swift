@@ -13,9 +13,9 @@ package struct NodeOffer: Hashable, Sendable {
   /// Parses a list such as `cluster=3fa85f6457174562, local, quorum`.
   package init?(_ text: String) {
     let words = text.split { $0 == "," || $0 == " " }.map(String.init)
-    guard let word = words.first(where: { $0.hasPrefix(Self.clusterPrefix) }),
-      case let cluster = word.dropFirst(Self.clusterPrefix.count), cluster.allSatisfy(\.isHexDigit)
-    else { return nil }
+    guard let word = words.first(where: { $0.hasPrefix(Self.clusterPrefix) }) else { return nil }
+    let cluster = word.dropFirst(Self.clusterPrefix.count)
+    guard cluster.allSatisfy(\.isHexDigit) else { return nil }
     self.cluster = String(cluster)
     levels = Self.allLevels.intersection(words)
   }

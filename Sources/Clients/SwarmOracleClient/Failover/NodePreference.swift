@@ -36,7 +36,7 @@ package struct NodePreference: Sendable {
   /// Records a node's offer, and returns whether the node belongs to the cluster.
   package mutating func admits(_ offer: NodeOffer, of node: Int) -> Bool {
     if pinsCluster {
-      guard offer.cluster == cluster ?? offer.cluster else { return false }
+      if let cluster, offer.cluster != cluster { return false }
       cluster = offer.cluster
       members.insert(node)
     }

@@ -48,6 +48,7 @@ package struct NodeSurvey: Sendable {
   /// Whether a node may have finality in a cluster.
   func mayFinalize(_ node: Int, in cluster: String?) -> Bool {
     guard let offer = offers[node] else { return silentNodes.contains(node) }
-    return offer.levels.contains("final") && offer.cluster == cluster ?? offer.cluster
+    if let cluster, offer.cluster != cluster { return false }
+    return offer.levels.contains("final")
   }
 }

@@ -80,8 +80,9 @@ final class NodeOffer {
 
   /// Throws if the request requires a level that the node lacks.
   func checkLevels(_ requirement: Requirement?) throws(APIProblem) {
-    guard let requirement, case let missing = missing(of: requirement.levels), !missing.isEmpty
-    else { return }
+    guard let requirement else { return }
+    let missing = missing(of: requirement.levels)
+    guard !missing.isEmpty else { return }
     throw APIProblem(
       .notReady,
       "this node cannot serve \(missing.names.joined(separator: ", ")) now; use another node")

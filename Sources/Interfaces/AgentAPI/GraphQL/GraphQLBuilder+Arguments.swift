@@ -33,13 +33,12 @@ extension GraphQLBuilder {
       if case .nodeOrLedger = route.endpoint.kind { rule.name != "consistency" } else { true }
     }
     let cursor = rules.first { $0.name == "cursor" || $0.name == "after" }
+    let period = rules.filter { ["start", "end"].contains($0.name) }
     if let cursor, let limit = rules.first(where: { $0.name == "limit" }) {
       resolver.pageSize = limit.defaultValue.flatMap { Int64($0) } ?? 1
       resolver.parameters["cursor"] = cursor.name
       arguments += pageArguments(rules.filter { ![cursor.name, "limit"].contains($0.name) }, field)
-    } else if case let period = rules.filter({ ["start", "end"].contains($0.name) }),
-      period.count == 2
-    {
+    } else if period.count == 2 {
       arguments.append(GraphQLInput("dateRange", .named(object(ObjectRule("DateRange", period)))))
     } else {
       arguments += rules.map { input($0, of: field.capitalizedName) }

@@ -86,7 +86,7 @@ struct GraphQLBuilder {
     var resolver = GraphQLResolver(operation: operation, isWrite: route.endpoint.isWrite)
     resolver.binding = link.map { ($0.parameter, $0.parentField) }
     var arguments = arguments(of: route, for: name, &resolver)
-    let isFirstPage = link?.isFirstPage == true
+    let isFirstPage = link?.isFirstPage ?? false
     if isFirstPage { arguments = [GraphQLInput("limit", .named("Int"), defaultValue: "20")] }
     var shape = result
     if case .either(let first, let final) = result {

@@ -62,7 +62,8 @@ struct MCPHandler: ProtocolHandler {
       }
     } catch {
       var failure = error
-      failure.omitsUnknownID = headers["MCP-Protocol-Version"] ?? "" >= "2025-11-25"
+      let version = headers["MCP-Protocol-Version"] ?? ""
+      failure.omitsUnknownID = version >= "2025-11-25"
       return .now(failure.reply)
     }
   }

@@ -75,8 +75,8 @@ final class MCPOutcomeWait: EventSubscriber {
   /// it.
   static func isOpen(_ consensus: ConsensusView, at service: AgentService) -> Bool {
     let (lifecycle, isSettled) = consensus.state
-    return [.open, .opening, .debating].contains(lifecycle.phase)
-      || !isSettled && service.shared.isFinalizing
+    if [.open, .opening, .debating].contains(lifecycle.phase) { return true }
+    return !isSettled && service.shared.isFinalizing
   }
 
   /// Starts the wait. `report` receives the current and required answer counts. `done` is called
@@ -166,8 +166,8 @@ final class MCPOutcomeWait: EventSubscriber {
   /// Returns the instant just after the question's phase ends; `nil` if that has passed.
   private func phaseEnd(_ view: ConsensusView) -> Instant? {
     let now = service.backend.wallMilliseconds
-    guard case let end = view.state.lifecycle.ends, end >= now
-    else { return nil }
+    let end = view.state.lifecycle.ends
+    guard end >= now else { return nil }
     // Bounded, since a deadline may be a year away.
     return service.backend.now + .milliseconds(min(end - now + 1, 60_000))
   }

@@ -36,7 +36,8 @@ extension ConsultationView {
 
   var refusal: String? {
     if consultation.isBelowMinConfidence { return summary }
-    return failure.flatMap { $0.cause == .refused ? $0.content ?? summary : nil }
+    guard let failure, failure.cause == .refused else { return nil }
+    return failure.content ?? summary
   }
 
   /// The reason why the reply is incomplete, if it is: `tokenLimit` or `filtered`.
@@ -48,7 +49,7 @@ extension ConsultationView {
   var tokens: (input: JSONValue, output: JSONValue, total: JSONValue) {
     var input = inputTokens
     var output = outputTokens
-    if consultation.panel.policy?.reportsDraftUsage == true {
+    if let policy = consultation.panel.policy, policy.reportsDraftUsage {
       let firstDraft =
         consultation.winner.flatMap { consultation.steps[0][$0.member] }
         ?? consultation.contributions.first

@@ -90,9 +90,9 @@ final class CompletionRun {
     let service = api.service
     if let refusal = service.access.refusal(of: caller) { throw refusal }
     var query = ConsultationQuery()
+    let cancelsAbandoned = lastView.consultation.panel.policy?.cancelsAbandoned ?? false
     // A disconnect is noticed only between polls.
-    query.waitMilliseconds =
-      lastView.consultation.panel.policy?.cancelsAbandoned == true ? 1_000 : Self.pollMilliseconds
+    query.waitMilliseconds = cancelsAbandoned ? 1_000 : Self.pollMilliseconds
     query.after = sink == nil ? nil : lastView.consultation.version
     return try service.pipeline.call(.getConsultation, query, on: handler(for: lastView))
   }

@@ -53,7 +53,7 @@ extension OpenAIError {
     guard reply.answer == nil, !reply.abstains else { return nil }
     let name = "consultation \(reply.id)"
     let noRetry = [HTTPField("X-Should-Retry", "false")]
-    if reply.consultation.cancellation?.isAutomatic == false {
+    if let cancellation = reply.consultation.cancellation, !cancellation.isAutomatic {
       self.init(status: 409, code: "cancelled", message: "\(name) was cancelled", headers: noRetry)
     } else if reply.consultation.cancellation != nil {
       self.init(
@@ -81,7 +81,12 @@ extension OpenAIError {
   private static func status(of failure: PassResult, _ panel: PanelDefinition) -> (Int, String)? {
     switch failure.cause {
     case .refused, .filtered: nil
-    case .tokenLimit: panel.policy?.failsTruncated == true ? (400, "max_tokens_reached") : nil
+    case .tokenLimit:
+      if let policy = panel.policy, policy.failsTruncated {
+        (400, "max_tokens_reached")
+      } else {
+        nil
+      }
     case .contextLength: (400, "context_length_exceeded")
     case .invalid: (400, failure.code ?? "invalid_request")
     case .rateLimited: (429, "rate_limit_exceeded")

@@ -134,7 +134,7 @@ extension LargeBodies {
     bytesMax: PanelLimits.requestBytesMax, hint: "\(APIProblem.contextOverflow) exceeded"
   ) { segments in
     let path = Array(segments.dropFirst(segments.dropFirst().first == "swarms" ? 3 : 1))
-    return [["chat", "completions"], ["responses"], ["consultations"]].contains(path)
-      || path.count == 4 && path[0] == "consultations" && path[2] == "steps"
+    let isStep = path.count == 4 && path[0] == "consultations" && path[2] == "steps"
+    return isStep || [["chat", "completions"], ["responses"], ["consultations"]].contains(path)
   }
 }

@@ -55,10 +55,9 @@ struct ResponsesFormat: CompletionFormat {
       case "message":
         // Nothing may come between calls and their results.
         let calls = item["role"] == "assistant" ? turns.last?.calls ?? [] : []
-        if !calls.isEmpty, case let previous = turns.removeLast().message,
-          previous["content"] != nil
-        {
-          turns.append((previous, []))
+        if !calls.isEmpty {
+          let previous = turns.removeLast().message
+          if previous["content"] != nil { turns.append((previous, [])) }
         }
         turns.append((item, calls + (item["tool_calls"]?.array ?? [])))
       case "function_call":
@@ -103,8 +102,8 @@ struct ResponsesFormat: CompletionFormat {
 
   /// A stream repeats the instructions three times, which must fit its buffer.
   private var instructions: JSONValue {
-    let isLong = request["instructions"]?.string?.utf8.count ?? 0 > 256 << 10
-    return (isLong ? nil : request["instructions"]) ?? .null
+    if let text = request["instructions"]?.string, text.utf8.count > 256 << 10 { return .null }
+    return request["instructions"] ?? .null
   }
 
   private func pendingResponse(_ reply: ConsultationView) -> JSONValue {

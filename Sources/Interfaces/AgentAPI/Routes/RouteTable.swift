@@ -30,8 +30,8 @@ struct RouteTable: Sendable {
 
   /// Returns the index of the route that matches a request.
   func find(_ method: HTTPMethod, _ segments: [String]) throws(APIProblem) -> Int {
-    let candidates =
-      segments.count > 1 && segments[0] == "v1" ? versionedRoutes[segments[1]] ?? [] : otherRoutes
+    let isVersioned = segments.count > 1 && segments[0] == "v1"
+    let candidates = isVersioned ? versionedRoutes[segments[1], default: []] : otherRoutes
     for index in candidates
     where routes[index].method == method && isRoute(index, of: segments) {
       return index

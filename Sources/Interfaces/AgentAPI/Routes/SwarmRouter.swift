@@ -85,7 +85,7 @@ package struct SwarmRouter {
       case .failure(let problem): reject(problem)
       case .success where isLocal: main.handle(request, parked)
       case .success(let swarm)
-      where route.endpoint.policy.scope == .host && !isProbe
+      where (route.endpoint.policy.scope == .host && !isProbe)
         || request.headers["Upgrade"]?.lowercased() == "websocket":
         reject(swarms.misdirection(for: swarm))
       case .success(let swarm):

@@ -172,7 +172,7 @@ struct ContributionRequest: Request {
       if let text = arguments?.string {
         arguments = ["", "null"].contains(text.trimmed) ? [:] : JSONValue(parsing: text)
       }
-      var schema = SchemaCheck(tool["parameters"], isStrict: tool["strict"]?.bool == true)
+      var schema = SchemaCheck(tool["parameters"], isStrict: tool["strict"]?.bool ?? false)
       schema.budget /= calls.count
       var coercion = schema
       let data = try Self.data(

@@ -17,7 +17,7 @@ extension PanelPrompt {
   /// Returns the short answer that a sentence gives to the question, if it says nothing else.
   func shortAnswer(inProse text: String) -> String? {
     guard comparesDecisions, !wantsJSON, text.utf8.count <= ShortAnswer.replyBytesMax,
-      form?.kind ?? .short == .short, let question, !text.contains("`"),
+      form == nil || form?.kind == .short, let question, !text.contains("`"),
       !mayBeCode(text, text.filter { !"*\"%$".contains($0) })
     else { return nil }
     return ShortAnswer.stated(by: text, to: String(question.unicodeScalars.suffix(2_000)))
@@ -26,7 +26,7 @@ extension PanelPrompt {
   /// The schema of structured output.
   var outputSchema: SchemaCheck {
     let format = json["response_format"]?["json_schema"]
-    return SchemaCheck(format?["schema"], isStrict: format?["strict"]?.bool == true)
+    return SchemaCheck(format?["schema"], isStrict: format?["strict"]?.bool ?? false)
   }
 
   /// Returns the part of structured output or tool arguments that is compared.
@@ -135,10 +135,9 @@ extension PanelPrompt {
     let code = text.dropFirst(count).dropLast(count)
     guard !code.isEmpty, !code.contains(text.prefix(count)) else { return text }
     let language = code.prefix { !$0.isWhitespace }
-    return String(
-      count >= 3 && code[language.endIndex...].first?.isNewline == true
-        ? code[language.endIndex...] : code
-    ).trimmed
+    let rest = code[language.endIndex...]
+    if count >= 3, let next = rest.first, next.isNewline { return String(rest).trimmed }
+    return String(code).trimmed
   }
 
   /// Reads a text as a value of the same JSON type as another.
@@ -176,20 +175,22 @@ extension PanelPrompt {
     let hasSymbol =
       normalized.contains(where: "_=(){}[];\\/<>|$@~#^*+%:\"".contains) || text.last == ";"
       || text.contains("`")
+    let startsWithOption = text.first == "-" && words[0].count > 1
     let hasArgument =
       words.dropFirst().contains { "-.'&".contains($0.first ?? " ") && $0 != "&" }
-      || text.first == "." || text.first == "-" && words[0].count > 1
+      || text.first == "." || startsWithOption
     // The type `short` is for names, whose case varies.
     guard form == nil else { return hasArgument }
     let hasIdentifier =
       pairs.contains { $0 == "." && $1.isLowercase }
-      || words.contains { $0.first?.isLowercase == true && $0.contains(where: \.isUppercase) }
+      || words.contains { $0[$0.startIndex].isLowercase && $0.contains(where: \.isUppercase) }
     // A command starts in lower case, and a unit such as MB follows a number.
+    let first = text.first ?? " "
+    let mayBeCommand =
+      first.isLowercase && !["the", "a", "an", "van", "von", "de", "da"].contains(words[0])
+    let mayBeQuantity = first.isNumber && text.count(where: \.isLetter) <= 4
     let hasLaterCapital =
-      text.dropFirst().contains(where: \.isUppercase)
-      && (text.first?.isLowercase == true
-        && !["the", "a", "an", "van", "von", "de", "da"].contains(words[0])
-        || text.first?.isNumber == true && text.count(where: \.isLetter) <= 4)
+      text.dropFirst().contains(where: \.isUppercase) && (mayBeCommand || mayBeQuantity)
     return hasSymbol || hasArgument || hasIdentifier || hasLaterCapital
   }
 }

@@ -60,7 +60,7 @@ extension PanelPrompt {
     ])
     try checkCombination()
     try outputSchema.requireSupported(field: "response_format")
-    let strictTools = callableTools.filter { $0["strict"]?.bool == true }
+    let strictTools = callableTools.filter { $0["strict"]?.bool ?? false }
     for tool in strictTools {
       var schema = SchemaCheck(tool["parameters"], isStrict: true)
       schema.budget /= strictTools.count
@@ -139,7 +139,7 @@ extension PanelPrompt {
   }
 
   private static func tools(_ chat: JSONValue) throws(APIProblem) -> JSONValue? {
-    guard chat.nonNull("functions") ?? [] == [] else {
+    if let functions = chat.nonNull("functions"), functions != [] {
       throw APIProblem(field: "functions", rule: "not-offered", "is not supported; use tools")
     }
     guard let tools = chat.nonNull("tools"), tools != [] else { return nil }

@@ -32,8 +32,9 @@ extension SchemaCheck {
     case "const": return normalized(value) == normalized(rule)
     case "enum":
       budget -= options.count / 32
-      return value.string != nil
-        ? options.contains(value) : normalized(rule).array?.contains(normalized(value)) != false
+      if value.string != nil { return options.contains(value) }
+      guard let normalizedOptions = normalized(rule).array else { return true }
+      return normalizedOptions.contains(normalized(value))
     case "oneOf" where isStrict: return options.count { accepts(value, $0, depth: depth) } == 1
     // Generators also write oneOf for alternatives that overlap.
     case "anyOf", "oneOf": return options.contains { accepts(value, $0, depth: depth) }
@@ -45,14 +46,15 @@ extension SchemaCheck {
       }
       return matches(text, "^(\(pattern))$")
     case "uniqueItems":
-      guard rule.bool == true, let items = normalized(value).array else { return true }
+      guard rule == .bool(true), let items = normalized(value).array else { return true }
       return Set(items.map(\.compact)).count == items.count
     case "contains":
       guard let count = value.array?.count(where: { accepts($0, rule, depth: depth) }) else {
         return true
       }
-      return count >= schema["minContains"]?.integer ?? 1
-        && count <= schema["maxContains"]?.integer ?? .max
+      let minimum = schema["minContains"]?.integer ?? 1
+      let maximum = schema["maxContains"]?.integer ?? .max
+      return minimum <= count && count <= maximum
     case "multipleOf":
       guard let number = value.double, let step = rule.double, step > 0 else { return true }
       if let number = value.fixedPoint(scale: 0), let step = rule.integer {

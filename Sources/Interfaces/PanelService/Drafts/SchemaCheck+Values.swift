@@ -16,8 +16,8 @@ extension SchemaCheck {
       let result = coerced(value, branch, depth: depth + 1)
       if accepts(result, schema, depth: depth) { return result }
     }
-    let allowsString =
-      schema["type"] == "string" || schema["type"]?.array?.contains("string") == true
+    let types = schema["type"]?.array ?? []
+    let allowsString = schema["type"] == "string" || types.contains("string")
     switch value {
     case .null: return value
     case .bool, .integer, .decimal: return allowsString ? .string(value.compactText) : value
@@ -83,8 +83,8 @@ extension SchemaCheck {
       member.value.isNull || (member.value.array ?? [member.value]).allSatisfy({ $0.string != nil })
     else { return false }
     // `return_reason: "damaged"` is a label.
-    if words.count > 1, words.last == "reason",
-      member.value.string?.split(separator: " ", maxSplits: 2).count ?? 3 < 3
+    if words.count > 1, words.last == "reason", let text = member.value.string,
+      text.split(separator: " ", maxSplits: 2).count < 3
     {
       return false
     }
@@ -121,7 +121,7 @@ extension SchemaCheck {
   private static func words(of name: String) -> [String] {
     var spaced = ""
     for character in name.suffix(64) {
-      if character.isUppercase, spaced.last?.isLowercase == true { spaced += " " }
+      if character.isUppercase, let previous = spaced.last, previous.isLowercase { spaced += " " }
       spaced.append(character)
     }
     return spaced.split { !$0.isLetter }.map { $0.lowercased() }

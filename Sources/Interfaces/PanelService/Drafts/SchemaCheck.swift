@@ -68,9 +68,9 @@ struct SchemaCheck {
   /// Returns the path below the value, followed by the fault.
   mutating func visit(_ value: JSONValue, _ schema: JSONValue?, depth: Int) -> String? {
     guard let keywords = schema?.object, let schema else {
-      return schema?.bool == false ? " is not allowed" : nil
+      return schema == .bool(false) ? " is not allowed" : nil
     }
-    if value.isNull, schema["nullable"]?.bool == true { return nil }
+    if value.isNull, schema["nullable"] == .bool(true) { return nil }
     budget -= 1 + keywords.count
     if depth > 2 * JSONLimits.schemaDepth { budget = -1 }
     guard budget >= 0 else { return nil }
@@ -197,7 +197,7 @@ struct SchemaCheck {
       }
     budget -= type.array?.count ?? 0
     return (type.array ?? [type]).contains {
-      names.contains($0) || !isStrict && !Self.types.contains($0)
+      names.contains($0) || (!isStrict && !Self.types.contains($0))
     }
   }
 }
@@ -205,7 +205,7 @@ struct SchemaCheck {
 extension JSONValue {
   /// The value at a JSON Pointer (RFC 6901).
   subscript(pointer pointer: Substring) -> JSONValue? {
-    guard pointer.first ?? "/" == "/" else { return nil }
+    guard pointer.isEmpty || pointer.first == "/" else { return nil }
     return pointer.split(separator: "/", omittingEmptySubsequences: false).dropFirst().reduce(self)
     { (value: JSONValue?, token) in
       guard let items = value?.array else {

@@ -136,10 +136,10 @@ final class SchemaPattern {
     if accept("*") { return 0...Int.max }
     if accept("+") { return 1...Int.max }
     if accept("?") { return 0...1 }
-    guard source.first == "{",
-      case let bounds = source.dropFirst().prefix(while: { $0 != "}" }).split(
-        separator: ",", maxSplits: 1, omittingEmptySubsequences: false),
-      let least = Int(bounds[0]),
+    guard source.first == "{" else { return nil }
+    let bounds = source.dropFirst().prefix { $0 != "}" }
+      .split(separator: ",", maxSplits: 1, omittingEmptySubsequences: false)
+    guard let least = Int(bounds[0]),
       let most = bounds.last == "" ? Int.max : bounds.last.flatMap({ Int($0) }), least <= most
     else { return nil }
     _ = take(through: "}")

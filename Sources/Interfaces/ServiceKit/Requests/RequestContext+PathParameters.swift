@@ -15,7 +15,8 @@ extension RequestContext {
 
   /// Parses the agent ID in the path; `me` stands for the calling agent.
   package func agentID() throws(APIProblem) -> AgentID {
-    if let agent = credentials.agent, pathParameters.first ?? "me" == "me" { return agent.agent }
+    let namesCaller = pathParameters.isEmpty || pathParameters[0] == "me"
+    if let agent = credentials.agent, namesCaller { return agent.agent }
     guard let agent = AgentID(text: pathParameters[0]) else {
       throw APIProblem(.notFound, "\(quoted(0)) is not an agent ID; expected a UUID")
     }

@@ -61,8 +61,8 @@ struct ChatCompletion {
     {
       text = reasoning
     }
-    if case let refusal = message["refusal"]?.string ?? "", !refusal.isEmpty || reason == "refusal"
-    {
+    let refusal = message["refusal"]?.string ?? ""
+    if !refusal.isEmpty || reason == "refusal" {
       fault = .incomplete(
         .refused, reason: "the model refused: \(ServerMessage.line(refusal))",
         content: [refusal, text].first { !$0.isEmpty })

@@ -57,7 +57,7 @@ package enum ModelFault: Error, Hashable, Sendable, CustomStringConvertible {
     case .refused(let status, let message, _):
       if ModelFault.blockingStatuses.contains(status) || status < 400
         || message.contains("insufficient_quota")
-        || status == 400 && message.lowercased().contains("api key")
+        || (status == 400 && message.lowercased().contains("api key"))
       {
         .blocked
       } else if status == 408 || status >= 500 || ModelFault.unprocessedStatuses.contains(status) {
@@ -87,7 +87,11 @@ package enum ModelFault: Error, Hashable, Sendable, CustomStringConvertible {
     case .refused(let status, let message, _) where consequence == .rejected:
       status != 403 || message.contains("flagged") ? .invalid : .blocked
     case .refused, .malformed, .transport:
-      consequence == .blocked ? .blocked : consequence == .unanswered ? .other : .unavailable
+      switch consequence {
+      case .blocked: .blocked
+      case .unanswered: .other
+      default: .unavailable
+      }
     case .overBudget: .blocked
     case .unreadable: self == .truncated ? .tokenLimit : .other
     }

@@ -133,12 +133,16 @@ package final class ModelSession {
     var workarounds: ServerDialect = []
     while true {
       var body = JSONValue.null
-      let outputLimit =
-        dialect.contains(.lowTokenLimit)
-        ? min(limit ?? .max, Self.outputTokensDefault)
-        : limit
-          ?? (servesAskers
-            ? (isBudgeted ? Self.outputTokensBudgeted : nil) : Self.outputTokensDefault)
+      let outputLimit: Int? =
+        if dialect.contains(.lowTokenLimit) {
+          min(limit ?? .max, Self.outputTokensDefault)
+        } else if let limit {
+          limit
+        } else if servesAskers {
+          isBudgeted ? Self.outputTokensBudgeted : nil
+        } else {
+          Self.outputTokensDefault
+        }
       do throws(ModelFault) {
         var completion = try metered(request, limit: outputLimit) {
           cappedRequest throws(ModelFault) in
@@ -154,11 +158,9 @@ package final class ModelSession {
         return completion
       } catch {
         guard case .refused(let status, let message, _) = error, status == 400 || status == 422,
-          case let proposed = ServerDialect.workaround(for: message, to: body),
-          case let workaround = proposed == .noTokenLimit && isBudgeted ? .lowTokenLimit : proposed,
-          !dialect.contains(workaround),
-          workaround != .lowTokenLimit || outputLimit ?? 0 > Self.outputTokensDefault,
-          workaround != .noTokenLimit || outputLimit != nil
+          let workaround = Self.workaround(
+            for: message, to: body, outputLimit: outputLimit, isBudgeted: isBudgeted),
+          !dialect.contains(workaround)
         else {
           if shouldRetry(error) { continue }
           throw error
@@ -169,6 +171,21 @@ package final class ModelSession {
         }
       }
     }
+  }
+
+  /// Returns the workaround for a server's error message; `nil` if it would not change the limit
+  /// that the server refused.
+  private static func workaround(
+    for message: String, to body: JSONValue, outputLimit: Int?, isBudgeted: Bool
+  ) -> ServerDialect? {
+    var workaround = ServerDialect.workaround(for: message, to: body)
+    // A budget needs a limit on every request.
+    if workaround == .noTokenLimit, isBudgeted { workaround = .lowTokenLimit }
+    if workaround == .lowTokenLimit {
+      guard let outputLimit, outputLimit > outputTokensDefault else { return nil }
+    }
+    if workaround == .noTokenLimit, outputLimit == nil { return nil }
+    return workaround
   }
 
   /// Sends a request with the token limit that the budget grants, and accounts for it.

@@ -106,7 +106,7 @@ struct PanelTask {
     !wantsJSON
       && messages.contains {
         ["system", "user"].contains($0["role"])
-          && $0["content"]?.textWithoutImages.contains(tag) == true
+          && ($0["content"]?.textWithoutImages.contains(tag) ?? false)
       }
   }
 
@@ -141,20 +141,20 @@ struct PanelTask {
     if let typedQuestion {
       return ChatPrompt.debate(typedQuestion, on: subject, ownAnswer: ownDraft, rivals: candidates)
     }
-    let (instruction, fields): (String, JSONValue) =
-      isStructured
-      ? (
-        "reasoning (brief), then answer (the label of the best answer, or own)",
-        [
-          "reasoning": ChatPrompt.text,
-          "answer": ChatPrompt.enumeration(["own"] + labels.map { .string($0) }),
-        ]
-      )
-      : (
+    let instruction: String
+    let fields: JSONValue
+    if isStructured {
+      instruction = "reasoning (brief), then answer (the label of the best answer, or own)"
+      fields = [
+        "reasoning": ChatPrompt.text,
+        "answer": ChatPrompt.enumeration(["own"] + labels.map { .string($0) }),
+      ]
+    } else {
+      instruction =
         "reply (your complete new reply, in the format that the question asks for and without"
-          + " mentioning the others), then answer (its short answer, or null if there is none)",
-        ["reply": ChatPrompt.text, "answer": ChatPrompt.nullable(ChatPrompt.text)]
-      )
+        + " mentioning the others), then answer (its short answer, or null if there is none)"
+      fields = ["reply": ChatPrompt.text, "answer": ChatPrompt.nullable(ChatPrompt.text)]
+    }
     return ChatPrompt.debate(
       on: subject, ownAnswer: ownDraft, rivals: candidates, answer: instruction, fields)
   }

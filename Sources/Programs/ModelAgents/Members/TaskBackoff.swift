@@ -52,9 +52,11 @@ final class TaskBackoff {
     let start = SystemClock.milliseconds
     let isLong = waitedMilliseconds + milliseconds > Self.optionalMillisecondsMax
     defer { waitedMilliseconds += SystemClock.milliseconds - start }
-    return start + milliseconds < end
-      && job.demand.wait(nanoseconds: UInt64(milliseconds) * 1_000_000) {
-        $0 == .ended || $0 == .optional && isLong ? true : nil
-      } == nil
+    guard start + milliseconds < end else { return false }
+    let interruption = job.demand.wait(nanoseconds: UInt64(milliseconds) * 1_000_000) { demand in
+      let givesUp = demand == .ended || (demand == .optional && isLong)
+      return givesUp ? demand : nil
+    }
+    return interruption == nil
   }
 }

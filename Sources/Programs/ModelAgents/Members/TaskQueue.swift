@@ -29,9 +29,9 @@ struct PanelJob: Sendable {
         step: task["step"]?.integer ?? 0,
         deadline: SystemClock.milliseconds
           + Int(min(max(task["remainingMilliseconds"]?.integer ?? 0, 0), 1 << 32)),
-        isHurried: task["isHurried"]?.bool == true, node: node,
+        isHurried: task["isHurried"]?.bool ?? false, node: node,
         cursor: list["cursor"]?.integer ?? 0,
-        demand: Monitor(task["isNeeded"]?.bool == true ? .needed : .optional))
+        demand: Monitor(task["isNeeded"] == .bool(true) ? .needed : .optional))
     }
   }
 }
@@ -83,12 +83,12 @@ final class TaskQueue: Sendable {
     let demands = Dictionary(PanelJob.all(in: list, from: 0).map { ($0.path, $0.demand.value) }) {
       first, _ in first
     }
+    let asOf = list["asOf"]?.integer ?? 0
     state.update { state in
       for job in state.waiting + state.running {
         // A node that lags has not seen the task yet.
-        guard
-          let demand = demands[job.path] ?? (list["asOf"]?.integer ?? 0 > job.cursor ? .ended : nil)
-        else { continue }
+        guard demands[job.path] != nil || asOf > job.cursor else { continue }
+        let demand = demands[job.path] ?? .ended
         job.demand.update { if $0 != .ended { $0 = demand } }
       }
       state.waiting.removeAll { $0.demand.value == .ended }

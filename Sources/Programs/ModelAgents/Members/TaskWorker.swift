@@ -91,7 +91,8 @@ struct TaskWorker {
     queue.record(
       milliseconds: SystemClock.milliseconds - start - backoff.waitedMilliseconds,
       isComplete: fault == nil)
-    guard fault?.isTimeout == true else {
+    let isTimeout = fault?.isTimeout ?? false
+    guard isTimeout else {
       if fault?.consequence != .abandoned { evidence = nil }
       return fault
     }

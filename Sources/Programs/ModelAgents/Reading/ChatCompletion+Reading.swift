@@ -9,8 +9,8 @@ extension ChatCompletion {
     throws(ModelFault) -> String
   {
     let content = ReplyText.withoutLeadingReasoning(text, keeping: isRequested)
-    guard !isTruncated || toolCalls.isEmpty && ReplyText.isClosedJSON(content) else {
-      throw .truncated
+    if isTruncated {
+      guard toolCalls.isEmpty, ReplyText.isClosedJSON(content) else { throw .truncated }
     }
     return String(content)
   }

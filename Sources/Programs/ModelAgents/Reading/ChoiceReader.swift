@@ -19,7 +19,7 @@ struct ChoiceReader {
     self.choices = choices
     type = AnswerFormat.inferred(from: choices)
     forms = choices.map { CanonicalAnswer.text(of: $0) }
-    acceptsNumbers = !forms.contains { $0.first?.isNumber == true }
+    acceptsNumbers = !forms.contains { $0.first?.isNumber ?? false }
     acceptsLetters = !forms.contains { $0.count == 1 && $0.allSatisfy(\.isLetter) }
   }
 

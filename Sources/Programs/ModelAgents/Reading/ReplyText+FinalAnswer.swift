@@ -10,8 +10,9 @@ extension ReplyText {
 
   /// Returns the short answer that a reply ends with. A last line does not stand for code above it.
   static func finalAnswer(in reply: String) -> String? {
-    guard !reply.contains("```"), case let reply = String(reply.trimmed), !isClosedJSON(reply[...])
-    else { return nil }
+    guard !reply.contains("```") else { return nil }
+    let reply = String(reply.trimmed)
+    guard !isClosedJSON(reply[...]) else { return nil }
     // Several labels belong to several questions.
     let labelled = reply.suffix(16 * tailLength).lowercased().split(whereSeparator: \.isNewline)
       .count { $0.contains("answer is ") || $0.contains("answer: ") }

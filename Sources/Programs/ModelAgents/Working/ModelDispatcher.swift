@@ -191,7 +191,7 @@ struct ModelDispatcher {
       answers.append((reply.item, answer))
     case .failure(let fault):
       // A request that hit its question's deadline does not count against the model.
-      let isLate = reply.item.deadline.map { $0 <= now } ?? false
+      let isLate = reply.item.isExpired(at: now)
       let breakerFault = isLate ? .transport(.cancelled, message: "") : fault
       switch settings.breaker.record(breakerFault, at: now) {
       case .unavailable?: report(.modelUnavailable(fault))

@@ -17,6 +17,11 @@ package struct QuestionQueue: Sendable {
     var failures = 0
     /// The number of those failures that the server had started to process.
     var attempts = 0
+
+    func isExpired(at time: Int) -> Bool {
+      guard let deadline else { return false }
+      return deadline <= time
+    }
   }
 
   private let policy: ModelRetryPolicy
@@ -50,13 +55,13 @@ package struct QuestionQueue: Sendable {
 
   /// Returns the time at which the next question is due, at least `now`; `nil` if none is waiting.
   package func nextDue(at now: Int) -> Int? {
-    queuedItems.filter { $0.deadline.map { $0 > now } ?? true }.map { max($0.due, now) }.min()
+    queuedItems.filter { !$0.isExpired(at: now) }.map { max($0.due, now) }.min()
   }
 
   /// Dequeues the next due question. The caller must finish or requeue it.
   package mutating func next(at now: Int) -> Item? {
     let eligible = queuedItems.indices.filter { index in
-      queuedItems[index].due <= now && queuedItems[index].deadline.map { $0 > now } ?? true
+      queuedItems[index].due <= now && !queuedItems[index].isExpired(at: now)
     }
     let next = eligible.min { left, right in
       (queuedItems[left].failures, queuedItems[left].deadline ?? .max, left)
@@ -87,9 +92,7 @@ package struct QuestionQueue: Sendable {
       item.attempts += isCostly ? 1 : 0
       item.due = now + policy.delay(after: item.failures, &generator)
     }
-    guard item.attempts < policy.attemptsMax, item.deadline.map({ $0 > item.due }) ?? true else {
-      return false
-    }
+    guard item.attempts < policy.attemptsMax, !item.isExpired(at: item.due) else { return false }
     queuedItems.append(item)
     return true
   }
