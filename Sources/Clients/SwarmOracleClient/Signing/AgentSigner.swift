@@ -1,5 +1,5 @@
 internal import Crypto
-internal import JSONText
+package import JSONText
 internal import Operations
 internal import Platform
 internal import Primitives
@@ -10,7 +10,7 @@ internal import Records
 package final class AgentSigner: Sendable {
   private static let all = ProcessGlobal([AgentKey: AgentSigner]())
   /// The number of entries that `remember` keeps at least.
-  private static let entriesMax = 65_536
+  package static let entriesMax = 65_536
 
   private struct State {
     var recent: [String: JSONValue] = [:]
@@ -25,7 +25,8 @@ package final class AgentSigner: Sendable {
   package let key: AgentKey
   private let state = Lock(State())
 
-  private init(_ key: AgentKey) { self.key = key }
+  /// Creates a signer that shares no memory with others, as after a restart. Clients use `of`.
+  package init(_ key: AgentKey) { self.key = key }
 
   /// Returns the signer of a key.
   package static func of(_ key: AgentKey) -> AgentSigner {
@@ -86,8 +87,13 @@ package final class AgentSigner: Sendable {
     return UInt64(remember(.number(now), as: "time " + request).integer ?? 0)
   }
 
-  /// Returns the statement to send for a slot that stays open for at most `days`.
-  func claim(_ slot: StatementSlot, for statement: JSONValue, days: UInt64) throws -> JSONValue {
+  /// Returns the statement to send for a slot that stays open for at most `days`: with a journal,
+  /// the first one that was given.
+  ///
+  /// - Throws: without a journal, `APIRefusal` if the slot has another statement.
+  package func claim(_ slot: StatementSlot, for statement: JSONValue, days: UInt64) throws
+    -> JSONValue
+  {
     guard let directory = state.withLock({ $0.journal }) else {
       let digest = JSONValue.string(SHA256.hash(statement.compact).hexadecimal)
       guard remember(digest, as: slot.name) == digest else {
@@ -113,7 +119,7 @@ package final class AgentSigner: Sendable {
   }
 
   /// Deletes the saved statement of a slot that the ledger has provably filled.
-  func release(_ slot: StatementSlot) throws {
+  package func release(_ slot: StatementSlot) throws {
     if let directory = state.withLock({ $0.journal }) {
       try Files.removeIfPresent("\(directory)/\(fileName(of: slot))")
     }
