@@ -1,7 +1,6 @@
 internal import Archives
 internal import Configuration
 internal import ControlCore
-internal import NodeRuntime
 internal import Platform
 internal import ProgramKit
 internal import Records

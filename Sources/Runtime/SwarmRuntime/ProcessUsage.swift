@@ -1,6 +1,6 @@
 internal import Configuration
 internal import Platform
-internal import Primitives
+package import Primitives
 
 /// The process's CPU and memory usage, sampled cheaply on demand.
 package struct ProcessUsage {
@@ -10,10 +10,12 @@ package struct ProcessUsage {
   private var sampledAt = Instant.origin
   private var cpuNanoseconds: UInt64 = 0
   /// The CPU usage at the last sample, in percent of one core.
-  private(set) var cpuPercent: UInt64 = 0
+  package private(set) var cpuPercent: UInt64 = 0
+
+  package init() {}
 
   /// The resident set size of the process and its anonymous part, in bytes.
-  static var memory: (resident: Int, anonymous: Int)? {
+  package static var memory: (resident: Int, anonymous: Int)? {
     // Without /proc nothing is known.
     let text = String(decoding: (try? Files.read("/proc/self/statm")) ?? [], as: UTF8.self)
     let bytes = text.split(separator: " ").compactMap { Int($0) }.map { $0 * Environment.pageBytes }
@@ -21,7 +23,7 @@ package struct ProcessUsage {
   }
 
   /// The memory that the process could still allocate.
-  static var freeBytes: UInt64 {
+  package static var freeBytes: UInt64 {
     // Without /proc nothing is known to be free.
     let text = String(decoding: (try? Files.read("/proc/meminfo")) ?? [], as: UTF8.self)
     let words = text.split(separator: "\n").first { $0.hasPrefix("MemAvailable:") }?.split(
@@ -46,12 +48,13 @@ package struct ProcessUsage {
   }()
 
   /// Samples the CPU usage, unless the last sample is more recent than `window`.
-  mutating func sample(at now: Instant) {
+  package mutating func sample(at now: Instant) {
     let elapsed = now.since(sampledAt).nanoseconds
     guard elapsed >= ProcessUsage.window.nanoseconds else { return }
     let used = SystemClock.processCPUNanoseconds
     // The first interval starts at boot, so it is meaningless.
     if sampledAt != .origin { cpuPercent = (used - cpuNanoseconds) * 100 / elapsed }
-    (sampledAt, cpuNanoseconds) = (now, used)
+    sampledAt = now
+    cpuNanoseconds = used
   }
 }
