@@ -1,5 +1,5 @@
-internal import Platform
 internal import Configuration
+package import Platform
 
 /// The command-line options that select API endpoints and credentials.
 package enum APIOptions {
@@ -15,6 +15,10 @@ package enum APIOptions {
   /// `--ca-file`.
   package static let caFile = Option.value(
     "ca-file", "FILE", "CA certificate for nodes with TLS (default: $SSL_CERT_FILE)")
+
+  /// The rules by which key files normalize texts before signing; `nil` to sign them verbatim. The
+  /// program sets the node's rules, so that this module does not depend on the services.
+  package static let textRules = ProcessGlobal<(any TextRules)?>(nil)
 
   /// Returns the endpoints of the `ClusterTarget`, within the command's swarm.
   package static func endpoints(_ arguments: ArgumentList) throws -> [String] {
@@ -62,7 +66,10 @@ package enum APIOptions {
     _ secret: String, from source: String, named name: String = "token"
   ) throws -> String {
     if AgentKey.isKey(secret), name == "token" {
-      do { AgentSigner.of(try AgentKey(text: secret)).rules = NodeTextRules() } catch {
+      do {
+        let signer = AgentSigner.of(try AgentKey(text: secret))
+        if let rules = textRules.withLock({ $0 }) { signer.rules = rules }
+      } catch {
         throw ConfigurationError(source: source, reason: error.description)
       }
       return secret
